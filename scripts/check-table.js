@@ -33,7 +33,7 @@ module.exports = {
   'src/protocol/': 'test/protocol test/server fuzzer kcat old-clients java',
   'src/raft/': 'test/raft test/broker simulation torture cluster mixed',
   'src/registry/':
-    'test/registry test/console test/testing test/cli test/http-port registry-serializers',
+    'test/registry test/console test/testing test/cli test/http-port registry-serializers fuzzer',
   'src/registry/formats/avro/': 'test/registry registry-avro',
   'src/registry/formats/protobuf/': 'test/registry registry-protoc registry-serializers',
   'src/replication/': 'test/replication test/broker test/server simulation torture mixed',

@@ -8,6 +8,8 @@ import { BrokerHeartbeat } from '../../src/protocol/apis/broker-heartbeat';
 import { DEFAULT_MAX_ITEMS } from '../../src/protocol/codec/budget';
 import { FULL_SIZES, type HostileRequest, hostileRequests } from '../support/hostile-requests';
 import { meter, startMeter } from './meter';
+import { problemsOfAttack, type RegistryAttack } from './registry';
+import { SCHEMAS_RECORDS } from './schemas-records';
 import { Target, type Way, waysOf } from './target';
 
 const MIB = 1024 * 1024;
@@ -16,6 +18,8 @@ const STEPS_PER_TURN = 1_200_000;
 /** What a turn may cost in any case, for example to start a coordinator or check a password. */
 const FEWEST_STEPS = 300_000;
 const MAX_LOG_BYTES = 4 * MIB;
+
+const REGISTRY_ATTACKS = [...SCHEMAS_RECORDS];
 
 interface Round {
   readonly name: string;
@@ -156,18 +160,27 @@ async function run(round: Round, only: RegExp, top: number) {
   return { passed, failed: hasPassed.size - passed };
 }
 
+async function attackRegistry(attacks: readonly RegistryAttack[]) {
+  let failed = 0;
+  for (const attack of attacks) {
+    const problems = await problemsOfAttack(attack);
+    for (const problem of problems) print(`FAILED ${attack.name}: ${problem}`);
+    if (problems.length > 0) failed += 1;
+  }
+  print(`schema registry: ${attacks.length} attacks.`);
+  return { passed: attacks.length - failed, failed };
+}
+
 async function main(): Promise<void> {
   const { values } = parseArgs({
     options: { full: { type: 'boolean' }, only: { type: 'string' }, top: { type: 'string' } },
   });
+  const only = new RegExp(values.only ?? '');
+  // These come first, because the meter would only slow them down.
+  const total = await attackRegistry(REGISTRY_ATTACKS.filter(({ name }) => only.test(name)));
   startMeter();
-  const total = { passed: 0, failed: 0 };
   for (const round of rounds(values.full === true)) {
-    const { passed, failed } = await run(
-      round,
-      new RegExp(values.only ?? ''),
-      Number(values.top ?? 5),
-    );
+    const { passed, failed } = await run(round, only, Number(values.top ?? 5));
     total.passed += passed;
     total.failed += failed;
   }
