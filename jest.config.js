@@ -1,10 +1,19 @@
 const { availableParallelism } = require('node:os');
 
+const swc = [
+  '@swc/jest',
+  {
+    jsc: { parser: { syntax: 'typescript' }, target: 'es2022', keepClassNames: true },
+    module: { type: 'commonjs' },
+    sourceMaps: true,
+  },
+];
+
 const common = {
   testEnvironment: '<rootDir>/test/support/environment.js',
   roots: ['<rootDir>/test', '<rootDir>/compat-tests/kafkajs'],
   // jose is an ES module, which Jest cannot load unchanged.
-  transform: { '^.+\\.ts$': '@swc/jest', '/node_modules/jose/.+\\.js$': '@swc/jest' },
+  transform: { '^.+\\.ts$': swc, '/node_modules/jose/.+\\.js$': swc },
   transformIgnorePatterns: ['/node_modules/(?!jose/)'],
   setupFiles: ['<rootDir>/test/support/fixed-seed.ts'],
   setupFilesAfterEnv: ['<rootDir>/test/support/equal-bytes.js'],

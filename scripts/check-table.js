@@ -119,7 +119,6 @@ module.exports = {
   'package.json': 'package slow embed install',
   'package-lock.json': 'package slow embed install',
   'jest.config.js': 'slow',
-  '.swcrc': 'slow',
   'tsconfig.json': 'package',
   '.dependency-cruiser.js': 'layers',
   'knip.json': 'layers',

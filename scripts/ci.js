@@ -10,6 +10,8 @@ const INSTALL = {
   counts: 'never',
   command: ['bash', '.ci/install', ...process.argv.slice(2)],
 };
+/** `npm test` beside the broker of `npm start`. */
+const README = script('tests', 'printed', 'test:readme');
 const PREPARE = script('downloads and builds for clients', 'never', 'compat', '--prepare');
 const LONG_SIMULATION = script('simulation', 'printed', 'simulate', '--ci', '--all');
 /** Prints the ratios next to those in bench/floor.json. Worse ratios do not make it fail. */
@@ -30,7 +32,7 @@ async function main() {
   const run = new Run();
   await run.together([STEPS.lint], [STEPS.layers, STEPS.package], [INSTALL]);
   // It runs alone, so that its duration is the one that a contributor sees.
-  await run.together([STEPS.tests]);
+  await run.together([README]);
   // These never wait and have no timeouts, so it does not matter when they get CPU time.
   const searches = all ? [LONG_SIMULATION, STEPS.fuzzer] : [STEPS.simulation];
   const background = searches.map((step) => run.inBackground(step));

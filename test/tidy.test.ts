@@ -1,4 +1,5 @@
 /** The project's rules that no compiler checks. */
+
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import { generatedDocs } from '../scripts/generated-docs';
@@ -8,6 +9,7 @@ import { BROKER_SETTINGS } from '../src/settings/broker-settings';
 import { CLIENT_METRICS_SETTINGS } from '../src/settings/client-metrics-settings';
 import { GROUP_SETTINGS } from '../src/settings/group-settings';
 import { TOPIC_SETTINGS } from '../src/settings/topic-settings';
+import { ROOT } from './support/root';
 import {
   forbiddenUses,
   parse,
@@ -17,24 +19,30 @@ import {
   textsIn,
 } from './support/source-words';
 
-const ROOT = join(__dirname, '..');
 const PROJECT = ['src', 'web', 'test', 'compat-tests', 'bench', 'scripts', 'docs', '.ci'];
 
 const read = (path: string): string => readFileSync(join(ROOT, path), 'utf8');
 
 /** Folders that builds, brokers and package managers create. */
-const NO_SOURCES = new Set(['node_modules', 'dist', 'coverage', 'ottla-data', '.git']);
-/** What `npm run package` writes. */
-const OUTPUT = new Set(['build', 'release']);
+const NO_SOURCES = new Set(['node_modules', 'dist', 'target', 'ottla-data', '.venv']);
 
 /** Returns the paths of all files in a folder of the project. */
 function filesBelow(folder: string): string[] {
   return readdirSync(join(ROOT, folder), { withFileTypes: true }).flatMap((entry) => {
-    if (NO_SOURCES.has(entry.name) || OUTPUT.has(join(folder, entry.name))) return [];
+    if (NO_SOURCES.has(entry.name)) return [];
     const path = join(folder, entry.name);
     return entry.isDirectory() ? filesBelow(path) : [path];
   });
 }
+
+/** The root of a clone can contain anything else too, for example notes or the data of a broker. */
+const allFiles = [
+  ...['README', 'ARCHITECTURE', 'CONTRIBUTING', 'CHANGELOG', 'SECURITY'].map(
+    (name) => `${name}.md`,
+  ),
+  ...['jest.config.js', '.dependency-cruiser.js'],
+  ...[...PROJECT, 'examples', 'image', 'packages', '.github'].flatMap(filesBelow),
+];
 
 const sources: readonly SourceFile[] = filesBelow('src')
   .filter((path) => /\.m?ts$/.test(path))
@@ -258,7 +266,7 @@ test('the index of the documentation names every page', () => {
 });
 
 test('links in documents lead to existing files', () => {
-  const broken = filesBelow('.')
+  const broken = allFiles
     .filter((path) => path.endsWith('.md'))
     .flatMap((path) =>
       [...read(path).matchAll(/\]\((?!https?:)([^)#]+)[^)]*\)/g)]
@@ -270,10 +278,9 @@ test('links in documents lead to existing files', () => {
 });
 
 test('documents and comments mention only files that exist', () => {
-  const paths = filesBelow('.');
   const exists = (name: string): boolean =>
-    paths.some((path) => path === name || path.endsWith(`/${name}`));
-  const mentions = paths
+    allFiles.some((path) => path === name || path.endsWith(`/${name}`));
+  const mentions = allFiles
     .filter((path) => /\.(md|tsx?)$/.test(path))
     .flatMap((path) =>
       [...read(path).matchAll(/`([\w./-]+\.(?:tsx?|js|md))`/g)].map(([, name = '']) => ({

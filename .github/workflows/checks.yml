@@ -31,7 +31,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        script: [test, "test:slow", "test:browser", simulate -- --ci, fuzz]
+        script: ["test:readme", "test:slow", "test:browser", simulate -- --ci, fuzz]
     runs-on: ubuntu-24.04
     timeout-minutes: 30
     steps:

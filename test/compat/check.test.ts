@@ -3,6 +3,7 @@ import { execFileSync } from 'node:child_process';
 import { existsSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { ROOT } from '../support/root';
 
 const TABLE = require('../../scripts/check-table') as Readonly<Record<string, string>>;
 const { changedFiles, defaultBase, rowsOf, stepsOf } = require('../../scripts/check') as {
@@ -43,7 +44,7 @@ test.each(['src/new/a.ts', 'src/groups/a.ts', 'compat-tests/new/suite.ts', 'Dock
 
 test('the table has a row for every module, and for every folder of compat-tests', () => {
   const paths = ['src', 'compat-tests'].flatMap((folder) =>
-    readdirSync(folder, { withFileTypes: true }).map(
+    readdirSync(join(ROOT, folder), { withFileTypes: true }).map(
       (entry) => `${folder}/${entry.name}${entry.isDirectory() ? '/' : ''}`,
     ),
   );
@@ -53,7 +54,7 @@ test('the table has a row for every module, and for every folder of compat-tests
 test('the table names only paths that exist', () => {
   const words = Object.values(TABLE).flatMap((row) => row.split(' '));
   const paths = [...Object.keys(TABLE), ...words.filter((word) => word.includes('/'))];
-  expect(paths.filter((path) => !existsSync(path))).toEqual([]);
+  expect(paths.filter((path) => !existsSync(join(ROOT, path)))).toEqual([]);
 });
 
 test('changes are the commits, edits and new files of this branch, but not those of its base', () => {

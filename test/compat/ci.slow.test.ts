@@ -4,19 +4,20 @@ import { join, relative } from 'node:path';
 import fc from 'fast-check';
 import { temporaryFolder } from '../../compat-tests/support/ottla';
 import { run, runWell } from '../../compat-tests/support/process';
+import { ROOT } from '../support/root';
 
 test('npm test has the stories, and each file is in exactly one project', async () => {
   const filesOf = async (...args: string[]): Promise<string[]> => {
     const jest = ['node_modules/jest/bin/jest.js', '--listTests', ...args];
-    const { stdout } = await runWell(process.execPath, jest);
-    return (stdout.match(/^\S+\.ts$/gm) ?? []).map((path) => relative('.', path));
+    const { stdout } = await runWell(process.execPath, jest, { cwd: ROOT });
+    return (stdout.match(/^\S+\.ts$/gm) ?? []).map((path) => relative(ROOT, path));
   };
   const fast = await filesOf('--selectProjects', 'fast');
   const others = await filesOf('--selectProjects', 'slow', 'browser');
   expect(fast).toContain('test/group/stories.test.ts');
   expect(fast).toContain('test/transaction/stories.test.ts');
   expect(fast.filter((path) => others.includes(path))).toEqual([]);
-  expect(others).toContain(relative('.', __filename));
+  expect(others).toContain(relative(ROOT, __filename));
 });
 
 test('property tests have a fixed seed', () => {
@@ -30,7 +31,7 @@ async function runCi(failing: string, ...args: string[]) {
   for (const name of ['npm', 'bash', 'git', 'sh']) {
     writeFileSync(join(folder.path, name), text, { mode: 0o755 });
   }
-  const options = { env: { PATH: folder.path } };
+  const options = { env: { PATH: folder.path }, cwd: ROOT };
   return run(process.execPath, ['scripts/ci.js', ...args], options).finally(folder.end);
 }
 
@@ -47,7 +48,7 @@ test('CI with --all fails if the fuzzer does', async () => {
 });
 
 test.each([
-  ...['lint', 'layers', 'build', 'test', 'test:slow', 'test:browser', 'simulate'],
+  ...['lint', 'layers', 'build', 'test:readme', 'test:slow', 'test:browser', 'simulate'],
   ...['--prepare', 'waiting', 'computing', 'alone', 'diff'],
 ])('CI fails if the step with %s does', async (failing) => {
   const { stdout, exitCode } = await runCi(failing);

@@ -1,7 +1,7 @@
 /** The runner of kafkajs's tests, with a real Jest and a project in which one file hangs. */
 import { mkdtempSync, realpathSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join, resolve } from 'node:path';
+import { join } from 'node:path';
 import {
   countsOf,
   judgeUnfinished,
@@ -10,6 +10,7 @@ import {
 } from '../../compat-tests/kafkajs/results';
 import { type JestRun, runJest } from '../../compat-tests/kafkajs/run-jest';
 import { Server } from '../../compat-tests/support/process';
+import { ROOT } from '../support/root';
 
 const TIMEOUT_MS = 1_234_567;
 const FINISHED = [
@@ -24,7 +25,7 @@ let options: Omit<Parameters<typeof runJest>[0], 'say'>;
 beforeEach(() => {
   checkout = realpathSync(mkdtempSync(join(tmpdir(), 'ottla-kafkajs-')));
   const write = (name: string, text: string) => writeFileSync(join(checkout, name), text);
-  symlinkSync(resolve('node_modules'), join(checkout, 'node_modules'));
+  symlinkSync(join(ROOT, 'node_modules'), join(checkout, 'node_modules'));
   write('package.json', '{ "jest": { "transform": {}, "cacheDirectory": "<rootDir>/cache" } }');
   write('quick.test.js', "test('good', () => {}); test('bad', () => expect(1).toBe(2));");
   write('hangs.test.js', "test('hangs', () => new Promise(() => {}), 600000);");
@@ -60,7 +61,7 @@ test('keeps the results after an interrupt', async () => {
   const code = `require('./compat-tests/kafkajs/run-jest')
     .runJest({ ...${JSON.stringify(options)}, say: console.log })
     .then((run) => console.log(JSON.stringify(run)))`;
-  const runner = new Server(process.execPath, ['-r', 'ts-node/register', '-e', code]);
+  const runner = new Server(process.execPath, ['-r', 'ts-node/register', '-e', code], {}, ROOT);
   await runner.until(new RegExp(PROGRESS), 280_000);
   await runner.stop('SIGINT');
   const { results, stop } = JSON.parse(runner.stdout.split('\n')[1] ?? '') as JestRun;

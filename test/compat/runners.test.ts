@@ -1,7 +1,9 @@
 /** No runner of tests may hide a failure. */
+
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { type AddressInfo, createServer } from 'node:net';
+import { join } from 'node:path';
 import * as kafkajs from '../../compat-tests/kafkajs/results';
 import * as librdkafka from '../../compat-tests/librdkafka/build';
 import { checkLongTests } from '../../compat-tests/long-tests';
@@ -11,6 +13,7 @@ import { watched } from '../../compat-tests/support/ottla';
 import { Server } from '../../compat-tests/support/process';
 import { runSuites } from '../../compat-tests/support/runner';
 import type { AnySuite, Counts, OwnBrokersSuite } from '../../compat-tests/support/suite';
+import { ROOT } from '../support/root';
 
 const counts = (passed: number, failed: number, skipped: number) => ({ passed, failed, skipped });
 const nothing = async () => undefined;
@@ -152,14 +155,14 @@ describe("kafkajs's tests", () => {
   });
 
   test('the only known failure needs no broker, and the settings are named', () => {
-    const list = readFileSync('compat-tests/kafkajs/expected.tsv', 'utf8');
+    const list = readFileSync(join(ROOT, 'compat-tests/kafkajs/expected.tsv'), 'utf8');
     const known = kafkajs.parseExpected(list, 'normal').filter(({ reason }) => reason !== '');
     expect(known).toMatchObject([
       { expected: 'known failure', name: expect.stringMatching(/with gzip$/) },
     ]);
-    const settings = neededSettings('compat-tests/kafkajs/cluster.properties');
+    const settings = neededSettings(join(ROOT, 'compat-tests/kafkajs/cluster.properties'));
     expect(settings).toContain('ottla.compatibility.level=2.4');
-    const docs = readFileSync('docs/reference/compatibility.md', 'utf8');
+    const docs = readFileSync(join(ROOT, 'docs/reference/compatibility.md'), 'utf8');
     expect(docs).toContain(settings.map((setting) => `\`${setting}\``).join(', '));
   });
 });

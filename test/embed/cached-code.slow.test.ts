@@ -1,4 +1,5 @@
 /** What the built package loads for a start, and how the library uses compiled code. */
+
 import { spawnSync } from 'node:child_process';
 import {
   cpSync,
@@ -13,8 +14,7 @@ import {
 } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-
-const ROOT = join(__dirname, '../..');
+import { ROOT } from '../support/root';
 
 /** Prints what the process has loaded when it ends. */
 const SPY = `

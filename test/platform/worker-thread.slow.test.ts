@@ -1,11 +1,12 @@
 /** Test runners start embedded brokers in worker threads, and end those threads at any time. */
+
 import { spawnSync } from 'node:child_process';
 import { mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { buildSync } from 'esbuild';
+import { ROOT } from '../support/root';
 
-const ROOT = join(__dirname, '../..');
 const PROGRAM = `
   import { once } from 'node:events';
   import { isMainThread, parentPort, Worker } from 'node:worker_threads';

@@ -2,8 +2,8 @@ import { spawnSync } from 'node:child_process';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { ROOT } from '../support/root';
 
-const ROOT = join(__dirname, '../..');
 /** The control port needs the lazy half of the bundle and a package. The log needs another one. */
 const CONCURRENT = `
   const { startBroker } = require(${JSON.stringify(join(ROOT, 'dist'))});

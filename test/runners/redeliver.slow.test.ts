@@ -1,10 +1,11 @@
 /** Whole runs that deliver records twice: with `ottla exec`, with the presets, and with both. */
+
 import { mkdirSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { run } from '../../compat-tests/support/process';
 import { COMMAND, ENV, Workplace } from '../cli/command';
+import { ROOT } from '../support/root';
 
-const ROOT = join(__dirname, '../..');
 const NODE = process.execPath;
 const JEST = [NODE, join(ROOT, 'node_modules/jest/bin/jest.js'), '--no-watchman'];
 const VITEST = [NODE, join(ROOT, 'node_modules/vitest/vitest.mjs'), 'run'];

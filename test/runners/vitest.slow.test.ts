@@ -2,8 +2,8 @@ import { spawnSync } from 'node:child_process';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { ROOT } from '../support/root';
 
-const ROOT = join(__dirname, '../..');
 const FORGETFUL = `
   const broker = { waitForMessages: () => new Promise(() => {}) };
   test.concurrent('forgets', () => void expect(broker).toHaveMessage('orders'));

@@ -1,5 +1,5 @@
 /**
- * Jest's environment for Node.js, with a cache of compiled code.
+ * Jest's environment for Node.js. It isolates each test file, and caches compiled code.
  *
  * Each test file gets a new instance of every module, and Jest also compiles the module again for
  * that. A `Script` belongs to no context, so here a worker compiles each module only once.
@@ -8,6 +8,7 @@ const inspector = require('node:inspector');
 const vm = require('node:vm');
 const { TestEnvironment } = require('jest-environment-node');
 const { testTimeout } = require('../../jest.config');
+const { isolate } = require('./isolation');
 const { killWhenBlocked } = require('./watchdog');
 
 // A breakpoint blocks the thread too.
@@ -26,4 +27,18 @@ vm.compileFunction = (code, parameters, options) => {
   return compiled.get(filename).script.runInContext(parsingContext);
 };
 
-module.exports = TestEnvironment;
+module.exports = class IsolatedEnvironment extends TestEnvironment {
+  #restore;
+
+  constructor(config, context) {
+    // The base class copies `process.env` for the test file, so this must come first.
+    const restore = isolate();
+    super(config, context);
+    this.#restore = restore;
+  }
+
+  async teardown() {
+    await super.teardown();
+    this.#restore();
+  }
+};

@@ -1,8 +1,9 @@
 /** Opens the console in a real Chromium. `npm run test:browser` builds the page first. */
 import { existsSync } from 'node:fs';
-import { delimiter, join } from 'node:path';
+import { delimiter, join, resolve } from 'node:path';
 import axe from 'axe-core';
 import { type Browser, type BrowserContext, chromium, type Page } from 'playwright-core';
+import { ROOT } from '../support/root';
 
 /** Only for tests that hang. */
 const TIMEOUT_MS = Number(process.env.BROWSER_TIMEOUT_MS ?? 120_000);
@@ -113,7 +114,7 @@ export async function screenshots(page: Page, name: string): Promise<void> {
     );
     for (const colorScheme of SCHEMES) {
       await page.emulateMedia({ colorScheme });
-      await page.screenshot({ path: join(folder, `${name}-${colorScheme}-${size}.png`) });
+      await page.screenshot({ path: resolve(ROOT, folder, `${name}-${colorScheme}-${size}.png`) });
     }
   }
   await page.emulateMedia({ colorScheme: 'light' });

@@ -1,0 +1,71 @@
+/**
+ * Does what a newcomer does with the README: runs `npm start`, writes a record, and runs `npm test`
+ * while that broker is still running. The broker must have exactly that record afterwards.
+ */
+const assert = require('node:assert/strict');
+const { execFileSync, spawn } = require('node:child_process');
+const { once } = require('node:events');
+const { existsSync, mkdtempSync, rmSync } = require('node:fs');
+const { createServer } = require('node:net');
+const { tmpdir } = require('node:os');
+const { join } = require('node:path');
+const { createInterface } = require('node:readline');
+
+const root = join(__dirname, '..');
+const DEFAULT_DATA = join(root, 'ottla-data');
+/** Those of `npm start`, for clients and for the controller. */
+const DEFAULT_PORTS = [9092, 9093];
+
+function isFree(port) {
+  return new Promise((resolve) => {
+    const server = createServer().listen(port, 'localhost', () =>
+      server.close(() => resolve(true)),
+    );
+    server.on('error', () => resolve(false));
+  });
+}
+
+async function addressOf(broker) {
+  for await (const line of createInterface({ input: broker.stdout })) {
+    const address = /^ottla ready on (\S+)/.exec(line)?.[1];
+    if (address !== undefined) return address;
+  }
+  throw new Error('`npm start` ended before the broker was ready.');
+}
+
+async function testBeside(address) {
+  const ottla = (args, input) => {
+    const command = [join(root, 'dist/ottla.js'), ...args, '--bootstrap-server', address];
+    return execFileSync(process.execPath, command, { input, encoding: 'utf8' });
+  };
+  ottla(['produce', 'orders'], 'tea\n');
+  const [exitCode] = await once(spawn('npm', ['test'], { cwd: root, stdio: 'inherit' }), 'exit');
+  assert.equal(ottla(['consume', 'orders']), 'tea\n');
+  return exitCode ?? 1;
+}
+
+async function main() {
+  // A developer's own data and broker stay untouched. They are in the way of the tests just as well.
+  const data = existsSync(DEFAULT_DATA) ? mkdtempSync(join(tmpdir(), 'ottla-data-')) : DEFAULT_DATA;
+  const hasPorts = (await Promise.all(DEFAULT_PORTS.map(isFree))).every(Boolean);
+  const options = [
+    ...(data === DEFAULT_DATA ? [] : ['--data', data]),
+    ...(hasPorts ? [] : ['--port', '0']),
+  ];
+  const broker = spawn('npm', ['start', '--', ...options], {
+    cwd: root,
+    stdio: ['ignore', 'pipe', 'inherit'],
+  });
+  // npm ends before the broker does, but the pipe closes only when both have ended.
+  const closed = once(broker, 'close');
+  try {
+    process.exitCode = await testBeside(await addressOf(broker));
+  } finally {
+    broker.stdout.resume();
+    broker.kill('SIGTERM');
+    await closed;
+    rmSync(data, { recursive: true, force: true });
+  }
+}
+
+void main();
