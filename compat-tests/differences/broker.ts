@@ -178,6 +178,19 @@ export const BROKER_CLAIMS: readonly Claim[] = [
     }),
   ),
   {
+    row: 'schemas-topic',
+    claim: 'an auto-created _schemas is not compacted',
+    async observe(subject) {
+      const node = await subject.node();
+      await createByMetadata(node, '_schemas', 12);
+      const configurationKeys = ['cleanup.policy'];
+      const resources = [{ resourceType: 2, resourceName: '_schemas', configurationKeys }];
+      return (await node.ask(apis.DescribeConfigs, { resources })).results[0]?.configs[0]?.value;
+    },
+    kafka: 'delete',
+    ottla: 'compact',
+  },
+  {
     row: 'repeated-nonce',
     claim: 'SCRAM accepts the nonce, but not if its first part is repeated',
     async observe(subject, name) {

@@ -35,6 +35,8 @@ export const TRANSACTIONS_TOPIC = '__transaction_state';
 export const SHARE_STATE_TOPIC = '__share_group_state';
 /** The log of a schema registry. For Kafka, it is a topic like any other. */
 export const SCHEMAS_TOPIC = '_schemas';
+/** Its replication factor, if the cluster has that many brokers. */
+export const SCHEMAS_REPLICAS = 3;
 
 const INTERNAL_TOPICS = new Set([OFFSETS_TOPIC, TRANSACTIONS_TOPIC, SHARE_STATE_TOPIC]);
 

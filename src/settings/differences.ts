@@ -273,6 +273,11 @@ export const KEPT = {
     ottla: 'The user or connection that has the most [loses a session](share-groups.md#limits).',
     reason: 'One client must not lock out all others.',
   },
+  'schemas-topic': {
+    kafka: '`_schemas` gets the same defaults as any other topic.',
+    ottla: 'Its defaults are one partition, up to three replicas and `cleanup.policy=compact`.',
+    reason: 'A consumer that auto-creates the topic must not break a schema registry.',
+  },
   'share-offsets-in-range': {
     kafka: 'AlterShareGroupOffsets accepts offsets below -1 and beyond the end of the partition.',
     ottla: 'They get OFFSET_OUT_OF_RANGE.',

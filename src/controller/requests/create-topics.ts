@@ -1,5 +1,5 @@
 /** CreateTopics: validates and creates topics (KIP-4, KIP-464, KIP-525). */
-import { METADATA_TOPIC } from '../../base/ids';
+import { METADATA_TOPIC, SCHEMAS_REPLICAS, SCHEMAS_TOPIC } from '../../base/ids';
 import { invariant } from '../../base/invariant';
 import type { PartitionRegistration } from '../../metadata/image/topics';
 import { partitionRecord } from '../../metadata/records/conversion';
@@ -47,7 +47,9 @@ export function createTopics(
   now: RequestNow,
 ): ControllerResult<ResponseDraft<typeof CreateTopics>> {
   const { unique, duplicates } = splitDuplicates(request.topics, ({ name }) => name);
-  const topics = unique.filter(({ name }) => name !== METADATA_TOPIC);
+  const topics = unique
+    .filter(({ name }) => name !== METADATA_TOPIC)
+    .map((topic) => (topic.name === SCHEMAS_TOPIC ? withRegistryDefaults(context, topic) : topic));
   checkPartitionCount(context, topics);
   // A new topic needs at least two records. Finding that out by building them takes much longer.
   if (2 * topics.length > MAX_RECORDS_PER_REQUEST) {
@@ -75,6 +77,22 @@ export function createTopics(
     results.push({ name: METADATA_TOPIC, ...prohibited, configs: [] });
   }
   return { records: request.validateOnly ? [] : records, response: { topics: results } };
+}
+
+/** A consumer often asks for `_schemas` before a registry, which needs one compacted partition. */
+function withRegistryDefaults({ image }: ControllerContext, topic: RequestedTopic): RequestedTopic {
+  const { numPartitions, replicationFactor } = topic;
+  const compaction = { name: 'cleanup.policy', value: 'compact' };
+  const hasPolicy = topic.configs.some(({ name }) => name === compaction.name);
+  const configs = hasPolicy ? topic.configs : [...topic.configs, compaction];
+  if (topic.assignments.length > 0 || image.brokers.size === 0) return { ...topic, configs };
+  const replicas = Math.min(SCHEMAS_REPLICAS, image.brokers.size);
+  return {
+    ...topic,
+    configs,
+    numPartitions: numPartitions === -1 ? 1 : numPartitions,
+    replicationFactor: replicationFactor === -1 ? replicas : replicationFactor,
+  };
 }
 
 function createTopic(

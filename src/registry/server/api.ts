@@ -58,7 +58,8 @@ export class Api {
     const hasBody = method === 'PUT' || (method === 'POST' && path !== '/');
     const result = await this.#run(text.length, async (store) => {
       const body = hasBody ? await inTurns(clock, bodyOf(text)) : {};
-      return handle({ clock, store, schemas: this.#schemas, params, query, body });
+      const call = { clock, store, schemas: this.#schemas, params, query, body };
+      return store.confirmingAbsence(async () => handle(call));
     });
     if (Array.isArray(result) && result.length > 0) return this.#pieces(result);
     return typeof result === 'string' ? result : JSON.stringify(result);

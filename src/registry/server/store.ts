@@ -9,15 +9,13 @@ import {
   isTemporary,
   orError,
 } from '../../admin/cluster-client';
-import { describeConfigs } from '../../admin/configs';
 import { listGroupsUnsorted } from '../../admin/groups';
 import { offsetRanges } from '../../admin/partitions';
-import { createTopics } from '../../admin/topics';
-import type { NodeId, Offset } from '../../base/ids';
+import type { Offset } from '../../base/ids';
 import { inTurns, type Steps } from '../../base/steps';
 import { errorMessage } from '../../base/system-error';
+import { HttpError } from '../../http/types';
 import { clientWallMs, type Platform } from '../../platform/platform';
-import { DescribeCluster } from '../../protocol/apis/describe-cluster';
 import { Fetch } from '../../protocol/apis/fetch';
 import { Produce } from '../../protocol/apis/produce';
 import { ApiError, Errors } from '../../protocol/errors';
@@ -30,6 +28,7 @@ import { type BatchRecord, readRecords } from '../../protocol/records/record';
 import { refusal } from './errors';
 import { isTooComplex } from './requests';
 import { BadRecordError, type Change, isNumber, State } from './state';
+import { checkTopic, createTopic, findLeader, NO_TOPIC } from './topic';
 
 /** Brokers count their producer ids from 0, and never get this far. */
 const FIRST_PRODUCER_ID = 2 ** 52;
@@ -46,7 +45,8 @@ const MAX_FETCH_BYTES = 256 * 1024;
 const MAX_RECORD_BYTES = 4 * 1024 * 1024;
 const MAX_BATCH_BYTES = 32 * 1024 * 1024;
 const SEARCH_STEP_BYTES = 64 * 1024;
-const MAX_REPLICAS = 3;
+/** The leader and one follower, so that the crash of another follower delays no read. */
+const READ_CONFIRMATIONS = 2;
 /** How long a writer that has lost waits until the batch of the winner is replicated. */
 const WINNER_WAIT_MS = 500;
 const PATIENCE_MS = 100;
@@ -88,8 +88,7 @@ const newReplay = (topicId: string | undefined, maxId: number, start = 0): Repla
 /** All methods reject with an HttpError. */
 export class Store {
   #replay = newReplay(undefined, 0);
-  #leader: NodeId = -1;
-  #leaderEpoch = -1;
+  #leadership = NO_TOPIC;
   #lastRead: Promise<unknown> = Promise.resolve();
   /** The read that has not started yet. All who ask now can share it. */
   #nextRead: Promise<void> | undefined;
@@ -124,6 +123,22 @@ export class Store {
         resolve(this.known);
       });
     });
+  }
+
+  /**
+   * Runs `request`. Clients take a 404 as final, so all running replicas must confirm the leader
+   * first. If that is a new one, `request` runs again.
+   */
+  async confirmingAbsence<Result>(request: () => Promise<Result>): Promise<Result> {
+    const before = this.#leadership;
+    try {
+      return await request();
+    } catch (error) {
+      if (!(error instanceof HttpError) || error.status !== 404) throw error;
+      const now = await this.#retry(() => findLeader(this.client, this.topic, Infinity));
+      if (now.topicId === before.topicId && now.leaderEpoch === before.leaderEpoch) throw error;
+      return request();
+    }
   }
 
   async clusterId(): Promise<string | null> {
@@ -208,7 +223,7 @@ export class Store {
     const { client, topic } = this;
     const topicData = [{ name: topic, partitionData: [{ index: 0, records }] }];
     const request = { acks: -1, timeoutMs: client.timeoutMs, topicData };
-    const { responses } = await client.toBroker(this.#leader, Produce, request);
+    const { responses } = await client.toBroker(this.#leadership.leader, Produce, request);
     const result = responses[0]?.partitionResponses[0];
     if (SIZE_ERRORS.includes(result?.errorCode ?? 0)) {
       throw tooLarge(records, `, or raise max.message.bytes of the topic ${topic}`);
@@ -217,18 +232,7 @@ export class Store {
   }
 
   async #create(): Promise<void> {
-    const { client, topic } = this;
-    // A broker that is down counts too. Otherwise the topic would have too few replicas for good.
-    const request = (version: number) => ({
-      includeClusterAuthorizedOperations: false,
-      includeFencedBrokers: version >= 2,
-    });
-    const { brokers } = checked(await client.toAny(DescribeCluster, request), 'the cluster');
-    const replicationFactor = Math.min(MAX_REPLICAS, brokers.length);
-    const settings = new Map([['cleanup.policy', 'compact']]);
-    await createTopics(client, [
-      { topic, partitions: 1, replicationFactor, settings, ifNotExists: true },
-    ]);
+    await createTopic(this.client, this.topic);
     await this.#catchUp();
     if (this.#replay.topicId !== undefined) return;
     throw new ApiError(Errors.UNKNOWN_TOPIC_OR_PARTITION, 'the new topic is not visible');
@@ -246,21 +250,20 @@ export class Store {
   async #read(): Promise<void> {
     const { client, topic } = this;
     const old = this.#replay;
-    const [found] = (await client.metadata([topic])).topics;
-    if (found?.errorCode === Errors.UNKNOWN_TOPIC_OR_PARTITION) {
-      if (old.topicId !== undefined) this.#replay = newReplay(undefined, old.state.maxId);
-      return;
-    }
-    const { topicId, partitions } = checked(found, `topic ${topic}`);
+    const found = await findLeader(client, topic, READ_CONFIRMATIONS);
+    const { topicId, leader, leaderEpoch } = found;
     const isSame = topicId === old.topicId;
-    if (!isSame || partitions.length !== 1) await this.#checkTopic(partitions.length);
-    const { leaderId = -1, leaderEpoch = -1 } = partitions[0] ?? {};
-    if (isSame && leaderEpoch < this.#leaderEpoch) {
+    if (topicId === this.#leadership.topicId && leaderEpoch < this.#leadership.leaderEpoch) {
       throw new ApiError(Errors.FENCED_LEADER_EPOCH, 'a broker has outdated metadata');
     }
-    [this.#leader, this.#leaderEpoch] = [leaderId, leaderEpoch];
+    this.#leadership = found;
+    if (topicId === undefined) {
+      if (!isSame) this.#replay = newReplay(undefined, old.state.maxId);
+      return;
+    }
+    if (!isSame || found.partitions !== 1) await checkTopic(client, topic, this.platform.log);
     // Unlike Fetch, this waits until a new leader knows all that its predecessor acknowledged.
-    const partition = { topic, partition: 0, leader: leaderId, currentLeaderEpoch: leaderEpoch };
+    const partition = { topic, partition: 0, leader, currentLeaderEpoch: leaderEpoch };
     const [{ start = 0, end = 0 } = {}] = (await offsetRanges(client, [partition])).values();
     if (isSame && old.start === start && old.offset <= end && !old.hasGaps) {
       await this.#readTo(end, old);
@@ -270,15 +273,6 @@ export class Store {
     const replay = newReplay(topicId, old.state.maxId, start);
     await this.#readTo(end, replay);
     this.#replay = { ...replay, hasGaps: false };
-  }
-
-  async #checkTopic(partitions: number): Promise<void> {
-    const configs = await describeConfigs(this.client, { type: 'topic', name: this.topic });
-    const policy = configs.find(({ name }) => name === 'cleanup.policy')?.value;
-    if (partitions === 1 && policy === 'compact') return;
-    const problem = `${this.topic} has partitions=${partitions} and cleanup.policy=${policy}`;
-    const fix = 'It needs one partition and cleanup.policy=compact. Change or delete it';
-    throw refusal('storeFailed', `The topic ${problem}. ${fix}.`);
   }
 
   async #readTo(end: Offset, replay: Replay): Promise<void> {
@@ -301,7 +295,7 @@ export class Store {
     const from = { partition: 0, fetchOffset: BigInt(offset), partitionMaxBytes: MAX_FETCH_BYTES };
     const topics = [{ topic, partitions: [from] }];
     const request = { maxWaitMs, minBytes: 1, maxBytes: MAX_FETCH_BYTES, topics };
-    const response = await client.toBroker(this.#leader, Fetch, request);
+    const response = await client.toBroker(this.#leadership.leader, Fetch, request);
     const result = checked(response, `topic ${topic}`).responses[0]?.partitions[0];
     if (result?.errorCode !== Errors.OFFSET_OUT_OF_RANGE) return checked(result, `topic ${topic}`);
     throw new ApiError(Errors.OFFSET_NOT_AVAILABLE, 'the log has changed while it was read');

@@ -95,6 +95,77 @@ test('three writers lose nothing and give no id twice while leaders fail', async
   expect(restarted.lines).toEqual([]);
 });
 
+describe('a node that has missed a change', () => {
+  const settings = { 'broker.session.timeout.ms': '3000', 'broker.heartbeat.interval.ms': '500' };
+  const start = () => BrokerCluster.start({ roles: [NODE, NODE, NODE], settings });
+  const NEW = avro('New');
+
+  /** Registers a schema, and returns the replicas of the topic with its leader first. */
+  async function replicasOf(cluster: BrokerCluster): Promise<[number, number, number]> {
+    const { ask, client } = registryOf(cluster);
+    await cluster.outcome(ask('POST /subjects/old/versions', avro('Old')));
+    const [partition] = await cluster.outcome(partitionsOf(client, '_schemas'));
+    return partition?.replicas as [number, number, number];
+  }
+
+  test.each([
+    ['was the leader', true],
+    ['does not know the topic', false],
+  ])('denies nothing that another node has acknowledged, if it %s', async (_, hasTopic) => {
+    const cluster = await start();
+    const [behind, other] = hasTopic ? await replicasOf(cluster) : [1, 2];
+    const stale = registryOf(cluster, behind);
+    await cluster.outcome(stale.ask('GET /subjects'));
+    // This keeps the node in the state that it has for a moment after it was frozen.
+    cluster.cutOff(behind);
+    await cluster.advance(10_000);
+    const { id, guid } = await cluster.outcome(
+      registryOf(cluster, other).ask('POST /subjects/new/versions', NEW),
+    );
+    const answers = Promise.all([
+      stale.ask(`GET /schemas/ids/${id}`),
+      stale.ask(`GET /schemas/guids/${guid}`),
+      stale.ask('GET /subjects/new/versions/1'),
+      stale.ask('POST /subjects/new', NEW),
+      stale.ask('GET /subjects'),
+      stale.ask('DELETE /config/new'),
+    ]);
+    await cluster.advance(1000);
+    cluster.networks.heal();
+    const subjects = hasTopic ? ['new', 'old'] : ['new'];
+    expect(await cluster.outcome(answers)).toMatchObject([NEW, NEW, NEW, NEW, subjects, 40401]);
+  });
+
+  test('denies nothing if a follower has missed the change too', async () => {
+    const roles = ['broker', 'broker', 'broker', 'controller'];
+    const cluster = await BrokerCluster.start({ roles, settings });
+    const [leader, follower, other] = await replicasOf(cluster);
+    const stale = registryOf(cluster, leader);
+    await cluster.outcome(stale.ask('GET /subjects'));
+    cluster.cutOff(leader);
+    cluster.cutOff(follower);
+    await cluster.advance(10_000);
+    await cluster.outcome(registryOf(cluster, other).ask('POST /subjects/new/versions', NEW));
+    cluster.pause(other);
+    const answer = stale.ask('GET /schemas/ids/2');
+    await cluster.advance(1000);
+    cluster.resume(other);
+    cluster.networks.heal();
+    expect(await cluster.outcome(answer)).toMatchObject(NEW);
+  });
+
+  test('a frozen follower does not delay the lookup of a schema that exists', async () => {
+    const cluster = await start();
+    const [leader, follower] = await replicasOf(cluster);
+    const { ask } = registryOf(cluster, leader);
+    cluster.pause(follower);
+    const answer = jest.fn();
+    void ask('POST /subjects/old', avro('Old')).then(answer);
+    await cluster.advance(500);
+    expect(answer).toHaveBeenCalledWith(expect.objectContaining({ id: 1 }));
+  });
+});
+
 test('compaction revives nothing and frees no id, for a new registry and for one that slept', async () => {
   const settings = { 'log.cleaner.backoff.ms': '1000' };
   const cluster = await BrokerCluster.start({ roles: [NODE], settings });

@@ -1,6 +1,6 @@
 /** What a registry writes to its topic and reads there, and how several registries share it. */
 import { type RunningBroker, startBroker } from '../../../src';
-import { alterConfigs } from '../../../src/admin/configs';
+import { alterConfigs, describeConfigs } from '../../../src/admin/configs';
 import { consume } from '../../../src/admin/consumer';
 import { createTopics, deleteTopic } from '../../../src/admin/topics';
 import { deferred } from '../../../src/base/deferred';
@@ -84,14 +84,26 @@ describe('the topic', () => {
     ]);
   });
 
-  test('is refused with several partitions or without compaction, until that is changed', async () => {
-    await create(2);
-    expect((await first.send('GET', '/subjects')).body).toMatch(/50001.*needs one partition/);
-    await deleteTopic(first.client, topic);
-    await create(1, new Map());
-    expect(await first.ask('POST /subjects/s/versions', A)).toBe(50001);
-    await alterConfigs(first.client, { type: 'topic', name: topic }, COMPACT);
+  test.each([1, 3])('is repaired if it is empty, with %i partitions', async (partitions) => {
+    await create(partitions, new Map());
     expect(await first.ask('POST /subjects/s/versions', A)).toMatchObject({ id: 1 });
+    expect(await second.ask('GET /schemas/ids/1')).toMatchObject(A);
+    const configs = await describeConfigs(first.client, { type: 'topic', name: topic });
+    expect(configs.find(({ name }) => name === 'cleanup.policy')?.value).toBe('compact');
+  });
+
+  test('is refused if it has records and no compaction, until that is changed', async () => {
+    await create(1, new Map());
+    await append(schemaEntry('a', 1));
+    expect((await first.send('GET', '/subjects')).body).toMatch(/50001.*cleanup.policy=compact/);
+    await alterConfigs(first.client, { type: 'topic', name: topic }, COMPACT);
+    expect(await first.ask('POST /subjects/s/versions', A)).toMatchObject({ id: 2 });
+  });
+
+  test('is refused if another partition than the first has records', async () => {
+    await create(2);
+    await broker.produce(topic, [{ key: '{}', value: '{}', partition: 1 }]);
+    expect((await first.send('GET', '/subjects')).body).toMatch(/50001.*needs one partition/);
   });
 
   test('can be deleted and created again, and a running registry repeats no id', async () => {

@@ -2,6 +2,7 @@
 import {
   METADATA_TOPIC,
   OFFSETS_TOPIC,
+  SCHEMAS_TOPIC,
   SHARE_STATE_TOPIC,
   TRANSACTIONS_TOPIC,
 } from '../../../base/ids';
@@ -104,8 +105,11 @@ function newTopic(name: string, services: Services): CoordinatorTopic | ErrorCod
   if (name === TRANSACTIONS_TOPIC) return services.transactions.coordinator.topic;
   if (name === SHARE_STATE_TOPIC) return services.share.coordinator.topic;
   if (name === METADATA_TOPIC) return Errors.UNKNOWN_TOPIC_OR_PARTITION;
+  // The controller has other defaults for the topic of a schema registry.
   const ifSet = (setting: 'num.partitions' | 'default.replication.factor'): number =>
-    settings.isSet(setting) ? settings.get(setting) : DEFAULT_OF_CONTROLLER;
+    settings.isSet(setting) && name !== SCHEMAS_TOPIC
+      ? settings.get(setting)
+      : DEFAULT_OF_CONTROLLER;
   const numPartitions = ifSet('num.partitions');
   const replicationFactor = ifSet('default.replication.factor');
   return { name, numPartitions, replicationFactor, configs: [] };
