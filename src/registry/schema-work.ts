@@ -50,6 +50,10 @@ export class SchemaWork {
     return this.#bySize([source], () => this.#run('print', source, form));
   }
 
+  identify(source: SchemaSource, form: Form) {
+    return this.#bySize([source], () => this.#run('identify', source, form));
+  }
+
   /** Both schemas must have the same format. */
   problemsReading(reader: SchemaSource, writer: SchemaSource, roles: Roles) {
     return this.#bySize([reader, writer], () =>

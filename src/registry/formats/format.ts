@@ -42,9 +42,21 @@ export interface Incompatibility {
   readonly reason: string;
 }
 
+/** What a lookup needs to know about a schema. */
+export interface Identified {
+  /** In the form that was asked for. */
+  readonly text: string;
+  /** Equal for the schemas that a lookup treats as the same. */
+  readonly identity: string;
+  /** Why it cannot be a new schema. A lookup and an import accept it. */
+  readonly flaw?: string | undefined;
+}
+
 /** Each format exports a function `(source: SchemaSource) => Schema`. It throws a SchemaError. */
 export interface Schema {
   print(form: Form): string;
+  /** Without this method, two schemas are the same if `print` gives the same text. */
+  identify?(form: Form): Identified;
   /** Why this schema cannot read all data of `writer`, which has the same format. */
   problemsReading(writer: this, roles: Roles): Incompatibility[];
   /**

@@ -2,6 +2,7 @@
  * Everything that the worker thread does with schemas. Schemas and records come from anybody, so
  * the event loop never looks into one: it uses `SchemaWork`.
  */
+import { createHash } from 'node:crypto';
 import { createContext, Script } from 'node:vm';
 import { NotJsonError } from '../../base/json-tokens';
 import { errorMessage, systemErrorCode } from '../../base/system-error';
@@ -9,6 +10,7 @@ import type { ValueType } from '../../base/value-types';
 import {
   DataError,
   type Form,
+  type Identified,
   type Roles,
   type Schema,
   SchemaError,
@@ -64,6 +66,11 @@ export function withinTime<Result>(work: () => Result): Result {
 const short = (text: string): string =>
   text.length > MAX_SENTENCE_LENGTH ? `${text.slice(0, MAX_SENTENCE_LENGTH)}…` : text;
 
+function limitedText(text: string): string {
+  if (text.length <= MAX_PRINTED_LENGTH) return text;
+  throw new SchemaError(`As it is printed, it has over ${MAX_PRINTED_LENGTH} characters.`);
+}
+
 /** By their sources as JSON. The oldest is first. */
 const cache = new Map<string, Schema>();
 let cachedLength = 0;
@@ -111,9 +118,16 @@ export function decoderOf(source: SchemaSource): (payload: Uint8Array) => Decode
 /** Call them inside `withinTime`. */
 export const JOBS = {
   print(source: SchemaSource, form: Form) {
-    const text = schemaOf(source).print(form);
-    if (text.length <= MAX_PRINTED_LENGTH) return text;
-    throw new SchemaError(`As it is printed, it has over ${MAX_PRINTED_LENGTH} characters.`);
+    return limitedText(schemaOf(source).print(form));
+  },
+
+  /** The identity is a hash, because the registry keeps one for each version. */
+  identify(source: SchemaSource, form: Form): Identified {
+    const schema = schemaOf(source);
+    const found = schema.identify?.(form);
+    const text = limitedText(found?.text ?? schema.print(form));
+    const hash = createHash('sha256').update(found?.identity ?? text);
+    return { text, identity: hash.digest('base64'), flaw: found?.flaw && short(found.flaw) };
   },
 
   problemsReading(reader: SchemaSource, writer: SchemaSource, roles: Roles) {

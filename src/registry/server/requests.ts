@@ -5,11 +5,14 @@ import { HttpError } from '../../http/types';
 import { SCHEMA_TYPES, type SchemaType } from '../formats/format';
 import { MAX_REFERENCES } from '../references';
 import { refusal, unsupported } from './errors';
+import { type Metadata, metadataOf, stringsOf } from './metadata';
 import { type Content, isNumber, isReference, type Scope } from './state';
 
 const MAX_SUBJECT_LENGTH = 4096;
 /** JSON.parse would hold the event loop with a large body that has only tiny values. */
 const MAX_VALUES = 10 * MAX_REFERENCES;
+/** A version that inherits metadata must still have room for its references in MAX_VALUES. */
+const MAX_METADATA_STRINGS = MAX_VALUES / 2;
 /** JSON.stringify would run out of stack. */
 const MAX_LEVELS = 500;
 const SIGNS_PER_STEP = 4096;
@@ -17,9 +20,8 @@ const RESERVED_SUBJECTS = ['__GLOBAL', '__EMPTY'];
 
 /** Fields of schemas and configs, and what they are for. */
 const UNSUPPORTED_FIELDS = {
-  metadata: 'metadata',
-  defaultMetadata: 'metadata',
-  overrideMetadata: 'metadata',
+  defaultMetadata: 'metadata in configs',
+  overrideMetadata: 'metadata in configs',
   ruleSet: 'rules and encryption',
   defaultRuleSet: 'rules and encryption',
   overrideRuleSet: 'rules and encryption',
@@ -103,6 +105,13 @@ function numberIn(body: Body, name: string, absent: number): number {
   throw new HttpError(400, `'${name}' must be a whole number from -1 to 2147483647.`);
 }
 
+function metadataIn(body: Body): Metadata | undefined {
+  const fail = (problem: string) => new HttpError(400, `The metadata is not valid: ${problem}.`);
+  const metadata = metadataOf(body.metadata, fail);
+  if (stringsOf(metadata ?? {}).length <= MAX_METADATA_STRINGS) return metadata;
+  throw fail(`it may have at most ${MAX_METADATA_STRINGS} names and values`);
+}
+
 export function schemaRequestOf(body: Body, normalize: boolean): SchemaRequest {
   const schemaType = (textIn(body, 'schemaType') ?? 'AVRO') as SchemaType;
   if (!SCHEMA_TYPES.includes(schemaType)) {
@@ -118,7 +127,7 @@ export function schemaRequestOf(body: Body, normalize: boolean): SchemaRequest {
   });
   const schema = textIn(body, 'schema') ?? '';
   const [id, version] = [numberIn(body, 'id', -1), numberIn(body, 'version', 0)];
-  return { schemaType, references, schema, id, version, normalize };
+  return { schemaType, references, metadata: metadataIn(body), schema, id, version, normalize };
 }
 
 /** `:.:` is the default context and `:*:` stands for all, which is the same here. */

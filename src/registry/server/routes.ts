@@ -70,6 +70,7 @@ export const ROUTES: Readonly<Record<string, Handler>> = {
     call.store.write((state) =>
       inTurns(call.clock, deleteSubject(state, subjectIn(call), flag(call, 'permanent'))),
     ),
+  'GET /subjects/:subject/metadata': getByMetadata,
   'GET /subjects/:subject/versions': listVersions,
   'POST /subjects/:subject/versions': register,
   'GET /subjects/:subject/versions/:version': getVersion,
@@ -110,7 +111,6 @@ export const ROUTES: Readonly<Record<string, Handler>> = {
   '* /contexts/:context/*': refuse('contexts'),
   '* /dek-registry/*': refuse('encryption'),
   '* /exporters/*': refuse('exporters'),
-  'GET /subjects/:subject/metadata': refuse('metadata'),
   'POST /subjects/:subject/versions/:version/tags': refuse('tags'),
 };
 
@@ -230,6 +230,22 @@ async function getVersion(call: Call) {
   return formatted(call, state, versionIn(state, subject, number, flag(call, 'deleted')));
 }
 
+/** The latest version that has all properties, which are pairs of `key` and `value`. */
+async function getByMetadata(call: Call) {
+  const [subject, state] = [subjectIn(call), await call.store.current()];
+  const values = call.query.getAll('value');
+  const keys = call.query.getAll('key').slice(0, values.length);
+  const wanted = [...new Map(keys.map((key, at) => [key, values[at]]))];
+  const newestFirst = versionsOf(state, subject, flag(call, 'deleted')).reverse();
+  const found = newestFirst.find(
+    ({ metadata }) =>
+      metadata !== undefined &&
+      wanted.every(([key, value]) => metadata.properties?.[key] === value),
+  );
+  if (found !== undefined) return formatted(call, state, found);
+  throw refusal('unknownSchema', `No version of '${subject}' has these properties.`);
+}
+
 async function listReferrers(call: Call) {
   const [subject, number, withDeleted] = [subjectIn(call), numberIn(call), flag(call, 'deleted')];
   const state = await call.store.current();
@@ -255,7 +271,7 @@ async function lookUp(call: Call) {
   const state = await store.current();
   const content = request.schema.trim() && (await schemas.contentOf(state, subject, request));
   const versions = versionsOf(state, subject, withDeleted);
-  const found = content && (await schemas.match(state, versions, content));
+  const found = content && (await schemas.lookUp(state, subject, versions, content));
   if (found) return formatted(call, state, found);
   throw refusal('unknownSchema', `Schema not found in the subject '${subject}'.`);
 }

@@ -1,10 +1,13 @@
 /** The decisions that need parsed schemas: are two the same, and may one follow the other? */
+import { createHash } from 'node:crypto';
+import { isDeepStrictEqual } from 'node:util';
 import { nextTurn } from '../../base/next-turn';
 import type { StepClock } from '../../base/steps';
-import { type Form, SchemaError, type SchemaSource } from '../formats/format';
+import { type Form, type Identified, SchemaError, type SchemaSource } from '../formats/format';
 import { type Reference, sourceOf } from '../references';
 import type { SchemaWork } from '../schema-work';
 import { refusal } from './errors';
+import { comparable, fitsVersion, versionPropertyOf, withVersionProperty } from './metadata';
 import { refuseUnsupported, type SchemaRequest, unsupportedIn } from './requests';
 import {
   type Content,
@@ -27,10 +30,13 @@ const REFERENCES_PER_TURN = 50;
 const MAX_QUOTED_LENGTH = 10_000;
 const [NEW, OLD] = ['the new schema', 'the old schema'];
 
+/** The schema of a request. One whose text the subject already has is not parsed. */
+type Parsed = Content & Partial<Pick<Identified, 'identity' | 'flaw'>>;
+
 /** All methods reject with an HttpError or a SchemaError. */
 export class Schemas {
-  readonly #printedGuids = new WeakMap<Version, string>();
-  readonly #inlinedGuids = new WeakMap<Version, string>();
+  /** So that each version is parsed once. */
+  readonly #keys = new WeakMap<Version, string | undefined>();
 
   constructor(
     private readonly clock: StepClock,
@@ -43,15 +49,10 @@ export class Schemas {
   }
 
   /** The schema of a request as the registry would keep it. */
-  async contentOf(state: State, subject: string, request: SchemaRequest): Promise<Content> {
-    if (request.schema.trim() === '') throw new SchemaError('The schema is empty.');
+  async contentOf(state: State, subject: string, request: SchemaRequest): Promise<Parsed> {
+    const { schemaType, metadata, schema } = request;
+    if (schema.trim() === '') throw new SchemaError('The schema is empty.');
     const normalizes = request.normalize || configOf(state, subject).normalize === true;
-    const form = normalizes ? 'normalized' : 'stored';
-    // Serializers must find their schema, also if only an older registry would have accepted it.
-    const guid = guidOf(request);
-    const isKnown =
-      !normalizes && state.versions(subject).some((old) => isSame(old, request, guid));
-    const schema = isKnown ? request.schema : await this.print(state, request, form);
     let references = request.references.map((reference) => ({
       ...reference,
       version: referenced(state, reference).version,
@@ -60,27 +61,29 @@ export class Schemas {
       const distinct = new Map(references.map((item) => [JSON.stringify(item), item]));
       references = [...distinct.values()].sort(bySubjectAndVersion);
     }
-    return { schemaType: request.schemaType, references, schema };
+    const content = { schemaType, references, metadata, schema };
+    // Serializers must find their schema, also if only an older registry would have accepted it.
+    if (!normalizes && state.versions(subject).some((old) => hasText(old, content))) return content;
+    const source = await this.#sourceOf(state, request);
+    const { text, ...rest } = await this.work.identify(
+      source,
+      normalizes ? 'normalized' : 'stored',
+    );
+    return { ...content, schema: text, ...rest };
   }
 
-  /** The last of `versions` that has this schema. */
-  async match(state: State, versions: readonly Version[], content: Content) {
-    const guid = guidOf(content);
-    const newestFirst = [...versions].reverse();
-    const same = newestFirst.find((stored) => isSame(stored, content, guid));
-    if (same !== undefined) return same;
-    for (const [at, stored] of newestFirst.entries()) {
-      if (at % VERSIONS_PER_TURN === VERSIONS_PER_TURN - 1) await nextTurn(this.clock);
-      if (stored.schemaType !== content.schemaType || unsupportedIn(stored)) continue;
-      // Avro's serializers send a schema with the types of its references in it.
-      const isInlined = content.references.length === 0 && stored.references.length > 0;
-      if ((await this.#guidAs(state, stored, isInlined)) === guid) return stored;
-    }
-    return undefined;
+  /** Without metadata, it also finds a version with the metadata that it would inherit. */
+  async lookUp(state: State, subject: string, versions: readonly Version[], content: Parsed) {
+    const found = await this.#match(state, versions, content);
+    const metadata = state.find(subject, -1)?.metadata;
+    if (found !== undefined || content.metadata !== undefined || metadata === undefined)
+      return found;
+    return this.#match(state, versions, { ...content, metadata });
   }
 
   /** Why the schema may not follow `versions`, in the shape that Confluent's tools print. */
-  async problems(state: State, subject: string, content: Content, versions: readonly Version[]) {
+  async problems(state: State, subject: string, content: Parsed, versions: readonly Version[]) {
+    if (content.flaw !== undefined) throw new SchemaError(content.flaw);
     const level = configOf(state, subject).compatibilityLevel ?? this.defaultLevel;
     const source = await this.#sourceOf(state, content);
     for (const reference of content.references) {
@@ -107,13 +110,19 @@ export class Schemas {
     const isImport = modeOf(state, subject) === 'IMPORT';
     // Without a text, a request means the latest schema.
     const repeats = request.schema.trim() === '' && latest !== undefined && !isImport;
-    const content = repeats ? latest : await this.contentOf(state, subject, request);
-    const candidates = (request.version === -1 ? live.slice(-1) : live).filter(
-      ({ id, version }) =>
-        (request.id === -1 || request.id === id) &&
-        (request.version <= 0 || request.version === version),
+    const { schemaType, references, schema } = repeats ? latest : request;
+    const sent = await this.contentOf(state, subject, {
+      ...request,
+      schemaType,
+      references,
+      schema,
+    });
+    const candidates = (request.version === -1 ? live.slice(-1) : live).filter(({ id, version }) =>
+      request.version > 0
+        ? request.version === version && request.id === id
+        : request.id === -1 || request.id === id,
     );
-    const existing = await this.match(state, candidates, content);
+    const existing = repeats ? undefined : await this.#match(state, candidates, sent);
     if (existing !== undefined) return { changes: [], result: existing };
 
     checkWritable(state, subject);
@@ -124,10 +133,39 @@ export class Schemas {
     // In Confluent's registry, the new version would inherit these.
     refuseUnsupported(configOf(state, subject), `the config of '${subject}'`);
     refuseUnsupported(latest ?? {}, `the latest version of '${subject}'`);
-    const problems = await this.problems(state, subject, content, isImport ? [] : live);
+    if (isImport) return add(state, subject, sent, request);
+
+    const content = { ...sent, metadata: metadataFor(state, subject, request) };
+    if (request.version === 0) {
+      const id = twinOf(state, content)?.id;
+      const versions = live.filter((stored) => id === undefined || stored.id === id);
+      const inherited = await this.#match(state, versions, content);
+      if (inherited !== undefined) return { changes: [], result: inherited };
+    }
+    const problems = await this.problems(state, subject, content, live);
     if (problems.length === 0) return add(state, subject, content, request);
     const problem = `The schema is incompatible with an earlier schema of the subject '${subject}'`;
     throw refusal('incompatible', `${problem}, details: [${problems.join(', ')}]`);
+  }
+
+  /** The last of `versions` that has this text and metadata, or else the last equivalent one. */
+  async #match(state: State, versions: readonly Version[], content: Parsed) {
+    const guid = guidOf(content);
+    const newestFirst = [...versions].reverse();
+    const same = newestFirst.find((stored) => isSame(stored, content, guid));
+    if (same !== undefined || versions.length === 0) return same;
+    const key = await this.#keyOf(state, content);
+    if (key === undefined) return undefined;
+    for (const [at, stored] of newestFirst.entries()) {
+      if (at % VERSIONS_PER_TURN === VERSIONS_PER_TURN - 1) await nextTurn(this.clock);
+      if (stored.schemaType !== content.schemaType || unsupportedIn(stored)) continue;
+      // Avro's serializers send a schema with the types of its references in it.
+      if (content.references.length > 0 && !hasReferences(stored, content)) continue;
+      if (!fitsVersion(content.metadata, stored)) continue;
+      if (!this.#keys.has(stored)) this.#keys.set(stored, await this.#keyOf(state, stored));
+      if (this.#keys.get(stored) === key) return stored;
+    }
+    return undefined;
   }
 
   async #compare(level: string, added: SchemaSource, old: SchemaSource): Promise<string[]> {
@@ -147,20 +185,20 @@ export class Schemas {
     );
   }
 
-  /** Other registries store other texts for the same schema, and some that are invalid here. */
-  async #guidAs(state: State, stored: Version, isInlined: boolean): Promise<string> {
-    const guids = isInlined ? this.#inlinedGuids : this.#printedGuids;
-    const guid =
-      guids.get(stored) ??
-      (await this.print(state, stored, isInlined ? 'resolved' : 'stored').then(
-        (schema) => guidOf({ schema, references: isInlined ? [] : stored.references }),
-        (error: unknown) => {
-          if (error instanceof SchemaError) return stored.guid;
-          throw error;
-        },
-      ));
-    guids.set(stored, guid);
-    return guid;
+  /** Equal for equivalent schemas. Undefined for one that only another registry accepts. */
+  async #keyOf(state: State, content: Parsed): Promise<string | undefined> {
+    try {
+      const identity =
+        content.identity ??
+        (await this.work.identify(await this.#sourceOf(state, content), 'stored')).identity;
+      return createHash('sha256')
+        .update(identity)
+        .update(comparable(content.metadata))
+        .digest('base64');
+    } catch (error) {
+      if (error instanceof SchemaError) return undefined;
+      throw error;
+    }
   }
 
   #sourceOf(state: State, content: Content): Promise<SchemaSource> {
@@ -172,6 +210,22 @@ export class Schemas {
   }
 }
 
+const nextVersion = (state: State, subject: string): number =>
+  (state.subjects.get(subject)?.at(-1)?.version ?? 0) + 1;
+
+/** A new version inherits metadata. It gets `confluent:version` if the request names a version. */
+function metadataFor(state: State, subject: string, request: SchemaRequest) {
+  const metadata = request.metadata ?? state.find(subject, -1)?.metadata;
+  if (request.version === 0 && versionPropertyOf(metadata) === undefined) return metadata;
+  return withVersionProperty(metadata, nextVersion(state, subject));
+}
+
+/** A version of any subject whose id this schema would get. */
+function twinOf(state: State, content: Content): Version | undefined {
+  const guid = guidOf(content);
+  return [...(state.byGuid.get(guid) ?? [])].find((old) => isSame(old, content, guid));
+}
+
 function add(
   state: State,
   subject: string,
@@ -179,17 +233,15 @@ function add(
   request: SchemaRequest,
 ): Decision<NewVersion> {
   const all = state.versions(subject, true);
-  const next = (all.at(-1)?.version ?? 0) + 1;
+  const next = nextVersion(state, subject);
   const version = request.version > 0 ? request.version : next;
   const isImport = request.id >= 0;
   if (version !== next && !isImport) {
     throw new SchemaError(`The next version of '${subject}' is ${next}, not ${version}.`);
   }
-  const guid = guidOf(content);
-  const twin = [...(state.byGuid.get(guid) ?? [])].find((old) => isSame(old, content, guid));
-  const id = isImport ? request.id : (twin?.id ?? state.maxId + 1);
+  const id = isImport ? request.id : (twinOf(state, content)?.id ?? state.maxId + 1);
   const owner = state.byId.first(id);
-  if (owner !== undefined && !isSame(owner, content, guid)) {
+  if (owner !== undefined && !isSame(owner, content, guidOf(content))) {
     throw refusal('notPermitted', `The id ${id} belongs to another schema.`);
   }
   // An import replaces a version, as in Confluent's registry. That must not change other schemas.
@@ -200,8 +252,8 @@ function add(
   if (Math.max(id, version) > MAX_NUMBER || state.length > MAX_STATE_LENGTH) {
     throw refusal('notPermitted', 'The registry has no room for more ids, versions or schemas.');
   }
-  const { schemaType, references, schema } = content;
-  const result = { subject, version, id, schemaType, references, schema };
+  const { schemaType, references, metadata, schema } = content;
+  const result = { subject, version, id, schemaType, references, metadata, schema };
   // A schema that comes back takes the place of its soft-deleted version.
   const replaced = all.filter(
     (old) => old.deleted && old.id === id && old.version < version && !isReferenced(state, old),
@@ -211,10 +263,22 @@ function add(
 
 const isReferenced = (state: State, stored: Version) => state.referrers.has(targetOf(stored));
 
-const isSame = (stored: Version, { schemaType, schema }: Content, guid: string): boolean =>
+const hasReferences = (stored: Version, { references }: Content): boolean =>
+  stored.references.length === references.length &&
+  references.every(({ name, subject, version }, at) => {
+    const other = stored.references[at];
+    return other?.name === name && other.subject === subject && other.version === version;
+  });
+
+const hasText = (stored: Version, content: Content): boolean =>
+  stored.schemaType === content.schemaType &&
+  stored.schema === content.schema &&
+  hasReferences(stored, content);
+
+const isSame = (stored: Version, content: Content, guid: string): boolean =>
   stored.guid === guid &&
-  stored.schemaType === schemaType &&
-  stored.schema === schema &&
+  hasText(stored, content) &&
+  isDeepStrictEqual(stored.metadata, content.metadata) &&
   !unsupportedIn(stored);
 
 const bySubjectAndVersion = (a: Reference, b: Reference): number =>

@@ -6,6 +6,7 @@ import type { Steps } from '../../base/steps';
 import { uuidText } from '../../base/uuid-text';
 import type { SchemaType } from '../formats/format';
 import type { Reference } from '../references';
+import { type Metadata, metadataOf, stringsOf } from './metadata';
 
 export const MODES = ['READWRITE', 'READONLY', 'READONLY_OVERRIDE', 'IMPORT'];
 /** Ids and versions are 32-bit integers. */
@@ -16,14 +17,14 @@ export interface Content {
   readonly schemaType: SchemaType;
   readonly references: readonly Reference[];
   readonly schema: string;
+  readonly metadata?: Metadata | undefined;
 }
 
 export interface NewVersion extends Content {
   readonly subject: string;
   readonly version: number;
   readonly id: number;
-  /** Only other registries write these two. They are kept and shown. */
-  readonly metadata?: unknown;
+  /** Only other registries write it. It is kept and shown. */
   readonly ruleSet?: unknown;
 }
 
@@ -75,13 +76,14 @@ export function scopeChange(
   };
 }
 
-export function guidOf({ schema, references }: Omit<Content, 'schemaType'>): string {
+export function guidOf({ schema, references, metadata }: Content): string {
   const hash = createHash('md5').update(schema);
   const digits = Buffer.alloc(4);
   for (const { name, subject, version } of references) {
     digits.writeInt32BE(version);
     hash.update(name).update(subject).update(digits);
   }
+  if (metadata !== undefined) hash.update(`\x01${stringsOf(metadata).join('')}`);
   return uuidText(hash.digest());
 }
 
@@ -127,7 +129,7 @@ export class State {
   /** By subject. With these two, a delete visits only the versions that it changes. */
   readonly #live = new Map<string, Version[]>();
   readonly #deleted = new Index<string>();
-  /** The characters of all schemas, with their subjects and the names in their references. */
+  /** The characters of all schemas, with their subjects, references and metadata. */
   length = 0;
 
   /** `maxId` is the highest id that has ever been in use. */
@@ -190,7 +192,7 @@ export class State {
   }
 
   #read(subject: string, version: number, value: Fields, ts: number): Version {
-    const { id, schema, metadata, ruleSet } = value;
+    const { id, schema, ruleSet } = value;
     if (!isNumber(id, 0)) throw new BadRecordError('bad id');
     this.maxId = Math.max(this.maxId, id);
     const references = value.references ?? [];
@@ -203,10 +205,11 @@ export class State {
     if (owner !== undefined && owner.schema !== schema) {
       throw new BadRecordError(`another schema has the id ${id}`);
     }
-    const content = { schemaType, references, schema: owner?.schema ?? schema };
+    const metadata = metadataOf(value.metadata, (problem) => new BadRecordError(problem));
+    const content = { schemaType, references, metadata, schema: owner?.schema ?? schema };
     const guid = guidOf(content);
     const deleted = value.deleted === true;
-    return { subject, version, id, guid, ...content, metadata, ruleSet, ts, deleted };
+    return { subject, version, id, guid, ...content, ruleSet, ts, deleted };
   }
 
   #put(subject: string, number: number, added: Version | null): void {
@@ -225,10 +228,10 @@ export class State {
   }
 }
 
-const lengthOf = ({ subject, schema, references }: Version): number =>
+const lengthOf = ({ subject, schema, references, metadata }: Version): number =>
   references.reduce(
     (sum, reference) => sum + reference.name.length + reference.subject.length,
-    subject.length + schema.length,
+    subject.length + schema.length + (metadata ? JSON.stringify(metadata).length : 0),
   );
 
 /** Returns the version that had the number. */

@@ -103,7 +103,7 @@ describe('schemas and versions', () => {
     await register('s', A);
     expect(await register('s', { ...AB, version: 3 })).toBe(42201);
     expect(await register('s', { ...AB, version: 2 })).toMatchObject({ version: 2 });
-    expect(await register('s', { ...A, version: -1 })).toMatchObject({ id: 1, version: 3 });
+    expect(await register('s', { ...A, version: -1 })).toMatchObject({ id: 3, version: 3 });
   });
 
   test('what does not exist or is not valid has its code', async () => {
@@ -167,14 +167,14 @@ describe('schemas and versions', () => {
     const rules = { domainRules: [{ name: 'encrypt', type: 'ENCRYPT' }] };
     const path = '/subjects/s/versions';
     expect(await messageOf(path, { ...A, ruleSet: rules })).toMatch(/not support rules and encr/);
-    expect(await messageOf(path, { ...A, metadata: { properties: { a: '' } } })).toMatch(/metad/);
     expect(await messageOf('/subjects/:.c:s/versions', A)).toMatch(/not support contexts/);
     expect(await messageOf('/contexts/.c/subjects/s', A)).toMatch(/not support contexts/);
     expect(await messageOf('/dek-registry/v1/keks', {})).toMatch(/not support encryption/);
     expect(await ask('PUT /config/s', { alias: 't' })).toBe(42205);
     expect(await ask('PUT /config', { validateNewSchemas: false })).toBe(42205);
     expect(await ask('PUT /config', { defaultRuleSet: rules })).toBe(42205);
-    const empty = { metadata: { tags: {}, properties: null }, ruleSet: { domainRules: [] } };
+    expect(await ask('PUT /config', { defaultMetadata: { properties: { a: '' } } })).toBe(42205);
+    const empty = { metadata: null, ruleSet: { domainRules: [] } };
     expect(await register('s', { ...A, ...empty, references: null })).toMatchObject({ id: 1 });
   });
 });

@@ -48,6 +48,6 @@ test('a lookup ends at the newest version that has the schema', async () => {
   const get = jest.fn();
   Object.defineProperty(older, 'guid', { get });
   const schemas = new Schemas(nodeClock(), {} as SchemaWork, 'NONE');
-  expect(await schemas.match(state, [older, newer], newer)).toBe(newer);
+  expect(await schemas.lookUp(state, 's', [older, newer], newer)).toBe(newer);
   expect(get).not.toHaveBeenCalled();
 });

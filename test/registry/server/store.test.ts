@@ -185,6 +185,7 @@ describe('the replay', () => {
       [{ keytype: 'DELETE_SUBJECT', subject: 'a', magic: 0 }, {}],
       schemaEntry('deep', 2, { metadata: JSON.parse('['.repeat(1000) + ']'.repeat(1000)) }),
       schemaEntry('wide', 2, { metadata: Array(20_000).fill({}) }),
+      schemaEntry('tagged', 2, { metadata: { tags: { a: 'PII' } } }),
       schemaEntry('invalid', 4, { schema: '{' }),
       schemaEntry('thrift', 5, { schemaType: 'THRIFT' }),
       schemaEntry('z', 6),
@@ -194,7 +195,7 @@ describe('the replay', () => {
     expect(await first.ask('GET /schemas/ids/5?format=resolved')).toBe(42201);
     expect(await first.ask('POST /subjects/invalid/versions', A)).toBe(42201);
     expect(first.lines.map(({ offset }) => offset)).toEqual([
-      1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12,
+      1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13,
     ]);
   });
 
@@ -227,7 +228,9 @@ describe('the replay', () => {
 
   test('never meets a record of its own that is too large', async () => {
     await create(1, LARGE);
-    jest.spyOn(first.platform.offload, 'run').mockResolvedValue({ output: 'x'.repeat(4 * MIB) });
+    jest
+      .spyOn(first.platform.offload, 'run')
+      .mockResolvedValue({ output: { text: 'x'.repeat(4 * MIB) } });
     expect(await first.ask('POST /subjects/s/versions', A)).toBe(42209);
     expect(await broker.messages(topic)).toEqual([]);
   });

@@ -1,10 +1,18 @@
 /** The format Avro. */
 import { tableOf, type ValueType } from '../../../base/value-types';
-import { type Form, type Roles, type Schema, SchemaError, type SchemaSource } from '../format';
+import {
+  type Form,
+  type Identified,
+  type Roles,
+  type Schema,
+  SchemaError,
+  type SchemaSource,
+} from '../format';
 import type { Json } from '../json';
 import { problemsReading } from './compatibility';
 import { decode, formOf } from './decode';
 import { encode } from './encode';
+import { identityOf } from './identity';
 import { Parser } from './parse';
 import { print } from './print';
 import { isNamed, type Type } from './types';
@@ -20,6 +28,7 @@ class AvroSchema implements Schema {
   readonly #type: Type;
   readonly #referenced: readonly string[];
   readonly #flaw: string | undefined;
+  readonly #badName: string | undefined;
   #valueType: ValueType | undefined;
 
   constructor(source: SchemaSource) {
@@ -29,16 +38,25 @@ class AvroSchema implements Schema {
     this.#referenced = referenced.filter(isNamed).map(({ name }) => name);
     this.#type = parser.parse(source.text);
     this.#flaw = parser.flaw;
+    this.#badName = parser.badName;
   }
 
   print(form: Form): string {
     if (form === 'resolved') return print(this.#type, [], 'stored');
-    if (this.#flaw !== undefined) throw new SchemaError(this.#flaw);
+    const { text, flaw } = this.identify(form);
+    if (flaw !== undefined) throw new SchemaError(flaw);
+    return text;
+  }
+
+  identify(form: Form): Identified {
+    if (this.#badName !== undefined) throw new SchemaError(this.#badName);
     const text = print(this.#type, this.#referenced, form === 'normalized' ? form : 'stored');
     // This also keeps a text out of the registry that nobody could parse again.
     const again = new AvroSchema({ ...this.#source, text });
-    if (again.#flaw !== undefined) throw new SchemaError(again.#flaw);
-    return form === 'normalized' ? print(again.#type, this.#referenced, 'stored') : text;
+    const flaw = this.#flaw ?? again.#flaw;
+    if (form !== 'normalized') return { text, identity: identityOf(this.#type), flaw };
+    const normalized = print(again.#type, this.#referenced, 'stored');
+    return { text: normalized, identity: identityOf(again.#type), flaw };
   }
 
   problemsReading(writer: this, roles: Roles) {

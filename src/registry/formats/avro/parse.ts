@@ -20,12 +20,16 @@ import {
 const TYPE_KEYS = 'type name namespace doc aliases fields symbols items values size'.split(' ');
 const FIELD_KEYS = 'name type doc default order aliases'.split(' ');
 const STRING_OR_COMMENT = /"[^"\\]*(?:\\.[^"\\]*)*"?|\/\/[^\r\n]*|\/\*.*?(?:\*\/|$)/gs;
+const ASCII_NAME = /^[A-Za-z_]\w*$/;
+const UNICODE_NAME = /^[\p{L}_][\p{L}\p{Nd}_]*$/u;
 const JAVA_DOUBLE = /^[+-]?(NaN|Infinity|(\d+(\.\d*)?|\.\d+)([eE][+-]?\d+)?)$/;
 
 /** A text may use the types of the texts that the parser has read before. */
 export class Parser {
   /** The first bad name or default. Older registries accepted them, so their records exist. */
   flaw: string | undefined;
+  /** The first of the bad names that Confluent's registry refuses in a lookup too. */
+  badName: string | undefined;
   readonly #defined = new Map<string, NamedType>();
   /** Types that are used before their definition ends. It then fills the same object. */
   readonly #awaited = new Map<string, NamedType>();
@@ -77,7 +81,8 @@ export class Parser {
     const [space, where] = [namespaceOf(name), `The ${kind} ${name}`];
     if (PRIMITIVES.includes(name)) throw new SchemaError(`${where} has the name of a primitive.`);
     const aliases = aliasesOf(json, where).map((alias) => fullName(alias, space));
-    this.#checkNames([...name.split('.'), ...aliases.map(shortName)], where);
+    this.#checkNames([shortName(name)], where);
+    this.flaw ??= nameProblem([...name.split('.'), ...aliases.map(shortName)], ASCII_NAME, where);
     const custom = without(json, kind === 'enum' ? [...TYPE_KEYS, 'default'] : TYPE_KEYS);
     const common = { name, custom, doc: textOf(json, 'doc'), aliases: [...new Set(aliases)] };
     if (kind === 'fixed') {
@@ -155,10 +160,8 @@ export class Parser {
   }
 
   #checkNames(names: readonly string[], where: string): void {
-    const bad = names.find((name) => !/^[A-Za-z_]\w*$/.test(name));
-    if (bad === undefined) return;
-    const rule = 'A name has only A to Z, a to z, digits and _, and does not start with a digit.';
-    this.flaw ??= `${where} uses the name ${JSON.stringify(bad)}. ${rule}`;
+    this.flaw ??= nameProblem(names, ASCII_NAME, where);
+    this.badName ??= nameProblem(names, UNICODE_NAME, where);
   }
 
   /** Like Java, it does not look at the symbol of an enum or at the size of a fixed. */
@@ -214,6 +217,13 @@ function aliasesOf(json: JsonObject, where: string): string[] {
   const aliases = json.has('aliases') ? json.get('aliases') : [];
   if (isTexts(aliases)) return [...new Set(aliases)];
   throw new SchemaError(`${where} has "aliases" that are not an array of strings.`);
+}
+
+function nameProblem(names: readonly string[], valid: RegExp, where: string): string | undefined {
+  const bad = names.find((name) => !valid.test(name));
+  if (bad === undefined) return undefined;
+  const rule = 'A name has only A to Z, a to z, digits and _, and does not start with a digit.';
+  return `${where} uses the name ${JSON.stringify(bad)}. ${rule}`;
 }
 
 function refuseRepeated(names: readonly string[], start: string): void {

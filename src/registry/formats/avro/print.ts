@@ -98,7 +98,7 @@ function logicalMembers(type: Type): Member[] {
 }
 
 /** Java reads a number with a point or an exponent as a double, and prints that. */
-function asJava(json: JsonNumber): Json {
+export function asJava(json: JsonNumber): Json {
   if (/^-?\d+$/.test(json.text)) return json.text === '-0' ? new JsonNumber('0') : json;
   return javaDouble(Number(json.text));
 }
