@@ -3,6 +3,8 @@
  * A count of 0 must be certain, so whatever leaves a doubt makes the count unknown.
  */
 import type { Offset, TopicPartition } from '../base/ids';
+import { nextTurn } from '../base/next-turn';
+import { eachInTurns } from '../base/steps';
 import { compilePattern } from '../protocol/patterns';
 import { type ClusterClient, partitionName } from './cluster-client';
 import type { GroupOffset } from './group-offsets';
@@ -118,7 +120,15 @@ async function matchingTopics(client: ClusterClient, members: readonly Member[])
   const patterns = [...new Set(members.flatMap((member) => member.subscribedPattern ?? []))];
   const existing = patterns.length > 0 ? await listTopics(client) : [];
   const names = existing.map(({ topic }) => topic);
-  return patterns.flatMap((pattern) => names.filter(compilePattern(pattern).matches));
+  const { clock } = client.platform;
+  const matching = new Set<string>();
+  // The members choose the patterns, and one match can take milliseconds.
+  for (const source of patterns) {
+    await nextTurn(clock);
+    const { matches } = compilePattern(source);
+    await eachInTurns(clock, names, (name) => matches(name) && matching.add(name));
+  }
+  return matching;
 }
 
 /** The messages in a range of a log. 0 is certain, and a large number can be an upper bound. */

@@ -35,6 +35,20 @@ function scan(records: Omit<RecordIn, 'timestamp'>[], query: Query): Row[] {
 const hex = (digits: string) => Buffer.from(digits.replaceAll(' ', ''), 'hex');
 const offsetsOf = (rows: Row[]) => rows.map(({ offset }) => offset);
 
+test('a long search ignores case, and only its start becomes a RegExp', () => {
+  const search = `${'ä'.repeat(199)}b`;
+  const values = ['ä'.repeat(300), `x${search.toUpperCase()}`, search.slice(1)];
+  const spy = jest.spyOn(RegExp.prototype, 'test');
+  const rows = scan(
+    values.map((value) => ({ key: null, value: Buffer.from(value) })),
+    { search },
+  );
+  const lengths = spy.mock.contexts.map((expression) => (expression as RegExp).source.length);
+  spy.mockRestore();
+  expect(offsetsOf(rows)).toEqual([1]);
+  expect(Math.max(...lengths)).toBeLessThan(500);
+});
+
 describe('filters', () => {
   const records = [
     {

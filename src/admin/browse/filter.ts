@@ -40,7 +40,11 @@ interface Value {
   readonly kind?: ReturnType<typeof kindOfStrings>;
 }
 
+type TextPattern = Pick<RegExp, 'test'>;
+
 const MAX_MARKS = 200;
+/** For each byte of a record, a RegExp can take one step for each of its own letters. */
+const MAX_REGEXP_LETTERS = 16;
 const NULL: Value = { encoding: 'json', text: 'null', at: 0 };
 
 /** For the records of one partition. */
@@ -48,7 +52,7 @@ export class Matcher {
   readonly isFiltering: boolean;
   /** The offsets of the records for which `matches` needed a schema that did not decode them. */
   readonly undecoded: Offset[] = [];
-  readonly #pattern: RegExp | undefined;
+  readonly #pattern: TextPattern | undefined;
   /** The key and the value of the last record, so that each is decoded once. */
   #last: { readonly record: BatchRecord; key?: Content; value?: Content } | undefined;
 
@@ -267,11 +271,18 @@ function merged(marks: Mark[]): Mark[] {
 }
 
 /** Matches the UTF-8 bytes of the text, read as Latin-1. No character of it has a meaning. */
-function patternOf(text: string): RegExp {
+function patternOf(text: string): TextPattern {
+  const letters = [...text];
   const escaped = (form: string) => Buffer.from(form).toString('hex').replace(/../g, '\\x$&');
-  const parts = Array.from(text, (letter) => {
+  const parts = letters.slice(0, MAX_REGEXP_LETTERS).map((letter) => {
     const forms = new Set([letter, letter.toLowerCase(), letter.toUpperCase()].map(escaped));
     return `(?:${[...forms].join('|')})`;
   });
-  return new RegExp(parts.join(''));
+  const start = new RegExp(parts.join(''));
+  if (letters.length <= MAX_REGEXP_LETTERS) return start;
+  const whole = folded(text);
+  return {
+    test: (bytes) =>
+      start.test(bytes) && folded(Buffer.from(bytes, 'latin1').toString()).includes(whole),
+  };
 }

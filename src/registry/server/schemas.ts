@@ -91,7 +91,11 @@ export class Schemas {
     }
     if (level === 'NONE') return [];
     for (const old of versions.slice(level.endsWith('_TRANSITIVE') ? 0 : -1).reverse()) {
-      const messages = await this.#compare(level, source, await this.#sourceOf(state, old));
+      const messages = await this.#sourceOf(state, old)
+        .then((oldSource) => this.#compare(level, source, oldSource))
+        .catch((error: unknown) => {
+          throw error instanceof SchemaError ? notComparable(old, error) : error;
+        });
       if (messages.length === 0) continue;
       const rest = old.schema.length > MAX_QUOTED_LENGTH ? '…' : '';
       return [
@@ -289,6 +293,13 @@ function referenced(state: State, reference: Reference): Version {
   if (found === undefined) throw badReference(reference, 'does not exist');
   return found;
 }
+
+/** Anybody who may write to the topic can store a schema that is not valid. */
+const notComparable = ({ subject, version }: Version, { message }: SchemaError) =>
+  new SchemaError(
+    `The schema cannot be compared with version ${version} of '${subject}'. ${message} ` +
+      'Delete that version, or set the compatibility of the subject to NONE.',
+  );
 
 const badReference = ({ name, subject, version }: Reference, problem: string) =>
   new SchemaError(`The reference '${name}' to version ${version} of '${subject}' ${problem}.`);

@@ -219,7 +219,7 @@ describe('records', () => {
 
   test.each([
     [{ allOf: [{ $ref: '#' }] }, 'refers to itself'],
-    [{ pattern: '(?=a)a++' }, 'Only Java can run'],
+    [{ pattern: '\\p{InGreek}' }, 'only Java can run a Unicode block'],
     [{ ...MODERN, $dynamicRef: '#' }, 'cannot be checked against $dynamicRef'],
   ])('%j cannot check a value, and says so', (schema, message) => {
     expect(() => parse(schema).encode('a')).toThrow(message);

@@ -7,6 +7,7 @@ import { deferred } from '../../../src/base/deferred';
 import { ChannelError } from '../../../src/client/channel';
 import { Produce } from '../../../src/protocol/apis/produce';
 import { buildBatch } from '../../../src/protocol/records/builder';
+import { HOSTILE_PATTERNS } from '../../support/hostile-patterns';
 import { avro, registryOn, type TestRegistry } from './support';
 
 let broker: RunningBroker;
@@ -145,6 +146,18 @@ describe('the replay', () => {
     expect(await first.ask('POST /subjects/ruled/versions', avro('R6', 'a=0'))).toBe(42205);
     expect(await first.ask('POST /subjects/s/versions', avro('R6'))).toMatchObject({ id: 7 });
     expect(first.lines).toEqual([]);
+  });
+
+  test('keeps a hostile schema, and says how its subject can get a new version', async () => {
+    await create();
+    const pattern = HOSTILE_PATTERNS['nested lookaheads'];
+    const schema = JSON.stringify({ patternProperties: { [pattern]: {} } });
+    await append(schemaEntry('s', 1, { schemaType: 'JSON', schema }));
+    const next = { schemaType: 'JSON', schema: '{"properties":{"a":{}}}' };
+    const { body } = await first.send('POST', '/subjects/s/versions', JSON.stringify(next));
+    expect(body).toMatch(/42201.*compared with version 1 of 's'.*Delete that version/);
+    await first.ask('DELETE /subjects/s/versions/1');
+    expect(await first.ask('POST /subjects/s/versions', next)).toMatchObject({ version: 2 });
   });
 
   test('ends a soft delete at its version, and writes one that covers all earlier ones', async () => {

@@ -8,7 +8,8 @@ import { SchemaError } from '../format';
 import { isObject, type Json, JsonNumber, type JsonObject, printJson } from '../json';
 import { rewritten } from '../schema-json';
 import type { Documents } from './documents';
-import { isPattern, Pattern } from './pattern';
+import { Pattern } from './pattern';
+import { parsePattern } from './pattern-syntax';
 
 const TYPES = ['array', 'boolean', 'integer', 'null', 'number', 'object', 'string'] as const;
 export type Type = (typeof TYPES)[number];
@@ -101,10 +102,16 @@ const divisor: Read<Decimal> = (json, path) =>
   number(json, path).unscaled === 0n ? invalid(path, 'more than 0') : number(json, path);
 const type: Read<Type> = (json, path) =>
   TYPES.find((name) => name === json) ?? invalid(path, `one of ${TYPES.join(', ')}`);
-const pattern: Read<Pattern> = (json, path) =>
-  isPattern(text(json, path))
-    ? new Pattern(text(json, path))
-    : invalid(path, 'a regular expression');
+const pattern: Read<Pattern> = (json, path) => {
+  const source = text(json, path);
+  try {
+    parsePattern(source);
+  } catch (error) {
+    if (!(error instanceof SchemaError)) throw error;
+    invalid(path, `a regular expression in Java's syntax, but ${error.message}`);
+  }
+  return new Pattern(source);
+};
 const listOf =
   <T>(read: Read<T>): Read<T[]> =>
   (json, path) =>
@@ -138,7 +145,10 @@ function readersOf(draft: number, schema: Read<Node>): Map<string, Read<unknown>
     required: names,
     properties: byName,
     patternProperties: (json, path) =>
-      [...byName(json, path)].map(([key, child]) => [pattern(key, `${path}/${key}`), child]),
+      [...byName(json, path)].map(([key, child]) => [
+        pattern(key, `${path}/${key.slice(0, 100)}`),
+        child,
+      ]),
     items: (json, path) => (Array.isArray(json) && draft < 2020 ? schemas : schema)(json, path),
     uniqueItems: flag,
     ...(draft < 2020 && { additionalItems: schema }),
