@@ -3,7 +3,8 @@ import { remedyOf } from '../admin/denials';
 import { SCHEMAS_TOPIC } from '../base/ids';
 import { OperatorError } from '../base/operator-error';
 import type { KafkaNode } from '../broker/node';
-import { HttpError, type HttpRequest } from '../http/types';
+import { HttpError, type RequestHead } from '../http/types';
+import type { Caller } from '../registry/server/port';
 import type { AclClient } from '../security/authorizer/authorizer';
 import { ANONYMOUS, type Principal, principalText } from '../security/principal';
 import { Passwords, passwordLogins } from '../security/sasl/passwords';
@@ -11,6 +12,7 @@ import { usesSasl } from '../settings/listeners';
 import type { Settings } from '../settings/settings';
 import { type HttpPortOptions, listenersWithLogin, startedNode } from './options';
 
+const SCHEMAS = { type: 'topic', name: SCHEMAS_TOPIC } as const;
 const CHALLENGE = { 'www-authenticate': 'Basic realm="ottla", charset="UTF-8"' };
 const NO_PASSWORDS =
   'The schema registry would bypass the logins of this broker, because it can only check ' +
@@ -26,10 +28,13 @@ export function requirePasswords(settings: Settings): void {
 /** The result rejects with an HttpError if the client may not do this. */
 export function accessCheck(options: HttpPortOptions) {
   const passwords = new Passwords();
-  return async (request: HttpRequest, operation: 'read' | 'write'): Promise<void> => {
+  return async (request: RequestHead, operation: 'read' | 'write'): Promise<Caller> => {
     const node = decidingNode(options);
     const principal = await authenticate(options, node, passwords, request);
-    checkAcls(node, { principal, clientHost: request.clientHost }, operation);
+    const client = { principal, clientHost: request.clientHost };
+    checkAcls(node, client, operation);
+    const mayRead = node.services.authorizer?.isAllowed(client, 'read', SCHEMAS) ?? true;
+    return { user: principal.name, mayRead };
   };
 }
 
@@ -51,7 +56,7 @@ async function authenticate(
   { platform }: HttpPortOptions,
   node: KafkaNode,
   passwords: Passwords,
-  { headers, clientHost }: HttpRequest,
+  { headers, clientHost, signal }: RequestHead,
 ): Promise<Principal> {
   const logins = loginsOf(node);
   if (logins === undefined) return ANONYMOUS;
@@ -62,23 +67,30 @@ async function authenticate(
     const message = 'This broker has logins. Send one of its users and passwords with HTTP Basic.';
     throw new HttpError(401, message, CHALLENGE);
   }
-  if (await passwords.isRight(node.services, logins, name, password)) return { type: 'User', name };
-  const event = 'a client of the schema registry has a wrong user or password';
+  const attempt = { user: name, clientHost, signal };
+  const isRight = await passwords.isRight(node.services, logins, attempt, password);
+  if (isRight === true) return { type: 'User', name };
+  if (signal.aborted) throw new HttpError(400, 'The client has left.');
+  const event =
+    isRight === false
+      ? 'a client of the schema registry has a wrong user or password'
+      : 'a client of the schema registry tries too many passwords at once';
   platform.log.recurring('warn', event, { clientHost }, clientHost);
   await platform.clock.sleep(node.settings.get('connection.failed.authentication.delay.ms'));
-  throw new HttpError(401, 'The user or the password is wrong.', CHALLENGE);
+  if (isRight === false) throw new HttpError(401, 'The user or the password is wrong.', CHALLENGE);
+  const message = 'Too many passwords wait for their check. Try again.';
+  throw new HttpError(429, message, { 'retry-after': '1' });
 }
 
 /** The registry shows and changes what is in `_schemas`, so the ACLs of that topic apply. */
 function checkAcls(node: KafkaNode, client: AclClient, operation: 'read' | 'write'): void {
   const { authorizer } = node.services;
-  const resource = { type: 'topic', name: SCHEMAS_TOPIC } as const;
-  if (authorizer === undefined || authorizer.isAllowed(client, operation, resource)) return;
-  authorizer.reportDenied(client, operation, resource);
+  if (authorizer === undefined || authorizer.isAllowed(client, operation, SCHEMAS)) return;
+  authorizer.reportDenied(client, operation, SCHEMAS);
   const principal = principalText(client.principal);
   const denial = { resourceType: 'topic', name: SCHEMAS_TOPIC, deniedBy: null } as const;
   const { command } = remedyOf({ ...denial, principal, operation });
-  const remedy = authorizer.denyingAcl(client, operation, resource)
+  const remedy = authorizer.denyingAcl(client, operation, SCHEMAS)
     ? 'An ACL denies it: see `ottla acls list`.'
     : `Add an ACL${command === null ? '.' : `: ${command}`}`;
   const who = `${principal} at ${client.clientHost}`;

@@ -27,6 +27,7 @@ export class PacedSocket extends Duplex {
   #requestBytes = 0;
   /** At least this much of the input is still the body of the latest request. */
   #bodyBytesLeft = 0;
+  #latestRequest: IncomingMessage | undefined;
   #wantsInput = false;
 
   /** `onBytes` learns of all that adds to `heldBytes`. */
@@ -49,14 +50,15 @@ export class PacedSocket extends Duplex {
     return this.#requestBytes + this.writableLength;
   }
 
-  /** Whether the client waits for the server, and not the server for the client. */
+  /** Whether a route works for the client. A client that waits for its login does not count. */
   get isServed(): boolean {
     const [request] = this.requests;
-    return request?.complete === true && this.socket.writableLength === 0;
+    return request?.readableEnded === true && this.socket.writableLength === 0;
   }
 
   onRequest(request: IncomingMessage): void {
     this.requests.add(request);
+    this.#latestRequest = request;
     this.#bodyBytesLeft = Number(request.headers['content-length'] ?? 0) - MAX_PARSED_BYTES;
   }
 
@@ -79,7 +81,14 @@ export class PacedSocket extends Duplex {
   }
 
   override _final(done: () => void): void {
-    this.socket.destroySoon();
+    const close = () => this.socket.destroySoon();
+    // Closing while a refused body still arrives resets the connection, and can lose the response.
+    if (this.#latestRequest?.complete === false) {
+      this.socket.end();
+      this.#latestRequest.once('end', close);
+    } else {
+      close();
+    }
     done();
   }
 

@@ -11,6 +11,7 @@ import { errorMessage } from '../base/system-error';
 import { FileDescriptors } from '../platform/file-descriptors';
 import { nodeClock } from '../platform/node-clock';
 import type { ListeningSocket, Logger } from '../platform/platform';
+import { Bodies } from './bodies';
 import { serveConnections } from './connections';
 import { HttpError, type HttpResponse, jsonResponse, type Mount, type Route } from './types';
 
@@ -19,7 +20,7 @@ const MAX_CONNECTIONS = 1000;
 const SHARE_OF_DESCRIPTORS = 1 / 8;
 /** These limit how long a client may take to send its request. A route may take longer. */
 const TIMEOUTS = { headersTimeout: 60_000, requestTimeout: 300_000 };
-const MAX_HELD_BYTES = 128 * 1024 * 1024;
+const MAX_HELD_BYTES = 64 * 1024 * 1024;
 /** Node's limit of 16 KiB admits thousands of tiny headers, which take far more memory. */
 const MAX_HEADERS = 100;
 
@@ -46,19 +47,21 @@ export async function startHttpServer(options: HttpServerOptions): Promise<Liste
   if (options.isEager) for (const mount of mounts) mount.router = routerOf(mount);
   // Node would itself answer a request without Host or with an unknown Expect, beyond all limits.
   const server = http.createServer({ ...TIMEOUTS, requireHostHeader: false });
-  server.on('checkExpectation', (request, response) => server.emit('request', request, response));
+  // It would also ask for a body (100 Continue) before the client has been admitted.
+  for (const event of ['checkExpectation', 'checkContinue']) {
+    server.on(event, (request, response) => server.emit('request', request, response));
+  }
   server.maxHeadersCount = MAX_HEADERS + 1;
   const maxConnections =
     options.maxConnections ??
     Math.min(MAX_CONNECTIONS, new FileDescriptors().limit * SHARE_OF_DESCRIPTORS);
   const takeTurn = sharedTurns(nodeClock());
   const limits = { maxConnections, maxHeldBytes, takeTurn, log };
+  const bodies = new Bodies();
   serveConnections(server, limits, async (request, response) => {
-    const left = new AbortController();
-    response.once('close', () => left.abort());
     const [path = ''] = String(request.url).split('?', 1);
     const mount = mounts.find(({ prefix }) => `${path}/`.startsWith(`${prefix}/`));
-    const result = await respond(mount, path, request, left.signal).catch((error: unknown) =>
+    const result = await respond(mount, path, response, bodies).catch((error: unknown) =>
       (mount?.errorResponse ?? errorResponse)(failure(error, log), request.headers),
     );
     const headers = { ...mount?.headers, ...result.headers };
@@ -116,27 +119,34 @@ function routerOf({ prefix, routes }: Mount): Router {
 async function respond(
   mount: RoutedMount | undefined,
   path: string,
-  request: http.IncomingMessage,
-  signal: AbortSignal,
+  response: http.ServerResponse,
+  bodies: Bodies,
 ): Promise<HttpResponse> {
+  const { req: request } = response;
+  const { headers, socket } = request;
   checkHeaders(request);
   if (mount === undefined) throw new HttpError(404, `There is no ${path}.`);
-  for (const guard of mount.guards) guard(request.headers);
+  for (const guard of mount.guards) guard(headers);
   const method = request.method === 'HEAD' ? 'GET' : (request.method as Route['method']);
-  const { route, params } = findRoute(mount, method, path);
   if (method === 'GET' && isChunked(request)) throw new HttpError(400, 'A GET can have no body.');
-  const { remoteAddress } = request.socket;
   // Otherwise a client could escape an ACL that denies its address.
-  if (remoteAddress === undefined) throw new HttpError(400, 'The client has left.');
-  const clientHost = plainAddress(remoteAddress);
-  const body = await readBody(request, route.maxBodyBytes ?? 0);
-  const query = new URLSearchParams(String(request.url).slice(path.length));
-  const { headers } = request;
-  return await route.handle({ params, query, headers, body, clientHost, signal }, method, path);
+  if (socket.remoteAddress === undefined) throw new HttpError(400, 'The client has left.');
+  const left = new AbortController();
+  response.once('close', () => left.abort());
+  const head = {
+    query: new URLSearchParams(String(request.url).slice(path.length)),
+    headers,
+    clientHost: plainAddress(socket.remoteAddress),
+    signal: left.signal,
+  };
+  const { route, params } = mount.accept
+    ? { route: await mount.accept(head, method, path), params: {} }
+    : findRoute(mount, method, path);
+  const { maxBodyBytes = 0 } = route;
+  return bodies.use(response, maxBodyBytes, (body) => route.handle({ ...head, params, body }));
 }
 
 function findRoute(mount: RoutedMount, method: Route['method'], path: string) {
-  if (mount.catchAll !== undefined) return { route: mount.catchAll, params: {} };
   mount.router ??= routerOf(mount);
   const found = mount.router.find(method, path);
   if (found === null) throw missingRoute(mount, mount.router, path);
@@ -182,22 +192,6 @@ function missingRoute({ prefix, routes }: Mount, router: Router, path: string): 
   const paths = routes.map((route) => prefix + route.path);
   const meant = closest(path.slice(0, 100), paths);
   return new HttpError(404, `There is no ${path}.${meant && ` Did you mean ${meant}?`}`);
-}
-
-/** Also reads a body that is too large. Many clients see no response while they still send. */
-async function readBody(request: http.IncomingMessage, maxBytes: number): Promise<Buffer> {
-  const chunks: Buffer[] = [];
-  let length = 0;
-  try {
-    for await (const chunk of request as AsyncIterable<Buffer>) {
-      length += chunk.length;
-      if (length <= maxBytes) chunks.push(chunk);
-    }
-  } catch (error) {
-    throw new HttpError(400, `The body is incomplete: ${errorMessage(error)}`);
-  }
-  if (length <= maxBytes) return Buffer.concat(chunks);
-  throw new HttpError(413, `The body has ${length} bytes. Send at most ${maxBytes}.`);
 }
 
 function failure(error: unknown, log: Logger): HttpError {

@@ -9,11 +9,11 @@ export interface Mount {
   readonly routes: readonly Route[];
   /** Every response has them, also an error. */
   readonly headers?: HttpResponse['headers'];
-  /** Takes all requests instead of `routes`, for a module that finds its routes by itself. */
-  readonly catchAll?: {
-    readonly maxBodyBytes: number;
-    handle(request: HttpRequest, method: string, path: string): Promise<HttpResponse>;
-  };
+  /**
+   * Takes all requests instead of `routes`, for a module that finds its routes by itself. It runs
+   * before the body is read, so it can check a login. Rejects with an HttpError to refuse a request.
+   */
+  accept?(request: RequestHead, method: string, path: string): Promise<Handler>;
   /** For an API that prescribes the shape of its errors. */
   errorResponse?(error: HttpError, headers: RequestHeaders): HttpResponse;
 }
@@ -34,6 +34,11 @@ export interface Route {
   /** Throws an HttpError if it cannot do what was asked. Any other error counts as a bug. */
   handle(request: HttpRequest): HttpResponse | Promise<HttpResponse>;
 }
+
+export type Handler = Pick<Route, 'maxBodyBytes' | 'handle'>;
+
+/** What is known of a request before its body is read. */
+export type RequestHead = Omit<HttpRequest, 'params' | 'body'>;
 
 export interface HttpRequest {
   /** The parts of the path that the route has named. */

@@ -1,10 +1,15 @@
 /** Who may use the schema registry of a node. */
 import crypto from 'node:crypto';
+import { once } from 'node:events';
+import { connect } from 'node:net';
 import { type StartBrokerOptions, startBroker } from '../../src';
 import { type Acl, createAcls } from '../../src/admin/acls';
 import { deletePassword, setPassword } from '../../src/admin/users';
+import { deferred } from '../../src/base/deferred';
 import type { Authorizer } from '../../src/security/authorizer/authorizer';
+import { Passwords } from '../../src/security/sasl/passwords';
 import { Session } from '../../src/server/session';
+import { eventually } from '../support/eventually';
 import { adminOf, basic, callRegistry, STANDARD_AUTHORIZER } from './registry';
 
 const opened: (() => unknown)[] = [];
@@ -44,6 +49,52 @@ test('a wrong password waits for its refusal, and delays no other client', async
   const { read } = await start({ users: { alice: 'a' }, settings });
   const wrong = read(basic('alice:b'));
   expect((await Promise.race([wrong, read(basic('alice:a'))])).status).toBe(200);
+});
+
+test.each([
+  ['no login', {}, 401],
+  ['a wrong password', basic('alice:b'), 401],
+  [
+    'a wrong password, and waits for 100 Continue',
+    { ...basic('alice:b'), expect: '100-continue' },
+    401,
+  ],
+  ['no ACL', basic('bob:b'), 403],
+])('a client that has %s is refused before it sends its body', async (_, headers, status) => {
+  const settings = { ...STANDARD_AUTHORIZER, 'super.users': 'User:alice' };
+  const { broker } = await start({ users: { alice: 'a', bob: 'b' }, settings });
+  const socket = connect(Number(new URL(String(broker.registryUrl)).port), '127.0.0.1');
+  opened.push(() => socket.destroy());
+  const lines = Object.entries({ host: 'localhost', 'content-length': 2_000_000, ...headers });
+  socket.write(
+    `PUT /config HTTP/1.1\r\n${lines.map((line) => `${line.join(': ')}\r\n`).join('')}\r\n`,
+  );
+  expect(String(await once(socket, 'data'))).toContain(`HTTP/1.1 ${status}`);
+});
+
+test('wrong passwords get 429 when too many wait, and delay another user by one hash', async () => {
+  const mechanism = 'SCRAM-SHA-512';
+  const { admin, read } = await start({
+    users: ['admin'],
+    settings: { 'sasl.enabled.mechanisms': mechanism },
+  });
+  for (const user of ['alice', 'bob'])
+    await setPassword(admin, user, { mechanism, password: user });
+  const { pbkdf2 } = crypto;
+  const mayHash = deferred();
+  const hashes = jest.spyOn(crypto, 'pbkdf2').mockImplementation((...args) => {
+    void mayHash.promise.then(() => pbkdf2(...args));
+  });
+  const checks = jest.spyOn(Passwords.prototype, 'isRight');
+  const wrong = Array.from({ length: 40 }, (_, at) => read(basic(`bob:${at}`)));
+  await eventually(() => checks.mock.calls.length === 40);
+  const right = read(basic('alice:alice'));
+  await eventually(() => checks.mock.calls.length === 41);
+  mayHash.resolve();
+  expect((await right).status).toBe(200);
+  const statuses = (await Promise.all(wrong)).map(({ status }) => status).sort();
+  expect(statuses).toEqual([...Array(33).fill(401), ...Array(7).fill(429)]);
+  expect(hashes.mock.calls[1]?.[0]).toBe('alice');
 });
 
 test('a password of SCRAM is hashed once, and stops working when it is changed or deleted', async () => {
@@ -102,6 +153,43 @@ test('reading and changing need the ACLs of _schemas, for that user and address'
   expect((await write(bob)).status).toBe(200);
   await add('write', '127.0.0.1', 'deny');
   expect((await write(bob)).body.message).toContain('An ACL denies it');
+});
+
+test('a user with only Write can register, but no response shows it a stored schema', async () => {
+  const settings = { ...STANDARD_AUTHORIZER, 'super.users': 'User:admin' };
+  const { broker, admin } = await start({ users: { admin: 'a', bob: 'b' }, settings });
+  const topic = { resourceType: 'topic', name: '_schemas', patternType: 'literal' } as const;
+  await createAcls(admin, [
+    { ...topic, principal: 'User:bob', operation: 'write', host: '*', permission: 'allow' },
+  ]);
+  const as = (login: string) => (request: string, body?: object) =>
+    callRegistry(broker, request, body, basic(login));
+  const [owner, bob] = [as('admin:a'), as('bob:b')];
+  const record = (name: string, field: string, type: string) => ({
+    schema: JSON.stringify({ type: 'record', name, fields: [{ name: field, type }] }),
+  });
+  const references = [{ name: 'R', subject: 'r', version: 1 }];
+  await owner('POST /subjects/r/versions', record('R', 'secret', 'int'));
+  await owner('POST /subjects/secret/versions', { ...record('S', 'r', 'R'), references });
+
+  const own = { ...record('Own', 'r', 'R'), references };
+  const responses = [
+    await bob('POST /subjects/r/versions', {}),
+    await bob('POST /subjects/r/versions', { schema: ' ', version: 2 }),
+    await bob('POST /subjects/r/versions', record('R', 'secret', 'string')),
+    await bob('POST /subjects/own/versions?format=resolved', own),
+    await bob('DELETE /subjects/r'),
+    await bob('PUT /mode', { mode: 'IMPORT' }),
+  ];
+  expect(JSON.stringify(responses)).not.toContain('secret');
+  const results = responses.map(({ body }) => body.error_code ?? body);
+  expect(results).toEqual([403, 403, 40901, { id: 3 }, 42206, 42205]);
+  expect(responses[2]?.body.message).toMatch(/incompatible.*Read on the topic _schemas/);
+
+  await owner('PUT /config/r', { compatibility: 'FULL' });
+  expect((await bob('PUT /config/r', { normalize: true })).body).toEqual({ normalize: true });
+  expect((await bob('DELETE /config/r')).body).toEqual({});
+  expect((await owner('POST /subjects/r/versions', {})).body.schema).toContain('secret');
 });
 
 test('without logins, the ACLs of ANONYMOUS apply, whoever the client claims to be', async () => {

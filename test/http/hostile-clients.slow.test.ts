@@ -16,6 +16,7 @@ const LARGE = Buffer.alloc(16 * MIB);
 
 let release = deferred();
 let started = 0;
+let left = 0;
 async function* pieces() {
   yield 'piece';
 }
@@ -23,6 +24,17 @@ const ROUTES: Route[] = [
   { method: 'GET', path: '/small', handle: () => jsonResponse('1') },
   { method: 'GET', path: '/large', handle: () => ({ status: 200, headers: {}, body: LARGE }) },
   { method: 'PUT', path: '/body', maxBodyBytes: 16 * MIB, handle: () => jsonResponse('1') },
+  {
+    method: 'PUT',
+    path: '/slow',
+    maxBodyBytes: 8 * MIB,
+    async handle({ signal }) {
+      started++;
+      signal.addEventListener('abort', () => left++);
+      await release.promise;
+      return jsonResponse('1');
+    },
+  },
   {
     method: 'GET',
     path: '/shared',
@@ -37,7 +49,7 @@ const ROUTES: Route[] = [
 let server: ListeningSocket;
 const sockets: Socket[] = [];
 beforeEach(async () => {
-  [release, started] = [deferred(), 0];
+  [release, started, left] = [deferred(), 0, 0];
   const mounts = [{ prefix: '', guards: [], routes: ROUTES }];
   const options = { host: '127.0.0.1', port: 0, mounts, log: silentLogger, maxHeldBytes: MIB };
   server = await startHttpServer(options);
@@ -186,6 +198,47 @@ test('of the clients that never finish large bodies, only one keeps its connecti
   await Promise.race(texts);
   for (const client of clients) client.write('a');
   expect((await Promise.all(texts)).filter((text) => text.includes('200 OK'))).toHaveLength(1);
+});
+
+const put = (path: string, length: number, headers = '') =>
+  head(`PUT ${path}`, `Content-Length: ${length}\r\nConnection: close\r\n${headers}`);
+
+async function responseTo(text: string): Promise<string> {
+  const [client] = (await open(1)) as [Socket];
+  client.write(text);
+  return rest(client);
+}
+
+test('large bodies count until their routes end, and leave room for small ones', async () => {
+  for (const count of [1, 2]) {
+    const [client] = (await open(1)) as [Socket];
+    client.write(put('/slow', 8 * MIB) + 'a'.repeat(8 * MIB));
+    await eventually(() => started === count);
+    client.destroy();
+    await eventually(() => left === count);
+  }
+  const large = put('/body', MIB) + 'a'.repeat(MIB);
+  const chunked = `${head('PUT /body', CHUNKED)}100000\r\n${'a'.repeat(MIB)}\r\n0\r\n\r\n`;
+  for (const text of [large, chunked, put('/body', MIB)]) {
+    expect(await responseTo(text)).toContain('HTTP/1.1 429');
+  }
+  expect(await responseTo(`${put('/body', 1)}a`)).toContain('200 OK');
+  release.resolve();
+  expect(await responseTo(large)).toContain('200 OK');
+});
+
+test('a client that is refused can finish its body, so it does not lose the response', async () => {
+  const socket = connect({ port: server.port, host: '127.0.0.1', allowHalfOpen: true });
+  sockets.push(socket.on('error', () => undefined));
+  socket.write(put('/missing', LARGE.length));
+  expect(String(await once(socket, 'data'))).toContain('HTTP/1.1 404');
+  expect(await new Promise((resolve) => socket.write(LARGE, resolve))).toBeFalsy();
+});
+
+test('a client is asked for its body only if a route takes it', async () => {
+  const expecting = 'Expect: 100-continue\r\n';
+  expect(await responseTo(put('/missing', 1, expecting))).toMatch(/^HTTP.1.1 404/);
+  expect(await responseTo(`${put('/body', 1, expecting)}a`)).toMatch(/^HTTP.1.1 100.*200 OK/s);
 });
 
 test.each([

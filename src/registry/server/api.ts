@@ -8,7 +8,7 @@ import { HttpError } from '../../http/types';
 import type { Platform } from '../../platform/platform';
 import { SchemaError } from '../formats/format';
 import { SchemaWork } from '../schema-work';
-import { refusal } from './errors';
+import { refusal, withoutDetails } from './errors';
 import { bodyOf } from './requests';
 import { ROUTES } from './routes';
 import { Schemas } from './schemas';
@@ -52,15 +52,15 @@ export class Api {
   }
 
   /** Resolves with the body of a response with status 200. Rejects with an HttpError. */
-  async handle(method: string, path: string, query: URLSearchParams, text: string) {
+  async handle(method: string, path: string, query: URLSearchParams, text: string, mayRead = true) {
     const { handle, params } = routeOf(method, path);
     const { clock } = this.options.platform;
     const hasBody = method === 'PUT' || (method === 'POST' && path !== '/');
     const result = await this.#run(text.length, async (store) => {
       const body = hasBody ? await inTurns(clock, bodyOf(text)) : {};
-      const call = { clock, store, schemas: this.#schemas, params, query, body };
+      const call = { clock, store, schemas: this.#schemas, params, query, body, mayRead };
       return store.confirmingAbsence(async () => handle(call));
-    });
+    }).catch((error: unknown) => Promise.reject(mayRead ? error : withoutDetails(error)));
     if (Array.isArray(result) && result.length > 0) return this.#pieces(result);
     return typeof result === 'string' ? result : JSON.stringify(result);
   }

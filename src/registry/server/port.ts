@@ -3,9 +3,9 @@ import { isLoopback } from '../../base/addresses';
 import { startHttpServer } from '../../http/server';
 import {
   type Guard,
+  type Handler,
   HttpError,
-  type HttpRequest,
-  type HttpResponse,
+  type RequestHead,
   type RequestHeaders,
 } from '../../http/types';
 import { hostAndPort, isWildcardAddress } from '../../settings/listeners';
@@ -28,8 +28,16 @@ export interface RegistryOptions extends Lazy.ApiOptions {
   readonly host: string;
   /** 0 chooses a free port. */
   readonly port: number;
-  /** Runs before each request over HTTP. Rejects with an HttpError to refuse it. */
-  readonly authorize?: (request: HttpRequest, access: 'read' | 'write') => Promise<void>;
+  /** Runs before the body of each request over HTTP is read. Rejects with an HttpError to refuse. */
+  readonly authorize?: (request: RequestHead, access: 'read' | 'write') => Promise<Caller>;
+}
+
+/** A client that `authorize` has admitted. */
+export interface Caller {
+  /** `ANONYMOUS` without logins. */
+  readonly user: string;
+  /** If not, the responses to its changes show nothing that the registry has stored. */
+  readonly mayRead: boolean;
 }
 
 export interface RegistryPort {
@@ -54,15 +62,20 @@ export async function openRegistry(options: RegistryOptions): Promise<RegistryPo
     return api;
   }
 
-  async function handle(request: HttpRequest, method: string, path: string): Promise<HttpResponse> {
-    const { query, headers, body } = request;
+  async function accept(request: RequestHead, method: string, path: string): Promise<Handler> {
+    const { query, headers } = request;
     const reads = method === 'GET' || (method === 'POST' && QUESTIONS.test(path));
-    await authorize?.(request, reads ? 'read' : 'write');
+    const caller = await authorize?.(request, reads ? 'read' : 'write');
     const type = acceptedType(headers);
     if (type === undefined) throw new HttpError(406, `Accept ${MEDIA_TYPES.join(' or ')}.`);
     if (method === 'POST' || method === 'PUT') checkContentType(headers);
-    const answered = await load().handle(method, path, query, textOf(body));
-    return { status: 200, headers: { 'content-type': type }, body: answered };
+    return {
+      maxBodyBytes: MAX_BODY_BYTES,
+      async handle({ body }) {
+        const answered = await load().handle(method, path, query, textOf(body), caller?.mayRead);
+        return { status: 200, headers: { 'content-type': type }, body: answered };
+      },
+    };
   }
 
   const send: Send = async (method, url, body = '') => {
@@ -90,7 +103,7 @@ export async function openRegistry(options: RegistryOptions): Promise<RegistryPo
     prefix: '',
     guards: [refuseWebPages(isLoopback(host))],
     routes: [],
-    catchAll: { maxBodyBytes: MAX_BODY_BYTES, handle },
+    accept,
     headers: { 'x-content-type-options': 'nosniff' },
     errorResponse,
   };

@@ -41,6 +41,8 @@ export interface Call {
   readonly params: Readonly<Record<string, string | undefined>>;
   readonly query: URLSearchParams;
   readonly body: Body;
+  /** False for a client that may only make changes. */
+  readonly mayRead: boolean;
 }
 
 /** A string is sent as it is, and anything else as JSON. */
@@ -256,11 +258,19 @@ async function listReferrers(call: Call) {
 
 async function register(call: Call) {
   const [request, subject] = [requestIn(call), valid(subjectIn(call))];
-  const { store, schemas } = call;
+  const { store, schemas, mayRead } = call;
+  if (!mayRead && request.schema.trim() === '') {
+    throw new HttpError(
+      403,
+      'Send a schema. Using the latest one needs Read on the topic _schemas.',
+    );
+  }
   const decide = (state: State) => schemas.register(state, subject, request);
   // Changes wait for each other. So a schema that is known, or is refused after 10 s, stays out.
   const { changes, result } = await decide(await store.current());
   const stored = changes.length === 0 ? result : await store.write<NewVersion>(decide);
+  // The rest can show other schemas, for example the references with `format=resolved`.
+  if (!mayRead) return { id: stored.id };
   const { subject: _, ...answer } = await formatted(call, store.known, stored);
   return { guid: guidOf(stored), ...answer };
 }
@@ -308,9 +318,10 @@ async function getConfig(call: Call) {
   throw refusal('noConfig', `The subject '${scope}' has no compatibility level of its own.`);
 }
 
-function putConfig(call: Call) {
+async function putConfig(call: Call) {
   const scope = valid(scopeIn(call));
-  return call.store.write((state) => updateConfig(state, scope, call.body));
+  const config = await call.store.write((state) => updateConfig(state, scope, call.body));
+  return call.mayRead ? config : call.body;
 }
 
 function deleteConfig(call: Call) {
@@ -319,7 +330,7 @@ function deleteConfig(call: Call) {
     if (scope !== null && !state.configs.has(scope)) throw unknownSubject(scope);
     checkWritable(state, scope);
     const changes = state.configs.has(scope) ? [scopeChange('CONFIG', scope, null)] : [];
-    return { changes, result: shownConfig(call, state, scope) };
+    return { changes, result: call.mayRead ? shownConfig(call, state, scope) : {} };
   });
 }
 

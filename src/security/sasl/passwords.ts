@@ -4,6 +4,7 @@ import { type ScramCredential, scramKey } from '../../metadata/image/access';
 import type { MetadataImage } from '../../metadata/image/image';
 import { hashPassword } from '../../platform/password-hash';
 import type { Settings } from '../../settings/settings';
+import { type LoginAttempt, PasswordQueue } from './password-queue';
 import { isPlainPassword } from './plain';
 import {
   MIN_ITERATIONS,
@@ -33,15 +34,16 @@ export function passwordLogins(settings: Settings, listeners: readonly string[])
 export class Passwords {
   /** A digest of the password that has matched. A changed password is another credential. */
   readonly #matched = new WeakMap<ScramCredential, Buffer>();
-  /** One hash at a time, because the threads that compute them also write the logs to disk. */
-  #hashing: Promise<unknown> = Promise.resolve();
+  readonly #queue = new PasswordQueue();
 
+  /** Resolves with undefined if too many checks wait, or if the client has left. */
   async isRight(
     { settings, image }: { readonly settings: Settings; image(): MetadataImage },
     logins: readonly PasswordLogin[],
-    user: string,
+    attempt: LoginAttempt,
     password: string,
-  ): Promise<boolean> {
+  ): Promise<boolean | undefined> {
+    const { user } = attempt;
     const isPlain = ({ listener, mechanism }: PasswordLogin) =>
       mechanism === 'PLAIN' &&
       isPlainPassword(listener, settings.ofListener(listener).ofMechanism('PLAIN'), user, password);
@@ -58,15 +60,16 @@ export class Passwords {
       );
     for (const { scram, credential } of stored) {
       if (hasMatched()) return true;
-      const hashed = this.#hashing.then(() => this.#match(scram, credential, password));
-      this.#hashing = Promise.allSettled([hashed]);
-      await hashed;
+      // Once the right password is known, its digest also tells that another one is wrong.
+      if (this.#matched.has(credential)) continue;
+      const id = digestOf(credential, password).toString('base64');
+      const match = () => this.#match(scram, credential, password);
+      if (!(await this.#queue.add(id, attempt, match))) return undefined;
     }
     return hasMatched();
   }
 
   async #match(scram: ScramMechanism, credential: ScramCredential, password: string) {
-    // Once the right password is known, its digest also tells that another one is wrong.
     if (this.#matched.has(credential)) return;
     const { user, salt, iterations, storedKey } = credential;
     const salted = await hashPassword(password, credential, scram);

@@ -11,7 +11,9 @@ beforeAll(async () => {
   // No request of this file gets as far as a broker.
   registry = await registryOn('nowhere:9092', {
     async authorize({ headers: { authorization } }, access) {
-      if (authorization === undefined || authorization === access) return;
+      if (authorization === undefined || authorization === access) {
+        return { user: 'alice', mayRead: true };
+      }
       throw new HttpError(401, `No ${access}.`, { 'www-authenticate': 'Basic' });
     },
   });
