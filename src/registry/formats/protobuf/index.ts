@@ -5,6 +5,7 @@ import type { ValueType } from '../../../base/value-types';
 import {
   DataError,
   type Form,
+  type Identified,
   type Roles,
   type Schema,
   SchemaError,
@@ -54,7 +55,7 @@ function fileOf(text: string, namesWith: (file: File) => Names): File {
       registry ??= registryOf(namesWith(parseText(textOfDescriptor(proto))));
       return registry;
     };
-    return parseText(textOfDescriptor(proto, lazyRegistry));
+    return { ...parseText(textOfDescriptor(proto, lazyRegistry)), refusal: undefined };
   } catch (error) {
     const reason = (error as Error).message.replace(/^At line.*?, the|\.$/g, '').trim();
     throw new SchemaError(`The schema is neither a .proto file nor a valid descriptor: ${reason}.`);
@@ -90,6 +91,12 @@ class ProtobufSchema implements Schema {
     this.#registry ??= registryOf(this.names);
     const proto = descriptorOf(OWN_PATH, this.names, this.#registry);
     return Buffer.from(toBinary(FileDescriptorProtoSchema, proto)).toString('base64');
+  }
+
+  identify(form: Form): Identified {
+    if (this.file.refusal !== undefined) throw new SchemaError(this.file.refusal);
+    const text = this.print(form);
+    return { text, identity: text };
   }
 
   problemsReading(writer: this, roles: Roles) {

@@ -26,7 +26,7 @@ export function unquote(literal: string): Buffer {
 function unescaped(sequence: string): string {
   const letter = sequence.charAt(1);
   if (/[0-7]/.test(letter)) return String.fromCharCode(Number.parseInt(sequence.slice(1), 8));
-  if (!/[xu]/i.test(letter)) return CHARACTERS[LETTERS.indexOf(letter)] ?? letter;
+  if (!/^\\(x|u.)/i.test(sequence)) return CHARACTERS[LETTERS.indexOf(letter)] ?? letter;
   const codes = sequence.slice(2).split('\\u');
   const characters = codes.map((digits) => {
     const code = Number.parseInt(digits, 16);

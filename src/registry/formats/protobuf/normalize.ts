@@ -76,7 +76,8 @@ function normalizeBlock(block: Block, names: Names): Block {
 /** All parts of a known custom option become one value: `(a).b = 1` is `(p.a) = { b: 1 }`. */
 export function normalizeOptions(options: readonly Option[], user: Block, names: Names): Option[] {
   function normalizeValue(value: Value): Value {
-    if (typeof value === 'string') return plainNumber(value);
+    // Confluent's clients cannot parse a plus sign in an exponent.
+    if (typeof value === 'string') return plainNumber(value).replace(/^([-\d.]+e)\+/, '$1');
     if (Array.isArray(value)) return value.map(normalizeValue);
     const entries = [...value].flatMap(([key, item]): [string, Value][] => {
       const [first, second] = [item].flat();

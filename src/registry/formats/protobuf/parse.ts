@@ -1,6 +1,9 @@
 /**
  * Reads the text of proto2 and proto3. Like Confluent's registry, it checks little more than the
  * grammar: it accepts unknown options, names with hyphens, and fields with the same number.
+ *
+ * That registry parses with Square's Wire, which refuses some files that protoc accepts. This parser
+ * reads those too, because descriptors and stored schemas need that, and sets `refusal`.
  */
 import { limitedName, SchemaError } from '../format';
 import { plainNumber, quote, unquote } from './literals';
@@ -13,6 +16,7 @@ import {
   MAX_INT32,
   maxOf,
   type Option,
+  optionOf,
   type Range,
   SCALAR,
   type Value,
@@ -26,12 +30,35 @@ const MAX_RANGES_WITH_OPTIONS = 16;
 const GAP = /\s+|\/\/[^\n]*|\/\*.*?\*\//sy;
 const TOKEN =
   /[\w.-]+(?:(?<=[\d.]e)\+\d+)?|"[^"\\]*(?:\\.[^"\\]*)*"|'[^'\\]*(?:\\.[^'\\]*)*'|.|$/isy;
+const BLOCK_COMMENT = /[ \t]*\/\*.*?\*\/[ \t]*/sy;
 const WORD = /^[\w.-]/;
 const STRING = /^["']./s;
 const INNER_KINDS: Partial<Record<Block['kind'], readonly Block['kind'][]>> = {
   file: ['message', 'enum', 'extend', 'service'],
   message: ['message', 'enum', 'extend', 'oneof'],
   service: ['rpc'],
+};
+
+/** What Wire refuses, and what to do about it. */
+const REFUSED = {
+  byteOrderMark: 'a byte order mark. Save the file as UTF-8 without one',
+  trailingComment:
+    'anything after a /* comment */ on this line, even the CR of a CRLF. Use // for the comment',
+  emptyComment: 'an empty comment at the end of the file. Add a line break',
+  gapInName: 'white space or a comment inside a name. Remove it',
+  gapInNumber: 'white space or a comment after a minus sign. Remove it',
+  plus: 'a plus sign in an exponent. Remove it',
+  hex: 'a hexadecimal number here. Use a decimal one',
+  extensionAfterField: 'an extension after a field in the name of an option. Set it in { braces }',
+  angleBrackets: 'angle brackets in an option. Use braces',
+  listWithoutColon: 'a list directly after its name. Add a colon',
+  typeUrl: 'a type URL in an option. Set type_url and value instead',
+  emptyStatement: 'an extra semicolon in a oneof. Remove it',
+  group: 'a group with anything but plain fields. Use a message',
+  quotedDefault: 'a default that is not a single word, except for a string. Remove the default',
+  scalarArgument: 'a scalar type in an rpc. Use a message',
+  keywordAsType: 'map and group as names of types. Use the full name of the type',
+  secondService: 'a second service with the same name. Rename it',
 };
 
 export const parseText = (text: string): File => new Parser(text).file();
@@ -54,6 +81,8 @@ class Parser {
   #token = '';
   #at = 0;
   #depth = 0;
+  #isInGroup = false;
+  readonly #services = new Set<string>();
 
   constructor(private readonly text: string) {}
 
@@ -63,16 +92,24 @@ class Parser {
     if (this.#token === 'edition') this.#fail('proto2 or proto3, as editions are not supported');
     if (this.#skip('syntax')) {
       this.#expect('=');
-      file.syntax = this.#take(/^["']proto[23]["']$/, '"proto2" or "proto3"').slice(1, -1);
+      const at = this.#at;
+      file.syntax = this.#string().toString();
+      if (!/^proto[23]$/.test(file.syntax)) {
+        throw new SchemaError(`At ${this.#place(at)}, the syntax must be "proto2" or "proto3".`);
+      }
       this.#expect(';');
     }
     while (this.#token !== '') {
-      if (file.name === '' && this.#skip('package')) {
+      if (this.#skip('package')) {
         file.name = this.#dottedName();
+        if (/^\.|\.$/.test(file.name)) {
+          throw new SchemaError(`The package ${file.name} must not start or end with a dot.`);
+        }
         this.#expect(';');
       } else if (this.#skip('import')) {
         const modifier = this.#any('public', 'weak');
-        file.imports.push({ modifier, path: this.#string().toString() });
+        const path = WORD.test(this.#token) ? this.#next() : this.#string().toString();
+        file.imports.push({ modifier, path });
         this.#expect(';');
       } else this.#statement(file);
     }
@@ -82,6 +119,10 @@ class Parser {
 
   #statement(block: Block): void {
     const { kind } = block;
+    if (this.#isInGroup && !/^(optional|required|repeated|map)$/.test(this.#token)) {
+      this.#note(REFUSED.group);
+    }
+    if (kind === 'oneof' && this.#token === ';') this.#note(REFUSED.emptyStatement);
     if (this.#skip(';')) return;
     const inner = INNER_KINDS[kind]?.find((word) => this.#skip(word));
     if (inner !== undefined) return void block.blocks.push(this.#block(inner));
@@ -89,21 +130,37 @@ class Parser {
     else if ((kind === 'message' || kind === 'enum') && this.#skip('reserved')) {
       const item = () => (STRING.test(this.#token) ? quote(this.#string()) : this.#range(block));
       block.reserved.push(this.#list(item));
+      this.#checkTrailingComment();
     } else if (kind === 'message' && this.#skip('extensions')) {
       const ranges = this.#list(() => this.#range(block));
       if (this.#token === '[' && ranges.length > MAX_RANGES_WITH_OPTIONS) this.#fail('";"');
       block.extensions.push({ ranges, options: this.#options() });
-    } else if (kind === 'enum') block.fields.push({ label: '', type: '', ...this.#member() });
-    else if (kind === 'message' || kind === 'oneof' || kind === 'extend') {
+    } else if (kind === 'enum') {
+      block.fields.push({ label: '', type: '', ...this.#member() });
+      this.#checkTrailingComment();
+    } else if (kind === 'message' || kind === 'oneof' || kind === 'extend') {
       const field = this.#field(kind);
       block.fields.push(field);
       if (field.group !== undefined) return;
+      this.#checkTrailingComment();
     } else this.#fail([...(INNER_KINDS[kind] ?? []), 'option'].join(' or '));
     this.#expect(';');
   }
 
+  /** Call it at the semicolon. Wire takes a comment after that as documentation. */
+  #checkTrailingComment(): void {
+    BLOCK_COMMENT.lastIndex = this.#at + 1;
+    if (!BLOCK_COMMENT.test(this.text) || this.text[BLOCK_COMMENT.lastIndex] === '\n') return;
+    this.#note(REFUSED.trailingComment, this.#at + 1);
+  }
+
   #block(kind: Block['kind']): Block {
-    const block = newBlock(kind, kind === 'extend' ? this.#dottedName() : this.#name());
+    if (kind === 'service') {
+      if (this.#services.has(this.#token)) this.#note(REFUSED.secondService);
+      this.#services.add(this.#token);
+    }
+    const name = kind === 'extend' ? this.#dottedName() : this.#take(/^\w[\w-]*$/, 'a name');
+    const block = newBlock(kind, limitedName(name));
     if (kind !== 'rpc') return this.#body(block);
     block.fields.push(this.#argument('request'));
     this.#expect('returns');
@@ -120,6 +177,7 @@ class Parser {
   #argument(name: string): Field {
     this.#expect('(');
     const field = { label: this.#any('stream'), type: this.#dottedName(), name };
+    if (SCALAR.test(field.type)) this.#note(REFUSED.scalarArgument);
     this.#expect(')');
     return { ...field, number: 0, options: [] };
   }
@@ -128,7 +186,7 @@ class Parser {
     const isProto3 = this.#file.syntax === 'proto3';
     if (isProto3 && this.#token === 'required') this.#fail('a label that proto3 has');
     const label = owner === 'oneof' ? '' : this.#any('optional', 'required', 'repeated');
-    const mayBeMap = label === '' && owner === 'message';
+    const mayBeMap = label === '';
     if (label === '' && !isProto3 && owner !== 'oneof' && this.#token !== 'map') {
       this.#fail('optional, required or repeated, because the file is proto2');
     }
@@ -141,9 +199,17 @@ class Parser {
       this.#expect('>');
       return { label, keyType, type: valueType, ...this.#member() };
     }
+    if (type === 'map' || (type === 'group' && isProto3)) this.#note(REFUSED.keywordAsType);
     const member = this.#member();
+    // Confluent's registry prints the default of bytes without its quotes, and parses the result.
+    const value = type !== 'string' && optionOf(member.options, 'default');
+    if (typeof value === 'string' && !/^"?[\w.-]+"?$/.test(value))
+      this.#note(REFUSED.quotedDefault);
     if (type !== 'group' || isProto3) return { label, type, ...member };
+    if (this.#isInGroup || member.options.length > 0) this.#note(REFUSED.group);
+    this.#isInGroup = true;
     const group = this.#body(newBlock('message', member.name));
+    this.#isInGroup = false;
     return { ...member, label, type: member.name, name: member.name.toLowerCase(), group };
   }
 
@@ -156,6 +222,7 @@ class Parser {
   #range(block: Block): Range {
     const start = this.#integer();
     if (!this.#skip('to')) return { start };
+    if (/^0x/i.test(this.#token)) this.#note(REFUSED.hex);
     return { start, end: this.#skip('max') ? maxOf(block) : this.#integer() };
   }
 
@@ -169,8 +236,13 @@ class Parser {
   #option(): Option {
     let name = '';
     do {
-      const opening = this.#any('(');
-      name = limitedName(name + opening + this.#dottedName() + (opening && this.#expect(')')));
+      if (/\w\.$/.test(name)) {
+        this.#note(this.#token === '(' ? REFUSED.extensionAfterField : REFUSED.gapInName);
+      }
+      const part = this.#skip('(')
+        ? `(${this.#dottedName()}${this.#expect(')')}`
+        : this.#take(WORD, 'a name');
+      name = limitedName(name + part);
     } while (name.endsWith('.') || this.#token.startsWith('.'));
     const [first, ...rest] = name.match(/\(.*?\)|[^.(]+/g) ?? [];
     if (first === undefined) this.#fail('the name of an option');
@@ -188,8 +260,13 @@ class Parser {
       }
       return list;
     }
+    if (this.#token === '<') this.#note(REFUSED.angleBrackets);
     const opening = this.#any('{', '<');
-    if (opening === '') return this.#any('-') + this.#take(WORD, 'a value');
+    if (opening === '') {
+      const sign = this.#sign();
+      if (this.#token.includes('+')) this.#note(REFUSED.plus);
+      return sign + this.#take(WORD, 'a value');
+    }
     const message = new Map<string, Value>();
     this.#until(opening === '{' ? '}' : '>', () => {
       addValue(message, this.#key(), this.#value());
@@ -203,7 +280,9 @@ class Parser {
     let key = this.#any('[');
     do key = limitedName(key + this.#dottedName() + this.#any('/'));
     while (key.endsWith('/'));
+    if (key.includes('/')) this.#note(REFUSED.typeUrl);
     if (key.startsWith('[')) key += this.#expect(']');
+    if (this.#token === '[') this.#note(REFUSED.listWithoutColon);
     if (!/^[[{<]/.test(this.#token)) this.#expect(':');
     return key;
   }
@@ -215,8 +294,15 @@ class Parser {
     return Buffer.concat(parts);
   }
 
+  /** A minus sign is a token of its own only if a gap follows it. */
+  #sign(): string {
+    if (this.#token === '-') this.#note(REFUSED.gapInNumber);
+    return this.#any('-');
+  }
+
   #integer(): number {
-    const number = Number(this.#any('-') + plainNumber(this.#token));
+    if (/^-0x/i.test(this.#token)) this.#note(REFUSED.hex);
+    const number = Number(this.#sign() + plainNumber(this.#token));
     if (!(number <= MAX_INT32 && number >= -MAX_INT32 - 1)) this.#fail('an integer of 32 bits');
     this.#take(/^-?(\d+|0x[\da-f]+)$/i, 'an integer');
     return number;
@@ -230,6 +316,7 @@ class Parser {
   #dottedName(): string {
     let name = limitedName(this.#take(WORD, 'a name'));
     while (this.#token.startsWith('.') || (name.endsWith('.') && WORD.test(this.#token))) {
+      this.#note(REFUSED.gapInName);
       name = limitedName(name + this.#next());
     }
     return name;
@@ -255,10 +342,23 @@ class Parser {
     const token = this.#token;
     this.#at += token.length;
     GAP.lastIndex = this.#at;
-    while (GAP.test(this.text)) this.#at = GAP.lastIndex;
+    for (let gap = GAP.exec(this.text); gap !== null; gap = GAP.exec(this.text)) {
+      this.#checkGap(gap[0]);
+      this.#at = GAP.lastIndex;
+    }
     TOKEN.lastIndex = this.#at;
     this.#token = TOKEN.exec(this.text)?.[0] ?? '';
     return token;
+  }
+
+  #checkGap(gap: string): void {
+    const isLast = this.#at + gap.length === this.text.length;
+    if (isLast && (gap === '//' || gap === '// ')) this.#note(REFUSED.emptyComment);
+    const index = gap.startsWith('/') ? -1 : gap.search(/[^ \t\r\n]/);
+    if (index === -1) return;
+    const code = gap.charCodeAt(index).toString(16).toUpperCase().padStart(4, '0');
+    const other = `the character U+${code}. Replace it with a space`;
+    this.#note(code === 'FEFF' ? REFUSED.byteOrderMark : other, this.#at + index);
   }
 
   /** Takes the token if it is among these. Otherwise returns an empty string. */
@@ -278,9 +378,18 @@ class Parser {
     return pattern.test(this.#token) ? this.#next() : this.#fail(expected);
   }
 
+  /** Keeps the first reason. `what` ends a sentence, and says in another how to fix the file. */
+  #note(what: string, at = this.#at): void {
+    this.#file.refusal ??= `At ${this.#place(at)}, Confluent's parser does not accept ${what}.`;
+  }
+
+  #place(at: number): string {
+    const lines = this.text.slice(0, at).split('\n');
+    return `line ${lines.length}, column ${(lines.at(-1)?.length ?? 0) + 1}`;
+  }
+
   #fail(expected: string): never {
-    const lines = this.text.slice(0, this.#at).split('\n');
-    const place = `line ${lines.length}, column ${(lines.at(-1)?.length ?? 0) + 1}`;
+    const place = this.#place(this.#at);
     const found = this.#token === '' ? 'its end' : this.#token.slice(0, 40);
     throw new SchemaError(`At ${place}, the schema has ${found} instead of ${expected}.`);
   }

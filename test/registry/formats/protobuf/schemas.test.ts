@@ -3,6 +3,7 @@ import { create, fromBinary, type MessageInitShape, toBinary } from '@bufbuild/p
 import { FileDescriptorProtoSchema as Descriptor } from '@bufbuild/protobuf/wkt';
 import { DataError, type Schema, SchemaError } from '../../../../src/registry/formats/format';
 import { parseProtobuf } from '../../../../src/registry/formats/protobuf';
+import { JOBS } from '../../../../src/registry/formats/work';
 
 const PROTO3 = 'syntax = "proto3"; package p;';
 const ROLES = { reader: 'the new schema', writer: 'the old schema' };
@@ -96,6 +97,7 @@ test.each([
   ['a missing semicolon', `${PROTO3}\nmessage M { int32 a = 1 }`, /line 2, column 25.* "[;]"/],
   ['a missing brace', 'message M {', /its end instead of "}"/],
   ['an open comment', 'message M {} /* a', /column 14/],
+  ['a dot before the package', 'package .a;', /start or end with a dot/],
   ['an open string', 'import "a;', /instead of a string/],
   ['an invalid escape', 'import "\\UFFFFFFFF";', /escape sequence/],
   ['a huge number', 'enum E { A = 2147483648; }', /32 bits/],
@@ -116,6 +118,75 @@ test.each([
 ])('a schema with %s is refused with the reason', (_, text, reason) => {
   expect(() => parse(text)).toThrow(SchemaError);
   expect(() => parse(text)).toThrow(reason);
+});
+
+describe("the parser of Confluent's registry 8.3.1", () => {
+  const identify = (text: string) =>
+    JOBS.identify({ type: 'PROTOBUF', text, references: [] }, 'stored');
+  const inM = (body: string) => `message M { ${body} }`;
+  const FIELD = 'optional int32 a = 1';
+
+  test.each([
+    ['\ufeffmessage M {}', /line 1, column 1, .*byte order mark.*UTF-8 without/],
+    ['message\u00a0M {}', /U\+00A0.*space/],
+    ['message M {}\n\f', /line 2, .*U\+000C/],
+    [inM(`${FIELD}; /* a */`), /column 34, .*comment.*Use \/\//],
+    [inM(`${FIELD}; /* a */ // b\n`), /comment/],
+    [inM(`${FIELD};\t/* a */\r\n`), /comment.*CRLF/],
+    [inM('oneof o { int32 a = 1; /* a\nb */ }\n'), /comment/],
+    [inM('reserved 1; /* a */'), /comment/],
+    ['enum E { A = 0; /* a */ B = 1;\n}', /comment/],
+    ['message M {}\n//', /line break/],
+    ['package a . b;', /inside a name/],
+    [inM('optional .\nM m = 1;'), /inside a name/],
+    ['option (a .b) = 1;', /inside a name/],
+    ['option a. b = 1;', /inside a name/],
+    ['option (a).b.(c) = 1;', /extension after a field/],
+    ['option a = 1e+5;', /plus sign/],
+    ['option a = - 1;', /minus sign/],
+    ['enum E { A = - 1; }', /minus sign/],
+    ['enum E { A = -0x1; }', /decimal/],
+    [inM('reserved 1 to 0x10;'), /decimal/],
+    ['option a = { b < c: 1 > };', /angle brackets/],
+    ['option a = { b [1] };', /colon/],
+    ['option a = { [example.com/p.M] {} };', /type URL/],
+    [inM('oneof o { int32 a = 1;; }'), /semicolon/],
+    [inM('optional group G = 1 [deprecated = true] {}'), /group/],
+    [inM('optional group G = 1 { message N {} }'), /group/],
+    [inM('optional group G = 1 { optional group H = 2 {} }'), /group/],
+    [inM('optional bytes b = 1 [default = ""];'), /default/],
+    ['message map { optional map m = 1; }', /full name/],
+    [`${PROTO3} message group { group g = 1; }`, /full name/],
+    ['service S { rpc A (string) returns (bool); }', /scalar/],
+    ['service S {} service S {}', /second service/],
+  ])('refuses %j, but a stored schema like it stays readable', (text, reason) => {
+    expect(() => identify(text)).toThrow(SchemaError);
+    expect(() => identify(text)).toThrow(reason);
+    expect(parse(text).print('stored')).not.toBe('');
+  });
+
+  test.each([
+    inM(`${FIELD}; /* a\nb */ \t\n`),
+    inM(`${FIELD}; // a\r\n/* b */`),
+    inM(`${FIELD} /* a */; option b = 1; /* c */ extensions 2; /* d */`),
+    inM('optional bytes b = 1 [default = "a"];'),
+    inM('optional group G = 1 { map<bool, M> m = 2; };'),
+    'message M {} // \ufeff',
+    'option (a) . b .c = "\u00a0"; option (a).(b).c = 1e-5; option d = { [e.f] { g: [] } };',
+    'syntax = "proto" "\\x33";',
+    'package a; package b; import c.proto;',
+    'option a = "C:\\users";',
+    'message 3D {}',
+    inM('oneof o { map<bool, M> m = 1; }'),
+  ])('accepts %j', (text) => {
+    expect(identify(identify(text).text).text).toBe(identify(text).text);
+  });
+
+  test('accepts a normalized large number, and the descriptor of a file that it refuses', () => {
+    expect(identify(parse('option a = 1e30;').print('normalized')).text).toContain('1e30');
+    const refused = parse(inM('optional double d = 1 [default = 1e+30];'));
+    expect(identify(refused.print('serialized')).text).toContain('1e+30');
+  });
 });
 
 test('an invalid reference is named', () => {
