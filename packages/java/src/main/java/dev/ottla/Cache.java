@@ -1,39 +1,56 @@
 package dev.ottla;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.nio.file.LinkOption.NOFOLLOW_LINKS;
 
+import dev.ottla.FileTrust.Kind;
+import dev.ottla.FileTrust.UntrustedException;
 import java.io.BufferedInputStream;
+import java.io.FileInputStream;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.UnaryOperator;
+import java.util.zip.CRC32;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipInputStream;
 
-/** Folders that are filled once, and then shared by all builds of a user. */
+/**
+ * Folders that are filled once, and then shared by all builds of a user. A checksum finds what a
+ * power loss, a killed build or a cleanup tool has damaged, so nothing needs a lock or an fsync.
+ */
 final class Cache {
     interface Filler {
         void fill(Path folder) throws IOException;
     }
 
-    private final List<Path> roots;
+    private static final String CHECKSUM = "checksum";
+    /** Brokers save V8's compiled code next to their files, and check it themselves. */
+    private static final String CODE_CACHE = ".cache";
+    private static final String REMEDY =
+            "To use another cache, name a directory that only you can write to in ottla.cache or OTTLA_CACHE.";
 
-    /**
-     * We run what the cache contains, so it is never in the temporary folder, where other users can
-     * write. The build's own folder serves in containers whose user has no home.
-     */
-    Cache(UnaryOperator<String> settings) {
+    final FileTrust trust = new FileTrust();
+    private final List<Path> roots = new ArrayList<>();
+
+    /** The later defaults serve in containers whose user has no home, or whose workspace is open to all. */
+    Cache(UnaryOperator<String> settings) throws IOException {
         String chosen = settings.apply("ottla.cache");
+        if (chosen != null) {
+            roots.add(Path.of(chosen));
+            return;
+        }
         String ofSystem = settings.apply(NodeJs.IS_WINDOWS ? "LOCALAPPDATA" : "XDG_CACHE_HOME");
         Path ofUser = Path.of(Objects.requireNonNullElse(ofSystem, settings.apply("user.home") + "/.cache"), "ottla");
-        Path ofBuild = Path.of(Files.exists(Path.of("pom.xml")) ? "target" : "build", "ottla-cache");
-        if (chosen != null) roots = List.of(Path.of(chosen));
-        else roots = ofUser.isAbsolute() ? List.of(ofUser, ofBuild) : List.of(ofBuild);
+        if (ofUser.isAbsolute()) roots.add(ofUser);
+        Path project = Path.of(settings.apply("user.dir"));
+        roots.add(project.resolve(Files.exists(project.resolve("pom.xml")) ? "target" : "build").resolve("ottla-cache"));
+        if (!NodeJs.IS_WINDOWS) roots.add(Path.of(settings.apply("java.io.tmpdir"), "ottla-cache-" + trust.userId));
     }
 
     /** The folder with ottla's files from this jar. */
@@ -43,33 +60,118 @@ final class Cache {
         }
     }
 
-    /** A folder gets its name only when it is complete, so parallel and killed builds do no harm. */
+    /** Returns an intact folder that no other user can change. The filler must always write the same files. */
     Path folder(String name, Filler filler) throws IOException {
-        var problems = new ArrayList<IOException>();
+        var problems = new StringBuilder();
         for (Path root : roots) {
-            Path folder = root.resolve(name).toAbsolutePath();
-            if (Files.isDirectory(folder)) return folder;
-            Path temporary;
+            Path folder;
+            Path fresh;
             try {
-                temporary = Files.createTempDirectory(Files.createDirectories(root), "unfinished-");
+                folder = trust.createDirectories(root).resolve(name);
+                if (isIntact(folder)) return folder;
+                fresh = Files.createTempDirectory(folder.getParent(), "unfinished-");
+            } catch (UntrustedException error) {
+                if (roots.size() > 1) System.err.println("[ottla] Skipping the cache " + root + ": " + error.getMessage());
+                problems.append("- " + root + ": " + error.getMessage() + "\n");
+                continue;
             } catch (IOException error) {
-                problems.add(error);
+                problems.append("- " + root + ": It cannot be written: " + error + "\n");
                 continue;
             }
             try {
-                // Unlike the temporary folder, this one has the usual permissions.
-                Path content = Files.createDirectory(temporary.resolve(name));
-                filler.fill(content);
-                Files.move(content, folder, StandardCopyOption.ATOMIC_MOVE);
+                filler.fill(fresh);
+                publish(fresh, folder);
             } catch (IOException error) {
                 // Otherwise another build was faster.
-                if (!Files.isDirectory(folder)) throw error;
+                if (!isIntact(folder)) throw error;
             } finally {
-                delete(temporary);
+                delete(fresh);
             }
             return folder;
         }
-        throw new IOException("It cannot write to its cache: " + problems + ". Name another folder in ottla.cache or OTTLA_CACHE.");
+        throw new IOException("It has no usable cache.\n" + problems + REMEDY);
+    }
+
+    private void publish(Path fresh, Path folder) throws IOException {
+        try {
+            Path checksum = Files.createFile(fresh.resolve(CHECKSUM));
+            restrict(fresh);
+            Files.writeString(checksum, checksum(fresh));
+            install(fresh, folder);
+        } catch (IOException error) {
+            throw new IOException("It cannot write " + folder + ": " + error + "\nDelete that directory. " + REMEDY, error);
+        }
+    }
+
+    private boolean isIntact(Path folder) throws UntrustedException {
+        try {
+            return checksum(folder).equals(Files.readString(folder.resolve(CHECKSUM), ISO_8859_1));
+        } catch (UntrustedException error) {
+            throw error;
+        } catch (IOException missingOrUnreadable) {
+            return false;
+        }
+    }
+
+    private String checksum(Path folder) throws IOException {
+        return Long.toHexString(checksum(folder, "", new byte[1 << 16]));
+    }
+
+    /** Covers the names, the contents and whether files are executable, in any order. Also checks who can change them. */
+    private long checksum(Path path, String name, byte[] buffer) throws IOException {
+        Kind kind = trust.checkContent(path);
+        if (kind == Kind.DIRECTORY) {
+            long sum = 0;
+            for (String child : namesIn(path)) {
+                if (!child.endsWith(CODE_CACHE)) sum += checksum(path.resolve(child), name.concat("/").concat(child), buffer);
+            }
+            return sum;
+        }
+        if (kind == Kind.OTHER) throw new IOException(path + " is neither a file nor a directory.");
+        if (name.equals("/" + CHECKSUM)) return 0;
+        var crc = new CRC32();
+        crc.update(name.getBytes(UTF_8));
+        crc.update(kind.ordinal());
+        try (var file = new FileInputStream(path.toFile())) {
+            for (int length; (length = file.read(buffer)) > 0; ) crc.update(buffer, 0, length);
+        }
+        return crc.getValue();
+    }
+
+    /** Does not trust the umask. The temporary directory itself stays private. */
+    private static void restrict(Path directory) throws IOException {
+        for (String name : namesIn(directory)) {
+            Path path = directory.resolve(name);
+            FileTrust.restrict(path);
+            if (Files.isDirectory(path)) restrict(path);
+        }
+    }
+
+    /**
+     * Running brokers load files later, and other builds may do the same repair. So this renames single
+     * files into place, and never touches an intact one.
+     */
+    private void install(Path fresh, Path target) throws IOException {
+        if (Files.isDirectory(fresh)) {
+            if (isOtherThanDirectory(target)) Files.deleteIfExists(target);
+            trust.createContentDirectory(target);
+            List<String> names = namesIn(fresh);
+            for (String name : namesIn(target)) if (!names.contains(name)) delete(target.resolve(name));
+            for (String name : names) install(fresh.resolve(name), target.resolve(name));
+        } else if (!isSameContent(fresh, target)) {
+            if (Files.isDirectory(target, NOFOLLOW_LINKS)) delete(target);
+            Files.move(fresh, target, StandardCopyOption.ATOMIC_MOVE);
+        }
+    }
+
+    /** The order of the two questions matters, because another build may create the directory between them. */
+    private static boolean isOtherThanDirectory(Path path) {
+        return Files.exists(path, NOFOLLOW_LINKS) && !Files.isDirectory(path, NOFOLLOW_LINKS);
+    }
+
+    private boolean isSameContent(Path fresh, Path target) throws IOException {
+        return Files.isRegularFile(target, NOFOLLOW_LINKS) && trust.checkContent(target) == trust.checkContent(fresh)
+                && Files.isReadable(target) && Files.mismatch(fresh, target) == -1;
     }
 
     private static void unzip(Path folder) throws IOException {
@@ -82,9 +184,15 @@ final class Cache {
         }
     }
 
-    private static void delete(Path folder) throws IOException {
-        try (var paths = Files.walk(folder)) {
-            for (Path path : paths.sorted(Comparator.reverseOrder()).toList()) Files.delete(path);
-        }
+    private static List<String> namesIn(Path directory) throws IOException {
+        String[] names = directory.toFile().list();
+        if (names == null) throw new IOException("The directory " + directory + " cannot be read.");
+        return List.of(names);
+    }
+
+    /** Does not follow links. */
+    private static void delete(Path path) throws IOException {
+        if (Files.isDirectory(path, NOFOLLOW_LINKS)) for (String name : namesIn(path)) delete(path.resolve(name));
+        Files.deleteIfExists(path);
     }
 }

@@ -46,7 +46,7 @@ class NodeJsTest {
         });
         mirror.start();
         settings.put("npm_config_registry", "http://me:secret@127.0.0.1:" + mirror.getAddress().getPort() + "/npm/");
-        settings.put("user.home", folder.toString());
+        for (String name : List.of("user.home", "user.dir", "java.io.tmpdir")) settings.put(name, folder.toString());
     }
 
     @AfterEach
@@ -114,6 +114,16 @@ class NodeJsTest {
     }
 
     @Test
+    void aTruncatedOrNonExecutableNodeIsDownloadedAgain() throws Exception {
+        Path program = Path.of(find());
+        // Without its last byte, it still prints its version.
+        Files.writeString(program, Files.readString(program).stripTrailing());
+        assertEquals(-1, Files.mismatch(Path.of(find()), folder.resolve("package/bin/node")));
+        program.toFile().setExecutable(false, false);
+        assertTrue(Files.isExecutable(Path.of(find())));
+    }
+
+    @Test
     void aWrongHashLeavesNothingBehindAndOneMessageListsWhatWasTried() {
         String message = assertThrows(IOException.class, () -> withRealHashes().find()).getMessage();
         assertLinesMatch(List.of("It needs Node.js .*", "- The PATH: It has no node.", "- The class path: .*",
@@ -125,7 +135,8 @@ class NodeJsTest {
     @Test
     void withoutAWritableHomeTheCacheIsInTheFolderOfTheBuild() throws Exception {
         settings.put("user.home", folder.resolve("package.json").toString());
-        assertEquals(Path.of("target/ottla-cache/empty").toAbsolutePath(), new Cache(settings::get).folder("empty", Files::list));
+        Files.createFile(folder.resolve("pom.xml"));
+        assertEquals(folder.toRealPath().resolve("target/ottla-cache/empty"), new Cache(settings::get).folder("empty", Files::list));
         settings.put("ottla.cache", settings.get("user.home"));
         assertSays(IOException.class, new Cache(settings::get)::ottla, "package.json", "OTTLA_CACHE");
     }
