@@ -17,7 +17,7 @@ import {
   withSettings,
 } from '../../plan/node-plan';
 import { nodePlatform } from '../../platform/node';
-import { hostAndPort, isWildcardAddress } from '../../settings/listeners';
+import { type Address, hostAndPort, isWildcardAddress } from '../../settings/listeners';
 import { containerCommand } from '../command';
 import { logLine } from '../log-lines';
 import { DEFAULT_CLUSTER_ID } from '../translate';
@@ -38,11 +38,21 @@ export async function startAsRedpanda(command: readonly string[]): Promise<boole
   for (const { host, port } of node.admin) {
     await serveReadiness({ host: host || '0.0.0.0', port }, log);
   }
-  // The modules of Testcontainers wait for one of these two sentences.
-  printLine(
-    logLine('info', 'Started Kafka API server. Successfully started Redpanda! It is ottla.'),
-  );
+  // If nobody reads the lines any more, they are lost, but the broker goes on.
+  process.stderr.on('error', () => undefined);
+  for (const line of readyLines(node)) printError(logLine('info', line));
   return true;
+}
+
+/** Tests wait for one of these lines. Redpanda logs them in this order, on standard error. */
+function readyLines({ plan, registries }: RedpandaNode): string[] {
+  const started = (what: string, addresses: readonly Address[]) =>
+    `Started ${what} listening at ${addresses.map(hostAndPort).join(', ')}`;
+  return [
+    ...(registries.length > 0 ? [started('Schema Registry', registries)] : []),
+    started('Kafka API server', plan.listeners),
+    'Successfully started Redpanda! It is ottla.',
+  ];
 }
 
 function containerArguments(node: RedpandaNode): string[] {

@@ -7,7 +7,7 @@ import { eventually } from '../../support/eventually';
 
 jest.setTimeout(120_000);
 
-test('the admin port says that the node is ready, and refuses everything else; each registry opens', async () => {
+test('standard error and the admin port say that the node is ready; the port refuses everything else; each registry opens', async () => {
   const port = await freePort();
   const place = new Workplace();
   const admin = `redpanda.admin=[{"address":"127.0.0.1","port":${port}}]`;
@@ -29,6 +29,13 @@ test('the admin port says that the node is ready, and refuses everything else; e
   );
   try {
     await server.until(/Kafka Server started/);
+    await server.until(/Successfully started Redpanda!/);
+    expect(server.stderr.match(/(?<=INFO )(Started .* listening at|Successfully .*!)/g)).toEqual([
+      'Started Schema Registry listening at',
+      'Started Kafka API server listening at',
+      'Successfully started Redpanda!',
+    ]);
+    expect(server.stdout).not.toContain('started Redpanda');
     expect(new Set(server.stdout.match(/(?<=schema registry is at )\S+/g)).size).toBe(2);
     const url = `http://127.0.0.1:${port}/v1`;
     const ready = await eventually(() => fetch(`${url}/status/ready`).catch(() => undefined));
