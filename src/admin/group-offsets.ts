@@ -8,7 +8,7 @@ import { DescribeShareGroupOffsets } from '../protocol/apis/describe-share-group
 import { OffsetFetch } from '../protocol/apis/offset-fetch';
 import { Errors } from '../protocol/errors';
 import { byTopic, type ClusterClient, checked, partitionName } from './cluster-client';
-import { checkEnabled, type GroupDescription, type GroupType } from './groups';
+import { checkEnabled, type GroupDescription, type GroupType, subscriptionOf } from './groups';
 import { commitOffsets, committedOffsets } from './offsets';
 
 export interface GroupOffset extends TopicPartition {
@@ -121,6 +121,26 @@ export async function currentOffsets(
   return new Map(
     Array.from(offsets, ([name, one]) => [name, { ...one, offset: Number(one.committed) }]),
   );
+}
+
+/**
+ * The topics in which a reset moves all partitions, unless the user names others. A partition without
+ * an offset counts too, because its records are part of the lag. Kafka's `--all-topics` skips it.
+ */
+export async function topicsToReset(
+  client: ClusterClient,
+  description: GroupDescription,
+  offsets: Iterable<TopicPartition>,
+): Promise<string[]> {
+  const { group, type, topology } = description;
+  const topics = subscriptionOf(description);
+  for (const { topic } of type === 'share' ? await sharePartitions(client, group) : offsets) {
+    topics.add(topic);
+  }
+  for (const { sources } of topology?.subtopologies ?? []) {
+    for (const topic of sources) topics.add(topic);
+  }
+  return [...topics];
 }
 
 /** The group must have no members. If it does not exist, it is created. */

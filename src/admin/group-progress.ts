@@ -20,7 +20,7 @@ import {
   ResponseError,
 } from './cluster-client';
 import { type GroupOffset, offsetsOfGroup, offsetsOfGroups } from './group-offsets';
-import { DESCRIBE, type GroupDescription, type GroupType } from './groups';
+import { DESCRIBE, type GroupDescription, type GroupType, subscriptionOf } from './groups';
 import { type Count, lagIn, type Place, unreadIn, unreadRange } from './lag';
 import {
   EARLIEST,
@@ -52,17 +52,6 @@ export interface GroupProgress {
 
 /** So many topics or partitions fit into one turn of the event loop, here and on the broker. */
 const ITEMS_PER_TURN = 250;
-
-/** The topics that the members subscribe to by name, have, or are about to get. */
-export function subscriptionOf({ members }: GroupDescription): Set<string> {
-  const topics = new Set<string>();
-  for (const { subscribedTopics, assignment, targetAssignment = [] } of members) {
-    for (const topic of subscribedTopics) topics.add(topic);
-    for (const { topic } of assignment) topics.add(topic);
-    for (const { topic } of targetAssignment) topics.add(topic);
-  }
-  return topics;
-}
 
 /** One group. What a leader does not tell stays unknown, and `failure` says why. */
 export async function progressOf(

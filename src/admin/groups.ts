@@ -145,6 +145,17 @@ export async function hasGroups(client: ClusterClient): Promise<boolean> {
   return topics[0]?.errorCode !== Errors.UNKNOWN_TOPIC_OR_PARTITION;
 }
 
+/** The topics that the members subscribe to by name, have, or are about to get. */
+export function subscriptionOf({ members }: GroupDescription): Set<string> {
+  const topics = new Set<string>();
+  for (const { subscribedTopics, assignment, targetAssignment = [] } of members) {
+    for (const topic of subscribedTopics) topics.add(topic);
+    for (const { topic } of assignment) topics.add(topic);
+    for (const { topic } of targetAssignment) topics.add(topic);
+  }
+  return topics;
+}
+
 /** In all other states, a group is not ready or rebalances. */
 export const SETTLED_STATES = ['Stable', 'Empty'];
 

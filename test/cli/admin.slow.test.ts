@@ -164,6 +164,20 @@ test('a reset changes offsets only with --execute, and stays within the partitio
   await expect(run(GROUPS.describe, { group })).rejects.toThrow('no group billing');
 });
 
+test('a reset without --topic also moves the partitions without a commit, unless it is a shift', async () => {
+  await cluster.createTopics([{ topic: 'halves', partitions: 2 }]);
+  await cluster.produce('halves', [{ value: 'a', partition: 1 }]);
+  const group = 'half';
+  await run(GROUPS.reset, { group, topic: ['halves:0'], to: '0', execute: true });
+  expect((await json(GROUPS.reset, { group, to: '+1' })).offsets).toMatchObject([{ partition: 0 }]);
+  await run(GROUPS.reset, { group, to: 'latest', execute: true });
+  expect((await json(GROUPS.reset, { group, to: '+0' })).offsets).toMatchObject([
+    { partition: 0, committed: 0 },
+    { partition: 1, committed: 1 },
+  ]);
+  await run(GROUPS.delete, { groups: [group] });
+});
+
 test('a group with members is described and explained, but neither reset nor deleted', async () => {
   await run(TOPICS.create, { topics: ['work:2'] });
   const group = 'workers';

@@ -3,6 +3,7 @@ import { Readable } from 'node:stream';
 import { Kafka, logLevel } from 'kafkajs';
 import { Server } from '../../compat-tests/support/process';
 import { type RunningCluster, startBroker, startCluster } from '../../src';
+import { checked } from '../../src/admin/cluster-client';
 import type { AdminCommand, AdminContext } from '../../src/cli/admin/command';
 import { CONFIGS } from '../../src/cli/admin/configs';
 import { CONSUME } from '../../src/cli/admin/consume';
@@ -11,7 +12,9 @@ import { GROUPS } from '../../src/cli/admin/groups';
 import { runAdmin } from '../../src/cli/admin/run';
 import type { CommonArgs } from '../../src/command/connect';
 import { UpdateFeatures } from '../../src/protocol/apis';
+import { ShareGroupHeartbeat } from '../../src/protocol/apis/share-group-heartbeat';
 import { GroupClient, PATIENT_GROUPS } from '../console/groups-support';
+import { eventually } from '../support/eventually';
 import { COMMAND, ENV, Workplace } from './command';
 
 const place = new Workplace();
@@ -150,6 +153,36 @@ test('a share group can be created by a reset, moved, explained and deleted', as
   await expect(describeGroup(group)).rejects.toThrow('there is no group made');
 });
 
+test('a reset moves the partitions that a share group has not read yet', async () => {
+  // As in Kafka, the start offsets then stay unknown until the first fetch.
+  const topics = [{ topic: 'untouched', partitions: 2 }];
+  await using broker = await startBroker({ strict: true, topics });
+  using member = new GroupClient(broker);
+  const request = { groupId: 'idle', memberId: 'one', subscribedTopicNames: ['untouched'] };
+  const heartbeat = (memberEpoch: number) =>
+    member.client.retry(async () => {
+      const body = { ...request, memberEpoch };
+      const response = await member.client.toCoordinator(
+        'group',
+        'idle',
+        ShareGroupHeartbeat,
+        body,
+      );
+      return checked(response, 'idle');
+    });
+  await eventually(async () => (await heartbeat(0)).assignment?.topicPartitions[0]);
+  await heartbeat(-1);
+  const { offsets } = JSON.parse(
+    await run(GROUPS.reset, {
+      group: 'idle',
+      to: 'latest',
+      json: true,
+      bootstrapServer: broker.bootstrapServers,
+    }),
+  );
+  expect(offsets).toMatchObject([0, 1].map((partition) => ({ partition, committed: null })));
+});
+
 test('a streams group shows its tasks and its topology, and cannot be reset while it runs', async () => {
   await cluster.createTopics([{ topic: 'words', partitions: 2 }]);
   using member = new GroupClient(cluster, 'counter');
@@ -157,7 +190,7 @@ test('a streams group shows its tasks and its topology, and cannot be reset whil
   const output = await run(GROUPS.describe, { group: 'counts' });
   expect(output).toMatch(/counter-Qx7f +0_0,0_1,1_0,1_1 +-\n/);
   expect(output).toMatch(/\n1 +counts-repartition +- +counts-changelog\n/);
-  const reset = { group: 'counts', to: 'earliest', topic: ['words'], execute: true };
+  const reset = { group: 'counts', to: 'earliest', execute: true };
   await expect(run(GROUPS.reset, reset)).rejects.toThrow('has members');
   await expect(run(GROUPS.reset, { ...reset, share: true })).rejects.toThrow('is a streams group');
   await member.stream('counts', 'words', { memberEpoch: -1 });

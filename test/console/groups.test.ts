@@ -134,7 +134,7 @@ test('an offset keeps all 64 bits, and is not called caught up beyond the end', 
   });
   const { moves } = (await api.get('/groups/reset-preview', { group: 'huge', to: 'latest' })).body;
   await api.post('/groups/reset', { group: 'huge', moves });
-  expect(await committedOf('huge')).toEqual(['10']);
+  expect(await committedOf('huge')).toEqual(['10', '3']);
 });
 
 describe('a reset', () => {
@@ -151,6 +151,23 @@ describe('a reset', () => {
     expect(body.moves).toMatchObject(expected.map((newOffset) => ({ newOffset })));
     expect(await committedOf('preview')).toEqual(['1', '8']);
   });
+
+  test.each([
+    [{ to: 'latest' }, ['10', '3']],
+    [{ to: 'earliest' }, ['0', '0']],
+    [{ to: 'offset', value: 2 }, ['2', '2']],
+    [{ to: 'timestampMs', value: 4000 }, ['0', '4']],
+    [{ to: 'relative', value: 1 }, ['9']],
+  ])(
+    'to %j also moves the partitions without a commit, unless it is a shift',
+    async (to, moved) => {
+      const group = `partly-${to.to}`;
+      await client.commit(group, 'orders', 8);
+      const { moves } = (await api.get('/groups/reset-preview', { group, ...to })).body;
+      await api.post('/groups/reset', { group, moves });
+      expect(await committedOf(group)).toEqual(moved);
+    },
+  );
 
   test('commits the offsets of the preview, even if the topic has grown since', async () => {
     await broker.produce('growing', records(2));

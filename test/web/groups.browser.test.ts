@@ -156,6 +156,22 @@ describeInBrowser('the view Groups', () => {
     expect(await page.getByRole('button', { name: 'Delete group' }).isDisabled()).toBe(true);
   });
 
+  test('leaves no lag after a reset to latest, also in partitions without a commit', async () => {
+    await using broker = await brokerWithOrders();
+    using client = new GroupClient(broker);
+    await client.commit('billing', 'orders', 100);
+    const page = await openPage(broker.consoleUrl, '#/groups?group=billing');
+    await page.getByRole('button', { name: 'Reset offsets' }).click();
+    await page.getByLabel('Move to').selectOption('relative');
+    await page.getByText('A shift does not move the 2 partitions without an offset.').waitFor();
+    await page.getByLabel('Move to').selectOption('latest');
+    await page.getByText('Sets the first offset in 2 partitions.').waitFor();
+    await screenshots(page, 'group-reset-latest');
+    await page.getByRole('button', { name: 'Commit the new offsets' }).click();
+    await page.getByText('Moved 3 partitions.').waitFor();
+    await broker.waitForLag('billing');
+  });
+
   test('resets offsets after a preview and deletes a group, with the keyboard only', async () => {
     await using broker = await brokerWithOrders();
     using client = new GroupClient(broker);

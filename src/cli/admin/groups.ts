@@ -1,7 +1,7 @@
 /** `ottla groups`. */
 import { type ClusterClient, NotFoundError, partitionName } from '../../admin/cluster-client';
 import { explainGroup, linesOf, withoutParts } from '../../admin/explain/explain';
-import { currentOffsets, setOffsets } from '../../admin/group-offsets';
+import { currentOffsets, setOffsets, topicsToReset } from '../../admin/group-offsets';
 import { progressOf } from '../../admin/group-progress';
 import {
   addressOf,
@@ -16,7 +16,12 @@ import {
 import { inspect } from '../../admin/inspect';
 import { type Count, lagOfAll, sumOf } from '../../admin/lag';
 import { planOffsets } from '../../admin/offsets';
-import { byPartition, partitionsOf, topicsWithPartitions } from '../../admin/partitions';
+import {
+  byPartition,
+  partitionsOf,
+  partitionsOfAll,
+  topicsWithPartitions,
+} from '../../admin/partitions';
 import { ExitError, FAILED, USAGE } from '../../command/output';
 import { topicSelections } from '../../command/values';
 import {
@@ -142,7 +147,7 @@ const reset: AdminCommand<ResetArgs> = {
   describe: 'show new offsets for a group, and commit them with --execute',
   options: {
     to: { ...text(POSITIONS), demandOption: true },
-    topic: texts('name or name:0,1 for some partitions; can be repeated (all with an offset)'),
+    topic: texts('name or name:0,1 for some partitions; can be repeated (all of the group)'),
     execute: flag('commit the offsets'),
     share: flag('if the group does not exist yet, make it a share group'),
   },
@@ -153,7 +158,7 @@ const reset: AdminCommand<ResetArgs> = {
     if (args.share && type !== 'share') {
       throw new ExitError(FAILED, `ottla: ${group} is a ${type} group, not a share group.`);
     }
-    const offsets = await client.retry(() => planReset(client, type, args));
+    const offsets = await client.retry(() => planReset(client, type, found, args));
     const rows = offsets.map((one) => ({ ...one, startOffset: one.committed }));
     const old = type === 'share' ? 'startOffset' : 'committed';
     const isActive = !!found?.members.length;
@@ -265,12 +270,21 @@ function changes(before: GroupDescription, now: GroupDescription): string[] {
   ].map(cell);
 }
 
-async function planReset(client: ClusterClient, type: GroupType, args: ResetArgs) {
+async function planReset(
+  client: ClusterClient,
+  type: GroupType,
+  found: GroupDescription | undefined,
+  args: ResetArgs,
+) {
   const { group, to, topic = [] } = args;
   const position = positionOf('--to', to);
-  const named = topic.length > 0 ? await namedPartitions(client, topic) : undefined;
   const current = await currentOffsets(client, { group, type });
-  const offsets = await planOffsets(client, group, position, named, current);
+  let chosen = topic.length > 0 ? await namedPartitions(client, topic) : undefined;
+  // A shift can only move the partitions that have an offset.
+  if (chosen === undefined && found !== undefined && position.kind !== 'relative') {
+    chosen = await partitionsOfAll(client, await topicsToReset(client, found, current.values()));
+  }
+  const offsets = await planOffsets(client, group, position, chosen, current);
   if (offsets.length === 0) {
     throw new NotFoundError(`the group ${group} has no offsets: choose topics with --topic`);
   }

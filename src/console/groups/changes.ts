@@ -1,6 +1,6 @@
 /** Resets the offsets of a group, with a preview, and deletes a group. */
 import { NotFoundError, partitionName, ResponseError } from '../../admin/cluster-client';
-import { offsetsOfGroup, setOffsets } from '../../admin/group-offsets';
+import { offsetsOfGroup, setOffsets, topicsToReset } from '../../admin/group-offsets';
 import { deleteGroup } from '../../admin/groups';
 import { offsetsAt, type Position, partitionsOf, partitionsOfAll } from '../../admin/partitions';
 import { chunksOf } from '../../base/chunks-of';
@@ -21,7 +21,8 @@ export type ResetPreview = Awaited<ReturnType<typeof resetPreview.handle>>;
 
 /**
  * The `moves` that would bring `group` to the position `to`, with its `value`. They are for
- * `topic`, or only for its `partitions` (`0,2`), or else wherever the group has committed.
+ * `topic`, or only for its `partitions` (`0,2`), or else for all partitions of the group's topics.
+ * A shift then leaves out those without an offset.
  */
 export const resetPreview = read('/groups/reset-preview', async ({ client }, { query }) => {
   const position = positionOf(query);
@@ -35,28 +36,24 @@ export const resetPreview = read('/groups/reset-preview', async ({ client }, { q
   }
   const chosen = all?.filter(({ partition }) => only.size === 0 || only.has(partition));
   const offsets = await offsetsOfGroup(client, description);
-  if ((chosen?.length ?? offsets.size) > MAX_MOVES) {
-    throw new HttpError(409, `A reset can move at most ${MAX_MOVES} partitions. Choose fewer.`);
-  }
+  checkMoveCount(chosen?.length ?? offsets.size);
   const uncommitted = chosen?.find((one) => !offsets.has(partitionName(one)));
   if (position.kind === 'relative' && uncommitted !== undefined) {
     const name = partitionName(uncommitted);
     throw new HttpError(409, `A shift needs a committed offset, but ${name} has none.`);
   }
   const committedIn = (one: TopicPartition) => offsets.get(partitionName(one))?.committed ?? null;
-  const topics = Array.from(offsets.values(), (one) => one.topic);
+  const topics = chosen ? [] : await topicsToReset(client, description, offsets.values());
   const partitions = chosen ?? [];
   // A few topics at a time, in the order of their names.
-  const names =
-    chosen === undefined
-      ? await sortInTurns(client.platform.clock, [...new Set(topics)], (one, other) =>
-          one.localeCompare(other, 'en'),
-        )
-      : [];
+  const names = await sortInTurns(client.platform.clock, topics, (one, other) =>
+    one.localeCompare(other, 'en'),
+  );
   for (const some of chunksOf(names, PARTITIONS_PER_TURN)) {
     await eachInTurns(client.platform.clock, await partitionsOfAll(client, some), (one) => {
-      if (committedIn(one) !== null) partitions.push(one);
+      if (position.kind !== 'relative' || committedIn(one) !== null) partitions.push(one);
     });
+    checkMoveCount(partitions.length);
   }
   const moves = [];
   for (const some of chunksOf(partitions, PARTITIONS_PER_TURN)) {
@@ -75,6 +72,11 @@ export const resetPreview = read('/groups/reset-preview', async ({ client }, { q
   }
   return { members: description.members.length, moves };
 });
+
+function checkMoveCount(count: number): void {
+  if (count <= MAX_MOVES) return;
+  throw new HttpError(409, `A reset can move at most ${MAX_MOVES} partitions. Choose fewer.`);
+}
 
 function positionOf(query: Source): Position {
   const kind = oneOf(query, 'to', ['earliest', 'latest', 'offset', 'relative', 'timestampMs']);

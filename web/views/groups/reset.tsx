@@ -81,6 +81,7 @@ export function ResetForm({ group, onClose }: { group: Group; onClose: () => voi
     setTo(next);
     setText(next === 'timestampMs' ? `${now?.date}T${now?.time.slice(0, 8)}` : '');
   };
+  const uncommitted = group.partitions.filter(({ committed }) => committed === null).length;
   const scope = topic === '' ? [] : [`--topic=${topic}${partitions && `:${partitions}`}`];
   return (
     <Form
@@ -140,7 +141,7 @@ export function ResetForm({ group, onClose }: { group: Group; onClose: () => voi
         <Field label="Topic">
           <input
             list={topicsId}
-            placeholder="all with an offset"
+            placeholder="all of the group"
             spellcheck={false}
             value={topic}
             onInput={(event) => setTopic(event.currentTarget.value.trim())}
@@ -155,6 +156,11 @@ export function ResetForm({ group, onClose }: { group: Group; onClose: () => voi
           <TextField label="Partitions" value={only} onInput={setOnly} placeholder="all, or 0, 2" />
         )}
       </div>
+      {to === 'relative' && topic === '' && uncommitted > 0 && (
+        <Notice>
+          A shift does not move the {plural(uncommitted, 'partition')} without an offset.
+        </Notice>
+      )}
       <ErrorBox error={error} />
       {moves.length > 0 && (
         <Table
