@@ -124,8 +124,8 @@ export async function currentOffsets(
 }
 
 /**
- * The topics in which a reset moves all partitions, unless the user names others. A partition without
- * an offset counts too, because its records are part of the lag. Kafka's `--all-topics` skips it.
+ * The topics in which a reset moves all partitions by default. A partition without an offset counts
+ * too, because its records are unread. Kafka's `--all-topics` skips it.
  */
 export async function topicsToReset(
   client: ClusterClient,

@@ -128,6 +128,8 @@ const LOGICAL = {
 
 export const isLogical = (kind: string): kind is LogicalKind => Object.hasOwn(LOGICAL, kind);
 
+export const exampleOf = (kind: LogicalKind): string => LOGICAL[kind][0];
+
 /** The number that a text stands for, for `compareNumbers`. Empty if it is not of this kind. */
 export const numberOf = (kind: LogicalKind, text: string): string => LOGICAL[kind][1](text) ?? '';
 
@@ -174,7 +176,7 @@ export function describedTypes(types: readonly ValueType[], misfit = ''): string
     if (form.kind === 'enum') return `one of ${listOf(form.values.map((v) => JSON.stringify(v)))}`;
     if (form.kind === 'record') return `a record with ${listOf(form.fields.map(([name]) => name))}`;
     const limit = 'of' in form ? '' : limitAgainst(form, numberIn(form, misfit));
-    if (isLogical(kind)) return `a ${kind}${limit || ` like "${LOGICAL[kind][0]}"`}`;
+    if (isLogical(kind)) return `a ${kind}${limit || ` like "${exampleOf(kind)}"`}`;
     if (kind === 'null' || kind === 'bytes') return kind;
     return `${/^[ai]/.test(kind) ? 'an' : 'a'} ${kind}${limit}`;
   };

@@ -98,19 +98,34 @@ export const checkSchema = action(
   { maxBodyBytes: MAX_BODY_BYTES, changesNothing: true },
 );
 
+const choiceIn = (source: Source): Records.SchemaChoice => ({
+  subject: nameIn(source),
+  version: versionIn(source),
+  message: optional(source, 'message', text),
+});
+
+const withCodec = <Result>(
+  context: ConsoleContext,
+  use: (codec: Records.RecordCodec) => Promise<Result>,
+): Promise<Result> =>
+  withRegistry(context, (registry) => {
+    const { RecordCodec }: typeof Records = require('../registry/records');
+    return use(new RecordCodec(registry, context.platform.offload));
+  });
+
+/** A value for the form to start with, as `json`. A `problem` says why it is not valid yet. */
+export const sampleJson = read('/schemas/sample', (context, { query }) => {
+  const choice = choiceIn(query);
+  return withCodec(context, (codec) => codec.sample(choice));
+});
+
 /** The bytes of a key or a value with the id of its schema. Status 400 names the wrong field. */
 export const encodeJson = action(
   '/schemas/encode',
   (context, body) => {
-    const choice = {
-      subject: nameIn(body),
-      version: versionIn(body),
-      message: optional(body, 'message', text),
-    } as const;
+    const choice = choiceIn(body);
     const json = text(body, 'json', MAX_BODY_BYTES);
-    return withRegistry(context, async (registry) => {
-      const { RecordCodec }: typeof Records = require('../registry/records');
-      const codec = new RecordCodec(registry, context.platform.offload);
+    return withCodec(context, async (codec) => {
       const [bytes] = await codec.encode(choice, [json]);
       return { base64: (bytes as Buffer).toString('base64') };
     });
@@ -118,4 +133,4 @@ export const encodeJson = action(
   { maxBodyBytes: MAX_BODY_BYTES },
 );
 
-export const SCHEMAS: readonly Endpoint[] = [readRegistry, checkSchema, encodeJson];
+export const SCHEMAS: readonly Endpoint[] = [readRegistry, checkSchema, sampleJson, encodeJson];

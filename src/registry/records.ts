@@ -147,4 +147,10 @@ export class RecordCodec {
     const payloads = await this.#work.encode(source, texts, choice.message);
     return payloads.map((payload) => withSchemaId(found.id, payload));
   }
+
+  /** JSON that `encode` takes, unless there is a `problem`. Rejects if there is no valid schema. */
+  async sample(choice: SchemaChoice) {
+    const found = await this.client.version(choice.subject, choice.version ?? 'latest');
+    return this.#work.sample(await this.client.sourceOf(found), choice.message);
+  }
 }

@@ -68,6 +68,10 @@ export class SchemaWork {
     return this.#run('decode', source, copies);
   }
 
+  sample(source: SchemaSource, message?: string) {
+    return this.#run('sample', source, message);
+  }
+
   /** `texts` are JSON. Also rejects with a MisfitValueError. */
   async encode(source: SchemaSource, texts: readonly string[], message?: string) {
     const results: Uint8Array[] = [];

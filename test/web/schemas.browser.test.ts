@@ -4,6 +4,7 @@ import { withSchemaId } from '../../src/registry/frame';
 import { pageOf, writeBatch } from '../console/messages-support';
 import { recordOf, register } from '../console/schemas-support';
 import { callerOf } from '../console/topics-support';
+import { eventually } from '../support/eventually';
 import {
   clipboardOf,
   describeInBrowser,
@@ -119,6 +120,50 @@ describeInBrowser('the console with a schema registry', () => {
     await submit();
     expect(await page.getByRole('alert').textContent()).toContain('The registry is down.');
     expect(await button(page, 'Copy as command').count()).toBe(0);
+  });
+
+  test('starts the form with a sample of the subjects of the topic, and keeps what the user types', async () => {
+    const topics = ['orders:1', 'events:1', 'orders-dlq:1', 'plain:1'];
+    await using broker = await startBroker({ console: true, registry: true, topics });
+    await registerAll(broker);
+    await register(broker, 'orders-key', '"string"');
+    const impossible = '{"type":"object","required":["code"],"properties":{"code":{"not":{}}}}';
+    await register(broker, 'strict-value', impossible, { schemaType: 'JSON' });
+    const page = await openPage(broker.consoleUrl, '#/messages?topic=orders&pane=produce');
+    const form = pane(page, 'Produce');
+    const shows = (name: string, text: RegExp) =>
+      eventually(async () => text.test(await field(page, name).inputValue()));
+    const produceTo = async (topic: string) => {
+      await form.getByRole('button', { name: 'Produce' }).click();
+      await page.getByText(`Wrote offset 0 of ${topic},`).waitFor();
+      const [row] = (await pageOf(broker.consoleUrl, { topic })).rows;
+      return [row?.key?.text, row?.value?.text];
+    };
+    expect(await produceTo('orders')).toEqual(['"text"', '{"id":1,"state":"OPEN","note":"text"}']);
+    await expectAccessible(page);
+    await screenshots(page, 'schemas-sample');
+    await field(page, "Version of the value's schema").selectOption('1');
+    await shows('Value', /"cents": 1/);
+
+    await page.evaluate('location.hash = "#/topics"');
+    await form.waitFor({ state: 'detached' });
+    await page.evaluate('location.hash = "#/messages?topic=events&pane=produce"');
+    await field(page, 'Message of the value').selectOption('shop.Shipped');
+    await shows('Value', /parcel/);
+    expect(await produceTo('events')).toEqual([undefined, '{"parcel":1}']);
+
+    const topic = form.getByLabel('Topic', { exact: true });
+    await topic.fill('strict');
+    await form.getByText(/no valid sample of the value.*field code/).waitFor();
+    await topic.fill('plain');
+    await shows('Format of the value', /text/);
+    await field(page, 'Value').fill('{"mine":1}');
+    await topic.fill('orders-dlq');
+    await shows('Format of the value', /schema/);
+    expect(await field(page, 'Value').inputValue()).toBe('{"mine":1}');
+    await field(page, 'Format of the value').selectOption('text');
+    await form.getByText('may fail on plain text').waitFor();
+    await screenshots(page, 'schemas-sample-text');
   });
 
   test('lists, compares and checks the schemas of an external registry, also if it is read-only', async () => {

@@ -17,7 +17,8 @@ import {
   type SchemaSource,
   type SchemaType,
 } from './format';
-import { parseJson } from './json';
+import { parseJson, printJson } from './json';
+import { SampleLimits } from './sample';
 
 /** Ordinary schemas need milliseconds. The limit leaves room for a very busy machine. */
 const TIME_LIMIT_MS = 10_000;
@@ -149,6 +150,24 @@ export const JOBS = {
       if (length > MAX_RESULT_LENGTH) break;
     }
     return results;
+  },
+
+  /** With a `problem`, the JSON is empty, or the user must correct it. */
+  sample(source: SchemaSource, message: string | undefined): { json: string; problem?: string } {
+    const schema = schemaOf(source);
+    let json = '';
+    try {
+      const value = schema.sample(new SampleLimits(), message);
+      if (value === undefined) return { json, problem: 'The schema allows no finite value.' };
+      const text = printJson(value);
+      if (text.length > MAX_RESULT_LENGTH) return { json, problem: 'A sample would be too long.' };
+      json = text;
+      schema.encode(value, message);
+      return { json };
+    } catch (error) {
+      if (error instanceof DataError) return { json, problem: short(error.message) };
+      throw error;
+    }
   },
 
   /** Stops at the first value that does not fit. */

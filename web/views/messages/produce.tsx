@@ -2,10 +2,12 @@
 import { useState } from 'preact/hooks';
 import { compactJson } from '../../../src/base/json-tokens';
 import type { produce } from '../../../src/console/messages';
-import type { encodeJson } from '../../../src/console/schemas';
+import type { encodeJson, sampleJson } from '../../../src/console/schemas';
 import { type Answer, post, RequestError } from '../../lib/api';
-import { shellCommand } from '../../lib/format';
+import { shellCommand, visible } from '../../lib/format';
+import { type Read, useRead } from '../../lib/hooks';
 import { info } from '../../lib/info';
+import { useRegistry } from '../../lib/registry';
 import { param, setParams } from '../../lib/route';
 import {
   announce,
@@ -15,6 +17,8 @@ import {
   Field,
   Form,
   Loaded,
+  Name,
+  Notice,
   ottlaCommand,
   Select,
   TextField,
@@ -31,6 +35,8 @@ interface Draft {
   readonly text: string;
   /** For the format `schema`. By default, it is the subject that has the name of the topic. */
   readonly choice?: Choice;
+  /** The choice applies only to this topic. */
+  readonly choiceTopic?: string | undefined;
   /** The bytes of the record that this copies, in base64, until the user changes anything. */
   readonly original?: string | undefined;
 }
@@ -100,20 +106,50 @@ function draftOf(part: Part, changed: RegExp): Draft {
 const needsEncoding = ({ format, original }: Draft): boolean =>
   format === 'schema' && original === undefined;
 
-/** The key or the value of the form. */
-function usePart(source: 'key' | 'value', topic: string, like: RecordDetail | undefined) {
-  const [draft, setDraft] = useState((): Draft => {
-    if (like === undefined) return source === 'key' ? { ...BLANK, format: 'null' } : BLANK;
-    const choice = choiceOf(like, source);
-    if (choice === undefined) return draftOf(like[source], source === 'key' ? /[\r\n]/ : /\r/);
-    const { decoded = '', base64: original } = like[source] ?? {};
-    const text = source === 'key' ? decoded : linesOf(decoded).join('\n');
-    return { format: 'schema', text, choice, original };
-  });
-  const choice =
-    draft.format === 'schema' ? (draft.choice ?? { subject: `${topic}-${source}` }) : undefined;
+const layoutOf = (source: 'key' | 'value', json: string): string =>
+  source === 'key' ? json : linesOf(json).join('\n');
+
+function copyOf(like: RecordDetail, source: 'key' | 'value'): Draft {
+  const choice = choiceOf(like, source);
+  if (choice === undefined) return draftOf(like[source], source === 'key' ? /[\r\n]/ : /\r/);
+  const { decoded = '', base64: original } = like[source] ?? {};
+  return { format: 'schema', text: layoutOf(source, decoded), choice, original };
+}
+
+/**
+ * The key or the value of the form. Until the user sets them, its format follows the topic, and its
+ * text is a sample of the schema.
+ */
+function usePart(
+  source: 'key' | 'value',
+  topic: string,
+  subjects: Read<string[]>,
+  like: RecordDetail | undefined,
+) {
+  const [edits, setEdits] = useState<Partial<Draft>>(() => (like ? copyOf(like, source) : {}));
+  const ownSubject = `${topic}-${source}`;
+  const hasSubject = subjects.data?.includes(ownSubject) === true;
+  const plainFormat = source === 'key' && edits.text === undefined ? 'null' : 'text';
+  const format = edits.format ?? (hasSubject ? 'schema' : plainFormat);
+  // A version or a message of the topic's own subject means nothing in another topic.
+  const kept = (edits.choiceTopic ?? topic) === topic ? edits.choice : undefined;
+  const choice = format === 'schema' ? (kept ?? { subject: ownSubject }) : undefined;
   const chosen = useChoice(choice);
-  const change = (next: Draft) => setDraft({ ...next, original: undefined });
+  const needsSample =
+    edits.text === undefined && choice !== undefined && subjects.data?.includes(choice.subject);
+  const sample = useRead<Answer<typeof sampleJson>>(
+    needsSample ? '/schemas/sample' : undefined,
+    { subject: choice?.subject, version: choice?.version, message: chosen.message },
+    0,
+  );
+  const draft = { ...edits, format, text: edits.text ?? layoutOf(source, sample.data?.json ?? '') };
+  const change = (next: Partial<Draft>) => setEdits({ ...edits, ...next, original: undefined });
+  const problem = sample.error?.message ?? sample.data?.problem;
+  const isLoading = (read: Read<unknown>) => read.data === undefined && read.error === undefined;
+  // An early click must not write plain text to a topic that has a subject.
+  const isWaiting =
+    (edits.format === undefined && info().hasRegistry && isLoading(subjects)) ||
+    (needsSample === true && isLoading(sample));
   const flag = source === 'key' ? '--key-' : '--';
   const flags = [
     `${flag}subject`,
@@ -146,12 +182,28 @@ function usePart(source: 'key' | 'value', topic: string, like: RecordDetail | un
           source={source}
           choice={choice}
           chosen={chosen}
-          onChange={(next) => change({ ...draft, choice: next })}
+          onChange={(next) =>
+            change({
+              choice: next,
+              choiceTopic: !like && next.subject === ownSubject ? topic : undefined,
+            })
+          }
         />
+      )}
+      {problem !== undefined && (
+        <Notice tone="warning">
+          ottla found no valid sample of the {source}. {visible(problem)}
+        </Notice>
+      )}
+      {hasSubject && format === 'text' && (
+        <Notice tone="warning">
+          The topic has the subject <Name text={ownSubject} />. Its consumers may fail on plain
+          text.
+        </Notice>
       )}
     </>
   );
-  return { source, draft, flags, encoded, fields, isUnclear: chosen.isUnclear };
+  return { source, draft, flags, encoded, fields, isWaiting, isUnclear: chosen.isUnclear };
 }
 
 function base64Of(name: string, { format, text, original }: Draft): string | null {
@@ -171,8 +223,9 @@ function ProduceForm(props: { topic: string; partition: string; like?: RecordDet
   const [typedPartition, setPartition] = useState<string>();
   // The number of a partition means nothing in another topic. There, the key chooses.
   const partition = typedPartition ?? (target.topic === props.topic ? props.partition : '');
-  const keyPart = usePart('key', target.topic, like);
-  const valuePart = usePart('value', target.topic, like);
+  const subjects = useRegistry('subjects');
+  const keyPart = usePart('key', target.topic, subjects, like);
+  const valuePart = usePart('value', target.topic, subjects, like);
   const encodedParts = [keyPart, valuePart].filter(({ draft }) => needsEncoding(draft));
   const [headers, setHeaders] = useState(() =>
     (like?.headers ?? []).map((one) => ({ name: one.key, ...draftOf(one.value, /[\r\n]/) })),
@@ -229,7 +282,13 @@ function ProduceForm(props: { topic: string; partition: string; like?: RecordDet
     announce(`Wrote offset ${place?.firstOffset} of ${where}.`);
   };
   return (
-    <Form submit="Produce" onSubmit={submit} onCancel={closePane} command={command()}>
+    <Form
+      submit="Produce"
+      isDisabled={keyPart.isWaiting || valuePart.isWaiting}
+      onSubmit={submit}
+      onCancel={closePane}
+      command={command()}
+    >
       <div class="row">
         {target.field}
         <TextField
@@ -240,6 +299,11 @@ function ProduceForm(props: { topic: string; partition: string; like?: RecordDet
           onInput={setPartition}
         />
       </div>
+      {subjects.data === undefined && subjects.error && (
+        <Notice tone="warning">
+          The topic may have a schema, but the registry cannot be read. {subjects.error.message}
+        </Notice>
+      )}
       {keyPart.fields}
       {valuePart.fields}
       {headers.map((header, at) => (
@@ -277,7 +341,7 @@ function ProduceForm(props: { topic: string; partition: string; like?: RecordDet
 interface DraftFieldProps {
   label: string;
   draft: Draft;
-  onChange: (draft: Draft) => void;
+  onChange: (changes: Partial<Draft>) => void;
   rows?: number;
   nullText?: string;
   hasSchemas?: boolean;
@@ -298,14 +362,14 @@ function DraftField({
         label={label}
         placeholder={isNull ? 'null' : draft.format === 'schema' ? 'its fields as JSON' : ''}
         value={isNull ? '' : draft.text}
-        onInput={(text) => onChange({ ...draft, format: isNull ? 'text' : draft.format, text })}
+        onInput={(text) => onChange(isNull ? { format: 'text', text } : { text })}
         {...size}
       />
       <Select<string>
         label={`Format of the ${label.toLowerCase()}`}
         value={draft.format}
         options={{ ...FORMATS, null: nullText, ...(hasSchemas && { schema: 'Schema' }) }}
-        onChange={(format) => onChange({ ...draft, format: format as Draft['format'] })}
+        onChange={(format) => onChange({ format: format as Draft['format'] })}
       />
     </div>
   );

@@ -9,12 +9,14 @@ import {
   type SchemaSource,
 } from '../format';
 import type { Json } from '../json';
+import type { SampleLimits } from '../sample';
 import { problemsReading } from './compatibility';
 import { decode, formOf } from './decode';
 import { encode } from './encode';
 import { identityOf } from './identity';
 import { Parser } from './parse';
 import { print } from './print';
+import { sample } from './sample';
 import { isNamed, type Type } from './types';
 
 /**
@@ -74,5 +76,9 @@ class AvroSchema implements Schema {
 
   encode(value: Json): Buffer {
     return encode(this.#type, value);
+  }
+
+  sample(limits: SampleLimits): Json | undefined {
+    return sample(this.#type, limits);
   }
 }

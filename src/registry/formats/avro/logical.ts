@@ -18,7 +18,7 @@ import { timeOfJson, timeText } from '../values';
 import { integerOf, varint, varintAt } from './numbers';
 import type { Type } from './types';
 
-interface Logical<Raw> {
+export interface Logical<Raw> {
   readonly form: ScalarForm;
   /** Completes the sentence "The field must be". */
   readonly expected: string;

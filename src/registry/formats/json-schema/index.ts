@@ -12,10 +12,12 @@ import {
   type SchemaSource,
 } from '../format';
 import { type Json, JsonNumber, printJson } from '../json';
+import type { SampleLimits } from '../sample';
 import { printSchemaJson, rewritten } from '../schema-json';
 import { incompatibilities } from './compatibility';
 import { Documents } from './documents';
 import { load, type Node } from './nodes';
+import { sample } from './sample';
 import { validate } from './validate';
 import { valueTypeOf } from './value-type';
 
@@ -68,6 +70,10 @@ class JsonSchema implements Schema {
   encode(value: Json): Buffer {
     validate(this.root(), value);
     return Buffer.from(printJson(value));
+  }
+
+  sample(limits: SampleLimits): Json | undefined {
+    return sample([this.root()], limits);
   }
 }
 

@@ -170,12 +170,7 @@ function indexedMessage(file: DescFile, reader: BinaryReader): DescMessage {
 }
 
 /** `message` is a full name, or one without the package. Throws a DataError. */
-export function encodeMessage(
-  registry: FileRegistry,
-  file: DescFile,
-  value: Json,
-  message?: string,
-): Buffer {
+export function messageNamed(file: DescFile, message?: string): DescMessage {
   const messages = [...nestedTypes(file)].filter((type) => type.kind === 'message');
   const names = [message, `${file.proto.package}.${message}`];
   const type = messages.find(({ typeName }) => message === undefined || names.includes(typeName));
@@ -183,6 +178,17 @@ export function encodeMessage(
     const known = messages.map(({ typeName }) => typeName).join(', ') || 'none';
     throw new DataError(`The schema has no message ${message ?? 'at all'}. It has: ${known}.`);
   }
+  return type;
+}
+
+/** Throws a DataError. */
+export function encodeMessage(
+  registry: FileRegistry,
+  file: DescFile,
+  value: Json,
+  message?: string,
+): Buffer {
+  const type = messageNamed(file, message);
   const indexes: number[] = [];
   for (let child: DescMessage | undefined = type; child !== undefined; child = child.parent) {
     const index = childrenIn(child.parent ?? file).names.indexOf(child.name);

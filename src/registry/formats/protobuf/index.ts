@@ -12,14 +12,16 @@ import {
   type SchemaSource,
 } from '../format';
 import type { Json } from '../json';
+import type { SampleLimits } from '../sample';
 import { builtInNames } from './built-in';
 import { problemsReading } from './compare';
-import { decodeMessage, encodeMessage, typeReader } from './data';
+import { decodeMessage, encodeMessage, messageNamed, typeReader } from './data';
 import { textOfDescriptor } from './from-descriptor';
 import { Names } from './names';
 import { normalize } from './normalize';
 import { parseText } from './parse';
 import { printText } from './print';
+import { sample } from './sample';
 import { descriptorOf, OWN_PATH, registryOf } from './to-descriptor';
 import type { File } from './tree';
 
@@ -114,6 +116,11 @@ class ProtobufSchema implements Schema {
 
   encode(value: Json, message?: string): Buffer {
     return encodeMessage(...this.#descriptors(), value, message);
+  }
+
+  sample(limits: SampleLimits, message?: string): Json | undefined {
+    const [, file] = this.#descriptors();
+    return sample(messageNamed(file, message), limits);
   }
 
   #descriptors(): [FileRegistry, DescFile] {
