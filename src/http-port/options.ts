@@ -1,5 +1,6 @@
 /** What the HTTP port is opened with, and its settings. */
 import { isLoopback } from '../base/addresses';
+import { itemsOf } from '../base/items-of';
 import { OperatorError } from '../base/operator-error';
 import { errorMessage, systemErrorCode } from '../base/system-error';
 import type { KafkaNode } from '../broker/node';
@@ -50,20 +51,33 @@ export type PortSettings = ReturnType<typeof portSettings>;
 const SAFE_TOKEN_LENGTH = 16;
 
 /** Where the port listens, and under which names. Throws an OperatorError if a setting is wrong. */
-export function addressSettings(properties: Properties) {
+export function addressSettings(properties: Properties, node?: HttpPortOptions['node']) {
   const host = staticSetting(properties, 'ottla.http.host');
-  const isLocal = isLoopback(host);
-  const hosts: HostRules = {
-    allowsAnyIp: !isLocal,
-    allowed: [host, ...staticSetting(properties, 'ottla.http.allowed.hosts')].filter(Boolean),
-    remedy: 'For another name or a proxy, set ottla.http.allowed.hosts.',
-  };
-  return { host, port: staticSetting(properties, 'ottla.http.port') ?? 0, isLocal, hosts };
+  const port = staticSetting(properties, 'ottla.http.port') ?? 0;
+  return { host, port, isLocal: isLoopback(host), hosts: hostRules(properties, host, node) };
 }
 
+/** For a port of a node that listens on `host`. */
+export const hostRules = (
+  properties: Properties,
+  host: string,
+  node?: HttpPortOptions['node'],
+): HostRules => ({
+  allowed: staticSetting(properties, 'ottla.http.allowed.hosts'),
+  // The port opens before the node, which alone knows the hosts that it advertises by default.
+  ownHosts: () => [
+    host,
+    ...itemsOf(properties.get('advertised.listeners')),
+    ...(node?.()?.listeners ?? []).map(({ advertised }) => advertised.host),
+  ],
+  remedy:
+    'For another name or a proxy, set ottla.http.allowed.hosts (OTTLA_HTTP_ALLOWED_HOSTS in the ' +
+    'image).',
+});
+
 /** Throws an OperatorError if a setting is wrong. */
-export function portSettings({ platform, properties, embedded }: HttpPortOptions) {
-  const address = addressSettings(properties);
+export function portSettings({ platform, properties, node, embedded }: HttpPortOptions) {
+  const address = addressSettings(properties, node);
   const tokenOf = (name: 'ottla.console.token' | 'ottla.metrics.token', variable: string) => {
     const token =
       staticSetting(properties, name) || platform.variables[variable]?.trim() || undefined;

@@ -38,9 +38,10 @@ export async function openHttpPort(options: HttpPortOptions): Promise<HttpPort> 
   const settings = portSettings(options);
   const { host, port, hosts, isLocal, isEager } = settings;
   const closed = new AbortController();
-  // Prometheus and Kubernetes use names that the node cannot know.
-  const guards = [...(isLocal ? [requireKnownHost(hosts)] : []), requireOwnOrigin(hosts)];
-  const mount = (prefix: string, handle: Route['handle']): Mount => ({
+  const dataGuards = [requireKnownHost(hosts), requireOwnOrigin(hosts)];
+  // Health has no data, and load balancers ask for it under names that the node cannot know.
+  const healthGuards = isLocal ? dataGuards : [requireOwnOrigin(hosts)];
+  const mount = (prefix: string, handle: Route['handle'], guards = healthGuards): Mount => ({
     prefix,
     guards,
     headers: HEADERS,
@@ -56,7 +57,7 @@ export async function openHttpPort(options: HttpPortOptions): Promise<HttpPort> 
       if (reason !== undefined) throw new HttpError(503, reason);
       return jsonResponse('{"status":"ready"}');
     }),
-    mount('/metrics', metricsRoute(options, settings, closed.signal)),
+    mount('/metrics', metricsRoute(options, settings, closed.signal), dataGuards),
     ...consoleMounts,
   ];
   const log = options.platform.log.with({ module: 'http' });

@@ -3,7 +3,7 @@ import { openRegistry, type RegistryPort } from '../registry/server/port';
 import { REGISTRY_COMPATIBILITY, REGISTRY_HOST, REGISTRY_PORT } from '../settings/http-port';
 import { Settings, staticSetting } from '../settings/settings';
 import type * as Clients from './clients';
-import { type HttpPortOptions, listenError, listenersWithLogin } from './options';
+import { type HttpPortOptions, hostRules, listenError, listenersWithLogin } from './options';
 import type * as Access from './registry-access';
 
 /** Long enough for a failover after a crash, which takes up to 10 s with Kafka's defaults. */
@@ -32,6 +32,7 @@ export async function openRegistryPort(
     platform,
     host,
     port,
+    hosts: hostRules(properties, host, options.node),
     compatibility: staticSetting(properties, REGISTRY_COMPATIBILITY),
     client() {
       const { insideClients }: typeof Clients = require('./clients');

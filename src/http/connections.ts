@@ -88,7 +88,8 @@ export function serveConnections(server: http.Server, limits: ConnectionLimits, 
     if (connection.requests.size > MAX_PIPELINED) {
       return refuse(connection, `send at most ${MAX_PIPELINED} requests before their responses`);
     }
-    if (open.size > MAX_KEPT_ALIVE) response.setHeader('connection', 'close');
+    connection.isOneOfMany = open.size > MAX_KEPT_ALIVE;
+    if (connection.isOneOfMany) response.setHeader('connection', 'close');
     response.once('close', () => {
       connection.onAnswered(request);
       limitConnections();

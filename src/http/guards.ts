@@ -20,28 +20,48 @@ export const refuseWebPages: Guard = (headers) => {
   }
 };
 
-/** Under which names a server may be reached, besides `localhost` and the loopback addresses. */
+/** Under which public names a server may be reached. */
 export interface HostRules {
-  /** For a server that listens on other interfaces. DNS rebinding needs a name, so this is safe. */
-  readonly allowsAnyIp?: boolean;
-  /** Host names like `kafka`, `*` for all, and origins of proxies like `https://example.com`. */
+  /** Host names, `*` for all, and origins of proxies like `https://example.com`. */
   readonly allowed?: readonly string[];
+  /** The hosts that the server advertises or listens on. They can have a scheme and a port. */
+  readonly ownHosts?: () => readonly string[];
   /** Tells a person how to allow another name. */
   readonly remedy?: string;
 }
 
-const nameOf = (host: string): string => host.replace(/^https?:\/\/|:\d+$/g, '').toLowerCase();
+const nameOf = (host: string): string =>
+  host.replace(/^[\w-]+:\/\/|\.?(:\d*)?$/g, '').toLowerCase();
 
-/** Stops DNS rebinding. Any port is fine, because Docker and tunnels publish other ones. */
-export function requireKnownHost({ allowsAnyIp, allowed = [], remedy }: HostRules): Guard {
-  const names = new Set(allowed.map(nameOf));
+let publicDomains: ReadonlySet<string> | undefined;
+
+/**
+ * True for an IP address, and for a name that nobody can register. That takes IANA's list, because
+ * `registry.kafka`, a service in a namespace of Kubernetes, has the same form as `attacker.com`.
+ */
+function isPrivate(name: string): boolean {
+  if (isIP(name.replace(/^\[(.*)\]$/, '$1')) !== 0) return true;
+  if (!/^[\w-]+(\.[\w-]+)*$/.test(name)) return false;
+  if (!name.includes('.')) return true;
+  // Documentation and tests use the last two in place of a public domain (RFC 2606).
+  publicDomains ??= new Set([...(require('tlds') as string[]), 'example', 'invalid']);
+  const domain = name.slice(name.lastIndexOf('.') + 1);
+  // The list has international domains in Unicode, and a header has them in Punycode.
+  return !publicDomains.has(domain) && !domain.startsWith('xn--');
+}
+
+/**
+ * Stops DNS rebinding, in which a web page points its own public name at this server. Any port is
+ * fine, because Docker and tunnels publish other ones.
+ */
+export function requireKnownHost({ allowed = [], ownHosts, remedy }: HostRules): Guard {
   return ({ host }) => {
     // Only HTTP/1.0 may leave it out, as the checks of load balancers do. Browsers never do.
-    if (host === undefined) return;
+    if (host === undefined || allowed.includes('*')) return;
     const name = nameOf(String(host));
-    if (LOOPBACK_HOST.test(String(host)) || names.has(name) || names.has('*')) return;
-    if (allowsAnyIp === true && isIP(name.replace(/^\[(.*)\]$/, '$1')) !== 0) return;
-    const message = `This port does not answer under the name '${name}'.`;
+    if (isPrivate(name)) return;
+    if ([...allowed, ...(ownHosts?.() ?? [])].some((known) => nameOf(known) === name)) return;
+    const message = `This port does not answer under the public name '${name}'.`;
     throw new HttpError(403, `${message} ${remedy ?? 'Use 127.0.0.1 or localhost.'}`);
   };
 }

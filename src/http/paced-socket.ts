@@ -17,18 +17,23 @@ const BYTES_PER_READ = 256;
 const MAX_BYTES_AHEAD = 8 * 1024;
 /** A client that takes nothing of a response for this long loses its connection. */
 const STALLED_MS = 60_000;
+/** How long a client has to take its response, if the server does not read the rest of its body. */
+const LINGER_MS = 2_000;
 
 export class PacedSocket extends Duplex {
   /** The requests that have no complete response yet, the oldest first. */
   readonly requests = new Set<IncomingMessage>();
   /** Undefined if the client had already left when it was accepted. */
   readonly remoteAddress: string | undefined;
+  /** Whether the server had many connections when the latest request arrived. */
+  isOneOfMany = false;
   /** About how much memory these requests take. */
   #requestBytes = 0;
   /** At least this much of the input is still the body of the latest request. */
   #bodyBytesLeft = 0;
   #latestRequest: IncomingMessage | undefined;
   #wantsInput = false;
+  #ignoresInput = false;
 
   /** `onBytes` learns of all that adds to `heldBytes`. */
   constructor(
@@ -81,15 +86,18 @@ export class PacedSocket extends Duplex {
   }
 
   override _final(done: () => void): void {
-    const close = () => this.socket.destroySoon();
-    // Closing while a refused body still arrives resets the connection, and can lose the response.
-    if (this.#latestRequest?.complete === false) {
-      this.socket.end();
-      this.#latestRequest.once('end', close);
-    } else {
-      close();
-    }
     done();
+    const request = this.#latestRequest;
+    if (request === undefined || request.complete) {
+      this.socket.destroySoon();
+      return;
+    }
+    // Closing while a refused body still arrives resets the connection, and can lose the response.
+    this.socket.end();
+    request.once('end', () => this.socket.destroySoon());
+    // Reading hundreds of such bodies would delay other clients, so these only get some time.
+    this.#ignoresInput = this.isOneOfMany;
+    if (this.#ignoresInput) this.socket.setTimeout(LINGER_MS);
   }
 
   override _destroy(error: Error | null, done: (error: Error | null) => void): void {
@@ -98,6 +106,7 @@ export class PacedSocket extends Duplex {
   }
 
   get #hasInput(): boolean {
+    if (this.#ignoresInput) return false;
     // Node ends the connection as soon as the client does, so a response under way goes first.
     if (this.socket.readableEnded) return this.writableLength === 0;
     const isFarAhead = this.requests.size > 1 && this.#requestBytes > MAX_BYTES_AHEAD;

@@ -1132,7 +1132,8 @@ const ROWS = [
     'Whether the start may format empty folders. With `false`, only `ottla storage format` does, ' +
     'as in Kafka. Then a single node also notices that its only disk is not mounted.'),
   list('ottla.http.allowed.hosts', '', 'low',
-    'More names under which the console answers: host names like `kafka`, addresses of proxies ' +
+    'The [public names](../guides/security.md#host-names) under which the console, the metrics ' +
+    'and the schema registry answer: host names like `kafka.example.com`, addresses of proxies ' +
     'like `https://kafka.example.com`, or `*`.'),
   string('ottla.http.host', '127.0.0.1', 'medium',
     'The address on which the HTTP port listens. It is empty in the image, for all interfaces.'),

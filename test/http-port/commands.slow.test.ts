@@ -207,13 +207,15 @@ describe('ottla container', () => {
     });
   }
 
-  test('has health and metrics for any host, and a console only if the variable says so', async () => {
+  test('has health for any host, metrics for no public one, and a console only if the variable says so', async () => {
     const urlOf = ({ stdout }: Server) => /\/readyz on (\S+)/.exec(stdout)?.[1];
     const plain = await container({ OTTLA_HTTP_PORT: '0' });
     const headers = { host: 'kafka-0.example:8080' };
-    for (const path of ['/livez', '/readyz', '/metrics']) {
+    for (const path of ['/livez', '/readyz']) {
       expect(await statusOf(urlOf(plain), path, { headers })).toBe(200);
     }
+    const metrics = (host: string) => statusOf(urlOf(plain), '/metrics', { headers: { host } });
+    expect([await metrics('kafka-0.kafka:8080'), await metrics(headers.host)]).toEqual([200, 403]);
     expect([linkOf(plain), await statusOf(urlOf(plain), '/')]).toEqual([undefined, 404]);
     await plain.stop();
 

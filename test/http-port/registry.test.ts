@@ -215,3 +215,28 @@ test('only a node with ClusterAction may use _schemas without an ACL, and no oth
   expect(allowed(true, { isConsole: true }, 'orders')).toEqual([]);
   expect(allowed(false, { isConsole: true })).toEqual([]);
 });
+
+test('on all interfaces, only private, advertised and allowed names reach the schemas', async () => {
+  const settings = {
+    'advertised.listeners': 'PLAINTEXT://own.example.com:9092',
+    'ottla.registry.host': '',
+    'ottla.http.allowed.hosts': 'Allowed.example.com',
+  };
+  const broker = await startBroker({ registry: true, settings });
+  opened.push(broker.stop);
+  const under = (host: string) => callRegistry(broker, 'GET /subjects', undefined, { host });
+  const known = [
+    ...['10.1.2.3:8081', '[fd00::1]:8081', 'app', 'schema_registry:8081', 'registry.shop_default'],
+    ...['registry.ns', 'pod-0.registry.default', 'registry.dev.svc', 'host.docker.internal:1'],
+    ...['registry.ns.svc.cluster.local.:8081', 'own.example.com:8081', 'allowed.example.COM.'],
+  ];
+  for (const host of known) expect([host, (await under(host)).status]).toEqual([host, 200]);
+  const foreign = [
+    ...['evil.com', 'EVIL.COM.:8081', 'evil.com..', 'evil.com:', 'evil.example', 'evil.xn--p1ai'],
+    ...['10.1.2.3.nip.io', 'registry.svc.evil.dev', 'localhost.evil.co.uk', 'a.own.example.com'],
+  ];
+  for (const host of foreign) {
+    const message = expect.stringContaining('ottla.http.allowed.hosts');
+    expect([host, (await under(host)).body]).toEqual([host, { error_code: 403, message }]);
+  }
+});

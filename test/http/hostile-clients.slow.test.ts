@@ -235,6 +235,17 @@ test('a client that is refused can finish its body, so it does not lose the resp
   expect(await new Promise((resolve) => socket.write(LARGE, resolve))).toBeFalsy();
 });
 
+test('with many connections, the server responds to a refused request but reads no body', async () => {
+  await openSilent(200);
+  const { mock } = jest.spyOn(IncomingMessage.prototype, 'push');
+  const socket = connect({ port: server.port, host: '127.0.0.1', allowHalfOpen: true });
+  sockets.push(socket.on('error', () => undefined));
+  socket.write(put('/missing', LARGE.length));
+  expect(String(await once(socket, 'data'))).toContain('HTTP/1.1 404');
+  expect(await new Promise((resolve) => socket.write(LARGE, resolve))).toBeTruthy();
+  expect(mock.calls.length).toBeLessThan(10);
+});
+
 test('a client is asked for its body only if a route takes it', async () => {
   const expecting = 'Expect: 100-continue\r\n';
   expect(await responseTo(put('/missing', 1, expecting))).toMatch(/^HTTP.1.1 404/);

@@ -23,6 +23,8 @@ const variablesFor = (port: number, password: string) => ({
   ...ENV,
   SCHEMA_REGISTRY_LISTENERS: 'http://127.0.0.1:0',
   SCHEMA_REGISTRY_KAFKASTORE_BOOTSTRAP_SERVERS: `SASL_PLAINTEXT://localhost:${port}`,
+  SCHEMA_REGISTRY_HOST_NAME: 'own.example.com',
+  OTTLA_HTTP_ALLOWED_HOSTS: 'allowed.example.com',
   SCHEMA_REGISTRY_KAFKASTORE_TOPIC: 'schemas',
   SCHEMA_REGISTRY_KAFKASTORE_SECURITY_PROTOCOL: 'SASL_PLAINTEXT',
   SCHEMA_REGISTRY_KAFKASTORE_SASL_MECHANISM: 'PLAIN',
@@ -39,6 +41,11 @@ test("the container of Confluent's registry waits for Kafka, logs in and uses it
   const registry = { registryUrl: /http:\/\/[\d.:]+/.exec(server.stdout)?.[0] };
   expect((await callRegistry(registry, ...REGISTER)).body).toMatchObject({ id: 1 });
   expect((await callRegistry(registry, 'GET /config')).body.compatibilityLevel).toBe('NONE');
+  const under = async (host: string) =>
+    (await callRegistry(registry, 'GET /subjects', undefined, { host })).body;
+  expect(await under('own.example.com:8081')).toEqual(['orders-value']);
+  expect(await under('allowed.example.com')).toEqual(['orders-value']);
+  expect((await under('other.example.com')).message).toContain('OTTLA_HTTP_ALLOWED_HOSTS');
   expect(await broker.messages('schemas')).not.toEqual([]);
   await server.stop();
   expect(server.exitCode).toBe(0);

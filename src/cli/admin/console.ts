@@ -27,7 +27,7 @@ export const CONSOLE: AdminCommand<Args> = {
   options: {
     'http-port': text('port of the console (a free one)'),
     'http-host': text('address to listen on (127.0.0.1)'),
-    'allow-host': texts('another host name of the console, or the origin of a proxy'),
+    'allow-host': texts('a public host name of the console, or the origin of a proxy'),
     'read-only': flag('refuse everything that changes the cluster'),
     'registry-url': text('schema registry that decodes records (SCHEMA_REGISTRY_URL)'),
   },

@@ -1,4 +1,5 @@
 /** Runs only the schema registry, as a client of any Kafka, in the place of cp-schema-registry. */
+import { itemsOf } from '../../base/items-of';
 import { OperatorError } from '../../base/operator-error';
 import { errorMessage } from '../../base/system-error';
 import { workerFile } from '../../broker/worker-file';
@@ -38,9 +39,18 @@ export async function registryCommand(variables: NodeJS.ProcessEnv): Promise<voi
   await holdingProcess(() => keepTrying(Infinity, warn, () => client.metadata([]))).catch(
     refuse(`use Kafka at ${bootstrapServer}`),
   );
+  const hosts = {
+    allowed: itemsOf(variables.OTTLA_HTTP_ALLOWED_HOSTS),
+    ownHosts: () => [
+      ...itemsOf(variables.SCHEMA_REGISTRY_HOST_NAME),
+      ...listeners.map(({ host }) => host),
+    ],
+    remedy: 'For another name, set OTTLA_HTTP_ALLOWED_HOSTS.',
+  };
+  const shared = { platform, hosts, topic, compatibility, client: () => client };
   const ports = await Promise.all(
     listeners.map(({ host, port }) =>
-      openRegistry({ platform, host, port, topic, compatibility, client: () => client }).catch(
+      openRegistry({ ...shared, host, port }).catch(
         refuse(`listen on ${hostAndPort({ host, port })}`),
       ),
     ),

@@ -1,5 +1,5 @@
 /** Opens the port of a schema registry. All else loads with the first request. */
-import { isLoopback } from '../../base/addresses';
+import { type HostRules, requireKnownHost } from '../../http/guards';
 import { startHttpServer } from '../../http/server';
 import {
   type Guard,
@@ -20,14 +20,14 @@ const MEDIA_TYPES = [
 ];
 /** The POST requests that change nothing. */
 const QUESTIONS = /^\/(compatibility\/.*|subjects\/[^/]+\/?)?$/;
-/** Addresses, and names that nobody can register in the public DNS. */
-const PRIVATE_HOST = /^(\[.*\]|[\d.]+|[^.]+|.*\.(localhost|internal|local|test))(:\d+)?$/i;
 
 export interface RegistryOptions extends Lazy.ApiOptions {
   /** The empty string stands for all interfaces. */
   readonly host: string;
   /** 0 chooses a free port. */
   readonly port: number;
+  /** By default, it answers under no public name. */
+  readonly hosts?: HostRules;
   /** Runs before the body of each request over HTTP is read. Rejects with an HttpError to refuse. */
   readonly authorize?: (request: RequestHead, access: 'read' | 'write') => Promise<Caller>;
 }
@@ -101,7 +101,7 @@ export async function openRegistry(options: RegistryOptions): Promise<RegistryPo
 
   const mount = {
     prefix: '',
-    guards: [refuseWebPages(isLoopback(host))],
+    guards: [refuseWebPages, requireKnownHost(options.hosts ?? {})],
     routes: [],
     accept,
     headers: { 'x-content-type-options': 'nosniff' },
@@ -122,20 +122,12 @@ export async function openRegistry(options: RegistryOptions): Promise<RegistryPo
   };
 }
 
-/**
- * A page that has pointed its own name at loopback (DNS rebinding) sends neither header with a GET.
- * On other interfaces, clients use any name.
- */
-const refuseWebPages =
-  (checksHost: boolean): Guard =>
-  ({ origin, host = 'localhost', 'sec-fetch-site': site = 'none' }) => {
-    if (origin !== undefined || site !== 'none') {
-      throw new HttpError(403, 'Web pages may not use the schema registry. Send no Origin header.');
-    }
-    if (checksHost && !PRIVATE_HOST.test(String(host))) {
-      throw new HttpError(403, `Use localhost or 127.0.0.1 instead of the name '${host}'.`);
-    }
-  };
+/** A page that uses DNS rebinding sends neither header with a GET, so the host is checked too. */
+const refuseWebPages: Guard = ({ origin, 'sec-fetch-site': site = 'none' }) => {
+  if (origin !== undefined || site !== 'none') {
+    throw new HttpError(403, 'Web pages may not use the schema registry. Send no Origin header.');
+  }
+};
 
 /** Tools of Windows start a file with a byte order mark, and Confluent's registry follows it. */
 const textOf = (body: Buffer): string =>
