@@ -31,6 +31,7 @@ import type { RequestContext } from './context';
 import { EncodedResponse } from './forwarding/encoded-response';
 import type { AnyHandler } from './handler';
 import { isServed, type Registry, servedVersions } from './registry';
+import { RemovedVersionWarnings } from './removed-versions';
 import {
   checkChanges,
   decodeWithinBudget,
@@ -45,6 +46,8 @@ const MAX_ITEMS_DURING_LOGIN = 100;
 
 /** Lets test helpers watch and change the requests that arrive on connections. */
 export interface RequestInterceptor {
+  /** Replaces the node's own, so that a client gets one warning for the whole cluster. */
+  readonly removedVersions: RemovedVersionWarnings;
   /** Runs instead of `handleRequest`, and returns and throws the same. */
   handle(request: InFlightRequest, services: Services): unknown;
 }
@@ -53,6 +56,7 @@ export class Dispatcher {
   readonly #reader = new Reader();
   readonly #writer = new Writer();
   readonly #longIds = new LongIds();
+  readonly #removedVersions: RemovedVersionWarnings;
 
   /** Undefined until the server starts. Connections wait until then. */
   services: Services | undefined;
@@ -62,7 +66,9 @@ export class Dispatcher {
     private readonly interceptor?: RequestInterceptor,
     private readonly addresses?: ClientAddresses,
     private readonly activity?: Activity,
-  ) {}
+  ) {
+    this.#removedVersions = interceptor?.removedVersions ?? new RemovedVersionWarnings('log');
+  }
 
   /**
    * Decodes the request in a frame and runs its handler. Throws MalformedFrameError or
@@ -132,6 +138,7 @@ export class Dispatcher {
     request.stopwatch = services.quotas?.startStopwatch();
     if (!isSupported) request.result = unsupportedVersion(handler);
     else if (isAllowed) {
+      if (isRemoved) this.#removedVersions.report(request, services.logger);
       if (session.isBootstrapping) this.addresses?.observe(request, services);
       request.result = encodeIfLarge(api, this.#handle(request, services), request, services);
     } else request.result = authenticator?.refuse(api, request.body, request);

@@ -178,7 +178,8 @@ export const FORGIVEN = {
   },
   'removed-versions': {
     kafka: 'The broker closes the connection if a request has a version that KIP-896 has removed.',
-    ottla: 'These versions work, and ApiVersions 0 to 2 list them.',
+    ottla:
+      'These versions work, with one warning for each client id. ApiVersions 0 to 2 list them.',
   },
   'removed-topic-settings': {
     kafka:

@@ -7,10 +7,10 @@ import { Metadata } from '../../src/protocol/apis/metadata';
 
 const { clock, network } = nodePlatform({ keepsProcessAlive: false });
 
-export const connect = (port: number): Promise<Channel> =>
+export const connect = (port: number, clientId = 'me'): Promise<Channel> =>
   Channel.connect(
     { clock, network, buffers: channelBuffers() },
-    { host: 'localhost', port, clientId: 'me', connectTimeoutMs: 5000, requestTimeoutMs: 30_000 },
+    { host: 'localhost', port, clientId, connectTimeoutMs: 5000, requestTimeoutMs: 30_000 },
   );
 
 export async function ask<A extends AnyApi>(

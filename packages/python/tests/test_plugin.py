@@ -162,3 +162,38 @@ def test_the_base_class_cleans_and_checks_also_with_asyncio(pytester):
     """)
     result = pytester.run(sys.executable, "-m", "unittest")
     result.stderr.fnmatch_lines(["FAIL: test_unused_fault*", "Ran 3 tests*", "FAILED (failures=1)"])
+
+
+OLD_CLIENT = """
+    import socket, struct
+
+    def use_removed_version(broker):
+        host, port = broker.brokers[0].split(":")
+        describe_configs = struct.pack(">hhih3si", 32, 0, 1, 3, b"old", 0)
+        with socket.create_connection((host, int(port))) as connection:
+            connection.sendall(struct.pack(">i", len(describe_configs)) + describe_configs)
+            assert connection.recv(1)
+
+    def test(kafka):
+        use_removed_version(kafka)
+
+    if __name__ == "__main__":
+        import unittest
+        from ottla.unittest import KafkaTestCase
+
+        class Tests(KafkaTestCase):
+            def test(self):
+                use_removed_version(self.kafka)
+
+        unittest.main()
+"""
+
+
+@pytest.mark.parametrize(
+    "runner", ["-m pytest", "-m pytest -n 1", "-m pytest -o ottla_early=true", ""]
+)
+def test_a_run_that_passes_shows_once_that_a_client_uses_a_removed_version(pytester, runner):
+    result = pytester.run(sys.executable, *runner.split(), pytester.makepyfile(OLD_CLIENT))
+    output = "\n".join(result.outlines + result.errlines)
+    assert result.ret == 0
+    assert output.count('the client "old" uses version 0 of DescribeConfigs') == 1

@@ -12,6 +12,7 @@ import { topicName } from '../../server/activity/request-names';
 import { findErrors } from '../../server/activity/response-errors';
 import type { InFlightRequest } from '../../server/connection/in-flight-request';
 import { handleRequest, type RequestInterceptor } from '../../server/dispatch';
+import { RemovedVersionWarnings } from '../../server/removed-versions';
 import type { Services } from '../../server/services';
 import type { Session } from '../../server/session';
 import { ClientConnection } from './client-connection';
@@ -41,6 +42,7 @@ export const runHandler = ({ request, services, traffic }: ClientRequest): unkno
 
 export class Traffic implements RequestInterceptor {
   readonly journal = new Journal();
+  readonly removedVersions = new RemovedVersionWarnings('stderr');
   readonly reads: GroupReads;
   /** The open connections on which a client has sent a request. */
   readonly connections = new Map<Session, ClientConnection>();

@@ -9,7 +9,13 @@ from typing import Any, ClassVar, Mapping
 from unittest import mock
 
 from ._broker import Broker
+from ._process import is_warning
 from ._redelivery import Run
+
+
+def _print_log(broker: Broker) -> None:
+    """Leaves out the warnings, which `stop()` has already shown."""
+    sys.stderr.writelines(line for line in broker.log().splitlines(True) if not is_warning(line))
 
 
 class KafkaTestCase(unittest.TestCase):
@@ -29,7 +35,7 @@ class KafkaTestCase(unittest.TestCase):
     def setUpClass(cls) -> None:
         Run.current = Run.current or Run.from_text(os.environ.get("OTTLA_REDELIVER", ""))
         cls.kafka_class = Broker.start(**cls.kafka_options)
-        cls.addClassCleanup(lambda: sys.stderr.write(cls.kafka_class.log()))
+        cls.addClassCleanup(_print_log, cls.kafka_class)
         cls.addClassCleanup(cls.kafka_class.stop)
         variables = mock.patch.dict(os.environ, cls.kafka_class.env)
         variables.start()
