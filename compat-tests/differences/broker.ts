@@ -46,6 +46,19 @@ const partitionsOf = (row: Probe['row'], topic: string, keyType: number): Probe 
   ottla: 1,
 });
 
+async function startOffsetOf(node: Node, name: string) {
+  const topics = [{ name, partitions: [{ partitionIndex: 0, timestamp: -2n }] }];
+  const response = await node.ask(apis.ListOffsets, { replicaId: -1, topics });
+  return response.topics[0]?.partitions[0]?.offset;
+}
+
+/** Creates a topic with its own retention and an old record, and waits until that is deleted. */
+async function untilRetentionRan(node: Node, name: string): Promise<void> {
+  await node.createTopic(name, [[1]], { 'retention.ms': '604800000' });
+  await node.write(name, batchOf(200, 1));
+  await until(async () => (await startOffsetOf(node, name)) === 1);
+}
+
 async function login(sasl: Node, mechanism: string) {
   const connection = await sasl.connect();
   checked(await connection.ask(apis.SaslHandshake, { mechanism }));
@@ -97,6 +110,20 @@ export const BROKER_CLAIMS: readonly Claim[] = [
       startOf(subject, { 'group.consumer.heartbeat.interval.ms': '100' }, /min\.heartbeat/),
     kafka: 'refuses',
     ottla: 'starts',
+  },
+  {
+    row: 'retention-from-append',
+    claim: 'the default retention deletes a new record with an old timestamp',
+    async observe(subject, name) {
+      const { node } = await subject.specialNode();
+      await node.createTopic(name);
+      await node.write(name, batchOf(200, 1));
+      // The first check may have passed this topic before the write.
+      for (const suffix of ['a', 'b']) await untilRetentionRan(node, name + suffix);
+      return (await startOffsetOf(node, name)) === 1 ? 'deleted' : 'kept';
+    },
+    kafka: 'deleted',
+    ottla: 'kept',
   },
   {
     row: 'removed-versions',
@@ -271,13 +298,7 @@ export const BROKER_CLAIMS: readonly Claim[] = [
     claim: 'retention begins 30 s after the start, whatever its interval is',
     async observe(subject, name) {
       const { node, ageMs } = await subject.specialNode();
-      await node.createTopic(name);
-      await node.write(name, batchOf(200, 1));
-      const topics = [{ name, partitions: [{ partitionIndex: 0, timestamp: -2n }] }];
-      await until(async () => {
-        const response = await node.ask(apis.ListOffsets, { replicaId: -1, topics });
-        return response.topics[0]?.partitions[0]?.offset === 1;
-      });
+      await untilRetentionRan(node, name);
       return ageMs() >= 30_000;
     },
     kafka: true,

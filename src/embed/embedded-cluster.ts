@@ -44,6 +44,7 @@ export class EmbeddedCluster implements TestCluster {
   constructor(
     readonly platform: Platform,
     setups: readonly EmbeddedSetup[],
+    { hasHelpers = true } = {},
   ) {
     const { promise, reject: failed } = deferred<never>();
     this.failed = promise;
@@ -54,7 +55,8 @@ export class EmbeddedCluster implements TestCluster {
     this.clients = new LiveClients(platform.clock, this.traffic);
     this.traffic.inner = (call) => this.clients.handle(call);
     const shared = {
-      base: { ...platform, clock: this.time.clock },
+      // A clock that can jump marks a broker for tests, whose default retention differs.
+      base: hasHelpers ? { ...platform, clock: this.time.clock } : platform,
       traffic: this.traffic,
       beforeOutage: (nodeId: number) => this.clients.beforeOutage(nodeId),
       isStopped: () => this.isStopped,

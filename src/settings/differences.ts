@@ -176,6 +176,14 @@ export const FORGIVEN = {
     kafka: 'After a coordinator has moved, OffsetFetch also gets NOT_COORDINATOR.',
     ottla: '`moveCoordinator()` on one broker spares it, because librdkafka may not recover.',
   },
+  'retention-from-append': {
+    kafka:
+      'Retention counts from the timestamp of a record, so a fixture with an old one is deleted ' +
+      'at the next check. The first check is 30 s after the start.',
+    ottla:
+      'On brokers with the test helpers, the default of 7 days counts from the append. A ' +
+      'retention that is set for the topic or the broker counts from the timestamp.',
+  },
   'removed-versions': {
     kafka: 'The broker closes the connection if a request has a version that KIP-896 has removed.',
     ottla:

@@ -207,6 +207,13 @@ export class TopicSettings {
     const { value } = findTopicSetting(definition, this.layers);
     return readSetting(definition, value) as TopicSettingValue<N>;
   }
+
+  /** This is the row `retention-from-append` in `differences.ts`. */
+  get forgivesOldTimestamps(): boolean {
+    const definition = TOPIC_SETTINGS.get('retention.ms') as SettingDefinition;
+    const { source } = findTopicSetting(definition, this.layers);
+    return source === 'default' && !isStrict(this.layers.static ?? new Map());
+  }
 }
 
 /** The value that applies to a topic, as text, and where it comes from. */

@@ -1,5 +1,6 @@
 /** What all logs of a broker share: the platform, caches, and limits. */
 import type { Offset } from '../base/ids';
+import type { WallMs } from '../base/times';
 import type { Clock, Disk, Logger, LogId, Random } from '../platform/platform';
 import { DelayedDeletion } from './files/delayed-deletion';
 import { OpenFiles } from './files/open-files';
@@ -7,6 +8,7 @@ import { IndexCache } from './segment/index-cache';
 import { PageCache } from './segment/page-cache';
 import { ReadBuffer } from './segment/read-buffer';
 import { type BackgroundWriteMode, BackgroundWrites } from './segment/write-queue';
+import type { LogSettings } from './settings';
 
 /** The parts of the platform that storage uses. */
 export interface StoragePlatform {
@@ -38,6 +40,9 @@ export interface StorageContextOptions extends StorageSettings {
 /** Converts the timestamp of a record before its age is calculated; see `TimeShift`. */
 type BrokerTimeOf = (offset: Offset, timestamp: number) => number;
 export const SAME_TIME: BrokerTimeOf = (_offset, timestamp) => timestamp;
+
+/** The time from which retention counts, for a segment's last offset and greatest timestamp. */
+export type RetentionTimeOf = (offset: Offset, timestamp: number, modifiedAt: WallMs) => number;
 
 const INDEX_CACHE_BYTES = 32 * 1024 * 1024;
 /** Enough for one log, such as the metadata log. */
@@ -84,6 +89,18 @@ export class StorageContext {
     const { shift } = this.clock;
     if (shift === undefined) return SAME_TIME;
     return (offset, timestamp) => shift.brokerTimeOf(log, offset, timestamp);
+  }
+
+  retentionTimeIn(log: LogId, { forgivesOldTimestamps }: LogSettings): RetentionTimeOf {
+    const { shift } = this.clock;
+    const brokerTimeOf = this.brokerTimeIn(log);
+    if (shift === undefined || !forgivesOldTimestamps) return brokerTimeOf;
+    return (offset, timestamp, modifiedAt) => {
+      // A restart or a restore makes `modifiedAt` too late. The shift knows only of its jumps.
+      const appendedAt = Math.min(modifiedAt, shift.latestAppendTimeOf(log, offset));
+      // A record from the future must stay as long as it does in Kafka.
+      return Math.max(appendedAt, brokerTimeOf(offset, timestamp));
+    };
   }
 
   /** Deletes a file or folder after `delayMs`, without blocking the broker. */

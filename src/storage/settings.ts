@@ -14,6 +14,8 @@ export interface LogSettings {
   readonly indexIntervalBytes: number;
   /** `retention.ms`; -1 is unlimited. */
   readonly retentionMs: number;
+  /** Whether a broker for tests counts `retentionMs` from the append of a record. */
+  readonly forgivesOldTimestamps: boolean;
   /** `retention.bytes`; -1 is unlimited. */
   readonly retentionBytes: number;
   /** `cleanup.policy` contains `delete`. */
@@ -49,6 +51,7 @@ export function logSettings(topic: TopicSettings): LogSettings {
     segmentIndexBytes: topic.get('segment.index.bytes'),
     indexIntervalBytes: topic.get('index.interval.bytes'),
     retentionMs: topic.get('retention.ms'),
+    forgivesOldTimestamps: topic.forgivesOldTimestamps,
     retentionBytes: topic.get('retention.bytes'),
     isDeleting: policies.includes('delete'),
     isCompacting,

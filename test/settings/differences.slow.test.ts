@@ -297,6 +297,18 @@ const CASES: Readonly<Record<Forgiven, Case>> = {
     usual: 'NONE',
     strict: 'NOT_COORDINATOR',
   },
+  'retention-from-append': {
+    async observe(settings) {
+      const broker = await startBroker({ settings, topics: ['t'] });
+      await broker.produce('t', [{ value: 'old', timestamp: 1 }]);
+      await broker.advanceTime('1m');
+      const { length } = await broker.messages('t');
+      await broker.stop();
+      return length;
+    },
+    usual: 1,
+    strict: 0,
+  },
   'removed-versions': {
     async observe(settings) {
       const node = await WholeNode.start(settings);

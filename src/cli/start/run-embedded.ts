@@ -49,7 +49,9 @@ export async function runEmbedded(
     disk: memory === true ? memoryDisk() : platform.disk,
     localHost: isSingle ? localHost : () => 'localhost',
   });
-  const all = setups.map((nodes) => new EmbeddedCluster(platform, nodes.map(embedded)));
+  const all = setups.map(
+    (nodes) => new EmbeddedCluster(platform, nodes.map(embedded), { hasHelpers }),
+  );
   const stop = async () => void (await Promise.all(all.map((cluster) => cluster.stop())));
   try {
     const clusters = await Promise.all(all.map((cluster, at) => start(cluster, setups[at] ?? [])));

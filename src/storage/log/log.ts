@@ -374,7 +374,8 @@ export class Log implements LogFolderListener {
       this.segments.snapshots.removeStray(this.segments.list);
       const { startOffset, endOffset, highWatermark } = this;
       const view = { segments: this.segments.list, startOffset, endOffset, highWatermark };
-      const count = deletableSegments(view, this.#settings, now, this.#context.brokerTimeIn(this));
+      const timeOf = this.#context.retentionTimeIn(this, this.#settings);
+      const count = deletableSegments(view, this.#settings, now, timeOf);
       if (count === 0 || this.segments.cleaning !== undefined) return 0;
       if (count === this.segmentCount) this.#roll(this.#endOffset);
       this.#increaseStartOffset(this.segments.at(count).baseOffset);

@@ -1,7 +1,7 @@
 /** Decides which old segments to delete: `retention.ms`, `retention.bytes` and the start offset. */
 import type { Offset } from '../../base/ids';
 import type { WallMs } from '../../base/times';
-import { SAME_TIME } from '../context';
+import { type RetentionTimeOf, SAME_TIME } from '../context';
 import type { LogSettings } from '../settings';
 
 export interface RetentionView {
@@ -29,7 +29,7 @@ export function deletableSegments(
   view: RetentionView,
   settings: LogSettings,
   now: WallMs,
-  brokerTimeOf = SAME_TIME,
+  timeOf: RetentionTimeOf = SAME_TIME,
 ): number {
   const retentionBytes = settings.isDeleting ? settings.retentionBytes : -1;
   const retentionMs = settings.isDeleting ? settings.retentionMs : -1;
@@ -48,7 +48,7 @@ export function deletableSegments(
     const { maxTimestamp, modifiedAt = now } = filled ?? segment;
     const filledEnd =
       view.segments[view.segments.indexOf(filled ?? segment, at) + 1]?.baseOffset ?? view.endOffset;
-    const newest = maxTimestamp >= 0 ? brokerTimeOf(filledEnd - 1, maxTimestamp) : modifiedAt;
+    const newest = maxTimestamp >= 0 ? timeOf(filledEnd - 1, maxTimestamp, modifiedAt) : modifiedAt;
     const isTooOld = retentionMs >= 0 && now - newest > retentionMs;
     if (!isBelowStart && !isTooMuch && !isTooOld) break;
     count++;

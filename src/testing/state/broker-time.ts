@@ -44,10 +44,21 @@ export class BrokerTime implements TimeShift {
   }
 
   brokerTimeOf(partition: LogId, offset: Offset, timestamp: number): number {
-    const period = this.periodsOf(partition).find(({ endOffset }) => offset < endOffset);
+    const period = this.#periodOf(partition, offset);
     const shifted = timestamp + (period ?? this).aheadMs;
     // If the result is in the future, the record already had the time of the brokers.
     return shifted > (period?.endedAtMs ?? this.clock.wallMs()) ? timestamp : shifted;
+  }
+
+  latestAppendTimeOf(partition: LogId, offset: Offset): number {
+    const period = this.#periodOf(partition, offset);
+    // The append came before the jump, so a jump by exactly the retention must delete the record.
+    return period === undefined ? this.clock.wallMs() : period.endedAtMs - 1;
+  }
+
+  /** Undefined if the record was appended after the last jump. */
+  #periodOf(partition: LogId, offset: Offset): Period | undefined {
+    return this.periodsOf(partition).find(({ endOffset }) => offset < endOffset);
   }
 
   /** `logs` are those of the leaders of all partitions. */
