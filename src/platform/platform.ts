@@ -67,7 +67,7 @@ export interface TimeShift {
   readonly aheadMs: number;
   /** The timestamp of the record at `offset` in the broker's time, from which its age counts. */
   brokerTimeOf(partition: LogId, offset: Offset, timestamp: number): number;
-  /** The latest time at which the record at `offset` can have been appended, in the broker's time. */
+  /** The latest time of the broker at which the record at `offset` can have been appended. */
   latestAppendTimeOf(partition: LogId, offset: Offset): number;
 }
 

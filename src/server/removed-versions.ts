@@ -1,4 +1,4 @@
-/** Warns of clients that work with ottla, but not with Kafka 4, which has removed their versions. */
+/** Warns of clients that work with ottla, but use API versions that Kafka 4 has removed. */
 import { printWarning } from '../platform/host-process';
 import { safeText } from '../platform/log-fields';
 import type { Logger } from '../platform/platform';
@@ -22,7 +22,7 @@ export class RemovedVersionWarnings {
     this.#clientIds.add(clientId);
     const isLast = this.#clientIds.size === MAX_CLIENT_IDS;
     const fix =
-      `update the client or raise its Kafka version, so that it sends version ` +
+      'update the client or raise its Kafka version, so that it sends version ' +
       `${api.servedVersions[0]} or later. With strict (--strict or ottla.strict=true), ottla ` +
       `closes the connection as Kafka 4 does${isLast ? '. ottla reports no further clients' : ''}`;
     if (this.destination === 'log') {

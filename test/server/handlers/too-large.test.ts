@@ -18,7 +18,9 @@ async function produce(node: WholeNode, records: Buffer, version = 9): Promise<s
 }
 
 const warningsOf = ({ machine }: WholeNode) =>
-  machine.lines.filter(({ level }) => level === 'warn').map(({ fields }) => fields);
+  machine.lines
+    .filter(({ level, event }) => level === 'warn' && !event.includes('KIP-896'))
+    .map(({ fields }) => fields);
 
 const naming = (setting: string) => ({ topic: 't', fix: expect.stringContaining(setting) });
 
