@@ -13,7 +13,11 @@ const source = (type: SchemaType, text: string) => ({ type, text, references: []
 
 test.each(cases.schemas)('the $type schema "$name" gets the same texts', (given) => {
   for (const form of ['stored', 'normalized'] as const) {
-    const print = () => JOBS.print(source(given.type, given.schema), form);
+    const print = () => {
+      const { text, flaw } = JOBS.identify(source(given.type, given.schema), form);
+      if (flaw !== undefined) throw new SchemaError(flaw);
+      return text;
+    };
     if (given[form] === null) expect(print).toThrow(SchemaError);
     else expect(print()).toBe(given[form]);
   }

@@ -32,7 +32,7 @@ const withField = (rest: string) => ({
   schema: `{"type":"record","name":"R","namespace":"n","fields":[{"name":"a",${rest}}]}`,
 });
 
-test.each(CASES.filter(({ schemaType }) => schemaType === 'AVRO'))(
+test.each(CASES.filter(({ schemaType }) => schemaType !== 'JSON'))(
   'answers as Confluent did: $name',
   async ({ schemaType, steps }) => {
     for (const { post, schema, confluent } of steps) {
@@ -172,6 +172,8 @@ describe('metadata', () => {
     // printf '"int"\001abXY1019__proto__pztrue9z' | md5sum
     const guid = '4e8c6446-e916-ef70-2711-48ca5e8c459a';
     const answers = [await register({ schema: '"int"', metadata: sent })];
+    const [record] = await broker.messages(`schemas-${topics}`);
+    expect(JSON.parse(String(record?.value)).metadata).toEqual(metadata);
     await registry.close();
     registry = await open();
     answers.push(await lookUp({ schema: '"int"', metadata }), ...(await ask('GET /schemas')));

@@ -2,8 +2,8 @@
  * Reads the text of proto2 and proto3. Like Confluent's registry, it checks little more than the
  * grammar: it accepts unknown options, names with hyphens, and fields with the same number.
  *
- * That registry parses with Square's Wire, which refuses some files that protoc accepts. This parser
- * reads those too, because descriptors and stored schemas need that, and sets `refusal`.
+ * That registry parses with Square's Wire, which refuses some files that protoc accepts. This
+ * parser reads those too, because descriptors and stored schemas need that, and sets `refusal`.
  */
 import { limitedName, SchemaError } from '../format';
 import { plainNumber, quote, unquote } from './literals';
