@@ -1,7 +1,6 @@
 /** The one interface of Avro, Protobuf and JSON Schema. `work.ts` is its only caller. */
 import type { ValueType } from '../../base/value-types';
 import type { Json } from './json';
-import type { SampleLimits } from './sample';
 
 export const SCHEMA_TYPES = ['AVRO', 'JSON', 'PROTOBUF'] as const;
 export type SchemaType = (typeof SCHEMA_TYPES)[number];
@@ -73,7 +72,7 @@ export interface Schema {
    */
   encode(value: Json, message?: string): Buffer;
   /** A small value for `encode`. Undefined if there is no finite one. Throws a DataError. */
-  sample(limits: SampleLimits, message?: string): Json | undefined;
+  sample(message?: string): Json | undefined;
 }
 
 /** The schema is not valid. The message is a sentence that says where and why. */

@@ -18,7 +18,6 @@ import {
   type SchemaType,
 } from './format';
 import { parseJson, printJson } from './json';
-import { SampleLimits } from './sample';
 
 /** Ordinary schemas need milliseconds. The limit leaves room for a very busy machine. */
 const TIME_LIMIT_MS = 10_000;
@@ -157,7 +156,7 @@ export const JOBS = {
     const schema = schemaOf(source);
     let json = '';
     try {
-      const value = schema.sample(new SampleLimits(), message);
+      const value = schema.sample(message);
       if (value === undefined) return { json, problem: 'The schema allows no finite value.' };
       const text = printJson(value);
       if (text.length > MAX_RESULT_LENGTH) return { json, problem: 'A sample would be too long.' };

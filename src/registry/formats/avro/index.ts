@@ -9,7 +9,7 @@ import {
   type SchemaSource,
 } from '../format';
 import type { Json } from '../json';
-import type { SampleLimits } from '../sample';
+import { SampleLimits } from '../sample';
 import { problemsReading } from './compatibility';
 import { decode, formOf } from './decode';
 import { encode } from './encode';
@@ -78,7 +78,7 @@ class AvroSchema implements Schema {
     return encode(this.#type, value);
   }
 
-  sample(limits: SampleLimits): Json | undefined {
-    return sample(this.#type, limits);
+  sample(): Json | undefined {
+    return sample(this.#type, new SampleLimits());
   }
 }

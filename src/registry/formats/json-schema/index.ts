@@ -12,7 +12,7 @@ import {
   type SchemaSource,
 } from '../format';
 import { type Json, JsonNumber, printJson } from '../json';
-import type { SampleLimits } from '../sample';
+import { SampleLimits } from '../sample';
 import { printSchemaJson, rewritten } from '../schema-json';
 import { incompatibilities } from './compatibility';
 import { Documents } from './documents';
@@ -72,8 +72,8 @@ class JsonSchema implements Schema {
     return Buffer.from(printJson(value));
   }
 
-  sample(limits: SampleLimits): Json | undefined {
-    return sample([this.root()], limits);
+  sample(): Json | undefined {
+    return sample([this.root()], new SampleLimits());
   }
 }
 

@@ -12,7 +12,7 @@ import {
   type SchemaSource,
 } from '../format';
 import type { Json } from '../json';
-import type { SampleLimits } from '../sample';
+import { SampleLimits } from '../sample';
 import { builtInNames } from './built-in';
 import { problemsReading } from './compare';
 import { decodeMessage, encodeMessage, messageNamed, typeReader } from './data';
@@ -118,9 +118,9 @@ class ProtobufSchema implements Schema {
     return encodeMessage(...this.#descriptors(), value, message);
   }
 
-  sample(limits: SampleLimits, message?: string): Json | undefined {
+  sample(message?: string): Json | undefined {
     const [, file] = this.#descriptors();
-    return sample(messageNamed(file, message), limits);
+    return sample(messageNamed(file, message), new SampleLimits());
   }
 
   #descriptors(): [FileRegistry, DescFile] {
