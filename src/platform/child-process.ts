@@ -7,6 +7,13 @@ export interface Child<Message> {
   readonly ended: Promise<string>;
 }
 
+/** The options of this process could load mocks, wait for a debugger or start another broker. */
+export function childVariables(): NodeJS.ProcessEnv {
+  const { NODE_OPTIONS, ...others } = process.env;
+  // Yarn's Plug'n'Play needs NODE_OPTIONS to find packages.
+  return process.versions.pnp === undefined ? others : process.env;
+}
+
 /**
  * The child does not keep this process alive. It gets the event `disconnect` when this process or
  * thread ends, even after SIGKILL, because the operating system then closes the channel.
@@ -15,10 +22,7 @@ export function startChild<Sent extends object, Received>(
   file: string,
   receive: (message: Received) => void,
 ): Child<Sent> {
-  // The options of this process could load mocks, wait for a debugger or start another broker.
-  // But Yarn's Plug'n'Play needs NODE_OPTIONS to find packages.
-  const { NODE_OPTIONS, ...others } = process.env;
-  const env = process.versions.pnp === undefined ? others : process.env;
+  const env = childVariables();
   // The child shares our standard error. A pipe would fill up while this process is blocked.
   const child = fork(file, { env, execArgv: [], stdio: ['ignore', 'ignore', 'inherit', 'ipc'] });
   child.on('message', (message) => receive(message as Received));

@@ -6,11 +6,12 @@
 import type { Worker } from 'node:worker_threads';
 import { errorMessage } from '../base/system-error';
 import type { OffloadReply, OffloadRequest } from './offload-worker';
-import type { Clock, Offload, OffloadTask, Timer } from './platform';
+import type { Clock, Offload, OffloadTask, Requester, Timer } from './platform';
 import { WorkerLostError } from './worker-lost-error';
+import type * as Pool from './worker-pool';
 
 export interface NodeOffloadOptions {
-  /** The file that the thread runs; it must call `serveOffload`. */
+  /** The file that a thread or process runs; it must call `serveOffload`. */
   readonly entry: string;
   /** Options of Node for the thread, for example a TypeScript loader. */
   readonly execArgv?: readonly string[];
@@ -27,9 +28,15 @@ const YOUNG_GENERATION_MB = 6;
 
 export function nodeOffload(clock: Pick<Clock, 'setTimer'>, options: NodeOffloadOptions): Offload {
   const [usual, slow] = [new NodeOffload(clock, options), new NodeOffload(clock, options)];
+  let processes: Pool.WorkerPool | undefined;
   return {
-    run: (task, input) => (task.isSlow ? slow : usual).run(task, input),
-    close: async () => void (await Promise.all([usual.close(), slow.close()])),
+    run<Input, Output>(task: OffloadTask<Input, Output>, input: Input, requester?: Requester) {
+      if (requester === undefined) return (task.isSlow ? slow : usual).run(task, input);
+      const { WorkerPool }: typeof Pool = require('./worker-pool');
+      processes ??= new WorkerPool({ clock, execArgv: [], idleMs: DEFAULT_IDLE_MS, ...options });
+      return processes.run({ task: task.name, input }, requester) as Promise<Output>;
+    },
+    close: async () => void (await Promise.all([usual.close(), slow.close(), processes?.close()])),
   };
 }
 

@@ -1,4 +1,4 @@
-/** The worker thread's part of offloading: the file that it runs calls `serveOffload`. */
+/** The part of offloading that runs in a worker thread or process. Its file calls `serveOffload`. */
 import { parentPort } from 'node:worker_threads';
 import { invariant } from '../base/invariant';
 import type { OffloadTask } from './platform';
@@ -22,18 +22,22 @@ interface Options {
 /** Runs the tasks that the main thread requests, one after another. */
 export function serveOffload(tasks: Tasks, { rareTasks, cleanUp }: Options = {}): void {
   const byName = new Map(tasks.map((task) => [task.name, task.work]));
-  const port = parentPort;
-  invariant(port !== null, 'serveOffload runs on a worker thread');
-  port.on('message', ({ task, input }: OffloadRequest) => {
-    let reply: OffloadReply;
+  function answer({ task, input }: OffloadRequest): OffloadReply {
     try {
       const work = byName.get(task) ?? rareTasks?.(task).find(({ name }) => name === task)?.work;
       invariant(work !== undefined, `the worker serves the task ${task}`);
-      reply = { output: work(input as never) };
+      return { output: work(input as never) };
     } catch (error) {
-      reply = { error };
+      return { error };
+    } finally {
+      cleanUp?.();
     }
-    cleanUp?.();
-    port.postMessage(reply);
-  });
+  }
+  if (parentPort !== null) {
+    parentPort.on('message', (request) => parentPort?.postMessage(answer(request)));
+    return;
+  }
+  // The process ends by itself when its parent does, because only the channel keeps it alive.
+  process.on('message', (request) => process.send?.(answer(request as OffloadRequest)));
+  process.send?.('ready');
 }

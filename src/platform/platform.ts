@@ -374,10 +374,26 @@ export interface Offload {
   /**
    * Runs a task. Rejects with the error that the task throws. The input must not change until then,
    * because it is copied only when the task starts.
+   *
+   * Pass a `requester` if a client decides how much time and memory the task needs, as with a
+   * schema. The task then runs in a child process, and rejects with a WorkerCrashError if it needs
+   * too much memory.
    */
-  run<Input, Output>(task: OffloadTask<Input, Output>, input: Input): Promise<Output>;
-  /** Ends the thread. Running tasks reject. */
+  run<Input, Output>(
+    task: OffloadTask<Input, Output>,
+    input: Input,
+    requester?: Requester,
+  ): Promise<Output>;
+  /** Ends the threads and processes. Running tasks reject. */
   close(): Promise<void>;
+}
+
+/** For whom a task runs. */
+export interface Requester {
+  /** Tasks with different strings take turns. */
+  readonly client: string;
+  /** If it is aborted while the task waits, the task rejects with its reason. */
+  readonly signal?: AbortSignal | undefined;
 }
 
 /** A function without side effects. Input and output must be structured-cloneable. */

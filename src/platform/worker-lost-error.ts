@@ -2,3 +2,6 @@
 export class WorkerLostError extends Error {
   override readonly name = 'WorkerLostError';
 }
+
+/** A task has ended its worker process by itself, usually because it needed too much memory. */
+export class WorkerCrashError extends WorkerLostError {}

@@ -1,6 +1,6 @@
-/** Lets the worker thread parse, compare and use schemas. */
-import { systemErrorCode } from '../base/system-error';
-import type { Offload, OffloadTask } from '../platform/platform';
+/** Lets a worker process parse, compare and use schemas. */
+import type { Offload, OffloadTask, Requester } from '../platform/platform';
+import { WorkerCrashError } from '../platform/worker-lost-error';
 import { DataError, type Form, type Roles, SchemaError, type SchemaSource } from './formats/format';
 import type * as Work from './formats/work';
 
@@ -9,21 +9,18 @@ type Jobs = typeof Work.JOBS;
 /** Of the input of one job, which the event loop has to copy. */
 const MAX_JOB_LENGTH = 1024 * 1024;
 const MAX_JOB_ITEMS = 1000;
-/** Larger schemas take turns on one thread, so that the other stays free for ordinary ones. */
-const MAX_SMALL_LENGTH = 32 * 1024;
 
 export const schemaTask: OffloadTask<
   { readonly job: keyof Jobs; readonly input: unknown[] },
   { readonly output: unknown } | { readonly invalid: string }
 > = {
   name: 'schema',
-  isSlow: true,
   work({ job, input }) {
     const { JOBS, withinTime }: typeof Work = require('./formats/work');
     try {
       return { output: withinTime(() => Reflect.apply(JOBS[job], undefined, input)) };
     } catch (error) {
-      // An error loses its class on the way to another thread.
+      // An error loses its class on the way to another process.
       if (error instanceof SchemaError) return { invalid: error.message };
       throw error;
     }
@@ -42,12 +39,13 @@ export class MisfitValueError extends DataError {
 
 /** All methods reject with a SchemaError if a schema is invalid or too complex. */
 export class SchemaWork {
-  #lastLarge: Promise<unknown> = Promise.resolve();
-
-  constructor(private readonly offload: Offload) {}
+  constructor(
+    private readonly offload: Offload,
+    private readonly requester: Requester = { client: 'records' },
+  ) {}
 
   print(source: SchemaSource, form: Form): Promise<string> {
-    return this.#bySize([source], () => this.#run('print', source, form));
+    return this.#run('print', source, form);
   }
 
   identify(source: SchemaSource, form: Form) {
@@ -56,9 +54,7 @@ export class SchemaWork {
 
   /** Both schemas must have the same format. */
   problemsReading(reader: SchemaSource, writer: SchemaSource, roles: Roles) {
-    return this.#bySize([reader, writer], () =>
-      this.#run('problemsReading', reader, writer, roles),
-    );
+    return this.#run('problemsReading', reader, writer, roles);
   }
 
   /** Has results for some payloads from `start` on, at least for one. */
@@ -84,17 +80,10 @@ export class SchemaWork {
     return results;
   }
 
-  #bySize<Result>(sources: SchemaSource[], run: () => Promise<Result>): Promise<Result> {
-    const all = sources.flatMap((source) => [source, ...source.references]);
-    if (all.reduce((sum, { text }) => sum + text.length, 0) <= MAX_SMALL_LENGTH) return run();
-    const result = this.#lastLarge.then(run);
-    this.#lastLarge = Promise.allSettled([result]);
-    return result;
-  }
-
   async #run<Job extends keyof Jobs>(job: Job, ...input: Parameters<Jobs[Job]>) {
-    const result = await this.offload.run(schemaTask, { job, input }).catch((error: Error) => {
-      if (systemErrorCode(error.cause) !== 'ERR_WORKER_OUT_OF_MEMORY') throw error;
+    const running = this.offload.run(schemaTask, { job, input }, this.requester);
+    const result = await running.catch((error: unknown) => {
+      if (!(error instanceof WorkerCrashError)) throw error;
       return { invalid: 'The schema is too complex: it needs too much memory.' };
     });
     if ('invalid' in result) throw new SchemaError(result.invalid);

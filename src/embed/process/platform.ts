@@ -29,8 +29,8 @@ export function processPlatform(
 
 function processOffload(offload: Offload, nodeProcess: VirtualProcess): Offload {
   return {
-    run: async (task, input) => {
-      const output = await offload.run(task, input);
+    run: async (task, input, requester) => {
+      const output = await offload.run(task, input, requester);
       await new Promise<void>((resolve) => nodeProcess.run(resolve));
       return output;
     },

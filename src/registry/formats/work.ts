@@ -1,5 +1,5 @@
 /**
- * Everything that the worker thread does with schemas. Schemas and records come from anybody, so
+ * Everything that a worker process does with schemas. Schemas and records come from anybody, so
  * the event loop never looks into one: it uses `SchemaWork`.
  */
 import { createHash } from 'node:crypto';
@@ -21,8 +21,8 @@ import { parseJson, printJson } from './json';
 
 /** Ordinary schemas need milliseconds. The limit leaves room for a very busy machine. */
 const TIME_LIMIT_MS = 10_000;
-/** Of the texts of all parsed schemas that are kept. */
-const MAX_CACHED_LENGTH = 4 * 1024 * 1024;
+/** Of the sources of all cached schemas. A parsed schema needs many times as much memory. */
+const MAX_CACHED_LENGTH = 1024 * 1024;
 /** The event loop must be able to take the result of one job at once. */
 const MAX_RESULT_LENGTH = 1024 * 1024;
 const MAX_PRINTED_LENGTH = 8 * 1024 * 1024;

@@ -1,0 +1,48 @@
+/** A queue in which no client can make the others wait for all of its items. */
+
+interface Items<Item> {
+  readonly items: Item[];
+  takesNewest: boolean;
+}
+
+/**
+ * Clients take turns. Many clients can share an address, so within one client the oldest and the
+ * newest item take turns too: an item does not wait for a burst that came before it, and none
+ * waits forever.
+ */
+export class FairQueue<Item> {
+  /** The first client is next. No client is without items. */
+  readonly #byClient = new Map<string, Items<Item>>();
+
+  get isEmpty(): boolean {
+    return this.#byClient.size === 0;
+  }
+
+  add(client: string, item: Item): void {
+    const own = this.#byClient.get(client) ?? { items: [], takesNewest: false };
+    own.items.push(item);
+    this.#byClient.set(client, own);
+  }
+
+  take(): Item | undefined {
+    const [next] = this.#byClient;
+    if (next === undefined) return undefined;
+    const [client, own] = next;
+    const item = own.takesNewest ? own.items.pop() : own.items.shift();
+    own.takesNewest = !own.takesNewest;
+    this.#byClient.delete(client);
+    if (own.items.length > 0) this.#byClient.set(client, own);
+    return item;
+  }
+
+  /** Removes the items that match, and returns them. */
+  remove(matches: (item: Item) => boolean): Item[] {
+    const removed: Item[] = [];
+    for (const [client, own] of this.#byClient) {
+      const all = own.items.splice(0);
+      for (const item of all) (matches(item) ? removed : own.items).push(item);
+      if (own.items.length === 0) this.#byClient.delete(client);
+    }
+    return removed;
+  }
+}
