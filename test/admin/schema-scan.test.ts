@@ -7,7 +7,8 @@ import { SchemaLookup } from '../../src/admin/browse/schema-lookup';
 import { messageFromJson } from '../../src/admin/message-json';
 import { OperatorError } from '../../src/base/operator-error';
 import { parseCondition } from '../../src/base/record-filter';
-import type { Clock, OffloadTask } from '../../src/platform/platform';
+import type { Clock, OffloadTask, Requester } from '../../src/platform/platform';
+import { WorkerCrashError } from '../../src/platform/worker-lost-error';
 import { buildBatch, type RecordIn } from '../../src/protocol/records/builder';
 import { RegistryClient } from '../../src/registry/client';
 import { SchemaError } from '../../src/registry/formats/format';
@@ -40,7 +41,7 @@ interface Query {
 }
 
 function setUp() {
-  const state = { nowMs: 0, isDown: false, paths: [] as string[], offloaded: 0 };
+  const state = { nowMs: 0, isDown: false, crashes: false, paths: [] as string[], offloaded: 0 };
   const registry = new RegistryClient(async (_method, path) => {
     state.paths.push(path);
     if (state.isDown) throw new OperatorError('Cannot reach the schema registry.');
@@ -57,8 +58,9 @@ function setUp() {
   });
   const clock = { monotonicMs: () => state.nowMs, nextTurn: setImmediate } as unknown as Clock;
   const offload = {
-    async run(task: OffloadTask<unknown, unknown>, input: unknown) {
+    async run(task: OffloadTask<unknown, unknown>, input: unknown, requester?: Requester) {
       state.offloaded += 1;
+      if (state.crashes && requester !== undefined) throw new WorkerCrashError('full');
       return task.work(input);
     },
   };
@@ -175,6 +177,15 @@ test('records whose decoding exceeds the time limit are listed as bytes', async 
   expect(rows[0]?.value).toMatchObject({
     encoding: 'bytes',
     misfit: expect.stringContaining('too long'),
+  });
+});
+
+test('records whose decoding exceeds the memory limit are listed as bytes', async () => {
+  const { state, scan } = setUp();
+  state.crashes = true;
+  expect((await scan([{ value: order(0) }])).rows[0]?.value).toMatchObject({
+    encoding: 'bytes',
+    misfit: expect.stringContaining('too much memory'),
   });
 });
 

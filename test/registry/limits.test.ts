@@ -1,7 +1,7 @@
 /** Small schemas and records that would fill the stack, the memory or the event loop. */
 import { inlineOffload } from '../../src/platform/inline-offload';
 import { nodeClock } from '../../src/platform/node-clock';
-import { WorkerLostError } from '../../src/platform/worker-lost-error';
+import { WorkerCrashError } from '../../src/platform/worker-lost-error';
 import { RegistryClient } from '../../src/registry/client';
 import type { SchemaType } from '../../src/registry/formats/format';
 import { withinTime } from '../../src/registry/formats/work';
@@ -35,8 +35,7 @@ test('work that fills the stack refuses the schema', () => {
 });
 
 test('a worker without memory refuses the schema, and ends the decoding', async () => {
-  const cause = Object.assign(new Error('full'), { code: 'ERR_WORKER_OUT_OF_MEMORY' });
-  const run = jest.fn(() => Promise.reject(new WorkerLostError('full', { cause })));
+  const run = jest.fn(() => Promise.reject(new WorkerCrashError('full')));
   const frames = [1, 2].map((id) => ({ id, payload: Buffer.of(0) }));
   const refused = { problem: expect.stringContaining('too much memory') };
   expect(await codecOf('int', { ...offload, run }).decode(frames)).toEqual([refused, refused]);

@@ -3,6 +3,7 @@ import type { Offset } from '../../base/ids';
 import { nextTurn } from '../../base/next-turn';
 import type { Field } from '../../base/record-filter';
 import type { Offload, OffloadTask } from '../../platform/platform';
+import { WorkerCrashError } from '../../platform/worker-lost-error';
 import { DescribeProducers } from '../../protocol/apis/describe-producers';
 import { Fetch } from '../../protocol/apis/fetch';
 import * as batch from '../../protocol/records/batch';
@@ -90,7 +91,7 @@ async function runOnce<Input extends Batches, Output>(
   if (isCheap && positions.every(isPlain)) return task.work(needed);
   const isSmall = bytes.buffer.byteLength <= MAX_COPIED_BYTES;
   const sent = isSmall ? needed : { ...needed, bytes: await shared(reader, needed.bytes) };
-  const run = () => offload.run(task, sent);
+  const run = () => runOffloaded(offload, task, sent);
   const result = lastTasks.get(offload)?.then(run) ?? run();
   // The caller gets the error. The next task only waits for the end.
   lastTasks.set(
@@ -100,7 +101,26 @@ async function runOnce<Input extends Batches, Output>(
   return result;
 }
 
-/** A hostile batch can take many seconds. Readers take turns, so the registry keeps a thread. */
+const TOO_LARGE = { problem: 'Decoding this record and those beside it needs too much memory.' };
+
+/** A schema can need any amount of memory. If it needs too much, its records stay bytes. */
+async function runOffloaded<Input extends Batches, Output>(
+  offload: Offload,
+  task: OffloadTask<Input, Output>,
+  input: Input,
+): Promise<Output> {
+  const schemas = [...(input.schemas?.known ?? [])];
+  if (schemas.every(([, schema]) => 'problem' in schema)) return offload.run(task, input);
+  try {
+    return await offload.run(task, input, { client: 'scans' });
+  } catch (error) {
+    if (!(error instanceof WorkerCrashError)) throw error;
+    const known = new Map(schemas.map(([id]) => [id, TOO_LARGE]));
+    return offload.run(task, { ...input, schemas: { known, mayAsk: [] } });
+  }
+}
+
+/** A hostile batch can need much time and memory, so readers take turns. */
 const lastTasks = new WeakMap<Offload, Promise<void>>();
 
 /** V8 frees shared memory late, so a reader keeps using the same. It runs one task at a time. */
