@@ -3,5 +3,5 @@ export class WorkerLostError extends Error {
   override readonly name = 'WorkerLostError';
 }
 
-/** A task has ended its worker process by itself, usually because it needed too much memory. */
+/** A worker process has ended because of its own task, which usually needed too much memory. */
 export class WorkerCrashError extends WorkerLostError {}

@@ -1,21 +1,22 @@
 /**
  * Runs tasks whose time and memory a client controls, in two worker processes. Nobody knows in
- * advance which tasks are long. So each one starts on the first worker, and must leave it to the
- * others after one time slice. docs/decisions/worker-processes.md has the reasons.
+ * advance what a task costs, so each one first runs in the process for small tasks. If it needs
+ * more memory, or is still running after one time slice while others wait, it starts again in the
+ * process for large tasks. docs/decisions/worker-processes.md has the reasons.
  */
 import { FairQueue } from '../base/fair-queue';
 import type { OffloadRequest } from './offload-worker';
-import type { Clock, Requester, Timer } from './platform';
+import type { Requester, Timer } from './platform';
 import { WorkerCrashError, WorkerLostError } from './worker-lost-error';
-import { WorkerProcess } from './worker-process';
+import { WorkerProcess, type WorkerProcessOptions } from './worker-process';
 
 export const TIME_SLICE_MS = 250;
+/** Both processes and a busy broker must fit into a container of 512 MB. */
+const SMALL_TASK_MIB = 64;
+const LARGE_TASK_MIB = 128;
 
-export interface WorkerPoolOptions {
-  readonly clock: Pick<Clock, 'setTimer'>;
-  readonly entry: string;
-  readonly execArgv: readonly string[];
-  /** How long an idle process is kept. */
+export interface WorkerPoolOptions extends WorkerProcessOptions {
+  /** How long the process for small tasks is kept without a task. */
   readonly idleMs: number;
 }
 
@@ -26,109 +27,80 @@ interface Job extends Requester {
 }
 
 export class WorkerPool {
-  readonly #newJobs = new FairQueue<Job>();
-  /** These have used up their time slice, and start again on the worker for long jobs. */
-  readonly #preemptedJobs = new FairQueue<Job>();
-  #forNewJobs: Worker;
-  #forLongJobs: Worker;
+  readonly #smallJobs = new FairQueue<Job>();
+  readonly #largeJobs = new FairQueue<Job>();
+  /** It runs many jobs, and caches what they have parsed. */
+  #smallWorker: WorkerProcess | undefined;
+  /** Each job gets a new one, so that its result does not depend on earlier jobs. */
+  #largeWorker: WorkerProcess | undefined;
+  /** `overdue` means that the running job has used up its time slice. */
+  #smallState: 'idle' | 'running' | 'overdue' = 'idle';
+  #idleTimer: Timer | undefined;
 
-  constructor(options: WorkerPoolOptions) {
-    this.#forNewJobs = new Worker(options, () => this.#schedule());
-    this.#forLongJobs = new Worker(options, () => this.#schedule());
-  }
+  constructor(private readonly options: WorkerPoolOptions) {}
 
   run(request: OffloadRequest, requester: Requester): Promise<unknown> {
     return new Promise((resolve, reject) => {
-      this.#newJobs.add(requester.client, { ...requester, request, resolve, reject });
+      this.#smallJobs.add(requester.client, { ...requester, request, resolve, reject });
       this.#schedule();
     });
   }
 
   async close(): Promise<void> {
-    const workers = [this.#forNewJobs, this.#forLongJobs];
-    const jobs = [...this.#removeWaiting(() => true), ...workers.map(({ job }) => job)];
-    for (const job of jobs) job?.reject(new WorkerLostError('offloading was closed'));
-    await Promise.all(workers.map((worker) => worker.stop()));
+    const error = new WorkerLostError('offloading was closed');
+    for (const job of this.#removeWaiting(() => true)) job.reject(error);
+    this.#idleTimer?.cancel();
+    await Promise.all([this.#smallWorker?.kill(error), this.#largeWorker?.kill(error)]);
   }
 
   #schedule(): void {
-    for (const job of this.#removeWaiting(isAbandoned)) job.reject(job.signal?.reason);
-    this.#forLongJobs.takeFrom(this.#preemptedJobs);
-    const { job, isOverdue } = this.#forNewJobs;
-    if (job !== undefined && isOverdue) {
-      if (this.#forLongJobs.job === undefined) {
-        [this.#forNewJobs, this.#forLongJobs] = [this.#forLongJobs, this.#forNewJobs];
-      } else if (!this.#newJobs.isEmpty) {
-        void this.#forNewJobs.stop();
-        this.#preemptedJobs.add(job.client, job);
-      }
+    const abandoned = this.#removeWaiting(({ signal }) => signal?.aborted === true);
+    for (const job of abandoned) job.reject(job.signal?.reason);
+    if (this.#smallState === 'overdue' && !this.#smallJobs.isEmpty) {
+      void this.#smallWorker?.kill(new WorkerCrashError('the task has used up its time slice'));
     }
-    this.#forNewJobs.takeFrom(this.#newJobs);
+    const small = this.#smallState === 'idle' ? this.#smallJobs.take() : undefined;
+    if (small !== undefined) void this.#runSmall(small);
+    const large = this.#largeWorker === undefined ? this.#largeJobs.take() : undefined;
+    if (large !== undefined) void this.#runLarge(large);
+  }
+
+  async #runSmall(job: Job): Promise<void> {
+    const { clock, idleMs } = this.options;
+    let slice: Timer | undefined;
+    this.#smallState = 'running';
+    this.#idleTimer?.cancel();
+    if (!this.#smallWorker?.isAlive) {
+      this.#smallWorker = new WorkerProcess(this.options, SMALL_TASK_MIB);
+    }
+    const worker = this.#smallWorker;
+    try {
+      await worker.started;
+      slice = clock.setTimer(TIME_SLICE_MS, () => {
+        this.#smallState = 'overdue';
+        this.#schedule();
+      });
+      job.resolve(await worker.run(job.request));
+    } catch (error) {
+      if (error instanceof WorkerCrashError) this.#largeJobs.add(job.client, job);
+      else job.reject(error);
+    }
+    slice?.cancel();
+    this.#smallState = 'idle';
+    if (worker.isAlive) this.#idleTimer = clock.setTimer(idleMs, () => void worker.kill());
+    this.#schedule();
+  }
+
+  async #runLarge(job: Job): Promise<void> {
+    const worker = new WorkerProcess(this.options, LARGE_TASK_MIB);
+    this.#largeWorker = worker;
+    await worker.started.then(() => worker.run(job.request)).then(job.resolve, job.reject);
+    await worker.kill();
+    this.#largeWorker = undefined;
+    this.#schedule();
   }
 
   #removeWaiting(matches: (job: Job) => boolean): Job[] {
-    return [...this.#newJobs.remove(matches), ...this.#preemptedJobs.remove(matches)];
-  }
-}
-
-const isAbandoned = ({ signal }: Job): boolean => signal?.aborted === true;
-
-/** Runs one job at a time. Its process starts with a job, and ends when it is idle or crashes. */
-class Worker {
-  job: Job | undefined;
-  /** Whether `job` has run for longer than its time slice. */
-  isOverdue = false;
-  #process: WorkerProcess | undefined;
-  /** Ends the time slice, or the idle process. */
-  #timer: Timer | undefined;
-
-  /** Calls `onChange` when a job has ended or has become overdue. */
-  constructor(
-    private readonly options: WorkerPoolOptions,
-    private readonly onChange: () => void,
-  ) {}
-
-  /** Starts the next job, unless the worker is busy. */
-  takeFrom(queue: FairQueue<Job>): void {
-    if (this.job !== undefined) return;
-    this.job = queue.take();
-    if (this.job !== undefined) void this.#run(this.job);
-  }
-
-  /** Ends the process. The caller settles the job or queues it again. */
-  async stop(): Promise<void> {
-    const stopped = this.#process;
-    this.#timer?.cancel();
-    this.#process = undefined;
-    this.job = undefined;
-    await stopped?.kill();
-  }
-
-  async #run(job: Job): Promise<void> {
-    const { clock, entry, execArgv, idleMs } = this.options;
-    const reused = this.#process?.isAlive ? this.#process : undefined;
-    this.#timer?.cancel();
-    this.isOverdue = false;
-    try {
-      const child = reused ?? new WorkerProcess(clock, entry, execArgv);
-      this.#process = child;
-      await child.started;
-      if (this.job !== job) return;
-      this.#timer = clock.setTimer(TIME_SLICE_MS, () => {
-        this.isOverdue = true;
-        this.onChange();
-      });
-      job.resolve(await child.run(job.request));
-    } catch (error) {
-      if (this.job !== job) return;
-      // The caches of earlier jobs may have filled the memory, so this one gets a new process.
-      if (error instanceof WorkerCrashError && reused !== undefined) return this.#run(job);
-      job.reject(error);
-    }
-    if (this.job !== job) return;
-    this.job = undefined;
-    this.#timer?.cancel();
-    this.#timer = clock.setTimer(idleMs, () => void this.stop());
-    this.onChange();
+    return [...this.#smallJobs.remove(matches), ...this.#largeJobs.remove(matches)];
   }
 }

@@ -7,11 +7,12 @@ import { COMMAND, Workplace } from '../cli/command';
 import type { HostileSchema } from './hostile-schemas';
 
 const TOKEN = 'a-token-for-the-console';
-const MAX_MEMORY_MIB = 512;
+/** A container of 512 MB must have room for other clients too. */
+const MAX_MEMORY_MIB = 400;
 const ORDINARY = { schema: '"string"' };
 
 export class SchemaTarget {
-  /** The highest sum of the resident memory of the broker and its children. 0 except on Linux. */
+  /** The most memory that the broker and its children have used. 0 except on Linux. */
   peakMib = 0;
   readonly #sampler = setInterval(() => {
     this.peakMib = Math.max(this.peakMib, residentMib(this.server.pid));
@@ -83,15 +84,21 @@ export class SchemaTarget {
   }
 }
 
+/** As a container counts it. The children share the pages of Node.js with the broker. */
 function residentMib(pid: number): number {
+  const kibOf = (id: number | string, field: string) =>
+    Number(new RegExp(`^${field}:\\s*(\\d+)`, 'm').exec(readProc(`${id}/status`))?.[1] ?? 0);
+  const children = readProc(`${pid}/task/${pid}/children`).match(/\d+/g) ?? [];
+  const ofChildren = children.reduce((sum, child) => sum + kibOf(child, 'RssAnon'), 0);
+  return Math.round((kibOf(pid, 'VmRSS') + ofChildren) / 1024);
+}
+
+/** Empty if the process has just ended, or the system has no /proc. */
+function readProc(path: string): string {
   try {
-    const own = /^VmRSS:\s*(\d+)/m.exec(readFileSync(`/proc/${pid}/status`, 'latin1'))?.[1] ?? 0;
-    const children = readFileSync(`/proc/${pid}/task/${pid}/children`, 'latin1').match(/\d+/g);
-    const ofChildren = (children ?? []).map((child) => residentMib(Number(child)));
-    return ofChildren.reduce((sum, mib) => sum + mib, Math.round(Number(own) / 1024));
+    return readFileSync(`/proc/${path}`, 'latin1');
   } catch (error) {
-    // The process has just ended, or the system has no /proc.
     if (systemErrorCode(error) === undefined) throw error;
-    return 0;
+    return '';
   }
 }

@@ -22,7 +22,7 @@ import { parseJson, printJson } from './json';
 /** Ordinary schemas need milliseconds. The limit leaves room for a very busy machine. */
 const TIME_LIMIT_MS = 10_000;
 /** Of the sources of all cached schemas. A parsed schema needs many times as much memory. */
-const MAX_CACHED_LENGTH = 1024 * 1024;
+const MAX_CACHED_LENGTH = 512 * 1024;
 /** The event loop must be able to take the result of one job at once. */
 const MAX_RESULT_LENGTH = 1024 * 1024;
 const MAX_PRINTED_LENGTH = 8 * 1024 * 1024;
