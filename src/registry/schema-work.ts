@@ -49,7 +49,7 @@ export class SchemaWork {
   }
 
   identify(source: SchemaSource, form: Form) {
-    return this.#bySize([source], () => this.#run('identify', source, form));
+    return this.#run('identify', source, form);
   }
 
   /** Both schemas must have the same format. */
