@@ -4,7 +4,7 @@ import { SCHEMAS_TOPIC } from '../base/ids';
 import { OperatorError } from '../base/operator-error';
 import type { KafkaNode } from '../broker/node';
 import { HttpError, type RequestHead } from '../http/types';
-import type { Caller } from '../registry/server/port';
+import type { Login } from '../registry/server/port';
 import type { AclClient } from '../security/authorizer/authorizer';
 import { ANONYMOUS, type Principal, principalText } from '../security/principal';
 import { Passwords, passwordLogins } from '../security/sasl/passwords';
@@ -28,7 +28,7 @@ export function requirePasswords(settings: Settings): void {
 /** The result rejects with an HttpError if the client may not do this. */
 export function accessCheck(options: HttpPortOptions) {
   const passwords = new Passwords();
-  return async (request: RequestHead, operation: 'read' | 'write'): Promise<Caller> => {
+  return async (request: RequestHead, operation: 'read' | 'write'): Promise<Login> => {
     const node = decidingNode(options);
     const principal = await authenticate(options, node, passwords, request);
     const client = { principal, clientHost: request.clientHost };

@@ -8,8 +8,13 @@ const MAX_BYTES_IN_USE = 16 * 1024 * 1024;
 /** Small bodies are counted apart, so that large ones cannot keep ordinary requests out. */
 const MAX_SMALL_BYTES = 16 * 1024;
 
+interface BodyInUse {
+  readonly client: string;
+  readonly length: number;
+}
+
 export class Bodies {
-  readonly #bytesInUse = { small: 0, large: 0 };
+  readonly #inUse = new Set<BodyInUse>();
 
   /**
    * Reads the body and passes it to `work`. It counts until `work` has ended, even if the client
@@ -17,33 +22,41 @@ export class Bodies {
    */
   async use<Result>(
     response: ServerResponse,
+    client: string,
     maxBytes: number,
     work: (body: Buffer) => Result | Promise<Result>,
   ): Promise<Result> {
     const { req: request } = response;
-    this.#requireRoom(Number(request.headers['content-length'] ?? 0), maxBytes);
+    const announced = Number(request.headers['content-length'] ?? 0);
+    this.#requireRoom({ client, length: announced }, maxBytes);
     if (expectsContinue(request)) response.writeContinue();
     const body = await readBody(request, maxBytes);
     // A client that sends slowly must not hold the room, so the body counts only from here on.
-    this.#requireRoom(body.length, maxBytes);
-    const size = sizeOf(body.length);
-    this.#bytesInUse[size] += body.length;
+    const used = { client, length: body.length };
+    this.#requireRoom(used, maxBytes);
+    this.#inUse.add(used);
     try {
       return await work(body);
     } finally {
-      this.#bytesInUse[size] -= body.length;
+      this.#inUse.delete(used);
     }
   }
 
-  #requireRoom(length: number, maxBytes: number): void {
+  /** A client's own bodies count twice, so it gets at most half of the room that others leave. */
+  #requireRoom({ client, length }: BodyInUse, maxBytes: number): void {
     if (length === 0 || length > maxBytes) return;
-    if (this.#bytesInUse[sizeOf(length)] + length <= Math.max(MAX_BYTES_IN_USE, maxBytes)) return;
+    let bytes = 0;
+    for (const other of this.#inUse) {
+      if (isSmall(other.length) !== isSmall(length)) continue;
+      bytes += other.client === client ? 2 * other.length : other.length;
+    }
+    if (bytes + length <= Math.max(MAX_BYTES_IN_USE, maxBytes)) return;
     const message = 'The requests under way have too much data. Send fewer at once.';
     throw new HttpError(429, message, { 'retry-after': '1' });
   }
 }
 
-const sizeOf = (length: number) => (length <= MAX_SMALL_BYTES ? 'small' : 'large');
+const isSmall = (length: number): boolean => length <= MAX_SMALL_BYTES;
 
 const expectsContinue = ({ headers, httpVersion }: IncomingMessage): boolean =>
   httpVersion === '1.1' && /\b100-continue\b/i.test(headers.expect ?? '');

@@ -13,7 +13,14 @@ import { nodeClock } from '../platform/node-clock';
 import type { ListeningSocket, Logger } from '../platform/platform';
 import { Bodies } from './bodies';
 import { serveConnections } from './connections';
-import { HttpError, type HttpResponse, jsonResponse, type Mount, type Route } from './types';
+import {
+  type Handler,
+  HttpError,
+  type HttpResponse,
+  jsonResponse,
+  type Mount,
+  type Route,
+} from './types';
 
 const MAX_CONNECTIONS = 1000;
 /** Anyone can open connections, and the broker needs the other file descriptors. */
@@ -142,8 +149,10 @@ async function respond(
   const { route, params } = mount.accept
     ? { route: await mount.accept(head, method, path), params: {} }
     : findRoute(mount, method, path);
-  const { maxBodyBytes = 0 } = route;
-  return bodies.use(response, maxBodyBytes, (body) => route.handle({ ...head, params, body }));
+  const { maxBodyBytes = 0, client = head.clientHost }: Handler = route;
+  return bodies.use(response, client, maxBodyBytes, (body) =>
+    route.handle({ ...head, params, body }),
+  );
 }
 
 function findRoute(mount: RoutedMount, method: Route['method'], path: string) {

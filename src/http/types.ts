@@ -35,7 +35,10 @@ export interface Route {
   handle(request: HttpRequest): HttpResponse | Promise<HttpResponse>;
 }
 
-export type Handler = Pick<Route, 'maxBodyBytes' | 'handle'>;
+export interface Handler extends Pick<Route, 'maxBodyBytes' | 'handle'> {
+  /** Whose share of the memory for bodies the request uses. By default, that of its address. */
+  readonly client?: string;
+}
 
 /** What is known of a request before its body is read. */
 export type RequestHead = Omit<HttpRequest, 'params' | 'body'>;

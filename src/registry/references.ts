@@ -4,7 +4,7 @@ import { SchemaError, type SchemaSource, type SchemaType } from './formats/forma
 /** Of one schema, with the references of references. */
 export const MAX_REFERENCES = 1000;
 const MAX_LEVELS = 100;
-/** Of a schema with its references, which the event loop copies for the worker thread. */
+/** Of a schema with its references, which the event loop copies for the worker process. */
 const MAX_LENGTH = 8 * 1024 * 1024;
 
 export interface Reference {

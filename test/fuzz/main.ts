@@ -7,6 +7,8 @@ import { inspect, parseArgs } from 'node:util';
 import { BrokerHeartbeat } from '../../src/protocol/apis/broker-heartbeat';
 import { DEFAULT_MAX_ITEMS } from '../../src/protocol/codec/budget';
 import { FULL_SIZES, type HostileRequest, hostileRequests } from '../support/hostile-requests';
+import { HOSTILE_SCHEMAS, type HostileSchema } from '../support/hostile-schemas';
+import { SchemaTarget } from '../support/schema-target';
 import { meter, startMeter } from './meter';
 import { problemsOfAttack, type RegistryAttack } from './registry';
 import { SCHEMAS_RECORDS } from './schemas-records';
@@ -171,16 +173,41 @@ async function attackRegistry(attacks: readonly RegistryAttack[]) {
   return { passed: attacks.length - failed, failed };
 }
 
+/** All schemas go to one broker, so that it must also survive what the earlier ones have left. */
+async function sendSchemas(schemas: readonly HostileSchema[]) {
+  let failed = 0;
+  let target: SchemaTarget | undefined;
+  for (const schema of schemas) {
+    target ??= await SchemaTarget.start();
+    const problems = await target.problemsOf(schema).catch((error: unknown) => [inspect(error)]);
+    for (const problem of problems) print(`FAILED ${schema.name}: ${problem}`);
+    if (problems.length === 0) continue;
+    failed += 1;
+    await target.end();
+    target = undefined;
+  }
+  await target?.end();
+  print(`hostile schemas: ${schemas.length} schemas, at most ${target?.peakMib ?? 0} MiB.`);
+  return { passed: schemas.length - failed, failed };
+}
+
 async function main(): Promise<void> {
   const { values } = parseArgs({
     options: { full: { type: 'boolean' }, only: { type: 'string' }, top: { type: 'string' } },
   });
   const only = new RegExp(values.only ?? '');
   // These come first, because the meter would only slow them down.
-  const total = await attackRegistry(REGISTRY_ATTACKS.filter(({ name }) => only.test(name)));
+  const isChosen = ({ name }: { name: string }) => only.test(name);
+  const results = [
+    await attackRegistry(REGISTRY_ATTACKS.filter(isChosen)),
+    await sendSchemas(HOSTILE_SCHEMAS.filter(isChosen)),
+  ];
   startMeter();
   for (const round of rounds(values.full === true)) {
-    const { passed, failed } = await run(round, only, Number(values.top ?? 5));
+    results.push(await run(round, only, Number(values.top ?? 5)));
+  }
+  const total = { passed: 0, failed: 0 };
+  for (const { passed, failed } of results) {
     total.passed += passed;
     total.failed += failed;
   }

@@ -209,10 +209,10 @@ async function responseTo(text: string): Promise<string> {
   return rest(client);
 }
 
-test('large bodies count until their routes end, and leave room for small ones', async () => {
+test('large bodies count until their routes end, and leave room for small ones and for others', async () => {
   for (const count of [1, 2]) {
     const [client] = (await open(1)) as [Socket];
-    client.write(put('/slow', 8 * MIB) + 'a'.repeat(8 * MIB));
+    client.write(put('/slow', 4 * MIB) + 'a'.repeat(4 * MIB));
     await eventually(() => started === count);
     client.destroy();
     await eventually(() => left === count);
@@ -223,6 +223,12 @@ test('large bodies count until their routes end, and leave room for small ones',
     expect(await responseTo(text)).toContain('HTTP/1.1 429');
   }
   expect(await responseTo(`${put('/body', 1)}a`)).toContain('200 OK');
+  // Only Linux has more than one loopback address by default.
+  if (process.platform === 'linux') {
+    const other = connect({ port: server.port, host: '127.0.0.1', localAddress: '127.0.0.2' });
+    other.write(large);
+    expect(await rest(other)).toContain('200 OK');
+  }
   release.resolve();
   expect(await responseTo(large)).toContain('200 OK');
 });

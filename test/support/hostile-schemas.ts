@@ -1,5 +1,6 @@
 /** Schemas that fit into a request, but need as much memory, time or stack as possible. */
 import type { SchemaType } from '../../src/registry/formats/format';
+import { HOSTILE_PATTERNS, HOSTILE_TEXT, schemasThatRun } from './hostile-patterns';
 
 export interface HostileSchema {
   readonly name: string;
@@ -81,6 +82,14 @@ export const HOSTILE_SCHEMAS: readonly HostileSchema[] = [
     text: (variant) => `{"type":"number","multipleOf":${variant + 2}e-999999999}`,
     payload: Buffer.from('1e999999999'),
   },
+  ...Object.entries(HOSTILE_PATTERNS).map(
+    ([name, pattern]): HostileSchema => ({
+      name: `JSON Schema: a pattern with ${name}`,
+      schemaType: 'JSON',
+      text: (variant) => schemasThatRun(pattern)[variant === 1 ? 'first' : 'second'],
+      payload: Buffer.from(JSON.stringify({ [HOSTILE_TEXT]: 1 })),
+    }),
+  ),
 
   avro('many types in a long namespace', () => [
     {

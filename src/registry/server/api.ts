@@ -5,10 +5,12 @@ import { SCHEMAS_TOPIC } from '../../base/ids';
 import { nextTurn } from '../../base/next-turn';
 import { inTurns } from '../../base/steps';
 import { HttpError } from '../../http/types';
-import type { Platform } from '../../platform/platform';
+import type { Platform, Requester } from '../../platform/platform';
+import { WorkerLostError } from '../../platform/worker-lost-error';
 import { SchemaError } from '../formats/format';
 import { SchemaWork } from '../schema-work';
 import { refusal, withoutDetails } from './errors';
+import { Registrations } from './registrations';
 import { bodyOf } from './requests';
 import { ROUTES } from './routes';
 import { Schemas } from './schemas';
@@ -16,7 +18,6 @@ import { Store } from './store';
 import { deleteAll } from './subjects';
 
 const MAX_REQUESTS = 2000;
-const MAX_BODIES_LENGTH = 64 * 1024 * 1024;
 /** A list is sent in pieces of about this many characters. */
 const PIECE_LENGTH = 64 * 1024;
 
@@ -39,26 +40,40 @@ const TABLE = Object.entries(ROUTES).map(([route, handle]) => {
   return { method, pattern: new RegExp(`^${pattern}/?$`), handle };
 });
 
-export class Api {
-  readonly #schemas: Schemas;
-  #store: Store | undefined;
-  /** Each of these fails a request that is under way. */
-  readonly #requests = new Set<(error: unknown) => void>();
-  #bodiesLength = 0;
+/** Who has sent a request. */
+export interface Caller extends Requester {
+  /** If not, the responses to its changes show nothing that the registry has stored. */
+  readonly mayRead: boolean;
+}
 
-  constructor(private readonly options: ApiOptions) {
-    const { platform, compatibility = 'BACKWARD' } = options;
-    this.#schemas = new Schemas(platform.clock, new SchemaWork(platform.offload), compatibility);
-  }
+const OWN_PROCESS: Caller = { client: 'ottla', mayRead: true };
+
+export class Api {
+  #store: Store | undefined;
+  readonly #registrations = new Registrations();
+  /** The clients of the requests under way, by a function that fails the request. */
+  readonly #requests = new Map<(error: unknown) => void, string>();
+
+  constructor(private readonly options: ApiOptions) {}
 
   /** Resolves with the body of a response with status 200. Rejects with an HttpError. */
-  async handle(method: string, path: string, query: URLSearchParams, text: string, mayRead = true) {
+  async handle(
+    method: string,
+    path: string,
+    query: URLSearchParams,
+    text: string,
+    caller = OWN_PROCESS,
+  ) {
     const { handle, params } = routeOf(method, path);
-    const { clock } = this.options.platform;
+    const { platform, compatibility = 'BACKWARD' } = this.options;
+    const { clock } = platform;
+    const { mayRead } = caller;
     const hasBody = method === 'PUT' || (method === 'POST' && path !== '/');
-    const result = await this.#run(text.length, async (store) => {
+    const schemas = new Schemas(clock, new SchemaWork(platform.offload, caller), compatibility);
+    const result = await this.#run(caller, async (store) => {
       const body = hasBody ? await inTurns(clock, bodyOf(text)) : {};
-      const call = { clock, store, schemas: this.#schemas, params, query, body, mayRead };
+      const registrations = this.#registrations;
+      const call = { clock, store, schemas, registrations, params, query, body, mayRead };
       return store.confirmingAbsence(async () => handle(call));
     }).catch((error: unknown) => Promise.reject(mayRead ? error : withoutDetails(error)));
     if (Array.isArray(result) && result.length > 0) return this.#pieces(result);
@@ -67,33 +82,42 @@ export class Api {
 
   deleteSubjects(): Promise<void> {
     const { clock } = this.options.platform;
-    return this.#run(0, (store) => store.write((state) => inTurns(clock, deleteAll(state))));
+    return this.#run(OWN_PROCESS, (store) =>
+      store.write((state) => inTurns(clock, deleteAll(state))),
+    );
   }
 
   /** The clock of a node that has stopped may never wake the requests that wait. */
   close(): void {
     if (this.#store !== undefined) this.#store.isClosed = true;
-    for (const fail of this.#requests) fail(new HttpError(503, 'The schema registry has stopped.'));
+    const error = new HttpError(503, 'The schema registry has stopped.');
+    for (const fail of this.#requests.keys()) fail(error);
   }
 
-  async #run<Result>(bodyLength: number, work: (store: Store) => Promise<Result>) {
+  async #run<Result>(caller: Caller, work: (store: Store) => Promise<Result>) {
     const { platform, client, topic = SCHEMAS_TOPIC } = this.options;
     this.#store ??= new Store(platform, client(), topic);
-    if (this.#requests.size >= MAX_REQUESTS || this.#bodiesLength > MAX_BODIES_LENGTH) {
+    // A client gets at most half of the room that the others leave.
+    const own = [...this.#requests.values()].filter((other) => other === caller.client).length;
+    if (own >= MAX_REQUESTS - this.#requests.size) {
       throw new HttpError(429, 'Too many requests are under way. Send fewer at once.');
     }
     const { promise, resolve, reject } = deferred<Result>();
-    this.#requests.add(reject);
-    this.#bodiesLength += bodyLength;
+    this.#requests.set(reject, caller.client);
     try {
       work(this.#store).then(resolve, reject);
       return await promise;
     } catch (error) {
+      if (caller.signal?.aborted && error === caller.signal.reason) {
+        throw new HttpError(400, 'The client has left.');
+      }
+      if (error instanceof WorkerLostError) {
+        throw new HttpError(503, `The schema registry cannot parse schemas: ${error.message}.`);
+      }
       if (!(error instanceof SchemaError)) throw error;
       throw refusal('invalidSchema', `Invalid schema: ${error.message}`);
     } finally {
       this.#requests.delete(reject);
-      this.#bodiesLength -= bodyLength;
     }
   }
 

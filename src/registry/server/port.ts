@@ -29,16 +29,17 @@ export interface RegistryOptions extends Lazy.ApiOptions {
   /** By default, it answers under no public name. */
   readonly hosts?: HostRules;
   /** Runs before the body of each request over HTTP is read. Rejects with an HttpError to refuse. */
-  readonly authorize?: (request: RequestHead, access: 'read' | 'write') => Promise<Caller>;
+  readonly authorize?: (request: RequestHead, access: 'read' | 'write') => Promise<Login>;
 }
 
 /** A client that `authorize` has admitted. */
-export interface Caller {
+export interface Login {
   /** `ANONYMOUS` without logins. */
   readonly user: string;
-  /** If not, the responses to its changes show nothing that the registry has stored. */
   readonly mayRead: boolean;
 }
+
+const ANYBODY: Login = { user: 'ANONYMOUS', mayRead: true };
 
 export interface RegistryPort {
   /** For example `http://127.0.0.1:8081`. */
@@ -63,16 +64,18 @@ export async function openRegistry(options: RegistryOptions): Promise<RegistryPo
   }
 
   async function accept(request: RequestHead, method: string, path: string): Promise<Handler> {
-    const { query, headers } = request;
+    const { query, headers, clientHost, signal } = request;
     const reads = method === 'GET' || (method === 'POST' && QUESTIONS.test(path));
-    const caller = await authorize?.(request, reads ? 'read' : 'write');
+    const { user, mayRead } = (await authorize?.(request, reads ? 'read' : 'write')) ?? ANYBODY;
+    const caller = { client: `${user} ${clientHost}`, signal, mayRead };
     const type = acceptedType(headers);
     if (type === undefined) throw new HttpError(406, `Accept ${MEDIA_TYPES.join(' or ')}.`);
     if (method === 'POST' || method === 'PUT') checkContentType(headers);
     return {
       maxBodyBytes: MAX_BODY_BYTES,
+      client: caller.client,
       async handle({ body }) {
-        const answered = await load().handle(method, path, query, textOf(body), caller?.mayRead);
+        const answered = await load().handle(method, path, query, textOf(body), caller);
         return { status: 200, headers: { 'content-type': type }, body: answered };
       },
     };

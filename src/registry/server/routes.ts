@@ -4,6 +4,7 @@ import { HttpError } from '../../http/types';
 import type { Clock } from '../../platform/platform';
 import { type Form, SCHEMA_TYPES, SchemaError } from '../formats/format';
 import { refusal, unsupported } from './errors';
+import type { Registrations } from './registrations';
 import { type Body, schemaRequestOf, valid, versionOf, withoutContext } from './requests';
 import type { Schemas } from './schemas';
 import {
@@ -38,6 +39,7 @@ export interface Call {
   readonly clock: Clock;
   readonly store: Store;
   readonly schemas: Schemas;
+  readonly registrations: Registrations;
   readonly params: Readonly<Record<string, string | undefined>>;
   readonly query: URLSearchParams;
   readonly body: Body;
@@ -265,10 +267,7 @@ async function register(call: Call) {
       'Send a schema. Using the latest one needs Read on the topic _schemas.',
     );
   }
-  const decide = (state: State) => schemas.register(state, subject, request);
-  // Changes wait for each other. So a schema that is known, or is refused after 10 s, stays out.
-  const { changes, result } = await decide(await store.current());
-  const stored = changes.length === 0 ? result : await store.write<NewVersion>(decide);
+  const stored = await call.registrations.register(store, schemas, subject, request);
   // The rest can show other schemas, for example the references with `format=resolved`.
   if (!mayRead) return { id: stored.id };
   const { subject: _, ...answer } = await formatted(call, store.known, stored);

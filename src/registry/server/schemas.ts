@@ -33,11 +33,11 @@ const [NEW, OLD] = ['the new schema', 'the old schema'];
 /** The schema of a request. One whose text the subject already has is not parsed. */
 type Parsed = Content & Partial<Pick<Identified, 'identity' | 'flaw'>>;
 
-/** All methods reject with an HttpError or a SchemaError. */
-export class Schemas {
-  /** So that each version is parsed once. */
-  readonly #keys = new WeakMap<Version, string | undefined>();
+/** The results of `#keyOf`, so that each version is parsed once. */
+const keys = new WeakMap<Version, string | undefined>();
 
+/** For one request. All methods reject with an HttpError or a SchemaError. */
+export class Schemas {
   constructor(
     private readonly clock: StepClock,
     private readonly work: SchemaWork,
@@ -166,8 +166,8 @@ export class Schemas {
       // Avro's serializers send a schema with the types of its references in it.
       if (content.references.length > 0 && !hasReferences(stored, content)) continue;
       if (!fitsVersion(content.metadata, stored)) continue;
-      if (!this.#keys.has(stored)) this.#keys.set(stored, await this.#keyOf(state, stored));
-      if (this.#keys.get(stored) === key) return stored;
+      if (!keys.has(stored)) keys.set(stored, await this.#keyOf(state, stored));
+      if (keys.get(stored) === key) return stored;
     }
     return undefined;
   }
@@ -230,7 +230,8 @@ function twinOf(state: State, content: Content): Version | undefined {
   return [...(state.byGuid.get(guid) ?? [])].find((old) => isSame(old, content, guid));
 }
 
-function add(
+/** Chooses the version and the id of a schema that has passed all checks. */
+export function add(
   state: State,
   subject: string,
   content: Content,

@@ -1,12 +1,15 @@
 /** What a registry writes to its topic and reads there, and how several registries share it. */
+import { once } from 'node:events';
 import { type RunningBroker, startBroker } from '../../../src';
 import { alterConfigs, describeConfigs } from '../../../src/admin/configs';
 import { consume } from '../../../src/admin/consumer';
 import { createTopics, deleteTopic } from '../../../src/admin/topics';
 import { deferred } from '../../../src/base/deferred';
 import { ChannelError } from '../../../src/client/channel';
+import type { Requester } from '../../../src/platform/platform';
 import { Produce } from '../../../src/protocol/apis/produce';
 import { buildBatch } from '../../../src/protocol/records/builder';
+import { eventually } from '../../support/eventually';
 import { HOSTILE_PATTERNS } from '../../support/hostile-patterns';
 import { avro, registryOn, type TestRegistry } from './support';
 
@@ -319,37 +322,110 @@ describe('several registries', () => {
   });
 });
 
-test.each([
-  [2000, 0],
-  [33, 2 * 1024 * 1024],
-])('at most %i requests with %i bytes wait, and they fail at the end', async (count, length) => {
-  // The body of a GET counts, but takes no time to parse.
-  const body = ' '.repeat(length);
-  const statusOf = async (path: string) => (await first.send('GET', path, body)).status;
+test('one client gets half of the 2,000 waiting requests, and they fail at the end', async () => {
+  const statusOf = async (path: string) => (await first.send('GET', path)).status;
   expect(await statusOf('/')).toBe(200);
   jest.spyOn(first.client, 'metadata').mockReturnValue(new Promise(() => {}));
-  const waiting = Array.from({ length: count }, () => statusOf('/subjects'));
+  const waiting = Array.from({ length: 1000 }, () => statusOf('/subjects'));
   expect(await statusOf('/')).toBe(429);
+  expect((await fetch(first.url)).status).toBe(200);
   await first.close();
   expect(new Set(await Promise.all(waiting))).toEqual(new Set([503]));
 });
 
-test('large schemas take one thread, and delay no other change', async () => {
-  const [started, mayEnd] = [deferred<void>(), deferred<void>()];
-  const { offload } = first.platform;
-  const run = offload.run.bind(offload);
-  let largeJobs = 0;
-  jest.spyOn(offload, 'run').mockImplementation(async (task, input) => {
-    if (JSON.stringify(input).length < 100_000) return run(task, input);
-    largeJobs += 1;
-    started.resolve();
-    return mayEnd.promise.then(() => run(task, input));
+describe('a registration whose check is slow', () => {
+  const [OLD, NEW] = [avro('Slow'), avro('Slow', 'a=0')];
+
+  /** Holds each comparison of the schema `Slow` until `release` is called after its start. */
+  function holdChecks() {
+    const { offload } = first.platform;
+    const run = offload.run.bind(offload);
+    const held: (() => void)[] = [];
+    let started = deferred<void>();
+    const spy = jest.spyOn(offload, 'run').mockImplementation(async (task, input) => {
+      if (/problemsReading.*Slow/.test(JSON.stringify(input))) {
+        await new Promise<void>((resolve) => held.push(resolve) && started.resolve());
+      }
+      return run(task, input);
+    });
+    return {
+      started: () => started.promise,
+      release() {
+        started = deferred<void>();
+        for (const resolve of held.splice(0)) resolve();
+      },
+      end() {
+        spy.mockRestore();
+        this.release();
+      },
+    };
+  }
+
+  beforeEach(() => first.ask('POST /subjects/slow/versions', OLD));
+
+  test('is checked once, and delays no change of another subject', async () => {
+    const checks = holdChecks();
+    const slow = first.ask('POST /subjects/slow/versions', NEW);
+    await checks.started();
+    expect(await first.ask('POST /subjects/a/versions', A)).toMatchObject({ id: 2 });
+    checks.release();
+    expect(await Promise.race([slow, checks.started()])).toMatchObject({ id: 3, version: 2 });
   });
-  const schema = '{'.padEnd(100_000);
-  const large = [1, 2].map(() => first.ask('POST /subjects/large/versions', { schema }));
-  await started.promise;
-  expect(await first.ask('POST /subjects/a/versions', A)).toMatchObject({ id: 1 });
-  expect(largeJobs).toBe(1);
-  mayEnd.resolve();
-  expect(await Promise.all(large)).toEqual([42201, 42201]);
+
+  test('is checked again if the subject gets a version, and then delays no change', async () => {
+    const checks = holdChecks();
+    const slow = first.ask('POST /subjects/slow/versions', NEW);
+    await checks.started();
+    const fields = [{ name: 'a', type: 'string', default: '' }];
+    const schema = JSON.stringify({ type: 'record', name: 'Slow', fields });
+    await second.ask('POST /subjects/slow/versions', { schema });
+    checks.release();
+    await checks.started();
+    expect(await first.ask('POST /subjects/a/versions', A)).toMatchObject({ id: 3 });
+    checks.end();
+    expect(await slow).toBe(40901);
+  });
+
+  test.each([
+    ['PUT /mode/slow', { mode: 'READONLY' }, 42205],
+    ['PUT /mode', { mode: 'READONLY' }, 42205],
+    ['PUT /config', { compatibility: 'FULL' }, 40901],
+    ['PUT /config/slow', { compatibility: 'FULL' }, 40901],
+    ['DELETE /subjects/a', undefined, 42201],
+  ])('takes %s during the check into account', async (request, body, code) => {
+    await first.ask('POST /subjects/a/versions', A);
+    await first.ask('PUT /config/slow', { compatibility: 'NONE' });
+    await first.ask('POST /subjects/slow/versions', avro('Slow', 'required'));
+    await first.ask('DELETE /config/slow');
+    const checks = holdChecks();
+    const references = [{ name: 'A', subject: 'a', version: 1 }];
+    const slow = first.ask('POST /subjects/slow/versions', { ...NEW, references });
+    await checks.started();
+    await second.ask(request, body);
+    checks.end();
+    expect(await slow).toBe(code);
+  });
+});
+
+test('schema work names its client, and learns when the client has left', async () => {
+  const asked = deferred<Requester | undefined>();
+  jest.spyOn(first.platform.offload, 'run').mockImplementation(async (_task, _input, requester) => {
+    asked.resolve(requester);
+    await once(requester?.signal as AbortSignal, 'abort');
+    throw requester?.signal?.reason;
+  });
+  const client = new AbortController();
+  const sent = fetch(`${first.url}/subjects/a/versions`, {
+    method: 'POST',
+    headers: { 'content-type': 'application/json' },
+    body: JSON.stringify(A),
+    signal: client.signal,
+  });
+  const requester = await asked.promise;
+  expect(requester?.client).toBe('ANONYMOUS 127.0.0.1');
+  client.abort();
+  await expect(sent).rejects.toThrow('aborted');
+  await eventually(() => requester?.signal?.aborted === true);
+  expect(await first.ask('GET /subjects')).toEqual([]);
+  expect(first.lines).toEqual([]);
 });

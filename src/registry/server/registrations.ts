@@ -1,0 +1,59 @@
+/**
+ * Registers schemas. Writes wait for each other, and a check can take many seconds. So a
+ * registration decides before its write, and starts again if what it has read changes meanwhile.
+ */
+import type { SchemaRequest } from './requests';
+import { add, type Schemas } from './schemas';
+import type { NewVersion, State } from './state';
+import type { Store } from './store';
+import { modeOf } from './subjects';
+
+export class Registrations {
+  /** By subject. Retries take turns, or else N concurrent registrations would need N² checks. */
+  readonly #lastRetries = new Map<string, Promise<unknown>>();
+
+  /** Resolves with the new version, or the one that has this schema. Rejects as `schemas` does. */
+  async register(store: Store, schemas: Schemas, subject: string, request: SchemaRequest) {
+    const attempt = () => this.#attempt(store, schemas, subject, request);
+    return (await attempt()) ?? this.#retry(subject, attempt);
+  }
+
+  /** Resolves with undefined if the inputs of the decision changed before it was written. */
+  async #attempt(store: Store, schemas: Schemas, subject: string, request: SchemaRequest) {
+    const state = await store.current();
+    const before = inputsOf(state, subject, request);
+    const { changes, result } = await schemas.register(state, subject, request);
+    if (changes.length === 0) return result;
+    return store.write<NewVersion | undefined>((current) => {
+      const now = inputsOf(current, subject, request);
+      const isSame = now.length === before.length && now.every((item, at) => item === before[at]);
+      // The id depends on all other subjects, so it is chosen again.
+      return isSame ? add(current, subject, result, request) : { changes: [], result: undefined };
+    });
+  }
+
+  async #retry(subject: string, attempt: () => Promise<NewVersion | undefined>) {
+    const untilDone = async (): Promise<NewVersion> => (await attempt()) ?? untilDone();
+    const retried = this.#lastRetries.get(subject)?.then(untilDone) ?? untilDone();
+    const settled = Promise.allSettled([retried]);
+    this.#lastRetries.set(subject, settled);
+    await settled;
+    if (this.#lastRetries.get(subject) === settled) this.#lastRetries.delete(subject);
+    return retried;
+  }
+}
+
+/** What `Schemas.register` reads to check a schema. Any change gives other items. */
+function inputsOf(state: State, subject: string, { references }: SchemaRequest): unknown[] {
+  const referenced = references.map((reference) =>
+    state.find(reference.subject, reference.version),
+  );
+  return [
+    state,
+    modeOf(state, subject),
+    state.configs.get(subject) ?? state.configs.get(null),
+    state.subjects.get(subject)?.at(-1),
+    ...state.versions(subject),
+    ...referenced.flatMap((stored) => [stored, stored?.deleted]),
+  ];
+}
