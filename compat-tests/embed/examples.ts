@@ -229,8 +229,8 @@ export const suites: readonly OwnBrokersSuite[] = [
     recipe('playwright-shared', /1 passed/),
     recipe('bun', /1 pass\n/),
     recipe('deno', /1 passed/),
-    runtime('bun', /7 pass\n/, '--timeout=60000'),
-    runtime('deno', /7 passed/, '--allow-all', '--no-check'),
+    runtime('bun', /8 pass\n/, '--timeout=60000'),
+    runtime('deno', /8 passed/, '--allow-all', '--no-check'),
   ),
   needing(
     () => missingNode(NEW_NODE),

@@ -71,3 +71,16 @@ test('the helpers work through the control port, also after a crash', async () =
   assert.strictEqual(String(await consume(remote)), 'new');
   await broker.stop();
 });
+
+test('the worker process of the registry encodes a record', async () => {
+  const broker = await startBroker({ topics, registry: true });
+  const schema = { type: 'record', name: 'Order', fields: [{ name: 'id', type: 'int' }] };
+  await fetch(`${broker.registryUrl}/subjects/orders-value/versions`, {
+    method: 'POST',
+    headers: { 'content-type': 'application/json' },
+    body: JSON.stringify({ schema: JSON.stringify(schema) }),
+  });
+  await broker.produce('orders', [{ value: { id: 1 } }], { schema: true });
+  assert.strictEqual((await consume(broker)).toString('hex'), '000000000102');
+  await broker.stop();
+});
