@@ -1,5 +1,5 @@
 /** The Kafka modules of Testcontainers, with only the name of the image changed. */
-import { match, strictEqual } from 'node:assert';
+import { deepStrictEqual, match, strictEqual } from 'node:assert';
 import { createHash } from 'node:crypto';
 import { mkdirSync, readFileSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
@@ -12,6 +12,7 @@ import { createCa, createCertificate, openssl } from '../support/certificates';
 import { confluentPython, missingConfluentKafka } from '../support/confluent-kafka';
 import { isInstalled, runWell, wellFinished } from '../support/process';
 import type { Docker, ImageCase } from './support/docker';
+import { exchange } from './support/kafkajs';
 
 const PROGRAMS = join(__dirname, 'testcontainers');
 /** The version for Go is in go.mod. */
@@ -76,6 +77,39 @@ export const cases: readonly ImageCase[] = [
       strictEqual(await container.exitCode(), 7);
     },
   })),
+  {
+    // The crate takes minutes to compile, so this repeats what it does in version 0.15.
+    name: 'the steps of kafka::apache in Testcontainers for Rust start a broker',
+    async run(docker) {
+      const path = '/opt/kafka/testcontainers_start.sh';
+      const network = await docker.create('network');
+      const variables = [
+        'CLUSTER_ID=5L6g3nShT-eMCtK--X86sw',
+        'KAFKA_BROKER_ID=1',
+        'KAFKA_PROCESS_ROLES=broker,controller',
+        'KAFKA_LISTENERS=PLAINTEXT://0.0.0.0:9092,BROKER://0.0.0.0:9093,CONTROLLER://0.0.0.0:9094',
+        'KAFKA_ADVERTISED_LISTENERS=PLAINTEXT://localhost:9092,BROKER://localhost:9092',
+        'KAFKA_LISTENER_SECURITY_PROTOCOL_MAP=BROKER:PLAINTEXT,PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT',
+        'KAFKA_INTER_BROKER_LISTENER_NAME=BROKER',
+        'KAFKA_CONTROLLER_LISTENER_NAMES=CONTROLLER',
+        'KAFKA_CONTROLLER_QUORUM_VOTERS=1@localhost:9094',
+        'KAFKA_OFFSETS_TOPIC_REPLICATION_FACTOR=1',
+      ].map((variable) => `--env=${variable}`);
+      const container = await docker.start(
+        [...variables, `--network=${network}`, '--network-alias=kafka', '--entrypoint=bash'],
+        ['-c', `until [ -f ${path} ]; do sleep 0.1; done; chmod 755 ${path} && ${path}`],
+      );
+      const advertised =
+        'KAFKA_ADVERTISED_LISTENERS=PLAINTEXT://kafka:9092,BROKER://localhost:9093';
+      const script = `#!/usr/bin/env bash\nexport ${advertised}\n/etc/kafka/docker/run`;
+      await container.sh(`echo '${script}' > ${path}`);
+      await container.untilLog(/Kafka Server started/);
+      // The module reads only standard output.
+      match(await docker.run('logs', container.id), /Kafka Server started/);
+      const what = { client: { brokers: ['kafka:9092'] }, topic: 'orders', network, send: ['a'] };
+      deepStrictEqual(await exchange(docker, what), ['a']);
+    },
+  },
   {
     name: 'the shells of Testcontainers do not keep SIGTERM from the broker',
     async run(docker) {
