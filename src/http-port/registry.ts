@@ -1,6 +1,11 @@
 /** Opens the schema registry of a node. What only requests need loads with the first of them. */
 import { openRegistry, type RegistryPort } from '../registry/server/port';
-import { REGISTRY_COMPATIBILITY, REGISTRY_HOST, REGISTRY_PORT } from '../settings/http-port';
+import {
+  REGISTRY_COMPATIBILITY,
+  REGISTRY_HOST,
+  REGISTRY_MAX_BYTES,
+  REGISTRY_PORT,
+} from '../settings/http-port';
 import { Settings, staticSetting } from '../settings/settings';
 import type * as Clients from './clients';
 import { type HttpPortOptions, hostRules, listenError, listenersWithLogin } from './options';
@@ -34,6 +39,7 @@ export async function openRegistryPort(
     port,
     hosts: hostRules(properties, host, options.node),
     compatibility: staticSetting(properties, REGISTRY_COMPATIBILITY),
+    maxBytes: staticSetting(properties, REGISTRY_MAX_BYTES),
     client() {
       const { insideClients }: typeof Clients = require('./clients');
       clients ??= insideClients(options, closed.signal, TIMEOUT_MS);

@@ -1166,6 +1166,9 @@ const ROWS = [
     'same.', { valid: oneOf(...COMPATIBILITY_LEVELS) }),
   string('ottla.registry.host', '127.0.0.1', 'medium',
     'The address on which the schema registry listens. Empty means all interfaces.'),
+  int('ottla.registry.max.bytes', '67108864', 'low',
+    'How much memory the schemas of the registry may take. Beyond it, the registry refuses new ' +
+    'ones. Give all nodes the same.', { valid: atLeast(1) }),
   int('ottla.registry.port', null, 'medium',
     'The port of the [schema registry](../guides/schema-registry.md); 0 chooses a free port. ' +
     'By default, the registry is off.', { valid: between(0, 65_535) }),

@@ -7,6 +7,8 @@ export const REGISTRY_PORT = 'ottla.registry.port';
 export const REGISTRY_HOST = 'ottla.registry.host';
 export const REGISTRY_URL = 'ottla.registry.url';
 export const REGISTRY_COMPATIBILITY = 'ottla.registry.compatibility.level';
+export const REGISTRY_MAX_BYTES = 'ottla.registry.max.bytes';
+export const DEFAULT_REGISTRY_BYTES = 64 * 1024 * 1024;
 /** Where Confluent's and Redpanda's registries listen. */
 export const DEFAULT_REGISTRY_PORT = 8081;
 /** The value of `ottla.http.port` that keeps the port closed. */

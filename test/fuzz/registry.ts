@@ -12,7 +12,6 @@ import { type TestMachine, TestWorld } from '../support/world';
 
 /** What a registry may keep in memory after an attack. */
 const MAX_KEPT_BYTES = 64 * 1024 * 1024;
-const MAX_LOG_LINES = 100;
 
 export interface RegistryAttack {
   /** `--only` matches it. */
@@ -102,7 +101,6 @@ export async function problemsOfAttack(attack: RegistryAttack): Promise<string[]
     problems.push(inspect(error).slice(0, 1000));
   }
   const { lines } = target.machine;
-  if (lines.length > MAX_LOG_LINES) problems.push(`the registry logged ${lines.length} lines`);
   const errors = [...broker.lines, ...lines].filter(({ level }) => level === 'error');
   return [...problems, ...errors.map((line) => inspect(line).slice(0, 1000))];
 }

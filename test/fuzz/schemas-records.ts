@@ -6,6 +6,9 @@ import type { RegistryAttack } from './registry';
 const MIB = 1024 * 1024;
 const CODECS: readonly CompressionType[] = ['gzip', 'snappy', 'lz4', 'zstd'];
 
+/** V8 needs two bytes for each of its characters. */
+const LARGE = `€${'x'.repeat(MIB)}`;
+
 type Entry = Omit<RecordIn, 'timestamp'>;
 
 const times = <Item>(count: number, itemAt: (index: number) => Item): Item[] =>
@@ -52,6 +55,27 @@ export const SCHEMAS_RECORDS: readonly RegistryAttack[] = [
       codec,
     ),
   ]),
+  attack('large schemas', 40, (batch) => [version(batch, { schema: LARGE })]),
+  attack('large types', 40, (batch) => [version(batch, { schemaType: LARGE })]),
+  attack('large subjects', 40, (batch) => [version(batch, {}, `${batch}${LARGE}`)]),
+  attack('large metadata', 40, (batch) => [
+    version(batch, { metadata: { properties: { large: LARGE } } }),
+  ]),
+  attack('large configs', 40, (batch) => [
+    entry({ keytype: 'CONFIG', subject: `s${batch}` }, { large: LARGE }),
+  ]),
+  attack('tiny rules', 4, (batch) =>
+    times(100, (index) => version(100 * batch + index, { ruleSet: times(4000, () => ({})) })),
+  ),
+  attack('many references', 4, (batch) =>
+    times(75, (index) => {
+      const number = 75 * batch + index;
+      const references = times(1000, (at) => ({ name: '', subject: `${number}`, version: at }));
+      return version(number, { references });
+    }),
+  ),
+  attack('many versions', 8, (batch) => times(10_000, (at) => version(10_000 * batch + at, {}))),
+  attack('many empty records', 1, () => times(20_000, () => ({ key: '', value: '' }))),
   attack('deep nesting', 1, () => [{ key: '['.repeat(MIB), value: '{"a":'.repeat(MIB / 2) }]),
   ...KEY_TYPES.map((keytype) =>
     attack(`odd fields of ${keytype}`, FIELDS.length, (batch) =>

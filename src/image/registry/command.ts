@@ -26,7 +26,7 @@ export async function registryCommand(variables: NodeJS.ProcessEnv): Promise<voi
   const write = (...entry: Parameters<typeof logLine>) => printLine(logLine(...entry));
   const platform = nodePlatform({ level: 'warn', write, workerFile });
   const warn = (line: string) => platform.log.warn(line);
-  const { listeners, client: given, topic, compatibility, notes } = registryService(variables);
+  const { listeners, client: given, notes, ...options } = registryService(variables);
   for (const note of notes) warn(note);
   const bootstrapServer =
     given.get('bootstrap.servers') ?? (await brokersOf(given, variables, warn));
@@ -47,7 +47,7 @@ export async function registryCommand(variables: NodeJS.ProcessEnv): Promise<voi
     ],
     remedy: 'For another name, set OTTLA_HTTP_ALLOWED_HOSTS.',
   };
-  const shared = { platform, hosts, topic, compatibility, client: () => client };
+  const shared = { platform, hosts, ...options, client: () => client };
   const ports = await Promise.all(
     listeners.map(({ host, port }) =>
       openRegistry({ ...shared, host, port }).catch(

@@ -19,6 +19,8 @@ export interface RegistryService {
   readonly topic: string | undefined;
   /** The level for subjects that have none. */
   readonly compatibility: string | undefined;
+  /** `OTTLA_REGISTRY_MAX_BYTES`, which is `ottla.registry.max.bytes` of a broker. */
+  readonly maxBytes: number | undefined;
   /** What the user must know, in complete sentences. */
   readonly notes: readonly string[];
 }
@@ -74,6 +76,10 @@ export function registryService(variables: Variables): RegistryService {
       `The compatibility level is '${level}': use one of ${COMPATIBILITY_LEVELS.join(', ')}.`,
     );
   }
+  const maxBytes = variables.OTTLA_REGISTRY_MAX_BYTES?.trim() || undefined;
+  if (maxBytes !== undefined && !/^[1-9]\d*$/.test(maxBytes)) {
+    throw new OperatorError(`OTTLA_REGISTRY_MAX_BYTES is '${maxBytes}': use a number of bytes.`);
+  }
   const ignored = names
     .filter((name) => ![OF_CLIENT, USED, HARMLESS].some((pattern) => pattern.test(name)))
     .map((name) => PREFIX + name);
@@ -82,6 +88,7 @@ export function registryService(variables: Variables): RegistryService {
     client: clientSettings(given),
     topic: given.get('KAFKASTORE_TOPIC') || undefined,
     compatibility: level?.toUpperCase() || undefined,
+    maxBytes: maxBytes === undefined ? undefined : Number(maxBytes),
     notes: [
       ...(listeners.length < all.length ? [`${closed}.`] : []),
       ...(ignored.length > 0 ? [`These variables have no effect: ${ignored.join(', ')}.`] : []),

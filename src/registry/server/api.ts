@@ -2,7 +2,6 @@
 import type { ClusterClient } from '../../admin/cluster-client';
 import { deferred } from '../../base/deferred';
 import { SCHEMAS_TOPIC } from '../../base/ids';
-import { nextTurn } from '../../base/next-turn';
 import { inTurns } from '../../base/steps';
 import { HttpError } from '../../http/types';
 import type { Platform, Requester } from '../../platform/platform';
@@ -12,14 +11,13 @@ import { SchemaWork } from '../schema-work';
 import { refusal, withoutDetails } from './errors';
 import { Registrations } from './registrations';
 import { bodyOf } from './requests';
+import { responseOf } from './responses';
 import { ROUTES } from './routes';
 import { Schemas } from './schemas';
 import { Store } from './store';
 import { deleteAll } from './subjects';
 
 const MAX_REQUESTS = 2000;
-/** A list is sent in pieces of about this many characters. */
-const PIECE_LENGTH = 64 * 1024;
 
 export interface ApiOptions {
   readonly platform: Pick<Platform, 'clock' | 'random' | 'offload' | 'log'>;
@@ -29,6 +27,8 @@ export interface ApiOptions {
   readonly topic?: string | undefined;
   /** One of `COMPATIBILITY_LEVELS`, for subjects without a config. BACKWARD by default. */
   readonly compatibility?: string | undefined;
+  /** `ottla.registry.max.bytes` */
+  readonly maxBytes?: number | undefined;
 }
 
 const TABLE = Object.entries(ROUTES).map(([route, handle]) => {
@@ -76,7 +76,8 @@ export class Api {
       const call = { clock, store, schemas, registrations, params, query, body, mayRead };
       return store.confirmingAbsence(async () => handle(call));
     }).catch((error: unknown) => Promise.reject(mayRead ? error : withoutDetails(error)));
-    if (Array.isArray(result) && result.length > 0) return this.#pieces(result);
+    // A printed schema is a copy. Only in one string does it count for the HTTP server's limit.
+    if (!query.has('format') || isList(result)) return responseOf(clock, result);
     return typeof result === 'string' ? result : JSON.stringify(result);
   }
 
@@ -95,8 +96,8 @@ export class Api {
   }
 
   async #run<Result>(caller: Caller, work: (store: Store) => Promise<Result>) {
-    const { platform, client, topic = SCHEMAS_TOPIC } = this.options;
-    this.#store ??= new Store(platform, client(), topic);
+    const { platform, client, topic = SCHEMAS_TOPIC, maxBytes } = this.options;
+    this.#store ??= new Store(platform, client(), topic, maxBytes);
     // A client gets at most half of the room that the others leave.
     const own = [...this.#requests.values()].filter((other) => other === caller.client).length;
     if (own >= MAX_REQUESTS - this.#requests.size) {
@@ -120,19 +121,9 @@ export class Api {
       this.#requests.delete(reject);
     }
   }
-
-  async *#pieces(items: readonly unknown[]): AsyncGenerator<string> {
-    let piece = '';
-    for (const [at, item] of items.entries()) {
-      piece += `${at === 0 ? '[' : ','}${JSON.stringify(item)}`;
-      if (piece.length < PIECE_LENGTH) continue;
-      yield piece;
-      piece = '';
-      await nextTurn(this.options.platform.clock);
-    }
-    yield `${piece}]`;
-  }
 }
+
+const isList = (result: unknown) => typeof result === 'object' && Symbol.iterator in Object(result);
 
 function routeOf(method: string, path: string) {
   const routes = TABLE.filter(({ pattern }) => pattern.test(path));

@@ -6,9 +6,8 @@ import { SCHEMA_TYPES, type SchemaType } from '../formats/format';
 import { MAX_REFERENCES } from '../references';
 import { refusal, unsupported } from './errors';
 import { type Metadata, metadataOf, stringsOf } from './metadata';
-import { type Content, isNumber, isReference, type Scope } from './state';
+import { type Content, isNumber, isReference, MAX_SUBJECT_LENGTH, type Scope } from './state';
 
-const MAX_SUBJECT_LENGTH = 4096;
 /** JSON.parse would hold the event loop with a large body that has only tiny values. */
 const MAX_VALUES = 10 * MAX_REFERENCES;
 /** A version that inherits metadata must still have room for its references in MAX_VALUES. */

@@ -57,7 +57,7 @@ export const ROUTES: Readonly<Record<string, Handler>> = {
   'GET /': () => ({}),
   'POST /': () => ({}),
   'GET /schemas/types': () => SCHEMA_TYPES,
-  'GET /schemas': listSchemas,
+  'GET /schemas': (call) => inTurn(call, (state) => listSchemas(call, state)),
   'GET /schemas/ids/:id': getById,
   'GET /schemas/ids/:id/schema': async (call) => (await getById(call)).schema,
   'GET /schemas/ids/:id/versions': async (call) => page(call, await usesOfId(call)),
@@ -68,7 +68,7 @@ export const ROUTES: Readonly<Record<string, Handler>> = {
     const found = (await call.store.current()).byGuid.first(guidIn(call));
     return found === undefined ? [] : [{ context: '.', id: found.id }];
   },
-  'GET /subjects': listSubjects,
+  'GET /subjects': (call) => inTurn(call, (state) => listSubjects(call, state)),
   'POST /subjects/:subject': lookUp,
   'DELETE /subjects/:subject': (call) =>
     call.store.write((state) =>
@@ -195,8 +195,22 @@ function filterIn(call: Call): (isDeleted: boolean) => boolean {
   return (isDeleted) => (onlyDeleted ? isDeleted : withDeleted || !isDeleted);
 }
 
-async function listSubjects(call: Call) {
-  const state = await call.store.current();
+/** By registry. */
+const lastLists = new WeakMap<Store, Promise<unknown>>();
+
+/** Lists of all subjects are made one at a time, because each needs megabytes meanwhile. */
+async function inTurn<Result>({ store }: Call, list: (state: State) => Promise<Result>) {
+  const state = await store.current();
+  const result = (lastLists.get(store) ?? Promise.resolve()).then(() => list(state));
+  // The caller gets the error. The next list only waits for the end.
+  lastLists.set(
+    store,
+    Promise.allSettled([result]).then(() => undefined),
+  );
+  return result;
+}
+
+async function listSubjects(call: Call, state: State) {
   const isListed = filterIn(call);
   const names = await sortedSubjects(call, state);
   const listed = await eachInTurns(call.clock, names, (name) => isListed(!state.find(name, -1)));
@@ -206,13 +220,17 @@ async function listSubjects(call: Call) {
   );
 }
 
-async function listSchemas(call: Call) {
-  const state = await call.store.current();
+async function listSchemas(call: Call, state: State) {
   const [withDeleted, first] = [flag(call, 'deleted'), flag(call, 'latestOnly') ? -1 : 0];
   const versions = await eachInTurns(call.clock, await sortedSubjects(call, state), (name) =>
     state.versions(name, withDeleted).slice(first),
   );
-  return eachInTurns(call.clock, page(call, versions.flat()), shown);
+  return allShown(page(call, versions.flat()));
+}
+
+/** Copies each version only when the client is ready for it. */
+function* allShown(versions: readonly Version[]) {
+  for (const stored of versions) yield shown(stored);
 }
 
 async function listVersions(call: Call) {

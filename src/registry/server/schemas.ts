@@ -21,10 +21,8 @@ import {
   versionChange,
 } from './state';
 import type { Decision } from './store';
-import { checkWritable, configOf, modeOf } from './subjects';
+import { checkRoom, checkWritable, configOf, modeOf } from './subjects';
 
-/** All schemas are in memory. */
-const MAX_STATE_LENGTH = 256 * 1024 * 1024;
 const VERSIONS_PER_TURN = 200;
 const REFERENCES_PER_TURN = 50;
 const MAX_QUOTED_LENGTH = 10_000;
@@ -254,9 +252,10 @@ export function add(
   if (former !== undefined && former.id !== id && isReferenced(state, former)) {
     throw refusal('referenced', `Other schemas refer to version ${version} of '${subject}'.`);
   }
-  if (Math.max(id, version) > MAX_NUMBER || state.length > MAX_STATE_LENGTH) {
-    throw refusal('notPermitted', 'The registry has no room for more ids, versions or schemas.');
+  if (Math.max(id, version) > MAX_NUMBER) {
+    throw refusal('notPermitted', 'The registry has no room for more ids or versions.');
   }
+  checkRoom(state);
   const { schemaType, references, metadata, schema } = content;
   const result = { subject, version, id, schemaType, references, metadata, schema };
   // A schema that comes back takes the place of its soft-deleted version.

@@ -4,13 +4,28 @@ import { createHash } from 'node:crypto';
 import { COMPATIBILITY_LEVELS } from '../../base/compatibility-levels';
 import type { Steps } from '../../base/steps';
 import { uuidText } from '../../base/uuid-text';
+import { DEFAULT_REGISTRY_BYTES, REGISTRY_MAX_BYTES } from '../../settings/http-port';
 import type { SchemaType } from '../formats/format';
 import type { Reference } from '../references';
+import { memoryOf } from './memory';
 import { type Metadata, metadataOf, stringsOf } from './metadata';
 
 export const MODES = ['READWRITE', 'READONLY', 'READONLY_OVERRIDE', 'IMPORT'];
 /** Ids and versions are 32-bit integers. */
 export const MAX_NUMBER = 2 ** 31 - 1;
+/** V8 does not hash very long keys of a Map, so each lookup would compare all of them. */
+export const MAX_SUBJECT_LENGTH = 4096;
+/** What an entry in the lists and indexes takes in memory. */
+const ENTRY_BYTES = 300;
+/**
+ * The parts of `maxBytes` from which the replay skips a record that needs more memory. Another
+ * producer cannot take the room for registrations. And what a registry has acknowledged still fits
+ * if compaction has let in records of others that were skipped before.
+ */
+const SHARES = { other: 0.5, registry: 1.5 };
+
+/** Who wrote a record: a registry of ottla, or any other producer. */
+export type Writer = keyof typeof SHARES;
 
 export interface Content {
   /** Records of other registries can have types that ottla does not know. */
@@ -96,10 +111,17 @@ export const isNumber = (value: unknown, least = 1): value is number =>
 export const isReference = (value: Partial<Reference> | null): value is Reference =>
   typeof value?.name === 'string' &&
   typeof value.subject === 'string' &&
+  value.subject.length <= MAX_SUBJECT_LENGTH &&
   isNumber(value.version, -1);
 
 /** A record that the replay leaves out. */
 export class BadRecordError extends Error {}
+
+export class NoRoomError extends BadRecordError {
+  constructor() {
+    super(`the schemas take too much memory: delete some for good, or raise ${REGISTRY_MAX_BYTES}`);
+  }
+}
 
 class Index<Key> extends Map<Key, Set<Version>> {
   add(key: Key, version: Version): void {
@@ -129,11 +151,14 @@ export class State {
   /** By subject. With these two, a delete visits only the versions that it changes. */
   readonly #live = new Map<string, Version[]>();
   readonly #deleted = new Index<string>();
-  /** The characters of all schemas, with their subjects, references and metadata. */
-  length = 0;
+  /** An estimate of its memory. */
+  sizeInBytes = 0;
 
   /** `maxId` is the highest id that has ever been in use. */
-  constructor(public maxId: number) {}
+  constructor(
+    public maxId: number,
+    readonly maxBytes = DEFAULT_REGISTRY_BYTES,
+  ) {}
 
   versions(subject: string, withDeleted = false): Version[] {
     return (withDeleted ? this.subjects : this.#live).get(subject)?.slice() ?? [];
@@ -148,27 +173,33 @@ export class State {
   }
 
   /** `value` is null for a tombstone. Throws a BadRecordError. */
-  *replay(key: Fields, value: Fields | null, ts: number): Steps {
+  *replay(key: Fields, value: Fields | null, ts: number, writer: Writer = 'registry'): Steps {
     const scope = key.subject ?? null;
     if (scope !== null && typeof scope !== 'string') throw new BadRecordError('bad subject');
+    if (scope !== null && scope.length > MAX_SUBJECT_LENGTH) {
+      throw new BadRecordError('the subject is too long');
+    }
     // Each context has ids of its own, which would collide with those of the default context.
     if (scope?.startsWith(':.')) throw new BadRecordError('contexts are not supported');
     switch (key.keytype) {
-      case 'SCHEMA':
+      case 'SCHEMA': {
         if (scope === null || !isNumber(key.version)) throw new BadRecordError('bad key');
-        return this.#put(scope, key.version, value && this.#read(scope, key.version, value, ts));
+        const added = value && this.#read(scope, key.version, value, ts);
+        if (added !== null) this.#checkRoom(writer, () => this.#growsWith(added));
+        return this.#put(scope, key.version, added);
+      }
       case 'CONFIG': {
-        if (value === null) return void this.configs.delete(scope);
+        if (value === null) return this.#set(this.configs, scope, undefined, writer);
         const { subject: _, ...config } = value;
         const level = config.compatibilityLevel ?? 'NONE';
         if (!COMPATIBILITY_LEVELS.includes(level as string))
           throw new BadRecordError('unknown level');
-        return void this.configs.set(scope, config);
+        return this.#set(this.configs, scope, config, writer);
       }
       case 'MODE':
-        if (value === null) return void this.modes.delete(scope);
+        if (value === null) return this.#set(this.modes, scope, undefined, writer);
         if (!MODES.includes(value.mode as string)) throw new BadRecordError('unknown mode');
-        return void this.modes.set(scope, value.mode as string);
+        return this.#set(this.modes, scope, value.mode as string, writer);
       case 'DELETE_SUBJECT': {
         if (value === null) return;
         if (scope === null || !isNumber(value.version, 0)) throw new BadRecordError('bad version');
@@ -212,15 +243,38 @@ export class State {
     return { subject, version, id, guid, ...content, ruleSet, ts, deleted };
   }
 
+  #checkRoom(writer: Writer, grows: () => boolean): void {
+    if (this.sizeInBytes >= SHARES[writer] * this.maxBytes && grows()) throw new NoRoomError();
+  }
+
+  /** A soft delete writes a version again, which needs no more memory. */
+  #growsWith(added: Version): boolean {
+    const old = this.find(added.subject, added.version);
+    return old?.id !== added.id || memoryOfVersion(added) > memoryOfVersion(old);
+  }
+
+  /** Sets or removes a config or a mode. */
+  #set<Value>(all: Map<Scope, Value>, scope: Scope, value: Value | undefined, writer: Writer) {
+    const bytesOf = (one: unknown) => (one === undefined ? 0 : memoryOf([scope, one]));
+    const growth = bytesOf(value) - bytesOf(all.get(scope));
+    this.#checkRoom(writer, () => growth > 0);
+    this.sizeInBytes += growth;
+    if (value === undefined) all.delete(scope);
+    else all.set(scope, value);
+  }
+
   #put(subject: string, number: number, added: Version | null): void {
     const removed = replace(this.subjects, subject, number, added);
     replace(this.#live, subject, number, added?.deleted ? null : added);
     if (removed !== undefined) this.#index('remove', removed);
     if (added !== null) this.#index('add', added);
-    this.length += (added ? lengthOf(added) : 0) - (removed ? lengthOf(removed) : 0);
   }
 
   #index(action: 'add' | 'remove', stored: Version): void {
+    // The versions with one id share their schema, so it counts only once.
+    const hasOthers = (this.byId.get(stored.id)?.size ?? 0) > (action === 'add' ? 0 : 1);
+    const bytes = memoryOfVersion(stored) + (hasOthers ? 0 : memoryOf(stored.schema));
+    this.sizeInBytes += action === 'add' ? bytes : -bytes;
     this.byId[action](stored.id, stored);
     this.byGuid[action](stored.guid, stored);
     if (stored.deleted) this.#deleted[action](stored.subject, stored);
@@ -228,10 +282,11 @@ export class State {
   }
 }
 
-const lengthOf = ({ subject, schema, references, metadata }: Version): number =>
-  references.reduce(
-    (sum, reference) => sum + reference.name.length + reference.subject.length,
-    subject.length + schema.length + (metadata ? JSON.stringify(metadata).length : 0),
+/** Without its schema. */
+const memoryOfVersion = ({ schema: _, ...rest }: Version): number =>
+  rest.references.reduce(
+    (sum, { subject }) => sum + ENTRY_BYTES + memoryOf(subject),
+    ENTRY_BYTES + memoryOf(rest),
   );
 
 /** Returns the version that had the number. */

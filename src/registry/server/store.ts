@@ -27,7 +27,7 @@ import { CorruptRecordError } from '../../protocol/records/corrupt-record-error'
 import { type BatchRecord, readRecords } from '../../protocol/records/record';
 import { refusal } from './errors';
 import { isTooComplex } from './requests';
-import { BadRecordError, type Change, isNumber, State } from './state';
+import { BadRecordError, type Change, isNumber, NoRoomError, State, type Writer } from './state';
 import { checkTopic, createTopic, findLeader, NO_TOPIC } from './topic';
 
 /** Brokers count their producer ids from 0, and never get this far. */
@@ -44,6 +44,8 @@ const MAX_FETCH_BYTES = 256 * 1024;
 /** The event loop parses a key or a value at once, and decompresses a batch at once. */
 const MAX_RECORD_BYTES = 4 * 1024 * 1024;
 const MAX_BATCH_BYTES = 32 * 1024 * 1024;
+/** gzip reaches 1,032. With zstd, 1 MiB of the topic could delay each start by minutes. */
+const MAX_COMPRESSION_RATIO = 1100;
 const SEARCH_STEP_BYTES = 64 * 1024;
 /** The leader and one follower, so that the crash of another follower delays no read. */
 const READ_CONFIRMATIONS = 2;
@@ -75,10 +77,10 @@ interface Replay {
   isShared: boolean;
 }
 
-const newReplay = (topicId: string | undefined, maxId: number, start = 0): Replay => ({
+const newReplay = (topicId: string | undefined, old: State, start = 0): Replay => ({
   topicId,
   start,
-  state: new State(maxId),
+  state: new State(old.maxId, old.maxBytes),
   offset: start,
   turn: start,
   hasGaps: false,
@@ -87,7 +89,7 @@ const newReplay = (topicId: string | undefined, maxId: number, start = 0): Repla
 
 /** All methods reject with an HttpError. */
 export class Store {
-  #replay = newReplay(undefined, 0);
+  #replay: Replay;
   #leadership = NO_TOPIC;
   #lastRead: Promise<unknown> = Promise.resolve();
   /** The read that has not started yet. All who ask now can share it. */
@@ -101,7 +103,10 @@ export class Store {
     private readonly platform: Pick<Platform, 'clock' | 'random' | 'log'>,
     private readonly client: ClusterClient,
     private readonly topic: string,
-  ) {}
+    maxBytes?: number,
+  ) {
+    this.#replay = newReplay(undefined, new State(0, maxBytes));
+  }
 
   /** It may lack what other registries have written. */
   get known(): State {
@@ -258,7 +263,7 @@ export class Store {
     }
     this.#leadership = found;
     if (topicId === undefined) {
-      if (!isSame) this.#replay = newReplay(undefined, old.state.maxId);
+      if (!isSame) this.#replay = newReplay(undefined, old.state);
       return;
     }
     if (!isSame || found.partitions !== 1) await checkTopic(client, topic, this.platform.log);
@@ -270,7 +275,7 @@ export class Store {
       if (!old.hasGaps) return;
     }
     // A gap can have been a tombstone, so only a replay from the start is right.
-    const replay = newReplay(topicId, old.state.maxId, start);
+    const replay = newReplay(topicId, old.state, start);
     await this.#readTo(end, replay);
     this.#replay = { ...replay, hasGaps: false };
   }
@@ -305,19 +310,22 @@ export class Store {
     for (const at of positions) {
       const end = batch.lastOffset(bytes, at) + 1;
       if (batch.recordCount(bytes, at) < end - replay.offset) replay.hasGaps = true;
+      const writer = batch.producerId(bytes, at) >= FIRST_PRODUCER_ID ? 'registry' : 'other';
+      const limit = Math.min(MAX_BATCH_BYTES, MAX_COMPRESSION_RATIO * batch.sizeInBytes(bytes, at));
       let isIntact = true;
       const skip = (offset: Offset, error: unknown): void => {
         const kinds = [BadRecordError, SyntaxError, CorruptRecordError];
         if (!kinds.some((kind) => error instanceof kind)) throw error;
         isIntact = false;
         const fields = { topic: this.topic, offset, reason: errorMessage(error) };
-        this.platform.log.warnOncePerMinute('the schema registry skips a record', fields);
+        const kind = error instanceof NoRoomError ? 'full' : 'bad';
+        this.platform.log.warnOncePerMinute('the schema registry skips a record', fields, kind);
       };
       try {
-        const records = batch.isControl(bytes, at) ? [] : readRecords(bytes, at, MAX_BATCH_BYTES);
+        const records = batch.isControl(bytes, at) ? [] : readRecords(bytes, at, limit);
         for (const record of records) {
           try {
-            yield* this.#replayRecord(replay.state, record, isIntact);
+            yield* this.#replayRecord(replay.state, record, writer, isIntact);
           } catch (error) {
             skip(record.offset, error);
             if (record.value !== null) yield* reserveIds(replay.state, record.value);
@@ -328,13 +336,13 @@ export class Store {
         skip(replay.offset, error);
       }
       replay.offset = end;
-      if (batch.producerId(bytes, at) >= FIRST_PRODUCER_ID) replay.turn = end;
+      if (writer === 'registry') replay.turn = end;
       else replay.isShared = true;
     }
   }
 
   /** `isIntact` says that the records before it in its batch were accepted. */
-  *#replayRecord(state: State, record: BatchRecord, isIntact: boolean): Steps {
+  *#replayRecord(state: State, record: BatchRecord, writer: Writer, isIntact: boolean): Steps {
     const key = yield* fieldsOf(record.key);
     // Karapace writes an empty value instead of null.
     const value = record.value?.length ? yield* fieldsOf(record.value) : null;
@@ -345,7 +353,7 @@ export class Store {
     }
     // Redpanda's writers put the offset that they expect into the key. This one has lost.
     if (value !== null && (key.seq ?? record.offset) !== record.offset) return;
-    yield* state.replay(key, value, record.timestamp);
+    yield* state.replay(key, value, record.timestamp, writer);
   }
 
   async #retry<Result>(attempt: () => Promise<Result>): Promise<Result> {

@@ -2,6 +2,7 @@
 
 import { COMPATIBILITY_LEVELS as LEVELS } from '../../base/compatibility-levels';
 import type { Steps } from '../../base/steps';
+import { REGISTRY_MAX_BYTES } from '../../settings/http-port';
 import { refusal, unsupported } from './errors';
 import { type Body, textIn } from './requests';
 import {
@@ -61,6 +62,14 @@ function* checkUnreferenced(state: State, target: Version, isHard: boolean, exce
     const fix = `Delete it ${isHard ? 'permanently ' : ''}first`;
     throw refusal('referenced', `${problem} ${target.version} of '${target.subject}'. ${fix}.`);
   }
+}
+
+/** Call it before a change that needs more memory. */
+export function checkRoom({ sizeInBytes, maxBytes }: State): void {
+  if (sizeInBytes < maxBytes) return;
+  const problem = `The registry is full: its schemas take more than ${maxBytes} bytes of memory`;
+  const fix = `Delete subjects with permanent=true, or raise ${REGISTRY_MAX_BYTES}`;
+  throw refusal('notPermitted', `${problem}. ${fix}.`);
 }
 
 /** They go with the last version. */
@@ -160,6 +169,7 @@ export function updateConfig(state: State, scope: Scope, body: Body) {
     throw unsupported("turning 'validateNewSchemas' off");
   }
   checkWritable(state, scope);
+  if (scope !== null && !state.configs.has(scope)) checkRoom(state);
   const normalize = textIn(body, 'normalize');
   const config: Config = {
     ...state.configs.get(scope),
@@ -175,6 +185,7 @@ export function* updateMode(state: State, scope: Scope, body: Body, isForced: bo
   if (mode !== undefined && !MODES.includes(mode)) {
     throw refusal('invalidMode', `Invalid mode. Use ${MODES.join(', ')}.`);
   }
+  if (scope !== null && mode !== undefined && !state.modes.has(scope)) checkRoom(state);
   const changes: Change[] = [];
   if (mode === 'IMPORT' && modeOf(state, scope) !== 'IMPORT' && !isForced) {
     for (const subject of scope === null ? state.subjects.keys() : [scope]) {

@@ -137,7 +137,7 @@ describe('a node that has missed a change', () => {
   });
 
   test('denies nothing if a follower has missed the change too', async () => {
-    const roles = ['broker', 'broker', 'broker', 'controller'];
+    const roles = ['broker', 'broker', 'broker', 'controller'] as const;
     const cluster = await BrokerCluster.start({ roles, settings });
     const [leader, follower, other] = await replicasOf(cluster);
     const stale = registryOf(cluster, leader);

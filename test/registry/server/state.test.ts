@@ -36,9 +36,32 @@ test('the names of references count for the limit on memory, until they are remo
   const state = new State(0);
   const references = [{ name: 'n'.repeat(1000), subject: 't', version: 1 }];
   Array.from(state.replay(keyOf(1), { id: 1, schema: '"int"', references }, 0));
-  expect(state.length).toBeGreaterThan(1000);
+  expect(state.sizeInBytes).toBeGreaterThan(1000);
   Array.from(state.replay(keyOf(1), null, 0));
-  expect(state.length).toBe(0);
+  expect(state.sizeInBytes).toBe(0);
+});
+
+const LONG = 'x'.repeat(100_000);
+
+test.each([
+  ['a schema', keyOf(1), { id: 1, schema: LONG }],
+  ['a schema that is not Latin-1', keyOf(1), { id: 1, schema: `€${LONG.slice(50_000)}` }],
+  ['a type', keyOf(1), { id: 1, schema: '', schemaType: LONG }],
+  ['tiny rules', keyOf(1), { id: 1, schema: '', ruleSet: Array(2000).fill({}) }],
+  ['a config', { keytype: 'CONFIG', subject: 's' }, { [LONG]: 1 }],
+])('%s counts for the limit on memory, until it is removed', (_, key, value) => {
+  const state = new State(0);
+  Array.from(state.replay(key, value, 0));
+  expect(state.sizeInBytes).toBeGreaterThan(100_000);
+  Array.from(state.replay(key, null, 0));
+  expect(state.sizeInBytes).toBe(0);
+});
+
+test('a schema counts once for all its versions', () => {
+  const state = new State(0);
+  for (const at of [1, 2, 3]) Array.from(state.replay(keyOf(at), { id: 1, schema: LONG }, 0));
+  Array.from(state.replay(keyOf(1), null, 0));
+  expect(Math.round(state.sizeInBytes / LONG.length)).toBe(1);
 });
 
 test('a lookup ends at the newest version that has the schema', async () => {

@@ -215,9 +215,9 @@ describe('the replay', () => {
     ]);
   });
 
-  async function appendCompressed([key, value]: Entry) {
+  async function appendCompressed([key, value]: Entry, compression: 'gzip' | 'zstd' = 'gzip') {
     const record = { key: textOf(key), value: textOf(value), timestamp: 1 };
-    const records = buildBatch([record], { compression: 'gzip' });
+    const records = buildBatch([record], { compression });
     const topicData = [{ name: topic, partitionData: [{ index: 0, records }] }];
     const sent = await first.client.toAny(Produce, { acks: -1, timeoutMs: 30_000, topicData });
     expect(sent.responses[0]?.partitionResponses[0]).toMatchObject({ errorCode: 0 });
@@ -238,6 +238,13 @@ describe('the replay', () => {
   test('does not decompress a huge batch', async () => {
     await create(1, LARGE);
     await appendCompressed(['{}', ' '.repeat(32 * MIB)]);
+    expect(await first.ask('GET /subjects')).toEqual([]);
+    expect(first.lines).toMatchObject([{ reason: expect.stringContaining('decompress to more') }]);
+  });
+
+  test('does not decompress a tiny batch to megabytes', async () => {
+    await create();
+    await appendCompressed(schemaEntry('s', 1, { schema: ' '.repeat(MIB) }), 'zstd');
     expect(await first.ask('GET /subjects')).toEqual([]);
     expect(first.lines).toMatchObject([{ reason: expect.stringContaining('decompress to more') }]);
   });
@@ -270,6 +277,43 @@ describe('the replay', () => {
     await first.ask(`DELETE /subjects/${subject}`);
     expect(await first.ask(`DELETE /subjects/${subject}?permanent=true`)).toEqual(numbers);
     expect(await second.ask('GET /subjects?deleted=true')).toEqual([]);
+  });
+});
+
+describe('the limit on memory', () => {
+  const large = (name: string) => ({
+    schema: JSON.stringify({ type: 'fixed', name, size: 1, doc: 'x'.repeat(30_000) }),
+  });
+
+  beforeEach(async () => {
+    await Promise.all([first.close(), second.close()]);
+    first = await registryOn(broker.bootstrapServers, { topic, maxBytes: 100_000 });
+    second = await registryOn(broker.bootstrapServers, { topic, maxBytes: 100_000 });
+    await create();
+  });
+
+  test('lets other producers fill only half, and all registries skip the same', async () => {
+    await append(...[1, 2, 3, 4].map((id) => schemaEntry(`s${id}`, id, large(`R${id}`))));
+    await append([{ keytype: 'CONFIG', subject: 'c', magic: 0 }, { more: 'x' }]);
+    expect(await first.ask('POST /subjects/own/versions', A)).toMatchObject({ id: 5 });
+    await append(schemaEntry('s1', 1, { ...large('R1'), deleted: true }));
+    for (const { ask, lines } of [first, second]) {
+      expect(await ask('GET /subjects')).toEqual(['own', 's2']);
+      expect(await ask('GET /config/c')).toBe(40408);
+      expect(lines[0]).toMatchObject({ offset: 2, reason: expect.stringContaining('max.bytes') });
+    }
+  });
+
+  test('refuses new schemas, configs and modes, until a subject is deleted for good', async () => {
+    for (const name of 'abcd') await first.ask(`POST /subjects/${name}/versions`, large(name));
+    const { body } = await first.send('POST', '/subjects/s/versions', JSON.stringify(A));
+    expect(body).toMatch(/42205.*is full.*ottla.registry.max.bytes/);
+    expect(await first.ask('PUT /config/s', { compatibility: 'FULL' })).toBe(42205);
+    expect(await first.ask('PUT /mode/s', { mode: 'READONLY' })).toBe(42205);
+    expect(await second.ask('POST /subjects/d/versions', large('d'))).toMatchObject({ id: 4 });
+    await first.ask('DELETE /subjects/a');
+    await first.ask('DELETE /subjects/a?permanent=true');
+    expect(await second.ask('POST /subjects/s/versions', A)).toMatchObject({ id: 5 });
   });
 });
 
