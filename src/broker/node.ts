@@ -369,6 +369,7 @@ export class KafkaNode implements TestableNode {
       registry: REGISTRY,
       authorizer: this.#authorizer,
       activity: this.activity,
+      unsentBytes: () => this.#server.unsentBytes,
       listeners: this.#listeners,
       broker: this.#brokerRole,
       heartbeats: this.#controllerRole?.heartbeats,

@@ -20,6 +20,7 @@ export interface ServicesContext {
   readonly registry: Registry;
   readonly authorizer: Authorizer | undefined;
   readonly activity: Services['activity'];
+  readonly unsentBytes: Services['unsentBytes'];
   readonly listeners: Services['listeners'];
   readonly clusterId: string;
   readonly quorum: MetadataQuorum;
@@ -53,6 +54,7 @@ export function createServices(context: ServicesContext): Services {
     },
     authorizer,
     activity: context.activity,
+    unsentBytes: context.unsentBytes,
     listeners: context.listeners,
     image: () => quorum.metadata.image,
     controller,

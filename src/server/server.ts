@@ -134,6 +134,13 @@ export class Server {
     return this.#connections;
   }
 
+  /** The bytes of responses that are in memory. It visits all connections. */
+  get unsentBytes(): number {
+    let bytes = 0;
+    for (const connection of this.#connections) bytes += connection.unsentBytes;
+    return bytes;
+  }
+
   get connectionCount(): number {
     return this.#connections.size;
   }

@@ -45,6 +45,8 @@ export interface Services {
   readonly authorizer: Authorizer | undefined;
   /** What clients do on this node, for metrics and the console. */
   readonly activity: Activity;
+  /** The bytes of responses that wait in memory until their clients read them. */
+  unsentBytes(): number;
   /** The current metadata image. */
   image(): MetadataImage;
   readonly controller: ControllerAccess;

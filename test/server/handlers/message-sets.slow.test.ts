@@ -17,6 +17,7 @@ import {
   TIME,
   VALUES,
 } from '../../support/message-sets';
+import { RawClient } from '../support/raw-client';
 import { WholeNode } from '../support/whole-node';
 
 const batchOf = (compression: batch.CompressionType = 'none') =>
@@ -170,6 +171,27 @@ test('message.downconversion.enable=false rejects only old consumers', async () 
   const topic = await newTopic({ 'message.downconversion.enable': 'false' });
   expect(await topic.fetch(3)).toBe(Errors.UNSUPPORTED_VERSION);
   expect(await topic.fetch(4)).toHaveLength(0);
+});
+
+test('old consumers that do not read get no more messages than the memory allows', async () => {
+  const topic = await newTopic();
+  const value = Buffer.alloc(15 * 2 ** 20);
+  await topic.produce(7, buildBatch([{ timestamp: TIME, value }], { compression: 'gzip' }));
+  const partitions = [{ partition: 0, fetchOffset: 0n, partitionMaxBytes: 1 }];
+  const request = { maxWaitMs: 0, minBytes: 1, topics: [{ topic: topic.name, partitions }] };
+  const { network } = node.world.machine('stuck');
+  const clients = Array.from({ length: 12 }, () => new RawClient(network, 'one', 9092));
+  await node.world.advance(10);
+  for (const client of clients) {
+    client.link.pause();
+    client.send(Fetch, 2, request);
+  }
+  await node.world.advance(1000);
+  const sizes = Array.from(node.node.connections, ({ unsentBytes }) => unsentBytes);
+  expect(sizes.filter((size) => size > value.length / 2)).toHaveLength(9);
+  for (const client of clients) client.link.destroy();
+  await node.world.advance(1000);
+  expect((await topic.fetch(2, 0, 1)) as Buffer).toHaveProperty('length', value.length + 34);
 });
 
 describe('the conversion of a log', () => {

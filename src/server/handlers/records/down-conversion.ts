@@ -21,6 +21,15 @@ type Wanted = Request['topics'][number]['partitions'][number];
 /** Unlike batches, messages are in memory until they are sent. So the responses are smaller. */
 const MAX_RESPONSE_BYTES = 16 * 1024 * 1024;
 const MAX_PARTITION_BYTES = 1024 * 1024;
+/**
+ * While the responses of all clients take more memory, a partition with more than `FEW_BYTES` of
+ * messages stays empty, and its client asks again. The server closes clients that do not read.
+ */
+const MAX_TOTAL_BYTES = 128 * 1024 * 1024;
+const FEW_BYTES = 64 * 1024;
+
+/** For each node, the conversions that are under way. */
+const running = new WeakMap<Services, Set<Conversion>>();
 
 /** `fetchBatches` handles a request as for a newer client. */
 export async function fetchMessages(
@@ -29,9 +38,23 @@ export async function fetchMessages(
   services: Services,
   fetchBatches: (request: Request) => Response | Promise<Response>,
 ): Promise<Response> {
-  const { clock } = services;
-  const untilMs = clock.monotonicMs() + request.maxWaitMs;
   const conversion = new Conversion(request, context, services);
+  const all = running.get(services) ?? new Set();
+  running.set(services, all.add(conversion));
+  try {
+    return await fetchAndConvert(request, conversion, services, fetchBatches);
+  } finally {
+    all.delete(conversion);
+  }
+}
+
+async function fetchAndConvert(
+  request: Request,
+  conversion: Conversion,
+  { clock }: Services,
+  fetchBatches: (request: Request) => Response | Promise<Response>,
+): Promise<Response> {
+  const untilMs = clock.monotonicMs() + request.maxWaitMs;
   for (;;) {
     const maxWaitMs = conversion.hasResult ? 0 : Math.ceil(untilMs - clock.monotonicMs());
     const batches = await fetchBatches({ ...request, topics: conversion.topics, maxWaitMs });
@@ -127,6 +150,7 @@ class Conversion {
       maxBytes: Math.min(wanted.partitionMaxBytes, remainingBytes),
     });
     if (messageSet.length > remainingBytes && !isFirst) return empty;
+    if (messageSet.length > FEW_BYTES && this.#isMemoryShort()) return empty;
     if (messageSet.length > 0) {
       this.#finish(topic, partitionIndex);
       this.#sizeInBytes += messageSet.length;
@@ -139,6 +163,12 @@ class Conversion {
     this.#wanted.get(topic)?.set(partitionIndex, { ...wanted, fetchOffset: BigInt(nextOffset) });
     this.hasSkipped = true;
     return empty;
+  }
+
+  #isMemoryShort(): boolean {
+    let bytes = this.services.unsentBytes();
+    for (const conversion of running.get(this.services) ?? []) bytes += conversion.#sizeInBytes;
+    return bytes > MAX_TOTAL_BYTES;
   }
 
   #finish(topic: string, partition: number): void {

@@ -70,4 +70,5 @@ export function createParts(nodes: RunningNodes, cluster: TestCluster): StatePar
   nodeId: 'stays', clusterId: 'stays', logger: 'stays', offload: 'stays', disk: 'stays',
   controller: 'stays', forwardedRequests: 'stays', heartbeats: 'stays', quorum: 'stays',
   apiVersionManager: 'stays', provenance: 'stays', brokers: 'stays', controllers: 'stays',
+  unsentBytes: 'stays',
 }) satisfies Record<keyof Services | keyof ImageParts, keyof typeof PARTS | 'stays'>;
