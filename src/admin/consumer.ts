@@ -1,5 +1,6 @@
 /** Reads one topic without a group, so it commits nothing and disturbs no other consumer. */
 import type { Offset } from '../base/ids';
+import type { BatchRecord } from '../protocol/records/record';
 import type { ClusterClient } from './cluster-client';
 import { type Fetched, Fetcher } from './fetcher';
 import type { Message } from './messages';
@@ -17,7 +18,12 @@ export interface ConsumeOptions {
   readonly isCommitted: boolean;
   /** Called if the next offset no longer exists. Reading continues at the partition's start. */
   readonly lostPosition: (partition: number, offset: Offset) => void;
+  /** Called before a record becomes a message. It can throw to stop the reading. */
+  readonly check?: (record: BatchRecord) => void;
 }
+
+/** A small response can decompress to gigabytes, so it is yielded in parts of about this size. */
+const YIELDED_BYTES = 1024 * 1024;
 
 /**
  * Yields the messages of each partition in order. Rejects like `ClusterClient.retry`. A process
@@ -47,16 +53,17 @@ export async function* consume(
     isIdle = results.every(({ records }) => !records?.length);
     for (const result of results) {
       const { partition } = result;
-      const messages = fetcher
-        .advance(result)
-        .map(({ key, value, headers, offset, timestamp }) => ({
-          key,
-          value,
-          headers,
-          partition,
-          offset,
-          timestamp,
-        }));
+      let messages: Message[] = [];
+      let bytes = 0;
+      for (const record of fetcher.advance(result)) {
+        options.check?.(record);
+        const { key, value, headers, offset, timestamp } = record;
+        messages.push({ key, value, headers, partition, offset, timestamp });
+        bytes += record.sizeInBytes;
+        if (bytes < YIELDED_BYTES) continue;
+        yield messages;
+        [messages, bytes] = [[], 0];
+      }
       if (messages.length > 0) yield messages;
     }
     if (isIdle && !follows) await client.retry(() => fetcher.skipFinalGaps());

@@ -6,8 +6,8 @@ import { Fetch } from '../protocol/apis/fetch';
 import { ApiError, Errors } from '../protocol/errors';
 import { baseOffset } from '../protocol/records/batch';
 import { batchPositions } from '../protocol/records/batches';
-import { fetchedRecords } from '../protocol/records/fetched';
-import type { BatchRecord } from '../protocol/records/record';
+import { deliveredBatches } from '../protocol/records/fetched';
+import { type BatchRecord, readRecords } from '../protocol/records/record';
 import { NO_BYTES } from '../protocol/schema';
 import { byTopic, type ClusterClient, checked, partitionName } from './cluster-client';
 import type { PartitionState } from './partitions';
@@ -77,20 +77,31 @@ export class Fetcher {
     }
   }
 
-  /** Returns up to `max` new records in a result of `fetch`, and moves the cursor behind them. */
-  advance(result: Fetched, max = Number.POSITIVE_INFINITY): BatchRecord[] {
+  /** Yields up to `max` new records in a result of `fetch`, then moves the cursor behind them. */
+  *advance(result: Fetched, max = Number.POSITIVE_INFINITY): Generator<BatchRecord> {
     const { errorCode, records, abortedTransactions } = result;
     const cursor = this.#cursors.get(partitionName(result));
-    if (cursor === undefined) return [];
+    if (cursor === undefined) return;
     if (errorCode === Errors.OFFSET_OUT_OF_RANGE) {
       this.options.lostPosition(result, cursor.offset);
       this.#cursors.delete(partitionName(result));
       this.#refreshAtMs = 0;
-      return [];
+      return;
     }
-    const read = fetchedRecords(records ?? NO_BYTES, cursor.offset, abortedTransactions ?? []);
-    cursor.offset = read.records[max]?.offset ?? read.nextOffset;
-    return read.records.slice(0, max).filter(({ offset }) => offset < cursor.end);
+    const bytes = records ?? NO_BYTES;
+    const read = deliveredBatches(bytes, cursor.offset, abortedTransactions ?? []);
+    let count = 0;
+    for (const at of read.positions) {
+      for (const record of readRecords(bytes, at)) {
+        if (record.offset < cursor.offset) continue;
+        if (count++ >= max || record.offset >= cursor.end) {
+          cursor.offset = record.offset;
+          return;
+        }
+        yield record;
+      }
+    }
+    cursor.offset = read.nextOffset;
   }
 
   /**

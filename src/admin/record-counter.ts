@@ -11,7 +11,7 @@ import { batchPositions } from '../protocol/records/batches';
 import { transactionMarkerOf } from '../protocol/records/control';
 import { CorruptRecordError } from '../protocol/records/corrupt-record-error';
 import { deliveredBatches } from '../protocol/records/fetched';
-import { readRecords } from '../protocol/records/record';
+import { INLINE_DECOMPRESSED_BYTES, isSmallBatch, readRecords } from '../protocol/records/record';
 import { NO_BYTES } from '../protocol/schema';
 import {
   byTopic,
@@ -250,15 +250,23 @@ class Tally {
       let count = to - from === end - base ? all : to - from;
       // Only a batch that has gaps and lies at an edge of the range must be decoded.
       if (all < end - base && to - from < end - base) {
-        count = [...readRecords(bytes, at)].filter(isInside).length;
+        if (!isSmallBatch(bytes.subarray(at))) return this.#skip(to - from);
+        count = 0;
+        for (const record of readRecords(bytes, at, INLINE_DECOMPRESSED_BYTES)) {
+          if (isInside(record)) count += 1;
+        }
       }
       if (count <= 0) return undefined;
       return { count, offset: from, timeMs: needsTime ? timeOf(bytes, at, from) : null };
     } catch (error) {
       if (!(error instanceof CorruptRecordError)) throw error;
-      this.#unreadable += to - from;
-      return undefined;
+      return this.#skip(to - from);
     }
+  }
+
+  /** For a batch that is damaged, or too large to decode on the event loop. */
+  #skip(offsets: number): undefined {
+    this.#unreadable += offsets;
   }
 }
 

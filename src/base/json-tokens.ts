@@ -26,6 +26,7 @@ export class NotJsonError extends Error {
 }
 
 const MAX_DEPTH = 1000;
+const TOKENS_PER_JOIN = 4096;
 const SPACE = /[ \t\r\n]*/y;
 const WORD = /true|false|null|-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?/y;
 // biome-ignore lint/suspicious/noControlCharactersInRegex: JSON forbids them in strings.
@@ -134,11 +135,16 @@ export function* jsonAt(source: string, path: JsonPath): Generator<{ text: strin
 /** Without white space. It stops as soon as it has `maxLength` characters or more. */
 export function compactJson(source: string, maxLength = Infinity): string {
   let compact = '';
+  let length = 0;
+  // With `+=` for each token, V8 would keep an object for each of them.
+  const parts: string[] = [];
   for (const { key, text, hasComma } of jsonTokens(source)) {
-    compact += `${key === undefined ? '' : `${key}:`}${text}${hasComma ? ',' : ''}`;
-    if (compact.length >= maxLength) break;
+    const part = `${key === undefined ? '' : `${key}:`}${text}${hasComma ? ',' : ''}`;
+    if (parts.push(part) === TOKENS_PER_JOIN) compact += parts.splice(0).join('');
+    length += part.length;
+    if (length >= maxLength) break;
   }
-  return compact;
+  return compact + parts.join('');
 }
 
 export const isJsonNumber = (text: string): boolean => NUMBER.test(text);

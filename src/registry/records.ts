@@ -2,6 +2,7 @@
 import { addTo } from '../base/group-by';
 import { OperatorError } from '../base/operator-error';
 import type { ValueType } from '../base/value-types';
+import { maxRecordMemoryBytes } from '../platform/memory-limit';
 import type { Offload } from '../platform/platform';
 import { type RegistryClient, RegistryError } from './client';
 import { SchemaError, type SchemaSource } from './formats/format';
@@ -109,10 +110,8 @@ export class RecordCodec {
     const byId = new Map<Frame['id'], { index: number; payload: Buffer }[]>();
     for (const [index, { id, payload }] of frames.entries()) addTo(byId, id, { index, payload });
     const results = new Array<Decoded | NoSchema>(frames.length);
-    let room = frames.reduce(
-      (sum, { payload }) => sum + MAX_GROWTH * payload.length,
-      MAX_EXTRA_LENGTH,
-    );
+    const size = frames.reduce((sum, { payload }) => sum + payload.length, 0);
+    let room = Math.min(MAX_GROWTH * size + MAX_EXTRA_LENGTH, maxRecordMemoryBytes());
     let stop: NoSchema | undefined;
     for (const [id, schema] of await this.#schemasOf(byId.keys())) {
       const members = byId.get(id) ?? [];

@@ -206,3 +206,12 @@ test('an export has the fields, and an import of it the same bytes', async () =>
   const message = messageFromJson(lines, { key: null, headers: [], timestamp: 0 });
   expect(message).toMatchObject({ key: unknown(9), value: order(1) });
 });
+
+test('a search finds and marks its text where a large value is cut into pieces', async () => {
+  const { scan } = setUp();
+  const starts = [32, 64].flatMap((kib) => [-6, -3, 0].map((shift) => 1024 * kib + shift));
+  const records = starts.map((start) => ({ value: `${'.'.repeat(start)}Needle.` }));
+  const { rows } = await scan(records, { search: 'needle', where: ['value contains NEEDLE'] });
+  const marked = rows.map(({ value }) => value?.marks?.map((mark) => value.text.slice(...mark)));
+  expect(marked).toEqual(starts.map(() => ['Needle']));
+});

@@ -1,4 +1,9 @@
 import { startBroker, startCluster } from '../../src';
+import type { ConsoleContext } from '../../src/console/context';
+import { exportMessages } from '../../src/console/messages';
+import type { HttpRequest } from '../../src/http/types';
+import { nodePlatform } from '../../src/platform/node';
+import { clientOf } from '../registry/server/support';
 import { eventually } from '../support/eventually';
 import { allPages, follow, idsOf, pageOf, writeBatch } from './messages-support';
 import { callerOf } from './topics-support';
@@ -111,6 +116,24 @@ test('a batch that decompresses to too much is a row that says so, and stops an 
   expect((await call.lines('/messages/export', { topic: 'bomb' })).at(-1).error).toContain(
     'bomb-0 near offset 1',
   );
+});
+
+test('a third export at the same time is refused, until another has ended', async () => {
+  await using broker = await startBroker();
+  const platform = nodePlatform();
+  const newClient = () => clientOf(platform, [broker.bootstrapServers]);
+  const context: Partial<ConsoleContext> = { platform, newClient, registry: () => undefined };
+  const request = { query: new URLSearchParams(), signal: new AbortController().signal };
+  async function start() {
+    const pieces = exportMessages.handle(context as ConsoleContext, request as HttpRequest);
+    const iterator = pieces[Symbol.asyncIterator]();
+    await iterator.next();
+    return () => iterator.next();
+  }
+  const [endFirst, endSecond] = [await start(), await start()];
+  await expect(start()).rejects.toMatchObject({ status: 429 });
+  await endFirst();
+  await Promise.all([endSecond(), (await start())()]);
 });
 
 test('a batch of many megabytes is searched, shown in part, and exported whole', async () => {

@@ -10,6 +10,7 @@ import {
   unquoted,
 } from '../../base/json-tokens';
 import type { Condition, Field } from '../../base/record-filter';
+import { somePiece } from '../../base/some-piece';
 import { kindOfStrings, numberOf, typesAtPath } from '../../base/value-types';
 import type { BatchRecord } from '../../protocol/records/record';
 import { type Content, MAX_DECODED_BYTES, type Place, type TopicFormats } from './formats/formats';
@@ -45,6 +46,10 @@ type TextPattern = Pick<RegExp, 'test'>;
 const MAX_MARKS = 200;
 /** For each byte of a record, a RegExp can take one step for each of its own letters. */
 const MAX_REGEXP_LETTERS = 16;
+/** A value can have many megabytes, so it is put into lower case in pieces of this length. */
+const FOLDED_CHARACTERS = 32 * 1024;
+/** In UTF-8, of any form of a letter. The upper case of one letter can be three letters. */
+const MAX_LETTER_BYTES = 9;
 const NULL: Value = { encoding: 'json', text: 'null', at: 0 };
 
 /** For the records of one partition. */
@@ -67,9 +72,7 @@ export class Matcher {
 
   /** Most batches of a search have no match, and one look at all their records shows that. */
   mayMatch(records: Buffer): boolean {
-    if (this.#pattern === undefined) return true;
-    const text = records.toString('latin1');
-    return this.#pattern.test(text) || this.formats.mayDecode(text);
+    return this.#isIn(records) || this.formats.mayDecode(records);
   }
 
   matches(record: BatchRecord): boolean {
@@ -135,21 +138,25 @@ export class Matcher {
     return this.#last[source];
   }
 
-  #hasText(record: BatchRecord): boolean {
+  /** Whether the text of the search is in the bytes. */
+  #isIn(bytes: Buffer): boolean {
     const pattern = this.#pattern;
-    if (pattern === undefined) return true;
+    const maxMatchBytes = MAX_LETTER_BYTES * (this.filter.text?.length ?? 0);
+    return pattern === undefined || somePiece(bytes, maxMatchBytes, (piece) => pattern.test(piece));
+  }
+
+  #hasText(record: BatchRecord): boolean {
+    if (this.#pattern === undefined) return true;
     const isIn = (place: Place, bytes: Buffer | null): boolean => {
       if (bytes === null) return false;
       const content =
         this.formats.formatOf(place, bytes, record) && this.#read(record, place, bytes);
-      return pattern.test(
-        (content?.isDecoded ? Buffer.from(content.text) : bytes).toString('latin1'),
-      );
+      return this.#isIn(content?.isDecoded ? Buffer.from(content.text) : bytes);
     };
     if (isIn({ source: 'value' }, record.value) || isIn({ source: 'key' }, record.key)) return true;
     for (const { key: name, value } of record.eachHeader()) {
       if (isIn({ source: 'header', name }, value)) return true;
-      if (pattern.test(Buffer.from(name).toString('latin1'))) return true;
+      if (this.#isIn(Buffer.from(name))) return true;
     }
     return false;
   }
@@ -210,7 +217,8 @@ function* valuesIn({ encoding, text, isDecoded, type }: Content, path: JsonPath)
 function satisfies(value: Value, condition: Condition): boolean {
   const { operator, operand } = condition;
   if (operator === 'contains') {
-    return value !== NULL && folded(plainText(value)).includes(folded(spelled(operand, value)));
+    const content = { encoding: value.encoding, text: plainText(value) };
+    return value !== NULL && (operand === '' || occurrences(content, operand).length > 0);
   }
   const order = compare(value, condition);
   if (order === 0) return operator !== '<' && operator !== '>';
@@ -251,11 +259,15 @@ const folded = (text: string): string =>
 
 function occurrences(content: Pick<Content, 'encoding' | 'text'>, wanted: string): Mark[] {
   if (wanted === '') return [];
-  const [text, part] = [folded(content.text), folded(spelled(wanted, content))];
+  const part = folded(spelled(wanted, content));
   const marks: Mark[] = [];
-  for (let at = text.indexOf(part); at >= 0 && marks.length < MAX_MARKS; ) {
-    marks.push([at, at + part.length]);
-    at = text.indexOf(part, at + part.length);
+  for (let start = 0; start < content.text.length && marks.length < MAX_MARKS; ) {
+    const piece = folded(content.text.slice(start, start + FOLDED_CHARACTERS + part.length));
+    for (let at = piece.indexOf(part); at >= 0 && marks.length < MAX_MARKS; ) {
+      marks.push([start + at, start + at + part.length]);
+      at = piece.indexOf(part, at + part.length);
+    }
+    start = Math.max(start + FOLDED_CHARACTERS, marks.at(-1)?.[1] ?? 0);
   }
   return marks;
 }

@@ -99,6 +99,7 @@ const DETAIL_HEADERS = 1000;
 /** After this many, each further header gets only its first mark. */
 const DETAIL_MARKS = 1000;
 const MAX_EXPORTED_HEADERS = 100_000;
+const MAX_LINE_CHARACTERS = 8 * 1024 * 1024;
 const EXPORT_CHARACTERS = 1024 * 1024;
 
 /**
@@ -130,9 +131,13 @@ export const exportTask = taskOf('export records', (input: Batches, matcher) => 
   for (const { at, outcome = 'committed', record } of find(input, matcher, progress)) {
     if (outcome !== 'committed' || batch.isControl(input.bytes, at)) continue;
     if (record instanceof CorruptRecordError) problem = record.message;
-    else if (countOf(record.eachHeader()) > MAX_EXPORTED_HEADERS) {
+    else if (record.headerCount > MAX_EXPORTED_HEADERS) {
       problem = `more than ${MAX_EXPORTED_HEADERS} headers`;
-    } else lines += lineOf(input, matcher, record);
+    } else {
+      const line = record.sizeInBytes <= MAX_LINE_CHARACTERS && lineOf(input, matcher, record);
+      if (line && line.length <= MAX_LINE_CHARACTERS) lines += line;
+      else problem = 'the record has more than 8 MiB as JSON. Use ottla consume --json';
+    }
     if (problem !== undefined || lines.length >= EXPORT_CHARACTERS) break;
   }
   return { ...progress, lines, problem, undecoded: matcher.undecoded.length };
@@ -259,7 +264,7 @@ function rowOf(input: Batches & Wanted, matcher: Matcher, { at, outcome, record 
   const fields =
     columns.length === 0
       ? undefined
-      : columns.map((field) => matcher.textOf(record, field, PREVIEW_CHARACTERS));
+      : columns.map((field) => copyOf(matcher.textOf(record, field, PREVIEW_CHARACTERS)));
   const key = previewOf(matcher.marked(record, { source: 'key' }, record.key));
   const value = previewOf(matcher.marked(record, { source: 'value' }, record.value));
   const header = key?.marks || value?.marks ? undefined : markedHeader(matcher, record);
@@ -286,7 +291,7 @@ function previewOf(content: Marked | null): Preview | null {
   const length = content.encoding === 'bytes' ? PREVIEW_BYTES : PREVIEW_CHARACTERS;
   const [first = 0] = all[0] ?? [];
   const start = first < 0.75 * length ? 0 : first - Math.ceil(length / 16);
-  const piece = whole.slice(start, start + length);
+  const piece = copyOf(whole.slice(start, start + length));
   const marks = all
     .slice(0, PREVIEW_MARKS)
     .filter(([from]) => from < start + length)
@@ -299,11 +304,8 @@ function previewOf(content: Marked | null): Preview | null {
   };
 }
 
-function countOf(items: Iterable<unknown>): number {
-  let count = 0;
-  for (const _ of items) count += 1;
-  return count;
-}
+/** A slice of a string keeps the whole string in memory, which can be megabytes for each row. */
+const copyOf = <Text extends string | null>(text: Text): Text => structuredClone(text);
 
 /**
  * Bytes are in base64, and `decoded` is what a format has made of them. With `isCut`, some bytes or
@@ -342,7 +344,7 @@ function detailOf(bytes: Uint8Array, at: number, matcher: Matcher, record: Batch
     const marks = fewer(matcher.markedName(name).marks);
     headers.push({ key: name, marks, value: whole({ source: 'header', name }, value) });
   }
-  const headerCount = countOf(record.eachHeader());
+  const { headerCount } = record;
   const { position: _, ...header } = batch.readBatchHeader(bytes, at);
   const isCut = room < 0 || decodedRoom < 0 || headers.length < headerCount;
   return { key, value, headers, headerCount, isCut, sequence: record.sequence, batch: header };

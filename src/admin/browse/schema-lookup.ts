@@ -19,6 +19,8 @@ export class SchemaLookup {
   /** Why the registry did not answer. Each further request could take as long to fail. */
   #outage: NoSchema | undefined;
   #forgetAtMs = 0;
+  /** Of the schemas that were put into `#topics` since it was empty. */
+  #length = 0;
 
   constructor(
     private readonly registry: RegistryClient,
@@ -31,7 +33,7 @@ export class SchemaLookup {
     scan: (schemas: Schemas) => Promise<Output>,
   ): Promise<Output> {
     if (this.clock.monotonicMs() >= this.#forgetAtMs) {
-      this.#topics.clear();
+      this.#forgetTopics();
       this.#outage = undefined;
       this.#forgetAtMs = this.clock.monotonicMs() + MEMORY_MS;
     }
@@ -53,8 +55,15 @@ export class SchemaLookup {
         if (length > MAX_LENGTH) break;
       }
     }
+    if (this.#length + length > MAX_LENGTH) this.#forgetTopics();
+    this.#length += length;
     this.#topics.set(topic, { ...state, known });
     return scan({ known, mayAsk: [] });
+  }
+
+  #forgetTopics(): void {
+    this.#topics.clear();
+    this.#length = 0;
   }
 
   async #fetch(id: Frame['id'], subject: string): Promise<KnownSchema | NoSchema> {

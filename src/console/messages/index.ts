@@ -15,6 +15,7 @@ import { createTopics } from '../../admin/topics';
 import { MAX_TOPIC_LENGTH } from '../../base/ids';
 import { nextTurn } from '../../base/next-turn';
 import { MAX_COLUMNS, MAX_CONDITIONS, parseCondition, parseField } from '../../base/record-filter';
+import { HttpError } from '../../http/types';
 import { flag, integer, list, optional, type Source, text, wrongArgument } from '../arguments';
 import type { ConsoleContext } from '../context';
 import { action, type Endpoint, read, stream } from '../endpoint';
@@ -26,6 +27,8 @@ const MAX_SEARCH = 200;
 const MAX_FORMATS = 50;
 const MAX_GROUPS = 1000;
 const MAX_LINES = 1000;
+/** Each export keeps its last piece in memory until the client has read it. */
+const MAX_EXPORTS = 2;
 /** A record of 2 MiB in base64, and the rest of its line. */
 const MAX_PRODUCE_BYTES = 3 * 1024 * 1024;
 /** The event loop parses this many characters itself. */
@@ -120,9 +123,16 @@ export const messages = stream('/messages', async function* (context, { query, s
   }
 });
 
+/** For all consoles of the process, because they share its memory. */
+let runningExports = 0;
+
 /** The matching records in pieces, each with whole lines of JSON. The last item has `isDone`. */
 export const exportMessages = stream('/messages/export', async function* (context, request) {
+  if (runningExports === MAX_EXPORTS) {
+    throw new HttpError(429, `${MAX_EXPORTS} exports are running. Wait until one has ended.`);
+  }
   const client = context.newClient();
+  runningExports += 1;
   try {
     const reader = readerOf(context, client, request.query);
     const { sources } = await sourcesOf(client, selectionOf(request.query));
@@ -133,6 +143,7 @@ export const exportMessages = stream('/messages/export', async function* (contex
     }
     yield { lines: '', undecoded: 0, isDone: true };
   } finally {
+    runningExports -= 1;
     client.close();
   }
 });

@@ -31,7 +31,8 @@ export interface BatchRecord {
   readonly key: Buffer | null;
   readonly value: Buffer | null;
   readonly headers: readonly RecordHeader[];
-  /** The same one by one, because a record can have millions. */
+  readonly headerCount: number;
+  /** The headers one by one, because a record can have millions. */
   eachHeader(): Iterable<RecordHeader>;
   /** Key, value and headers as they are encoded in the record. */
   readonly content: Buffer;
@@ -220,9 +221,14 @@ class RecordView implements BatchRecord {
     return [...this.eachHeader()];
   }
 
+  get headerCount(): number {
+    return readVarint(this.#bytes, fieldEnd(this.#valueAt, this.#valueLength, this.#end));
+  }
+
   *eachHeader(): Iterable<RecordHeader> {
     const bytes = this.#bytes;
-    const count = readVarint(bytes, fieldEnd(this.#valueAt, this.#valueLength, this.#end));
+    // This leaves the cursor at the first header.
+    const count = this.headerCount;
     let at = cursor();
     for (let index = 0; index < count; index++) {
       const keyLength = readVarint(bytes, at);

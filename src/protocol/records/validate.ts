@@ -490,7 +490,7 @@ function rejectCompressed(error: unknown): RejectedBatch {
       ...reject(Errors.MESSAGE_TOO_LARGE, `The record batch is too large: ${error.message}.`),
       fix:
         'send smaller batches, or set max.decompressed.message.bytes of the topic to their size, ' +
-        'up to 128 MiB',
+        'up to 128 MiB if the broker has 2 GiB of memory',
     };
   }
   if (error instanceof ZstdUnavailableError) {

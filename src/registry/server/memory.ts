@@ -1,4 +1,4 @@
-/** Estimates how much of the heap the registry's state takes. The result is the same on all nodes. */
+/** Estimates how much of the heap the registry's state takes. All nodes get the same result. */
 
 /** What V8 takes for a string, an object, an array, or a member of these, without the contents. */
 const VALUE_BYTES = 32;

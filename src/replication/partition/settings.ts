@@ -1,5 +1,7 @@
 /** The topic settings that a partition uses, with those of its log and of the batch validation. */
+
 import { GREATEST_INT64 } from '../../base/int64';
+import { maxRecordMemoryBytes } from '../../platform/memory-limit';
 import { DEFAULT_DECOMPRESSED_LIMIT_BYTES } from '../../protocol/records/compression/compression';
 import type { ValidationSettings } from '../../protocol/records/validate';
 import type { TopicSettings } from '../../settings/topic-settings';
@@ -74,10 +76,13 @@ const asLong = (value: number): bigint => (Number.isFinite(value) ? BigInt(value
 /** The default of `max.decompressed.message.bytes`, which means no limit. */
 const ANY_RECORD_BYTES = 2_147_483_639;
 const LEAST_DECOMPRESSED_BYTES = 16 * 1024 * 1024;
+/** Any broker can decompress this much, however little memory it has. */
+const AFFORDABLE_BYTES = 32 * 1024 * 1024;
 
 /**
  * A batch is decompressed as a whole, so a tiny request could demand much memory. The limit grows
- * only if the operator has said that the topic has large batches or large records.
+ * only if the operator has said that the topic has large batches or large records, and only as far
+ * as the memory allows.
  */
 function maxDecompressedBytes(topic: TopicSettings): number {
   const recordBytes = topic.get('max.decompressed.message.bytes');
@@ -86,5 +91,7 @@ function maxDecompressedBytes(topic: TopicSettings): number {
     16 * topic.get('max.message.bytes'),
     recordBytes === ANY_RECORD_BYTES ? 0 : 2 * recordBytes,
   );
-  return Math.min(wantedBytes, DEFAULT_DECOMPRESSED_LIMIT_BYTES);
+  if (wantedBytes <= AFFORDABLE_BYTES) return wantedBytes;
+  const affordableBytes = Math.max(AFFORDABLE_BYTES, maxRecordMemoryBytes());
+  return Math.min(wantedBytes, affordableBytes, DEFAULT_DECOMPRESSED_LIMIT_BYTES);
 }

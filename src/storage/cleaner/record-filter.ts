@@ -10,9 +10,15 @@ import * as batch from '../../protocol/records/batch';
 import { batchPositions } from '../../protocol/records/batches';
 import { copyRecords, wrapRecords } from '../../protocol/records/builder';
 import { asBuffer } from '../../protocol/records/bytes';
+import { DEFAULT_DECOMPRESSED_LIMIT_BYTES } from '../../protocol/records/compression/compression';
 import { CorruptRecordError } from '../../protocol/records/corrupt-record-error';
 import { storedMessageToBatch } from '../../protocol/records/message-set';
-import { type BatchRecord, readRecords } from '../../protocol/records/record';
+import {
+  type BatchRecord,
+  decompressedRecords,
+  readRecords,
+  recordsOf,
+} from '../../protocol/records/record';
 import { hasValidCrc } from '../segment/batch-header';
 import { ABORTED, KEEPS_HEADER, UNUSED_MARKER } from './batch-classifier';
 import { OffsetMap, type SharedOffsetMap } from './offset-map';
@@ -45,6 +51,16 @@ interface FilterInput extends Batches {
   readonly now: WallMs;
   /** `delete.retention.ms` */
   readonly deleteRetentionMs: number;
+}
+
+/** The records of a batch that stay. There can be millions, so they are not kept as objects. */
+interface NeededRecords {
+  readonly count: number;
+  readonly hasTombstone: boolean;
+  readonly firstTimestamp: bigint;
+  readonly maxTimestamp: bigint;
+  readonly sizeInBytes: number;
+  read(): Iterable<BatchRecord>;
 }
 
 export const collectKeysTask: OffloadTask<KeysInput, KeysOutput> = {
@@ -87,13 +103,13 @@ function filterRecords(input: FilterInput): Uint8Array {
     const horizon = isRenewed ? newHorizon : batch.baseTimestamp(bytes, 0);
     const isExpired = hasHorizon && horizon <= input.now;
     const records = neededRecords(bytes, flags, map, input, isExpired);
-    const willExpire = flags & UNUSED_MARKER || records.some(({ value }) => value === null);
-    if (records.length === 0) {
+    const willExpire = flags & UNUSED_MARKER || records?.hasTombstone;
+    if (records === undefined) {
       if (flags & KEEPS_HEADER) output.push(withoutRecords(bytes));
     } else if (willExpire && (!hasHorizon || isRenewed)) {
       output.push(withRecords(bytes, records, BigInt(Math.floor(newHorizon))));
     } else {
-      const isUnchanged = records.length === batch.recordCount(bytes, 0);
+      const isUnchanged = records.count === batch.recordCount(bytes, 0);
       output.push(isUnchanged ? bytes : withRecords(bytes, records));
     }
   }
@@ -103,6 +119,7 @@ function filterRecords(input: FilterInput): Uint8Array {
 /**
  * Tombstones and unused markers go in two steps (KIP-534). One cleaning gives their batch a delete
  * horizon, and the first cleaning after that time removes them. So consumers have time to see them.
+ * Returns undefined if no record stays.
  */
 function neededRecords(
   bytes: Buffer,
@@ -110,19 +127,32 @@ function neededRecords(
   map: OffsetMap,
   { mapEndOffset, maxRecordBytes }: FilterInput,
   isExpired: boolean,
-): BatchRecord[] {
-  if (flags & ABORTED || (flags & UNUSED_MARKER && isExpired)) return [];
+): NeededRecords | undefined {
+  if (flags & ABORTED || (flags & UNUSED_MARKER && isExpired)) return undefined;
+  if (batch.recordCount(bytes, 0) === 0) return undefined;
   const isMarker = batch.isControl(bytes, 0);
-  const needed: BatchRecord[] = [];
-  for (const record of readRecords(bytes, 0, undefined, maxRecordBytes)) {
-    const { key, offset } = record;
-    if (!isMarker && offset < mapEndOffset) {
-      // Records without a key are from the time before the topic was compacted.
-      if (key === null || offset < map.get(key) || (isExpired && record.value === null)) continue;
+  const payload = decompressedRecords(bytes, 0, DEFAULT_DECOMPRESSED_LIMIT_BYTES);
+  function* read(): Generator<BatchRecord> {
+    for (const record of recordsOf(bytes, 0, payload, maxRecordBytes)) {
+      const { key, offset } = record;
+      if (!isMarker && offset < mapEndOffset) {
+        // Records without a key are from the time before the topic was compacted.
+        if (key === null || offset < map.get(key) || (isExpired && record.value === null)) continue;
+      }
+      yield record;
     }
-    needed.push(record);
   }
-  return needed;
+  let firstTimestamp: bigint | undefined;
+  const maxTimestamp = BigInt(batch.NO_TIMESTAMP);
+  const needed = { count: 0, hasTombstone: false, maxTimestamp, sizeInBytes: 0, read };
+  for (const { value, exactTimestamp, sizeInBytes } of read()) {
+    firstTimestamp ??= exactTimestamp;
+    needed.count += 1;
+    needed.sizeInBytes += sizeInBytes;
+    needed.hasTombstone ||= value === null;
+    if (exactTimestamp > needed.maxTimestamp) needed.maxTimestamp = exactTimestamp;
+  }
+  return firstTimestamp === undefined ? undefined : { ...needed, firstTimestamp };
 }
 
 /** Checks the CRC, because a rewritten batch gets a new one, which would hide the damage. */
@@ -141,18 +171,15 @@ function* checkedBatches(input: Batches): Generator<[bytes: Buffer, flags: numbe
 }
 
 /** The batch keeps its first and last offset, because its sequence numbers depend on them. */
-function withRecords(bytes: Buffer, records: readonly BatchRecord[], newHorizon?: bigint): Buffer {
+function withRecords(bytes: Buffer, records: NeededRecords, newHorizon?: bigint): Buffer {
   const header = batch.readBatchHeader(bytes, 0);
   const horizon = newHorizon ?? header.deleteHorizonMs;
-  const baseTimestamp = horizon ?? (records[0] as BatchRecord).exactTimestamp;
-  let maxTimestamp = BigInt(batch.NO_TIMESTAMP);
-  for (const { exactTimestamp } of records) {
-    if (exactTimestamp > maxTimestamp) maxTimestamp = exactTimestamp;
-  }
+  const baseTimestamp = horizon ?? records.firstTimestamp;
+  const { count: recordCount, maxTimestamp, sizeInBytes } = records;
   const attributes = header.attributes | (horizon === undefined ? 0 : batch.DELETE_HORIZON_FLAG);
   return wrapRecords(
-    copyRecords(records, baseTimestamp, 'unchanged'),
-    { ...header, attributes, baseTimestamp, maxTimestamp, recordCount: records.length },
+    copyRecords(records.read(), baseTimestamp, 'unchanged', sizeInBytes),
+    { ...header, attributes, baseTimestamp, maxTimestamp, recordCount },
     header.compression as batch.CompressionType,
   );
 }

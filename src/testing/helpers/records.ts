@@ -6,9 +6,12 @@ import type { Message } from '../../admin/messages';
 import { partitionsOf } from '../../admin/partitions';
 import { Producer } from '../../admin/producer';
 import { createTopics } from '../../admin/topics';
+import { nextTurn } from '../../base/next-turn';
 import { OperatorError } from '../../base/operator-error';
 import { eachInTurns } from '../../base/steps';
 import { errorMessage } from '../../base/system-error';
+import { maxRecordMemoryBytes } from '../../platform/memory-limit';
+import type { BatchRecord } from '../../protocol/records/record';
 import { withDecoded } from '../../registry/messages';
 import type { RecordCodec } from '../../registry/records';
 import type { ReadMessage } from './decoded';
@@ -24,6 +27,24 @@ import { MissingTopic, type Nodes } from './nodes';
 import { waitForWrites } from './settling';
 import type { MessagePosition } from './types';
 import { NotYet, timedOut, type Wait, waitFor } from './wait';
+
+/** About what the objects of a message and of a header take, besides their bytes. */
+const MESSAGE_BYTES = 400;
+const HEADER_BYTES = 200;
+
+/** The helpers keep a whole topic in the broker's memory. This throws before it is too much. */
+function memoryCheck(topic: string): (record: BatchRecord) => void {
+  const maxBytes = maxRecordMemoryBytes();
+  let bytes = 0;
+  return ({ sizeInBytes, headerCount }) => {
+    bytes += sizeInBytes + MESSAGE_BYTES + HEADER_BYTES * headerCount;
+    if (bytes <= maxBytes) return;
+    throw new OperatorError(
+      `The messages of ${topic} need more than ${Math.floor(maxBytes / 2 ** 20)} MiB of memory. ` +
+        'Read fewer with the option `from`, use a consumer, or give the broker more memory.',
+    );
+  };
+}
 
 export function readMessages(
   nodes: Nodes,
@@ -42,16 +63,18 @@ export function readMessages(
       from: { kind: 'offsets', values: from },
       follows: false,
       isCommitted: isolation !== 'read_uncommitted',
+      check: memoryCheck(topic),
       lostPosition: (partition, offset) => {
         throw new NotYet(`${topic}-${partition} no longer has the offset ${offset}`);
       },
     });
+    const { clock } = client.platform;
     const messages: Message[] = [];
     for await (const batch of batches) {
       for (const message of batch) messages.push(message);
+      await nextTurn(clock);
     }
     messages.sort((one, other) => one.partition - other.partition);
-    const { clock } = client.platform;
     const all = await withDecoded(clock, codec, messages);
     return eachInTurns(clock, all, (one) => ({ ...one, headers: headersByName(one.headers) }));
   });

@@ -7,6 +7,7 @@
 import { ArgumentError } from '../../../base/argument-error';
 import { jsonTokens, NotJsonError } from '../../../base/json-tokens';
 import { type Field, parseField } from '../../../base/record-filter';
+import { somePiece } from '../../../base/some-piece';
 import { UUID_TEXT, uuidText } from '../../../base/uuid-text';
 import type { ValueType } from '../../../base/value-types';
 import type { BatchRecord } from '../../../protocol/records/record';
@@ -83,6 +84,7 @@ const HEADER_FORMATS = new Map<string, FormatName>([
   ['retry_topic-attempts', 'integer'],
 ]);
 const KNOWN_HEADER = new RegExp([...HEADER_FORMATS.keys()].join('|'));
+const LONGEST_HEADER = Math.max(...Array.from(HEADER_FORMATS.keys(), ({ length }) => length));
 
 /** The key, the value, or the headers with one name. */
 export type Place = Pick<Field, 'source' | 'name'>;
@@ -137,10 +139,11 @@ export class TopicFormats {
     this.#ofTopic = TOPIC_FORMATS.get(topic);
   }
 
-  /** False if no format applies to the records in these bytes, which are read as Latin-1. */
-  mayDecode(records: string): boolean {
+  /** False if no format applies to the records in these bytes. */
+  mayDecode(records: Buffer): boolean {
     if (this.schemas !== undefined) return true;
-    return this.#choices.length > 0 || this.#ofTopic !== undefined || KNOWN_HEADER.test(records);
+    if (this.#choices.length > 0 || this.#ofTopic !== undefined) return true;
+    return somePiece(records, LONGEST_HEADER, (piece) => KNOWN_HEADER.test(piece));
   }
 
   formatOf({ source, name }: Place, bytes: Buffer, record: BatchRecord): FormatName | undefined {

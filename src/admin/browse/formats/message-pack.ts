@@ -8,6 +8,8 @@ import { toDate } from '../../../platform/to-date';
 import { bytesAsJson, doubleText, floatText, MisfitError } from './format';
 
 const MAX_DEPTH = 100;
+/** One byte can become six characters. */
+const MAX_LENGTH = 8 * 1024 * 1024;
 const TIMESTAMP = -1;
 
 /** Neighbouring types differ in a size, which doubles from one to the next. */
@@ -44,8 +46,11 @@ export function messagePackAsJson(bytes: Buffer): string {
   const members = (count: number, depth: number, isMap: boolean): string => {
     if (depth === MAX_DEPTH) throw new MisfitError(`it has more than ${MAX_DEPTH} levels`);
     const items: string[] = [];
-    while (items.length < count) {
-      items.push(isMap ? `${key(depth + 1)}:${value(depth + 1)}` : value(depth + 1));
+    for (let length = 0; items.length < count; ) {
+      const item = isMap ? `${key(depth + 1)}:${value(depth + 1)}` : value(depth + 1);
+      items.push(item);
+      length += item.length + 1;
+      if (length > MAX_LENGTH) throw new MisfitError('it has more than 8 MiB as JSON');
     }
     return isMap ? `{${items.join()}}` : `[${items.join()}]`;
   };

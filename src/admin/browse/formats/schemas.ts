@@ -27,6 +27,8 @@ export interface SchemaName {
 }
 
 const MAX_IDS = 1000;
+/** A batch can have a million different ids. */
+const MAX_COUNTED_IDS = 100 * MAX_IDS;
 const GAVE_UP = {
   problem: 'The records name so many schemas that ottla did not ask for this one.',
 };
@@ -82,7 +84,8 @@ export class SchemaDecoder {
     for (const record of records) {
       for (const [part, byId] of counts) {
         const id = this.frameOf(record, part)?.id;
-        if (id !== undefined) byId.set(id, (byId.get(id) ?? 0) + 1);
+        if (id === undefined || (byId.size === MAX_COUNTED_IDS && !byId.has(id))) continue;
+        byId.set(id, (byId.get(id) ?? 0) + 1);
       }
     }
     return counts.map(([part, byId]) => {

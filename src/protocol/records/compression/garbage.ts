@@ -7,7 +7,7 @@ import type * as Vm from 'node:vm';
 
 /** `minor` collects young objects. `major` collects all, and is too slow for the main thread. */
 type Collection = 'minor' | 'major';
-type Collector = (options: { readonly type: Collection }) => void;
+type Collector = (options?: { readonly type: 'minor' }) => void;
 
 /** Decompressing this much takes many times as long as collecting the young objects. */
 const MAX_GARBAGE_BYTES = 8 * 1024 * 1024;
@@ -31,7 +31,9 @@ export function collectIfDue(type: Collection): void {
   if (garbageBytes < MAX_GARBAGE_BYTES) return;
   garbageBytes = 0;
   collector ??= loadCollector();
-  collector?.({ type });
+  // Node.js 20 takes `{ type: 'major' }` for a request to collect only the young objects.
+  if (type === 'major') collector?.();
+  else collector?.({ type });
 }
 
 /**
