@@ -92,6 +92,7 @@
                 <property name="own" value="${project.build.outputDirectory}/dev/ottla"/>
                 <property name="meta" value="${project.build.outputDirectory}/META-INF"/>
                 <copy file="${project.basedir}/../node.properties" todir="${own}"/>
+                <copy file="${ottla.files}/package.json" todir="${own}"/>
                 <delete file="${own}/ottla.zip"/>
                 <zip destfile="${own}/ottla.zip" basedir="${ottla.files}" excludes="dist/*.cache" filesonly="true"
                      modificationtime="2026-01-01T00:00:00"/>

@@ -6,12 +6,13 @@ import static java.util.concurrent.TimeUnit.SECONDS;
 import com.google.gson.JsonParser;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedDeque;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
 import java.util.stream.Stream;
 
 /**
@@ -60,9 +61,18 @@ final class BrokerProcess {
     private static synchronized List<String> command() throws IOException {
         if (command == null) {
             var cache = new Cache(BrokerProcess::setting);
-            Path files = cache.ottla();
-            String node = new NodeJs(BrokerProcess::setting, cache, files).find();
-            command = List.of(node, files.resolve("dist/ottla.js").toString(), "start", "--test");
+            // Verifying the files takes about as long as finding Node.js, so both run at once.
+            var files = new FutureTask<>(cache::ottla);
+            new Thread(files, "ottla-cache").start();
+            String node = new NodeJs(BrokerProcess::setting, cache).find();
+            try {
+                command = List.of(node, files.get().resolve("dist/ottla.js").toString(), "start", "--test");
+            } catch (ExecutionException error) {
+                throw new IOException(error.getCause().getMessage(), error.getCause());
+            } catch (InterruptedException error) {
+                Thread.currentThread().interrupt();
+                throw new IOException("Its thread was interrupted.", error);
+            }
         }
         return command;
     }

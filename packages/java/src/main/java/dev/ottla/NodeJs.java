@@ -50,14 +50,16 @@ final class NodeJs {
     private final UnaryOperator<String> settings;
     private final Cache cache;
 
-    NodeJs(UnaryOperator<String> settings, Cache cache, Path ottla) throws IOException {
+    NodeJs(UnaryOperator<String> settings, Cache cache) throws IOException {
         this.settings = settings;
         this.cache = cache;
         try (var stream = NodeJs.class.getResourceAsStream("node.properties")) {
             known.load(stream);
         }
-        var manifest = JsonParser.parseString(Files.readString(ottla.resolve("package.json"))).getAsJsonObject();
-        known.setProperty("engines", manifest.getAsJsonObject("engines").get("node").getAsString());
+        try (var stream = NodeJs.class.getResourceAsStream("package.json")) {
+            var manifest = JsonParser.parseString(new String(stream.readAllBytes(), UTF_8)).getAsJsonObject();
+            known.setProperty("engines", manifest.getAsJsonObject("engines").get("node").getAsString());
+        }
         String os = settings.apply("os.name").toLowerCase(Locale.ROOT).replace("mac os x", "darwin");
         String arch = settings.apply("os.arch").replaceAll("amd64|x86_64", "x64").replace("aarch64", "arm64");
         // Windows on Arm runs programs for x64 too.

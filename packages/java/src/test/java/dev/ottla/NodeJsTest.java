@@ -31,7 +31,6 @@ class NodeJsTest {
     void startMirror() throws Exception {
         node("package/bin", "24.0.0");
         Files.writeString(folder.resolve("package/LICENSE"), "A file before the program.");
-        Files.writeString(folder.resolve("package.json"), "{\"engines\": {\"node\": \"^20.19.0 || >=22.12.0\"}}");
         archive = new ProcessBuilder("tar", "cz", "package/LICENSE", "package/bin/node")
                 .directory(folder.toFile()).start().getInputStream().readAllBytes();
         mirror = HttpServer.create(new InetSocketAddress("127.0.0.1", 0), 0);
@@ -61,7 +60,7 @@ class NodeJsTest {
     }
 
     private NodeJs withRealHashes() throws IOException {
-        return new NodeJs(settings::get, new Cache(settings::get), folder);
+        return new NodeJs(settings::get, new Cache(settings::get));
     }
 
     private String find() throws Exception {
@@ -134,10 +133,10 @@ class NodeJsTest {
 
     @Test
     void withoutAWritableHomeTheCacheIsInTheFolderOfTheBuild() throws Exception {
-        settings.put("user.home", folder.resolve("package.json").toString());
+        settings.put("user.home", folder.resolve("package/LICENSE").toString());
         Files.createFile(folder.resolve("pom.xml"));
         assertEquals(folder.toRealPath().resolve("target/ottla-cache/empty"), new Cache(settings::get).folder("empty", Files::list));
         settings.put("ottla.cache", settings.get("user.home"));
-        assertSays(IOException.class, new Cache(settings::get)::ottla, "package.json", "OTTLA_CACHE");
+        assertSays(IOException.class, new Cache(settings::get)::ottla, "LICENSE", "OTTLA_CACHE");
     }
 }
