@@ -1,7 +1,8 @@
 import { startBroker, startCluster } from '../../src';
 import type { ConsoleContext } from '../../src/console/context';
-import { exportMessages } from '../../src/console/messages';
+import { exportMessages, record } from '../../src/console/messages';
 import type { HttpRequest } from '../../src/http/types';
+import { inlineOffload } from '../../src/platform/inline-offload';
 import { nodePlatform } from '../../src/platform/node';
 import { clientOf } from '../registry/server/support';
 import { eventually } from '../support/eventually';
@@ -134,6 +135,27 @@ test('a third export at the same time is refused, until another has ended', asyn
   await expect(start()).rejects.toMatchObject({ status: 429 });
   await endFirst();
   await Promise.all([endSecond(), (await start())()]);
+});
+
+test('at most four large records wait for clients that do not read them', async () => {
+  await using broker = await startBroker({ topics: ['t'] });
+  await broker.produce('t', [{ value: 'x'.repeat(500_000) }, { value: 'small' }]);
+  const real = nodePlatform();
+  const platform = { ...real, offload: inlineOffload(real.clock) };
+  const client = clientOf(platform, [broker.bootstrapServers]);
+  const context: Partial<ConsoleContext> = { platform, client, registry: () => undefined };
+  const read = async (offset: number, { signal }: AbortController) => {
+    const query = new URLSearchParams(`topic=t&partition=0&offset=${offset}`);
+    return record.handle(context as ConsoleContext, { query, signal } as HttpRequest);
+  };
+  const [stuck, later] = [new AbortController(), new AbortController()];
+  for (let count = 0; count < 4; count++) await read(0, stuck);
+  await expect(read(0, later)).rejects.toMatchObject({ status: 429 });
+  expect(await read(1, later)).toMatchObject({ offset: 1 });
+  stuck.abort();
+  expect(await read(0, later)).toMatchObject({ offset: 0 });
+  later.abort();
+  client.close();
 });
 
 test('a batch of many megabytes is searched, shown in part, and exported whole', async () => {

@@ -3,6 +3,7 @@ import { FORMAT_TITLES, parseFormatChoice } from '../../admin/browse/formats/for
 import { LiveTail, ROUND_MS } from '../../admin/browse/live';
 import { exportLines, readPage } from '../../admin/browse/page';
 import { type Reader, readRow } from '../../admin/browse/read';
+import type { Row } from '../../admin/browse/scan';
 import type * as Lookup from '../../admin/browse/schema-lookup';
 import { findRanges, problemOf, type Selection, sourcesOf } from '../../admin/browse/sources';
 import { type ClusterClient, NotFoundError, partitionName } from '../../admin/cluster-client';
@@ -29,6 +30,9 @@ const MAX_GROUPS = 1000;
 const MAX_LINES = 1000;
 /** Each export keeps its last piece in memory until the client has read it. */
 const MAX_EXPORTS = 2;
+/** So does the response with a large record, which can have 20 MB. */
+const MAX_LARGE_RECORDS = 4;
+const LARGE_RECORD_CHARACTERS = 256 * 1024;
 /** A record of 2 MiB in base64, and the rest of its line. */
 const MAX_PRODUCE_BYTES = 3 * 1024 * 1024;
 /** The event loop parses this many characters itself. */
@@ -153,8 +157,27 @@ export const topicNames = read('/messages/topics', async ({ client }) => {
   return topics.map(({ name }) => name ?? '');
 });
 
+/** For all consoles of the process. */
+let unsentLargeRecords = 0;
+
+/** Throws an HttpError if there are too many. `signal` is aborted when the response has ended. */
+function countIfLarge({ detail }: Row, signal: AbortSignal): void {
+  if (detail === undefined || signal.aborted) return;
+  const parts = [detail.key, detail.value, ...detail.headers.map(({ value }) => value)];
+  const texts = [
+    ...parts.flatMap((part) => [part?.base64, part?.decoded]),
+    ...detail.headers.map(({ key }) => key),
+  ];
+  if (texts.reduce((sum, text = '') => sum + text.length, 0) < LARGE_RECORD_CHARACTERS) return;
+  if (unsentLargeRecords === MAX_LARGE_RECORDS) {
+    throw new HttpError(429, 'The console is still sending other large records. Try again.');
+  }
+  unsentLargeRecords += 1;
+  signal.addEventListener('abort', () => unsentLargeRecords--, { once: true });
+}
+
 /** One record with its bytes and its batch, and the formats in which it can be read. */
-export const record = read('/messages/record', async (context, { query }) => {
+export const record = read('/messages/record', async (context, { query, signal }) => {
   const { client } = context;
   const topic = text(query, 'topic', MAX_TOPIC_LENGTH);
   const partition = integer(query, 'partition');
@@ -166,7 +189,10 @@ export const record = read('/messages/record', async (context, { query }) => {
       if (problemOf(error) !== 'OFFSET_OUT_OF_RANGE') throw error;
     },
   );
-  if (row !== undefined) return { ...row, formats: FORMAT_TITLES };
+  if (row !== undefined) {
+    countIfLarge(row, signal);
+    return { ...row, formats: FORMAT_TITLES };
+  }
   const why = 'Compaction or retention may have removed it';
   throw new NotFoundError(`there is no offset ${offset} in ${partitionName(place)}. ${why}`);
 });

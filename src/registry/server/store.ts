@@ -44,6 +44,8 @@ const MAX_FETCH_BYTES = 256 * 1024;
 /** The event loop parses a key or a value at once, and decompresses a batch at once. */
 const MAX_RECORD_BYTES = 4 * 1024 * 1024;
 const MAX_BATCH_BYTES = 32 * 1024 * 1024;
+/** Ten times what librdkafka sends by default. Skipping a million one by one takes seconds. */
+const MAX_BATCH_RECORDS = 100_000;
 /** gzip reaches 1,032. With zstd, 1 MiB of the topic could delay each start by minutes. */
 const MAX_COMPRESSION_RATIO = 1100;
 const SEARCH_STEP_BYTES = 64 * 1024;
@@ -322,6 +324,9 @@ export class Store {
         this.platform.log.warnOncePerMinute('the schema registry skips a record', fields, kind);
       };
       try {
+        if (batch.recordCount(bytes, at) > MAX_BATCH_RECORDS) {
+          throw new BadRecordError(`its batch has more than ${MAX_BATCH_RECORDS} records`);
+        }
         const records = batch.isControl(bytes, at) ? [] : readRecords(bytes, at, limit);
         for (const record of records) {
           try {

@@ -32,17 +32,28 @@ import { NotYet, timedOut, type Wait, waitFor } from './wait';
 const MESSAGE_BYTES = 400;
 const HEADER_BYTES = 200;
 
-/** The helpers keep a whole topic in the broker's memory. This throws before it is too much. */
-function memoryCheck(topic: string): (record: BatchRecord) => void {
+/** What the reads under way have collected. All brokers of a process share its memory. */
+let totalBytes = 0;
+
+/** The helpers keep a whole topic in the broker's memory. `check` throws before it is too much. */
+function memoryBudget(topic: string) {
   const maxBytes = maxRecordMemoryBytes();
-  let bytes = 0;
-  return ({ sizeInBytes, headerCount }) => {
-    bytes += sizeInBytes + MESSAGE_BYTES + HEADER_BYTES * headerCount;
-    if (bytes <= maxBytes) return;
-    throw new OperatorError(
-      `The messages of ${topic} need more than ${Math.floor(maxBytes / 2 ** 20)} MiB of memory. ` +
-        'Read fewer with the option `from`, use a consumer, or give the broker more memory.',
-    );
+  let ownBytes = 0;
+  return {
+    check({ sizeInBytes, headerCount }: BatchRecord): void {
+      const bytes = sizeInBytes + MESSAGE_BYTES + HEADER_BYTES * headerCount;
+      if (totalBytes + bytes > maxBytes) {
+        throw new OperatorError(
+          `Reading ${topic} needs more than ${Math.floor(maxBytes / 2 ** 20)} MiB of memory. ` +
+            'Read fewer messages with the option `from`, or give the broker more memory.',
+        );
+      }
+      ownBytes += bytes;
+      totalBytes += bytes;
+    },
+    release(): void {
+      totalBytes -= ownBytes;
+    },
   };
 }
 
@@ -52,7 +63,8 @@ export function readMessages(
   topic: string,
   { isolation, from = {} }: ReadOptions,
 ): Promise<ReadMessage[]> {
-  return nodes.attempt(async (client) => {
+  const budget = memoryBudget(topic);
+  const reading = nodes.attempt(async (client) => {
     await waitForWrites(nodes, client, topic);
     const endOffsets = nodes.leaders(topic).map(({ highWatermark }) => highWatermark);
     const problem = problemWithFrom(topic, from, endOffsets);
@@ -63,7 +75,7 @@ export function readMessages(
       from: { kind: 'offsets', values: from },
       follows: false,
       isCommitted: isolation !== 'read_uncommitted',
-      check: memoryCheck(topic),
+      check: budget.check,
       lostPosition: (partition, offset) => {
         throw new NotYet(`${topic}-${partition} no longer has the offset ${offset}`);
       },
@@ -78,6 +90,7 @@ export function readMessages(
     const all = await withDecoded(clock, codec, messages);
     return eachInTurns(clock, all, (one) => ({ ...one, headers: headersByName(one.headers) }));
   });
+  return reading.finally(budget.release);
 }
 
 /** `nextInTurn` counts the messages without a key. */

@@ -249,6 +249,15 @@ describe('the replay', () => {
     expect(first.lines).toMatchObject([{ reason: expect.stringContaining('decompress to more') }]);
   });
 
+  test('skips a batch with a flood of records as a whole', async () => {
+    await create(1, LARGE);
+    const records = buildBatch(Array(100_001).fill({ key: '{}', timestamp: 1 }));
+    const topicData = [{ name: topic, partitionData: [{ index: 0, records }] }];
+    await first.client.toAny(Produce, { acks: -1, timeoutMs: 30_000, topicData });
+    expect(await first.ask('GET /subjects')).toEqual([]);
+    expect(first.lines).toMatchObject([{ reason: expect.stringContaining('100000 records') }]);
+  });
+
   test('never meets a record of its own that is too large', async () => {
     await create(1, LARGE);
     jest

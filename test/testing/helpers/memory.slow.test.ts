@@ -46,3 +46,10 @@ test.each([
   await expect(count()).rejects.toThrow(/more than 32 MiB of memory.*`from`/);
   expect(await count({ 0: entries.length })).toBe(entries.length);
 });
+
+test('reads at the same time share the limit', async () => {
+  for (let count = 0; count < 4; count++) await write('shared', [{ value: Buffer.alloc(6 * MIB) }]);
+  const results = await Promise.allSettled([1, 2, 3].map(() => broker.messages('shared')));
+  expect(results.map(({ status }) => status)).toContain('rejected');
+  expect(await broker.messages('shared')).toHaveLength(4);
+});
