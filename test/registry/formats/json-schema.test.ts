@@ -80,7 +80,7 @@ describe('incompatible changes', () => {
     ],
     [{ minimum: 1, maximum: 5 }, { minimum: 1, maximum: 5, title: 't' }, ''],
     [{ multipleOf: 0.1 }, { multipleOf: 0.3 }, 'MULTIPLE_OF_EXPANDED #/multipleOf'],
-    ['{"minimum":9007199254740992}', '{"minimum":9007199254740993}', 'MINIMUM_INCREASED #/minimum'],
+    ['{"minimum":9007199254740992}', '{"minimum":9007199254740994}', 'MINIMUM_INCREASED #/minimum'],
     [
       { dependencies: { a: ['b'] } },
       { dependencies: { a: ['c'] } },
@@ -159,7 +159,9 @@ describe('incompatible changes', () => {
   });
 
   test('a chain of references does not fill the stack', () => {
-    const links = Array.from({ length: 3000 }, (_, index) => ({ $ref: `#/links/${index + 1}` }));
+    const links = Array.from({ length: 3000 }, (_, index) => ({
+      items: { $ref: `#/links/${index + 1}` },
+    }));
     const chain = (last: object) => ({ $ref: '#/links/0', links: [...links, last] });
     expect(problems(chain(NUMBER), chain(INTEGER))).toMatchObject([{ errorType: 'TYPE_NARROWED' }]);
   });

@@ -13,7 +13,7 @@ test.each(
     (?P<n>a) (?<a_b>a) (?<n>a)(?<n>b) \k<n> (?#note) (?<=(ab)*) (a)(?<=\1)`),
 )('%s is refused, as in Java', (pattern) => {
   expect(() => register({ pattern })).toThrow("#/pattern must be a regular expression in Java's");
-  expect(() => register({ patternProperties: { [pattern]: {} } })).toThrow('regular expression');
+  expect(() => register({ patternProperties: { [pattern]: {} } })).toThrow('regular expressions');
 });
 
 test.each([

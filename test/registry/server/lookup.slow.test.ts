@@ -32,15 +32,12 @@ const withField = (rest: string) => ({
   schema: `{"type":"record","name":"R","namespace":"n","fields":[{"name":"a",${rest}}]}`,
 });
 
-test.each(CASES.filter(({ schemaType }) => schemaType !== 'JSON'))(
-  'answers as Confluent did: $name',
-  async ({ schemaType, steps }) => {
-    for (const { post, schema, confluent } of steps) {
-      const { body } = await registry.send('POST', post, JSON.stringify({ schemaType, schema }));
-      expect(JSON.parse(body)).toMatchObject(confluent);
-    }
-  },
-);
+test.each(CASES)('answers as Confluent did: $name', async ({ schemaType, steps }) => {
+  for (const { post, schema, confluent } of steps) {
+    const { body } = await registry.send('POST', post, JSON.stringify({ schemaType, schema }));
+    expect(JSON.parse(body)).toMatchObject(confluent);
+  }
+});
 
 describe('Avro schemas are compared as parsed', () => {
   const inner = (rest: string) => `"type":{"name":"I",${rest}}`;

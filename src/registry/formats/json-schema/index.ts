@@ -2,7 +2,6 @@
 import { isUtf8 } from 'node:buffer';
 import { compactJson, NotJsonError } from '../../../base/json-tokens';
 import { ANY_TYPE, type ValueType } from '../../../base/value-types';
-import { parseDecimal, printDecimal } from '../decimal';
 import {
   DataError,
   type Form,
@@ -11,21 +10,15 @@ import {
   SchemaError,
   type SchemaSource,
 } from '../format';
-import { type Json, JsonNumber, printJson } from '../json';
+import { type Json, printJson } from '../json';
 import { SampleLimits } from '../sample';
 import { printSchemaJson, rewritten } from '../schema-json';
 import { incompatibilities } from './compatibility';
 import { Documents } from './documents';
-import { load, type Node } from './nodes';
+import { asStored, load, type Node } from './nodes';
 import { sample } from './sample';
 import { validate } from './validate';
 import { valueTypeOf } from './value-type';
-
-/** Confluent's registry reads numbers as Java's BigDecimal, so it keeps 1e-2 as 0.01. */
-function asStored(json: JsonNumber): Json {
-  const number = parseDecimal(json.text);
-  return number === undefined ? json : new JsonNumber(printDecimal(number));
-}
 
 class JsonSchema implements Schema {
   private loaded: Node | undefined;
@@ -40,7 +33,9 @@ class JsonSchema implements Schema {
   }
 
   print(form: Form): string {
-    return printSchemaJson(rewritten(this.root().json, asStored, form === 'normalized'));
+    const { json } = this.root();
+    if (this.documents.objection !== undefined) throw new SchemaError(this.documents.objection);
+    return printSchemaJson(rewritten(json, asStored, form === 'normalized'));
   }
 
   problemsReading(writer: this, roles: Roles) {

@@ -3,13 +3,13 @@
  * registry, it checks their types, and allows unknown keywords.
  */
 
-import { atScale, type Decimal, parseDecimal, printDecimal } from '../decimal';
+import { type Decimal, parseDecimal, printDecimal } from '../decimal';
 import { SchemaError } from '../format';
 import { isObject, type Json, JsonNumber, type JsonObject, printJson } from '../json';
 import { rewritten } from '../schema-json';
 import type { Documents } from './documents';
+import { objectionTo, objectionToDynamicRef } from './objections';
 import { Pattern } from './pattern';
-import { parsePattern } from './pattern-syntax';
 
 const TYPES = ['array', 'boolean', 'integer', 'null', 'number', 'object', 'string'] as const;
 export type Type = (typeof TYPES)[number];
@@ -65,6 +65,15 @@ export interface Node extends Subschemas {
 export const written = ({ json }: Node, key: string): Json | undefined =>
   isObject(json) ? json.get(key) : undefined;
 
+/** Confluent's registry reads numbers as Java's BigDecimal, so it keeps 1e-2 as 0.01. */
+export function asStored(json: JsonNumber): Json {
+  const number = parseDecimal(json.text);
+  return number === undefined ? json : new JsonNumber(printDecimal(number));
+}
+
+/** The same text for values that are equal in Java, where 1 and 1.0 are not. */
+export const comparedText = (json: Json): string => printJson(rewritten(json, asStored, true));
+
 /** The same text for equal values, such as 1 and 1.0. */
 export const canonical = (json: Json): string =>
   printJson(rewritten(json, ({ text }) => new JsonNumber(shortest(text)), true));
@@ -96,22 +105,9 @@ const flag: Read<boolean> = (json, path) =>
   typeof json === 'boolean' ? json : invalid(path, 'true or false');
 const number: Read<Decimal> = (json, path) =>
   (json instanceof JsonNumber && parseDecimal(json.text)) || invalid(path, 'a number');
-const count: Read<Decimal> = (json, path) =>
-  atScale(number(json, path), 0) === undefined ? invalid(path, 'an integer') : number(json, path);
-const divisor: Read<Decimal> = (json, path) =>
-  number(json, path).unscaled === 0n ? invalid(path, 'more than 0') : number(json, path);
 const type: Read<Type> = (json, path) =>
   TYPES.find((name) => name === json) ?? invalid(path, `one of ${TYPES.join(', ')}`);
-const pattern: Read<Pattern> = (json, path) => {
-  const source = text(json, path);
-  try {
-    parsePattern(source);
-  } catch (error) {
-    if (!(error instanceof SchemaError)) throw error;
-    invalid(path, `a regular expression in Java's syntax, but ${error.message}`);
-  }
-  return new Pattern(source);
-};
+const pattern: Read<Pattern> = (json, path) => new Pattern(text(json, path));
 const listOf =
   <T>(read: Read<T>): Read<T[]> =>
   (json, path) =>
@@ -132,15 +128,14 @@ function readersOf(draft: number, schema: Read<Node>): Map<string, Read<unknown>
   const all = (keys: string, read: Read<unknown>) =>
     Object.fromEntries(keys.split(' ').map((key) => [key, read]));
   const readers: Record<string, Read<unknown>> = {
-    ...all(`$schema ${draft === 4 ? 'id' : '$id'} title description format`, text),
-    ...all('maxLength minLength maxProperties minProperties maxItems minItems', count),
-    ...all('maximum minimum', number),
+    ...all('title description format', text),
+    ...all('maxLength minLength maxProperties minProperties maxItems minItems', number),
+    ...all('maximum minimum multipleOf', number),
     ...all('exclusiveMaximum exclusiveMinimum', draft === 4 ? flag : number),
     ...all('not additionalProperties', schema),
     ...all('allOf anyOf oneOf', schemas),
     type: (json, path) => (Array.isArray(json) ? listOf(type) : type)(json, path),
     enum: (json, path) => new Set(listOf(canonical)(json, path)),
-    multipleOf: divisor,
     pattern,
     required: names,
     properties: byName,
@@ -151,18 +146,28 @@ function readersOf(draft: number, schema: Read<Node>): Map<string, Read<unknown>
       ]),
     items: (json, path) => (Array.isArray(json) && draft < 2020 ? schemas : schema)(json, path),
     uniqueItems: flag,
+    ...(draft < 2019 && { [draft === 4 ? 'id' : '$id']: text }),
     ...(draft < 2020 && { additionalItems: schema }),
     ...(draft >= 6 && { const: canonical, ...all('contains propertyNames', schema) }),
     ...(draft >= 7 && { ...all('if then else', schema), ...all('readOnly writeOnly', flag) }),
     ...(draft >= 2019 && {
-      ...all('$defs definitions dependentSchemas', byName),
+      ...all('$defs dependentSchemas', byName),
       ...all('unevaluatedProperties unevaluatedItems', schema),
-      ...all('maxContains minContains', count),
+      ...all('$schema $dynamicRef $dynamicAnchor', text),
+      ...all('maxContains minContains', number),
+      deprecated: flag,
       dependentRequired: mapOf(names),
       prefixItems: schemas,
     }),
   };
   return new Map(Object.entries(readers));
+}
+
+/** From draft 2019 on, Confluent's registry reads some keywords only beside another one. */
+function isIgnored(json: JsonObject, key: string): boolean {
+  if (key === 'then' || key === 'else') return !json.has('if');
+  if (key === 'additionalItems') return !Array.isArray(json.get('items'));
+  return (key === 'minContains' || key === 'maxContains') && !(json.get(key) instanceof JsonNumber);
 }
 
 /** Throws a SchemaError. */
@@ -175,15 +180,18 @@ export function load(documents: Documents): Node {
     if (!isObject(json) && typeof json !== 'boolean') invalid(path, 'an object, true or false');
     const known = nodes.get(json);
     if (known !== undefined) return known;
-    const node: Node = { json, draft: documents.scopeOf(json).draft, limits: new Map() };
+    const node: Node = { json, draft: documents.draftOf(json), limits: new Map() };
     if (isObject(json)) open.push([node, json, path]);
     nodes.set(json, node);
     return node;
   };
 
   const root = schema(documents.root, '#');
+  const declared = written(root, '$schema');
+  if (declared !== undefined) text(declared, '#/$schema');
   for (const [node, json, path] of open) {
     const { draft } = node;
+    documents.addObjection(objectionTo(json, draft, path));
     if (json.has('$ref')) {
       const ref = text(json.get('$ref') ?? null, `${path}/$ref`);
       const target = documents.target(ref, json);
@@ -199,6 +207,7 @@ export function load(documents: Documents): Node {
     const readers = readersByDraft.get(draft) ?? readersOf(draft, schema);
     readersByDraft.set(draft, readers);
     for (const [key, value] of json) {
+      if (draft >= 2019 && isIgnored(json, key)) continue;
       const read = readers.get(key)?.(value, `${path}/${key}`);
       if (read === undefined) continue;
       const name = key === 'items' && Array.isArray(read) ? 'prefixItems' : key;
@@ -217,6 +226,10 @@ export function load(documents: Documents): Node {
     // It says nothing beside one schema for all items.
     if (node.items && node.additionalItems?.json === false) delete node.additionalItems;
     if (draft < 2019) continue;
+    documents.addObjection(objectionToDynamicRef(documents, json, path));
+    // Confluent's registry takes these for `$defs`, so it checks them even if nothing uses them.
+    const definitions = json === documents.root ? json.get('definitions') : undefined;
+    if (isObject(definitions)) mapOf(schema)(definitions, '#/definitions');
     if (node.contains && !node.limits.has('minContains'))
       node.limits.set('minContains', { unscaled: 1n, scale: 0 });
     if (node.items && (node.prefixItems || typeof node.items.json === 'boolean')) {

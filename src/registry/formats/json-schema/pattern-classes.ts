@@ -43,7 +43,7 @@ const UNICODE_ESCAPES = table('d=DIGIT w=WORD s=SPACE');
 
 const tests = new Map<string, CharacterTest>();
 
-/** `contents` come from the tables, or name one property. Undefined if there is no such property. */
+/** `contents` come from the tables, or name one property. Undefined for an unknown property. */
 function testOf(contents: string | undefined): CharacterTest | undefined {
   if (contents === undefined) return undefined;
   if (tests.has(contents)) return tests.get(contents);

@@ -91,7 +91,7 @@ class Search {
     return { id: this.#states++, part, count, next, successors: undefined };
   }
 
-  /** Moves `position` to the end of the first match. With `end`, only a match up to there counts. */
+  /** Moves `position` to the end of the first match. With `end`, it must end there. */
   #run(start: Next, position: Position, end?: number): boolean {
     const [states, offsets, captures] = [[start], [position.at], [position.captures]];
     let mostAlternatives = 1;

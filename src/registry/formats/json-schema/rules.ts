@@ -3,10 +3,10 @@
  * registry, so that a change that passes here passes there. Like it, the rules do not look into
  * `if`, `contains`, `propertyNames` and `patternProperties`, and do not compare `format`.
  */
-import { aligned, isMultiple, printDecimal } from '../decimal';
+import { type Decimal, isMultiple, printDecimal } from '../decimal';
 import type { Roles } from '../format';
-import { isUpper, LIMITS, type Node, type Rest, written } from './nodes';
-import { familyOf, type Shape, shapeOf } from './shapes';
+import { isUpper, LIMITS, type Limit, type Node, type Rest, written } from './nodes';
+import { familyOf, type Shape, shapeOf, valuesOf } from './shapes';
 
 export interface Pair {
   readonly reader: Shape;
@@ -33,16 +33,41 @@ type Findings = Generator<Finding>;
 const IS_REQUIRED = 'is required without a default';
 
 const constantOf = (keyword: string) => keyword.replace(/[A-Z]/g, '_$&').toUpperCase();
-/** In the older drafts, the keywords beside `$ref` do not count. */
+/** Confluent's registry drops a default beside only a `$ref`, and from draft 2019 on also null. */
 const hasDefault = (node: Node) =>
-  written(node, 'default') !== undefined && (node.draft >= 2019 || node.$ref === undefined);
+  written(node, 'default') !== undefined &&
+  shapeOf(node).kind !== 'ref' &&
+  (node.draft < 2019 || written(node, 'default') !== null);
 const isAny = (node: Node) => shapeOf(node).kind === 'any';
+const followed = (shape: Shape) =>
+  shape.kind === 'ref' && shape.node.$ref ? shapeOf(shape.node.$ref) : shape;
 const lacking = (all: Iterable<string>, some: { has(key: string): boolean } | undefined) =>
   [...all].filter((key) => !some?.has(key));
+
+/** Java's `intValue()`, which drops the fraction and all but 32 bits. */
+function intOf({ unscaled, scale }: Decimal): number {
+  const factor = 10n ** BigInt(Math.abs(scale));
+  return Number(BigInt.asIntN(32, scale < 0 ? unscaled * factor : unscaled / factor));
+}
+
+/** Confluent's registry compares the bounds of numbers as doubles, and counts as ints. */
+const asCompared = (keyword: Limit, limit: Decimal): number =>
+  LIMITS[keyword] === 'number' ? Number(printDecimal(limit)) : intOf(limit);
+
+/** Confluent's registry divides ints. Where that would fail, the exact numbers decide. */
+function changeOfDivisor(now: Decimal, old: Decimal | undefined): string | undefined {
+  if (old === undefined) return 'ADDED';
+  if (printDecimal(now) === printDecimal(old)) return undefined;
+  const [a, b] = [intOf(now), intOf(old)];
+  if (b !== 0) return a % b === 0 ? 'EXPANDED' : b % a === 0 ? undefined : 'CHANGED';
+  if (isMultiple(old, now)) return undefined;
+  return isMultiple(now, old) ? 'EXPANDED' : 'CHANGED';
+}
 
 function described(shape: Shape): string {
   if (shape.kind === 'any') return 'anything';
   if (shape.kind === 'nothing') return 'forbidden';
+  if (shape.kind === 'ref') return 'a $ref to a $ref';
   if (shape.branches === undefined) return shape.kind;
   const kinds = [...new Set([...shape.branches.values()].map(({ kind }) => kind))];
   return `${shape.kind}(${kinds.join(', ')})`;
@@ -71,10 +96,11 @@ export class Rules {
 
   *findings(reader: Shape, writer: Shape): Findings {
     if (reader.kind === 'ref' || writer.kind === 'ref') {
-      const followed = (shape: Shape) =>
-        shape.kind === 'ref' && shape.node.$ref ? shapeOf(shape.node.$ref) : shape;
-      const cause = this.failure(followed(reader), followed(writer));
+      // Confluent's registry follows only one `$ref`, and takes a second one as a kind of its own.
+      const [now, old] = [followed(reader), followed(writer)];
+      const cause = now.kind !== 'ref' && old.kind !== 'ref' && this.failure(now, old);
       if (cause) yield { cause };
+      if ((now.kind === 'ref') !== (old.kind === 'ref')) yield* this.otherKinds(now, old);
     } else if (reader.branches && writer.branches) yield* this.combinations(reader, writer);
     else if (familyOf(reader) !== familyOf(writer)) yield* this.otherKinds(reader, writer);
     else {
@@ -100,9 +126,9 @@ export class Rules {
     if (writer.kind === 'nothing' || reader.kind === 'any') return;
     // Kafka Connect has changed how it writes decimals.
     if ([reader, writer].every(({ node }) => written(node, 'connect.type') === 'bytes')) return;
-    const { branches } = reader.branches ? reader : writer;
+    const { branches, count } = reader.branches ? reader : writer;
     const isOneEnough =
-      branches?.size === 1 || (reader.branches ? reader.kind !== 'allOf' : writer.kind === 'allOf');
+      count === 1 || (reader.branches ? reader.kind !== 'allOf' : writer.kind === 'allOf');
     const failures = [...(isOneEnough ? (branches?.values() ?? []) : [])].map((branch) =>
       reader.branches ? this.failure(branch, writer) : this.failure(reader, branch),
     );
@@ -116,8 +142,8 @@ export class Rules {
     const old = writer.branches ?? new Map<string, Shape>();
     const isWider =
       reader.kind === 'anyOf' ||
-      (old.size === 1 && (now.size === 1 || reader.kind === 'oneOf')) ||
-      (now.size === 1 && writer.kind === 'allOf');
+      (writer.count === 1 && (reader.count === 1 || reader.kind === 'oneOf')) ||
+      (reader.count === 1 && writer.kind === 'allOf');
     if (reader.kind !== writer.kind && !isWider) {
       const is = `is ${described(reader)}`;
       return yield this.differs('COMBINED_TYPE_CHANGED', is, described(writer));
@@ -181,7 +207,7 @@ export class Rules {
         yield this.differs(`${constantOf(step)}_ADDED`, has, 'none', { step });
         continue;
       }
-      const [a, b] = aligned(limit, before);
+      const [a, b] = [asCompared(step, limit), asCompared(step, before)];
       if (isUpper(step) ? a >= b : a <= b) continue;
       const errorType = `${constantOf(step)}_${a < b ? 'DECREASED' : 'INCREASED'}`;
       yield this.differs(errorType, has, printDecimal(before), { step });
@@ -196,22 +222,21 @@ export class Rules {
       yield this.differs(errorType, has, old.pattern?.text ?? 'none', { step: 'pattern' });
     }
     const [divisor, before] = [now.multipleOf, old.multipleOf];
-    if (kind === 'number' && divisor && !(before && isMultiple(before, divisor))) {
-      const change = before ? (isMultiple(divisor, before) ? 'EXPANDED' : 'CHANGED') : 'ADDED';
+    const change = kind === 'number' && divisor && changeOfDivisor(divisor, before);
+    if (divisor && change) {
       const has = `has multipleOf ${printDecimal(divisor)}`;
       const had = before ? printDecimal(before) : 'none';
       yield this.differs(`MULTIPLE_OF_${change}`, has, had, { step: 'multipleOf' });
     }
     if (reader.kind === 'integer' && writer.kind === 'number')
       yield this.differs('TYPE_NARROWED', 'is integer', 'number');
-    if (kind === 'const' && now.const !== old.const) {
-      const must = `must be ${now.const}`;
-      yield this.differs('ENUM_ARRAY_CHANGED', must, `${old.const}`, { step: 'const' });
-    }
-    const [lost] = kind === 'enum' ? lacking(old.enum ?? [], now.enum) : [];
-    if (lost !== undefined) {
-      const change = lacking(now.enum ?? [], old.enum).length > 0 ? 'CHANGED' : 'NARROWED';
-      yield this.differs(`ENUM_ARRAY_${change}`, `cannot be ${lost}`, 'can be', { step: 'enum' });
+    if (kind === 'const' || kind === 'enum') {
+      const [inReader, inWriter] = [valuesOf(reader), valuesOf(writer)];
+      const [lost] = lacking(inWriter, inReader);
+      if (lost !== undefined) {
+        const change = lacking(inReader, inWriter).length > 0 ? 'CHANGED' : 'NARROWED';
+        yield this.differs(`ENUM_ARRAY_${change}`, `cannot be ${lost}`, 'can be', { step: kind });
+      }
     }
     if (kind === 'not' && now.not && old.not && this.failure(shapeOf(old.not), shapeOf(now.not))) {
       const excludes = 'excludes values with "not"';

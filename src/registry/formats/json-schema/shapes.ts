@@ -3,8 +3,8 @@
  * several kinds, such as `type` and `enum`, as an `allOf`, and a list of types as an `anyOf`.
  */
 import { parseDecimal } from '../decimal';
-import { isObject, JsonNumber, printJson } from '../json';
-import { COMBINED, LIMITS, type Node, type Type, written } from './nodes';
+import { isObject, JsonNumber } from '../json';
+import { COMBINED, comparedText, LIMITS, type Node, type Type, written } from './nodes';
 
 export interface Shape {
   readonly kind:
@@ -20,6 +20,8 @@ export interface Shape {
   readonly node: Node;
   /** Of a combination, each one once, by a text that is the same for equal branches. */
   readonly branches?: ReadonlyMap<string, Shape>;
+  /** Of the branches, with those that are repeated. */
+  readonly count?: number;
   /** An `allOf` that stands for keywords of several kinds. */
   readonly isImplied?: boolean;
 }
@@ -72,6 +74,11 @@ const KNOWN = new Set([
   ...'title description default deprecated then else minContains maxContains'.split(' '),
 ]);
 
+const KEPT_FORMATS = new Set([
+  ...'date-time date time email hostname ipv4 ipv6 regex'.split(' '),
+  ...'json-pointer relative-json-pointer uri uri-reference uri-template'.split(' '),
+]);
+
 export const familyOf = ({ kind }: Pick<Shape, 'kind'>) => (kind === 'integer' ? 'number' : kind);
 
 /**
@@ -96,20 +103,43 @@ function textOf({ kind, node, branches }: Shape): string {
   const own = [...(isObject(node.json) ? node.json : [])].filter(
     ([key]) => key !== 'format' && KINDS.get(key) === familyOf({ kind }),
   );
-  return kind + printJson(new Map(own));
+  return kind + comparedText(new Map(own));
+}
+
+/** Branches count as one if they differ only in what Confluent's registry drops. */
+function branchText({ json, draft, format = '' }: Node): string {
+  if (!isObject(json)) return String(json);
+  const isDropped = (key: string) =>
+    draft < 2019
+      ? key === 'format' && !KEPT_FORMATS.has(format)
+      : key === 'format' || key === 'readOnly' || key === 'writeOnly';
+  return comparedText(new Map([...json].filter(([key]) => !isDropped(key))));
 }
 
 /** From draft 2019 on, each part of a branch counts as a branch, also in `anyOf` and `oneOf`. */
 function branchesOf(node: Node): [string, Shape][] {
   const shape = shapeOf(node);
-  if (node.draft < 2019 || !shape.isImplied) return [[printJson(node.json), shape]];
+  if (node.draft < 2019 || !shape.isImplied) return [[branchText(node), shape]];
   return [...(shape.branches?.values() ?? [])].map((part) => [textOf(part), part]);
 }
+
+const combination = (kind: Shape['kind'], node: Node, branches: [string, Shape][]): Shape => ({
+  kind,
+  node,
+  branches: new Map(branches),
+  count: branches.length,
+});
 
 function partsOf(node: Node): Shape[] {
   const typed = [node.type ?? []].flat().map((kind): Shape => ({ kind, node }));
   const parts: Shape[] = Array.isArray(node.type)
-    ? [{ kind: 'anyOf', node, branches: new Map(typed.map((part) => [part.kind, part])) }]
+    ? [
+        combination(
+          'anyOf',
+          node,
+          typed.map((part) => [part.kind, part]),
+        ),
+      ]
     : typed;
   const listed = typed.map(familyOf);
   const beside = kindsBesideList(node, listed);
@@ -121,7 +151,7 @@ function partsOf(node: Node): Shape[] {
   }
   for (const kind of COMBINED) {
     const branches = node[kind]?.flatMap(branchesOf);
-    if (branches !== undefined) parts.push({ kind, node, branches: new Map(branches) });
+    if (branches !== undefined) parts.push(combination(kind, node, branches));
   }
   return parts;
 }
@@ -144,6 +174,17 @@ function asCompared(node: Node): Node {
     else limits.delete(key);
   }
   return { ...rest, limits };
+}
+
+const values = new WeakMap<Shape, Set<string>>();
+
+/** Of an `enum` or a `const`. A branch can be compared with many others, so they are cached. */
+export function valuesOf(shape: Shape): Set<string> {
+  const json = written(shape.node, shape.kind) ?? null;
+  const all = shape.kind === 'enum' && Array.isArray(json) ? json : [json];
+  const texts = values.get(shape) ?? new Set(all.map(comparedText));
+  values.set(shape, texts);
+  return texts;
 }
 
 const shapes = new WeakMap<Node, Shape>();
