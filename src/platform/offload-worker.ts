@@ -1,4 +1,4 @@
-/** The part of offloading that runs in a worker thread or process. Its file calls `serveOffload`. */
+/** The part of offloading that runs in a worker thread or a worker process. */
 import { parentPort } from 'node:worker_threads';
 import { invariant } from '../base/invariant';
 import type { OffloadTask } from './platform';
