@@ -1,20 +1,30 @@
-/** Reads the bodies of requests, and limits the memory of those that routes are working on. */
+/** Reads the bodies of requests, and limits the memory that they take together. */
 import type { IncomingMessage, ServerResponse } from 'node:http';
-import { errorMessage } from '../base/system-error';
+import { finished } from 'node:stream';
+import { deferred } from '../base/deferred';
+import type { StepClock } from '../base/steps';
 import { HttpError } from './types';
 
-/** For each of the two sizes. A route needs several times as much, because it parses its body. */
-const MAX_BYTES_IN_USE = 16 * 1024 * 1024;
-/** Small bodies are counted apart, so that large ones cannot keep ordinary requests out. */
+/** A route needs several times as much, because it parses its body. */
+const MAX_TOTAL_BYTES = 16 * 1024 * 1024;
+/** Such a body always has room, so that large ones cannot keep ordinary requests out. */
 const MAX_SMALL_BYTES = 16 * 1024;
+/** A body of which nothing has arrived for this long gives way to another one. */
+const STALLED_MS = 2_000;
 
-interface BodyInUse {
-  readonly client: string;
-  readonly length: number;
+interface Arrival {
+  lastChunkMs: number;
+  refuse(error: HttpError): void;
 }
 
 export class Bodies {
-  readonly #inUse = new Set<BodyInUse>();
+  /** Only what has arrived counts. Otherwise a few headers could take all the room. */
+  #totalBytes = 0;
+  readonly #bytesByClient = new Map<string, number>();
+  /** The bodies that have begun to arrive, and are not complete. */
+  readonly #arrivals = new Set<Arrival>();
+
+  constructor(private readonly clock: StepClock) {}
 
   /**
    * Reads the body and passes it to `work`. It counts until `work` has ended, even if the client
@@ -27,52 +37,84 @@ export class Bodies {
     work: (body: Buffer) => Result | Promise<Result>,
   ): Promise<Result> {
     const { req: request } = response;
-    const announced = Number(request.headers['content-length'] ?? 0);
-    this.#requireRoom({ client, length: announced }, maxBytes);
+    const declared = Number(request.headers['content-length'] ?? 0);
+    const check = (arrived: number): void => {
+      const length = Math.max(declared, arrived);
+      if (length > maxBytes) {
+        throw new HttpError(413, `The body is too large. Send at most ${maxBytes} bytes.`);
+      }
+      if (length <= MAX_SMALL_BYTES) return;
+      const room = Math.max(MAX_TOTAL_BYTES, maxBytes);
+      // A client's other bodies count twice, so it gets at most half of the room that others leave.
+      const ownBytes = () => (this.#bytesByClient.get(client) ?? 0) - arrived;
+      this.#requireRoom(() => this.#totalBytes + ownBytes() + length - arrived <= room);
+    };
+    check(0);
     if (expectsContinue(request)) response.writeContinue();
-    const body = await readBody(request, maxBytes);
-    // A client that sends slowly must not hold the room, so the body counts only from here on.
-    const used = { client, length: body.length };
-    this.#requireRoom(used, maxBytes);
-    this.#inUse.add(used);
+    const body = await this.#read(request, client, check);
     try {
       return await work(body);
     } finally {
-      this.#inUse.delete(used);
+      this.#count(client, -body.length);
     }
   }
 
-  /** A client's own bodies count twice, so it gets at most half of the room that others leave. */
-  #requireRoom({ client, length }: BodyInUse, maxBytes: number): void {
-    if (length === 0 || length > maxBytes) return;
-    let bytes = 0;
-    for (const other of this.#inUse) {
-      if (isSmall(other.length) !== isSmall(length)) continue;
-      bytes += other.client === client ? 2 * other.length : other.length;
+  #count(client: string, bytes: number): void {
+    this.#totalBytes += bytes;
+    const own = (this.#bytesByClient.get(client) ?? 0) + bytes;
+    if (own === 0) this.#bytesByClient.delete(client);
+    else this.#bytesByClient.set(client, own);
+  }
+
+  /** Refuses stalled bodies until `fits` is true. Throws if that is not enough. */
+  #requireRoom(fits: () => boolean): void {
+    for (const { lastChunkMs, refuse } of this.#arrivals) {
+      if (fits()) return;
+      if (this.clock.preciseMs() - lastChunkMs < STALLED_MS) continue;
+      refuse(new HttpError(408, 'The body has stalled. Send it without a pause.'));
     }
-    if (bytes + length <= Math.max(MAX_BYTES_IN_USE, maxBytes)) return;
+    if (fits()) return;
     const message = 'The requests under way have too much data. Send fewer at once.';
     throw new HttpError(429, message, { 'retry-after': '1' });
   }
+
+  /** Calls `check` after each chunk. If that throws, the rest of the body is discarded. */
+  #read(request: IncomingMessage, client: string, check: (arrived: number) => void) {
+    const { promise, resolve, reject } = deferred<Buffer>();
+    const chunks: Buffer[] = [];
+    let length = 0;
+    const refuse = (error: unknown): void => {
+      request.off('data', onData);
+      this.#arrivals.delete(arrival);
+      this.#count(client, -length);
+      chunks.length = 0;
+      length = 0;
+      reject(error);
+    };
+    const arrival = { lastChunkMs: 0, refuse };
+    const onData = (chunk: Buffer): void => {
+      chunks.push(chunk);
+      length += chunk.length;
+      this.#count(client, chunk.length);
+      arrival.lastChunkMs = this.clock.preciseMs();
+      this.#arrivals.add(arrival);
+      try {
+        check(length);
+      } catch (error) {
+        refuse(error);
+      }
+    };
+    finished(request.on('data', onData), (error) => {
+      this.#arrivals.delete(arrival);
+      if (error) refuse(new HttpError(400, `The body is incomplete: ${error.message}`));
+      else resolve(Buffer.concat(chunks.splice(0)));
+    });
+    return promise;
+  }
 }
 
-const isSmall = (length: number): boolean => length <= MAX_SMALL_BYTES;
+export const isChunked = ({ headers }: IncomingMessage): boolean =>
+  headers['transfer-encoding'] !== undefined;
 
 const expectsContinue = ({ headers, httpVersion }: IncomingMessage): boolean =>
   httpVersion === '1.1' && /\b100-continue\b/i.test(headers.expect ?? '');
-
-/** Also reads a body that is too large. Many clients see no response while they still send. */
-async function readBody(request: IncomingMessage, maxBytes: number): Promise<Buffer> {
-  const chunks: Buffer[] = [];
-  let length = 0;
-  try {
-    for await (const chunk of request as AsyncIterable<Buffer>) {
-      length += chunk.length;
-      if (length <= maxBytes) chunks.push(chunk);
-    }
-  } catch (error) {
-    throw new HttpError(400, `The body is incomplete: ${errorMessage(error)}`);
-  }
-  if (length <= maxBytes) return Buffer.concat(chunks);
-  throw new HttpError(413, `The body has ${length} bytes. Send at most ${maxBytes}.`);
-}

@@ -6,6 +6,7 @@ import type { IncomingMessage } from 'node:http';
 import type { Socket } from 'node:net';
 import { Duplex } from 'node:stream';
 import type { TakeTurn } from '../base/shared-turns';
+import { isChunked } from './bodies';
 
 /** For input that may be costly to parse: this can be 50 requests, or 170 chunks. */
 const MAX_PARSED_BYTES = 1024;
@@ -95,8 +96,8 @@ export class PacedSocket extends Duplex {
     // Closing while a refused body still arrives resets the connection, and can lose the response.
     this.socket.end();
     request.once('end', () => this.socket.destroySoon());
-    // Reading hundreds of such bodies would delay other clients, so these only get some time.
-    this.#ignoresInput = this.isOneOfMany;
+    // Reading hundreds of such bodies would delay other clients, and a chunked one may never end.
+    this.#ignoresInput = this.isOneOfMany || isChunked(request);
     if (this.#ignoresInput) this.socket.setTimeout(LINGER_MS);
   }
 

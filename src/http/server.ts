@@ -11,7 +11,7 @@ import { errorMessage } from '../base/system-error';
 import { FileDescriptors } from '../platform/file-descriptors';
 import { nodeClock } from '../platform/node-clock';
 import type { ListeningSocket, Logger } from '../platform/platform';
-import { Bodies } from './bodies';
+import { Bodies, isChunked } from './bodies';
 import { serveConnections } from './connections';
 import {
   type Handler,
@@ -28,6 +28,8 @@ const SHARE_OF_DESCRIPTORS = 1 / 8;
 /** These limit how long a client may take to send its request. A route may take longer. */
 const TIMEOUTS = { headersTimeout: 60_000, requestTimeout: 300_000 };
 const MAX_HELD_BYTES = 64 * 1024 * 1024;
+/** A socket that nobody reads stops at this size. The default is 64 KiB since Node 22. */
+const BUFFER_BYTES = 16 * 1024;
 /** Node's limit of 16 KiB admits thousands of tiny headers, which take far more memory. */
 const MAX_HEADERS = 100;
 
@@ -53,7 +55,11 @@ export async function startHttpServer(options: HttpServerOptions): Promise<Liste
   const mounts = options.mounts.map((mount): RoutedMount => ({ ...mount }));
   if (options.isEager) for (const mount of mounts) mount.router = routerOf(mount);
   // Node would itself answer a request without Host or with an unknown Expect, beyond all limits.
-  const server = http.createServer({ ...TIMEOUTS, requireHostHeader: false });
+  const server = http.createServer({
+    ...TIMEOUTS,
+    highWaterMark: BUFFER_BYTES,
+    requireHostHeader: false,
+  });
   // It would also ask for a body (100 Continue) before the client has been admitted.
   for (const event of ['checkExpectation', 'checkContinue']) {
     server.on(event, (request, response) => server.emit('request', request, response));
@@ -62,9 +68,10 @@ export async function startHttpServer(options: HttpServerOptions): Promise<Liste
   const maxConnections =
     options.maxConnections ??
     Math.min(MAX_CONNECTIONS, new FileDescriptors().limit * SHARE_OF_DESCRIPTORS);
-  const takeTurn = sharedTurns(nodeClock());
+  const clock = nodeClock();
+  const takeTurn = sharedTurns(clock);
   const limits = { maxConnections, maxHeldBytes, takeTurn, log };
-  const bodies = new Bodies();
+  const bodies = new Bodies(clock);
   serveConnections(server, limits, async (request, response) => {
     const [path = ''] = String(request.url).split('?', 1);
     const mount = mounts.find(({ prefix }) => `${path}/`.startsWith(`${prefix}/`));
@@ -73,9 +80,7 @@ export async function startHttpServer(options: HttpServerOptions): Promise<Liste
     );
     const headers = { ...mount?.headers, ...result.headers };
     // Node would go on to read the body of a refused request, which may never end.
-    if (isChunked(request) && !request.complete) {
-      response.setHeader('connection', 'close').once('finish', () => request.socket.destroy());
-    }
+    if (isChunked(request) && !request.complete) response.setHeader('connection', 'close');
     await send(response, { ...result, headers }, takeTurn).catch((error: unknown) => {
       failure(error, log);
       response.destroy();
@@ -102,8 +107,6 @@ export async function startHttpServer(options: HttpServerOptions): Promise<Liste
       }),
   };
 }
-
-const isChunked = ({ headers }: http.IncomingMessage) => headers['transfer-encoding'] !== undefined;
 
 function checkHeaders({ rawHeaders, headers, httpVersion }: http.IncomingMessage): void {
   if (rawHeaders.length > 2 * MAX_HEADERS) {
