@@ -1,5 +1,6 @@
 /** A node inside this process that can be killed, paused, disconnected and restarted. */
 
+import { inspect } from 'node:util';
 import { ArgumentError } from '../base/argument-error';
 import type { NodeId } from '../base/ids';
 import { OperatorError } from '../base/operator-error';
@@ -265,7 +266,7 @@ export class EmbeddedNode implements ClusterNode {
     const unknown = from.filter((nodeId) => !this.#options.nodeIds.includes(nodeId));
     if (unknown.length > 0) {
       throw new ArgumentError(
-        `The cluster has no node ${JSON.stringify(unknown[0])}. Give ids like 1, 2.`,
+        `The cluster has no node ${inspect(unknown[0])}. Give ids like 1, 2.`,
       );
     }
     for (const other of from.length === 0 ? this.#options.nodeIds : from) {

@@ -10,6 +10,7 @@ import {
   BOOLEAN,
   check,
   checkFields,
+  int32,
   integer,
   isObject,
   NAME,
@@ -33,7 +34,7 @@ const SETTING = rule('a string, a number, true or false', (value) =>
 );
 const OPTION_NAMES: OptionNames<TopicOptions> = {
   topic: NAME,
-  partitions: (value) => integer(1)(value) ?? (Number(value) < 2 ** 31 ? undefined : 'below 2^31'),
+  partitions: int32(1),
   replicationFactor: (value) =>
     integer(1)(value) ?? (Number(value) < 2 ** 15 ? undefined : 'below 2^15'),
   settings: rule("an object like { 'retention.ms': 1000 }", isObject),

@@ -69,7 +69,11 @@ export async function openControlPort(
     if (name === 'info' || !Object.hasOwn(METHODS, name)) {
       throw new HttpError(STATUS.wrongArgument, 'The console has no such control.');
     }
-    return JSON.parse(await answer(name as MethodName, Buffer.from(JSON.stringify(args))));
+    // `1e999` is Infinity by now. As null, it would count as missing instead of being refused.
+    const json = JSON.stringify(args, (_, value) =>
+      value === Infinity || value === -Infinity ? String(value) : value,
+    );
+    return JSON.parse(await answer(name as MethodName, Buffer.from(json)));
   };
   const routes = (Object.keys(METHODS) as MethodName[]).map(
     (name): Route => ({

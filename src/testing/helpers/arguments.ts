@@ -23,6 +23,12 @@ export const integer = (least: number, unit = ''): Rule =>
     (value) => Number.isSafeInteger(value) && (value as number) >= least,
   );
 
+/** For a number that Kafka keeps in 32 bits. A larger one would wrap around. */
+export const int32 =
+  (least: number): Rule =>
+  (value) =>
+    integer(least)(value) ?? (Number(value) < 2 ** 31 ? undefined : 'less than 2^31');
+
 /** `String` would throw for an object with a field `toString`. */
 const textOf = (value: unknown): string => (typeof value === 'string' ? value : inspect(value));
 

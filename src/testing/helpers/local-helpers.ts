@@ -18,7 +18,7 @@ import type { Delivery } from '../delivery/delivery';
 import type { HoldFilter } from '../delivery/types';
 import { RunningNodes } from '../state/running-nodes';
 import { EFFECTS, Faults } from '../traffic/faults';
-import { check, checkFields, integer, NAME, rule, WAIT_OPTIONS } from './arguments';
+import { check, checkFields, int32, integer, NAME, rule, WAIT_OPTIONS } from './arguments';
 import { checkFilter, lagOptions } from './filters';
 import { GroupReader } from './groups';
 import {
@@ -346,7 +346,7 @@ export class LocalHelpers implements MessageSource {
 
   async moveLeader(topic: string, partition = 0, options: MoveOptions = {}) {
     check('moveLeader', 'topic', topic, NAME);
-    check('moveLeader', 'partition', partition, integer(0));
+    check('moveLeader', 'partition', partition, int32(0));
     checkFields('moveLeader', 'options', options, MOVE_OPTIONS);
     const wait = this.#wait(`moveLeader('${topic}', ${partition})`, options);
     const to = await this.#move(`leader of ${topic}-${partition}`, topic, partition, wait);

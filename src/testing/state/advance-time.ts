@@ -2,6 +2,7 @@
  * Moves the wall time of the brokers forward, in steps from one deadline to the next. The timers
  * between nodes do not move, so no node loses its session or its leadership.
  */
+import { inspect } from 'node:util';
 import { ArgumentError } from '../../base/argument-error';
 import { millisecondsOf } from '../../base/times';
 import { changeAll, obstacleOf, type StatePart } from './part';
@@ -14,7 +15,7 @@ export function parseDuration(duration: unknown): number {
   const ms = typeof duration === 'string' ? millisecondsOf(duration) : duration;
   if (typeof ms === 'number' && ms >= 0 && ms <= MAX_DURATION_MS) return Math.round(ms);
   throw new ArgumentError(
-    `${JSON.stringify(duration)} is not a duration: use a number of milliseconds, or a text ` +
+    `${inspect(duration)} is not a duration: use a number of milliseconds, or a text ` +
       "such as '90s', '1h 30m' or '8d'. Time only moves forward, by at most 1000 years.",
   );
 }
