@@ -28,8 +28,6 @@ const SHARE_OF_DESCRIPTORS = 1 / 8;
 /** These limit how long a client may take to send its request. A route may take longer. */
 const TIMEOUTS = { headersTimeout: 60_000, requestTimeout: 300_000 };
 const MAX_HELD_BYTES = 64 * 1024 * 1024;
-/** A socket that nobody reads stops at this size. The default is 64 KiB since Node 22. */
-const BUFFER_BYTES = 16 * 1024;
 /** Node's limit of 16 KiB admits thousands of tiny headers, which take far more memory. */
 const MAX_HEADERS = 100;
 
@@ -55,11 +53,7 @@ export async function startHttpServer(options: HttpServerOptions): Promise<Liste
   const mounts = options.mounts.map((mount): RoutedMount => ({ ...mount }));
   if (options.isEager) for (const mount of mounts) mount.router = routerOf(mount);
   // Node would itself answer a request without Host or with an unknown Expect, beyond all limits.
-  const server = http.createServer({
-    ...TIMEOUTS,
-    highWaterMark: BUFFER_BYTES,
-    requireHostHeader: false,
-  });
+  const server = http.createServer({ ...TIMEOUTS, requireHostHeader: false });
   // It would also ask for a body (100 Continue) before the client has been admitted.
   for (const event of ['checkExpectation', 'checkContinue']) {
     server.on(event, (request, response) => server.emit('request', request, response));

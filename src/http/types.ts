@@ -11,7 +11,7 @@ export interface Mount {
   readonly headers?: HttpResponse['headers'];
   /**
    * Takes all requests instead of `routes`, for a module that finds its routes by itself. It runs
-   * before the body is read, so it can check a login. Rejects with an HttpError to refuse a request.
+   * before the body is read, so it can check a login. Rejects with an HttpError to refuse.
    */
   accept?(request: RequestHead, method: string, path: string): Promise<Handler>;
   /** For an API that prescribes the shape of its errors. */
