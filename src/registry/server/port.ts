@@ -28,7 +28,7 @@ export interface RegistryOptions extends Lazy.ApiOptions {
   readonly port: number;
   /** By default, it answers under no public name. */
   readonly hosts?: HostRules;
-  /** Runs before the body of each request over HTTP is read. Rejects with an HttpError to refuse. */
+  /** Runs before a body is read from the port. Rejects with an HttpError to refuse. */
   readonly authorize?: (request: RequestHead, access: 'read' | 'write') => Promise<Login>;
 }
 
