@@ -22,14 +22,18 @@ type Wanted = Request['topics'][number]['partitions'][number];
 const MAX_RESPONSE_BYTES = 16 * 1024 * 1024;
 const MAX_PARTITION_BYTES = 1024 * 1024;
 /**
- * While the responses of all clients take more memory, a partition with more than `FEW_BYTES` of
- * messages stays empty, and its client asks again. The server closes clients that do not read.
+ * While the responses of all clients take more memory, partitions stay empty, and their clients ask
+ * again. That lasts only seconds, because the server closes clients that do not read.
  */
 const MAX_TOTAL_BYTES = 128 * 1024 * 1024;
-const FEW_BYTES = 64 * 1024;
 
-/** For each node, the conversions that are under way. */
-const running = new WeakMap<Services, Set<Conversion>>();
+/** The conversions of one node. Their tasks take turns, so each sees what the others have made. */
+interface Running {
+  readonly conversions: Set<Conversion>;
+  lastTask: Promise<unknown>;
+}
+
+const runningOn = new WeakMap<Services, Running>();
 
 /** `fetchBatches` handles a request as for a newer client. */
 export async function fetchMessages(
@@ -38,13 +42,17 @@ export async function fetchMessages(
   services: Services,
   fetchBatches: (request: Request) => Response | Promise<Response>,
 ): Promise<Response> {
-  const conversion = new Conversion(request, context, services);
-  const all = running.get(services) ?? new Set();
-  running.set(services, all.add(conversion));
+  const running = runningOn.get(services) ?? {
+    conversions: new Set(),
+    lastTask: Promise.resolve(),
+  };
+  runningOn.set(services, running);
+  const conversion = new Conversion(request, context, services, running);
+  running.conversions.add(conversion);
   try {
     return await fetchAndConvert(request, conversion, services, fetchBatches);
   } finally {
-    all.delete(conversion);
+    running.conversions.delete(conversion);
   }
 }
 
@@ -88,6 +96,7 @@ class Conversion {
     { topics, maxBytes }: Request,
     private readonly context: RequestContext,
     private readonly services: Services,
+    private readonly running: Running,
   ) {
     this.#maxBytes = Math.min(maxBytes, MAX_RESPONSE_BYTES);
     // Old clients always list their partitions in the same order, so each needs its own share.
@@ -118,7 +127,8 @@ class Conversion {
       const ofTopic = this.#converted.get(topic) ?? new Map<number, PartitionResponse>();
       this.#converted.set(topic, ofTopic);
       for (const each of partitions) {
-        ofTopic.set(each.partitionIndex, await this.#convert(topic, each));
+        const convert = () => this.#convert(topic, each);
+        ofTopic.set(each.partitionIndex, await (sliceOf(each) ? this.#inTurn(convert) : convert()));
       }
     }
     const responses = Array.from(this.#converted, ([topic, ofTopic]) => ({
@@ -142,7 +152,7 @@ class Conversion {
     const isFirst = this.#sizeInBytes === 0;
     const remainingBytes = this.#maxBytes - this.#sizeInBytes;
     if (slice === undefined || wanted === undefined) return empty;
-    if (remainingBytes <= 0 && !isFirst) return empty;
+    if ((remainingBytes <= 0 && !isFirst) || this.#isMemoryShort()) return empty;
     const { messageSet, nextOffset, problem } = await offload.run(downConvertTask, {
       batches: readSlice(slice),
       magic: this.context.apiVersion < 2 ? 0 : 1,
@@ -150,7 +160,6 @@ class Conversion {
       maxBytes: Math.min(wanted.partitionMaxBytes, remainingBytes),
     });
     if (messageSet.length > remainingBytes && !isFirst) return empty;
-    if (messageSet.length > FEW_BYTES && this.#isMemoryShort()) return empty;
     if (messageSet.length > 0) {
       this.#finish(topic, partitionIndex);
       this.#sizeInBytes += messageSet.length;
@@ -165,9 +174,16 @@ class Conversion {
     return empty;
   }
 
+  #inTurn(task: () => Promise<PartitionResponse>): Promise<PartitionResponse> {
+    const result = this.running.lastTask.then(task);
+    // The caller gets the error. The next task only waits for the end.
+    this.running.lastTask = Promise.allSettled([result]).then(() => undefined);
+    return result;
+  }
+
   #isMemoryShort(): boolean {
     let bytes = this.services.unsentBytes();
-    for (const conversion of running.get(this.services) ?? []) bytes += conversion.#sizeInBytes;
+    for (const conversion of this.running.conversions) bytes += conversion.#sizeInBytes;
     return bytes > MAX_TOTAL_BYTES;
   }
 
