@@ -1,5 +1,6 @@
 /** Reads one piece of a partition, including its markers and aborted records. */
 import type { Offset } from '../../base/ids';
+import { Mutex } from '../../base/mutex';
 import { nextTurn } from '../../base/next-turn';
 import type { Field } from '../../base/record-filter';
 import type { Offload, OffloadTask } from '../../platform/platform';
@@ -30,7 +31,7 @@ export interface Reader {
 type Place = Pick<Source, 'topic' | 'partition' | 'leader'>;
 
 export const MAX_FETCH_BYTES = 1024 * 1024;
-/** The event loop reads this much itself, unless it is compressed. Most pages need no thread. */
+/** The event loop reads this much itself, unless it is compressed. Most pages need no worker. */
 const INLINE_BYTES = 32 * 1024;
 /** Sending bytes to the worker thread copies their whole buffer in one turn. */
 const MAX_COPIED_BYTES = 2 * MAX_FETCH_BYTES;
@@ -91,19 +92,17 @@ async function runOnce<Input extends Batches, Output>(
   if (isCheap && positions.every(isPlain)) return task.work(needed);
   const isSmall = bytes.buffer.byteLength <= MAX_COPIED_BYTES;
   const sent = isSmall ? needed : { ...needed, bytes: await shared(reader, needed.bytes) };
-  const run = () => runOffloaded(offload, task, sent);
-  const result = lastTasks.get(offload)?.then(run) ?? run();
-  // The caller gets the error. The next task only waits for the end.
-  lastTasks.set(
-    offload,
-    Promise.allSettled([result]).then(() => undefined),
-  );
-  return result;
+  const mutex = mutexes.get(offload) ?? new Mutex();
+  mutexes.set(offload, mutex);
+  return mutex.run(() => runOffloaded(offload, task, sent));
 }
 
 const TOO_LARGE = { problem: 'Decoding this record and those beside it needs too much memory.' };
 
-/** A schema can need any amount of memory. If it needs too much, its records stay bytes. */
+/**
+ * A task with schemas runs in a worker process, because a schema can need any amount of memory. If
+ * it needs too much, a worker thread runs the task again and leaves the records undecoded.
+ */
 async function runOffloaded<Input extends Batches, Output>(
   offload: Offload,
   task: OffloadTask<Input, Output>,
@@ -121,7 +120,7 @@ async function runOffloaded<Input extends Batches, Output>(
 }
 
 /** A hostile batch can need much time and memory, so readers take turns. */
-const lastTasks = new WeakMap<Offload, Promise<void>>();
+const mutexes = new WeakMap<Offload, Mutex>();
 
 /** V8 frees shared memory late, so a reader keeps using the same. It runs one task at a time. */
 const sharedMemory = new WeakMap<Reader, Uint8Array>();

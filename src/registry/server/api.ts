@@ -2,6 +2,7 @@
 import type { ClusterClient } from '../../admin/cluster-client';
 import { deferred } from '../../base/deferred';
 import { SCHEMAS_TOPIC } from '../../base/ids';
+import { Mutex } from '../../base/mutex';
 import { inTurns } from '../../base/steps';
 import { HttpError } from '../../http/types';
 import type { Platform, Requester } from '../../platform/platform';
@@ -50,7 +51,7 @@ const OWN_PROCESS: Caller = { client: 'ottla', mayRead: true };
 
 export class Api {
   #store: Store | undefined;
-  readonly #registrations = new Registrations();
+  readonly #shared = { registrations: new Registrations(), lists: new Mutex() };
   /** The clients of the requests under way, by a function that fails the request. */
   readonly #requests = new Map<(error: unknown) => void, string>();
 
@@ -72,11 +73,11 @@ export class Api {
     const schemas = new Schemas(clock, new SchemaWork(platform.offload, caller), compatibility);
     const result = await this.#run(caller, async (store) => {
       const body = hasBody ? await inTurns(clock, bodyOf(text)) : {};
-      const registrations = this.#registrations;
-      const call = { clock, store, schemas, registrations, params, query, body, mayRead };
+      const call = { ...this.#shared, clock, store, schemas, params, query, body, mayRead };
       return store.confirmingAbsence(async () => handle(call));
     }).catch((error: unknown) => Promise.reject(mayRead ? error : withoutDetails(error)));
-    // A printed schema is a copy. Only in one string does it count for the HTTP server's limit.
+    // With `format`, the schema is a new string that only this response holds. The HTTP server
+    // counts that memory only if it gets the whole body at once.
     if (!query.has('format') || isList(result)) return responseOf(clock, result);
     return typeof result === 'string' ? result : JSON.stringify(result);
   }
@@ -98,7 +99,7 @@ export class Api {
   async #run<Result>(caller: Caller, work: (store: Store) => Promise<Result>) {
     const { platform, client, topic = SCHEMAS_TOPIC, maxBytes } = this.options;
     this.#store ??= new Store(platform, client(), topic, maxBytes);
-    // A client gets at most half of the room that the others leave.
+    // A client gets at most half of the capacity that other clients leave.
     const own = [...this.#requests.values()].filter((other) => other === caller.client).length;
     if (own >= MAX_REQUESTS - this.#requests.size) {
       throw new HttpError(429, 'Too many requests are under way. Send fewer at once.');

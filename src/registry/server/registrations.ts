@@ -2,6 +2,7 @@
  * Registers schemas. Writes wait for each other, and a check can take many seconds. So a
  * registration decides before its write, and starts again if what it has read changes meanwhile.
  */
+import { Mutex } from '../../base/mutex';
 import type { SchemaRequest } from './requests';
 import { add, type Schemas } from './schemas';
 import type { NewVersion, State } from './state';
@@ -10,7 +11,7 @@ import { modeOf } from './subjects';
 
 export class Registrations {
   /** By subject. Retries take turns, or else N concurrent registrations would need N² checks. */
-  readonly #lastRetries = new Map<string, Promise<unknown>>();
+  readonly #retries = new Map<string, Mutex>();
 
   /** Resolves with the new version, or the one that has this schema. Rejects as `schemas` does. */
   async register(store: Store, schemas: Schemas, subject: string, request: SchemaRequest) {
@@ -32,18 +33,17 @@ export class Registrations {
     });
   }
 
-  async #retry(subject: string, attempt: () => Promise<NewVersion | undefined>) {
+  #retry(subject: string, attempt: () => Promise<NewVersion | undefined>) {
     const untilDone = async (): Promise<NewVersion> => (await attempt()) ?? untilDone();
-    const retried = this.#lastRetries.get(subject)?.then(untilDone) ?? untilDone();
-    const settled = Promise.allSettled([retried]);
-    this.#lastRetries.set(subject, settled);
-    await settled;
-    if (this.#lastRetries.get(subject) === settled) this.#lastRetries.delete(subject);
-    return retried;
+    const mutex = this.#retries.get(subject) ?? new Mutex();
+    this.#retries.set(subject, mutex);
+    return mutex.run(untilDone).finally(() => {
+      if (!mutex.isLocked) this.#retries.delete(subject);
+    });
   }
 }
 
-/** What `Schemas.register` reads to check a schema. Any change gives other items. */
+/** What `Schemas.register` reads to check a schema. After a change, at least one item differs. */
 function inputsOf(state: State, subject: string, { references }: SchemaRequest): unknown[] {
   const referenced = references.map((reference) =>
     state.find(reference.subject, reference.version),

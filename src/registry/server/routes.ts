@@ -1,4 +1,5 @@
 /** The routes of Confluent's REST API. Each returns the data of its response. */
+import type { Mutex } from '../../base/mutex';
 import { eachInTurns, inTurns, sortInTurns } from '../../base/steps';
 import { HttpError } from '../../http/types';
 import type { Clock } from '../../platform/platform';
@@ -40,6 +41,8 @@ export interface Call {
   readonly store: Store;
   readonly schemas: Schemas;
   readonly registrations: Registrations;
+  /** Lists of all subjects are made one at a time, because each needs megabytes meanwhile. */
+  readonly lists: Mutex;
   readonly params: Readonly<Record<string, string | undefined>>;
   readonly query: URLSearchParams;
   readonly body: Body;
@@ -57,7 +60,7 @@ export const ROUTES: Readonly<Record<string, Handler>> = {
   'GET /': () => ({}),
   'POST /': () => ({}),
   'GET /schemas/types': () => SCHEMA_TYPES,
-  'GET /schemas': (call) => inTurn(call, (state) => listSchemas(call, state)),
+  'GET /schemas': exclusively(listSchemas),
   'GET /schemas/ids/:id': getById,
   'GET /schemas/ids/:id/schema': async (call) => (await getById(call)).schema,
   'GET /schemas/ids/:id/versions': async (call) => page(call, await usesOfId(call)),
@@ -68,7 +71,7 @@ export const ROUTES: Readonly<Record<string, Handler>> = {
     const found = (await call.store.current()).byGuid.first(guidIn(call));
     return found === undefined ? [] : [{ context: '.', id: found.id }];
   },
-  'GET /subjects': (call) => inTurn(call, (state) => listSubjects(call, state)),
+  'GET /subjects': exclusively(listSubjects),
   'POST /subjects/:subject': lookUp,
   'DELETE /subjects/:subject': (call) =>
     call.store.write((state) =>
@@ -195,19 +198,11 @@ function filterIn(call: Call): (isDeleted: boolean) => boolean {
   return (isDeleted) => (onlyDeleted ? isDeleted : withDeleted || !isDeleted);
 }
 
-/** By registry. */
-const lastLists = new WeakMap<Store, Promise<unknown>>();
-
-/** Lists of all subjects are made one at a time, because each needs megabytes meanwhile. */
-async function inTurn<Result>({ store }: Call, list: (state: State) => Promise<Result>) {
-  const state = await store.current();
-  const result = (lastLists.get(store) ?? Promise.resolve()).then(() => list(state));
-  // The caller gets the error. The next list only waits for the end.
-  lastLists.set(
-    store,
-    Promise.allSettled([result]).then(() => undefined),
-  );
-  return result;
+function exclusively(list: (call: Call, state: State) => Promise<unknown>): Handler {
+  return async (call) => {
+    const state = await call.store.current();
+    return call.lists.run(() => list(call, state));
+  };
 }
 
 async function listSubjects(call: Call, state: State) {

@@ -12,6 +12,7 @@ import {
 import { listGroupsUnsorted } from '../../admin/groups';
 import { offsetRanges } from '../../admin/partitions';
 import type { Offset } from '../../base/ids';
+import { Mutex } from '../../base/mutex';
 import { inTurns, type Steps } from '../../base/steps';
 import { errorMessage } from '../../base/system-error';
 import { HttpError } from '../../http/types';
@@ -27,7 +28,14 @@ import { CorruptRecordError } from '../../protocol/records/corrupt-record-error'
 import { type BatchRecord, readRecords } from '../../protocol/records/record';
 import { refusal } from './errors';
 import { isTooComplex } from './requests';
-import { BadRecordError, type Change, isNumber, NoRoomError, State, type Writer } from './state';
+import {
+  BadRecordError,
+  type Change,
+  isNumber,
+  NoRoomError,
+  State,
+  type Writer,
+} from './state';
 import { checkTopic, createTopic, findLeader, NO_TOPIC } from './topic';
 
 /** Brokers count their producer ids from 0, and never get this far. */
@@ -93,10 +101,10 @@ const newReplay = (topicId: string | undefined, old: State, start = 0): Replay =
 export class Store {
   #replay: Replay;
   #leadership = NO_TOPIC;
-  #lastRead: Promise<unknown> = Promise.resolve();
+  readonly #reads = new Mutex();
   /** The read that has not started yet. All who ask now can share it. */
   #nextRead: Promise<void> | undefined;
-  #lastWrite: Promise<unknown> = Promise.resolve();
+  readonly #writes = new Mutex();
   /** The receipt of the batch under way, and whether the replay has accepted that batch. */
   #pending = { receipt: '', isWritten: false };
   isClosed = false;
@@ -156,7 +164,7 @@ export class Store {
   write<Result>(decide: (state: State) => Promise<Decision<Result>> | Decision<Result>) {
     const { clock } = this.platform;
     let deadlineMs = clock.monotonicMs() + this.client.timeoutMs;
-    const written = this.#lastWrite.then(async () => {
+    return this.#writes.run(async () => {
       let begun: Decision<Result> | undefined;
       while (clock.monotonicMs() < deadlineMs) {
         await this.current();
@@ -173,8 +181,6 @@ export class Store {
       }
       throw refusal('timedOut', `Other requests kept ${this.topic} busy. Try again.`);
     });
-    this.#lastWrite = Promise.allSettled([written]);
-    return written;
   }
 
   /**
@@ -246,11 +252,10 @@ export class Store {
   }
 
   #catchUp(): Promise<void> {
-    this.#nextRead ??= this.#lastRead.then(() => {
+    this.#nextRead ??= this.#reads.run(() => {
       this.#nextRead = undefined;
       return this.#read();
     });
-    this.#lastRead = Promise.allSettled([this.#nextRead]);
     return this.#nextRead;
   }
 

@@ -3,6 +3,7 @@
  * usual, and converts these to messages on the worker thread.
  */
 import { ZERO_UUID } from '../../../base/ids';
+import { Mutex } from '../../../base/mutex';
 import type { RequestOf, ResponseDraft } from '../../../protocol/api';
 import type { Fetch } from '../../../protocol/apis/fetch';
 import { Errors } from '../../../protocol/errors';
@@ -30,7 +31,7 @@ const MAX_TOTAL_BYTES = 128 * 1024 * 1024;
 /** The conversions of one node. Their tasks take turns, so each sees what the others have made. */
 interface Running {
   readonly conversions: Set<Conversion>;
-  lastTask: Promise<unknown>;
+  readonly mutex: Mutex;
 }
 
 const runningOn = new WeakMap<Services, Running>();
@@ -42,10 +43,7 @@ export async function fetchMessages(
   services: Services,
   fetchBatches: (request: Request) => Response | Promise<Response>,
 ): Promise<Response> {
-  const running = runningOn.get(services) ?? {
-    conversions: new Set(),
-    lastTask: Promise.resolve(),
-  };
+  const running = runningOn.get(services) ?? { conversions: new Set(), mutex: new Mutex() };
   runningOn.set(services, running);
   const conversion = new Conversion(request, context, services, running);
   running.conversions.add(conversion);
@@ -128,7 +126,8 @@ class Conversion {
       this.#converted.set(topic, ofTopic);
       for (const each of partitions) {
         const convert = () => this.#convert(topic, each);
-        ofTopic.set(each.partitionIndex, await (sliceOf(each) ? this.#inTurn(convert) : convert()));
+        const converted = await (sliceOf(each) ? this.running.mutex.run(convert) : convert());
+        ofTopic.set(each.partitionIndex, converted);
       }
     }
     const responses = Array.from(this.#converted, ([topic, ofTopic]) => ({
@@ -172,13 +171,6 @@ class Conversion {
     this.#wanted.get(topic)?.set(partitionIndex, { ...wanted, fetchOffset: BigInt(nextOffset) });
     this.hasSkipped = true;
     return empty;
-  }
-
-  #inTurn(task: () => Promise<PartitionResponse>): Promise<PartitionResponse> {
-    const result = this.running.lastTask.then(task);
-    // The caller gets the error. The next task only waits for the end.
-    this.running.lastTask = Promise.allSettled([result]).then(() => undefined);
-    return result;
   }
 
   #isMemoryShort(): boolean {
