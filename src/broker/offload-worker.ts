@@ -1,4 +1,4 @@
-/** The program of the worker thread. */
+/** The program of the worker threads and the worker processes. */
 import { exportTask, scanTask } from '../admin/browse/scan';
 import { parseLinesTask } from '../admin/message-json';
 import { computeTargetsTask } from '../group/consumer/assignors/compute';
@@ -38,7 +38,7 @@ function rareTasks(name: string): OffloadTask<never, unknown>[] {
   return [assignSharesTask, assignTasksTask, buildLettersTask];
 }
 
-// Tasks wait in the thread's queue until it has loaded zstd.
+// Tasks wait until the worker has loaded zstd.
 void prepareBoundedZstd().then(() =>
   serveOffload(tasks, { rareTasks, cleanUp: () => collectIfDue('major') }),
 );

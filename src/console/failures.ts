@@ -49,7 +49,7 @@ export function httpErrorOf(error: unknown): HttpError | undefined {
     const remedy = error.failure === 'unsupported' ? undefined : TRY_AGAIN;
     return new HttpError(remedy === undefined ? 409 : 503, sentences(error, remedy));
   }
-  // The broker ends its worker thread when it stops, also during a search.
+  // The broker ends its workers when it stops, also during a search.
   if (asError(error).name === 'AbortError' || error instanceof WorkerLostError) {
     return new HttpError(503, `The request was stopped. ${TRY_AGAIN}`);
   }

@@ -7,28 +7,28 @@ import { HttpError } from './types';
 
 /** A route needs several times as much, because it parses its body. */
 const MAX_TOTAL_BYTES = 16 * 1024 * 1024;
-/** Such a body always has room, so that large ones cannot keep ordinary requests out. */
+/** Such a body is always accepted, so that large ones cannot keep ordinary requests out. */
 const MAX_SMALL_BYTES = 16 * 1024;
-/** A body of which nothing has arrived for this long gives way to another one. */
+/** After this time without data, a body is refused if another one needs its memory. */
 const STALLED_MS = 2_000;
 
-interface Arrival {
+interface PartialBody {
   lastChunkMs: number;
   refuse(error: HttpError): void;
 }
 
 export class Bodies {
-  /** Only what has arrived counts. Otherwise a few headers could take all the room. */
+  /** Only what has arrived counts. Otherwise a few headers could reserve all memory. */
   #totalBytes = 0;
   readonly #bytesByClient = new Map<string, number>();
   /** The bodies that have begun to arrive, and are not complete. */
-  readonly #arrivals = new Set<Arrival>();
+  readonly #partialBodies = new Set<PartialBody>();
 
   constructor(private readonly clock: StepClock) {}
 
   /**
    * Reads the body and passes it to `work`. It counts until `work` has ended, even if the client
-   * has left. Rejects with status 413 if it has more than `maxBytes`, and 429 if there is no room.
+   * has left. Rejects with status 413 if it has more than `maxBytes`, and 429 if the memory is full.
    */
   async use<Result>(
     response: ServerResponse,
@@ -44,10 +44,10 @@ export class Bodies {
         throw new HttpError(413, `The body is too large. Send at most ${maxBytes} bytes.`);
       }
       if (length <= MAX_SMALL_BYTES) return;
-      const room = Math.max(MAX_TOTAL_BYTES, maxBytes);
-      // A client's other bodies count twice, so it gets at most half of the room that others leave.
+      const limit = Math.max(MAX_TOTAL_BYTES, maxBytes);
+      // A client's other bodies count twice, so it gets at most half of the memory that others leave.
       const ownBytes = () => (this.#bytesByClient.get(client) ?? 0) - arrived;
-      this.#requireRoom(() => this.#totalBytes + ownBytes() + length - arrived <= room);
+      this.#freeMemory(() => this.#totalBytes + ownBytes() + length - arrived <= limit);
     };
     check(0);
     if (expectsContinue(request)) response.writeContinue();
@@ -67,8 +67,8 @@ export class Bodies {
   }
 
   /** Refuses stalled bodies until `fits` is true. Throws if that is not enough. */
-  #requireRoom(fits: () => boolean): void {
-    for (const { lastChunkMs, refuse } of this.#arrivals) {
+  #freeMemory(fits: () => boolean): void {
+    for (const { lastChunkMs, refuse } of this.#partialBodies) {
       if (fits()) return;
       if (this.clock.preciseMs() - lastChunkMs < STALLED_MS) continue;
       refuse(new HttpError(408, 'The body has stalled. Send it without a pause.'));
@@ -85,19 +85,19 @@ export class Bodies {
     let length = 0;
     const refuse = (error: unknown): void => {
       request.off('data', onData);
-      this.#arrivals.delete(arrival);
+      this.#partialBodies.delete(partial);
       this.#count(client, -length);
       chunks.length = 0;
       length = 0;
       reject(error);
     };
-    const arrival = { lastChunkMs: 0, refuse };
+    const partial = { lastChunkMs: 0, refuse };
     const onData = (chunk: Buffer): void => {
       chunks.push(chunk);
       length += chunk.length;
       this.#count(client, chunk.length);
-      arrival.lastChunkMs = this.clock.preciseMs();
-      this.#arrivals.add(arrival);
+      partial.lastChunkMs = this.clock.preciseMs();
+      this.#partialBodies.add(partial);
       try {
         check(length);
       } catch (error) {
@@ -105,7 +105,7 @@ export class Bodies {
       }
     };
     finished(request.on('data', onData), (error) => {
-      this.#arrivals.delete(arrival);
+      this.#partialBodies.delete(partial);
       if (error) refuse(new HttpError(400, `The body is incomplete: ${error.message}`));
       else resolve(Buffer.concat(chunks.splice(0)));
     });

@@ -369,7 +369,7 @@ export interface LinkOwner {
   closed(error?: Error): void;
 }
 
-/** Runs long calculations on another thread. */
+/** Runs long calculations on another thread, or in a child process. */
 export interface Offload {
   /**
    * Runs a task. Rejects with the error that the task throws. The input must not change until then,
@@ -390,7 +390,7 @@ export interface Offload {
 
 /** For whom a task runs. */
 export interface Requester {
-  /** Tasks with different strings take turns. */
+  /** Identifies the client. The tasks of different clients take turns. */
   readonly client: string;
   /** If it is aborted while the task waits, the task rejects with its reason. */
   readonly signal?: AbortSignal | undefined;

@@ -1,4 +1,4 @@
-/** The worker thread ended while it had a task. Another task may have caused that. */
+/** A worker thread or process ended or could not start. Another task may have caused that. */
 export class WorkerLostError extends Error {
   override readonly name = 'WorkerLostError';
 }

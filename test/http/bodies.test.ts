@@ -34,7 +34,7 @@ test('an unfinished body counts with what has arrived, until its client leaves',
   expect([await status, await statusOf(16)]).toEqual([400, 200]);
 });
 
-test('a body is refused as soon as its rest no longer fits, and frees its room', async () => {
+test('a body is refused as soon as its rest no longer fits, and frees its memory', async () => {
   const first = await send(10, 1);
   const second = await send(10, 9);
   first.req.write('a');
@@ -43,7 +43,7 @@ test('a body is refused as soon as its rest no longer fits, and frees its room',
   expect(await second.status).toBe(200);
 });
 
-test('a stalled body gives way, but only to one that needs its room', async () => {
+test('a stalled body is refused only if another one needs its memory', async () => {
   const [first, second] = [await send(8, 7), await send(8, 7)];
   nowMs = 60_000;
   expect([await statusOf(3), await first.status]).toEqual([200, 408]);
@@ -51,7 +51,7 @@ test('a stalled body gives way, but only to one that needs its room', async () =
   expect(await second.status).toBe(200);
 });
 
-test('unfinished bodies of one client leave room for another', async () => {
+test('unfinished bodies of one client leave memory for another', async () => {
   await send(9, 8, 'greedy');
   expect([await (await send(1, 1, 'greedy')).status, await statusOf(8)]).toEqual([429, 200]);
 });

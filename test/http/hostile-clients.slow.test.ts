@@ -209,7 +209,7 @@ async function responseTo(text: string): Promise<string> {
   return rest(client);
 }
 
-test('large bodies count until their routes end, and leave room for small ones and for others', async () => {
+test('large bodies count until their routes end, and leave memory for small ones and for others', async () => {
   for (const count of [1, 2]) {
     const [client] = (await open(1)) as [Socket];
     client.write(put('/slow', 4 * MIB) + 'a'.repeat(4 * MIB));

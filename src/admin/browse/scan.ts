@@ -1,4 +1,4 @@
-/** Finds records in fetched batches and describes them. The worker thread can do this. */
+/** Finds records in fetched batches and describes them. A worker thread or process can do this. */
 import type { Offset, ProducerId, TopicPartition } from '../../base/ids';
 import { compactJson } from '../../base/json-tokens';
 import type { Field } from '../../base/record-filter';

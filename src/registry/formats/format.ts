@@ -49,14 +49,14 @@ export interface Identified {
   /** Equal for the schemas that a lookup treats as the same. */
   readonly identity: string;
   /** Why it cannot be a new schema. A lookup and an import accept it. */
-  readonly flaw?: string | undefined;
+  readonly validationError?: string | undefined;
 }
 
 /** Each format exports a function `(source: SchemaSource) => Schema`. It throws a SchemaError. */
 export interface Schema {
   print(form: Form): string;
-  /** Without this method, two schemas are the same if `print` gives the same text. */
-  identify?(form: Form): Identified;
+  /** Also throws a SchemaError if ottla can read the schema, but Confluent's registry cannot. */
+  identify(form: Form): Identified;
   /** Why this schema cannot read all data of `writer`, which has the same format. */
   problemsReading(writer: this, roles: Roles): Incompatibility[];
   /**

@@ -17,7 +17,7 @@ export class SampleLimits {
   #size = 0;
 
   /** Whether to include optional fields and the items of collections. */
-  get hasRoom(): boolean {
+  get includesOptional(): boolean {
     return this.#size < READABLE_SIZE && this.#open.size < READABLE_DEPTH;
   }
 

@@ -123,11 +123,12 @@ export const JOBS = {
 
   /** The identity is a hash, because the registry keeps one for each version. */
   identify(source: SchemaSource, form: Form): Identified {
-    const schema = schemaOf(source);
-    const found = schema.identify?.(form);
-    const text = limitedText(found?.text ?? schema.print(form));
-    const hash = createHash('sha256').update(found?.identity ?? text);
-    return { text, identity: hash.digest('base64'), flaw: found?.flaw && short(found.flaw) };
+    const { text, identity, validationError } = schemaOf(source).identify(form);
+    return {
+      text: limitedText(text),
+      identity: createHash('sha256').update(identity).digest('base64'),
+      validationError: validationError && short(validationError),
+    };
   },
 
   problemsReading(reader: SchemaSource, writer: SchemaSource, roles: Roles) {

@@ -10,7 +10,7 @@ import { type Content, isNumber, isReference, MAX_SUBJECT_LENGTH, type Scope } f
 
 /** JSON.parse would hold the event loop with a large body that has only tiny values. */
 const MAX_VALUES = 10 * MAX_REFERENCES;
-/** A version that inherits metadata must still have room for its references in MAX_VALUES. */
+/** Inherited metadata and the references of a version must fit into MAX_VALUES together. */
 const MAX_METADATA_STRINGS = MAX_VALUES / 2;
 /** JSON.stringify would run out of stack. */
 const MAX_LEVELS = 500;

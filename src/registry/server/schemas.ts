@@ -21,7 +21,7 @@ import {
   versionChange,
 } from './state';
 import type { Decision } from './store';
-import { checkRoom, checkWritable, configOf, modeOf } from './subjects';
+import { checkCapacity, checkWritable, configOf, modeOf } from './subjects';
 
 const VERSIONS_PER_TURN = 200;
 const REFERENCES_PER_TURN = 50;
@@ -29,7 +29,7 @@ const MAX_QUOTED_LENGTH = 10_000;
 const [NEW, OLD] = ['the new schema', 'the old schema'];
 
 /** The schema of a request. One whose text the subject already has is not parsed. */
-type Parsed = Content & Partial<Pick<Identified, 'identity' | 'flaw'>>;
+type Parsed = Content & Partial<Pick<Identified, 'identity' | 'validationError'>>;
 
 /** The results of `#keyOf`, so that each version is parsed once. */
 const keys = new WeakMap<Version, string | undefined>();
@@ -81,7 +81,7 @@ export class Schemas {
 
   /** Why the schema may not follow `versions`, in the shape that Confluent's tools print. */
   async problems(state: State, subject: string, content: Parsed, versions: readonly Version[]) {
-    if (content.flaw !== undefined) throw new SchemaError(content.flaw);
+    if (content.validationError !== undefined) throw new SchemaError(content.validationError);
     const level = configOf(state, subject).compatibilityLevel ?? this.defaultLevel;
     const source = await this.#sourceOf(state, content);
     for (const reference of content.references) {
@@ -139,7 +139,7 @@ export class Schemas {
 
     const content = { ...sent, metadata: metadataFor(state, subject, request) };
     if (request.version === 0) {
-      const id = twinOf(state, content)?.id;
+      const id = findIdentical(state, content)?.id;
       const versions = live.filter((stored) => id === undefined || stored.id === id);
       const inherited = await this.#match(state, versions, content);
       if (inherited !== undefined) return { changes: [], result: inherited };
@@ -223,7 +223,7 @@ function metadataFor(state: State, subject: string, request: SchemaRequest) {
 }
 
 /** A version of any subject whose id this schema would get. */
-function twinOf(state: State, content: Content): Version | undefined {
+function findIdentical(state: State, content: Content): Version | undefined {
   const guid = guidOf(content);
   return [...(state.byGuid.get(guid) ?? [])].find((old) => isSame(old, content, guid));
 }
@@ -242,7 +242,7 @@ export function add(
   if (version !== next && !isImport) {
     throw new SchemaError(`The next version of '${subject}' is ${next}, not ${version}.`);
   }
-  const id = isImport ? request.id : (twinOf(state, content)?.id ?? state.maxId + 1);
+  const id = isImport ? request.id : (findIdentical(state, content)?.id ?? state.maxId + 1);
   const owner = state.byId.first(id);
   if (owner !== undefined && !isSame(owner, content, guidOf(content))) {
     throw refusal('notPermitted', `The id ${id} belongs to another schema.`);
@@ -253,9 +253,9 @@ export function add(
     throw refusal('referenced', `Other schemas refer to version ${version} of '${subject}'.`);
   }
   if (Math.max(id, version) > MAX_NUMBER) {
-    throw refusal('notPermitted', 'The registry has no room for more ids or versions.');
+    throw refusal('notPermitted', 'The registry has run out of ids or version numbers.');
   }
-  checkRoom(state);
+  checkCapacity(state);
   const { schemaType, references, metadata, schema } = content;
   const result = { subject, version, id, schemaType, references, metadata, schema };
   // A schema that comes back takes the place of its soft-deleted version.

@@ -18,14 +18,15 @@ export const MAX_SUBJECT_LENGTH = 4096;
 /** What an entry in the lists and indexes takes in memory. */
 const ENTRY_BYTES = 300;
 /**
- * The parts of `maxBytes` from which the replay skips a record that needs more memory. Another
- * producer cannot take the room for registrations. And what a registry has acknowledged still fits
- * if compaction has let in records of others that were skipped before.
+ * When the state has this multiple of `maxBytes`, the replay skips records that need more memory.
+ * Other producers get half, so that they cannot prevent registrations. The registry's own records
+ * get more than all: after a compaction, a replay can accept records of other producers that it
+ * skipped before, and acknowledged schemas must still fit.
  */
-const SHARES = { other: 0.5, registry: 1.5 };
+const REPLAY_LIMITS = { other: 0.5, registry: 1.5 };
 
 /** Who wrote a record: a registry of ottla, or any other producer. */
-export type Writer = keyof typeof SHARES;
+export type Writer = keyof typeof REPLAY_LIMITS;
 
 export interface Content {
   /** Records of other registries can have types that ottla does not know. */
@@ -117,9 +118,11 @@ export const isReference = (value: Partial<Reference> | null): value is Referenc
 /** A record that the replay leaves out. */
 export class BadRecordError extends Error {}
 
-export class NoRoomError extends BadRecordError {
+export class RegistryFullError extends BadRecordError {
   constructor() {
-    super(`the schemas take too much memory: delete some for good, or raise ${REGISTRY_MAX_BYTES}`);
+    super(
+      `the registry is full: delete subjects with permanent=true, or raise ${REGISTRY_MAX_BYTES}`,
+    );
   }
 }
 
@@ -185,7 +188,7 @@ export class State {
       case 'SCHEMA': {
         if (scope === null || !isNumber(key.version)) throw new BadRecordError('bad key');
         const added = value && this.#read(scope, key.version, value, ts);
-        if (added !== null) this.#checkRoom(writer, () => this.#growsWith(added));
+        if (added !== null) this.#checkCapacity(writer, () => this.#growsWith(added));
         return this.#put(scope, key.version, added);
       }
       case 'CONFIG': {
@@ -243,8 +246,9 @@ export class State {
     return { subject, version, id, guid, ...content, ruleSet, ts, deleted };
   }
 
-  #checkRoom(writer: Writer, grows: () => boolean): void {
-    if (this.sizeInBytes >= SHARES[writer] * this.maxBytes && grows()) throw new NoRoomError();
+  #checkCapacity(writer: Writer, grows: () => boolean): void {
+    if (this.sizeInBytes >= REPLAY_LIMITS[writer] * this.maxBytes && grows())
+      throw new RegistryFullError();
   }
 
   /** A soft delete writes a version again, which needs no more memory. */
@@ -257,7 +261,7 @@ export class State {
   #set<Value>(all: Map<Scope, Value>, scope: Scope, value: Value | undefined, writer: Writer) {
     const bytesOf = (one: unknown) => (one === undefined ? 0 : memoryOf([scope, one]));
     const growth = bytesOf(value) - bytesOf(all.get(scope));
-    this.#checkRoom(writer, () => growth > 0);
+    this.#checkCapacity(writer, () => growth > 0);
     this.sizeInBytes += growth;
     if (value === undefined) all.delete(scope);
     else all.set(scope, value);

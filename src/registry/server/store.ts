@@ -32,7 +32,7 @@ import {
   BadRecordError,
   type Change,
   isNumber,
-  NoRoomError,
+  RegistryFullError,
   State,
   type Writer,
 } from './state';
@@ -325,7 +325,7 @@ export class Store {
         if (!kinds.some((kind) => error instanceof kind)) throw error;
         isIntact = false;
         const fields = { topic: this.topic, offset, reason: errorMessage(error) };
-        const kind = error instanceof NoRoomError ? 'full' : 'bad';
+        const kind = error instanceof RegistryFullError ? 'full' : 'bad';
         this.platform.log.warnOncePerMinute('the schema registry skips a record', fields, kind);
       };
       try {

@@ -65,7 +65,7 @@ function* checkUnreferenced(state: State, target: Version, isHard: boolean, exce
 }
 
 /** Call it before a change that needs more memory. */
-export function checkRoom({ sizeInBytes, maxBytes }: State): void {
+export function checkCapacity({ sizeInBytes, maxBytes }: State): void {
   if (sizeInBytes < maxBytes) return;
   const problem = `The registry is full: its schemas take more than ${maxBytes} bytes of memory`;
   const fix = `Delete subjects with permanent=true, or raise ${REGISTRY_MAX_BYTES}`;
@@ -169,7 +169,7 @@ export function updateConfig(state: State, scope: Scope, body: Body) {
     throw unsupported("turning 'validateNewSchemas' off");
   }
   checkWritable(state, scope);
-  if (scope !== null && !state.configs.has(scope)) checkRoom(state);
+  if (scope !== null && !state.configs.has(scope)) checkCapacity(state);
   const normalize = textIn(body, 'normalize');
   const config: Config = {
     ...state.configs.get(scope),
@@ -185,7 +185,7 @@ export function* updateMode(state: State, scope: Scope, body: Body, isForced: bo
   if (mode !== undefined && !MODES.includes(mode)) {
     throw refusal('invalidMode', `Invalid mode. Use ${MODES.join(', ')}.`);
   }
-  if (scope !== null && mode !== undefined && !state.modes.has(scope)) checkRoom(state);
+  if (scope !== null && mode !== undefined && !state.modes.has(scope)) checkCapacity(state);
   const changes: Change[] = [];
   if (mode === 'IMPORT' && modeOf(state, scope) !== 'IMPORT' && !isForced) {
     for (const subject of scope === null ? state.subjects.keys() : [scope]) {

@@ -30,7 +30,7 @@ export const NO_TOPIC: Leadership = {
 };
 
 export async function createTopic(client: ClusterClient, topic: string): Promise<void> {
-  // A broker that is down counts too. Otherwise the topic would have too few replicas for good.
+  // A broker that is down counts too. Otherwise the topic would always have too few replicas.
   const request = (version: number) => ({
     includeClusterAuthorizedOperations: false,
     includeFencedBrokers: version >= 2,

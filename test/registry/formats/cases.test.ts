@@ -14,8 +14,8 @@ const source = (type: SchemaType, text: string) => ({ type, text, references: []
 test.each(cases.schemas)('the $type schema "$name" gets the same texts', (given) => {
   for (const form of ['stored', 'normalized'] as const) {
     const print = () => {
-      const { text, flaw } = JOBS.identify(source(given.type, given.schema), form);
-      if (flaw !== undefined) throw new SchemaError(flaw);
+      const { text, validationError } = JOBS.identify(source(given.type, given.schema), form);
+      if (validationError !== undefined) throw new SchemaError(validationError);
       return text;
     };
     if (given[form] === null) expect(print).toThrow(SchemaError);

@@ -48,7 +48,7 @@ test.each<[object | string, string, References?]>([
   ['{"maxProperties":1e2}', 'or an exponent'],
   ['{"multipleOf":1e-400}', 'must be more than 0'],
 ])('%j is refused: %s', (schema, message, references = {}) => {
-  expect(() => parse(schema, references).print('stored')).toThrow(message);
+  expect(() => parse(schema, references).identify('stored')).toThrow(message);
 });
 
 test.each<object>([
@@ -63,11 +63,12 @@ test.each<object>([
   { ...MODERN, maxLength: 4294967295, minItems: 1.5, multipleOf: 0 },
   { ...MODERN, else: { $ref: '#/nothing' }, items: { definitions: { a: 1 } } },
 ])('%j is accepted', (schema) => {
-  expect(parse(schema).print('stored')).toBe(JSON.stringify(schema));
+  expect(parse(schema).identify('stored').text).toBe(JSON.stringify(schema));
 });
 
-test('a schema that only another registry accepts still checks records', () => {
+test('a schema that only another registry accepts is still printed, and checks records', () => {
   const schema = parse({ $id: 'a b', maxItems: 4294967295, ...defining('Record<string,any>') });
+  expect(schema.print('resolved')).toContain('"a b"');
   expect(schema.encode(['a']).toString()).toBe('["a"]');
   expect(() => schema.encode([true])).toThrow('must be of the type string');
 });

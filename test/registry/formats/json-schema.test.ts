@@ -30,7 +30,7 @@ describe('valid schemas', () => {
     [{ $ref: 'http://127.0.0.1:1/a.json' }, 'which is not in the schema or its references'],
     ['['.repeat(500), 'The schema is not JSON'],
   ])('%j is refused', (schema, message) => {
-    expect(() => parse(schema).print('stored')).toThrow(message);
+    expect(() => parse(schema).identify('stored')).toThrow(message);
   });
 
   test('numbers and escapes are stored as Java prints them, because the GUID depends on it', () => {

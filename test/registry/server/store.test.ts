@@ -313,7 +313,7 @@ describe('the limit on memory', () => {
     }
   });
 
-  test('refuses new schemas, configs and modes, until a subject is deleted for good', async () => {
+  test('refuses new schemas, configs and modes, until a subject is deleted permanently', async () => {
     for (const name of 'abcd') await first.ask(`POST /subjects/${name}/versions`, large(name));
     const { body } = await first.send('POST', '/subjects/s/versions', JSON.stringify(A));
     expect(body).toMatch(/42205.*is full.*ottla.registry.max.bytes/);

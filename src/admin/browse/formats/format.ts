@@ -6,7 +6,7 @@ export interface Format {
   /** Whether `decode` returns JSON. Otherwise it returns plain text. */
   readonly isJson?: boolean;
   /**
-   * Throws a MisfitError if the bytes are not in this format. It can run on the worker thread.
+   * Throws a MisfitError if the bytes are not in this format. It can run in a worker.
    * `recordKey` is undefined if the bytes are the key.
    */
   decode(bytes: Buffer, recordKey: Buffer | null | undefined): string;

@@ -9,7 +9,7 @@ import { logicalOfBytes, logicalOfInteger } from './logical';
 import { varintAt } from './numbers';
 import type { Type } from './types';
 
-/** An item such as null takes no bytes. A tiny record must not keep the thread busy with those. */
+/** An item such as null takes no bytes. A tiny record must not keep the worker busy with those. */
 const MAX_LENGTH_PER_BYTE = 1024;
 const MAX_LENGTH_WITHOUT_BYTES = 128 * 1024;
 const MAX_PIECES = 4096;

@@ -29,8 +29,8 @@ class AvroSchema implements Schema {
   readonly #source: SchemaSource;
   readonly #type: Type;
   readonly #referenced: readonly string[];
-  readonly #flaw: string | undefined;
-  readonly #badName: string | undefined;
+  readonly #validationError: string | undefined;
+  readonly #confluentError: string | undefined;
   #valueType: ValueType | undefined;
 
   constructor(source: SchemaSource) {
@@ -39,26 +39,26 @@ class AvroSchema implements Schema {
     this.#source = source;
     this.#referenced = referenced.filter(isNamed).map(({ name }) => name);
     this.#type = parser.parse(source.text);
-    this.#flaw = parser.flaw;
-    this.#badName = parser.badName;
+    this.#validationError = parser.validationError;
+    this.#confluentError = parser.confluentError;
   }
 
   print(form: Form): string {
     if (form === 'resolved') return print(this.#type, [], 'stored');
-    const { text, flaw } = this.identify(form);
-    if (flaw !== undefined) throw new SchemaError(flaw);
+    const { text, validationError } = this.identify(form);
+    if (validationError !== undefined) throw new SchemaError(validationError);
     return text;
   }
 
   identify(form: Form): Identified {
-    if (this.#badName !== undefined) throw new SchemaError(this.#badName);
+    if (this.#confluentError !== undefined) throw new SchemaError(this.#confluentError);
     const text = print(this.#type, this.#referenced, form === 'normalized' ? form : 'stored');
     // This also keeps a text out of the registry that nobody could parse again.
     const again = new AvroSchema({ ...this.#source, text });
-    const flaw = this.#flaw ?? again.#flaw;
-    if (form !== 'normalized') return { text, identity: identityOf(this.#type), flaw };
+    const validationError = this.#validationError ?? again.#validationError;
+    if (form !== 'normalized') return { text, identity: identityOf(this.#type), validationError };
     const normalized = print(again.#type, this.#referenced, 'stored');
-    return { text: normalized, identity: identityOf(again.#type), flaw };
+    return { text: normalized, identity: identityOf(again.#type), validationError };
   }
 
   problemsReading(writer: this, roles: Roles) {

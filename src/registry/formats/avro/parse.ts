@@ -27,9 +27,9 @@ const JAVA_DOUBLE = /^[+-]?(NaN|Infinity|(\d+(\.\d*)?|\.\d+)([eE][+-]?\d+)?)$/;
 /** A text may use the types of the texts that the parser has read before. */
 export class Parser {
   /** The first bad name or default. Older registries accepted them, so their records exist. */
-  flaw: string | undefined;
+  validationError: string | undefined;
   /** The first of the bad names that Confluent's registry refuses in a lookup too. */
-  badName: string | undefined;
+  confluentError: string | undefined;
   readonly #defined = new Map<string, NamedType>();
   /** Types that are used before their definition ends. It then fills the same object. */
   readonly #awaited = new Map<string, NamedType>();
@@ -82,7 +82,11 @@ export class Parser {
     if (PRIMITIVES.includes(name)) throw new SchemaError(`${where} has the name of a primitive.`);
     const aliases = aliasesOf(json, where).map((alias) => fullName(alias, space));
     this.#checkNames([shortName(name)], where);
-    this.flaw ??= nameProblem([...name.split('.'), ...aliases.map(shortName)], ASCII_NAME, where);
+    this.validationError ??= nameProblem(
+      [...name.split('.'), ...aliases.map(shortName)],
+      ASCII_NAME,
+      where,
+    );
     const custom = without(json, kind === 'enum' ? [...TYPE_KEYS, 'default'] : TYPE_KEYS);
     const common = { name, custom, doc: textOf(json, 'doc'), aliases: [...new Set(aliases)] };
     if (kind === 'fixed') {
@@ -126,9 +130,10 @@ export class Parser {
     }
     const value = defaultOf(type, json.get('default'));
     const check = (): void => {
-      if (value === undefined || this.flaw !== undefined || this.#fits(type, value, 0)) return;
+      if (value === undefined || this.validationError !== undefined || this.#fits(type, value, 0))
+        return;
       const shown = printJson(value).slice(0, 60);
-      this.flaw = `${where} has the default ${shown}, which does not fit ${described(type)}.`;
+      this.validationError = `${where} has the default ${shown}, which does not fit ${described(type)}.`;
     };
     // Java checks twice. The first time, it takes a type that comes later for an empty record.
     check();
@@ -160,8 +165,8 @@ export class Parser {
   }
 
   #checkNames(names: readonly string[], where: string): void {
-    this.flaw ??= nameProblem(names, ASCII_NAME, where);
-    this.badName ??= nameProblem(names, UNICODE_NAME, where);
+    this.validationError ??= nameProblem(names, ASCII_NAME, where);
+    this.confluentError ??= nameProblem(names, UNICODE_NAME, where);
   }
 
   /** Like Java, it does not look at the symbol of an enum or at the size of a fixed. */

@@ -14,7 +14,7 @@ export function sample(type: Type, limits: SampleLimits): Json | undefined {
       return union(type, limits);
     case 'array':
     case 'map': {
-      const item = limits.hasRoom ? sample(type.of, limits) : undefined;
+      const item = limits.includesOptional ? sample(type.of, limits) : undefined;
       const items = item === undefined ? [] : [item];
       return type.kind === 'array' ? items : new Map(items.map((one) => ['key', one]));
     }
@@ -51,11 +51,11 @@ function record({ fields }: RecordType, limits: SampleLimits): Json | undefined 
 function union({ branches }: Union, limits: SampleLimits): Json | undefined {
   const others = branches.filter(({ kind }) => kind !== 'null');
   const isOptional = others.length < branches.length;
-  const hasRivals = others.filter(({ kind }) => kind === 'record').length > 1;
-  for (const branch of isOptional && !limits.hasRoom ? [] : others) {
+  const needsTypeName = others.filter(({ kind }) => kind === 'record').length > 1;
+  for (const branch of isOptional && !limits.includesOptional ? [] : others) {
     const value = sample(branch, limits);
     if (value === undefined) continue;
-    return hasRivals && branch.kind === 'record' ? new Map([[branch.name, value]]) : value;
+    return needsTypeName && branch.kind === 'record' ? new Map([[branch.name, value]]) : value;
   }
   return isOptional ? null : undefined;
 }

@@ -49,10 +49,10 @@ function draftOf(json: Json): number | undefined {
 export class Documents {
   readonly root: Json;
   /**
-   * Why Confluent's registry would refuse the schema, although its meaning is clear. That prevents
-   * only a registration, because other registries have such schemas and records that use them.
+   * Why Confluent's registry would refuse the schema, although its meaning is clear. It is not
+   * thrown at once, because other registries have such schemas and records that use them.
    */
-  objection: string | undefined;
+  confluentError: string | undefined;
   private readonly draft: number;
   private readonly byUri = new Map<string, Json>();
   private readonly byName = new Map<string, Json>();
@@ -66,13 +66,13 @@ export class Documents {
     this.root = parseSchemaJson(text);
     this.draft = draftOf(this.root) ?? 7;
     const { badId } = this.add(this.root, '');
-    if (this.draft >= 2019) this.addObjection(badId);
+    if (this.draft >= 2019) this.report(badId);
     const base = this.scopeOf(this.root)?.base ?? '';
     for (const { name, text } of references) {
       const root = parseSchemaJson(text, `The reference ${name}`);
-      if (!isUri(name)) this.addObjection(notUri('The name of the reference', name));
+      if (!isUri(name)) this.report(notUri('The name of the reference', name));
       if (this.draft < 2019 && !isObject(root))
-        this.addObjection(`The reference ${name} must be an object.`);
+        this.report(`The reference ${name} must be an object.`);
       const uri = this.draft < 2019 ? resolved(name, base) : name;
       this.add(root, limitedName(uri.replace(/#.*/s, '')));
       this.byName.set(name, root);
@@ -80,9 +80,9 @@ export class Documents {
     }
   }
 
-  /** Keeps only the first one. */
-  addObjection(objection: string | undefined): void {
-    this.objection ??= objection;
+  /** Keeps the first error in `confluentError`. */
+  report(error: string | undefined): void {
+    this.confluentError ??= error;
   }
 
   draftOf(json: Json): number {
@@ -93,12 +93,12 @@ export class Documents {
   target(ref: string, from: JsonObject): Json | undefined {
     const scope = this.scopeOf(from);
     if (scope === undefined) return undefined;
-    this.addObjection(isUri(ref) ? scope.document.badId : notUri('The $ref', ref));
+    this.report(isUri(ref) ? scope.document.badId : notUri('The $ref', ref));
     const found =
       this.draft < 2019 ? this.inOlderDrafts(ref, scope) : this.inNewerDrafts(ref, scope);
     if (found !== undefined && ref !== '') return found;
     if (DRAFT.test(ref.replace(/#.*/s, ''))) return ANY_SCHEMA;
-    this.addObjection(
+    this.report(
       `Confluent's registry would not find the $ref "${ref.slice(0, 200)}". Use a pointer from ` +
         'the root (#/definitions/A) with %2B for a +, or the exact name of a reference.',
     );
@@ -128,7 +128,7 @@ export class Documents {
   private inNewerDrafts(ref: string, scope: Scope): Json | undefined {
     const id = textAt(scope.document.root, '$id') ?? '';
     if (/#./.test(id) && ref.includes('#'))
-      this.addObjection('The $id of the root must be a URI without a fragment.');
+      this.report('The $id of the root must be a URI without a fragment.');
     const found = this.asSpecified(ref, scope, javaSteps);
     const { root = this.root } = this.scopeOf(found ?? null)?.document ?? {};
     const name = ref.replace(/#.*/s, '');

@@ -5,6 +5,7 @@ import { ANY_TYPE, type ValueType } from '../../../base/value-types';
 import {
   DataError,
   type Form,
+  type Identified,
   type Roles,
   type Schema,
   SchemaError,
@@ -33,9 +34,15 @@ class JsonSchema implements Schema {
   }
 
   print(form: Form): string {
-    const { json } = this.root();
-    if (this.documents.objection !== undefined) throw new SchemaError(this.documents.objection);
-    return printSchemaJson(rewritten(json, asStored, form === 'normalized'));
+    return printSchemaJson(rewritten(this.root().json, asStored, form === 'normalized'));
+  }
+
+  identify(form: Form): Identified {
+    // Printing loads the schema, which finds most of the errors.
+    const text = this.print(form);
+    const { confluentError } = this.documents;
+    if (confluentError !== undefined) throw new SchemaError(confluentError);
+    return { text, identity: text };
   }
 
   problemsReading(writer: this, roles: Roles) {

@@ -7,8 +7,8 @@ import { type Decimal, parseDecimal, printDecimal } from '../decimal';
 import { SchemaError } from '../format';
 import { isObject, type Json, JsonNumber, type JsonObject, printJson } from '../json';
 import { rewritten } from '../schema-json';
+import { dynamicRefError, keywordError } from './confluent-errors';
 import type { Documents } from './documents';
-import { objectionTo, objectionToDynamicRef } from './objections';
 import { Pattern } from './pattern';
 
 const TYPES = ['array', 'boolean', 'integer', 'null', 'number', 'object', 'string'] as const;
@@ -71,7 +71,7 @@ export function asStored(json: JsonNumber): Json {
   return number === undefined ? json : new JsonNumber(printDecimal(number));
 }
 
-/** The same text for values that are equal in Java, where 1 and 1.0 are not. */
+/** The same string for values that are equal in Java, where 1 and 1.0 are not. */
 export const comparedText = (json: Json): string => printJson(rewritten(json, asStored, true));
 
 /** The same text for equal values, such as 1 and 1.0. */
@@ -191,7 +191,7 @@ export function load(documents: Documents): Node {
   if (declared !== undefined) text(declared, '#/$schema');
   for (const [node, json, path] of open) {
     const { draft } = node;
-    documents.addObjection(objectionTo(json, draft, path));
+    documents.report(keywordError(json, draft, path));
     if (json.has('$ref')) {
       const ref = text(json.get('$ref') ?? null, `${path}/$ref`);
       const target = documents.target(ref, json);
@@ -226,7 +226,7 @@ export function load(documents: Documents): Node {
     // It says nothing beside one schema for all items.
     if (node.items && node.additionalItems?.json === false) delete node.additionalItems;
     if (draft < 2019) continue;
-    documents.addObjection(objectionToDynamicRef(documents, json, path));
+    documents.report(dynamicRefError(documents, json, path));
     // Confluent's registry takes these for `$defs`, so it checks them even if nothing uses them.
     const definitions = json === documents.root ? json.get('definitions') : undefined;
     if (isObject(definitions)) mapOf(schema)(definitions, '#/definitions');

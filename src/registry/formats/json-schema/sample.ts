@@ -30,13 +30,13 @@ const FORMATS = new Map([
 /** All these schemas apply to the same value. */
 type Parts = readonly Node[];
 
-/** `taken` has the canonical texts of values that the result should differ from. */
+/** `taken` has the canonical JSON of values that the result should differ from. */
 export function sample(parts: Parts, limits: SampleLimits, taken?: Set<string>): Json | undefined {
   return limits.inside(parts[0] ?? {}, () => {
     const isGood = (value: Json) => fits(parts, value) && !taken?.has(canonical(value));
-    // Null says least about the field, so it is the last choice while there is room.
+    // Null says least about the field, so it is the last choice while the sample is small.
     const isNullable = isGood(null);
-    if (isNullable && !limits.hasRoom) return null;
+    if (isNullable && !limits.includesOptional) return null;
     const tried: Json[] = [];
     for (const value of allCandidates(parts, limits)) {
       if (value !== null && isGood(value)) return value;
@@ -116,7 +116,7 @@ function* objects(parts: Parts, limits: SampleLimits): Generator<Json> {
   }
   const members: JsonObject = new Map();
   for (const name of names) {
-    if (!required.has(name) && !limits.hasRoom) continue;
+    if (!required.has(name) && !limits.includesOptional) continue;
     const own = parts.flatMap((part) => schemasOfMember(part, name));
     const value = sample(own, limits);
     if (value === undefined && required.has(name)) return;
@@ -139,7 +139,7 @@ function* arrays(parts: Parts, limits: SampleLimits): Generator<Json> {
   const contained = parts.flatMap(({ contains }) => contains ?? []);
   const least = Math.max(atLeast(parts, 'minItems'), atLeast(parts, 'minContains'));
   const tuple = Math.max(1, ...parts.map(({ prefixItems }) => prefixItems?.length ?? 0));
-  const length = Math.max(least, limits.hasRoom ? tuple : 0);
+  const length = Math.max(least, limits.includesOptional ? tuple : 0);
   const taken = parts.some(({ uniqueItems }) => uniqueItems) ? new Set<string>() : undefined;
   const items: Json[] = [];
   for (let index = 0; index < length; index++) {

@@ -57,7 +57,7 @@ function fileOf(text: string, namesWith: (file: File) => Names): File {
       registry ??= registryOf(namesWith(parseText(textOfDescriptor(proto))));
       return registry;
     };
-    return { ...parseText(textOfDescriptor(proto, lazyRegistry)), refusal: undefined };
+    return { ...parseText(textOfDescriptor(proto, lazyRegistry)), confluentError: undefined };
   } catch (error) {
     const reason = (error as Error).message.replace(/^At line.*?, the|\.$/g, '').trim();
     throw new SchemaError(`The schema is neither a .proto file nor a valid descriptor: ${reason}.`);
@@ -96,7 +96,7 @@ class ProtobufSchema implements Schema {
   }
 
   identify(form: Form): Identified {
-    if (this.file.refusal !== undefined) throw new SchemaError(this.file.refusal);
+    if (this.file.confluentError !== undefined) throw new SchemaError(this.file.confluentError);
     const text = this.print(form);
     return { text, identity: text };
   }

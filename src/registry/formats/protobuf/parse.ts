@@ -3,7 +3,8 @@
  * grammar: it accepts unknown options, names with hyphens, and fields with the same number.
  *
  * That registry parses with Square's Wire, which refuses some files that protoc accepts. This
- * parser reads those too, because descriptors and stored schemas need that, and sets `refusal`.
+ * parser reads those too, because descriptors and stored schemas need that. It only sets
+ * `confluentError`.
  */
 import { limitedName, SchemaError } from '../format';
 import { plainNumber, quote, unquote } from './literals';
@@ -120,9 +121,9 @@ class Parser {
   #statement(block: Block): void {
     const { kind } = block;
     if (this.#isInGroup && !/^(optional|required|repeated|map)$/.test(this.#token)) {
-      this.#note(REFUSED.group);
+      this.#report(REFUSED.group);
     }
-    if (kind === 'oneof' && this.#token === ';') this.#note(REFUSED.emptyStatement);
+    if (kind === 'oneof' && this.#token === ';') this.#report(REFUSED.emptyStatement);
     if (this.#skip(';')) return;
     const inner = INNER_KINDS[kind]?.find((word) => this.#skip(word));
     if (inner !== undefined) return void block.blocks.push(this.#block(inner));
@@ -151,12 +152,12 @@ class Parser {
   #checkTrailingComment(): void {
     BLOCK_COMMENT.lastIndex = this.#at + 1;
     if (!BLOCK_COMMENT.test(this.text) || this.text[BLOCK_COMMENT.lastIndex] === '\n') return;
-    this.#note(REFUSED.trailingComment, this.#at + 1);
+    this.#report(REFUSED.trailingComment, this.#at + 1);
   }
 
   #block(kind: Block['kind']): Block {
     if (kind === 'service') {
-      if (this.#services.has(this.#token)) this.#note(REFUSED.secondService);
+      if (this.#services.has(this.#token)) this.#report(REFUSED.secondService);
       this.#services.add(this.#token);
     }
     const name = kind === 'extend' ? this.#dottedName() : this.#take(/^\w[\w-]*$/, 'a name');
@@ -177,7 +178,7 @@ class Parser {
   #argument(name: string): Field {
     this.#expect('(');
     const field = { label: this.#any('stream'), type: this.#dottedName(), name };
-    if (SCALAR.test(field.type)) this.#note(REFUSED.scalarArgument);
+    if (SCALAR.test(field.type)) this.#report(REFUSED.scalarArgument);
     this.#expect(')');
     return { ...field, number: 0, options: [] };
   }
@@ -199,14 +200,14 @@ class Parser {
       this.#expect('>');
       return { label, keyType, type: valueType, ...this.#member() };
     }
-    if (type === 'map' || (type === 'group' && isProto3)) this.#note(REFUSED.keywordAsType);
+    if (type === 'map' || (type === 'group' && isProto3)) this.#report(REFUSED.keywordAsType);
     const member = this.#member();
     // Confluent's registry prints the default of bytes without its quotes, and parses the result.
     const value = type !== 'string' && optionOf(member.options, 'default');
     if (typeof value === 'string' && !/^"?[\w.-]+"?$/.test(value))
-      this.#note(REFUSED.quotedDefault);
+      this.#report(REFUSED.quotedDefault);
     if (type !== 'group' || isProto3) return { label, type, ...member };
-    if (this.#isInGroup || member.options.length > 0) this.#note(REFUSED.group);
+    if (this.#isInGroup || member.options.length > 0) this.#report(REFUSED.group);
     this.#isInGroup = true;
     const group = this.#body(newBlock('message', member.name));
     this.#isInGroup = false;
@@ -222,7 +223,7 @@ class Parser {
   #range(block: Block): Range {
     const start = this.#integer();
     if (!this.#skip('to')) return { start };
-    if (/^0x/i.test(this.#token)) this.#note(REFUSED.hex);
+    if (/^0x/i.test(this.#token)) this.#report(REFUSED.hex);
     return { start, end: this.#skip('max') ? maxOf(block) : this.#integer() };
   }
 
@@ -237,7 +238,7 @@ class Parser {
     let name = '';
     do {
       if (/\w\.$/.test(name)) {
-        this.#note(this.#token === '(' ? REFUSED.extensionAfterField : REFUSED.gapInName);
+        this.#report(this.#token === '(' ? REFUSED.extensionAfterField : REFUSED.gapInName);
       }
       const part = this.#skip('(')
         ? `(${this.#dottedName()}${this.#expect(')')}`
@@ -260,11 +261,11 @@ class Parser {
       }
       return list;
     }
-    if (this.#token === '<') this.#note(REFUSED.angleBrackets);
+    if (this.#token === '<') this.#report(REFUSED.angleBrackets);
     const opening = this.#any('{', '<');
     if (opening === '') {
       const sign = this.#sign();
-      if (this.#token.includes('+')) this.#note(REFUSED.plus);
+      if (this.#token.includes('+')) this.#report(REFUSED.plus);
       return sign + this.#take(WORD, 'a value');
     }
     const message = new Map<string, Value>();
@@ -280,9 +281,9 @@ class Parser {
     let key = this.#any('[');
     do key = limitedName(key + this.#dottedName() + this.#any('/'));
     while (key.endsWith('/'));
-    if (key.includes('/')) this.#note(REFUSED.typeUrl);
+    if (key.includes('/')) this.#report(REFUSED.typeUrl);
     if (key.startsWith('[')) key += this.#expect(']');
-    if (this.#token === '[') this.#note(REFUSED.listWithoutColon);
+    if (this.#token === '[') this.#report(REFUSED.listWithoutColon);
     if (!/^[[{<]/.test(this.#token)) this.#expect(':');
     return key;
   }
@@ -296,12 +297,12 @@ class Parser {
 
   /** A minus sign is a token of its own only if a gap follows it. */
   #sign(): string {
-    if (this.#token === '-') this.#note(REFUSED.gapInNumber);
+    if (this.#token === '-') this.#report(REFUSED.gapInNumber);
     return this.#any('-');
   }
 
   #integer(): number {
-    if (/^-0x/i.test(this.#token)) this.#note(REFUSED.hex);
+    if (/^-0x/i.test(this.#token)) this.#report(REFUSED.hex);
     const number = Number(this.#sign() + plainNumber(this.#token));
     if (!(number <= MAX_INT32 && number >= -MAX_INT32 - 1)) this.#fail('an integer of 32 bits');
     this.#take(/^-?(\d+|0x[\da-f]+)$/i, 'an integer');
@@ -316,7 +317,7 @@ class Parser {
   #dottedName(): string {
     let name = limitedName(this.#take(WORD, 'a name'));
     while (this.#token.startsWith('.') || (name.endsWith('.') && WORD.test(this.#token))) {
-      this.#note(REFUSED.gapInName);
+      this.#report(REFUSED.gapInName);
       name = limitedName(name + this.#next());
     }
     return name;
@@ -353,12 +354,12 @@ class Parser {
 
   #checkGap(gap: string): void {
     const isLast = this.#at + gap.length === this.text.length;
-    if (isLast && (gap === '//' || gap === '// ')) this.#note(REFUSED.emptyComment);
+    if (isLast && (gap === '//' || gap === '// ')) this.#report(REFUSED.emptyComment);
     const index = gap.startsWith('/') ? -1 : gap.search(/[^ \t\r\n]/);
     if (index === -1) return;
     const code = gap.charCodeAt(index).toString(16).toUpperCase().padStart(4, '0');
     const other = `the character U+${code}. Replace it with a space`;
-    this.#note(code === 'FEFF' ? REFUSED.byteOrderMark : other, this.#at + index);
+    this.#report(code === 'FEFF' ? REFUSED.byteOrderMark : other, this.#at + index);
   }
 
   /** Takes the token if it is among these. Otherwise returns an empty string. */
@@ -378,9 +379,9 @@ class Parser {
     return pattern.test(this.#token) ? this.#next() : this.#fail(expected);
   }
 
-  /** Keeps the first reason. `what` ends a sentence, and says in another how to fix the file. */
-  #note(what: string, at = this.#at): void {
-    this.#file.refusal ??= `At ${this.#place(at)}, Confluent's parser does not accept ${what}.`;
+  /** Keeps the first error. `what` has the form of the values in `REFUSED`. */
+  #report(what: string, at = this.#at): void {
+    this.#file.confluentError ??= `At ${this.#place(at)}, Confluent's parser does not accept ${what}.`;
   }
 
   #place(at: number): string {

@@ -42,7 +42,7 @@ function membersOf(
   for (const field of fields) {
     // The short form of a wrapper is its only field.
     const isRequired = field.presence === Presence.LEGACY_REQUIRED || SHORT_FORMS.has(typeName);
-    if (filled.has(field.oneof ?? field) || !(isRequired || limits.hasRoom)) continue;
+    if (filled.has(field.oneof ?? field) || !(isRequired || limits.includesOptional)) continue;
     limits.count(1);
     const value = sample(field.message ?? field.enum ?? field.scalar, limits);
     if (value === undefined && isRequired) return undefined;

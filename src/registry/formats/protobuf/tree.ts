@@ -50,8 +50,8 @@ export interface File extends Block {
   syntax: string;
   /** The modifier is `public`, `weak` or empty. */
   readonly imports: { readonly modifier: string; readonly path: string }[];
-  /** Why Confluent's registry would refuse the text, although ottla can read it. */
-  refusal?: string | undefined;
+  /** Why Confluent's registry would refuse the file, although ottla can read it. */
+  confluentError?: string | undefined;
 }
 
 export const MAX_FIELD_NUMBER = 2 ** 29 - 1;

@@ -8,8 +8,8 @@ import { isUri, notUri } from './uri';
 
 const COUNT = /^(max|min)(Length|Items|Properties)$/;
 
-/** A sentence about the first such keyword of a schema. It does not look into subschemas. */
-export function objectionTo(json: JsonObject, draft: number, path: string): string | undefined {
+/** The error message for the first such keyword of a schema. It does not look into subschemas. */
+export function keywordError(json: JsonObject, draft: number, path: string): string | undefined {
   const id = json.get(draft === 4 ? 'id' : '$id');
   if (typeof id === 'string' && !isUri(id)) return notUri('The id', id);
   if (draft < 2019 && json.has('$ref')) return undefined;
@@ -43,8 +43,8 @@ function expectedAt(key: string, value: Json, draft: number): string | undefined
   return 'an integer up to 2147483647, without a fraction or an exponent';
 }
 
-/** Confluent's registry puts the target in the place of a `$dynamicRef`, so that must end. */
-export function objectionToDynamicRef(documents: Documents, json: JsonObject, path: string) {
+/** Confluent's registry inlines the target of a `$dynamicRef`, so it cannot be recursive. */
+export function dynamicRefError(documents: Documents, json: JsonObject, path: string) {
   const ref = json.get('$dynamicRef');
   if (typeof ref !== 'string') return undefined;
   const target = documents.target(ref, json);
