@@ -62,7 +62,8 @@ export class Passwords {
       if (hasMatched()) return true;
       // Once the right password is known, its digest also tells that another one is wrong.
       if (this.#matched.has(credential)) continue;
-      const id = digestOf(credential, password).toString('base64');
+      // Users with the same password and salt have the same digest.
+      const id = `${digestOf(credential, password).toString('base64')} ${user}`;
       const match = () => this.#match(scram, credential, password);
       if (!(await this.#queue.add(id, attempt, match))) return undefined;
     }
