@@ -45,7 +45,7 @@ async function testBeside(address) {
 }
 
 async function main() {
-  // A developer's own data and broker stay untouched. They are in the way of the tests just as well.
+  // A developer's own data and broker stay untouched. The tests must pass beside those too.
   const data = existsSync(DEFAULT_DATA) ? mkdtempSync(join(tmpdir(), 'ottla-data-')) : DEFAULT_DATA;
   const hasPorts = (await Promise.all(DEFAULT_PORTS.map(isFree))).every(Boolean);
   const options = [

@@ -2,7 +2,7 @@
 
 const PIECE_BYTES = 64 * 1024;
 
-/** Each run of up to `overlapBytes` bytes is whole in at least one piece. */
+/** Whether `test` accepts a piece. Pieces overlap, so a match of up to `overlapBytes` is found. */
 export function somePiece(
   bytes: Buffer,
   overlapBytes: number,

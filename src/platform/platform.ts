@@ -399,7 +399,7 @@ export interface Requester {
 /** A function without side effects. Input and output must be structured-cloneable. */
 export interface OffloadTask<Input, Output> {
   readonly name: string;
-  /** Nobody should wait behind such a task, so these tasks have threads of their own. */
+  /** Such a task has its own threads, so that the tasks of Kafka's clients do not wait for it. */
   readonly isSlow?: boolean;
   readonly work: (input: Input) => Output;
 }

@@ -110,11 +110,11 @@ export class WorkerProcess {
     this.#exited.resolve();
   }
 
-  #fail(ofStart: Error, ofTask: Error): void {
+  #fail(startError: Error, taskError: Error): void {
     this.#isAlive = false;
     this.#memoryTimer?.cancel();
-    this.#started.reject(ofStart);
-    this.#task?.reject(ofTask);
+    this.#started.reject(startError);
+    this.#task?.reject(taskError);
   }
 
   /** V8's own limit does not count buffers, and it notices a huge string only afterwards. */

@@ -96,7 +96,7 @@ export class StorageContext {
     const brokerTimeOf = this.brokerTimeIn(log);
     if (shift === undefined || !forgivesOldTimestamps) return brokerTimeOf;
     return (offset, timestamp, modifiedAt) => {
-      // A restart or a restore makes `modifiedAt` too late. The shift knows only of its jumps.
+      // A log does not store the time of an append, so this takes the better of two upper bounds.
       const appendedAt = Math.min(modifiedAt, shift.latestAppendTimeOf(log, offset));
       // A record from the future must stay as long as it does in Kafka.
       return Math.max(appendedAt, brokerTimeOf(offset, timestamp));

@@ -44,11 +44,11 @@ interface Value {
 type TextPattern = Pick<RegExp, 'test'>;
 
 const MAX_MARKS = 200;
-/** For each byte of a record, a RegExp can take one step for each of its own letters. */
+/** A RegExp can take this many steps for each byte, so it gets only the start of a long search. */
 const MAX_REGEXP_LETTERS = 16;
 /** A value can have many megabytes, so it is put into lower case in pieces of this length. */
 const FOLDED_CHARACTERS = 32 * 1024;
-/** In UTF-8, of any form of a letter. The upper case of one letter can be three letters. */
+/** The most UTF-8 bytes that one letter can match, because its upper case can be three letters. */
 const MAX_LETTER_BYTES = 9;
 const NULL: Value = { encoding: 'json', text: 'null', at: 0 };
 

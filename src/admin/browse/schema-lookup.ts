@@ -19,7 +19,7 @@ export class SchemaLookup {
   /** Why the registry did not answer. Each further request could take as long to fail. */
   #outage: NoSchema | undefined;
   #forgetAtMs = 0;
-  /** Of the schemas that were put into `#topics` since it was empty. */
+  /** The total length of the schemas that were added to `#topics` since it was cleared. */
   #length = 0;
 
   constructor(

@@ -147,7 +147,7 @@ const reset: AdminCommand<ResetArgs> = {
   describe: 'show new offsets for a group, and commit them with --execute',
   options: {
     to: { ...text(POSITIONS), demandOption: true },
-    topic: texts('name or name:0,1 for some partitions; can be repeated (all of the group)'),
+    topic: texts("name or name:0,1 for some partitions; can be repeated (the group's topics)"),
     execute: flag('commit the offsets'),
     share: flag('if the group does not exist yet, make it a share group'),
   },

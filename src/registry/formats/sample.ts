@@ -25,7 +25,7 @@ export class SampleLimits {
   count(size: number): number {
     this.#size += Math.max(size, 0);
     if (this.#size <= MAX_SIZE) return size;
-    throw new DataError('The schema requires too much for a sample.');
+    throw new DataError('A sample of this schema would be too large.');
   }
 
   /** Undefined for a type inside itself. The caller then leaves the value out, if it may. */

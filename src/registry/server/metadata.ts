@@ -65,7 +65,7 @@ export function comparable({ tags = {}, properties = {}, sensitive = [] }: Metad
   return JSON.stringify([sortedEntries(tags), others, sensitive]);
 }
 
-/** Decides what `comparable` leaves out. Either side may lack `confluent:version`. */
+/** Compares what `comparable` ignores. Either side may lack `confluent:version`. */
 export function fitsVersion(
   wanted: Metadata | undefined,
   stored: { readonly metadata?: Metadata | undefined; readonly version: number },
@@ -75,6 +75,6 @@ export function fitsVersion(
   return kept !== undefined || (wanted === undefined) === (stored.metadata === undefined);
 }
 
-/** An object itself lists keys such as "10" first, whatever their order was. */
+/** JavaScript lists keys such as "10" first, so an object cannot keep its keys sorted. */
 const sortedEntries = <Value>(object: Readonly<Record<string, Value>>): [string, Value][] =>
   Object.entries(object).sort(([a], [b]) => (a < b ? -1 : 1));

@@ -71,7 +71,7 @@ export async function checkTopic(client: ClusterClient, topic: string, log: Logg
 }
 
 /**
- * A broker that was frozen or cut off can take itself for the leader while its successor accepts
+ * A broker that was frozen or cut off can still act as the leader while its successor accepts
  * records. That successor is a replica, so this asks the running replicas until `confirmations` of
  * them, or all, know no newer leader. Without the topic, it asks all brokers. Rejects with a
  * retriable error if too few confirm.

@@ -15,7 +15,7 @@ export function parseDuration(duration: unknown): number {
   const ms = typeof duration === 'string' ? millisecondsOf(duration) : duration;
   if (typeof ms === 'number' && ms >= 0 && ms <= MAX_DURATION_MS) return Math.round(ms);
   throw new ArgumentError(
-    `${inspect(duration)} is not a duration: use a number of milliseconds, or a text ` +
+    `${inspect(duration)} is not a duration: use a number of milliseconds, or a string ` +
       "such as '90s', '1h 30m' or '8d'. Time only moves forward, by at most 1000 years.",
   );
 }

@@ -141,7 +141,7 @@ export function ResetForm({ group, onClose }: { group: Group; onClose: () => voi
         <Field label="Topic">
           <input
             list={topicsId}
-            placeholder="all of the group"
+            placeholder="the group's topics"
             spellcheck={false}
             value={topic}
             onInput={(event) => setTopic(event.currentTarget.value.trim())}

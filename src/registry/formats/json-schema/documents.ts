@@ -16,9 +16,9 @@ interface Document {
   readonly root: Json;
   /** 4, 6, 7, 2019 or 2020. */
   readonly draft: number;
-  /** By their ids as they were written. */
+  /** The subschemas by their `$id`, which is not resolved against a base. */
   readonly ids: Map<string, Json>;
-  /** Confluent's registry notices this only when it looks for an id in the document. */
+  /** The error for the first invalid id. Confluent's registry reports it only if it needs an id. */
   badId?: string;
 }
 

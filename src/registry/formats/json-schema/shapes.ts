@@ -20,7 +20,7 @@ export interface Shape {
   readonly node: Node;
   /** Of a combination, each one once, by a text that is the same for equal branches. */
   readonly branches?: ReadonlyMap<string, Shape>;
-  /** Of the branches, with those that are repeated. */
+  /** The number of branches, including duplicates. */
   readonly count?: number;
   /** An `allOf` that stands for keywords of several kinds. */
   readonly isImplied?: boolean;
@@ -178,7 +178,7 @@ function asCompared(node: Node): Node {
 
 const values = new WeakMap<Shape, Set<string>>();
 
-/** Of an `enum` or a `const`. A branch can be compared with many others, so they are cached. */
+/** The values of an `enum` or a `const`. They are cached, because many comparisons need them. */
 export function valuesOf(shape: Shape): Set<string> {
   const json = written(shape.node, shape.kind) ?? null;
   const all = shape.kind === 'enum' && Array.isArray(json) ? json : [json];

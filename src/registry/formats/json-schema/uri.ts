@@ -20,7 +20,7 @@ export function isUri(uri: string): boolean {
   return !/[[\]]/.test(authority.replace(/(?<=[/@])\[[\da-f:.]+\](:\d*)?$/i, '') + path);
 }
 
-/** The sentence for a `uri` that `isUri` refuses. `what` starts it. */
+/** The error message for a `uri` that `isUri` refuses. It starts with `what`. */
 export const notUri = (what: string, uri: string): string =>
   `${what} ${JSON.stringify(uri.slice(0, 200))} is not a valid URI. ` +
   'Escape characters such as a space or < with %.';
