@@ -28,7 +28,7 @@ export class Bodies {
 
   /**
    * Reads the body and passes it to `work`. It counts until `work` has ended, even if the client
-   * has left. Rejects with status 413 if it has more than `maxBytes`, and 429 if the memory is full.
+   * has left. Rejects with status 413 if it has more than `maxBytes`, and 429 if it does not fit.
    */
   async use<Result>(
     response: ServerResponse,
@@ -45,7 +45,7 @@ export class Bodies {
       }
       if (length <= MAX_SMALL_BYTES) return;
       const limit = Math.max(MAX_TOTAL_BYTES, maxBytes);
-      // A client's other bodies count twice, so it gets at most half of the memory that others leave.
+      // A client's other bodies count twice, so it gets at most half of what others leave.
       const ownBytes = () => (this.#bytesByClient.get(client) ?? 0) - arrived;
       this.#freeMemory(() => this.#totalBytes + ownBytes() + length - arrived <= limit);
     };

@@ -133,7 +133,8 @@ export class Parser {
       if (value === undefined || this.validationError !== undefined || this.#fits(type, value, 0))
         return;
       const shown = printJson(value).slice(0, 60);
-      this.validationError = `${where} has the default ${shown}, which does not fit ${described(type)}.`;
+      const problem = `has the default ${shown}, which does not fit ${described(type)}`;
+      this.validationError = `${where} ${problem}.`;
     };
     // Java checks twice. The first time, it takes a type that comes later for an empty record.
     check();

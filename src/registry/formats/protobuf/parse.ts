@@ -381,7 +381,8 @@ class Parser {
 
   /** Keeps the first error. `what` has the form of the values in `REFUSED`. */
   #report(what: string, at = this.#at): void {
-    this.#file.confluentError ??= `At ${this.#place(at)}, Confluent's parser does not accept ${what}.`;
+    const problem = `Confluent's parser does not accept ${what}`;
+    this.#file.confluentError ??= `At ${this.#place(at)}, ${problem}.`;
   }
 
   #place(at: number): string {
