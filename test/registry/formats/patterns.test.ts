@@ -4,7 +4,9 @@ import { Pattern } from '../../../src/registry/formats/json-schema/pattern';
 
 const words = (text: string) => text.trim().split(/\s+/);
 const register = (schema: object) =>
-  parseJsonSchema({ type: 'JSON', text: JSON.stringify(schema), references: [] }).identify('stored');
+  parseJsonSchema({ type: 'JSON', text: JSON.stringify(schema), references: [] }).identify(
+    'stored',
+  );
 
 test.each(
   words(String.raw`

@@ -170,6 +170,6 @@ describe('a sample of JSON Schema', () => {
     { type: 'array', minItems: 1e12 },
     { type: 'object', minProperties: 1e12 },
   ])('is empty for %j', (schema) => {
-    expect(JOBS.sample(sourceOf('JSON', schema), undefined).problem).toContain('too much');
+    expect(JOBS.sample(sourceOf('JSON', schema), undefined).problem).toContain('too large');
   });
 });
