@@ -64,8 +64,8 @@ describe('a sample of Avro', () => {
 
   test.each([
     ['no finite value', record('R', { self: 'R' })],
-    ['too much', doubling(40, (type) => type)],
-    ['too much', fixed(2 ** 30)],
+    ['too large', doubling(40, (type) => type)],
+    ['too large', fixed(2 ** 30)],
   ])('is empty if the schema has %s', (problem, schema) => {
     expect(JOBS.sample(sourceOf('AVRO', schema), undefined)).toEqual({
       json: '',
