@@ -80,6 +80,8 @@ export interface Version extends SchemaBody {
   readonly subject: string;
   readonly version: number;
   readonly id: number;
+  /** Confluent's `tags`, `properties` and `sensitive`. */
+  readonly metadata?: object | undefined;
 }
 
 /** The way through a Buffer replaces half characters, for which `encodeURIComponent` throws. */

@@ -1,4 +1,5 @@
 /** `ottla schemas`, and `produce` and `consume` with a schema registry, without yargs. */
+
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { Readable } from 'node:stream';
@@ -9,6 +10,7 @@ import { PRODUCE } from '../../src/cli/admin/produce';
 import type { RegistryArgs } from '../../src/cli/admin/registry';
 import { runAdmin } from '../../src/cli/admin/run';
 import { SCHEMAS } from '../../src/cli/admin/schemas';
+import { register } from '../console/schemas-support';
 import { Workplace } from './command';
 
 const place = new Workplace();
@@ -94,6 +96,14 @@ test('schemas are registered with references, listed and described', async () =>
     /bill +1 +4 +PROTOBUF +BACKWARD\n.*money.proto +a\/money +1\n.*\n {2}Money sum = 1;/s,
   );
   expect(await run(SCHEMAS.describe, { subject: 'bil' })).toMatchObject(failure(1, /bil/));
+});
+
+test('describe shows the metadata of a version', async () => {
+  const metadata = { properties: { owner: 'alice' } };
+  await register(broker, 'owned', '"string"', { metadata });
+  expect((await run(SCHEMAS.describe, { subject: 'owned' })).output).toContain(
+    'Metadata: {"properties":{"owner":"alice"}}',
+  );
 });
 
 test('an incompatible change fails with the field and the version', async () => {

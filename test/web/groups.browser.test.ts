@@ -147,7 +147,7 @@ describeInBrowser('the view Groups', () => {
 
     await page.getByRole('button', { name: 'Reset offsets' }).click();
     await page.getByLabel('Topic', { exact: true }).fill('orders');
-    await page.getByText('Sets the first offset in 3 partitions.').waitFor();
+    await page.getByText('Commits an offset in 3 partitions that had none.').waitFor();
     await page.getByText('Kafka accepts a reset only while it has none').waitFor();
     expect(await page.getByRole('button', { name: 'Commit the new offsets' }).isDisabled()).toBe(
       true,
@@ -165,7 +165,7 @@ describeInBrowser('the view Groups', () => {
     await page.getByLabel('Move to').selectOption('relative');
     await page.getByText('A shift does not move the 2 partitions without an offset.').waitFor();
     await page.getByLabel('Move to').selectOption('latest');
-    await page.getByText('Sets the first offset in 2 partitions.').waitFor();
+    await page.getByText('Commits an offset in 2 partitions that had none.').waitFor();
     await screenshots(page, 'group-reset-latest');
     await page.getByRole('button', { name: 'Commit the new offsets' }).click();
     await page.getByText('Moved 3 partitions.').waitFor();

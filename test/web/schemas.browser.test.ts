@@ -166,6 +166,33 @@ describeInBrowser('the console with a schema registry', () => {
     await screenshots(page, 'schemas-sample-text');
   });
 
+  test('suggests a command with plain text only for a topic without a subject', async () => {
+    const topics = ['orders', 'keyed', 'plain'];
+    await using broker = await startBroker({ console: true, registry: true, topics });
+    await register(broker, 'orders-value', MONEY);
+    await register(broker, 'keyed-key', '"string"');
+    const page = await openPage(broker.consoleUrl, '#/messages?topic=plain');
+    for (const topic of ['orders', 'keyed']) {
+      await page.evaluate('location.hash = "#/messages?topic=plain"');
+      await page.getByText('ottla produce plain').waitFor();
+      await page.evaluate(`location.hash = "#/messages?topic=${topic}"`);
+      await page.getByText(`The topic ${topic} has a schema`).waitFor();
+      expect(await page.getByText('ottla produce').count()).toBe(0);
+    }
+  });
+
+  test('shows the metadata of a version, and a change of it', async () => {
+    await using broker = await startBroker({ console: true, registry: true });
+    for (const owner of ['alice', 'bob']) {
+      await register(broker, 'money', MONEY, { metadata: { properties: { owner } } });
+    }
+    const page = await openPage(broker.consoleUrl, '#/schemas?subject=money');
+    await page.getByText('"bob"').waitFor();
+    await tab(page, 'Changes');
+    await page.locator('del').getByText('"alice"').waitFor();
+    await page.locator('ins').getByText('"bob"').waitFor();
+  });
+
   test('lists, compares and checks the schemas of an external registry, also if it is read-only', async () => {
     await using other = await startBroker({ registry: true });
     await registerAll(other);

@@ -57,12 +57,13 @@ const describe: AdminCommand<RegistryArgs & { subject: string; number?: string }
     const wanted = number === 'latest' ? undefined : optionalNumber('the version', number, 1);
     const found = await client.version(subject, wanted ?? 'latest');
     const { type } = await client.sourceOf(found);
-    const { version, id, schema, references = [] } = found;
+    const { version, id, schema, references = [], metadata } = found;
     const row = { subject, version, id, type, compatibility: await levelOf(client, subject) };
     await print(
-      { ...row, references, schema },
+      { ...row, references, metadata, schema },
       table([row], ['subject', 'version', 'id', 'type', 'compatibility']),
       references.length > 0 ? table(references, ['name', 'subject', 'version']) : '',
+      metadata ? `Metadata: ${cell(JSON.stringify(metadata))}` : '',
       schema.trimEnd().replace(/[^\n]+/g, cell),
     );
   },

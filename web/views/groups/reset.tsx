@@ -195,7 +195,7 @@ function effectOf(moves: readonly Move[]): string {
   const sentences = [
     sentence('back', -1n, 'reads their records again'),
     sentence('forward', 1n, 'skips their records'),
-    added > 0 && `Sets the first offset in ${plural(added, 'partition')}.`,
+    added > 0 && `Commits an offset in ${plural(added, 'partition')} that had none.`,
   ];
   return sentences.filter(Boolean).join(' ') || 'Nothing would move: the group is already there.';
 }

@@ -3,6 +3,7 @@ import { useState } from 'preact/hooks';
 import { formatBytes, formatNumber, plural, visible } from '../../lib/format';
 import { isUnanswered, windowWidth } from '../../lib/hooks';
 import { info } from '../../lib/info';
+import { useRegistry } from '../../lib/registry';
 import { href, hrefWith, type Params, param, queryOf, setParams } from '../../lib/route';
 import {
   Button,
@@ -301,17 +302,28 @@ function Nothing({ feed }: { feed: Feed }) {
         address:
       </p>
       <Code text={info().bootstrapServers} label="Copy the address" />
-      <p>Or write one from a terminal:</p>
-      <Code
-        text={`npx ${ottlaCommand(['produce', onlyTopicOf([]) ?? 'orders', '{"id":1}'])}`}
-        label="Copy the command"
-      />
+      <FirstCommand topic={onlyTopicOf([]) ?? 'orders'} />
       <IfWritable>
         <Button icon="plus" onClick={openPane('produce')}>
           Write a record here
         </Button>
       </IfWritable>
     </Empty>
+  );
+}
+
+/** Plain text can crash the consumers of a topic that has a subject. */
+function FirstCommand({ topic }: { topic: string }) {
+  const subjects = useRegistry('subjects').data;
+  if (info().hasRegistry && subjects === undefined) return null;
+  if (subjects?.includes(`${topic}-key`) || subjects?.includes(`${topic}-value`)) {
+    return <p>The topic {visible(topic)} has a schema, so use a serializer for it.</p>;
+  }
+  return (
+    <>
+      <p>Or write one from a terminal:</p>
+      <Code text={`npx ${ottlaCommand(['produce', topic, '{"id":1}'])}`} label="Copy the command" />
+    </>
   );
 }
 

@@ -109,7 +109,7 @@ const REFERENCE_COLUMNS: Column<NonNullable<Version['references']>[number]>[] = 
   { title: 'Version', width: 76, isNumber: true, cell: ({ version }) => version },
 ];
 
-function Schema({ found: { schema, references = [] } }: { found: Version }) {
+function Schema({ found: { schema, references = [], metadata } }: { found: Version }) {
   const text = useMemo(() => `${linesOf(schema).join('\n')}\n`, [schema]);
   return (
     <>
@@ -122,6 +122,11 @@ function Schema({ found: { schema, references = [] } }: { found: Version }) {
             keyOf={({ name }) => name}
             maxRows={6}
           />
+        </Section>
+      )}
+      {metadata && (
+        <Section title="Metadata">
+          <Source schema={JSON.stringify(metadata)} />
         </Section>
       )}
       <Section title="Text" actions={<CopyButton text={text} label="Copy the schema" />}>

@@ -52,11 +52,12 @@ export function Source({ schema }: { schema: string }) {
   return <Lines lines={lines} />;
 }
 
-type Text = Pick<Version, 'schema' | 'references'>;
+type Text = Pick<Version, 'schema' | 'references' | 'metadata'>;
 
-/** Two versions can differ only in their references, so these are lines too. */
-const withReferences = ({ schema, references = [] }: Text): string[] => [
+/** Two versions can differ only in their references or metadata, so these are lines too. */
+const withReferences = ({ schema, references = [], metadata }: Text): string[] => [
   ...references.map(({ name, subject, version }) => `// ${name} is ${subject}, version ${version}`),
+  ...(metadata ? [`// metadata: ${JSON.stringify(metadata)}`] : []),
   ...linesOf(schema),
 ];
 
