@@ -62,11 +62,12 @@ final class BrokerProcess {
         if (command == null) {
             var cache = new Cache(BrokerProcess::setting);
             // Verifying the files takes about as long as finding Node.js, so both run at once.
-            var files = new FutureTask<>(cache::ottla);
-            new Thread(files, "ottla-cache").start();
-            String node = new NodeJs(BrokerProcess::setting, cache).find();
+            var node = new FutureTask<>(() -> new NodeJs(BrokerProcess::setting, cache).find());
+            new Thread(node, "ottla-node").start();
+            // An unusable cache also fails the download of Node.js, so its error comes first.
+            var files = cache.ottla();
             try {
-                command = List.of(node, files.get().resolve("dist/ottla.js").toString(), "start", "--test");
+                command = List.of(node.get(), files.resolve("dist/ottla.js").toString(), "start", "--test");
             } catch (ExecutionException error) {
                 throw new IOException(error.getCause().getMessage(), error.getCause());
             } catch (InterruptedException error) {

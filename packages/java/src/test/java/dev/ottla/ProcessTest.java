@@ -7,7 +7,9 @@ import java.net.*;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.*;
+import org.junit.jupiter.api.condition.*;
 import org.junit.jupiter.api.function.Executable;
+import org.junit.jupiter.api.io.TempDir;
 
 @Timeout(value = 120, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 class ProcessTest {
@@ -43,6 +45,19 @@ class ProcessTest {
         } finally {
             jvm.destroyForcibly();
         }
+    }
+
+    @Test
+    @DisabledOnOs(OS.WINDOWS)
+    void anUnsafeCacheIsNotReportedAsAMissingNodeJs(@TempDir Path cache) throws Exception {
+        assertTrue(cache.toFile().setWritable(true, false));
+        String java = Path.of(System.getProperty("java.home"), "bin", "java").toString();
+        var builder = new ProcessBuilder(java, "-Dottla.cache=" + cache, "-cp", System.getProperty("java.class.path"), getClass().getName());
+        builder.environment().clear();
+        var jvm = builder.redirectErrorStream(true).start();
+        jvm.getOutputStream().close();
+        String output = new String(jvm.getInputStream().readAllBytes());
+        assertTrue(output.contains("ottla cannot start. It has no usable cache."), output);
     }
 
     @Test
