@@ -53,6 +53,12 @@ test.each([
   expect(() => register({ pattern })).toThrow(message);
 });
 
+test('the error for a pattern says where the problem is, and ends with the fix', () => {
+  expect(() => register({ pattern: '^[[a]' })).toThrow(
+    'but at the end of "^[[a]", a class is not closed. Inside one, write [ as \\[.',
+  );
+});
+
 test('a search that would fill the memory ends with an error that names the pattern', () => {
   expect(() => new Pattern('(?:){2147483647}').isFoundIn('a')).toThrow(
     'The pattern (?:){2147483647} cannot be used: it needs too much work for 1 characters.',

@@ -118,7 +118,7 @@ class Parser {
 
   #fail(problem: string): never {
     const before = this.#text.slice(Math.max(0, this.#at - 20), this.#at);
-    throw new SchemaError(`${problem}, at the end of "${before}"`);
+    throw new SchemaError(`at the end of "${before}", ${problem}`);
   }
 
   /** Empty at the end. With the flag `x`, it skips white space and comments. */
