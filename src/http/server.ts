@@ -28,8 +28,9 @@ const SHARE_OF_DESCRIPTORS = 1 / 8;
 /** These limit how long a client may take to send its request. A route may take longer. */
 const TIMEOUTS = { headersTimeout: 60_000, requestTimeout: 300_000 };
 const MAX_HELD_BYTES = 64 * 1024 * 1024;
-/** Node's limit of 16 KiB admits thousands of tiny headers, which take far more memory. */
+/** Node's limit of 16 KiB admits thousands of tiny ones, which take far more memory. */
 const MAX_HEADERS = 100;
+const MAX_PARAMETERS = 100;
 
 export interface HttpServerOptions {
   readonly host: string;
@@ -102,7 +103,10 @@ export async function startHttpServer(options: HttpServerOptions): Promise<Liste
   };
 }
 
-function checkHeaders({ rawHeaders, headers, httpVersion }: http.IncomingMessage): void {
+function checkHead({ url = '', rawHeaders, headers, httpVersion }: http.IncomingMessage): void {
+  if (url.split('&', MAX_PARAMETERS + 1).length > MAX_PARAMETERS) {
+    throw new HttpError(414, `Send at most ${MAX_PARAMETERS} query parameters.`);
+  }
   if (rawHeaders.length > 2 * MAX_HEADERS) {
     throw new HttpError(431, `Send at most ${MAX_HEADERS} headers.`);
   }
@@ -128,7 +132,7 @@ async function respond(
 ): Promise<HttpResponse> {
   const { req: request } = response;
   const { headers, socket } = request;
-  checkHeaders(request);
+  checkHead(request);
   if (mount === undefined) throw new HttpError(404, `There is no ${path}.`);
   for (const guard of mount.guards) guard(headers);
   const method = request.method === 'HEAD' ? 'GET' : (request.method as Route['method']);

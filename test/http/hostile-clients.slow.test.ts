@@ -261,6 +261,8 @@ test('a client is asked for its body only if a route takes it', async () => {
 test.each([
   ['100 headers', head('GET /small', 'a:\r\n'.repeat(99)), ['200']],
   ['101 headers', head('GET /small', 'a:\r\n'.repeat(100)), ['431']],
+  ['100 parameters', head(`GET /small?a${'&a'.repeat(99)}`), ['200']],
+  ['101 parameters', head(`GET /small?a${'&a'.repeat(100)}`), ['414']],
   ['3,000 headers', head('GET /small', 'a:\r\n'.repeat(3000)), ['431']],
   ['no Host', 'GET /small HTTP/1.1\r\n\r\n', ['400']],
   ['something else than HTTP', 'hello\r\n\r\n', ['400']],

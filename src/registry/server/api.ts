@@ -10,15 +10,18 @@ import { WorkerLostError } from '../../platform/worker-lost-error';
 import { SchemaError } from '../formats/format';
 import { SchemaWork } from '../schema-work';
 import { refusal, withoutDetails } from './errors';
+import { memoryOf } from './memory';
 import { Registrations } from './registrations';
 import { bodyOf } from './requests';
 import { responseOf } from './responses';
 import { ROUTES } from './routes';
-import { Schemas } from './schemas';
+import { type Reserve, Schemas } from './schemas';
 import { Store } from './store';
 import { deleteAll } from './subjects';
 
-const MAX_REQUESTS = 2000;
+/** The memory that a request counts with, apart from its body and its printed schema. */
+const REQUEST_BYTES = 32 * 1024;
+const MAX_TOTAL_BYTES = 2000 * REQUEST_BYTES;
 
 export interface ApiOptions {
   readonly platform: Pick<Platform, 'clock' | 'random' | 'offload' | 'log'>;
@@ -49,11 +52,16 @@ export interface Caller extends Requester {
 
 const OWN_PROCESS: Caller = { client: 'ottla', mayRead: true };
 
+interface Request {
+  readonly client: string;
+  bytes: number;
+}
+
 export class Api {
   #store: Store | undefined;
   readonly #shared = { registrations: new Registrations(), lists: new Mutex() };
-  /** The clients of the requests under way, by a function that fails the request. */
-  readonly #requests = new Map<(error: unknown) => void, string>();
+  /** The requests under way, by a function that fails the request. */
+  readonly #requests = new Map<(error: unknown) => void, Request>();
 
   constructor(private readonly options: ApiOptions) {}
 
@@ -70,9 +78,11 @@ export class Api {
     const { clock } = platform;
     const { mayRead } = caller;
     const hasBody = method === 'PUT' || (method === 'POST' && path !== '/');
-    const schemas = new Schemas(clock, new SchemaWork(platform.offload, caller), compatibility);
-    const result = await this.#run(caller, async (store) => {
+    const work = new SchemaWork(platform.offload, caller);
+    const result = await this.#run(caller, async (store, reserve) => {
       const body = hasBody ? await inTurns(clock, bodyOf(text)) : {};
+      if (hasBody) reserve(body);
+      const schemas = new Schemas(clock, work, compatibility, reserve);
       const call = { ...this.#shared, clock, store, schemas, params, query, body, mayRead };
       return store.confirmingAbsence(async () => handle(call));
     }).catch((error: unknown) => Promise.reject(mayRead ? error : withoutDetails(error)));
@@ -96,18 +106,15 @@ export class Api {
     for (const fail of this.#requests.keys()) fail(error);
   }
 
-  async #run<Result>(caller: Caller, work: (store: Store) => Promise<Result>) {
+  async #run<Result>(caller: Caller, work: (store: Store, reserve: Reserve) => Promise<Result>) {
     const { platform, client, topic = SCHEMAS_TOPIC, maxBytes } = this.options;
     this.#store ??= new Store(platform, client(), topic, maxBytes);
-    // A client gets at most half of the capacity that other clients leave.
-    const own = [...this.#requests.values()].filter((other) => other === caller.client).length;
-    if (own >= MAX_REQUESTS - this.#requests.size) {
-      throw new HttpError(429, 'Too many requests are under way. Send fewer at once.');
-    }
     const { promise, resolve, reject } = deferred<Result>();
-    this.#requests.set(reject, caller.client);
+    const request = { client: caller.client, bytes: 0 };
+    this.#requests.set(reject, request);
     try {
-      work(this.#store).then(resolve, reject);
+      this.#reserve(request, REQUEST_BYTES);
+      work(this.#store, (value) => this.#reserve(request, memoryOf(value))).then(resolve, reject);
       return await promise;
     } catch (error) {
       if (caller.signal?.aborted && error === caller.signal.reason) {
@@ -121,6 +128,17 @@ export class Api {
     } finally {
       this.#requests.delete(reject);
     }
+  }
+
+  /** A client's requests count twice, so it gets at most half of what other clients leave. */
+  #reserve(request: Request, addedBytes: number): void {
+    request.bytes += addedBytes;
+    let total = 0;
+    for (const { client, bytes } of this.#requests.values()) {
+      total += client === request.client ? 2 * bytes : bytes;
+    }
+    if (total <= MAX_TOTAL_BYTES) return;
+    throw new HttpError(429, 'Too many requests are under way. Send fewer at once.');
   }
 }
 

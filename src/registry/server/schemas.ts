@@ -34,12 +34,19 @@ type Parsed = Content & Partial<Pick<Identified, 'identity' | 'validationError'>
 /** The results of `#keyOf`, so that each version is parsed once. */
 const keys = new WeakMap<Version, string | undefined>();
 
+/**
+ * Counts the memory of a JSON value until the request ends, because a small request can parse or
+ * print to a hundred times its size. Throws an HttpError with status 429 if there is too much.
+ */
+export type Reserve = (value: unknown) => void;
+
 /** For one request. All methods reject with an HttpError or a SchemaError. */
 export class Schemas {
   constructor(
     private readonly clock: StepClock,
     private readonly work: SchemaWork,
     readonly defaultLevel: string,
+    private readonly reserve: Reserve,
   ) {}
 
   async print(state: State, content: Content, form: Form): Promise<string> {
@@ -67,6 +74,7 @@ export class Schemas {
       source,
       normalizes ? 'normalized' : 'stored',
     );
+    this.reserve(text);
     return { ...content, schema: text, ...rest };
   }
 

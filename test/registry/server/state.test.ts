@@ -70,7 +70,7 @@ test('a lookup ends at the newest version that has the schema', async () => {
   const [older, newer] = state.versions('s') as [Version, Version];
   const get = jest.fn();
   Object.defineProperty(older, 'guid', { get });
-  const schemas = new Schemas(nodeClock(), {} as SchemaWork, 'NONE');
+  const schemas = new Schemas(nodeClock(), {} as SchemaWork, 'NONE', () => {});
   expect(await schemas.lookUp(state, 's', [older, newer], newer)).toBe(newer);
   expect(get).not.toHaveBeenCalled();
 });
