@@ -1,6 +1,7 @@
 /** Serves the console: the files of its page, and its endpoints. All its checks are made here. */
 import { isUtf8 } from 'node:buffer';
 import { join } from 'node:path';
+import { Mutex } from '../base/mutex';
 import { inTurns, type Steps } from '../base/steps';
 import { fileRoutes } from '../http/files';
 import { type HostRules, requireKnownHost, requireOwnOrigin, requireToken } from '../http/guards';
@@ -46,6 +47,8 @@ export function consoleMounts(
   endpoints?: readonly Endpoint[],
 ): Mount[] {
   const running = { read: 0, stream: 0, action: 0 };
+  // The HTTP server limits the memory of responses, but only once they are complete.
+  const printing = new Mutex();
   const handlerOf = (endpoint: Endpoint) => async (request: HttpRequest) => {
     const { kind } = endpoint;
     if (running[kind] >= MAX_RUNNING[kind]) {
@@ -53,7 +56,7 @@ export function consoleMounts(
     }
     running[kind]++;
     try {
-      return await respond(context, endpoint, request, () => running[kind]--);
+      return await respond(context, endpoint, request, printing, () => running[kind]--);
     } catch (error) {
       running[kind]--;
       throw httpErrorOf(error) ?? error;
@@ -88,6 +91,7 @@ async function respond(
   context: ConsoleContext,
   endpoint: Endpoint,
   request: HttpRequest,
+  printing: Mutex,
   done: () => void,
 ): Promise<HttpResponse> {
   if (endpoint.kind === 'stream') {
@@ -101,7 +105,8 @@ async function respond(
   const data = await (endpoint.kind === 'read'
     ? endpoint.handle(context, request)
     : endpoint.handle(context, bodyOf(request), request));
-  const response = jsonResponse(await inTurns(context.platform.clock, jsonInSteps(data)));
+  const json = await printing.run(() => inTurns(context.platform.clock, jsonInSteps(data)));
+  const response = jsonResponse(json);
   done();
   return response;
 }

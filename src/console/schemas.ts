@@ -20,6 +20,8 @@ import type { ConsoleContext } from './context';
 import { action, type Endpoint, read } from './endpoint';
 
 const MAX_BODY_BYTES = 3 * 1024 * 1024;
+/** In characters. A full registry can have ten times as much, and a response takes three copies. */
+const MAX_LIST_LENGTH = 4 * 1024 * 1024;
 
 /** Without a registry, none of its code loads. */
 export function registryOf(context: ConsoleContext): Client.RegistryClient | undefined {
@@ -73,9 +75,12 @@ const PATHS = {
 export type Resource = keyof typeof PATHS;
 
 /** Answers as Confluent's API does. For `subjects`, the argument `subject` is a prefix. */
-export const readRegistry = read('/schemas/read', (context, { query }) => {
+export const readRegistry = read('/schemas/read', async (context, { query }) => {
   const path = PATHS[oneOf(query, 'resource', Object.keys(PATHS) as Resource[])](query);
-  return withRegistry(context, (registry) => registry.request<unknown>('GET', path));
+  const data = await withRegistry(context, (registry) => registry.request<unknown>('GET', path));
+  const items = Array.isArray(data) ? data : [];
+  if (items.reduce((sum, item) => sum + String(item).length, 0) <= MAX_LIST_LENGTH) return data;
+  throw new OperatorError('The subjects are too many to show. Use `ottla schemas list`.');
 });
 
 /** Whether the subject would take this schema as its next version, and why not. */

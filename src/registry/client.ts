@@ -20,13 +20,14 @@ const HINTS = new Map([
 
 /**
  * Sends one request. `path` starts with a slash, and `body` is JSON. Rejects with an OperatorError
- * if there is no response.
+ * if there is no response. A registry in this process reports a success with its own `value`, which
+ * callers must not change. With a text, each of them would hold a copy of the same large schemas.
  */
 export type Send = (
   method: 'GET' | 'POST' | 'PUT' | 'DELETE',
   path: string,
   body?: string,
-) => Promise<{ readonly status: number; readonly body: string }>;
+) => Promise<{ readonly status: number; readonly body: string } | { readonly value: unknown }>;
 
 /** The registry does not do what it is asked, or cannot be reached. */
 export class RegistryFailure extends OperatorError {}
@@ -94,6 +95,7 @@ export class RegistryClient {
 
   async request<Result>(method: Parameters<Send>[0], path: string, body?: object): Promise<Result> {
     const response = await this.send(method, path, body && JSON.stringify(body));
+    if ('value' in response) return response.value as Result;
     const { status } = response;
     let answer: { error_code?: number; message?: string } | null;
     try {

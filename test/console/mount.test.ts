@@ -26,7 +26,17 @@ const LIST = {
   none: null,
   empty: {},
 };
+const printed: unknown[] = [];
+const bothArrived = deferred();
+let arrivals = 0;
+
 const ENDPOINTS = [
+  read('/rows', async (_, { query }) => {
+    const name = query.get('name');
+    if (++arrivals === 2) bothArrived.resolve();
+    await bothArrived.promise;
+    return new Array(100).fill({ toJSON: () => printed.push(name) });
+  }),
   read('/list', () => ({ ...LIST, offset: 2n ** 63n })),
   read('/echo', (_, { query }) => ({
     names: list(query, 'name', text),
@@ -107,6 +117,12 @@ test("an error has Kafka's name and a remedy; after the first line of a stream i
   expect(await ask(link, '/api/fails')).toMatchObject({ status: 404, body: line });
   const late = await fetch(new URL('/api/fails?late=true', link), { headers: bearer('t') });
   expect(await late.text()).toBe(`1\n${line}`);
+});
+
+test('long responses are built one at a time, so that they do not fill the memory', async () => {
+  const rows = (name: string) => statusOf(link, `/api/rows?name=${name}`);
+  expect(await Promise.all([rows('first'), rows('second')])).toEqual([200, 200]);
+  expect(new Set(printed.slice(0, 100)).size).toBe(1);
 });
 
 test('a request that loses its worker thread is not reported as a bug', async () => {

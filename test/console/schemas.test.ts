@@ -55,6 +55,11 @@ test.each([
   expect(error).toMatchObject({ status: expected, message: expect.stringMatching(/^Why\./) });
 });
 
+test('a list of subjects that would fill the memory is refused', async () => {
+  const { read } = setUp(200, JSON.stringify(new Array(1100).fill('s'.repeat(4000))));
+  await expect(read({ resource: 'subjects' })).rejects.toThrow('too many to show');
+});
+
 test('without a registry, the console loads none of its code', () => {
   jest.isolateModules(() => {
     for (const name of ['client', 'frame', 'formats/format']) {

@@ -57,8 +57,10 @@ export async function registryCommand(variables: NodeJS.ProcessEnv): Promise<voi
   );
   exitOnFailure({ failed: new Promise(() => undefined) });
   for (const { send, url } of ports) {
-    const { status, body } = await send('GET', '/subjects');
-    if (status !== 200) throw new OperatorError(`The registry cannot read its topic: ${body}`);
+    const response = await send('GET', '/subjects');
+    if ('body' in response) {
+      throw new OperatorError(`The registry cannot read its topic: ${response.body}`);
+    }
     write('info', `ottla is the schema registry at ${url}, for Kafka at ${bootstrapServer}`);
   }
   // Testcontainers and many scripts wait for this line.

@@ -71,6 +71,22 @@ export class Api {
     path: string,
     query: URLSearchParams,
     text: string,
+    caller?: Caller,
+  ) {
+    const result = await this.call(method, path, query, text, caller);
+    const { clock } = this.options.platform;
+    // With `format`, the schema is a new string that only this response holds. The HTTP server
+    // counts that memory only if it gets the whole body at once.
+    if (!query.has('format') || isList(result)) return responseOf(clock, result);
+    return typeof result === 'string' ? result : JSON.stringify(result);
+  }
+
+  /** Like `handle`, but it resolves with the data of the response. A list can be any iterable. */
+  async call(
+    method: string,
+    path: string,
+    query: URLSearchParams,
+    text: string,
     caller = OWN_PROCESS,
   ) {
     const { handle, params } = routeOf(method, path);
@@ -79,17 +95,13 @@ export class Api {
     const { mayRead } = caller;
     const hasBody = method === 'PUT' || (method === 'POST' && path !== '/');
     const work = new SchemaWork(platform.offload, caller);
-    const result = await this.#run(caller, async (store, reserve) => {
+    return this.#run(caller, async (store, reserve) => {
       const body = hasBody ? await inTurns(clock, bodyOf(text)) : {};
       if (hasBody) reserve(body);
       const schemas = new Schemas(clock, work, compatibility, reserve);
       const call = { ...this.#shared, clock, store, schemas, params, query, body, mayRead };
       return store.confirmingAbsence(async () => handle(call));
     }).catch((error: unknown) => Promise.reject(mayRead ? error : withoutDetails(error)));
-    // With `format`, the schema is a new string that only this response holds. The HTTP server
-    // counts that memory only if it gets the whole body at once.
-    if (!query.has('format') || isList(result)) return responseOf(clock, result);
-    return typeof result === 'string' ? result : JSON.stringify(result);
   }
 
   deleteSubjects(): Promise<void> {

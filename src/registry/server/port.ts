@@ -87,15 +87,8 @@ export async function openRegistry(options: RegistryOptions): Promise<RegistryPo
       if (body.length > MAX_BODY_BYTES) {
         throw new HttpError(413, `The body is too large. Send at most ${MAX_BODY_BYTES} bytes.`);
       }
-      const pieces = await load().handle(
-        method,
-        path,
-        new URLSearchParams(url.slice(path.length)),
-        body,
-      );
-      let text = '';
-      for await (const piece of typeof pieces === 'string' ? [pieces] : pieces) text += piece;
-      return { status: 200, body: text };
+      const query = new URLSearchParams(url.slice(path.length));
+      return { value: await load().call(method, path, query, body) };
     } catch (error) {
       if (error instanceof HttpError) return errorResponse(error, {});
       throw error;

@@ -1,4 +1,5 @@
 /** Registries that are clients of a broker, and schemas for their tests. */
+import { text } from 'node:stream/consumers';
 import { ClusterClient } from '../../../src/admin/cluster-client';
 import { networkTransport } from '../../../src/admin/transport';
 import { inlineOffload } from '../../../src/platform/inline-offload';
@@ -7,6 +8,7 @@ import { nodePlatform } from '../../../src/platform/node';
 import type { Platform } from '../../../src/platform/platform';
 import type { Send } from '../../../src/registry/client';
 import { openRegistry, type RegistryOptions } from '../../../src/registry/server/port';
+import { responseOf } from '../../../src/registry/server/responses';
 
 /** A record with these fields of type int. `name=0` has a default. */
 export const avro = (name: string, ...fields: string[]) => ({
@@ -29,8 +31,18 @@ export function clientOf(platform: Platform, servers: readonly string[], timeout
   return new ClusterClient(platform, transport, timeoutMs);
 }
 
+/** Turns the values of a registry in this process into the bodies that its port would send. */
+const asText =
+  (send: Send) =>
+  async (...request: Parameters<Send>) => {
+    const response = await send(...request);
+    if (!('value' in response)) return response;
+    const pieces = responseOf(real.clock, response.value);
+    return { status: 200, body: typeof pieces === 'string' ? pieces : await text(pieces) };
+  };
+
 /** `request` is like `GET /subjects`. The result is the parsed body, or the code of an error. */
-const asking = (send: Send) => async (request: string, body?: object) => {
+const asking = (send: ReturnType<typeof asText>) => async (request: string, body?: object) => {
   const [method, path = ''] = request.split(' ');
   const response = await send(method as 'GET', path, body && JSON.stringify(body));
   const answer = JSON.parse(response.body);
@@ -50,7 +62,8 @@ export async function registryOn(servers: string, options: Partial<RegistryOptio
   const defaults = { platform, host: '127.0.0.1', port: 0, client: () => client };
   const registry = await openRegistry({ ...defaults, ...options });
   const close = () => registry.close().then(() => client.close());
-  return { ...registry, ask: asking(registry.send), client, platform, lines, close };
+  const send = asText(registry.send);
+  return { ...registry, send, ask: asking(send), client, platform, lines, close };
 }
 
 export type TestRegistry = Awaited<ReturnType<typeof registryOn>>;
