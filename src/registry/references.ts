@@ -5,7 +5,7 @@ import { SchemaError, type SchemaSource, type SchemaType } from './formats/forma
 export const MAX_REFERENCES = 1000;
 const MAX_LEVELS = 100;
 /** Of a schema with its references, which the event loop copies for the worker process. */
-const MAX_LENGTH = 8 * 1024 * 1024;
+const MAX_LENGTH = 2 * 1024 * 1024;
 
 export interface Reference {
   readonly name: string;

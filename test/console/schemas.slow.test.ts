@@ -26,12 +26,12 @@ async function register(name: string, doc: string, references: object[] = []) {
 }
 
 test('requests that wait for a worker share the large schemas that they need', async () => {
-  const names = ['A', 'B', 'C'];
+  const names = ['A', 'B'];
   for (const name of names) await register(name, `€${'x'.repeat(1_000_000)}`);
   const references = names.map((name) => ({ name, subject: name, version: 1 }));
   await register('Root', '', references);
   const sample = async () =>
     (await fetch(`${urls.httpUrl}/api/schemas/sample?subject=Root`, { headers })).json();
-  const samples = await Promise.all(Array.from({ length: 32 }, sample));
-  expect(samples).toEqual(new Array(32).fill({ json: '{}' }));
+  const samples = await Promise.all(Array.from({ length: 48 }, sample));
+  expect(samples).toEqual(new Array(48).fill({ json: '{}' }));
 });

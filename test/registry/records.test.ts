@@ -107,13 +107,13 @@ describe('decoding', () => {
 
   test('stops fetching references that are too long together', async () => {
     const to = (subject: string) => ({ name: subject, subject, version: 1 });
-    const large = { schema: ' '.repeat(5 * 1024 * 1024) };
+    const large = { schema: ' '.repeat(1024 * 1024) };
     const { codec, paths } = registryWith({
       '/schemas/ids/1': { schema: '"int"', references: ['a', 'b', 'c'].map(to) },
       '/subjects/a/versions/1?deleted=true': large,
       '/subjects/b/versions/1?deleted=true': large,
     });
-    const problem = expect.stringContaining('with 8388608 characters');
+    const problem = expect.stringContaining('with 2097152 characters');
     expect(await codec.decode([frame(1)])).toMatchObject([{ problem }]);
     expect(paths).toHaveLength(3);
   });

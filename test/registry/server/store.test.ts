@@ -262,7 +262,7 @@ describe('the replay', () => {
     await create(1, LARGE);
     jest
       .spyOn(first.platform.offload, 'run')
-      .mockResolvedValue({ output: { text: 'x'.repeat(4 * MIB) } });
+      .mockResolvedValue({ output: { text: '€'.repeat(1.5 * MIB) } });
     expect(await first.ask('POST /subjects/s/versions', A)).toBe(42209);
     expect(await broker.messages(topic)).toEqual([]);
   });
