@@ -1,6 +1,13 @@
 /** A queue in which no client can make the others wait for all of its items. */
 
+export interface Queued {
+  readonly client: string;
+  /** Newer items have higher numbers. */
+  readonly sequence: number;
+}
+
 interface Items<Item> {
+  /** The oldest is first. */
   readonly items: Item[];
   takesNewest: boolean;
 }
@@ -10,7 +17,7 @@ interface Items<Item> {
  * newest item take turns too: an item does not wait for a burst that came before it, and none
  * waits forever.
  */
-export class FairQueue<Item> {
+export class FairQueue<Item extends Queued> {
   /** The first client is next. No client is without items. */
   readonly #byClient = new Map<string, Items<Item>>();
 
@@ -18,9 +25,11 @@ export class FairQueue<Item> {
     return this.#byClient.size === 0;
   }
 
-  add(client: string, item: Item): void {
+  add(item: Item): void {
+    const { client, sequence } = item;
     const own = this.#byClient.get(client) ?? { items: [], takesNewest: false };
-    own.items.push(item);
+    const position = own.items.findLastIndex((other) => other.sequence <= sequence) + 1;
+    own.items.splice(position, 0, item);
     this.#byClient.set(client, own);
   }
 

@@ -26,7 +26,7 @@ const LONG_TASK_MS = 20;
 /** Decompressed batches are freed only when V8 collects this space, so it is small. */
 const YOUNG_GENERATION_MB = 6;
 
-export function nodeOffload(clock: Pick<Clock, 'setTimer'>, options: NodeOffloadOptions): Offload {
+export function nodeOffload(clock: Clock, options: NodeOffloadOptions): Offload {
   const [usual, slow] = [new NodeOffload(clock, options), new NodeOffload(clock, options)];
   let processes: Pool.WorkerPool | undefined;
   return {

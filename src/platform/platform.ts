@@ -388,7 +388,7 @@ export interface Offload {
   close(): Promise<void>;
 }
 
-/** For whom a task runs. */
+/** For whom a task runs. Use one object for all tasks of a request. */
 export interface Requester {
   /** Identifies the client. The tasks of different clients take turns. */
   readonly client: string;

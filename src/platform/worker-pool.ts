@@ -21,6 +21,8 @@ export interface WorkerPoolOptions extends WorkerProcessOptions {
 }
 
 interface Job extends Requester {
+  /** The position of its requester among all requesters so far. */
+  readonly sequence: number;
   readonly request: OffloadRequest;
   resolve(output: unknown): void;
   reject(error: unknown): void;
@@ -33,15 +35,19 @@ export class WorkerPool {
   #smallWorker: WorkerProcess | undefined;
   /** Each job gets a new one, so that its result does not depend on earlier jobs. */
   #largeWorker: WorkerProcess | undefined;
-  /** `overdue` means that the running job has used up its time slice. */
-  #smallState: 'idle' | 'running' | 'overdue' = 'idle';
+  #hasSmallJob = false;
   #idleTimer: Timer | undefined;
+  /** A request runs several tasks in a row. Its later ones must not count as new arrivals. */
+  readonly #sequences = new WeakMap<Requester, number>();
+  #nextSequence = 0;
 
   constructor(private readonly options: WorkerPoolOptions) {}
 
   run(request: OffloadRequest, requester: Requester): Promise<unknown> {
+    const sequence = this.#sequences.get(requester) ?? this.#nextSequence++;
+    this.#sequences.set(requester, sequence);
     return new Promise((resolve, reject) => {
-      this.#smallJobs.add(requester.client, { ...requester, request, resolve, reject });
+      this.#smallJobs.add({ ...requester, sequence, request, resolve, reject });
       this.#schedule();
     });
   }
@@ -54,12 +60,8 @@ export class WorkerPool {
   }
 
   #schedule(): void {
-    const abandoned = this.#removeWaiting(({ signal }) => signal?.aborted === true);
-    for (const job of abandoned) job.reject(job.signal?.reason);
-    if (this.#smallState === 'overdue' && !this.#smallJobs.isEmpty) {
-      void this.#smallWorker?.kill(new WorkerCrashError('the task has used up its time slice'));
-    }
-    const small = this.#smallState === 'idle' ? this.#smallJobs.take() : undefined;
+    this.#dropAbandoned();
+    const small = this.#hasSmallJob ? undefined : this.#smallJobs.take();
     if (small !== undefined) void this.#runSmall(small);
     const large = this.#largeWorker === undefined ? this.#largeJobs.take() : undefined;
     if (large !== undefined) void this.#runLarge(large);
@@ -67,26 +69,26 @@ export class WorkerPool {
 
   async #runSmall(job: Job): Promise<void> {
     const { clock, idleMs } = this.options;
-    let slice: Timer | undefined;
-    this.#smallState = 'running';
+    this.#hasSmallJob = true;
     this.#idleTimer?.cancel();
     if (!this.#smallWorker?.isAlive) {
       this.#smallWorker = new WorkerProcess(this.options, SMALL_TASK_MIB);
     }
     const worker = this.#smallWorker;
+    const preemptIfDue = (usedMs: number): void => {
+      if (usedMs < TIME_SLICE_MS) return;
+      this.#dropAbandoned();
+      if (this.#smallJobs.isEmpty) return;
+      void worker.kill(new WorkerCrashError('the task has used up its time slice'));
+    };
     try {
       await worker.started;
-      slice = clock.setTimer(TIME_SLICE_MS, () => {
-        this.#smallState = 'overdue';
-        this.#schedule();
-      });
-      job.resolve(await worker.run(job.request));
+      job.resolve(await worker.run(job.request, preemptIfDue));
     } catch (error) {
-      if (error instanceof WorkerCrashError) this.#largeJobs.add(job.client, job);
+      if (error instanceof WorkerCrashError) this.#largeJobs.add(job);
       else job.reject(error);
     }
-    slice?.cancel();
-    this.#smallState = 'idle';
+    this.#hasSmallJob = false;
     if (worker.isAlive) this.#idleTimer = clock.setTimer(idleMs, () => void worker.kill());
     this.#schedule();
   }
@@ -98,6 +100,11 @@ export class WorkerPool {
     await worker.kill();
     this.#largeWorker = undefined;
     this.#schedule();
+  }
+
+  #dropAbandoned(): void {
+    const abandoned = this.#removeWaiting(({ signal }) => signal?.aborted === true);
+    for (const job of abandoned) job.reject(job.signal?.reason);
   }
 
   #removeWaiting(matches: (job: Job) => boolean): Job[] {

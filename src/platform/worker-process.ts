@@ -3,7 +3,7 @@
  * passes its heap limit with one large allocation, V8 aborts the whole process.
  */
 import { type ChildProcess, fork } from 'node:child_process';
-import { readFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { deferred } from '../base/deferred';
 import { errorMessage, systemErrorCode } from '../base/system-error';
 import { childVariables } from './child-process';
@@ -11,10 +11,12 @@ import type { OffloadReply, OffloadRequest } from './offload-worker';
 import type { Clock, Timer } from './platform';
 import { WorkerCrashError, WorkerLostError } from './worker-lost-error';
 
-const MEMORY_CHECK_MS = 10;
+const CHECK_INTERVAL_MS = 10;
+/** The unit of times in /proc (USER_HZ). */
+const MS_PER_TICK = 10;
 
 export interface WorkerProcessOptions {
-  readonly clock: Pick<Clock, 'setTimer'>;
+  readonly clock: Pick<Clock, 'setTimer' | 'preciseMs'>;
   /** A file that calls `serveOffload`. */
   readonly entry: string;
   /** Options of Node.js for the process. */
@@ -27,7 +29,7 @@ export class WorkerProcess {
   /** Undefined if the system has refused to create the process. */
   readonly #child: ChildProcess | undefined;
   #task: ReturnType<typeof deferred<unknown>> | undefined;
-  #memoryTimer: Timer | undefined;
+  #checkTimer: Timer | undefined;
   /** The resident memory before the first task. Most of it is Node.js, which processes share. */
   #baseMib = 0;
   #isAlive = true;
@@ -69,15 +71,17 @@ export class WorkerProcess {
 
   /**
    * Runs one task at a time, after `started`. Rejects with the error of the task, with a
-   * WorkerCrashError, or with the reason of `kill`.
+   * WorkerCrashError, or with the reason of `kill`. Meanwhile, `onProgress` regularly gets the
+   * CPU time of the task, or its elapsed time on systems without /proc.
    */
-  async run(request: OffloadRequest): Promise<unknown> {
+  async run(request: OffloadRequest, onProgress?: (usedMs: number) => void): Promise<unknown> {
     if (!this.#isAlive) throw new WorkerCrashError('the worker process has ended');
     // This fails only if the process is gone, and the event `exit` reports that.
     this.#child?.send(request, () => undefined);
     this.#task = deferred();
     this.#keepParentAlive(true);
-    this.#watchMemory();
+    const startMs = this.#usedMs();
+    this.#watch(() => onProgress?.(this.#usedMs() - startMs));
     return this.#task.promise;
   }
 
@@ -93,10 +97,12 @@ export class WorkerProcess {
 
   #receive(message: OffloadReply | 'ready'): void {
     if (!this.#isAlive) return;
-    this.#memoryTimer?.cancel();
+    this.#checkTimer?.cancel();
     this.#keepParentAlive(false);
     if (message === 'ready') {
       this.#baseMib = this.#residentMib();
+      // If the container runs out of memory, Linux must kill this process and not the broker.
+      this.#withProcFile('oom_score_adj', (path) => writeFileSync(path, '1000'));
       this.#started.resolve();
     } else if ('error' in message) this.#task?.reject(message.error);
     else this.#task?.resolve(message.output);
@@ -112,27 +118,46 @@ export class WorkerProcess {
 
   #fail(startError: Error, taskError: Error): void {
     this.#isAlive = false;
-    this.#memoryTimer?.cancel();
+    this.#checkTimer?.cancel();
     this.#started.reject(startError);
     this.#task?.reject(taskError);
   }
 
   /** V8's own limit does not count buffers, and it notices a huge string only afterwards. */
-  #watchMemory(): void {
-    this.#memoryTimer = this.options.clock.setTimer(MEMORY_CHECK_MS, () => {
-      if (this.#residentMib() - this.#baseMib <= this.maxMib) return this.#watchMemory();
-      void this.kill(new WorkerCrashError(`the worker process used over ${this.maxMib} MiB`));
+  #watch(onCheck: () => void): void {
+    this.#checkTimer = this.options.clock.setTimer(CHECK_INTERVAL_MS, () => {
+      if (this.#residentMib() - this.#baseMib > this.maxMib) {
+        void this.kill(new WorkerCrashError(`the worker process used over ${this.maxMib} MiB`));
+        return;
+      }
+      this.#watch(onCheck);
+      onCheck();
     });
   }
 
-  /** 0 on systems without /proc, where only the limit of V8 applies, and if the process is gone. */
+  /** 0 on systems without /proc, where only the limit of V8 applies. */
   #residentMib(): number {
+    const status = this.#withProcFile('status', (path) => readFileSync(path, 'latin1'));
+    return Number(/^VmRSS:\s*(\d+) kB/m.exec(status ?? '')?.[1] ?? 0) / 1024;
+  }
+
+  /** CPU time is better than elapsed time, because a busy machine does not make it longer. */
+  #usedMs(): number {
+    const file = `task/${this.#child?.pid}/stat`;
+    const stat = this.#withProcFile(file, (path) => readFileSync(path, 'latin1'));
+    if (stat === undefined) return this.options.clock.preciseMs();
+    // See proc_pid_stat(5). The name of the program ends with a parenthesis, and can have spaces.
+    const [userTicks, systemTicks] = stat.slice(stat.lastIndexOf(')')).split(' ').slice(12);
+    return (Number(userTicks) + Number(systemTicks)) * MS_PER_TICK;
+  }
+
+  /** Undefined if the system has no such file or forbids its use, or the process is gone. */
+  #withProcFile<Result>(name: string, use: (path: string) => Result): Result | undefined {
     try {
-      const status = readFileSync(`/proc/${this.#child?.pid}/status`, 'latin1');
-      return Number(/^VmRSS:\s*(\d+) kB/m.exec(status)?.[1] ?? 0) / 1024;
+      return use(`/proc/${this.#child?.pid}/${name}`);
     } catch (error) {
       if (systemErrorCode(error) === undefined) throw error;
-      return 0;
+      return undefined;
     }
   }
 

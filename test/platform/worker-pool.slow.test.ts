@@ -1,4 +1,4 @@
-/** Real worker processes. The tests decide when a time slice ends. */
+/** Real worker processes. The tests decide when the idle time ends. */
 import { existsSync, mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { buildSync } from 'esbuild';
@@ -9,6 +9,7 @@ import { TIME_SLICE_MS, WorkerPool } from '../../src/platform/worker-pool';
 import { eventually } from '../support/eventually';
 import { ROOT } from '../support/root';
 
+const testOnLinux = process.platform === 'linux' ? test : test.skip;
 const IDLE_MS = 123_456;
 const TASKS = `
   import { appendFileSync, existsSync } from 'node:fs';
@@ -24,8 +25,9 @@ const TASKS = `
     fillHeap: () => { for (;;) keep(1); },
     fillMap: () => { for (const map = new Map(); ; ) map.set(map.size, 0); },
     fillBuffers: () => { for (;;) kept.push(Buffer.alloc(1_000_000, 1)); },
-    wait: ({ starts, release, name }) => {
+    wait: ({ starts, release, name, cpuMs }) => {
       appendFileSync(starts, name);
+      for (const start = process.cpuUsage(); process.cpuUsage(start).user < 1000 * cpuMs; );
       while (!existsSync(release)) Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 5);
       return name;
     },
@@ -39,22 +41,24 @@ beforeAll(() => {
 
 let pool: WorkerPool;
 let directory: string;
-/** The running timers that only a test fires, by their delay. */
-let timers: Map<number, () => void>;
+let endIdleTime: () => void;
+/** How often the pool has looked at a running task. */
+let checks: number;
 
 function newPool(file = entry): WorkerPool {
   const real = nodeClock();
   function setTimer(delayMs: number, callback: () => void) {
-    if (delayMs !== TIME_SLICE_MS && delayMs !== IDLE_MS) return real.setTimer(delayMs, callback);
-    timers.set(delayMs, callback);
-    return { cancel: () => void timers.delete(delayMs) };
+    if (delayMs === IDLE_MS) endIdleTime = callback;
+    else checks += 1;
+    return real.setTimer(delayMs, callback);
   }
-  return new WorkerPool({ clock: { setTimer }, entry: file, execArgv: [], idleMs: IDLE_MS });
+  const clock = { setTimer, preciseMs: () => real.preciseMs() };
+  return new WorkerPool({ clock, entry: file, execArgv: [], idleMs: IDLE_MS });
 }
 
 beforeEach(() => {
   directory = mkdtempSync(resolve('pool-'));
-  timers = new Map();
+  checks = 0;
   pool = newPool();
 });
 afterEach(() => pool.close());
@@ -62,15 +66,11 @@ afterEach(() => pool.close());
 const run = (task: string, input: unknown = null, requester: Requester = { client: 'a' }) =>
   pool.run({ task, input }, requester);
 const files = () => ({ starts: `${directory}/starts`, release: `${directory}/release` });
-/** Runs until `release`. Each start adds the letter `name` to `starts()`. */
-const wait = (name: string, requester?: Requester) => run('wait', { ...files(), name }, requester);
+/** Uses up its time slice, and then waits for `release`. Each start adds `name` to `starts()`. */
+const wait = (name: string, requester?: Requester, cpuMs = 2 * TIME_SLICE_MS) =>
+  run('wait', { ...files(), name, cpuMs }, requester);
 const release = () => writeFileSync(files().release, '');
 const starts = () => (existsSync(files().starts) ? readFileSync(files().starts, 'utf8') : '');
-
-async function endSliceOf(name: string): Promise<void> {
-  await eventually(() => starts().includes(name));
-  timers.get(TIME_SLICE_MS)?.();
-}
 
 function isRunning(pid: unknown): boolean {
   try {
@@ -86,7 +86,7 @@ test('one process runs all small tasks, also after one has thrown, and ends when
   expect(await run('echo', input)).toMatchObject({ bytes: { 0: 1 }, map: { size: 1 } });
   await expect(run('fail')).rejects.toThrow('too much');
   expect(await run('pid')).toBe(pid);
-  timers.get(IDLE_MS)?.();
+  endIdleTime();
   await eventually(() => !isRunning(pid));
   expect(await run('pid')).not.toBe(pid);
 });
@@ -112,16 +112,38 @@ test('the process of a large task ends with it', async () => {
 
 test('a long task keeps running as long as no other one waits', async () => {
   const long = wait('A');
-  await endSliceOf('A');
   release();
   expect([await long, starts()]).toEqual(['A', 'A']);
 });
 
-test('a short task waits for one time slice of long tasks, and these still finish', async () => {
+testOnLinux(
+  'a task that only waits for the CPU keeps its place, as on a busy machine',
+  async () => {
+    const tasks = [wait('A', undefined, 0), run('echo', 1)];
+    await eventually(() => checks > TIME_SLICE_MS / 5);
+    release();
+    expect([await Promise.all(tasks), starts()]).toEqual([['A', 1], 'A']);
+  },
+);
+
+testOnLinux('a container without memory loses a worker process, and not the broker', async () => {
+  expect(readFileSync(`/proc/${await run('pid')}/oom_score_adj`, 'utf8')).toBe('1000\n');
+});
+
+test("a new request overtakes its client's backlog of requests with several tasks", async () => {
+  const finished: number[] = [];
+  const requests = Array.from({ length: 50 }, async (_, number) => {
+    const requester = { client: 'a' };
+    for (const step of [1, 2, 3]) await run('echo', step, requester);
+    finished.push(number);
+  });
+  await Promise.all(requests);
+  expect(finished.indexOf(49)).toBeLessThan(10);
+});
+
+test('a short task does not wait for the end of long tasks, and these still finish', async () => {
   const long = [...'ABCD'].map((name) => wait(name));
   const short = run('echo', 1, { client: 'b' });
-  await endSliceOf('A');
-  await endSliceOf('B');
   expect(await short).toBe(1);
   release();
   expect((await Promise.all(long)).join('')).toBe('ABCD');
@@ -138,7 +160,6 @@ test('a waiting task is dropped when its client has left', async () => {
 
 test('closing rejects small, large and waiting tasks', async () => {
   const outcomes = Promise.allSettled([wait('A'), wait('B'), wait('C')]);
-  await endSliceOf('A');
   await eventually(() => starts().length === 3);
   await pool.close();
   const reasons = (await outcomes).map((outcome) => 'reason' in outcome && outcome.reason.message);
