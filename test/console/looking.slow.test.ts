@@ -15,7 +15,7 @@ import { openTransaction, send } from './cluster-support';
 /** All arguments that a read requires. `name` is that of every topic, group and client. */
 const queryFor = (name: string) =>
   new URLSearchParams({
-    ...{ topic: name, group: name, clientId: name },
+    ...{ topic: name, group: name, clientId: name, subject: name },
     ...{ node: '2', partition: '0', offset: '0', to: 'earliest', resource: 'subjects' },
   });
 

@@ -35,7 +35,7 @@ test('with node:test, exactly the tests with an unused fault or hold, or a forgo
 test('a hold ends with the test that has made it', () => {
   const tests = `
     const { test } = require('node:test');
-    const { Kafka } = require('kafkajs');
+    const { Kafka } = require(${JSON.stringify(require.resolve('kafkajs'))});
     const starting = require(${JSON.stringify(PRESET)}).useBroker();
     let admin, request;
     test('fails before its release', async () => {
