@@ -16,7 +16,10 @@ async function ottla(...args) {
 }
 
 test('every dependency loads', async () => {
-  for (const name of Object.keys(dependencies)) await import(name);
+  for (const name of Object.keys(dependencies)) {
+    const isJson = import.meta.resolve(name).endsWith('.json');
+    await import(name, isJson ? { with: { type: 'json' } } : undefined);
+  }
 });
 
 test('the command shows its help', async () => {
