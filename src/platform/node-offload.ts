@@ -34,7 +34,8 @@ export function nodeOffload(clock: Clock, options: NodeOffloadOptions): Offload 
       if (requester === undefined) return (task.isSlow ? slow : usual).run(task, input);
       const { WorkerPool }: typeof Pool = require('./worker-pool');
       processes ??= new WorkerPool({ clock, execArgv: [], idleMs: DEFAULT_IDLE_MS, ...options });
-      return processes.run({ task: task.name, input }, requester) as Promise<Output>;
+      const isLarge = task.isLarge?.(input);
+      return processes.run({ task: task.name, input }, requester, isLarge) as Promise<Output>;
     },
     close: async () => void (await Promise.all([usual.close(), slow.close(), processes?.close()])),
   };

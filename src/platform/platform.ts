@@ -401,6 +401,8 @@ export interface OffloadTask<Input, Output> {
   readonly name: string;
   /** Such a task has its own threads, so that the tasks of Kafka's clients do not wait for it. */
   readonly isSlow?: boolean;
+  /** With a `Requester`: whether the task should skip the process for small tasks. */
+  isLarge?(input: Input): boolean;
   readonly work: (input: Input) => Output;
 }
 

@@ -43,11 +43,12 @@ export class WorkerPool {
 
   constructor(private readonly options: WorkerPoolOptions) {}
 
-  run(request: OffloadRequest, requester: Requester): Promise<unknown> {
+  run(request: OffloadRequest, requester: Requester, isLarge = false): Promise<unknown> {
     const sequence = this.#sequences.get(requester) ?? this.#nextSequence++;
     this.#sequences.set(requester, sequence);
     return new Promise((resolve, reject) => {
-      this.#smallJobs.add({ ...requester, sequence, request, resolve, reject });
+      const queue = isLarge ? this.#largeJobs : this.#smallJobs;
+      queue.add({ ...requester, sequence, request, resolve, reject });
       this.#schedule();
     });
   }

@@ -9,12 +9,22 @@ type Jobs = typeof Work.JOBS;
 /** Of the input of one job, which the event loop has to copy. */
 const MAX_JOB_LENGTH = 1024 * 1024;
 const MAX_JOB_ITEMS = 1000;
+/** A larger schema would use up its time slice, and so delay others for nothing. */
+const MAX_SMALL_LENGTH = 256 * 1024;
 
 export const schemaTask: OffloadTask<
   { readonly job: keyof Jobs; readonly input: unknown[] },
   { readonly output: unknown } | { readonly invalid: string }
 > = {
   name: 'schema',
+  isLarge({ job, input }) {
+    // Records come in many jobs, which need the cache of the process for small tasks.
+    if (job === 'decode' || job === 'encode') return false;
+    const { text, references } = input[0] as SchemaSource;
+    return (
+      references.reduce((sum, other) => sum + other.text.length, text.length) > MAX_SMALL_LENGTH
+    );
+  },
   work({ job, input }) {
     const { JOBS, withinTime }: typeof Work = require('./formats/work');
     try {

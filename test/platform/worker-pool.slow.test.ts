@@ -110,6 +110,17 @@ test('the process of a large task ends with it', async () => {
   await eventually(() => !isRunning(pid));
 });
 
+test('a task that is known to be large runs once, and delays no small one', async () => {
+  const large = pool.run(
+    { task: 'wait', input: { ...files(), name: 'A', cpuMs: 0 } },
+    { client: 'a' },
+    true,
+  );
+  expect(await run('echo', 1)).toBe(1);
+  release();
+  expect([await large, starts()]).toEqual(['A', 'A']);
+});
+
 test('a long task keeps running as long as no other one waits', async () => {
   const long = wait('A');
   release();
