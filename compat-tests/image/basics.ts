@@ -82,16 +82,18 @@ export const cases: readonly ImageCase[] = [
     },
   },
   {
-    name: 'health and metrics answer for any host, and one variable turns the console on',
+    name: 'health answers for any host, metrics for private ones, and one variable turns the console on',
     async run(docker) {
       const status = (container: Container, path: string, options = '') =>
         container.sh(`curl -s -o /dev/null -w '%{http_code}' ${options} localhost:8080${path}`);
       const plain = await docker.start();
       await plain.untilHealth();
       await plain.sh("netstat -ltn | grep -E '(0.0.0.0|::):8080 '");
-      for (const path of ['/livez', '/readyz', '/metrics']) {
+      for (const path of ['/livez', '/readyz']) {
         strictEqual(await status(plain, path, "-H 'Host: kafka-0.example'"), '200');
       }
+      strictEqual(await status(plain, '/metrics', "-H 'Host: kafka-0.kafka.default.svc'"), '200');
+      strictEqual(await status(plain, '/metrics', "-H 'Host: kafka-0.example'"), '403');
       strictEqual(await status(plain, '/'), '404');
 
       const kafka = await docker.start(['--env=OTTLA_CONSOLE=true']);

@@ -23,10 +23,10 @@ rm -r @bufbuild/protobuf/dist/esm re2js/build/index.js fast-copy/dist/{es,umd}
 find yargs/locales -type f ! -name en.json -delete
 # Only the command of pino-pretty needs these.
 rm -r help-me joycon minimist pino-pretty/{bin.js,help}
-# Tests, documents and types. The licenses stay.
+# Tests, documents, types and what only a build needs. The licenses stay.
 find . -type d \( -name test -o -name tests -o -name docs -o -name 'example*' \
   -o -name 'benchmark*' -o -name coverage -o -name '.?*' \) -prune -exec rm -r {} +
 find . -type f ! -iname '*licen[sc]e*' ! -iname 'notice*' \( -name '*.md' -o -name '*.map' \
   -o -name '*.ts' -o -name '*.[cm]ts' -o -name '*.bare' -o -name '*.png' -o -name '.*' \
-  -o -name '*.test.js' \) -delete
+  -o -name '*.test.js' -o -name '*.tsbuildinfo' -o -name '*.c' \) -delete
 find . -type d -empty -delete
