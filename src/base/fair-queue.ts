@@ -28,8 +28,8 @@ export class FairQueue<Item extends Queued> {
   add(item: Item): void {
     const { client, sequence } = item;
     const own = this.#byClient.get(client) ?? { items: [], takesNewest: false };
-    const position = own.items.findLastIndex((other) => other.sequence <= sequence) + 1;
-    own.items.splice(position, 0, item);
+    const firstNewer = own.items.findIndex((other) => other.sequence > sequence);
+    own.items.splice(firstNewer === -1 ? own.items.length : firstNewer, 0, item);
     this.#byClient.set(client, own);
   }
 
