@@ -4,7 +4,7 @@
  * more memory, or is still running after one time slice while others wait, it starts again in the
  * process for large tasks. docs/decisions/worker-processes.md has the reasons.
  */
-import { FairQueue } from '../base/fair-queue';
+import { FairQueue } from './fair-queue';
 import type { OffloadRequest } from './offload-worker';
 import type { Requester, Timer } from './platform';
 import { WorkerCrashError, WorkerLostError } from './worker-lost-error';

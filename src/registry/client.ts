@@ -21,7 +21,7 @@ const HINTS = new Map([
 /**
  * Sends one request. `path` starts with a slash, and `body` is JSON. Rejects with an OperatorError
  * if there is no response. A registry in this process reports a success with its own `value`, which
- * callers must not change. With a text, each of them would hold a copy of the same large schemas.
+ * callers must not change. With a JSON string, each would hold its own copy of a large schema.
  */
 export type Send = (
   method: 'GET' | 'POST' | 'PUT' | 'DELETE',

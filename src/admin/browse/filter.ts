@@ -10,9 +10,9 @@ import {
   unquoted,
 } from '../../base/json-tokens';
 import type { Condition, Field } from '../../base/record-filter';
-import { somePiece } from '../../base/some-piece';
 import { kindOfStrings, numberOf, typesAtPath } from '../../base/value-types';
 import type { BatchRecord } from '../../protocol/records/record';
+import { someChunk } from '../some-chunk';
 import { type Content, MAX_DECODED_BYTES, type Place, type TopicFormats } from './formats/formats';
 
 /** A record must match all of it. */
@@ -138,11 +138,11 @@ export class Matcher {
     return this.#last[source];
   }
 
-  /** Whether the text of the search is in the bytes. */
+  /** Whether the bytes contain the search string. */
   #isIn(bytes: Buffer): boolean {
     const pattern = this.#pattern;
     const maxMatchBytes = MAX_LETTER_BYTES * (this.filter.text?.length ?? 0);
-    return pattern === undefined || somePiece(bytes, maxMatchBytes, (piece) => pattern.test(piece));
+    return pattern === undefined || someChunk(bytes, maxMatchBytes, (chunk) => pattern.test(chunk));
   }
 
   #hasText(record: BatchRecord): boolean {

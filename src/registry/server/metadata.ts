@@ -60,13 +60,17 @@ export const withVersionProperty = (metadata: Metadata | undefined, version: num
 });
 
 /** Equal for metadata that differs only in `confluent:version`, or in being absent or empty. */
-export function comparable({ tags = {}, properties = {}, sensitive = [] }: Metadata = {}): string {
+export function comparisonKeyOf({
+  tags = {},
+  properties = {},
+  sensitive = [],
+}: Metadata = {}): string {
   const others = sortedEntries(properties).filter(([name]) => name !== VERSION);
   return JSON.stringify([sortedEntries(tags), others, sensitive]);
 }
 
-/** Compares what `comparable` ignores. Either side may lack `confluent:version`. */
-export function fitsVersion(
+/** Compares what `comparisonKeyOf` ignores. Either side may lack `confluent:version`. */
+export function matchesVersion(
   wanted: Metadata | undefined,
   stored: { readonly metadata?: Metadata | undefined; readonly version: number },
 ): boolean {

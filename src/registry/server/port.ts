@@ -39,7 +39,7 @@ export interface Login {
   readonly mayRead: boolean;
 }
 
-const ANYBODY: Login = { user: 'ANONYMOUS', mayRead: true };
+const ANONYMOUS_LOGIN: Login = { user: 'ANONYMOUS', mayRead: true };
 
 export interface RegistryPort {
   /** For example `http://127.0.0.1:8081`. */
@@ -66,7 +66,8 @@ export async function openRegistry(options: RegistryOptions): Promise<RegistryPo
   async function accept(request: RequestHead, method: string, path: string): Promise<Handler> {
     const { query, headers, clientHost, signal } = request;
     const reads = method === 'GET' || (method === 'POST' && QUESTIONS.test(path));
-    const { user, mayRead } = (await authorize?.(request, reads ? 'read' : 'write')) ?? ANYBODY;
+    const { user, mayRead } =
+      (await authorize?.(request, reads ? 'read' : 'write')) ?? ANONYMOUS_LOGIN;
     const caller = { client: `${user} ${clientHost}`, signal, mayRead };
     const type = acceptedType(headers);
     if (type === undefined) throw new HttpError(406, `Accept ${MEDIA_TYPES.join(' or ')}.`);

@@ -7,7 +7,12 @@ import { type Form, type Identified, SchemaError, type SchemaSource } from '../f
 import { type Reference, sourceOf } from '../references';
 import type { SchemaWork } from '../schema-work';
 import { refusal } from './errors';
-import { comparable, fitsVersion, versionPropertyOf, withVersionProperty } from './metadata';
+import {
+  comparisonKeyOf,
+  matchesVersion,
+  versionPropertyOf,
+  withVersionProperty,
+} from './metadata';
 import { refuseUnsupported, type SchemaRequest, unsupportedIn } from './requests';
 import {
   type Content,
@@ -171,7 +176,7 @@ export class Schemas {
       if (stored.schemaType !== content.schemaType || unsupportedIn(stored)) continue;
       // Avro's serializers send a schema with the types of its references in it.
       if (content.references.length > 0 && !hasReferences(stored, content)) continue;
-      if (!fitsVersion(content.metadata, stored)) continue;
+      if (!matchesVersion(content.metadata, stored)) continue;
       if (!keys.has(stored)) keys.set(stored, await this.#keyOf(state, stored));
       if (keys.get(stored) === key) return stored;
     }
@@ -203,7 +208,7 @@ export class Schemas {
         (await this.work.identify(await this.#sourceOf(state, content), 'stored')).identity;
       return createHash('sha256')
         .update(identity)
-        .update(comparable(content.metadata))
+        .update(comparisonKeyOf(content.metadata))
         .digest('base64');
     } catch (error) {
       if (error instanceof SchemaError) return undefined;

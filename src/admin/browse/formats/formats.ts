@@ -7,12 +7,12 @@
 import { ArgumentError } from '../../../base/argument-error';
 import { jsonTokens, NotJsonError } from '../../../base/json-tokens';
 import { type Field, parseField } from '../../../base/record-filter';
-import { somePiece } from '../../../base/some-piece';
 import { UUID_TEXT, uuidText } from '../../../base/uuid-text';
 import type { ValueType } from '../../../base/value-types';
 import type { BatchRecord } from '../../../protocol/records/record';
 import type { Part } from '../../../registry/frame';
 import { isText } from '../../message-json';
+import { someChunk } from '../../some-chunk';
 import { bytesAsJson, doubleText, type Format, floatText, MisfitError } from './format';
 import type * as Internal from './internal-topics';
 import { messagePackAsJson } from './message-pack';
@@ -143,7 +143,7 @@ export class TopicFormats {
   mayDecode(records: Buffer): boolean {
     if (this.schemas !== undefined) return true;
     if (this.#choices.length > 0 || this.#ofTopic !== undefined) return true;
-    return somePiece(records, LONGEST_HEADER, (piece) => KNOWN_HEADER.test(piece));
+    return someChunk(records, LONGEST_HEADER, (chunk) => KNOWN_HEADER.test(chunk));
   }
 
   formatOf({ source, name }: Place, bytes: Buffer, record: BatchRecord): FormatName | undefined {

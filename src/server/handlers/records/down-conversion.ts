@@ -151,7 +151,7 @@ class Conversion {
     const isFirst = this.#sizeInBytes === 0;
     const remainingBytes = this.#maxBytes - this.#sizeInBytes;
     if (slice === undefined || wanted === undefined) return empty;
-    if ((remainingBytes <= 0 && !isFirst) || this.#isMemoryShort()) return empty;
+    if ((remainingBytes <= 0 && !isFirst) || this.#exceedsMemoryLimit()) return empty;
     const { messageSet, nextOffset, problem } = await offload.run(downConvertTask, {
       batches: readSlice(slice),
       magic: this.context.apiVersion < 2 ? 0 : 1,
@@ -173,7 +173,7 @@ class Conversion {
     return empty;
   }
 
-  #isMemoryShort(): boolean {
+  #exceedsMemoryLimit(): boolean {
     let bytes = this.services.unsentBytes();
     for (const conversion of this.running.conversions) bytes += conversion.#sizeInBytes;
     return bytes > MAX_TOTAL_BYTES;

@@ -1,4 +1,4 @@
-import { FairQueue } from '../../src/base/fair-queue';
+import { FairQueue } from '../../src/platform/fair-queue';
 
 /** `b2` is the item of the client `b` with the sequence 2. */
 const itemOf = (name: string) => ({
