@@ -5,7 +5,7 @@ import type { ValueType } from '../base/value-types';
 import { maxRecordMemoryBytes } from '../platform/memory-limit';
 import type { Offload } from '../platform/platform';
 import { type RegistryClient, RegistryError } from './client';
-import { SchemaError, type SchemaSource } from './formats/format';
+import { SchemaError, type SchemaSource, sourceLength } from './formats/format';
 import type { Decoded } from './formats/work';
 import { type Frame, withSchemaId } from './frame';
 import { SchemaWork } from './schema-work';
@@ -97,8 +97,7 @@ export class RecordCodec {
 
   async #fetch(id: Frame['id']): Promise<KnownSchema> {
     const schema = await this.client.schemaOf(id);
-    const { text, references } = schema.source;
-    const length = references.reduce((sum, child) => sum + child.text.length, text.length);
+    const length = sourceLength(schema.source);
     if (this.#cachedLength + length > MAX_CACHED_LENGTH) this.forget();
     this.#cachedLength += length;
     this.#schemas.set(id, schema);

@@ -1,7 +1,14 @@
 /** Lets a worker process parse, compare and use schemas. */
 import type { Offload, OffloadTask, Requester } from '../platform/platform';
 import { WorkerCrashError } from '../platform/worker-lost-error';
-import { DataError, type Form, type Roles, SchemaError, type SchemaSource } from './formats/format';
+import {
+  DataError,
+  type Form,
+  type Roles,
+  SchemaError,
+  type SchemaSource,
+  sourceLength,
+} from './formats/format';
 import type * as Work from './formats/work';
 
 type Jobs = typeof Work.JOBS;
@@ -20,10 +27,7 @@ export const schemaTask: OffloadTask<
   isLarge({ job, input }) {
     // Records come in many jobs, which need the cache of the process for small tasks.
     if (job === 'decode' || job === 'encode') return false;
-    const { text, references } = input[0] as SchemaSource;
-    return (
-      references.reduce((sum, other) => sum + other.text.length, text.length) > MAX_SMALL_LENGTH
-    );
+    return sourceLength(input[0] as SchemaSource) > MAX_SMALL_LENGTH;
   },
   work({ job, input }) {
     const { JOBS, withinTime }: typeof Work = require('./formats/work');

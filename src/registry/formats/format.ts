@@ -21,6 +21,10 @@ export interface SchemaSource {
   readonly references: readonly { readonly name: string; readonly text: string }[];
 }
 
+/** In characters, with all references. */
+export const sourceLength = ({ text, references }: SchemaSource): number =>
+  references.reduce((sum, reference) => sum + reference.text.length, text.length);
+
 /**
  * `stored` and `normalized` are the texts that Confluent's registry keeps. The others are values of
  * its parameter `format`. A format that does not have a form prints `stored`.
