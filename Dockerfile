@@ -44,7 +44,7 @@ LABEL org.opencontainers.image.title="ottla" \
 USER 1000
 WORKDIR /home/appuser
 EXPOSE 9092 8080
-# Compose passes these on to a container that it recreates. src/image/volumes.ts has the same list.
+# Compose passes these on to a container that it recreates. src/cli/container/volumes.ts has the same list.
 VOLUME ["/var/lib/kafka/data", "/var/lib/zookeeper/data", "/kafka"]
 # A health check in a compose file inherits every option that it does not set. So the timeout
 # stays at Docker's default, and the start period makes up for the short interval. The

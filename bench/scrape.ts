@@ -3,7 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { startOttla, temporaryFolder } from '../compat-tests/support/ottla';
 import { runWell } from '../compat-tests/support/process';
 import { TopicClient } from '../compat-tests/support/topic-client';
-import { adminOf, commit } from '../test/metrics/admin';
+import { adminOf, commit } from '../test/tools/metrics/admin';
 import { median } from './median';
 import { mainThreadSeconds } from './usage';
 

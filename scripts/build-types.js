@@ -68,7 +68,7 @@ void rollup({
   await bundle.write({
     dir: resolve(root, 'dist'),
     entryFileNames: '[name]',
-    chunkFileNames: 'runners/[name].ts',
+    chunkFileNames: 'testing/runners/[name].ts',
   });
   copyFileSync(state, stamp);
 });

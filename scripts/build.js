@@ -78,7 +78,7 @@ async function main() {
       {
         library: 'src/index.ts',
         command: 'src/cli/main.ts',
-        'offload-worker': 'src/broker/offload-worker.ts',
+        'offload-worker': 'src/tools/offload-worker.ts',
       },
       bundled,
     ),
@@ -91,13 +91,13 @@ async function main() {
     // The integrations of test runners are not bundled, so they all load the same dist/index.js.
     filesOf({
       ...common,
-      entryPoints: ['src/runners/**/*.ts', 'src/testing/delivery/summary.ts'],
+      entryPoints: ['src/testing/runners/**/*.ts', 'src/testing/delivery/summary.ts'],
       outbase: 'src',
       format: 'cjs',
     }),
     filesOf({
       ...common,
-      entryPoints: ['src/runners/**/*.mts'],
+      entryPoints: ['src/testing/runners/**/*.mts'],
       outbase: 'src',
       format: 'esm',
       outExtension: { '.js': '.mjs' },

@@ -2,7 +2,6 @@
 
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { REPORTERS } from '../src/metrics/catalog';
 import type { AnyApi } from '../src/protocol/api';
 import { APIS } from '../src/protocol/apis';
 import type { ErrorName } from '../src/protocol/errors';
@@ -16,6 +15,7 @@ import type { SettingDefinition } from '../src/settings/definition';
 import { FAST_DEFAULTS, FORGIVEN, KEPT } from '../src/settings/differences';
 import { GROUP_SETTINGS } from '../src/settings/group-settings';
 import { TOPIC_SETTINGS } from '../src/settings/topic-settings';
+import { REPORTERS } from '../src/tools/metrics/catalog';
 
 /** Fills each code block after `<!-- examples/FILE -->` with that file, which CI runs. */
 function withExamples(document: string): string {

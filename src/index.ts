@@ -1,16 +1,5 @@
 /** The API of the package: starts a broker or a cluster inside the caller's process. */
 
-export {
-  type RunnerOptions,
-  type RunningBroker,
-  type StartBrokerOptions,
-  startBroker,
-} from './embed/start-broker';
-export {
-  type RunningCluster,
-  type StartClusterOptions,
-  startCluster,
-} from './embed/start-cluster';
 export { connectBroker } from './testing/connect-broker';
 export type { RemoteBroker } from './testing/control/client';
 export type {
@@ -22,6 +11,17 @@ export type {
   RebalanceOptions,
   Redelivery,
 } from './testing/delivery/types';
+export {
+  type RunnerOptions,
+  type RunningBroker,
+  type StartBrokerOptions,
+  startBroker,
+} from './testing/embed/start-broker';
+export {
+  type RunningCluster,
+  type StartClusterOptions,
+  startCluster,
+} from './testing/embed/start-cluster';
 export type {
   ApiName,
   ExpectOptions,

@@ -1,12 +1,12 @@
 /** ottla's admin commands, from the command line. The same steps run against ottla and Kafka. */
 import assert from 'node:assert/strict';
 import { Kafka, logLevel } from 'kafkajs';
-import { checked } from '../../src/admin/cluster-client';
-import { offsetsOfGroup } from '../../src/admin/group-offsets';
-import { describeGroup } from '../../src/admin/groups';
-import { unreadOf } from '../../src/admin/unread';
-import { clientOf } from '../../src/command/connect';
+import { clientOf } from '../../src/cli/shared/connect';
 import { ConsumerGroupHeartbeat } from '../../src/protocol/apis';
+import { checked } from '../../src/tools/admin/cluster-client';
+import { offsetsOfGroup } from '../../src/tools/admin/group-offsets';
+import { describeGroup } from '../../src/tools/admin/groups';
+import { unreadOf } from '../../src/tools/admin/unread';
 import { missingKafka, withNewKafka } from '../support/apache-kafka';
 import { COMMAND } from '../support/ottla';
 import { runWell } from '../support/process';

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { Kafka, logLevel, Partitioners } from 'kafkajs';
 import { chromium } from 'playwright-core';
-import { tokenIn } from '../../src/console/link';
+import { tokenIn } from '../../src/tools/console/link';
 import { findChromium } from '../../test/web/browser';
 import { missingKafka, withNewKafka } from '../support/apache-kafka';
 import { COMMAND } from '../support/ottla';

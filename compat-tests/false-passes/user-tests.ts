@@ -1,7 +1,7 @@
 /** Tests that a user would write for the billing service, and the flaws that each must find. */
 import { deepStrictEqual } from 'node:assert/strict';
 import { expect } from 'expect';
-import { type BrokerMatchers, matchers } from '../../src/runners/matchers';
+import { type BrokerMatchers, matchers } from '../../src/testing/runners/matchers';
 import type { Billing, Target } from './billing';
 
 expect.extend(matchers as never);

@@ -1,8 +1,8 @@
 /** The rows for `kafka-consumer-groups`. */
-import { type ClusterClient, checked } from '../../src/admin/cluster-client';
-import { clientOf } from '../../src/command/connect';
+import { clientOf } from '../../src/cli/shared/connect';
 import { ConsumerGroupHeartbeat, JoinGroup, SyncGroup } from '../../src/protocol/apis';
 import { encodeAssignment, encodeSubscription } from '../../src/protocol/consumer-protocol';
+import { type ClusterClient, checked } from '../../src/tools/admin/cluster-client';
 import type { LocalCluster } from '../support/local-cluster';
 import { exitsLate, fails, given, type Scenario } from './compare';
 

@@ -1,5 +1,5 @@
 /** The rows for the tools of share groups and streams groups, and for `kafka-features`. */
-import { GroupClient, PATIENT_GROUPS } from '../../test/console/groups-support';
+import { GroupClient, PATIENT_GROUPS } from '../../test/tools/console/groups-support';
 import type { LocalCluster } from '../support/local-cluster';
 import { exitsLate, fails, given, type Scenario } from './compare';
 

@@ -4,9 +4,9 @@
  */
 import { deepStrictEqual, ok } from 'node:assert';
 import { join } from 'node:path';
-import { parseAvro } from '../../src/registry/formats/avro';
-import { type Schema, SchemaError } from '../../src/registry/formats/format';
-import { isObject, type Json, JsonNumber, parseJson } from '../../src/registry/formats/json';
+import { parseAvro } from '../../src/tools/schemas/formats/avro';
+import { type Schema, SchemaError } from '../../src/tools/schemas/formats/format';
+import { isObject, type Json, JsonNumber, parseJson } from '../../src/tools/schemas/formats/json';
 import { missingJars } from '../support/apache-kafka';
 import { cacheFolder } from '../support/cache';
 import { isInstalled, runWell } from '../support/process';

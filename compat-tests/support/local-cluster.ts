@@ -3,9 +3,9 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { membersOf, newLocalCluster } from '../../src/broker/local-cluster';
+import { defaultControllerCount } from '../../src/broker/plan/complete';
+import { idOf, toSettings } from '../../src/broker/plan/node-plan';
 import { Channel, channelBuffers } from '../../src/client/channel';
-import { defaultControllerCount } from '../../src/plan/complete';
-import { idOf, toSettings } from '../../src/plan/node-plan';
 import { nodePlatform } from '../../src/platform/node';
 import type { AnyApi, RequestDraft, ResponseOf } from '../../src/protocol/api';
 import { DescribeQuorum } from '../../src/protocol/apis/describe-quorum';

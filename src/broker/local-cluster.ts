@@ -1,11 +1,11 @@
 /** The nodes of a cluster on one machine: their ids, ports, folders and plans. */
 
 import type { NodeId, Uuid } from '../base/ids';
-import { complete, replicationFor, withDefaultListener } from '../plan/complete';
-import { planOf } from '../plan/node-plan';
 import type { Platform } from '../platform/platform';
 import { formatFolders } from './format/format';
 import { randomUuid } from './format/random-uuid';
+import { complete, replicationFor, withDefaultListener } from './plan/complete';
+import { planOf } from './plan/node-plan';
 
 interface LocalClusterNode {
   readonly nodeId: NodeId;

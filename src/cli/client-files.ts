@@ -11,22 +11,22 @@ import { join, relative, resolve } from 'node:path';
 import { errorMessage } from '../base/system-error';
 import { wallMs } from '../base/times';
 import { logFolders } from '../broker/format/log-folders';
-import { ExitError, USAGE } from '../command/output';
-import { readProperties, writePrivate, writeProperties } from '../command/properties-file';
 import {
   type ClientAccess,
   clientProperties,
   passwordIn,
   randomPassword,
   resolvePasswords,
-} from '../plan/client-access';
-import { type NodePlan, toSettings } from '../plan/node-plan';
+} from '../broker/plan/client-access';
+import { type NodePlan, toSettings } from '../broker/plan/node-plan';
 import type { GeneratedCertificate } from '../platform/generate-certificate';
 import { nodeDisk } from '../platform/node-disk';
 import type { Platform } from '../platform/platform';
 import { isWildcardAddress } from '../settings/listeners';
 import { type Properties, Settings } from '../settings/settings';
 import type { StartOptions } from './commands/start-options';
+import { ExitError, USAGE } from './shared/output';
+import { readProperties, writePrivate, writeProperties } from './shared/properties-file';
 
 type Certificates = typeof import('../platform/generate-certificate');
 

@@ -1,11 +1,11 @@
 /** What `ottla exec` prints about the broker if its command fails. */
 import { errorMessage } from '../base/system-error';
-import { clientOf } from '../command/connect';
 import { keepProcessAlive } from '../platform/keep-alive';
 import type { Properties } from '../settings/settings';
 import type { TestHelpers } from '../testing/helpers/types';
 import { table } from './admin/command';
 import { openTransactions, transactionTable } from './admin/transactions';
+import { clientOf } from './shared/connect';
 
 type Broker = TestHelpers & { readonly bootstrapServers: string };
 

@@ -1,10 +1,10 @@
 /** The command `ottla`. `launcher.ts` loads and calls it. */
 
-import { reportFailure } from '../command/output';
-import { KAFKA_TOOLS } from '../kafka-tools';
 import type { ImportYargs } from './commands';
 import { startCommand } from './commands/start';
 import { parseStart } from './commands/start-options';
+import { KAFKA_TOOLS } from './kafka-scripts';
+import { reportFailure } from './shared/output';
 
 // image/build/layout.sh creates a link for each tool.
 export { KAFKA_TOOLS };
@@ -33,14 +33,14 @@ async function run(args: readonly string[], importYargs: ImportYargs): Promise<v
   }
   if (args[0] === 'container') {
     if (args[1] === '-v' || args[1] === '--version') return withYargs(['-v'], importYargs);
-    const container: typeof import('../image/command') = require('../image/command');
+    const container: typeof import('./container/command') = require('./container/command');
     await container.containerCommand(args.slice(1));
     return;
   }
   if (args[0] === 'rpk') {
     const {
       startAsRedpanda,
-    }: typeof import('../image/redpanda/start') = require('../image/redpanda/start');
+    }: typeof import('./container/redpanda/start') = require('./container/redpanda/start');
     if (await startAsRedpanda(args)) return;
   }
   if (args[0] === 'exec') {
@@ -55,7 +55,7 @@ async function run(args: readonly string[], importYargs: ImportYargs): Promise<v
   const name = args[0]?.replace(/\.sh$/, '') ?? '';
   const loadTool = KAFKA_TOOLS[name];
   if (loadTool !== undefined && Object.hasOwn(KAFKA_TOOLS, name)) {
-    const { toolCommand }: typeof import('../kafka-tools/run') = require('../kafka-tools/run');
+    const { toolCommand }: typeof import('./kafka-scripts/run') = require('./kafka-scripts/run');
     await toolCommand(name, loadTool(), args.slice(1));
     return;
   }

@@ -5,9 +5,9 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { createInterface } from 'node:readline';
 import type { Readable } from 'node:stream';
-import type { HttpUrls } from '../command/http-port';
-import { ExitError, printError, USAGE } from '../command/output';
-import { onStop } from '../command/signals';
+import type { HttpUrls } from './shared/http-port';
+import { ExitError, printError, USAGE } from './shared/output';
+import { onStop } from './shared/signals';
 
 /** The pause before a crashed node is restarted. */
 const RESTART_MS = 1_000;

@@ -1,6 +1,6 @@
 /** Starts and ends the command of `ottla exec` on Windows, where `npm` is a batch file. */
 import { type ChildProcess, type SpawnOptions, spawn, spawnSync } from 'node:child_process';
-import { ExitError, USAGE } from '../command/output';
+import { ExitError, USAGE } from './shared/output';
 
 interface CrossSpawn {
   spawn(program: string, args: readonly string[], options: SpawnOptions): ChildProcess;

@@ -5,7 +5,7 @@
  */
 import type { BrokerEpoch, NodeId, Offset } from '../base/ids';
 import { after, type MonotonicMs } from '../base/times';
-import type { SoftState } from '../machine/machine';
+import type { SoftState } from '../state-machine/machine';
 
 /** The session of one incarnation of a broker. */
 export interface BrokerSession {

@@ -1,7 +1,6 @@
 /** What request handlers can read: the metadata, the sessions of brokers, and the settings. */
 
 import type { NodeId, Offset, Uuid } from '../base/ids';
-import type { Now } from '../machine/machine';
 import { ELIGIBLE_LEADER_REPLICAS_VERSION, supports } from '../metadata/features';
 import { type Broker, isActive } from '../metadata/image/brokers';
 import type { MetadataImage } from '../metadata/image/image';
@@ -11,6 +10,7 @@ import type { ErrorName } from '../protocol/errors';
 import { PatternBudget } from '../protocol/patterns';
 import type { Forgiven } from '../settings/differences';
 import { type TopicSettingLayers, TopicSettings } from '../settings/topic-settings';
+import type { Now } from '../state-machine/machine';
 import type { BrokerSessionChange, BrokerSessions } from './broker-sessions';
 import type { PartitionIndexes } from './partition-indexes';
 import type { RandomSource } from './partitions/replica-placer';

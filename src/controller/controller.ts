@@ -11,12 +11,12 @@ import {
   type Offset,
 } from '../base/ids';
 import { InvariantError, invariant } from '../base/invariant';
-import type { MachineLog, Now, Rejection, Ticket } from '../machine/machine';
-import { type MachineLogger, MachineRunner } from '../machine/runner';
-import type { Timers } from '../machine/timers';
 import type { MetadataRecord } from '../metadata/records/metadata-record';
 import type { AnyApi, RequestOf, ResponseDraft } from '../protocol/api';
 import { type ErrorCode, Errors } from '../protocol/errors';
+import type { MachineLog, Now, Rejection, Ticket } from '../state-machine/machine';
+import { type MachineLogger, MachineRunner } from '../state-machine/runner';
+import type { Timers } from '../state-machine/timers';
 import type { BrokerSessionChange } from './broker-sessions';
 import type {
   ControllerNow,

@@ -1,8 +1,8 @@
 /** The log lines for the records that the controller writes. */
-import type { Effect } from '../machine/machine';
 import { resourceTypeOf } from '../metadata/image/config-resources';
 import type { MetadataImage } from '../metadata/image/image';
 import type { MetadataRecord } from '../metadata/records/metadata-record';
+import type { Effect } from '../state-machine/machine';
 
 type LogEffect = Extract<Effect, { kind: 'log' }>;
 

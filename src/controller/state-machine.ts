@@ -5,10 +5,10 @@
 import type { BrokerEpoch, NodeId, Offset } from '../base/ids';
 import { invariant } from '../base/invariant';
 import { after, type MonotonicMs, monotonicMs } from '../base/times';
-import type { Decider, Decision, Effect, StateMachine, Ticket } from '../machine/machine';
 import type { MetadataRecord } from '../metadata/records/metadata-record';
 import type { AnyApi } from '../protocol/api';
 import { ApiError } from '../protocol/errors';
+import type { Decider, Decision, Effect, StateMachine, Ticket } from '../state-machine/machine';
 import { activationRecords } from './activation';
 import { type BrokerSessionChange, BrokerSessions } from './broker-sessions';
 import {

@@ -5,10 +5,10 @@
 import type { NodeId, Offset } from '../base/ids';
 import { InvariantError, invariant } from '../base/invariant';
 import type { MonotonicMs } from '../base/times';
-import { AppendRejected, type State } from '../machine/machine';
 import type { MetadataImage } from '../metadata/image/image';
 import { ImageBuilder } from '../metadata/image/image-builder';
 import type { MetadataRecord } from '../metadata/records/metadata-record';
+import { AppendRejected, type State } from '../state-machine/machine';
 import { PartitionIndexes } from './partition-indexes';
 
 /** The committed state when the controller becomes active. */

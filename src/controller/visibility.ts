@@ -3,7 +3,7 @@
  * topic on any broker. There is a timeout, and fenced brokers are ignored.
  */
 import type { NodeId, Offset } from '../base/ids';
-import type { Timers } from '../machine/timers';
+import type { Timers } from '../state-machine/timers';
 
 export interface VisibilityOptions {
   /** `ottla.metadata.visible.timeout.ms`. */

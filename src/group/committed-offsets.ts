@@ -3,7 +3,7 @@
  * hard state: only replay changes it.
  */
 import type { Offset, ProducerId, Uuid } from '../base/ids';
-import type { Outcome } from '../machine/machine';
+import type { Outcome } from '../state-machine/machine';
 
 export interface CommittedOffset {
   /** As sent by the client; may be negative. */

@@ -4,6 +4,7 @@
  */
 import type { Uuid } from '../base/ids';
 import { after } from '../base/times';
+import type { Settings } from '../settings/settings';
 import {
   type Decision,
   type Effect,
@@ -11,8 +12,7 @@ import {
   type Now,
   PART_BYTES,
   type Ticket,
-} from '../machine/machine';
-import type { Settings } from '../settings/settings';
+} from '../state-machine/machine';
 import type { CommittedOffset, CommittedOffsets } from './committed-offsets';
 import type { Group, GroupChange, GroupDecision } from './group';
 import type { GroupKind } from './kind';

@@ -1,7 +1,7 @@
 /** What all kinds of groups have in common. */
 import type { WallMs } from '../base/times';
-import type { Decision, Now } from '../machine/machine';
 import type { MetadataImage } from '../metadata/image/image';
+import type { Decision, Now } from '../state-machine/machine';
 import type { EpochSoftState } from './epochs/soft-state';
 import type { RebalanceProgress } from './rebalance-history';
 import type { GroupRecord } from './records';

@@ -4,6 +4,12 @@
  * requests.
  */
 import type { Uuid } from '../base/ids';
+import type { ResponseDraft } from '../protocol/api';
+import type { ListGroups } from '../protocol/apis/list-groups';
+import { type ErrorCode, Errors } from '../protocol/errors';
+import type { RebalanceTimeline } from '../protocol/rebalances';
+import type { Element } from '../protocol/schema';
+import type { Settings } from '../settings/settings';
 import {
   type Decider,
   type Effect,
@@ -15,13 +21,7 @@ import {
   type StateMachine,
   type Ticket,
   type TimerName,
-} from '../machine/machine';
-import type { ResponseDraft } from '../protocol/api';
-import type { ListGroups } from '../protocol/apis/list-groups';
-import { type ErrorCode, Errors } from '../protocol/errors';
-import type { RebalanceTimeline } from '../protocol/rebalances';
-import type { Element } from '../protocol/schema';
-import type { Settings } from '../settings/settings';
+} from '../state-machine/machine';
 import { ClassicGroups } from './classic/groups';
 import { ConsumerGroups } from './consumer/groups';
 import {

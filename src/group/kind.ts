@@ -1,6 +1,6 @@
 /** What `Groups` needs from each kind of group. */
-import type { Effect, SendResult, Ticket } from '../machine/machine';
 import type { ErrorCode } from '../protocol/errors';
+import type { Effect, SendResult, Ticket } from '../state-machine/machine';
 import type { HeartbeatRequest, JoinRequest, LeaveRequest, SyncRequest } from './classic/messages';
 import type { Caller, GroupDecision, GroupNow } from './group';
 import type { CommitRequest, FetchRequest } from './offsets';

@@ -4,7 +4,6 @@
 
 import { type Uuid, ZERO_UUID } from '../base/ids';
 import { GREATEST_INT64 } from '../base/int64';
-import type { Now } from '../machine/machine';
 import type { RequestOf, ResponseDraft } from '../protocol/api';
 import type { OffsetCommit } from '../protocol/apis/offset-commit';
 import type { OffsetDelete } from '../protocol/apis/offset-delete';
@@ -13,6 +12,7 @@ import { CONSUMER_PROTOCOL_TYPE } from '../protocol/consumer-protocol';
 import { type ErrorCode, Errors } from '../protocol/errors';
 import type { Element } from '../protocol/schema';
 import type { Settings } from '../settings/settings';
+import type { Now } from '../state-machine/machine';
 import type { CommittedOffset, CommittedOffsets, OffsetsByTopic } from './committed-offsets';
 import type { Group } from './group';
 import { offsetRecord, offsetTombstone } from './offset-record';

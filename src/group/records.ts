@@ -1,5 +1,4 @@
 /** The records of `__consumer_offsets`. The names of the types and fields are Kafka's. */
-import { type RecordOf, recordTable } from '../machine/record-codec';
 import {
   array,
   bigint64,
@@ -13,6 +12,7 @@ import {
   uint16,
   uuid,
 } from '../protocol/schema';
+import { type RecordOf, recordTable } from '../state-machine/record-codec';
 
 const GroupKey = { groupId: string };
 const MemberKey = { groupId: string, memberId: string };

@@ -6,7 +6,7 @@
 
 import type { Offset, ProducerEpoch, ProducerId } from '../base/ids';
 import { invariant } from '../base/invariant';
-import type { Outcome, ReplayedAt, SoftState, State } from '../machine/machine';
+import type { Outcome, ReplayedAt, SoftState, State } from '../state-machine/machine';
 import { type ClassicGroup, newClassicGroup } from './classic/group';
 import { type GroupMetadataValue, groupFromRecord } from './classic/record';
 import { CommittedOffsets } from './committed-offsets';

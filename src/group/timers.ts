@@ -1,5 +1,5 @@
 /** The names of the groups' timers. They are JSON, so that tests and logs can show them. */
-import type { TimerName } from '../machine/machine';
+import type { TimerName } from '../state-machine/machine';
 
 export type GroupTimer =
   /** The member has not sent a heartbeat in time. */

@@ -1,7 +1,7 @@
 /** Collects what one input does to one group of any kind: records, responses, timers, log lines. */
 import { after } from '../base/times';
-import type { Effect, Ticket, TimerName } from '../machine/machine';
 import type { Settings } from '../settings/settings';
+import type { Effect, Ticket, TimerName } from '../state-machine/machine';
 import type { GroupChange, GroupDecision, GroupNow } from './group';
 import type { RebalanceCause, RebalanceProgress } from './rebalance-history';
 import type { GroupRecord } from './records';

@@ -2,10 +2,10 @@
 import type { GroupChange, GroupNow } from '../group/group';
 import type { Groups } from '../group/groups';
 import type { GroupRecord } from '../group/records';
-import type { Decision, Marker, Now, Ticket } from '../machine/machine';
 import type { ErrorCode } from '../protocol/errors';
 import type { FieldsOf, Operation, ResultOf } from '../share/coordinator/coordinator';
 import type { SharePartitionKey } from '../share/persister';
+import type { Decision, Marker, Now, Ticket } from '../state-machine/machine';
 import type { TransactionChange } from '../transaction/state';
 import type { TransactionRecord } from '../transaction/transaction-record';
 import type { Transactions } from '../transaction/transactions';

@@ -3,7 +3,7 @@ import type { TestableNode } from '../broker/testable-node';
 import type { MetadataImage } from '../metadata/image/image';
 import type { Topic } from '../metadata/image/topics';
 import type { Platform } from '../platform/platform';
-import type { Send } from '../registry/client';
+import type { Send } from '../tools/schemas/client';
 import type { LiveClients } from './clients/live-clients';
 import type { BrokerTime } from './state/broker-time';
 import type { Traffic } from './traffic/traffic';

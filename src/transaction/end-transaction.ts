@@ -4,8 +4,8 @@
  * Also fencing: the coordinator aborts a transaction with an epoch that no client has.
  */
 import type { ProducerEpoch, ProducerId } from '../base/ids';
-import type { Outcome } from '../machine/machine';
 import { type ErrorCode, Errors } from '../protocol/errors';
+import type { Outcome } from '../state-machine/machine';
 import { completed, sendAllMarkers } from './markers';
 import {
   EPOCH_BUMP_VERSION,

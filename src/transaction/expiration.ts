@@ -2,8 +2,8 @@
  * Aborts transactions that have timed out, and removes transactional ids that have expired. Works
  * in parts, so that neither a batch nor the time for one part becomes too large.
  */
-import { PART_BYTES } from '../machine/machine';
 import { Errors } from '../protocol/errors';
+import { PART_BYTES } from '../state-machine/machine';
 import { fence } from './end-transaction';
 import type { LiveTransactions, TransactionState } from './state';
 import { EXPIRATION_TIMER } from './timers';

@@ -4,8 +4,8 @@
  * marker.
  */
 import type { TopicPartition } from '../base/ids';
-import type { Marker, SendResult } from '../machine/machine';
 import { Errors, errorName } from '../protocol/errors';
+import type { Marker, SendResult } from '../state-machine/machine';
 import { nameOf } from './state';
 import { markerId, markersTimer } from './timers';
 import {

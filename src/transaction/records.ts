@@ -1,6 +1,6 @@
 /** The records of `__transaction_state`. */
-import { recordTable } from '../machine/record-codec';
 import { array, int8, int16, int32, int64, string } from '../protocol/schema';
+import { recordTable } from '../state-machine/record-codec';
 
 export const TRANSACTION_RECORDS = recordTable({
   TransactionLog: {

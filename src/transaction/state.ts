@@ -6,7 +6,7 @@
 import type { Offset, ProducerEpoch, TopicPartition } from '../base/ids';
 import { invariant } from '../base/invariant';
 import type { MonotonicMs } from '../base/times';
-import type { ReplayedAt, SoftState, State } from '../machine/machine';
+import type { ReplayedAt, SoftState, State } from '../state-machine/machine';
 import { NO_PRODUCER_EPOCH, type Transaction } from './transaction';
 import { type TransactionRecord, transactionFromRecord } from './transaction-record';
 

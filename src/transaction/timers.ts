@@ -3,7 +3,7 @@
  * can show them.
  */
 import type { TopicPartition } from '../base/ids';
-import type { SendId, TimerName } from '../machine/machine';
+import type { SendId, TimerName } from '../state-machine/machine';
 
 export type TransactionTimer =
   /** Check for open transactions that have timed out. */

@@ -4,7 +4,7 @@
  */
 import { invariant } from '../base/invariant';
 import { wallMs } from '../base/times';
-import type { RecordOf } from '../machine/record-codec';
+import type { RecordOf } from '../state-machine/record-codec';
 import type { TRANSACTION_RECORDS } from './records';
 import {
   EPOCH_BUMP_VERSION,

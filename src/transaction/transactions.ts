@@ -7,6 +7,8 @@
  * InitProducerId leads back to `Empty`. If a transaction is open, it first aborts it.
  */
 import { unreachable } from '../base/invariant';
+import { type ErrorCode, Errors } from '../protocol/errors';
+import type { Settings } from '../settings/settings';
 import {
   type Decider,
   emptyDecision,
@@ -17,9 +19,7 @@ import {
   type StateMachine,
   type Ticket,
   type TimerName,
-} from '../machine/machine';
-import { type ErrorCode, Errors } from '../protocol/errors';
-import type { Settings } from '../settings/settings';
+} from '../state-machine/machine';
 import { addPartitions, type PartitionsRequest, verifyPartitions } from './add-partitions';
 import { describe, describeError, isListed, type ListFilter, list } from './describe';
 import { type EndRequest, type EndResponse, endTransaction } from './end-transaction';

@@ -4,8 +4,15 @@
  */
 import type { Offset, ProducerId } from '../base/ids';
 import { after } from '../base/times';
-import type { Decision, Effect, Leadership, Now, Ticket, TimerName } from '../machine/machine';
 import type { Settings } from '../settings/settings';
+import type {
+  Decision,
+  Effect,
+  Leadership,
+  Now,
+  Ticket,
+  TimerName,
+} from '../state-machine/machine';
 import type { LiveTransactions, TransactionChange, TransactionState } from './state';
 import { TIMEOUT_CHECK_TIMER } from './timers';
 import { NO_TIMEOUT_MS, type Transaction } from './transaction';

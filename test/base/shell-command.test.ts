@@ -1,6 +1,6 @@
 import { execFileSync } from 'node:child_process';
-import { command } from '../../src/admin/explain/sentence';
 import { shellCommand } from '../../src/base/shell-command';
+import { command } from '../../src/tools/explain/sentence';
 
 const testWithShell = process.platform === 'win32' ? test.skip : test;
 const run = (shell: string, words: readonly string[]) =>

@@ -1,11 +1,11 @@
 /** ACLs in a cluster of several nodes. */
 
 import { ZERO_UUID } from '../../src/base/ids';
-import { createTopics } from '../../src/embed/topics';
 import { OPERATIONS, PATTERN_TYPES, PERMISSIONS, RESOURCES } from '../../src/protocol/acl-codes';
 import { CreateAcls } from '../../src/protocol/apis/create-acls';
 import { Metadata } from '../../src/protocol/apis/metadata';
 import { errorName } from '../../src/protocol/errors';
+import { createTopics } from '../../src/testing/embed/topics';
 import { BrokerCluster } from '../support/broker-cluster';
 
 const AUTHORIZER = {

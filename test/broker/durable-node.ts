@@ -1,12 +1,12 @@
 /** A single node that flushes every record, on a simulated disk that can fail or lose power. */
 
 import type { KafkaNode } from '../../src/broker/node';
-import { createTopics } from '../../src/embed/topics';
 import { createLogger } from '../../src/platform/logger';
 import type { Clock } from '../../src/platform/platform';
 import { Produce } from '../../src/protocol/apis/produce';
 import { Errors } from '../../src/protocol/errors';
 import { buildBatch } from '../../src/protocol/records/builder';
+import { createTopics } from '../../src/testing/embed/topics';
 import { decodeRawResponse, RawClient } from '../server/support/raw-client';
 import { Machine } from '../simulation/engine/machine';
 import type { SimulatedDisk } from '../simulation/engine/simulated-disk';

@@ -1,5 +1,4 @@
 import { InvariantError } from '../../src/base/invariant';
-import { createTopics } from '../../src/embed/topics';
 import { diskError } from '../../src/platform/disk-error';
 import { memoryDisk } from '../../src/platform/memory-disk';
 import type { Disk } from '../../src/platform/platform';
@@ -10,6 +9,7 @@ import { ListOffsets } from '../../src/protocol/apis/list-offsets';
 import { Produce } from '../../src/protocol/apis/produce';
 import { Errors } from '../../src/protocol/errors';
 import { buildBatch } from '../../src/protocol/records/builder';
+import { createTopics } from '../../src/testing/embed/topics';
 import { RawClient } from '../server/support/raw-client';
 import { startSoleNode } from '../support/sole-node';
 import { TestWorld } from '../support/world';

@@ -1,7 +1,7 @@
 /** While a node cannot open files, requests may fail. Afterwards everything works again. */
 
 import type { KafkaNode } from '../../src/broker/node';
-import { createTopics } from '../../src/embed/topics';
+import { createTopics } from '../../src/testing/embed/topics';
 import { FaultyDisk } from '../storage/faulty-disk';
 import { batchOf, range } from '../storage/support';
 import { startSoleNode } from '../support/sole-node';

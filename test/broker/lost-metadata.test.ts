@@ -1,9 +1,9 @@
 /** A node that has lost its metadata log, but still has its partitions. */
 
 import { OperatorError } from '../../src/base/operator-error';
-import { createTopics } from '../../src/embed/topics';
 import { memoryDisk } from '../../src/platform/memory-disk';
 import type { Disk } from '../../src/platform/platform';
+import { createTopics } from '../../src/testing/embed/topics';
 import { startSoleNode } from '../support/sole-node';
 import { TestWorld } from '../support/world';
 

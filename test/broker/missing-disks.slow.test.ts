@@ -2,7 +2,6 @@
 
 import { OperatorError } from '../../src/base/operator-error';
 import { startNode } from '../../src/broker/start-node';
-import { createTopics } from '../../src/embed/topics';
 import { memoryDisk } from '../../src/platform/memory-disk';
 import type { Disk } from '../../src/platform/platform';
 import { CreateTopics } from '../../src/protocol/apis/create-topics';
@@ -16,6 +15,7 @@ import {
   readMetaProperties,
   writeMetaProperties,
 } from '../../src/storage/folder/meta-properties';
+import { createTopics } from '../../src/testing/embed/topics';
 import { WholeNode } from '../server/support/whole-node';
 import { namesIn } from '../storage/support';
 import { BrokerCluster } from '../support/broker-cluster';

@@ -1,9 +1,9 @@
 import { membersOf, newLocalCluster } from '../../src/broker/local-cluster';
 import type { KafkaNode } from '../../src/broker/node';
+import { toSettings } from '../../src/broker/plan/node-plan';
 import { startNode } from '../../src/broker/start-node';
-import { createTopics } from '../../src/embed/topics';
-import { toSettings } from '../../src/plan/node-plan';
 import { withFastDefaults } from '../../src/settings/differences';
+import { createTopics } from '../../src/testing/embed/topics';
 import { TestWorld } from '../support/world';
 
 /** Messages take 10 µs here, and disks take no time. A longer step has waited for a timer. */

@@ -2,15 +2,15 @@
 import { once } from 'node:events';
 import { join } from 'node:path';
 import { Worker } from 'node:worker_threads';
-import { parseFormatChoice } from '../../src/admin/browse/formats/formats';
-import { exportTask, scanTask } from '../../src/admin/browse/scan';
 import { parseCondition, parseField } from '../../src/base/record-filter';
 import type { OffloadTask } from '../../src/platform/platform';
 import { recordCount } from '../../src/protocol/records/batch';
 import { buildBatch } from '../../src/protocol/records/builder';
-import { withSchemaId } from '../../src/registry/frame';
 import { SLOT_BYTES } from '../../src/storage/cleaner/offset-map';
 import { filterRecordsTask } from '../../src/storage/cleaner/record-filter';
+import { parseFormatChoice } from '../../src/tools/admin/browse/formats/formats';
+import { exportTask, scanTask } from '../../src/tools/admin/browse/scan';
+import { withSchemaId } from '../../src/tools/schemas/frame';
 
 const MIB = 1024 * 1024;
 

@@ -1,11 +1,11 @@
 /** The files of a running node are deleted, for example because a test cleans up too early. */
-import { createTopics } from '../../src/embed/topics';
 import { memoryDisk } from '../../src/platform/memory-disk';
 import type { Disk } from '../../src/platform/platform';
 import type { AnyApi, RequestDraft, ResponseOf } from '../../src/protocol/api';
 import { CreateTopics } from '../../src/protocol/apis/create-topics';
 import { DeleteTopics } from '../../src/protocol/apis/delete-topics';
 import { Errors } from '../../src/protocol/errors';
+import { createTopics } from '../../src/testing/embed/topics';
 import { RawClient } from '../server/support/raw-client';
 import { startSoleNode } from '../support/sole-node';
 import { TestWorld } from '../support/world';

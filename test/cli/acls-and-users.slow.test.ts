@@ -9,10 +9,10 @@ import { PRODUCE } from '../../src/cli/admin/produce';
 import { runAdmin } from '../../src/cli/admin/run';
 import { TOPICS } from '../../src/cli/admin/topics';
 import { USERS } from '../../src/cli/admin/users';
-import type { CommonArgs } from '../../src/command/connect';
-import { KAFKA_TOOLS } from '../../src/kafka-tools';
-import { runTool } from '../../src/kafka-tools/run';
-import type { Tool } from '../../src/kafka-tools/tool';
+import { KAFKA_TOOLS } from '../../src/cli/kafka-scripts';
+import { runTool } from '../../src/cli/kafka-scripts/run';
+import type { Tool } from '../../src/cli/kafka-scripts/tool';
+import type { CommonArgs } from '../../src/cli/shared/connect';
 import { COMMAND, Workplace } from './command';
 
 const place = new Workplace();

@@ -12,7 +12,7 @@ import { PRODUCE } from '../../src/cli/admin/produce';
 import { runAdmin } from '../../src/cli/admin/run';
 import { TOPICS } from '../../src/cli/admin/topics';
 import { TRANSACTIONS } from '../../src/cli/admin/transactions';
-import type { CommonArgs } from '../../src/command/connect';
+import type { CommonArgs } from '../../src/cli/shared/connect';
 import { Workplace } from './command';
 
 const place = new Workplace();

@@ -1,8 +1,8 @@
 import { X509Certificate } from 'node:crypto';
 import { readFileSync, statSync } from 'node:fs';
 import { Kafka, logLevel } from 'kafkajs';
-import { readProperties } from '../../src/command/properties-file';
-import { passwordIn } from '../../src/plan/client-access';
+import { passwordIn } from '../../src/broker/plan/client-access';
+import { readProperties } from '../../src/cli/shared/properties-file';
 import { readyOf, Workplace } from './command';
 
 let place: Workplace;

@@ -1,6 +1,6 @@
 import { Server } from '../../compat-tests/support/process';
 import { startBroker } from '../../src';
-import { tokenIn } from '../../src/console/link';
+import { tokenIn } from '../../src/tools/console/link';
 import { COMMAND, ENV, Workplace } from './command';
 
 const place = new Workplace();

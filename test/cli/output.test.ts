@@ -1,6 +1,6 @@
 import { InvariantError } from '../../src/base/invariant';
 import { OperatorError } from '../../src/base/operator-error';
-import { ExitError, reportCrash, reportFailure } from '../../src/command/output';
+import { ExitError, reportCrash, reportFailure } from '../../src/cli/shared/output';
 import { diskError } from '../../src/platform/disk-error';
 import { CorruptLogError, FolderLockedError, StorageError } from '../../src/storage/errors';
 import { MetaPropertiesError } from '../../src/storage/folder/meta-properties';

@@ -3,7 +3,7 @@ import { type AddressInfo, createServer } from 'node:net';
 import { freePort } from '../../compat-tests/support/free-port';
 import { readyCommand } from '../../src/cli/commands/ready';
 import { Metadata } from '../../src/protocol/apis';
-import { ask } from '../embed/cluster-requests';
+import { ask } from '../testing/embed/cluster-requests';
 import { Workplace } from './command';
 
 const place = new Workplace();

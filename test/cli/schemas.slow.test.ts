@@ -10,7 +10,7 @@ import { PRODUCE } from '../../src/cli/admin/produce';
 import type { RegistryArgs } from '../../src/cli/admin/registry';
 import { runAdmin } from '../../src/cli/admin/run';
 import { SCHEMAS } from '../../src/cli/admin/schemas';
-import { register } from '../console/schemas-support';
+import { register } from '../tools/console/schemas-support';
 import { Workplace } from './command';
 
 const place = new Workplace();

@@ -2,12 +2,12 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import type { KafkaNode } from '../../src/broker/node';
 
-let signals: typeof import('../../src/command/signals');
+let signals: typeof import('../../src/cli/shared/signals');
 let exits: (number | undefined)[];
 beforeEach(() => {
   // A process has only one first signal.
   jest.resetModules();
-  signals = require('../../src/command/signals');
+  signals = require('../../src/cli/shared/signals');
   exits = [];
   jest.useFakeTimers();
   jest.spyOn(process, 'exit').mockImplementation(((code?: number) => {
@@ -94,7 +94,7 @@ describe('after the first signal', () => {
 test('no other file of the command handles SIGINT or SIGTERM', () => {
   const source = join(__dirname, '../../src');
   const handlers = readdirSync(source, { recursive: true, encoding: 'utf8' })
-    .filter((path) => path.endsWith('.ts') && !path.startsWith('runners'))
+    .filter((path) => path.endsWith('.ts') && !path.startsWith(join('testing', 'runners')))
     .filter((path) =>
       /\['SIG(INT|TERM)'|\.(on|once)\('SIG/.test(readFileSync(join(source, path), 'utf8')),
     );

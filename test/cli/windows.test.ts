@@ -1,7 +1,7 @@
 /** The parts of the command that exist for Windows. `npm run compat -- windows` runs them there. */
 import { writeFileSync } from 'node:fs';
+import { readProperties, writeProperties } from '../../src/cli/shared/properties-file';
 import { survivesBatchFile } from '../../src/cli/windows-command';
-import { readProperties, writeProperties } from '../../src/command/properties-file';
 import { Workplace } from './command';
 
 describe('a properties file', () => {

@@ -19,8 +19,11 @@ const SLOW_TESTS = ['kafka-tools', 'group', 'http-port'].map(
 
 test.each([
   [['src/group/README.md'], []],
-  [['src/kafka-tools/a.ts'], ['test:slow test/kafka-tools/', 'compat --short kafka-tools']],
-  [['test/group/a.ts', 'test/http/a.ts'], ['test:slow test/group/']],
+  [
+    ['src/cli/kafka-scripts/a.ts'],
+    ['test:slow test/cli/kafka-scripts/', 'compat --short kafka-tools'],
+  ],
+  [['test/group/a.ts', 'test/tools/http/a.ts'], ['test:slow test/group/']],
   [['test/group/a.ts', 'jest.config.js'], ['test:slow']],
   [
     ['web/a.tsx', 'test/fuzz/a.ts'],

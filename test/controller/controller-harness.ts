@@ -2,7 +2,6 @@
 import { type MonotonicMs, monotonicMs, wallMs } from '../../src/base/times';
 import type { ControllerNow, ControllerSettings } from '../../src/controller/context';
 import { ControllerStateMachine } from '../../src/controller/state-machine';
-import type { Ticket } from '../../src/machine/machine';
 import { MetadataImage } from '../../src/metadata/image/image';
 import type { PartitionRegistration } from '../../src/metadata/image/topics';
 import { type MetadataRecord, metadataRecord } from '../../src/metadata/records/metadata-record';
@@ -12,6 +11,7 @@ import { BrokerRegistration } from '../../src/protocol/apis/broker-registration'
 import { CreateTopics } from '../../src/protocol/apis/create-topics';
 import { withDefaults } from '../../src/protocol/codec/codec';
 import { type ErrorName, errorName } from '../../src/protocol/errors';
+import type { Ticket } from '../../src/state-machine/machine';
 import { uuid } from '../metadata/record-builders';
 
 const DAY_MS = 86_400_000;

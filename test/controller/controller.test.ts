@@ -2,7 +2,6 @@ import { monotonicMs, wallMs } from '../../src/base/times';
 import { type ControllerLog, QuorumController } from '../../src/controller/controller';
 import { PartitionIndexes } from '../../src/controller/partition-indexes';
 import { MetadataVisibility } from '../../src/controller/visibility';
-import { AppendRejected } from '../../src/machine/machine';
 import { MetadataImage } from '../../src/metadata/image/image';
 import type { MetadataRecord } from '../../src/metadata/records/metadata-record';
 import { silentLogger } from '../../src/platform/logger';
@@ -11,6 +10,7 @@ import { CreateTopics } from '../../src/protocol/apis/create-topics';
 import { ListPartitionReassignments } from '../../src/protocol/apis/list-partition-reassignments';
 import { withDefaults } from '../../src/protocol/codec/codec';
 import { Errors, errorName } from '../../src/protocol/errors';
+import { AppendRejected } from '../../src/state-machine/machine';
 import { level, uuid } from '../metadata/record-builders';
 import { ControllerHarness, SETTINGS } from './controller-harness';
 

@@ -2,13 +2,13 @@
 import { inspect } from 'node:util';
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
-import { type ClusterClient, checked } from '../../src/admin/cluster-client';
-import { HttpError } from '../../src/http/types';
 import { Produce } from '../../src/protocol/apis/produce';
-import { Api } from '../../src/registry/server/api';
-import { avro, clientOf } from '../registry/server/support';
+import { type ClusterClient, checked } from '../../src/tools/admin/cluster-client';
+import { HttpError } from '../../src/tools/http/types';
+import { Api } from '../../src/tools/registry/api';
 import { startSoleNode } from '../support/sole-node';
 import { type TestMachine, TestWorld } from '../support/world';
+import { avro, clientOf } from '../tools/registry/support';
 
 /** What a registry may keep in memory after an attack. */
 const MAX_KEPT_BYTES = 64 * 1024 * 1024;

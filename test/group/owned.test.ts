@@ -11,9 +11,9 @@ import {
 import { assignmentFromRecord, assignmentRecord } from '../../src/group/consumer/record';
 import { keysOf, listOf } from '../../src/group/epochs/partitions';
 import { GROUP_RECORDS } from '../../src/group/records';
-import { recordCodec } from '../../src/machine/record-codec';
 import { writeBatch } from '../../src/protocol/records/builder';
 import { readRecords } from '../../src/protocol/records/record';
+import { recordCodec } from '../../src/state-machine/record-codec';
 import { uuid } from '../metadata/record-builders';
 
 const lists = fc

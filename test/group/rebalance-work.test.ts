@@ -1,7 +1,7 @@
 /** The work of a rebalance, counted as the reads of partition numbers and of their racks. */
 import { GROUP_RECORDS } from '../../src/group/records';
-import { recordCodec } from '../../src/machine/record-codec';
 import { MetadataImage } from '../../src/metadata/image/image';
+import { recordCodec } from '../../src/state-machine/record-codec';
 import { DrivenGroup, type Wishes } from '../support/driven-group';
 
 const codec = recordCodec(GROUP_RECORDS);

@@ -1,7 +1,6 @@
 /** Attempts to get around authentication and ACLs, or to harm other clients without logging in. */
 
 import { devNull } from 'node:os';
-import { createTopics } from '../../src/embed/topics';
 import { createLogger, silentLogger } from '../../src/platform/logger';
 import { nodePlatform } from '../../src/platform/node';
 import { OPERATIONS, PATTERN_TYPES, PERMISSIONS, RESOURCES } from '../../src/protocol/acl-codes';
@@ -22,6 +21,7 @@ import {
   saltedPassword,
 } from '../../src/security/sasl/scram-credentials';
 import { handlers } from '../../src/server/handlers';
+import { createTopics } from '../../src/testing/embed/topics';
 import { request, VALID, VALID_FOR } from '../server/support/plain-requests';
 import { requestBytes } from '../server/support/raw-client';
 import { type SaslClient, startSaslNode } from '../server/support/sasl-node';

@@ -3,12 +3,12 @@
 
 import { resolve } from 'node:path';
 import type { KafkaNode } from '../../src/broker/node';
-import { createTopics } from '../../src/embed/topics';
 import { memoryDisk } from '../../src/platform/memory-disk';
 import { AlterConfigs } from '../../src/protocol/apis/alter-configs';
 import { DescribeConfigs } from '../../src/protocol/apis/describe-configs';
 import { IncrementalAlterConfigs } from '../../src/protocol/apis/incremental-alter-configs';
 import { errorName } from '../../src/protocol/errors';
+import { createTopics } from '../../src/testing/embed/topics';
 import { RawClient } from '../server/support/raw-client';
 import { SERVER } from '../support/certificates';
 import { startSoleNode } from '../support/sole-node';

@@ -3,7 +3,6 @@
 import { inspect } from 'node:util';
 import { ZERO_UUID } from '../../src/base/ids';
 import type { KafkaNode } from '../../src/broker/node';
-import { createTopics } from '../../src/embed/topics';
 import { memoryDisk } from '../../src/platform/memory-disk';
 import { OPERATIONS, PATTERN_TYPES, PERMISSIONS, RESOURCES } from '../../src/protocol/acl-codes';
 import type { AnyApi, ApiListener, RequestDraft } from '../../src/protocol/api';
@@ -38,6 +37,7 @@ import type { AclOperation } from '../../src/security/authorizer/operations';
 import { encodeAddress, encodePrincipal } from '../../src/server/forwarding/envelope';
 import { handlers } from '../../src/server/handlers';
 import { servedVersions } from '../../src/server/registry';
+import { createTopics } from '../../src/testing/embed/topics';
 import { startSoleNode } from '../support/sole-node';
 import { streamsJoin } from '../support/topologies';
 import { type TestMachine, TestWorld } from '../support/world';

@@ -6,7 +6,7 @@ import { createLogger, type LogFields } from '../../src/platform/logger';
 import { DescribeConfigs, OffsetFetch } from '../../src/protocol/apis';
 import { encodeBytes } from '../../src/protocol/codec/codec';
 import { writeRequestFrame } from '../../src/protocol/header';
-import { connect } from '../embed/cluster-requests';
+import { connect } from '../testing/embed/cluster-requests';
 import '../support/mend-kafkajs';
 import { startSoleNode } from '../support/sole-node';
 import { TestWorld } from '../support/world';

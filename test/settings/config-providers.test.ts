@@ -1,10 +1,10 @@
 // biome-ignore-all lint/suspicious/noTemplateCurlyInString: these are Kafka's placeholders
 import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
+import { planOf } from '../../src/broker/plan/node-plan';
 import { clientAccess } from '../../src/cli/client-files';
+import { clientOf } from '../../src/cli/shared/connect';
 import { composeOf, composeSetups } from '../../src/cli/start/compose';
-import { clientOf } from '../../src/command/connect';
 import { startBroker, startCluster } from '../../src/index';
-import { planOf } from '../../src/plan/node-plan';
 import { nodeFiles, nodePlatform } from '../../src/platform/node';
 import { resolvePlaceholders } from '../../src/settings/config-providers';
 import { Workplace } from '../cli/command';

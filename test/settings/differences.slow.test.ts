@@ -25,12 +25,12 @@ import {
   saltedPassword,
 } from '../../src/security/sasl/scram-credentials';
 import { FAST_DEFAULTS, type Forgiven } from '../../src/settings/differences';
-import { ask, connect } from '../embed/cluster-requests';
 import { startSaslNode } from '../server/support/sasl-node';
 import { ShareGroupNode } from '../server/support/share-group-node';
 import { WholeNode } from '../server/support/whole-node';
 import { BrokerCluster } from '../support/broker-cluster';
 import { streamsJoin } from '../support/topologies';
+import { ask, connect } from '../testing/embed/cluster-requests';
 
 type Texts = Readonly<Record<string, string>>;
 

@@ -12,7 +12,6 @@ import type { AssignorRun } from '../../src/group/epochs/update';
 import type { CommitResponse, FetchResponse } from '../../src/group/offsets';
 import { GROUP_RECORDS, type GroupRecord } from '../../src/group/records';
 import { GroupState } from '../../src/group/state';
-import { recordCodec } from '../../src/machine/record-codec';
 import { RESOURCE_TYPES } from '../../src/metadata/image/config-resources';
 import { type MetadataRecord, metadataRecord } from '../../src/metadata/records/metadata-record';
 import {
@@ -21,6 +20,7 @@ import {
   encodeSubscription,
 } from '../../src/protocol/consumer-protocol';
 import { Errors, errorName } from '../../src/protocol/errors';
+import { recordCodec } from '../../src/state-machine/record-codec';
 import {
   config,
   imageOf,

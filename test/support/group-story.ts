@@ -4,11 +4,11 @@ import type { ClassicGroup } from '../../src/group/classic/group';
 import type { Caller, GroupChange, GroupDecision, GroupNow } from '../../src/group/group';
 import { type GroupMachine, type Groups, groupMachine } from '../../src/group/groups';
 import type { GroupRecord } from '../../src/group/records';
-import type { LoadStep, RequestResult, Ticket } from '../../src/machine/machine';
-import { MachineRunner } from '../../src/machine/runner';
 import { MetadataImage } from '../../src/metadata/image/image';
 import { Errors, errorName } from '../../src/protocol/errors';
 import type { Settings } from '../../src/settings/settings';
+import type { LoadStep, RequestResult, Ticket } from '../../src/state-machine/machine';
+import { MachineRunner } from '../../src/state-machine/runner';
 import {
   ManualClock,
   type ManualContext,

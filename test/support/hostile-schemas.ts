@@ -1,5 +1,5 @@
 /** Schemas that fit into a request, but need as much memory, time or stack as possible. */
-import type { SchemaType } from '../../src/registry/formats/format';
+import type { SchemaType } from '../../src/tools/schemas/formats/format';
 import { HOSTILE_PATTERNS, HOSTILE_TEXT, schemasThatRun } from './hostile-patterns';
 
 export interface HostileSchema {

@@ -3,6 +3,7 @@
  */
 import type { Offset } from '../../src/base/ids';
 import { type MonotonicMs, monotonicMs, type WallMs, wallMs } from '../../src/base/times';
+import { createLogger } from '../../src/platform/logger';
 import {
   AppendRejected,
   type Effect,
@@ -11,9 +12,8 @@ import {
   type Now,
   type Producer,
   type SendResult,
-} from '../../src/machine/machine';
-import type { MachineContext, Sender } from '../../src/machine/runner';
-import { createLogger } from '../../src/platform/logger';
+} from '../../src/state-machine/machine';
+import type { MachineContext, Sender } from '../../src/state-machine/runner';
 
 interface ManualTimer {
   readonly atMs: number;

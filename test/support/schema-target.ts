@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { runWell, type Server } from '../../compat-tests/support/process';
 import { systemErrorCode } from '../../src/base/system-error';
-import { withSchemaId } from '../../src/registry/frame';
+import { withSchemaId } from '../../src/tools/schemas/frame';
 import { COMMAND, Workplace } from '../cli/command';
 import type { HostileSchema } from './hostile-schemas';
 

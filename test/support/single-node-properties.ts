@@ -1,6 +1,6 @@
 /** The settings of a node that is its own controller. */
-import { completeAlone, withDefaultListener } from '../../src/plan/complete';
-import { planOf, toSettings } from '../../src/plan/node-plan';
+import { completeAlone, withDefaultListener } from '../../src/broker/plan/complete';
+import { planOf, toSettings } from '../../src/broker/plan/node-plan';
 
 /** It listens on 9092 and has its data in /data. `settings` come before the defaults are added. */
 export function singleNodeProperties(host = 'localhost', settings: Record<string, string> = {}) {

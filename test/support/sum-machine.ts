@@ -13,7 +13,7 @@ import {
   type State,
   type StateMachine,
   type Ticket,
-} from '../../src/machine/machine';
+} from '../../src/state-machine/machine';
 
 export interface Add {
   readonly add: number;

@@ -5,10 +5,10 @@
  */
 
 import { wallMs } from '../../src/base/times';
-import type { Marker, SendResult, Ticket } from '../../src/machine/machine';
 import { type ErrorCode, Errors } from '../../src/protocol/errors';
 import { buildBatch } from '../../src/protocol/records/builder';
 import { buildTransactionMarker } from '../../src/protocol/records/control';
+import type { Marker, SendResult, Ticket } from '../../src/state-machine/machine';
 import { type AppendOptions, ProducerAppendInfo } from '../../src/storage/producers/append-info';
 import { ProducerStateManager } from '../../src/storage/producers/state-manager';
 import type { VerificationGuard } from '../../src/storage/producers/verification';

@@ -1,14 +1,14 @@
 /** The inputs of stories about transactions, and how their results are written. */
 import type { TopicPartition } from '../../src/base/ids';
+import { Errors, errorName } from '../../src/protocol/errors';
 import type {
   LoadStep,
   Marker,
   RequestResult,
   SendResult,
   Ticket,
-} from '../../src/machine/machine';
-import { MachineRunner } from '../../src/machine/runner';
-import { Errors, errorName } from '../../src/protocol/errors';
+} from '../../src/state-machine/machine';
+import { MachineRunner } from '../../src/state-machine/runner';
 import type { DescribedTransaction, ListedTransaction } from '../../src/transaction/describe';
 import type { MarkerOutcome } from '../../src/transaction/markers';
 import type { TransactionChange } from '../../src/transaction/state';

@@ -2,7 +2,7 @@
 import { Kafka, logLevel } from 'kafkajs';
 import { startBroker, startCluster } from '../../src';
 import { Metadata } from '../../src/protocol/apis';
-import { ask } from '../embed/cluster-requests';
+import { ask } from './embed/cluster-requests';
 
 jest.setTimeout(180_000);
 const wait = { timeout: 60_000 };

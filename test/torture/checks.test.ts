@@ -8,8 +8,8 @@ import {
 } from '../../compat-tests/torture/logs';
 import { ZERO_UUID } from '../../src/base/ids';
 import { GROUP_RECORDS } from '../../src/group/records';
-import { recordCodec } from '../../src/machine/record-codec';
 import { buildBatch, type RecordIn } from '../../src/protocol/records/builder';
+import { recordCodec } from '../../src/state-machine/record-codec';
 
 const PARTITION = 'orders-0';
 

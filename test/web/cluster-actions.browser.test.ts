@@ -1,6 +1,6 @@
 import type { Page } from 'playwright-core';
 import { startBroker, startCluster } from '../../src';
-import { call, openTransaction, WITH_ACLS } from '../console/cluster-support';
+import { call, openTransaction, WITH_ACLS } from '../tools/console/cluster-support';
 import {
   clipboardOf,
   describeInBrowser,

@@ -1,6 +1,6 @@
 import type { Page } from 'playwright-core';
 import { startBroker } from '../../src';
-import { GroupClient, PATIENT_GROUPS, records } from '../console/groups-support';
+import { GroupClient, PATIENT_GROUPS, records } from '../tools/console/groups-support';
 import {
   clipboardOf,
   describeInBrowser,

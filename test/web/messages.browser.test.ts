@@ -2,9 +2,9 @@ import { readFileSync } from 'node:fs';
 import type { Page } from 'playwright-core';
 import { startBroker } from '../../src';
 import { partitionOfKey } from '../../src/protocol/records/partitioner';
-import { openTransaction, writeBatch } from '../console/messages-support';
-import { commitFor } from '../console/topics-support';
 import { eventually } from '../support/eventually';
+import { openTransaction, writeBatch } from '../tools/console/messages-support';
+import { commitFor } from '../tools/console/topics-support';
 import {
   clipboardOf,
   describeInBrowser,

@@ -1,10 +1,10 @@
 import type { Page } from 'playwright-core';
 import { type RunningBroker, startBroker } from '../../src';
-import { withSchemaId } from '../../src/registry/frame';
-import { pageOf, writeBatch } from '../console/messages-support';
-import { recordOf, register } from '../console/schemas-support';
-import { callerOf } from '../console/topics-support';
+import { withSchemaId } from '../../src/tools/schemas/frame';
 import { eventually } from '../support/eventually';
+import { pageOf, writeBatch } from '../tools/console/messages-support';
+import { recordOf, register } from '../tools/console/schemas-support';
+import { callerOf } from '../tools/console/topics-support';
 import {
   clipboardOf,
   describeInBrowser,

@@ -1,7 +1,7 @@
 import type { Page } from 'playwright-core';
 import { startBroker, startCluster } from '../../src';
-import { callerOf, commitFor } from '../console/topics-support';
 import { eventually } from '../support/eventually';
+import { callerOf, commitFor } from '../tools/console/topics-support';
 import {
   clipboardOf,
   describeInBrowser,

@@ -1,7 +1,7 @@
-/** Calls the endpoints of src/console. Views mostly use the hooks in `hooks.ts` instead. */
+/** Calls the endpoints of src/tools/console. Views mostly use the hooks in `hooks.ts` instead. */
 import { signal } from '@preact/signals';
-import type { Action, Read, Stream } from '../../src/console/endpoint';
-import type { Failure } from '../../src/console/failures';
+import type { Action, Read, Stream } from '../../src/tools/console/endpoint';
+import type { Failure } from '../../src/tools/console/failures';
 import { type Params, queryOf } from './route';
 import { isRefused, token } from './token';
 

@@ -1,6 +1,6 @@
 /** What the server says about itself. The shell loads it before it shows a view. */
 import { signal } from '@preact/signals';
-import type { Info } from '../../src/console/info';
+import type { Info } from '../../src/tools/console/info';
 
 export type { Info };
 

@@ -1,7 +1,7 @@
 /** Reads the schema registry. The answers are those of Confluent's API. */
-import type { Resource } from '../../src/console/schemas';
-import type { Version } from '../../src/registry/client';
-import type { SchemaType } from '../../src/registry/formats/format';
+import type { Resource } from '../../src/tools/console/schemas';
+import type { Version } from '../../src/tools/schemas/client';
+import type { SchemaType } from '../../src/tools/schemas/formats/format';
 import { get } from './api';
 import { useRead } from './hooks';
 import { info } from './info';

@@ -1,6 +1,6 @@
 /** A notice below every view that leads to the consumers that have a problem. */
 import { useState } from 'preact/hooks';
-import type { troubles } from '../../src/console/explain';
+import type { troubles } from '../../src/tools/console/explain';
 import type { Answer } from '../lib/api';
 import { plural } from '../lib/format';
 import { useRead } from '../lib/hooks';

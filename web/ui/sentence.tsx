@@ -1,5 +1,5 @@
 /** The answer to "Why does this consumer get nothing?", with its names as links. */
-import type { Part } from '../../src/admin/explain/sentence';
+import type { Part } from '../../src/tools/explain/sentence';
 import { visible } from '../lib/format';
 import { ClientLink, GroupLink, TopicLink } from './values';
 

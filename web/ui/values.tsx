@@ -1,6 +1,6 @@
 /** Shows single values: names, numbers, times and states. */
 import type { ComponentChildren } from 'preact';
-import type { Count } from '../../src/admin/lag';
+import type { Count } from '../../src/tools/admin/lag';
 import { formatBytes, formatDuration, formatNumber, timeParts, visible } from '../lib/format';
 import { info } from '../lib/info';
 import { href } from '../lib/route';

@@ -8,7 +8,6 @@ import type { AssignorRun } from '../../group/epochs/update';
 import type { GroupChange, GroupNow } from '../../group/group';
 import { type Groups, groupMachine } from '../../group/groups';
 import { GROUP_RECORDS } from '../../group/records';
-import type { Sender } from '../../machine/runner';
 import type { MetadataDelta } from '../../metadata/image/delta';
 import type { MetadataImage } from '../../metadata/image/image';
 import type { Offload, Random } from '../../platform/platform';
@@ -16,6 +15,7 @@ import { ApiError, Errors } from '../../protocol/errors';
 import type { CoordinatorTopic } from '../../server/coordinators';
 import { mapInTurns } from '../../server/turns';
 import type { Settings } from '../../settings/settings';
+import type { Sender } from '../../state-machine/runner';
 import { randomJavaUuid } from '../format/random-uuid';
 import { type CoordinatorContext, CoordinatorRuntime } from './runtime';
 

@@ -3,9 +3,6 @@
  * back.
  */
 import type { Offset } from '../../base/ids';
-import type { LoadStep, MachineLog, Marker, Producer } from '../../machine/machine';
-import { AppendRejected } from '../../machine/machine';
-import type { RecordCodec, RecordOf, RecordTable } from '../../machine/record-codec';
 import type { Clock } from '../../platform/platform';
 import { Errors } from '../../protocol/errors';
 import * as batch from '../../protocol/records/batch';
@@ -14,6 +11,9 @@ import { writeBatch } from '../../protocol/records/builder';
 import { buildTransactionMarker, transactionMarkerOf } from '../../protocol/records/control';
 import { readRecords } from '../../protocol/records/record';
 import type { Partition } from '../../replication/partition/partition';
+import type { LoadStep, MachineLog, Marker, Producer } from '../../state-machine/machine';
+import { AppendRejected } from '../../state-machine/machine';
+import type { RecordCodec, RecordOf, RecordTable } from '../../state-machine/record-codec';
 import { CorruptLogError } from '../../storage/errors';
 import type { AppendOptions, Log } from '../../storage/log/log';
 

@@ -2,8 +2,6 @@
 import { addTo, groupBy } from '../../base/group-by';
 import type { NodeId, TopicPartition } from '../../base/ids';
 import { invariant } from '../../base/invariant';
-import type { Effect, Marker, SendResult } from '../../machine/machine';
-import type { Sender } from '../../machine/runner';
 import type { MetadataImage } from '../../metadata/image/image';
 import { NO_LEADER } from '../../metadata/image/topics';
 import type { Clock } from '../../platform/platform';
@@ -11,6 +9,8 @@ import type { RequestDraft, ResponseOf } from '../../protocol/api';
 import { WriteTxnMarkers } from '../../protocol/apis/write-txn-markers';
 import { Errors } from '../../protocol/errors';
 import type { TransactionMarkers } from '../../server/services';
+import type { Effect, Marker, SendResult } from '../../state-machine/machine';
+import type { Sender } from '../../state-machine/runner';
 import type { MarkerOutcome } from '../../transaction/markers';
 import type { InterBrokerClient } from '../connections/inter-broker-client';
 

@@ -4,22 +4,6 @@
  */
 import type { LeaderEpoch } from '../../base/ids';
 import { isPromise } from '../../base/when-ready';
-import type {
-  Decider,
-  Leadership,
-  Marker,
-  Now,
-  Rejection,
-  RequestResult,
-  StateMachine,
-} from '../../machine/machine';
-import {
-  type RecordCodec,
-  type RecordOf,
-  type RecordTable,
-  recordCodec,
-} from '../../machine/record-codec';
-import { MachineRunner, type Sender, type TaskScheduler } from '../../machine/runner';
 import type { MetadataDelta } from '../../metadata/image/delta';
 import type { MetadataImage } from '../../metadata/image/image';
 import type { Clock, Logger } from '../../platform/platform';
@@ -29,6 +13,22 @@ import type { Partition } from '../../replication/partition/partition';
 import { Change } from '../../replication/purgatory';
 import type { ReplicaManager } from '../../replication/replica-manager';
 import type { CoordinatorRequest, Coordinators, CoordinatorTopic } from '../../server/coordinators';
+import type {
+  Decider,
+  Leadership,
+  Marker,
+  Now,
+  Rejection,
+  RequestResult,
+  StateMachine,
+} from '../../state-machine/machine';
+import {
+  type RecordCodec,
+  type RecordOf,
+  type RecordTable,
+  recordCodec,
+} from '../../state-machine/record-codec';
+import { MachineRunner, type Sender, type TaskScheduler } from '../../state-machine/runner';
 import { CorruptLogError, isTooManyOpenFiles, StorageError } from '../../storage/errors';
 import { TOO_MANY_OPEN_FILES_RETRY_MS } from '../../storage/files/sync';
 import type { Log } from '../../storage/log/log';

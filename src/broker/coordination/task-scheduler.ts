@@ -1,7 +1,7 @@
 /** Runs long jobs in short slices, so that the node can serve requests in between. */
 import { invariant } from '../../base/invariant';
-import type { TaskScheduler } from '../../machine/runner';
 import type { Clock } from '../../platform/platform';
+import type { TaskScheduler } from '../../state-machine/runner';
 
 /** All jobs together may use this much of each turn of the event loop. */
 const SLICE_MS = 10;

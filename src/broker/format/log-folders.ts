@@ -3,7 +3,6 @@
 import { METADATA_PARTITION } from '../../base/ids';
 import { OperatorError } from '../../base/operator-error';
 import { isOutOfDescriptors, systemErrorCode } from '../../base/system-error';
-import { planOf } from '../../plan/node-plan';
 import type { Disk, Platform } from '../../platform/platform';
 import { listSnapshots } from '../../raft/log/snapshots';
 import type { Endpoint } from '../../settings/listeners';
@@ -15,6 +14,7 @@ import {
   readMetaProperties,
   writeMetaProperties,
 } from '../../storage/folder/meta-properties';
+import { planOf } from '../plan/node-plan';
 import { type FormatOptions, formatFolders, parseScramUser, randomUuid } from './format';
 
 export interface LogFolders {

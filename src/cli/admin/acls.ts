@@ -1,4 +1,6 @@
 /** `ottla acls`. */
+import { itemsOf } from '../../base/items-of';
+import { CLUSTER_NAME, OPERATIONS, WILDCARD } from '../../protocol/acl-codes';
 import {
   type Acl,
   type AclFilter,
@@ -9,11 +11,9 @@ import {
   operationsOf,
   type ResourceType,
   ROLES,
-} from '../../admin/acls';
-import { NotFoundError } from '../../admin/cluster-client';
-import { itemsOf } from '../../base/items-of';
-import { ExitError, USAGE } from '../../command/output';
-import { CLUSTER_NAME, OPERATIONS, WILDCARD } from '../../protocol/acl-codes';
+} from '../../tools/admin/acls';
+import { NotFoundError } from '../../tools/admin/cluster-client';
+import { ExitError, USAGE } from '../shared/output';
 import { type AdminCommand, flag, table, text, texts } from './command';
 
 interface ResourceArgs {

@@ -1,9 +1,9 @@
 /** What all admin commands have in common: their definition, their output and some options. */
 import type { Options } from 'yargs';
-import type { ClusterClient } from '../../admin/cluster-client';
-import type { Position } from '../../admin/partitions';
 import { millisecondsOf } from '../../base/times';
-import { ExitError, USAGE } from '../../command/output';
+import type { ClusterClient } from '../../tools/admin/cluster-client';
+import type { Position } from '../../tools/admin/partitions';
+import { ExitError, USAGE } from '../shared/output';
 
 /** `Args` has the positional arguments and options, as the user typed them. */
 export interface AdminCommand<Args = never> {

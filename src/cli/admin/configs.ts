@@ -1,7 +1,12 @@
 /** `ottla configs`: the settings of topics, brokers and groups. */
-import { alterConfigs, describeConfigs, RESOURCE_TYPES, type Resource } from '../../admin/configs';
-import { ExitError, USAGE } from '../../command/output';
-import { settingsOf } from '../../command/values';
+import {
+  alterConfigs,
+  describeConfigs,
+  RESOURCE_TYPES,
+  type Resource,
+} from '../../tools/admin/configs';
+import { ExitError, USAGE } from '../shared/output';
+import { settingsOf } from '../shared/values';
 import { type AdminCommand, type AdminContext, flag, table } from './command';
 
 type ResourceArgs = Record<keyof Resource, string>;

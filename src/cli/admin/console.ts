@@ -1,16 +1,11 @@
 /** `ottla console`: serves the web console for any Kafka cluster, until a signal stops it. */
 import { workerFile } from '../../broker/worker-file';
-import {
-  bootstrapServersOf,
-  type CommonArgs,
-  clientOf,
-  clientProperties,
-} from '../../command/connect';
-import { onStop } from '../../command/signals';
-import { wholeNumber } from '../../command/values';
 import { nodePlatform } from '../../platform/node';
 import { prepareZstd } from '../../protocol/records/compression/zstd';
 import { HTTP_PORT, REGISTRY_URL } from '../../settings/http-port';
+import { bootstrapServersOf, type CommonArgs, clientOf, clientProperties } from '../shared/connect';
+import { onStop } from '../shared/signals';
+import { wholeNumber } from '../shared/values';
 import { type AdminCommand, flag, text, texts } from './command';
 
 interface Args extends CommonArgs {
@@ -37,8 +32,8 @@ export const CONSOLE: AdminCommand<Args> = {
     await client.metadata([]);
     await prepareZstd();
     const given = clientProperties(args);
-    const { openOutsideConsole }: typeof import('../../http-port/outside') =
-      require('../../http-port/outside');
+    const { openOutsideConsole }: typeof import('../../tools/endpoints/outside') =
+      require('../../tools/endpoints/outside');
     const platform = nodePlatform({ level: 'warn', keepsProcessAlive: false, workerFile });
     const { consoleUrl, close } = await openOutsideConsole(platform, properties, {
       client,

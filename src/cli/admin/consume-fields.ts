@@ -1,8 +1,4 @@
 /** Decodes and filters messages for `ottla consume`. */
-import { type Filter, Matcher } from '../../admin/browse/filter';
-import { type Content, type Place, TopicFormats } from '../../admin/browse/formats/formats';
-import { isText } from '../../admin/message-json';
-import type { Message } from '../../admin/messages';
 import { ArgumentError } from '../../base/argument-error';
 import { type Condition, fieldText, type Operator, parseCondition } from '../../base/record-filter';
 import type { StepClock } from '../../base/steps';
@@ -15,10 +11,14 @@ import {
   typesAtPath,
   type ValueType,
 } from '../../base/value-types';
-import { ExitError, FAILED, printError, USAGE } from '../../command/output';
 import type { BatchRecord } from '../../protocol/records/record';
-import { PARTS, type Part } from '../../registry/frame';
-import { type DecodedParts, jsonIn, problemIn, withDecoded } from '../../registry/messages';
+import { type Filter, Matcher } from '../../tools/admin/browse/filter';
+import { type Content, type Place, TopicFormats } from '../../tools/admin/browse/formats/formats';
+import { isText } from '../../tools/admin/message-json';
+import type { Message } from '../../tools/admin/messages';
+import { PARTS, type Part } from '../../tools/schemas/frame';
+import { type DecodedParts, jsonIn, problemIn, withDecoded } from '../../tools/schemas/messages';
+import { ExitError, FAILED, printError, USAGE } from '../shared/output';
 import { cell } from './command';
 import { ASK_FOR_REGISTRY, type RegistryArgs, registryOf } from './registry';
 

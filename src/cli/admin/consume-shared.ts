@@ -1,10 +1,10 @@
 /** `ottla consume --share-group`: prints the messages of a queue, and then accepts them. */
-import { type ClusterClient, isRequestError, orError } from '../../admin/cluster-client';
-import { currentOffsets } from '../../admin/group-offsets';
-import { partitionsOf } from '../../admin/partitions';
-import { type Delivery, ShareConsumer } from '../../admin/share-consumer';
 import { shellCommand } from '../../base/shell-command';
-import { ExitError, printError, USAGE } from '../../command/output';
+import { type ClusterClient, isRequestError, orError } from '../../tools/admin/cluster-client';
+import { currentOffsets } from '../../tools/admin/group-offsets';
+import { partitionsOf } from '../../tools/admin/partitions';
+import { type Delivery, ShareConsumer } from '../../tools/admin/share-consumer';
+import { ExitError, printError, USAGE } from '../shared/output';
 import type { AdminContext } from './command';
 
 interface Options {

@@ -1,13 +1,13 @@
 /** `ottla consume`: prints the messages of a topic, one per line. */
 
-import { consume } from '../../admin/consumer';
-import { headersByName } from '../../admin/message-json';
-import { printError } from '../../command/output';
-import { optionalNumber } from '../../command/values';
 import { prepareZstd } from '../../protocol/records/compression/zstd';
 import { NO_BYTES } from '../../protocol/schema';
-import { PARTS } from '../../registry/frame';
-import { jsonIn } from '../../registry/messages';
+import { consume } from '../../tools/admin/consumer';
+import { headersByName } from '../../tools/admin/message-json';
+import { PARTS } from '../../tools/schemas/frame';
+import { jsonIn } from '../../tools/schemas/messages';
+import { printError } from '../shared/output';
+import { optionalNumber } from '../shared/values';
 import {
   type AdminCommand,
   cell,

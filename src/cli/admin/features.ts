@@ -1,7 +1,7 @@
 /** `ottla features`: enables what an older data folder lacks, for example share groups. */
-import { checked } from '../../admin/cluster-client';
-import { describeFeatures, updateFeatures } from '../../admin/features';
-import { settingsOf, wholeNumber } from '../../command/values';
+import { checked } from '../../tools/admin/cluster-client';
+import { describeFeatures, updateFeatures } from '../../tools/admin/features';
+import { settingsOf, wholeNumber } from '../shared/values';
 import { type AdminCommand, table } from './command';
 
 const MAX_LEVEL = 2 ** 15 - 1;

@@ -1,8 +1,7 @@
 /** `ottla groups`. */
-import { type ClusterClient, NotFoundError, partitionName } from '../../admin/cluster-client';
-import { explainGroup, linesOf, withoutParts } from '../../admin/explain/explain';
-import { currentOffsets, setOffsets, topicsToReset } from '../../admin/group-offsets';
-import { progressOf } from '../../admin/group-progress';
+import { type ClusterClient, NotFoundError, partitionName } from '../../tools/admin/cluster-client';
+import { currentOffsets, setOffsets, topicsToReset } from '../../tools/admin/group-offsets';
+import { progressOf } from '../../tools/admin/group-progress';
 import {
   addressOf,
   deleteGroup,
@@ -12,18 +11,19 @@ import {
   hasGroups,
   listGroups,
   type Member,
-} from '../../admin/groups';
-import { inspect } from '../../admin/inspect';
-import { type Count, lagOfAll, sumOf } from '../../admin/lag';
-import { planOffsets } from '../../admin/offsets';
+} from '../../tools/admin/groups';
+import { inspect } from '../../tools/admin/inspect';
+import { type Count, lagOfAll, sumOf } from '../../tools/admin/lag';
+import { planOffsets } from '../../tools/admin/offsets';
 import {
   byPartition,
   partitionsOf,
   partitionsOfAll,
   topicsWithPartitions,
-} from '../../admin/partitions';
-import { ExitError, FAILED, USAGE } from '../../command/output';
-import { topicSelections } from '../../command/values';
+} from '../../tools/admin/partitions';
+import { explainGroup, linesOf, withoutParts } from '../../tools/explain/explain';
+import { ExitError, FAILED, USAGE } from '../shared/output';
+import { topicSelections } from '../shared/values';
 import {
   type AdminCommand,
   cell,

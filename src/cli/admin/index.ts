@@ -1,7 +1,7 @@
 /** Adds the admin commands to yargs. They work with any Kafka cluster. */
 import type { Argv } from 'yargs';
-import { ExitError, isClosedPipe, printError, USAGE, write } from '../../command/output';
-import { onStop } from '../../command/signals';
+import { ExitError, isClosedPipe, printError, USAGE, write } from '../shared/output';
+import { onStop } from '../shared/signals';
 import { ACLS } from './acls';
 import type { AdminCommand } from './command';
 import { CONFIGS } from './configs';

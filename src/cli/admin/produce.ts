@@ -1,17 +1,17 @@
 /** `ottla produce`: writes the arguments, or each line of standard input, as a message. */
 
-import { messageFromJson } from '../../admin/message-json';
-import type { NewMessage } from '../../admin/messages';
-import { Producer } from '../../admin/producer';
 import { ArgumentError } from '../../base/argument-error';
 import { jsonAt } from '../../base/json-tokens';
 import { errorMessage } from '../../base/system-error';
-import { linesOf } from '../../command/input';
-import { ExitError, USAGE } from '../../command/output';
-import { optionalNumber, settingsOf } from '../../command/values';
-import { withEncoded } from '../../registry/encode-messages';
-import { PARTS, schemaHeaderOf } from '../../registry/frame';
-import type { SchemaChoices } from '../../registry/messages';
+import { messageFromJson } from '../../tools/admin/message-json';
+import type { NewMessage } from '../../tools/admin/messages';
+import { Producer } from '../../tools/admin/producer';
+import { withEncoded } from '../../tools/schemas/encode-messages';
+import { PARTS, schemaHeaderOf } from '../../tools/schemas/frame';
+import type { SchemaChoices } from '../../tools/schemas/messages';
+import { linesOf } from '../shared/input';
+import { ExitError, USAGE } from '../shared/output';
+import { optionalNumber, settingsOf } from '../shared/values';
 import { type AdminCommand, flag, table, text, texts } from './command';
 import { REGISTRY_OPTIONS, type RegistryArgs, requiredRegistry } from './registry';
 

@@ -1,10 +1,10 @@
 /** How a command reaches a schema registry. */
-import type { CommonArgs } from '../../command/connect';
-import { ExitError, USAGE } from '../../command/output';
-import { wholeNumber } from '../../command/values';
 import { nodePlatform } from '../../platform/node';
-import { answeringWithin, httpSend, RegistryClient } from '../../registry/client';
-import { RecordCodec } from '../../registry/records';
+import { answeringWithin, httpSend, RegistryClient } from '../../tools/schemas/client';
+import { RecordCodec } from '../../tools/schemas/records';
+import type { CommonArgs } from '../shared/connect';
+import { ExitError, USAGE } from '../shared/output';
+import { wholeNumber } from '../shared/values';
 import { text } from './command';
 
 export interface RegistryArgs extends CommonArgs {

@@ -1,9 +1,9 @@
 /** Runs an admin command: connects to the cluster, and explains failures. */
 
-import { type CommonArgs, clientOf, explain } from '../../command/connect';
-import { ExitError, FAILED } from '../../command/output';
 import { keepProcessAlive } from '../../platform/keep-alive';
-import type * as Registry from '../../registry/client';
+import type * as Registry from '../../tools/schemas/client';
+import { type CommonArgs, clientOf, explain } from '../shared/connect';
+import { ExitError, FAILED } from '../shared/output';
 import { type AdminCommand, type AdminContext, cell, flag, text } from './command';
 
 export const COMMON_OPTIONS = {
@@ -31,7 +31,7 @@ export async function runAdmin<Args>(
     await keepProcessAlive(() => command.run(args, { ...terminal, client, isJson, print }));
   } catch (error) {
     // `ottla cluster` loads this file too, and needs no code of the registry.
-    const { RegistryFailure }: typeof Registry = require('../../registry/client');
+    const { RegistryFailure }: typeof Registry = require('../../tools/schemas/client');
     if (error instanceof RegistryFailure)
       throw new ExitError(FAILED, `ottla: ${cell(error.message)}`);
     const sentence = explain(error, client, args);

@@ -4,11 +4,11 @@ import { extname } from 'node:path';
 import { closest } from '../../base/closest';
 import { reasonsIn } from '../../base/schema-reasons';
 import { errorMessage } from '../../base/system-error';
-import { ExitError, FAILED, USAGE } from '../../command/output';
-import { optionalNumber } from '../../command/values';
-import { type RegistryClient, RegistryError, subjectPath } from '../../registry/client';
-import { SCHEMA_TYPES, type SchemaType } from '../../registry/formats/format';
 import { textOf } from '../../settings/text-file';
+import { type RegistryClient, RegistryError, subjectPath } from '../../tools/schemas/client';
+import { SCHEMA_TYPES, type SchemaType } from '../../tools/schemas/formats/format';
+import { ExitError, FAILED, USAGE } from '../shared/output';
+import { optionalNumber } from '../shared/values';
 import { type AdminCommand, cell, flag, table, text, texts } from './command';
 import { REGISTRY_OPTIONS, type RegistryArgs, requiredRegistry } from './registry';
 

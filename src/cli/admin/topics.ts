@@ -1,19 +1,19 @@
 /** `ottla topics`. */
-import { describeConfigs } from '../../admin/configs';
-import { emptyTopic } from '../../admin/empty-topic';
-import { ContentsReader, totalsOf } from '../../admin/partition-contents';
-import { partitionsOf } from '../../admin/partitions';
+import { ApiError, Errors } from '../../protocol/errors';
+import { describeConfigs } from '../../tools/admin/configs';
+import { emptyTopic } from '../../tools/admin/empty-topic';
+import { ContentsReader, totalsOf } from '../../tools/admin/partition-contents';
+import { partitionsOf } from '../../tools/admin/partitions';
 import {
   addPartitions,
   createTopics,
   deleteTopic,
   describeTopic,
   listTopics,
-} from '../../admin/topics';
-import { ExitError, FAILED, printError } from '../../command/output';
-import { optionalNumber, settingsOf, wholeNumber } from '../../command/values';
-import { ApiError, Errors } from '../../protocol/errors';
+} from '../../tools/admin/topics';
 import { topicsOf } from '../commands/start-options';
+import { ExitError, FAILED, printError } from '../shared/output';
+import { optionalNumber, settingsOf, wholeNumber } from '../shared/values';
 import { type AdminCommand, flag, table, text, texts } from './command';
 
 const list: AdminCommand<{ internal?: boolean }> = {

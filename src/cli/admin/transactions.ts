@@ -1,12 +1,12 @@
 /** `ottla txns` (KIP-664). */
-import { type ClusterClient, partitionName } from '../../admin/cluster-client';
+import { type ClusterClient, partitionName } from '../../tools/admin/cluster-client';
 import {
   abortTransaction,
   describeTransaction,
   listTransactions,
   OPEN_STATES,
-} from '../../admin/transactions';
-import { ExitError, FAILED } from '../../command/output';
+} from '../../tools/admin/transactions';
+import { ExitError, FAILED } from '../shared/output';
 import { type AdminCommand, flag, table, timeOf } from './command';
 
 const list: AdminCommand<{ open?: boolean }> = {

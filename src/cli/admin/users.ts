@@ -2,7 +2,7 @@
 import { createReadStream } from 'node:fs';
 import { createInterface } from 'node:readline';
 import { text as readText } from 'node:stream/consumers';
-import { NotFoundError, sortedBy } from '../../admin/cluster-client';
+import { NotFoundError, sortedBy } from '../../tools/admin/cluster-client';
 import {
   deletePassword,
   isMechanism,
@@ -10,9 +10,9 @@ import {
   MECHANISMS,
   type Mechanism,
   setPassword,
-} from '../../admin/users';
-import { ExitError, printError, USAGE } from '../../command/output';
-import { optionalNumber } from '../../command/values';
+} from '../../tools/admin/users';
+import { ExitError, printError, USAGE } from '../shared/output';
+import { optionalNumber } from '../shared/values';
 import { type AdminCommand, type AdminContext, table, text } from './command';
 
 const MECHANISM = text(`only ${MECHANISMS.join(' or ')} (both)`);

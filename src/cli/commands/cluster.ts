@@ -3,22 +3,8 @@
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { type LocalCluster, membersOf, newLocalCluster } from '../../broker/local-cluster';
-import {
-  consoleLine,
-  type HttpUrls,
-  isForPerson,
-  metricsNote,
-  registryLines,
-  warnIfClosed,
-} from '../../command/http-port';
-import { ExitError, printLine, USAGE } from '../../command/output';
-import { readProperties, writeProperties } from '../../command/properties-file';
-import { stopAtEof } from '../../command/signals';
-import { settingsOf, wholeNumber } from '../../command/values';
-import { freePorts } from '../../embed/free-ports';
-import type * as Relay from '../../http-port/relay';
-import { defaultControllerCount } from '../../plan/complete';
-import { idOf, toSettings } from '../../plan/node-plan';
+import { defaultControllerCount } from '../../broker/plan/complete';
+import { idOf, toSettings } from '../../broker/plan/node-plan';
 import { nodePlatform } from '../../platform/node';
 import type { Platform } from '../../platform/platform';
 import { withFastDefaults } from '../../settings/differences';
@@ -29,6 +15,20 @@ import {
   refusesHttpPort,
 } from '../../settings/http-port';
 import type { Properties } from '../../settings/settings';
+import { freePorts } from '../../testing/embed/free-ports';
+import type * as Relay from '../../tools/endpoints/relay';
+import {
+  consoleLine,
+  type HttpUrls,
+  isForPerson,
+  metricsNote,
+  registryLines,
+  warnIfClosed,
+} from '../shared/http-port';
+import { ExitError, printLine, USAGE } from '../shared/output';
+import { readProperties, writeProperties } from '../shared/properties-file';
+import { stopAtEof } from '../shared/signals';
+import { settingsOf, wholeNumber } from '../shared/values';
 import { type ReadyNode, Supervisor } from '../supervisor';
 import { httpFlags, type OptionsOf, registryFlags, START_OPTIONS } from './start-options';
 
@@ -91,7 +91,7 @@ export async function clusterCommand(options: ClusterOptions): Promise<void> {
   const registryUrls: string[] = [];
   let registryUrl: string | undefined;
   if (registryPort !== undefined) {
-    const { openRegistryRelay }: typeof Relay = require('../../http-port/relay');
+    const { openRegistryRelay }: typeof Relay = require('../../tools/endpoints/relay');
     registryUrl = await openRegistryRelay(platform, registryPort, registryUrls);
   }
   const withHttpPort = (index: number): Properties =>
@@ -117,7 +117,7 @@ export async function clusterCommand(options: ClusterOptions): Promise<void> {
   registryUrls.push(...nodes.flatMap((node) => node.registryUrl ?? []));
   let consoleUrl = nodes[0]?.consoleUrl;
   if (consoleUrl !== undefined) {
-    const { openRelay }: typeof Relay = require('../../http-port/relay');
+    const { openRelay }: typeof Relay = require('../../tools/endpoints/relay');
     const links = nodes.flatMap((node) => node.consoleUrl ?? []);
     const relay = openRelay(platform, withHttpPort(nodes.length), links, addressesOf(cluster));
     consoleUrl = (await warnIfClosed(relay, platform.log))?.consoleUrl ?? consoleUrl;

@@ -1,7 +1,7 @@
 /** The options that `ottla exec` and `ottla start --test` share. */
 import { appendFileSync } from 'node:fs';
 import { errorMessage } from '../../base/system-error';
-import { ExitError, printError, USAGE } from '../../command/output';
+import { ExitError, printError, USAGE } from '../shared/output';
 import { START_OPTIONS } from './start-options';
 
 /** Used by `parseArgs`, and by yargs for the help. */

@@ -3,16 +3,16 @@
  */
 import type { Argv } from 'yargs';
 import { isTypo } from '../../base/closest';
-import { ExitError, FAILED, printLine, USAGE } from '../../command/output';
-import { readProperties } from '../../command/properties-file';
+import type * as Admin from '../admin';
 import {
   FORMAT_OPTIONS,
   type FormatFlags,
   newUuid,
   storageFormat,
   storageInfoOf,
-} from '../../kafka-tools/folders';
-import type * as Admin from '../admin';
+} from '../kafka-scripts/folders';
+import { ExitError, FAILED, printLine, USAGE } from '../shared/output';
+import { readProperties } from '../shared/properties-file';
 import { CLUSTER_OPTIONS, type ClusterOptions, clusterCommand } from './cluster';
 import { EXEC_OPTIONS } from './exec-options';
 import { logCommands } from './log';

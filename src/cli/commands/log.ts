@@ -3,9 +3,9 @@ import { once } from 'node:events';
 import { statSync } from 'node:fs';
 import type { Argv } from 'yargs';
 import { systemErrorCode } from '../../base/system-error';
-import { printError, printLine } from '../../command/output';
 import { prepareZstd } from '../../protocol/records/compression/zstd';
 import type { DumpOptions } from '../log/dump';
+import { printError, printLine } from '../shared/output';
 
 const DAMAGED = 1;
 

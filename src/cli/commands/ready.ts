@@ -3,15 +3,15 @@ import { connect, type Socket } from 'node:net';
 import { connect as connectTls } from 'node:tls';
 import { itemsOf } from '../../base/items-of';
 import { errorMessage, systemErrorCode } from '../../base/system-error';
-import { parseAddress } from '../../command/connect';
-import { keepTrying } from '../../command/keep-trying';
-import { ExitError, FAILED, printLine, USAGE } from '../../command/output';
-import { wholeNumber } from '../../command/values';
 import { ApiVersions } from '../../protocol/apis/api-versions';
 import { encodeBytes } from '../../protocol/codec/codec';
 import { writeRequestFrame } from '../../protocol/header';
 import { text } from '../admin/command';
 import { COMMON_OPTIONS } from '../admin/run';
+import { parseAddress } from '../shared/connect';
+import { keepTrying } from '../shared/keep-trying';
+import { ExitError, FAILED, printLine, USAGE } from '../shared/output';
+import { wholeNumber } from '../shared/values';
 
 export interface ReadyOptions {
   readonly bootstrapServer?: string;

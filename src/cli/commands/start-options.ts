@@ -2,9 +2,7 @@
 
 import { parseArgs } from 'node:util';
 import { itemsOf } from '../../base/items-of';
-import { ExitError, USAGE } from '../../command/output';
-import { MOST_PARTITIONS, wholeNumber } from '../../command/values';
-import type { PlannedTopic } from '../../plan/node-plan';
+import type { PlannedTopic } from '../../broker/plan/node-plan';
 import {
   CONSOLE_ENABLE,
   HTTP_PORT,
@@ -13,6 +11,8 @@ import {
   REGISTRY_PORT,
   REGISTRY_URL,
 } from '../../settings/http-port';
+import { ExitError, USAGE } from '../shared/output';
+import { MOST_PARTITIONS, wholeNumber } from '../shared/values';
 
 type Value<Option> = Option extends { type: 'boolean' }
   ? boolean

@@ -6,20 +6,13 @@ import { fstatSync } from 'node:fs';
 import { parseArgs } from 'node:util';
 import { errorMessage } from '../../base/system-error';
 import { workerFile } from '../../broker/worker-file';
-import {
-  ExitError,
-  FAILED,
-  printError,
-  printLine,
-  reportFailure,
-  USAGE,
-} from '../../command/output';
-import { exitOnFailure, onEndOfParent, onStopSignal } from '../../command/signals';
 import { nodePlatform } from '../../platform/node';
-import { endRun } from '../../runners/redelivery-run';
 import type { ReadyLine } from '../../testing/control/api';
 import { infoOf } from '../../testing/control/methods';
+import { endRun } from '../../testing/runners/redelivery-run';
 import { startForTests } from '../exec/broker';
+import { ExitError, FAILED, printError, printLine, reportFailure, USAGE } from '../shared/output';
+import { exitOnFailure, onEndOfParent, onStopSignal } from '../shared/signals';
 import { EXEC_OPTIONS, logFileWriter } from './exec-options';
 import { logLevelOf, START_OPTIONS } from './start-options';
 

@@ -1,18 +1,18 @@
 /** Starts the broker or cluster of `ottla exec` and `ottla start --test`. */
 import { invariant } from '../../base/invariant';
 import { itemsOf } from '../../base/items-of';
-import { ExitError, USAGE } from '../../command/output';
-import { settingsOf, wholeNumber } from '../../command/values';
-import { startNodes } from '../../embed/start-cluster';
-import { checkSettingNames } from '../../embed/topics';
-import { clientListeners, planOf, protocolOf } from '../../plan/node-plan';
+import { clientListeners, planOf, protocolOf } from '../../broker/plan/node-plan';
 import { keepProcessAlive } from '../../platform/keep-alive';
 import type { Platform } from '../../platform/platform';
-import { beginRun, joinRun, outerRun, promiseReport } from '../../runners/redelivery-run';
 import { withFastDefaults } from '../../settings/differences';
 import { merge } from '../../settings/merge';
+import { startNodes } from '../../testing/embed/start-cluster';
+import { checkSettingNames } from '../../testing/embed/topics';
+import { beginRun, joinRun, outerRun, promiseReport } from '../../testing/runners/redelivery-run';
 import { clientAccess, writeClientFiles } from '../client-files';
 import { isComposeFile, type StartOptions } from '../commands/start-options';
+import { ExitError, USAGE } from '../shared/output';
+import { settingsOf, wholeNumber } from '../shared/values';
 import { run } from '../start/run';
 import type { Running } from '../start/run-embedded';
 import { type Defaults, flagProperties, nodePlan, readSources, type Sources } from '../start/setup';

@@ -3,10 +3,10 @@
  * them.
  */
 
-import { ExitError, USAGE } from '../../command/output';
-import { type ClientAccess, protocolFor } from '../../plan/client-access';
+import { type ClientAccess, protocolFor } from '../../broker/plan/client-access';
 import type { ClientFiles } from '../client-files';
 import { registryFlags, type StartOptions } from '../commands/start-options';
+import { ExitError, USAGE } from '../shared/output';
 import type { Running } from '../start/run-embedded';
 
 type Options = StartOptions & { readonly export?: readonly string[] };

@@ -2,7 +2,6 @@
 import { isUtf8 } from 'node:buffer';
 import { basename, dirname, resolve } from 'node:path';
 import { METADATA_TOPIC } from '../../base/ids';
-import { ExitError, USAGE } from '../../command/output';
 import * as batch from '../../protocol/records/batch';
 import { parsePartitionFolder } from '../../storage/files/names';
 import { readMetaProperties } from '../../storage/folder/meta-properties';
@@ -11,6 +10,7 @@ import { decodeEpochs } from '../../storage/log/leader-epochs';
 import { decodePartitionMetadata } from '../../storage/log/partition-metadata';
 import { hasProducerId, leaderEpoch } from '../../storage/segment/batch-header';
 import { table, timeOf } from '../admin/command';
+import { ExitError, USAGE } from '../shared/output';
 import {
   disk,
   problemOf,

@@ -1,7 +1,6 @@
 /** Decodes the records of a batch, including control records and those of internal topics. */
 import { METADATA_TOPIC, type Offset } from '../../base/ids';
 import { GROUP_RECORDS } from '../../group/records';
-import { type RecordTable, recordCodec } from '../../machine/record-codec';
 import { decodeMetadataRecord } from '../../metadata/records/metadata-record';
 import * as batch from '../../protocol/records/batch';
 import { parseControlRecord } from '../../protocol/records/control';
@@ -10,6 +9,7 @@ import { storedMessageToBatch } from '../../protocol/records/message-set';
 import { type BatchRecord, readRecords } from '../../protocol/records/record';
 import { NO_BYTES } from '../../protocol/schema';
 import type * as Share from '../../share/coordinator/records';
+import { type RecordTable, recordCodec } from '../../state-machine/record-codec';
 import { hasValidCrc } from '../../storage/segment/batch-header';
 import { TRANSACTION_RECORDS } from '../../transaction/records';
 import { problemOf } from './files';

@@ -1,7 +1,6 @@
 /** `ottla log verify`: finds the logs in a folder, and compares them with its checkpoints. */
 import { basename, dirname, join, resolve } from 'node:path';
 import { METADATA_PARTITION, METADATA_TOPIC } from '../../base/ids';
-import { ExitError, USAGE } from '../../command/output';
 import type { RecordValue } from '../../metadata/records/metadata-record';
 import { parsePartitionFolder, parseSegmentFile } from '../../storage/files/names';
 import { CLEAN_SHUTDOWN_FILE } from '../../storage/folder/locked-folder';
@@ -19,6 +18,7 @@ import {
   decodePartitionMetadata,
   PARTITION_METADATA_FILE,
 } from '../../storage/log/partition-metadata';
+import { ExitError, USAGE } from '../shared/output';
 import { disk, readBatches } from './files';
 import { Findings } from './findings';
 import { type DecodedRecord, decodeBatch } from './records';

@@ -2,7 +2,6 @@
 
 import { isLoopback } from '../../base/addresses';
 import { isSingleNodeCluster } from '../../broker/format/log-folders';
-import { ExitError, USAGE } from '../../command/output';
 import {
   clientListeners,
   interBrokerName,
@@ -10,9 +9,10 @@ import {
   type NodePlan,
   named,
   toSettings,
-} from '../../plan/node-plan';
+} from '../../broker/plan/node-plan';
 import { type Endpoint, isWildcardAddress } from '../../settings/listeners';
 import { Settings } from '../../settings/settings';
+import { ExitError, USAGE } from '../shared/output';
 
 export interface AddressFlags {
   readonly port: number | undefined;

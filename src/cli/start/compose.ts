@@ -2,16 +2,7 @@
 
 import { existsSync } from 'node:fs';
 import { join, resolve } from 'node:path';
-import { ExitError, printError, USAGE } from '../../command/output';
-import { settingsOf, wholeNumber } from '../../command/values';
-import { closedToOthers, type PlacedNode } from '../../compose/addresses';
-import { checkNode, explainStart } from '../../compose/mistakes';
-import { formCluster } from '../../compose/quorum';
-import { about, type Compose, inFile, readCompose } from '../../compose/read';
-import { freePorts } from '../../embed/free-ports';
-import type * as Access from '../../http-port/registry-access';
-import { outsideContainer } from '../../image/outside-container';
-import { randomPassword } from '../../plan/client-access';
+import { randomPassword } from '../../broker/plan/client-access';
 import {
   hasOtherNodes,
   isBroker,
@@ -19,7 +10,7 @@ import {
   toSettings,
   withoutSettings,
   withSettings,
-} from '../../plan/node-plan';
+} from '../../broker/plan/node-plan';
 import { nodeFiles } from '../../platform/node';
 import type { Logger, Platform } from '../../platform/platform';
 import { ConfigProviders } from '../../settings/config-providers';
@@ -28,7 +19,16 @@ import type { Endpoint } from '../../settings/listeners';
 import { merge } from '../../settings/merge';
 import { Settings } from '../../settings/settings';
 import { META_PROPERTIES_FILE } from '../../storage/folder/meta-properties';
+import { freePorts } from '../../testing/embed/free-ports';
+import type * as Access from '../../tools/endpoints/registry-access';
 import { registryFlags, type StartOptions, topicsOf } from '../commands/start-options';
+import { closedToOthers, type PlacedNode } from '../compose/addresses';
+import { checkNode, explainStart } from '../compose/mistakes';
+import { formCluster } from '../compose/quorum';
+import { about, type Compose, inFile, readCompose } from '../compose/read';
+import { outsideContainer } from '../container/outside-container';
+import { ExitError, printError, USAGE } from '../shared/output';
+import { settingsOf, wholeNumber } from '../shared/values';
 import {
   DEFAULT_FOLDER,
   flagProperties,
@@ -90,7 +90,7 @@ export async function composeSetups(
 function checkRegistry(given: NodePlan, options: StartOptions) {
   const isAskedFor = registryFlags(options).size > 0;
   if (isAskedFor || !given.settings.has(REGISTRY_PORT)) return { plan: given, notes: [] };
-  const { loginsOf }: typeof Access = require('../../http-port/registry-access');
+  const { loginsOf }: typeof Access = require('../../tools/endpoints/registry-access');
   const logins = loginsOf({ settings: new Settings(toSettings(given)), listeners: [] });
   if (logins?.length === 0) {
     const note = 'The schema registry is not served, because the logins here have no passwords.';

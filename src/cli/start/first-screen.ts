@@ -1,10 +1,10 @@
 /** What `ottla start` shows for several nodes, and below the ready line of one on a terminal. */
 
 import { isLoopback } from '../../base/addresses';
-import { consoleLine, metricsNote, registryLines } from '../../command/http-port';
-import { isController } from '../../plan/node-plan';
+import { isController } from '../../broker/plan/node-plan';
 import { hostAndPort, type ListenerConfig } from '../../settings/listeners';
 import { type ClientFiles, shortPath } from '../client-files';
+import { consoleLine, metricsNote, registryLines } from '../shared/http-port';
 import type { Running, RunningNode } from './run-embedded';
 
 export interface FirstScreen {

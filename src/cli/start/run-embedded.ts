@@ -1,16 +1,16 @@
 /** Runs nodes like embedded brokers: several in one process, or with the test helpers. */
 import { invariant } from '../../base/invariant';
 import type { KafkaNode } from '../../broker/node';
-import { clientSecurity } from '../../embed/client-security';
-import { EmbeddedCluster } from '../../embed/embedded-cluster';
-import type { EmbeddedNode } from '../../embed/embedded-node';
-import { runningBroker } from '../../embed/start-broker';
-import { interBrokerName, mainListener, named, withDefaults } from '../../plan/node-plan';
+import { interBrokerName, mainListener, named, withDefaults } from '../../broker/plan/node-plan';
 import { localHost } from '../../platform/local-host';
 import { memoryDisk } from '../../platform/memory-disk';
 import type { Platform } from '../../platform/platform';
 import { asksForHttpPort } from '../../settings/http-port';
 import { hostAndPort } from '../../settings/listeners';
+import { clientSecurity } from '../../testing/embed/client-security';
+import { EmbeddedCluster } from '../../testing/embed/embedded-cluster';
+import type { EmbeddedNode } from '../../testing/embed/embedded-node';
+import { runningBroker } from '../../testing/embed/start-broker';
 import { JOURNAL_SIZE, type WithHelpers, withHelpers } from '../../testing/with-helpers';
 import type { StoredAccess } from '../client-files';
 import type { StartOptions } from '../commands/start-options';

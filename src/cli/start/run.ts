@@ -2,19 +2,19 @@
 
 import { isSingleNodeCluster } from '../../broker/format/log-folders';
 import type { KafkaNode } from '../../broker/node';
+import { withClientAccess } from '../../broker/plan/client-access';
+import { toSettings } from '../../broker/plan/node-plan';
 import { startNode } from '../../broker/start-node';
-import { openHttpPort, openRegistryPort } from '../../command/http-port';
-import { ExitError, USAGE } from '../../command/output';
-import type { HttpPort } from '../../http-port/port';
-import { withClientAccess } from '../../plan/client-access';
-import { toSettings } from '../../plan/node-plan';
 import { localHost } from '../../platform/local-host';
 import { memoryDisk } from '../../platform/memory-disk';
 import type { Platform } from '../../platform/platform';
 import { asksForHttpPort } from '../../settings/http-port';
 import { Settings } from '../../settings/settings';
+import type { HttpPort } from '../../tools/endpoints/port';
 import { clientAccess } from '../client-files';
 import type { StartOptions } from '../commands/start-options';
+import { openHttpPort, openRegistryPort } from '../shared/http-port';
+import { ExitError, USAGE } from '../shared/output';
 import type { Running } from './run-embedded';
 import type { NodeSetup } from './setup';
 
@@ -67,7 +67,9 @@ async function runAlone(
   await openHttpPorts(asksForHttpPort);
   // The topics exist before the port opens, so that whoever waits for the port can use them.
   const beforeClients = (node: KafkaNode) => {
-    const { createTopics }: typeof import('../../embed/topics') = require('../../embed/topics');
+    const {
+      createTopics,
+    }: typeof import('../../testing/embed/topics') = require('../../testing/embed/topics');
     return createTopics(node, topics);
   };
   const node = await startNode({

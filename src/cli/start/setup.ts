@@ -4,10 +4,7 @@
  */
 import { resolve } from 'node:path';
 import { nodeIdOf } from '../../broker/format/existing-folder';
-import { ExitError, USAGE } from '../../command/output';
-import { readProperties } from '../../command/properties-file';
-import { settingsOf, wholeNumber } from '../../command/values';
-import { completeAlone, withDefaultListener } from '../../plan/complete';
+import { completeAlone, withDefaultListener } from '../../broker/plan/complete';
 import {
   clientListeners,
   hasOtherNodes,
@@ -15,7 +12,7 @@ import {
   planOf,
   withDefaults,
   withSettings,
-} from '../../plan/node-plan';
+} from '../../broker/plan/node-plan';
 import { nodeFiles } from '../../platform/node';
 import { nodeDisk } from '../../platform/node-disk';
 import type { Logger } from '../../platform/platform';
@@ -24,6 +21,9 @@ import { type Use, withFastDefaults } from '../../settings/differences';
 import { merge } from '../../settings/merge';
 import { isKnownSetting, type Properties } from '../../settings/settings';
 import { httpFlags, registryFlags, type StartOptions, topicsOf } from '../commands/start-options';
+import { ExitError, USAGE } from '../shared/output';
+import { readProperties } from '../shared/properties-file';
+import { settingsOf, wholeNumber } from '../shared/values';
 
 /** The path of the data on the disk in memory. */
 export const MEMORY_FOLDER = '/ottla';
@@ -129,10 +129,10 @@ export async function readSources(
   const file = options.file === undefined ? undefined : settings;
   const sources = { file, set, variables, isForKafka: options.env || inFile.has('process.roles') };
   if (!options.env) return { ...sources, existing: planOf(settings, topics) };
-  const { translate }: typeof import('../../image/translate') = require('../../image/translate');
+  const { translate }: typeof import('../container/translate') = require('../container/translate');
   const {
     outsideContainer,
-  }: typeof import('../../image/outside-container') = require('../../image/outside-container');
+  }: typeof import('../container/outside-container') = require('../container/outside-container');
   // No port is published here, so the old settings for one listener mean the advertised port.
   const own = { ...variables, KAFKA_PORT: variables.KAFKA_ADVERTISED_PORT };
   const container = { variables: own, locate: (path: string) => path, file: inFile };
@@ -143,7 +143,7 @@ export async function readSources(
 }
 
 function environmentSettings(variables: NodeJS.ProcessEnv): Properties {
-  const ofImage: typeof import('../../image/variables') = require('../../image/variables');
+  const ofImage: typeof import('../container/variables') = require('../container/variables');
   return ofImage.variablesAsSettings(variables);
 }
 

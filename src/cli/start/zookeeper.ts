@@ -1,7 +1,7 @@
 /** Says how to convert a `server.properties` file of a broker that used ZooKeeper. */
 
 import { readFileSync } from 'node:fs';
-import { REMOVED } from '../../image/other-versions';
+import { REMOVED } from '../container/other-versions';
 
 /** Settings that `listeners` and `advertised.listeners` have replaced. */
 const OLD_ADDRESS = /^(advertised\.)?(port|host\.name)$/;

@@ -4,7 +4,7 @@
  */
 import { invariant } from '../../base/invariant';
 import type { WallMs } from '../../base/times';
-import type { Ticket } from '../../machine/machine';
+import type { Ticket } from '../../state-machine/machine';
 import type { Group } from '../group';
 
 /** Kafka's names, as clients see them. `Dead` is missing: such a group no longer exists here. */

@@ -4,9 +4,9 @@
  */
 import { invariant } from '../../base/invariant';
 import { after } from '../../base/times';
-import { type Effect, emptyDecision, respond, type Ticket } from '../../machine/machine';
 import { type ErrorCode, Errors } from '../../protocol/errors';
 import type { Settings } from '../../settings/settings';
+import { type Effect, emptyDecision, respond, type Ticket } from '../../state-machine/machine';
 import type { Caller, GroupDecision, GroupNow } from '../group';
 import type { ClassicProtocol, GroupKind } from '../kind';
 import type { CommitRequest } from '../offsets';

@@ -1,8 +1,8 @@
 /** JoinGroup: a member joins a classic group, or rejoins it for a rebalance. */
-import type { Ticket } from '../../machine/machine';
 import { type ErrorCode, Errors } from '../../protocol/errors';
 import { joinWithSuffix } from '../../protocol/truncate';
 import type { Settings } from '../../settings/settings';
+import type { Ticket } from '../../state-machine/machine';
 import type { Caller } from '../group';
 import type { RebalanceCause } from '../rebalance-history';
 import { sessionTimer } from '../timers';

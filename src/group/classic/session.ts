@@ -2,8 +2,8 @@
  * How a member stays in a classic group and how it leaves: Heartbeat, LeaveGroup and session
  * timeouts.
  */
-import type { TimerName } from '../../machine/machine';
 import { type ErrorCode, Errors } from '../../protocol/errors';
+import type { TimerName } from '../../state-machine/machine';
 import type { RebalanceCause } from '../rebalance-history';
 import { sessionTimer } from '../timers';
 import { type ClassicGroup, type ClassicMember, haveAllJoined, staticMember } from './group';

@@ -1,6 +1,6 @@
 /** SyncGroup: the leader sends the assignment of each member, and each member gets its own. */
-import type { Ticket } from '../../machine/machine';
 import { type ErrorCode, Errors } from '../../protocol/errors';
+import type { Ticket } from '../../state-machine/machine';
 import { syncTimer } from '../timers';
 import { NO_ASSIGNMENT } from './group';
 import { type SyncRequest, syncError } from './messages';

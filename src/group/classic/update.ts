@@ -2,8 +2,8 @@
  * Collects what one input changes in a classic group: the new group, records, responses and timers.
  */
 import { invariant } from '../../base/invariant';
-import type { Ticket } from '../../machine/machine';
 import type { Settings } from '../../settings/settings';
+import type { Ticket } from '../../state-machine/machine';
 import type { GroupDecision, GroupNow } from '../group';
 import { GroupUpdate } from '../update';
 import type { ClassicGroup, ClassicMember, ClassicState } from './group';

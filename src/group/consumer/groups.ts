@@ -1,8 +1,8 @@
 /** The consumer protocol (KIP-848): turns each request and timer of a group into a decision. */
 
-import { respond, type Ticket } from '../../machine/machine';
 import { ConsumerGroupHeartbeat } from '../../protocol/apis/consumer-group-heartbeat';
 import { ApiError, Errors } from '../../protocol/errors';
+import { respond, type Ticket } from '../../state-machine/machine';
 import {
   type HeartbeatRequest,
   type JoinRequest,

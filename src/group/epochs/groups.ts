@@ -1,8 +1,8 @@
 /** What all kinds of groups with epochs do in the same way. */
 import { invariant } from '../../base/invariant';
-import type { Effect, SendResult, Ticket } from '../../machine/machine';
 import { ApiError, type ErrorCode } from '../../protocol/errors';
 import type { Settings } from '../../settings/settings';
+import type { Effect, SendResult, Ticket } from '../../state-machine/machine';
 import type { GroupDecision, GroupNow } from '../group';
 import type { GroupState, LiveGroups } from '../state';
 import { combine } from '../update';

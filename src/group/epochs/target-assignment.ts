@@ -4,7 +4,7 @@
  */
 import { createHash } from 'node:crypto';
 import { invariant } from '../../base/invariant';
-import type { SendResult } from '../../machine/machine';
+import type { SendResult } from '../../state-machine/machine';
 import type { NewTargets } from './soft-state';
 import type { EpochGroupUpdate } from './update';
 

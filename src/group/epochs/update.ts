@@ -9,7 +9,7 @@ import type { AssignmentJob, EpochSoftState, NewTargets } from './soft-state';
 
 /** A run of the assignor that has not started yet. */
 export interface AssignorRun {
-  /** The worker thread finds the task by its name: list it in `broker/offload-worker.ts`. */
+  /** The worker thread finds the task by its name: list it in `tools/offload-worker.ts`. */
   readonly task: { readonly name: string; work(input: never): NewTargets };
   /** The argument of the task: plain data, so that it can go to another thread. */
   readonly input: unknown;

@@ -1,11 +1,11 @@
 /** Share groups (KIP-932): turns each request and timer of a group into a decision. */
 import type { Uuid } from '../../base/ids';
-import { PART_BYTES, respond, type Ticket } from '../../machine/machine';
 import type { ResponseDraft } from '../../protocol/api';
 import type { ShareGroupDescribe } from '../../protocol/apis/share-group-describe';
 import { ShareGroupHeartbeat } from '../../protocol/apis/share-group-heartbeat';
 import { ApiError, type ErrorCode, Errors } from '../../protocol/errors';
 import type { Element } from '../../protocol/schema';
+import { PART_BYTES, respond, type Ticket } from '../../state-machine/machine';
 import { describeError } from '../epochs/describe-error';
 import { EpochGroups } from '../epochs/groups';
 import { withNames } from '../epochs/partitions';

@@ -1,7 +1,7 @@
 /** The streams protocol (KIP-1071): turns each request and timer of a group into a decision. */
-import { respond, type Ticket } from '../../machine/machine';
 import { StreamsGroupHeartbeat } from '../../protocol/apis/streams-group-heartbeat';
 import { ApiError, Errors } from '../../protocol/errors';
+import { respond, type Ticket } from '../../state-machine/machine';
 import { RevokingGroups } from '../epochs/revoking';
 import { JOIN_EPOCH, restartSession, TIMEOUT_CAUSES } from '../epochs/sessions';
 import { updateEpoch, updateTargets } from '../epochs/target-assignment';

@@ -1,5 +1,5 @@
 /**
- * Notes what the connections of consumers ask for and get, so that `admin/explain/` can say why one
+ * Notes what the connections of consumers ask for and get, so that `tools/explain/` can say why one
  * gets nothing. This is always on: a Fetch costs at most two lookups for each partition, and
  * allocates nothing. `inspection/consumers.ts` reports the notes, and `group-reads.ts` uses them
  * for the test helpers.

@@ -4,6 +4,9 @@
  */
 import type { LeaderEpoch, Offset } from '../../base/ids';
 import { after } from '../../base/times';
+import type { MetadataImage } from '../../metadata/image/image';
+import { type ErrorCode, Errors } from '../../protocol/errors';
+import type { Settings } from '../../settings/settings';
 import {
   type Decider,
   type Decision,
@@ -15,10 +18,7 @@ import {
   type StateMachine,
   type Ticket,
   type TimerName,
-} from '../../machine/machine';
-import type { MetadataImage } from '../../metadata/image/image';
-import { type ErrorCode, Errors } from '../../protocol/errors';
-import type { Settings } from '../../settings/settings';
+} from '../../state-machine/machine';
 import type {
   Persisted,
   PersisterError,

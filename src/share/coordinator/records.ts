@@ -1,6 +1,6 @@
 /** The records of `__share_group_state`. The names of the types and fields are Kafka's. */
-import { recordTable } from '../../machine/record-codec';
 import { array, int8, int16, int32, int64, string, uuid } from '../../protocol/schema';
+import { recordTable } from '../../state-machine/record-codec';
 
 export const SHARE_RECORDS = recordTable({
   ShareSnapshot: {

@@ -1,8 +1,8 @@
 /** Replays the records of one partition of `__share_group_state`, with the same result as Kafka. */
 import type { LeaderEpoch, Offset } from '../../base/ids';
-import type { ReplayedAt, State } from '../../machine/machine';
-import type { RecordOf } from '../../machine/record-codec';
 import type { MessageOf } from '../../protocol/api';
+import type { ReplayedAt, State } from '../../state-machine/machine';
+import type { RecordOf } from '../../state-machine/record-codec';
 import { coordinatorKey, type SharePartitionKey } from '../persister';
 import type { SHARE_RECORDS } from './records';
 import { mergeBatches } from './state-batches';

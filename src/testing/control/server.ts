@@ -2,9 +2,9 @@
 import { ArgumentError } from '../../base/argument-error';
 import { inTurns } from '../../base/steps';
 import { errorMessage } from '../../base/system-error';
-import { refuseOrigins, refuseWebPages, requireToken } from '../../http/guards';
-import { startHttpServer } from '../../http/server';
-import { HttpError, jsonResponse, type Route } from '../../http/types';
+import { refuseOrigins, refuseWebPages, requireToken } from '../../tools/http/guards';
+import { startHttpServer } from '../../tools/http/server';
+import { HttpError, jsonResponse, type Route } from '../../tools/http/types';
 import type { TestCluster } from '../cluster';
 import { check, integer } from '../helpers/arguments';
 import { isClusterFailure, isWrongArgument } from '../helpers/failures';

@@ -2,12 +2,12 @@
  * The check of a guarantee: which rounds it runs, and what it concludes from them. Read `#run`
  * first. docs/decisions/lost-and-repeated-messages.md has the reasons.
  */
-import { partitionName } from '../../admin/cluster-client';
 import { ArgumentError } from '../../base/argument-error';
 import type { TopicPartition } from '../../base/ids';
 import { OperatorError } from '../../base/operator-error';
 import { printWarning } from '../../platform/host-process';
 import type { Clock } from '../../platform/platform';
+import { partitionName } from '../../tools/admin/cluster-client';
 import type { TestCluster } from '../cluster';
 import type { GroupReader } from '../helpers/groups';
 import { noneIfUnavailable } from '../helpers/messages';

@@ -6,9 +6,6 @@
  * member ends. When it asks for its offset again, it gets the one from before the commit.
  * A commit in a transaction is refused, so that the service has to abort the transaction.
  */
-import { partitionName } from '../../admin/cluster-client';
-import { partitionsOf } from '../../admin/partitions';
-import { countMessages } from '../../admin/unread';
 import type { Offset, TopicPartition } from '../../base/ids';
 import { whenReady } from '../../base/when-ready';
 import type { ResponseDraft } from '../../protocol/api';
@@ -17,6 +14,9 @@ import type { OffsetFetch } from '../../protocol/apis/offset-fetch';
 import { Errors } from '../../protocol/errors';
 import type { MemberIds } from '../../server/activity/consumer-traces';
 import { topicName } from '../../server/activity/request-names';
+import { partitionName } from '../../tools/admin/cluster-client';
+import { partitionsOf } from '../../tools/admin/partitions';
+import { countMessages } from '../../tools/admin/unread';
 import type { TestCluster } from '../cluster';
 import { Nodes } from '../helpers/nodes';
 import { NotYet } from '../helpers/wait';

@@ -1,8 +1,8 @@
 /** Which groups get their records twice, what they have got, and the waits for that. */
-import { partitionName } from '../../admin/cluster-client';
 import type { Offset, TopicPartition } from '../../base/ids';
 import { OperatorError } from '../../base/operator-error';
 import { printWarning } from '../../platform/host-process';
+import { partitionName } from '../../tools/admin/cluster-client';
 import type { TestCluster } from '../cluster';
 import type { GroupReader } from '../helpers/groups';
 import { noneIfUnavailable } from '../helpers/messages';

@@ -1,5 +1,4 @@
 /** One input of a check: what the service writes and commits for it, and how that is disturbed. */
-import { partitionName } from '../../admin/cluster-client';
 import { deferred } from '../../base/deferred';
 import type { Offset, TopicPartition } from '../../base/ids';
 import type { Clock } from '../../platform/platform';
@@ -11,6 +10,7 @@ import { errorName } from '../../protocol/errors';
 import { BATCH_OVERHEAD, recordCount } from '../../protocol/records/batch';
 import { topicName } from '../../server/activity/request-names';
 import { CloseConnection } from '../../server/close-connection';
+import { partitionName } from '../../tools/admin/cluster-client';
 import type { PartitionLag } from '../helpers/types';
 import { counted, listed } from '../helpers/wait';
 import { failedResponse, keepBytes } from '../traffic/faulty-responses';

@@ -4,7 +4,7 @@
  */
 import { compareNumbers } from '../../base/json-tokens';
 import { isLogical, numberOf } from '../../base/value-types';
-import type { DecodedParts } from '../../registry/messages';
+import type { DecodedParts } from '../../tools/schemas/messages';
 import { isObject } from './arguments';
 import { parseWithBigInts } from './exact-json';
 import type { Message } from './types';

@@ -20,8 +20,8 @@ import {
   typesAt,
   type ValueType,
 } from '../../base/value-types';
-import { PARTS, type Part } from '../../registry/frame';
-import { jsonIn, problemIn } from '../../registry/messages';
+import { PARTS, type Part } from '../../tools/schemas/frame';
+import { jsonIn, problemIn } from '../../tools/schemas/messages';
 import { isObject } from './arguments';
 import { fieldsOf, isNumber, meansTheSame, type ReadMessage } from './decoded';
 import type { Decoding, Message, MessagePattern, MessagesOptions } from './types';

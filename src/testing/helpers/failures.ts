@@ -1,9 +1,9 @@
 /** Tells the errors that a helper is expected to have from those that show a bug in ottla. */
-import { NotFoundError } from '../../admin/cluster-client';
 import { ArgumentError } from '../../base/argument-error';
 import { OperatorError } from '../../base/operator-error';
 import { ChannelError } from '../../client/channel';
 import { ApiError, Errors } from '../../protocol/errors';
+import { NotFoundError } from '../../tools/admin/cluster-client';
 
 /** With these errors, the broker rejects what it was given, whatever its state is. */
 const WRONG_INPUT: readonly number[] = [

@@ -1,7 +1,5 @@
 /** The test helpers for the nodes in this process. `types.ts` says what each one does. */
 
-import { partitionName } from '../../admin/cluster-client';
-import { explainAll, explainGroup, linesOf, withoutParts } from '../../admin/explain/explain';
 import { ArgumentError } from '../../base/argument-error';
 import { isTypo } from '../../base/closest';
 import { OperatorError } from '../../base/operator-error';
@@ -13,6 +11,8 @@ import { APIS } from '../../protocol/apis';
 import { Errors } from '../../protocol/errors';
 import { NAME_FIELDS } from '../../server/activity/request-names';
 import { coordinatorTopic } from '../../server/handlers/topics/auto-topic-creation';
+import { partitionName } from '../../tools/admin/cluster-client';
+import { explainAll, explainGroup, linesOf, withoutParts } from '../../tools/explain/explain';
 import type { TestCluster } from '../cluster';
 import type { Delivery } from '../delivery/delivery';
 import type { HoldFilter } from '../delivery/types';

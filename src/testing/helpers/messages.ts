@@ -1,16 +1,16 @@
 /** Encodes, decodes, filters and awaits messages, for a broker in this process or in another. */
 
 import { inspect, isDeepStrictEqual, types } from 'node:util';
-import { isOnlyState } from '../../admin/explain/sentence';
-import type { Header } from '../../admin/messages';
 import { ArgumentError } from '../../base/argument-error';
 import { addTo } from '../../base/group-by';
 import { OperatorError } from '../../base/operator-error';
 import { flatMapping, inTurns, mapping, type Steps } from '../../base/steps';
 import { printWarning } from '../../platform/host-process';
 import type { Clock } from '../../platform/platform';
-import { PARTS, type Part } from '../../registry/frame';
-import { jsonIn, type SchemaChoices } from '../../registry/messages';
+import type { Header } from '../../tools/admin/messages';
+import { isOnlyState } from '../../tools/explain/sentence';
+import { PARTS, type Part } from '../../tools/schemas/frame';
+import { jsonIn, type SchemaChoices } from '../../tools/schemas/messages';
 import {
   check,
   checkFields,

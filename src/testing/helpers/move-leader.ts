@@ -1,7 +1,7 @@
 /** Moves the leader of a partition as an operator does: reorders the replicas, then elects. */
 
-import { electLeader } from '../../admin/partitions';
 import { OperatorError } from '../../base/operator-error';
+import { electLeader } from '../../tools/admin/partitions';
 import type { Nodes } from './nodes';
 import { NotYet, type Wait, waitFor } from './wait';
 

@@ -1,7 +1,5 @@
 /** How helpers reach the running nodes. */
 
-import { ClusterClient, isTemporary, NotFoundError } from '../../admin/cluster-client';
-import type { Transport } from '../../admin/transport';
 import { SCHEMAS_TOPIC } from '../../base/ids';
 import { OperatorError } from '../../base/operator-error';
 import { errorMessage } from '../../base/system-error';
@@ -12,6 +10,8 @@ import type { Clock } from '../../platform/platform';
 import type { Partition } from '../../replication/partition/partition';
 import { type LocalOptions, localConnection } from '../../server/local-connection';
 import type { Services } from '../../server/services';
+import { ClusterClient, isTemporary, NotFoundError } from '../../tools/admin/cluster-client';
+import type { Transport } from '../../tools/admin/transport';
 import type { TestCluster } from '../cluster';
 import { listed, NotYet } from './wait';
 

@@ -1,19 +1,19 @@
 /** Writes and reads the messages of a topic for the helpers. */
 
-import { isTemporary } from '../../admin/cluster-client';
-import { consume } from '../../admin/consumer';
-import type { Message } from '../../admin/messages';
-import { partitionsOf } from '../../admin/partitions';
-import { Producer } from '../../admin/producer';
-import { createTopics } from '../../admin/topics';
 import { nextTurn } from '../../base/next-turn';
 import { OperatorError } from '../../base/operator-error';
 import { eachInTurns } from '../../base/steps';
 import { errorMessage } from '../../base/system-error';
 import { maxRecordMemoryBytes } from '../../platform/memory-limit';
 import type { BatchRecord } from '../../protocol/records/record';
-import { withDecoded } from '../../registry/messages';
-import type { RecordCodec } from '../../registry/records';
+import { isTemporary } from '../../tools/admin/cluster-client';
+import { consume } from '../../tools/admin/consumer';
+import type { Message } from '../../tools/admin/messages';
+import { partitionsOf } from '../../tools/admin/partitions';
+import { Producer } from '../../tools/admin/producer';
+import { createTopics } from '../../tools/admin/topics';
+import { withDecoded } from '../../tools/schemas/messages';
+import type { RecordCodec } from '../../tools/schemas/records';
 import type { ReadMessage } from './decoded';
 import { isClusterFailure } from './failures';
 import {

@@ -2,11 +2,16 @@
 import { ArgumentError } from '../../base/argument-error';
 import { OperatorError } from '../../base/operator-error';
 import type { Platform } from '../../platform/platform';
-import { answeringWithin, RegistryClient, RegistryError, type Send } from '../../registry/client';
-import { withEncoded } from '../../registry/encode-messages';
-import { SCHEMA_TYPES } from '../../registry/formats/format';
-import type { SchemaChoices } from '../../registry/messages';
-import { RecordCodec } from '../../registry/records';
+import {
+  answeringWithin,
+  RegistryClient,
+  RegistryError,
+  type Send,
+} from '../../tools/schemas/client';
+import { withEncoded } from '../../tools/schemas/encode-messages';
+import { SCHEMA_TYPES } from '../../tools/schemas/formats/format';
+import type { SchemaChoices } from '../../tools/schemas/messages';
+import { RecordCodec } from '../../tools/schemas/records';
 import { check, checkFields, integer, NAME, oneOf, rule } from './arguments';
 import { type EncodedMessage, schemaText } from './messages';
 import type { SchemaOptions } from './types';

@@ -2,9 +2,9 @@
  * A client can get the confirmation of a write before consumers can see it. A helper that looked in
  * between would say that nothing is there. So the helpers first wait for such writes.
  */
-import type { ClusterClient } from '../../admin/cluster-client';
-import { ENDING_STATES, listTransactions } from '../../admin/transactions';
 import { TRANSACTIONS_TOPIC } from '../../base/ids';
+import type { ClusterClient } from '../../tools/admin/cluster-client';
+import { ENDING_STATES, listTransactions } from '../../tools/admin/transactions';
 import type { Nodes } from './nodes';
 import { listed, NotYet } from './wait';
 

@@ -2,8 +2,8 @@
  * The test helpers that `startBroker()`, `startCluster()` and `connectBroker()` share.
  * docs/reference/test-helpers.md explains them with examples.
  */
-import type { PlainExplanation as Explanation } from '../../admin/explain/explain';
 import type { ApiName, KafkaErrorName } from '../../protocol/names';
+import type { PlainExplanation as Explanation } from '../../tools/explain/explain';
 
 export type { ApiName, KafkaErrorName };
 

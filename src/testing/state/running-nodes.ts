@@ -4,10 +4,10 @@ import { isSystemTopic } from '../../base/ids';
 import { nextTurn } from '../../base/next-turn';
 import { OperatorError } from '../../base/operator-error';
 import type { TestableNode } from '../../broker/testable-node';
-import type { NamedTimers } from '../../machine/timers';
 import type { MetadataImage } from '../../metadata/image/image';
 import type { Clock } from '../../platform/platform';
 import type { Partition } from '../../replication/partition/partition';
+import type { NamedTimers } from '../../state-machine/timers';
 import type { Log } from '../../storage/log/log';
 import type { Transaction } from '../../transaction/transaction';
 

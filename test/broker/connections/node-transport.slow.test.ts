@@ -1,17 +1,22 @@
 import { startCluster } from '../../../src';
-import { createAcls } from '../../../src/admin/acls';
-import { ClusterClient } from '../../../src/admin/cluster-client';
-import { alterConfigs, describeConfigs } from '../../../src/admin/configs';
-import { describeQuorum } from '../../../src/admin/quorum';
-import { alterQuotas } from '../../../src/admin/quotas';
-import { createTopics, deleteTopic, describeTopic, listTopics } from '../../../src/admin/topics';
-import { inProcessTransport, nodeTransport } from '../../../src/broker/connections/node-transport';
 import type { KafkaNode } from '../../../src/broker/node';
-import type { EmbeddedNode } from '../../../src/embed/embedded-node';
 import { Fetch } from '../../../src/protocol/apis/fetch';
 import { Metadata } from '../../../src/protocol/apis/metadata';
 import { Errors } from '../../../src/protocol/errors';
 import { isConsoleClientId } from '../../../src/server/console-requests';
+import type { EmbeddedNode } from '../../../src/testing/embed/embedded-node';
+import { createAcls } from '../../../src/tools/admin/acls';
+import { ClusterClient } from '../../../src/tools/admin/cluster-client';
+import { alterConfigs, describeConfigs } from '../../../src/tools/admin/configs';
+import { describeQuorum } from '../../../src/tools/admin/quorum';
+import { alterQuotas } from '../../../src/tools/admin/quotas';
+import {
+  createTopics,
+  deleteTopic,
+  describeTopic,
+  listTopics,
+} from '../../../src/tools/admin/topics';
+import { inProcessTransport, nodeTransport } from '../../../src/tools/node-transport';
 import { BrokerCluster, type ClusterOptions } from '../../support/broker-cluster';
 
 const AUTHORIZER = 'org.apache.kafka.metadata.authorizer.StandardAuthorizer';

@@ -1,4 +1,4 @@
-import { respond } from '../../../src/machine/machine';
+import { respond } from '../../../src/state-machine/machine';
 import { idOf } from '../../server/support/data-broker';
 import { GroupBroker, OFFSETS_TOPIC } from '../../server/support/group-broker';
 

@@ -3,10 +3,10 @@ import { CoordinatorRuntime } from '../../../src/broker/coordination/runtime';
 import { TimeSlicedScheduler } from '../../../src/broker/coordination/task-scheduler';
 import { groupTombstone } from '../../../src/group/classic/record';
 import { GROUP_RECORDS, type GroupRecord } from '../../../src/group/records';
-import type { LoadStep } from '../../../src/machine/machine';
-import { recordCodec } from '../../../src/machine/record-codec';
 import { MetadataImage } from '../../../src/metadata/image/image';
 import { buildBatch } from '../../../src/protocol/records/builder';
+import type { LoadStep } from '../../../src/state-machine/machine';
+import { recordCodec } from '../../../src/state-machine/record-codec';
 import { DataBroker, type TopicSpec } from '../../server/support/data-broker';
 import { FaultyDisk } from '../../storage/faulty-disk';
 

@@ -1,6 +1,6 @@
 /** A listener whose own certificate is weak must accept no more than Java does. */
 import type { ConnectionOptions } from 'node:tls';
-import { clientOf } from '../../../src/command/connect';
+import { clientOf } from '../../../src/cli/shared/connect';
 import { OLD, OLD_AUTHORITY } from '../../support/certificates';
 import { eventually } from '../../support/eventually';
 import { TlsNode } from './tls-node';

@@ -1,4 +1,3 @@
-import { remedyOf } from '../../../src/admin/denials';
 import type { WallMs } from '../../../src/base/times';
 import { MetadataImage } from '../../../src/metadata/image/image';
 import type { AnyApi } from '../../../src/protocol/api';
@@ -14,6 +13,7 @@ import { ANONYMOUS } from '../../../src/security/principal';
 import { Incidents } from '../../../src/server/activity/incidents';
 import { RequestLog } from '../../../src/server/activity/request-log';
 import type { Session } from '../../../src/server/session';
+import { remedyOf } from '../../../src/tools/admin/denials';
 import { batchOf, startWatchedNode } from './support';
 
 const CLUSTER = { resourceType: 'cluster', name: 'kafka-cluster' } as const;

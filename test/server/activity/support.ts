@@ -1,6 +1,5 @@
 /** A node with ACLs and a listener for SASL, and clients that send single requests to it. */
 
-import type { Acl } from '../../../src/admin/acls';
 import { OPERATIONS, PATTERN_TYPES, PERMISSIONS, RESOURCES } from '../../../src/protocol/acl-codes';
 import type { AnyApi, RequestDraft, ResponseOf } from '../../../src/protocol/api';
 import { CreateAcls } from '../../../src/protocol/apis/create-acls';
@@ -12,6 +11,7 @@ import { withDefaults } from '../../../src/protocol/codec/codec';
 import { errorName } from '../../../src/protocol/errors';
 import type { Answer, InspectionKind, Query } from '../../../src/protocol/inspection';
 import { buildBatch } from '../../../src/protocol/records/builder';
+import type { Acl } from '../../../src/tools/admin/acls';
 import { startSaslNode } from '../support/sasl-node';
 
 export const batchOf = (...values: string[]): Buffer =>

@@ -1,5 +1,4 @@
 /** Offsets of a transaction that ends while the group coordinator is still loading. */
-import type { TaskScheduler } from '../../../src/machine/runner';
 import { metadataRecord } from '../../../src/metadata/records/metadata-record';
 import { memoryDisk } from '../../../src/platform/memory-disk';
 import type { Disk } from '../../../src/platform/platform';
@@ -7,6 +6,7 @@ import { DescribeProducers } from '../../../src/protocol/apis/describe-producers
 import { TxnOffsetCommit } from '../../../src/protocol/apis/txn-offset-commit';
 import { WriteTxnMarkers } from '../../../src/protocol/apis/write-txn-markers';
 import { Errors } from '../../../src/protocol/errors';
+import type { TaskScheduler } from '../../../src/state-machine/runner';
 import { idOf } from '../support/data-broker';
 import { GroupBroker, OFFSETS_TOPIC } from '../support/group-broker';
 import { storedOffset, TransactionClient } from '../support/transaction-client';

@@ -1,6 +1,5 @@
 /** Clients that send garbage over real sockets must not disturb a well-behaved client. */
 import * as net from 'node:net';
-import { type RunningBroker, startBroker } from '../../../src/embed/start-broker';
 import type { AnyApi, RequestDraft, ResponseOf } from '../../../src/protocol/api';
 import { ApiVersions } from '../../../src/protocol/apis/api-versions';
 import { Fetch } from '../../../src/protocol/apis/fetch';
@@ -11,6 +10,7 @@ import { Metadata } from '../../../src/protocol/apis/metadata';
 import { OffsetCommit } from '../../../src/protocol/apis/offset-commit';
 import { Produce } from '../../../src/protocol/apis/produce';
 import { buildBatch } from '../../../src/protocol/records/builder';
+import { type RunningBroker, startBroker } from '../../../src/testing/embed/start-broker';
 import { eventually } from '../../support/eventually';
 import { seededNumbers } from '../../support/seeded-numbers';
 import { decodeRawResponse, requestBytes } from '../support/raw-client';

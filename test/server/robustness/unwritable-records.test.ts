@@ -1,10 +1,10 @@
 /** Requests whose records cannot be written get an error, and change nothing. */
 import { ControllerState } from '../../../src/controller/state';
-import { AppendRejected } from '../../../src/machine/machine';
 import { metadataRecord } from '../../../src/metadata/records/metadata-record';
 import { BrokerHeartbeat } from '../../../src/protocol/apis/broker-heartbeat';
 import { CreateDelegationToken } from '../../../src/protocol/apis/create-delegation-token';
 import { Errors } from '../../../src/protocol/errors';
+import { AppendRejected } from '../../../src/state-machine/machine';
 import { RawClient } from '../support/raw-client';
 import { startSaslNode } from '../support/sasl-node';
 import { WholeNode } from '../support/whole-node';

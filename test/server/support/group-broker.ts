@@ -7,7 +7,6 @@ import { GroupCoordinatorService } from '../../../src/broker/coordination/groups
 import { RpcProducerIdManager } from '../../../src/broker/coordination/producer-id-manager';
 import { TimeSlicedScheduler } from '../../../src/broker/coordination/task-scheduler';
 import { TransactionCoordinatorService } from '../../../src/broker/coordination/transactions';
-import type { TaskScheduler } from '../../../src/machine/runner';
 import { metadataRecord } from '../../../src/metadata/records/metadata-record';
 import { memoryDisk } from '../../../src/platform/memory-disk';
 import type { Disk } from '../../../src/platform/platform';
@@ -17,6 +16,7 @@ import { JoinGroup } from '../../../src/protocol/apis/join-group';
 import { SyncGroup } from '../../../src/protocol/apis/sync-group';
 import { ApiError, Errors } from '../../../src/protocol/errors';
 import { Settings } from '../../../src/settings/settings';
+import type { TaskScheduler } from '../../../src/state-machine/runner';
 import { subscription } from '../../support/group-story';
 import { DataBroker, NODE_ID, type TopicSpec } from './data-broker';
 import type { RawClient } from './raw-client';

@@ -1,7 +1,5 @@
 /** The share coordinator without a node. The expected records and errors are those of Kafka 4.4. */
 import { monotonicMs, wallMs } from '../../../src/base/times';
-import type { Decision, Ticket } from '../../../src/machine/machine';
-import { recordCodec } from '../../../src/machine/record-codec';
 import type { MetadataImage } from '../../../src/metadata/image/image';
 import { Errors } from '../../../src/protocol/errors';
 import {
@@ -15,6 +13,8 @@ import { SHARE_RECORDS } from '../../../src/share/coordinator/records';
 import type { ShareRecord } from '../../../src/share/coordinator/state';
 import { mergeBatches } from '../../../src/share/coordinator/state-batches';
 import type { StateBatch, StateChange } from '../../../src/share/persister';
+import type { Decision, Ticket } from '../../../src/state-machine/machine';
+import { recordCodec } from '../../../src/state-machine/record-codec';
 import { testSettings } from '../../support/settings';
 
 const KEY = { groupId: 'g', topicId: 'AAAAAAAAAAAAAAAAAAAAAg', partition: 0 };

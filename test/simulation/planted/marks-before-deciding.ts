@@ -1,5 +1,5 @@
 /** A coordinator that sends transaction markers before its decision is committed. */
-import { DeferredEffects } from '../../../src/machine/deferred-effects';
+import { DeferredEffects } from '../../../src/state-machine/deferred-effects';
 import type { Scenario } from '../world/scenario';
 import { type Plant, patch } from './plant';
 

@@ -1,10 +1,10 @@
 /** What a broker in a container of 512 MiB refuses to decompress. */
 import { type RunningBroker, startBroker } from '../../../src';
-import { checked } from '../../../src/admin/cluster-client';
 import { nodePlatform } from '../../../src/platform/node';
 import { Produce } from '../../../src/protocol/apis/produce';
 import { buildBatch, type RecordIn } from '../../../src/protocol/records/builder';
-import { clientOf } from '../../registry/server/support';
+import { checked } from '../../../src/tools/admin/cluster-client';
+import { clientOf } from '../../tools/registry/support';
 
 const MIB = 1024 * 1024;
 let broker: RunningBroker;

@@ -9,7 +9,7 @@ import {
   type TestHelpers,
 } from '../../../src';
 import { postLocally } from '../../../src/platform/local-post';
-import '../../../src/runners/jest/matchers';
+import '../../../src/testing/runners/jest/matchers';
 import { ONCE, PATIENT } from './support';
 
 const NOW = { during: 0 };

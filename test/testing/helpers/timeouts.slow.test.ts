@@ -1,5 +1,5 @@
 import { connectBroker, type StartBrokerOptions, startBroker } from '../../../src';
-import '../../../src/runners/jest/matchers';
+import '../../../src/testing/runners/jest/matchers';
 
 afterEach(() => {
   delete process.env.OTTLA_WAIT_TIMEOUT;

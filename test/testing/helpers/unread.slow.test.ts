@@ -1,9 +1,6 @@
 /** `waitForLag` must not resolve while a message is left. These members never process one. */
 import { type RunningBroker, startBroker } from '../../../src';
-import type { ClusterClient } from '../../../src/admin/cluster-client';
-import { commitOffsets } from '../../../src/admin/offsets';
-import { addPartitions } from '../../../src/admin/topics';
-import { clientOf } from '../../../src/command/connect';
+import { clientOf } from '../../../src/cli/shared/connect';
 import {
   AlterClientQuotas,
   ConsumerGroupHeartbeat,
@@ -11,6 +8,9 @@ import {
   SyncGroup,
 } from '../../../src/protocol/apis';
 import { encodeAssignment, encodeSubscription } from '../../../src/protocol/consumer-protocol';
+import type { ClusterClient } from '../../../src/tools/admin/cluster-client';
+import { commitOffsets } from '../../../src/tools/admin/offsets';
+import { addPartitions } from '../../../src/tools/admin/topics';
 import { channelTo, ONCE, PATIENT, producerOf, withValues } from './support';
 
 let broker: RunningBroker;

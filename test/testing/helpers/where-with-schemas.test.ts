@@ -1,9 +1,9 @@
 /** What `where` finds and refuses in records with a schema. */
 import type { MessagePattern, MessagesOptions } from '../../../src';
-import type { SchemaType } from '../../../src/registry/formats/format';
-import { decoderOf, JOBS } from '../../../src/registry/formats/work';
 import type { ReadMessage } from '../../../src/testing/helpers/decoded';
 import { checkMessagesOptions, selectMessages } from '../../../src/testing/helpers/messages';
+import type { SchemaType } from '../../../src/tools/schemas/formats/format';
+import { decoderOf, JOBS } from '../../../src/tools/schemas/formats/work';
 
 const PLAIN = { key: null, headers: {}, partition: 0, offset: 0, timestamp: 0 };
 

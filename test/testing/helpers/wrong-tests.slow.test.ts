@@ -1,6 +1,6 @@
 /** Tests with a mistake must fail. Correct tests that look similar must pass. */
 import { connectBroker, type RunningBroker, startBroker, type TestHelpers } from '../../../src';
-import '../../../src/runners/jest/matchers';
+import '../../../src/testing/runners/jest/matchers';
 import { consume, ONCE, PATIENT, producerOf, withValues } from './support';
 
 const NOW = { during: 0 };

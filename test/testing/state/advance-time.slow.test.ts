@@ -4,8 +4,8 @@ import { DescribeProducers } from '../../../src/protocol/apis/describe-producers
 import { ListTransactions } from '../../../src/protocol/apis/list-transactions';
 import { Metadata } from '../../../src/protocol/apis/metadata';
 import { parseDuration } from '../../../src/testing/state/advance-time';
-import { ask, connect } from '../../embed/cluster-requests';
 import { eventually } from '../../support/eventually';
+import { ask, connect } from '../embed/cluster-requests';
 import {
   atEnd,
   consumerOf,

@@ -1,12 +1,12 @@
 /** On a broker for tests, the default retention counts from the append. */
+import { completeAlone, withDefaultListener } from '../../../src/broker/plan/complete';
+import { planOf } from '../../../src/broker/plan/node-plan';
 import { runEmbedded } from '../../../src/cli/start/run-embedded';
-import { completeAlone, withDefaultListener } from '../../../src/plan/complete';
-import { planOf } from '../../../src/plan/node-plan';
 import { nodePlatform } from '../../../src/platform/node';
 import { IncrementalAlterConfigs, ListOffsets, Produce } from '../../../src/protocol/apis';
 import { buildBatch } from '../../../src/protocol/records/builder';
-import { ask, connect } from '../../embed/cluster-requests';
 import { eventually } from '../../support/eventually';
+import { ask, connect } from '../embed/cluster-requests';
 import { atEnd, contents, oneBroker, TARGETS, type Target } from './support';
 
 const DAY_MS = 86_400_000;

@@ -11,7 +11,7 @@ import { buildBatch } from '../../../src/protocol/records/builder';
 import { advanceTime } from '../../../src/testing/state/advance-time';
 import type { StatePart } from '../../../src/testing/state/part';
 import { RunningNodes } from '../../../src/testing/state/running-nodes';
-import { ask } from '../../embed/cluster-requests';
+import { ask } from '../embed/cluster-requests';
 import { oneBroker } from './support';
 
 test('time stops at the deadline of each part, and tasks run when all parts have advanced', async () => {

@@ -14,8 +14,8 @@ import { DeleteRecords } from '../../../src/protocol/apis/delete-records';
 import { DescribeClientQuotas } from '../../../src/protocol/apis/describe-client-quotas';
 import { DescribeUserScramCredentials } from '../../../src/protocol/apis/describe-user-scram-credentials';
 import { Metadata } from '../../../src/protocol/apis/metadata';
-import { ask, connect, inSync } from '../../embed/cluster-requests';
 import { eventually } from '../../support/eventually';
+import { ask, connect, inSync } from '../embed/cluster-requests';
 import {
   adminOf,
   consumerOf,

@@ -10,9 +10,9 @@ import {
 import { errorName } from '../../../src/protocol/errors';
 import { fetchedRecords } from '../../../src/protocol/records/fetched';
 import { NO_BYTES } from '../../../src/protocol/schema';
-import { ask, connect } from '../../embed/cluster-requests';
 import { requestBytes } from '../../server/support/raw-client';
 import { eventually } from '../../support/eventually';
+import { ask, connect } from '../embed/cluster-requests';
 import { adminOf, atEnd, consumerOf, contents, messages, oneBroker, PATIENT } from './support';
 
 /** A consumer without a group. It returns the values, or else the name of the error. */

@@ -8,8 +8,8 @@ import {
   OffsetFetch,
 } from '../../../src/protocol/apis';
 import { RunningNodes } from '../../../src/testing/state/running-nodes';
-import { connect } from '../../embed/cluster-requests';
 import { eventually } from '../../support/eventually';
+import { connect } from '../embed/cluster-requests';
 import {
   atEnd,
   consumerOf,

@@ -1,12 +1,12 @@
 /** The test helpers with share groups (KIP-932). */
 
 import { connectBroker, startBroker } from '../../../src';
-import { alterConfigs } from '../../../src/admin/configs';
-import { setOffsets } from '../../../src/admin/group-offsets';
-import { type Delivery, ShareConsumer } from '../../../src/admin/share-consumer';
 import { ShareFetch } from '../../../src/protocol/apis';
-import { adminOf } from '../../metrics/admin';
+import { alterConfigs } from '../../../src/tools/admin/configs';
+import { setOffsets } from '../../../src/tools/admin/group-offsets';
+import { type Delivery, ShareConsumer } from '../../../src/tools/admin/share-consumer';
 import { eventually } from '../../support/eventually';
+import { adminOf } from '../../tools/metrics/admin';
 import {
   atEnd,
   contents,

@@ -1,13 +1,13 @@
 /** The test helpers with streams groups (KIP-1071). */
-import { checked, orError } from '../../../src/admin/cluster-client';
-import { describeConfigs } from '../../../src/admin/configs';
-import { commitOffsets, committedOffsets } from '../../../src/admin/offsets';
 import { Fetch, StreamsGroupHeartbeat } from '../../../src/protocol/apis';
 import { Errors } from '../../../src/protocol/errors';
 import { fetchedRecords } from '../../../src/protocol/records/fetched';
 import { NO_BYTES } from '../../../src/protocol/schema';
-import { adminOf } from '../../metrics/admin';
+import { checked, orError } from '../../../src/tools/admin/cluster-client';
+import { describeConfigs } from '../../../src/tools/admin/configs';
+import { commitOffsets, committedOffsets } from '../../../src/tools/admin/offsets';
 import { eventually } from '../../support/eventually';
+import { adminOf } from '../../tools/metrics/admin';
 import { atEnd, messages, PATIENT, TARGETS, type Target } from './support';
 
 const CHANGELOG = {

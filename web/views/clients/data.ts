@@ -1,6 +1,6 @@
 /** What the endpoints of this view answer, and how its live lists hold still. */
 import { useRef, useState } from 'preact/hooks';
-import type { clientList, clientRequests } from '../../../src/console/clients';
+import type { clientList, clientRequests } from '../../../src/tools/console/clients';
 import type { Answer } from '../../lib/api';
 
 export type ClientList = Answer<typeof clientList>;

@@ -1,7 +1,7 @@
 /** The ACLs of the cluster. */
 import { useState } from 'preact/hooks';
-import type { Acl } from '../../../src/admin/acls';
-import type { acls } from '../../../src/console/cluster/access';
+import type { Acl } from '../../../src/tools/admin/acls';
+import type { acls } from '../../../src/tools/console/cluster/access';
 import { type Answer, post } from '../../lib/api';
 import { shellCommand, visible } from '../../lib/format';
 import { useRead } from '../../lib/hooks';

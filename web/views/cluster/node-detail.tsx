@@ -1,6 +1,6 @@
 /** One node: its facts, its test controls and its settings. */
-import type { ClusterNode, Picture } from '../../../src/console/cluster/picture';
-import type { brokerSettings } from '../../../src/console/cluster/settings';
+import type { ClusterNode, Picture } from '../../../src/tools/console/cluster/picture';
+import type { brokerSettings } from '../../../src/tools/console/cluster/settings';
 import type { Answer } from '../../lib/api';
 import { plural } from '../../lib/format';
 import { useRead } from '../../lib/hooks';

@@ -1,7 +1,7 @@
 /** The quotas of users, client ids and IP addresses. */
 import { useState } from 'preact/hooks';
-import type { QuotaEntity } from '../../../src/admin/quotas';
-import type { quotas } from '../../../src/console/cluster/access';
+import type { QuotaEntity } from '../../../src/tools/admin/quotas';
+import type { quotas } from '../../../src/tools/console/cluster/access';
 import { type Answer, post } from '../../lib/api';
 import { formatBytes, formatNumber, shellCommand, visible } from '../../lib/format';
 import { useRead } from '../../lib/hooks';

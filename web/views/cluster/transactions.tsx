@@ -1,6 +1,6 @@
 /** The transactional ids, with the open transactions first. */
 import { useState } from 'preact/hooks';
-import type { transactions } from '../../../src/console/cluster/transactions';
+import type { transactions } from '../../../src/tools/console/cluster/transactions';
 import { type Answer, post } from '../../lib/api';
 import { formatDuration, plural, visible } from '../../lib/format';
 import { useRead } from '../../lib/hooks';

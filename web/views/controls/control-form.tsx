@@ -1,6 +1,6 @@
 /** A form that calls one method of the test controls. */
 import type { ComponentProps } from 'preact';
-import type { ControlMethod } from '../../../src/console/controls';
+import type { ControlMethod } from '../../../src/tools/console/controls';
 import { post } from '../../lib/api';
 import { shellCommand } from '../../lib/format';
 import { announce, Form } from '../../ui';

@@ -1,6 +1,6 @@
 /** Injects faults, and lists them with their hits. */
 import { useState } from 'preact/hooks';
-import type { ControlStatus } from '../../../src/console/controls';
+import type { ControlStatus } from '../../../src/tools/console/controls';
 import { plural, visible } from '../../lib/format';
 import { useAction } from '../../lib/hooks';
 import { announce, Badge, Button, ErrorBox, Field, IfWritable, Select, TextField } from '../../ui';

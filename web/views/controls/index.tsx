@@ -1,7 +1,7 @@
 /** The Controls view: faults, leaders, nodes, time and reset. It needs the test controls. */
 import { useState } from 'preact/hooks';
-import type { onePartition, Picture } from '../../../src/console/cluster/picture';
-import type { controls } from '../../../src/console/controls';
+import type { onePartition, Picture } from '../../../src/tools/console/cluster/picture';
+import type { controls } from '../../../src/tools/console/controls';
 import type { Answer } from '../../lib/api';
 import { formatDuration, visible } from '../../lib/format';
 import { useRead } from '../../lib/hooks';

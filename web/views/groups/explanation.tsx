@@ -1,5 +1,5 @@
 /** Why the consumers of a group get nothing, and what was seen. The group need not exist. */
-import type { explanation } from '../../../src/console/explain';
+import type { explanation } from '../../../src/tools/console/explain';
 import type { Answer } from '../../lib/api';
 import { visible } from '../../lib/format';
 import { useRead } from '../../lib/hooks';

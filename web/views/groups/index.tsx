@@ -1,6 +1,6 @@
 /** The view Groups: all groups with their lag, and one of them in detail. */
 import { useRef } from 'preact/hooks';
-import type { GroupList, GroupRow } from '../../../src/console/groups/list';
+import type { GroupList, GroupRow } from '../../../src/tools/console/groups/list';
 import { formatNumber, plural, shellCommand, visible } from '../../lib/format';
 import { useRead } from '../../lib/hooks';
 import { info } from '../../lib/info';

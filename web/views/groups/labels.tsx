@@ -1,6 +1,6 @@
 /** What the list and the detail of groups show in the same way. */
-import type { GroupDetail } from '../../../src/console/groups/detail';
-import type { Summary } from '../../../src/console/groups/summary';
+import type { GroupDetail } from '../../../src/tools/console/groups/detail';
+import type { Summary } from '../../../src/tools/console/groups/summary';
 import type { Json } from '../../lib/api';
 import { visible } from '../../lib/format';
 import { Amount, None, ottlaCommand, TopicLink } from '../../ui';

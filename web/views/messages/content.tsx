@@ -1,7 +1,7 @@
 /** Shows a key, a value or the headers, and lets the user choose their formats. */
 import { useMemo, useState } from 'preact/hooks';
 import { type Field, fieldText } from '../../../src/base/record-filter';
-import type { record } from '../../../src/console/messages';
+import type { record } from '../../../src/tools/console/messages';
 import type { Answer } from '../../lib/api';
 import { formatBytes, visible } from '../../lib/format';
 import { Badge, CopyButton, detailWidth, Notice, Section, Select } from '../../ui';

@@ -1,6 +1,6 @@
 /** Turns the lines of the stream into the list of records. */
 import { useEffect, useState } from 'preact/hooks';
-import type { messages } from '../../../src/console/messages';
+import type { messages } from '../../../src/tools/console/messages';
 import type { Answer } from '../../lib/api';
 import { useStream } from '../../lib/hooks';
 import { type Params, queryOf } from '../../lib/route';

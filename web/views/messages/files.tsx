@@ -1,6 +1,6 @@
 /** Exports records to a file with one line of JSON for each, and imports such a file. */
 import { useEffect, useMemo, useState } from 'preact/hooks';
-import type { exportMessages } from '../../../src/console/messages';
+import type { exportMessages } from '../../../src/tools/console/messages';
 import { type Answer, lines, RequestError } from '../../lib/api';
 import { formatBytes, formatNumber, plural, shellCommand } from '../../lib/format';
 import { info } from '../../lib/info';

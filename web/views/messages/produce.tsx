@@ -1,8 +1,8 @@
 /** The form that writes one record. */
 import { useState } from 'preact/hooks';
 import { compactJson } from '../../../src/base/json-tokens';
-import type { produce } from '../../../src/console/messages';
-import type { encodeJson, sampleJson } from '../../../src/console/schemas';
+import type { produce } from '../../../src/tools/console/messages';
+import type { encodeJson, sampleJson } from '../../../src/tools/console/schemas';
 import { type Answer, post, RequestError } from '../../lib/api';
 import { shellCommand, visible } from '../../lib/format';
 import { type Read, useRead } from '../../lib/hooks';

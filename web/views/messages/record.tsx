@@ -1,6 +1,6 @@
 /** The pane with one record: its value, headers, bytes and batch, and who has read it. */
 import { useLayoutEffect, useRef } from 'preact/hooks';
-import type { commits } from '../../../src/console/messages';
+import type { commits } from '../../../src/tools/console/messages';
 import type { Answer } from '../../lib/api';
 import { formatNumber, plural } from '../../lib/format';
 import { useRead } from '../../lib/hooks';

@@ -1,6 +1,6 @@
 /** A field for the name of a topic, with suggestions. */
 import { useId, useState } from 'preact/hooks';
-import type { topicNames } from '../../../src/console/messages';
+import type { topicNames } from '../../../src/tools/console/messages';
 import type { Answer } from '../../lib/api';
 import { useRead } from '../../lib/hooks';
 

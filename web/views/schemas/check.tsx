@@ -1,7 +1,7 @@
 /** The form that asks the registry whether a subject would take a schema. It registers nothing. */
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { reasonsIn } from '../../../src/base/schema-reasons';
-import type { checkSchema } from '../../../src/console/schemas';
+import type { checkSchema } from '../../../src/tools/console/schemas';
 import { type Answer, post } from '../../lib/api';
 import { visible } from '../../lib/format';
 import { TYPE_TITLES, typeOf, type Version } from '../../lib/registry';

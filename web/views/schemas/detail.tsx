@@ -1,7 +1,7 @@
 /** One subject: a version of its schema, what has changed, and the check of a new schema. */
 import { Fragment } from 'preact';
 import { useMemo, useRef } from 'preact/hooks';
-import type { topicNames } from '../../../src/console/messages';
+import type { topicNames } from '../../../src/tools/console/messages';
 import type { Answer, RequestError } from '../../lib/api';
 import { useRead } from '../../lib/hooks';
 import { TYPE_TITLES, topicOf, typeOf, useRegistry, type Version } from '../../lib/registry';

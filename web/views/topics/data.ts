@@ -1,7 +1,7 @@
 /** Reads the list of topics, and derives rates and trends from one answer after another. */
 import { useMemo, useRef, useState } from 'preact/hooks';
-import type { topicList } from '../../../src/console/topics/list';
-import type { topicReaders } from '../../../src/console/topics/readers';
+import type { topicList } from '../../../src/tools/console/topics/list';
+import type { topicReaders } from '../../../src/tools/console/topics/readers';
 import type { Answer } from '../../lib/api';
 import { type Read, useRead } from '../../lib/hooks';
 import type { Point } from '../../ui';

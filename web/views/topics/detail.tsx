@@ -1,5 +1,5 @@
 /** One topic: its figures, partitions, groups and settings. */
-import type { topicDetail } from '../../../src/console/topics/detail';
+import type { topicDetail } from '../../../src/tools/console/topics/detail';
 import { type Answer, RequestError } from '../../lib/api';
 import { formatBytes, formatNumber } from '../../lib/format';
 import { type Read, useRead } from '../../lib/hooks';

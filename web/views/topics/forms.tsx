@@ -1,6 +1,6 @@
 /** The forms that create a topic, add partitions, and empty or delete a topic. */
 import { useState } from 'preact/hooks';
-import type { topicSettings } from '../../../src/console/topics/detail';
+import type { topicSettings } from '../../../src/tools/console/topics/detail';
 import { type Answer, post } from '../../lib/api';
 import { formatBytes, formatNumber, plural } from '../../lib/format';
 import { useRead } from '../../lib/hooks';

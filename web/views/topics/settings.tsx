@@ -1,6 +1,6 @@
 /** The settings of a topic. One of them can be open, with its documentation and a form. */
 import { useState } from 'preact/hooks';
-import type { topicSettings } from '../../../src/console/topics/detail';
+import type { topicSettings } from '../../../src/tools/console/topics/detail';
 import { type Answer, post } from '../../lib/api';
 import { formatBytes, formatDuration, visible } from '../../lib/format';
 import { useRead } from '../../lib/hooks';

@@ -5,10 +5,10 @@
  */
 import { OFFSETS_TOPIC } from '../../../base/ids';
 import { type CommitResponse, NO_RETENTION } from '../../../group/offsets';
-import type { Producer } from '../../../machine/machine';
 import type { RequestOf } from '../../../protocol/api';
 import { TxnOffsetCommit } from '../../../protocol/apis/txn-offset-commit';
 import { type ErrorCode, Errors, errorCodeOf } from '../../../protocol/errors';
+import type { Producer } from '../../../state-machine/machine';
 import type { VerificationGuard } from '../../../storage/log/log';
 import type { RequestContext } from '../../context';
 import { serve } from '../../handler';

@@ -4,11 +4,11 @@
  */
 import { SHARE_STATE_TOPIC } from '../../../base/ids';
 import type { WallMs } from '../../../base/times';
-import { recordCodec } from '../../../machine/record-codec';
 import { Errors } from '../../../protocol/errors';
 import type * as Records from '../../../share/coordinator/records';
 import type { StoredPartition } from '../../../share/coordinator/state';
 import type * as Persister from '../../../share/persister';
+import { recordCodec } from '../../../state-machine/record-codec';
 import type { TestCluster } from '../../cluster';
 import { partitionKey } from '../broker-time';
 import { groupsOf } from '../coordinated-groups';

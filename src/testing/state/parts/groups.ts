@@ -11,8 +11,8 @@ import type * as ShareRecords from '../../../group/share/record';
 import type { GroupState } from '../../../group/state';
 import { EXPIRATION_TIMER } from '../../../group/timers';
 import { combine } from '../../../group/update';
-import { emptyDecision, respond } from '../../../machine/machine';
-import type { NamedTimers } from '../../../machine/timers';
+import { emptyDecision, respond } from '../../../state-machine/machine';
+import type { NamedTimers } from '../../../state-machine/timers';
 import type { Log } from '../../../storage/log/log';
 import type { TestCluster } from '../../cluster';
 import {

@@ -1,10 +1,10 @@
 import { Kafka, logLevel, type SASLOptions } from 'kafkajs';
 import { Channel, channelBuffers } from '../../../../src/client/channel';
-import { type RunningBroker, startBroker } from '../../../../src/embed/start-broker';
 import { nodePlatform } from '../../../../src/platform/node';
 import { AlterUserScramCredentials } from '../../../../src/protocol/apis/alter-user-scram-credentials';
 import { Errors } from '../../../../src/protocol/errors';
 import { SCRAM_MECHANISMS, saltedPassword } from '../../../../src/security/sasl/scram-credentials';
+import { type RunningBroker, startBroker } from '../../../../src/testing/embed/start-broker';
 
 const PLAIN = 'org.apache.kafka.common.security.plain.PlainLoginModule';
 let broker: RunningBroker;

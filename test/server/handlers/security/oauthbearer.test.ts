@@ -1,10 +1,10 @@
 import { createServer, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { Kafka, logLevel } from 'kafkajs';
-import { type RunningBroker, startBroker } from '../../../../src/embed/start-broker';
 import { Metadata } from '../../../../src/protocol/apis/metadata';
 import { SaslAuthenticate } from '../../../../src/protocol/apis/sasl-authenticate';
 import { Errors } from '../../../../src/protocol/errors';
+import { type RunningBroker, startBroker } from '../../../../src/testing/embed/start-broker';
 import {
   type IdentityProvider,
   ISSUER,

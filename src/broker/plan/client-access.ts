@@ -1,0 +1,180 @@
+/**
+ * Passwords and TLS for the clients of nodes that ottla configures itself: `ottla start --user` and
+ * `--tls`, `startBroker` and `startCluster`.
+ */
+
+import { OperatorError } from '../../base/operator-error';
+import type { GeneratedCertificate } from '../../platform/generate-certificate';
+import type { Random } from '../../platform/platform';
+import { jaasSetting, parseJaasConfig } from '../../security/sasl/jaas';
+import { ConfigProviders, type SecretSources } from '../../settings/config-providers';
+import { listenerPrefix } from '../../settings/listener-settings';
+import type { Endpoint } from '../../settings/listeners';
+import type { Properties } from '../../settings/settings';
+import {
+  clientListeners,
+  interBrokerName,
+  type NodePlan,
+  named,
+  protocolOf,
+  withSettings,
+} from './node-plan';
+
+export interface ClientAccess {
+  /** Passwords by user name. If it is empty, clients do not authenticate. */
+  readonly passwords: ReadonlyMap<string, string>;
+  /** Clients use TLS if there is a certificate. */
+  readonly certificate?: GeneratedCertificate | undefined;
+  /** With which the nodes authenticate to each other. */
+  readonly nodePassword: string;
+}
+
+/** The user name of the nodes. */
+const NODE_USER = 'ottla-node';
+const PLAIN_MODULE = 'org.apache.kafka.common.security.plain.PlainLoginModule';
+
+export const randomPassword = (random: Random): string => random.bytes(18).toString('base64url');
+
+/** Replaces the placeholders in passwords with the providers of the node. Throws OperatorError. */
+export function resolvePasswords(
+  passwords: Iterable<readonly [user: string, password: string]>,
+  properties: Properties,
+  sources: SecretSources,
+): Map<string, string> {
+  const providers = new ConfigProviders(properties, sources);
+  return new Map(
+    Array.from(passwords, ([user, text]) => [
+      user,
+      providers.resolve(`The password of ${user}`, text),
+    ]),
+  );
+}
+
+/**
+ * A complete plan whose clients need what is in `access`. This applies to all listeners for
+ * clients. Without `access`, nothing changes. Throws OperatorError.
+ */
+export function withClientAccess(given: NodePlan, access: ClientAccess | undefined): NodePlan {
+  if (access === undefined) return given;
+  const { passwords, certificate, nodePassword } = access;
+  const hasUsers = passwords.size > 0;
+  const protocol = protocolFor(access);
+  const plan = withListenerRenamed(given, protocol);
+  const [controller = ''] = plan.controllerNames;
+  const clients = clientListeners(plan).map(({ name }) => name);
+  for (const listener of clients) checkIsKept(listener, protocolOf(plan, listener), protocol);
+  // Controllers listen on this machine alone, so they need no TLS.
+  const before = protocolOf(plan, controller) ?? 'PLAINTEXT';
+  const protocols = [
+    ...[...new Set([protocol, ...clients])].map((name) => ({ name, protocol })),
+    { name: controller, protocol: hasUsers ? before.replace(/^(SASL_)?/, 'SASL_') : before },
+  ];
+  if (passwords.has(NODE_USER)) {
+    throw new OperatorError(`The user ${NODE_USER} is reserved for nodes: choose another name.`);
+  }
+  const secured = new Map(plan.settings);
+  if (hasUsers) {
+    const mechanisms = secured.get('sasl.enabled.mechanisms')?.match(/[\w-]+/g) ?? [];
+    secured.set('sasl.enabled.mechanisms', [...new Set(['PLAIN', ...mechanisms])].join(','));
+    secured.set(`${listenerPrefix(controller)}sasl.enabled.mechanisms`, 'PLAIN');
+    secured.set('sasl.mechanism.inter.broker.protocol', 'PLAIN');
+    secured.set('sasl.mechanism.controller.protocol', 'PLAIN');
+    for (const name of clients) {
+      secured.set(jaasSetting(name, 'PLAIN'), loginOfNodes(NODE_USER, nodePassword, passwords));
+    }
+    secured.set(jaasSetting(controller, 'PLAIN'), loginOfNodes(NODE_USER, nodePassword));
+  }
+  if (certificate !== undefined) {
+    secured.set('ssl.keystore.type', 'PEM');
+    secured.set('ssl.keystore.key', certificate.key);
+    secured.set('ssl.keystore.certificate.chain', certificate.certificate);
+    secured.set('ssl.truststore.type', 'PEM');
+    secured.set('ssl.truststore.certificates', certificate.authority);
+  }
+  return { ...plan, protocols, settings: secured };
+}
+
+/** The name PLAINTEXT would mislead, so that listener gets the name of its protocol. */
+function withListenerRenamed(plan: NodePlan, protocol: string): NodePlan {
+  if (named(clientListeners(plan), protocol) !== undefined) return plan;
+  const renamed = (name: string) => (name === 'PLAINTEXT' ? protocol : name);
+  const all = (list: readonly Endpoint[]) => list.map((at) => ({ ...at, name: renamed(at.name) }));
+  return withSettings(
+    { ...plan, listeners: all(plan.listeners), advertised: all(plan.advertised) },
+    [['inter.broker.listener.name', renamed(interBrokerName(plan))]],
+  );
+}
+
+/** The options must not make a listener less secure than its settings. */
+function checkIsKept(listener: string, before: string | undefined, after: string): void {
+  const lost = ['SASL', 'SSL'].find((part) => before?.includes(part) && !after.includes(part));
+  if (lost === undefined) return;
+  throw new OperatorError(
+    `The listener ${listener} uses ${before}: give both users and tls, or neither of them.`,
+  );
+}
+
+/** With an authorizer, nodes must be super users. Clients do not know this user. */
+export function withNodesAsSuperUsers(plan: NodePlan, access: ClientAccess | undefined): NodePlan {
+  if (access === undefined || access.passwords.size === 0) return plan;
+  const given = plan.settings.get('super.users') ?? '';
+  return withSettings(plan, [['super.users', `${given};User:${NODE_USER}`]]);
+}
+
+/** What a client needs to connect, with the names of Kafka's Java client. */
+export function clientProperties(
+  access: ClientAccess,
+  user: string,
+  bootstrapServers: string,
+  authorityFile: string,
+): Properties {
+  const jaasConfig = plainLoginModule([
+    ['username', user],
+    ['password', access.passwords.get(user) ?? ''],
+  ]);
+  return new Map([
+    ['bootstrap.servers', bootstrapServers],
+    ['security.protocol', protocolFor(access)],
+    ['sasl.mechanism', 'PLAIN'],
+    ['sasl.jaas.config', jaasConfig],
+    ...(access.certificate === undefined
+      ? []
+      : ([
+          ['ssl.truststore.type', 'PEM'],
+          ['ssl.truststore.location', authorityFile],
+        ] as const)),
+  ]);
+}
+
+/** The password in the result of `clientProperties`; undefined if there is none. */
+export function passwordIn(properties: Properties): string | undefined {
+  const text = properties.get('sasl.jaas.config');
+  return text && parseJaasConfig('sasl.jaas.config', text).options.get('password');
+}
+
+export const protocolFor = ({ passwords, certificate }: ClientAccess): string =>
+  `${passwords.size > 0 ? 'SASL_' : ''}${certificate === undefined ? 'PLAINTEXT' : 'SSL'}`;
+
+/** A value for `sasl.jaas.config` with which nodes log in, and accept each other and `others`. */
+export const loginOfNodes = (
+  user: string,
+  password: string,
+  others: ClientAccess['passwords'] = new Map(),
+): string =>
+  plainLoginModule([
+    ['username', user],
+    ['password', password],
+    ...[[user, password], ...others].map(([name, text = '']) => [`user_${name}`, text] as const),
+  ]);
+
+/** A value for `sasl.jaas.config`. */
+export function plainLoginModule(options: readonly (readonly [string, string])[]): string {
+  const texts = options.map(([key, value]) => {
+    const isWord = /^[A-Za-z]\w*$/.test(key);
+    return `${isWord ? key : quote(key)}=${quote(value)}`;
+  });
+  return `${[PLAIN_MODULE, 'required', ...texts].join(' ')};`;
+}
+
+const quote = (text: string): string =>
+  `"${text.replace(/["\\]/g, '\\$&').replaceAll('\n', '\\n').replaceAll('\r', '\\r')}"`;

@@ -1,0 +1,84 @@
+/** What a container needs, beyond its settings, if its cluster has other nodes. */
+import { once } from 'node:events';
+import { connect } from 'node:net';
+import { parseInitialControllers } from '../../broker/format/format';
+import { formatController, logFolders } from '../../broker/format/log-folders';
+import { bootstrapServers } from '../../broker/node-settings';
+import { isThisMachine, sharedLookup } from '../../platform/host-names';
+import type { Platform } from '../../platform/platform';
+import { readListeners } from '../../settings/listeners';
+import { type Properties, Settings } from '../../settings/settings';
+import { readMetaProperties } from '../../storage/folder/meta-properties';
+
+const RETRY_MS = 100;
+const CONNECT_TIMEOUT_MS = 1_000;
+/** Controllers that were started together with this one have opened their ports by then. */
+const FOUNDER_WAIT_MS = 2_000;
+
+/** Defaults for a node whose container can be replaced, and can start long before the others. */
+export const CLUSTER_DEFAULTS: Properties = new Map([
+  ['ottla.lost.log.dirs', 'replicated'],
+  ['ottla.internal.topics.fit.cluster', 'true'],
+]);
+
+/**
+ * Formats the new folders of a controller that has `controller.quorum.bootstrap.servers` instead of
+ * static voters (KIP-853), and returns the settings for any node of a cluster.
+ *
+ * `initialControllers` is Bitnami's `KAFKA_INITIAL_CONTROLLERS`. Without it, the first bootstrap
+ * server founds the cluster, and the other controllers join it.
+ */
+export async function prepareClusterNode(
+  given: Properties,
+  initialControllers: string | undefined,
+  platform: Platform,
+  localHost: () => string,
+): Promise<Properties> {
+  const properties = new Map([...CLUSTER_DEFAULTS, ...given]);
+  const settings = new Settings(properties);
+  const isDynamic = settings.get('controller.quorum.voters').length === 0;
+  if (!isDynamic || !settings.hasRole('controller')) return properties;
+  const { metadata } = logFolders(platform.disk, settings);
+  if (readMetaProperties(platform.disk, metadata) === undefined) {
+    const own = readListeners(settings, localHost).find((one) => one.isForControllers)?.advertised;
+    const initial = initialControllers
+      ? ({ kind: 'initial', controllers: parseInitialControllers(initialControllers) } as const)
+      : await foundOrJoin(settings, own?.port, platform);
+    await formatController(platform, settings, initial);
+  }
+  if (initialControllers) return properties;
+  return new Map([['controller.quorum.auto.join.enable', 'true'], ...properties]);
+}
+
+/**
+ * A new controller opens its port only after another one has, except for the first. So if the first
+ * finds an open port, the cluster exists already, and only this container is new.
+ */
+async function foundOrJoin(settings: Settings, ownPort: number | undefined, platform: Platform) {
+  const { clock, log } = platform;
+  const servers = bootstrapServers(settings);
+  const [first = { host: 'localhost', port: ownPort ?? 0 }] = servers;
+  const isFirst = first.port === ownPort && (await isThisMachine(first.host));
+  const others = servers.slice(isFirst ? 1 : 0);
+  const startMs = clock.monotonicMs();
+  for (;;) {
+    if ((await Promise.all(others.map(isOpen))).includes(true)) return { kind: 'none' } as const;
+    const hasWaited = clock.monotonicMs() - startMs > FOUNDER_WAIT_MS;
+    if (isFirst && (hasWaited || others.length === 0)) {
+      return { kind: 'standalone', ...first } as const;
+    }
+    if (hasWaited) log.recurring('warn', 'this node waits for the first controller', { ...first });
+    await clock.sleep(RETRY_MS);
+  }
+}
+
+async function isOpen(address: { host: string; port: number }): Promise<boolean> {
+  const socket = connect({ ...address, lookup: sharedLookup });
+  const opened = once(socket, 'connect', { signal: AbortSignal.timeout(CONNECT_TIMEOUT_MS) });
+  return opened
+    .then(
+      () => true,
+      () => false,
+    )
+    .finally(() => socket.destroy());
+}

@@ -1,0 +1,89 @@
+/** Adds what the node of a container needs and its settings leave open. */
+
+import { hostname } from 'node:os';
+import { isLoopback } from '../../base/addresses';
+import {
+  completeAlone,
+  FIRST_GENERATED_ID,
+  OF_INTERNAL_TOPICS,
+  withDefaultListener,
+} from '../../broker/plan/complete';
+import {
+  hasOtherNodes,
+  type NodePlan,
+  named,
+  planOf,
+  toSettings,
+  withDefaults,
+  withoutSettings,
+  withSettings,
+} from '../../broker/plan/node-plan';
+import { nodeDisk } from '../../platform/node-disk';
+import type { Logger } from '../../platform/platform';
+import { readMetaProperties } from '../../storage/folder/meta-properties';
+import { dataFolder, prepareDataFolders } from './data-folder';
+import { isOwnAddress } from './outside-container';
+import { readMounts } from './volumes';
+
+/**
+ * Also creates the data folders. `hadZooKeeper` says that the plan is that of a broker with
+ * ZooKeeper. Rejects with an OperatorError if the folders cannot be used.
+ */
+export async function completeNode(
+  given: NodePlan,
+  log: Logger,
+  hadZooKeeper = false,
+): Promise<NodePlan> {
+  const properties = new Map(toSettings(given));
+  const mounts = readMounts();
+  if (!properties.has('log.dirs')) properties.set('log.dirs', dataFolder(properties, mounts));
+  properties.delete('log.dir');
+  prepareDataFolders(properties, mounts, log);
+  const plan = withAdvertised(planOf(properties, given.topics));
+  return hasOtherNodes(plan) ? plan : singleNode(plan, hadZooKeeper, log);
+}
+
+function withAdvertised(given: NodePlan): NodePlan {
+  const { OTTLA_PUBLISHED_PORT: published, KUBERNETES_SERVICE_HOST } = process.env;
+  const plan = published ? withSettings(given, [['ottla.published.ports', published]]) : given;
+  if (plan.advertised.length === 0)
+    return withDefaults(plan, [['ottla.advertised.listeners.auto', 'true']]);
+  // As in Kafka, an empty host means the name of the container. That works in all of its networks,
+  // unlike an IP address. But in Kubernetes, only the address of a pod works.
+  if (KUBERNETES_SERVICE_HOST !== undefined) return plan;
+  return {
+    ...plan,
+    advertised: plan.advertised.map((at) => ({ ...at, host: at.host || hostname() })),
+  };
+}
+
+async function singleNode(given: NodePlan, hadZooKeeper: boolean, log: Logger): Promise<NodePlan> {
+  const {
+    voters: [voter],
+    bootstrapServers: [server],
+    folders: [first = ''],
+    settings,
+  } = given;
+  const storedId = () =>
+    readMetaProperties(nodeDisk(), settings.get('metadata.log.dir') ?? first)?.nodeId;
+  const firstId = voter?.id ?? storedId() ?? (hadZooKeeper ? FIRST_GENERATED_ID : 1);
+  // With ZooKeeper, this name meant nothing, so a listener for clients can have it.
+  const isTaken = hadZooKeeper && named(given.listeners, 'CONTROLLER') !== undefined;
+  const plan = withDefaults(withDefaultListener(given, { host: '', port: 9092 }), [
+    ['controller.listener.names', isTaken ? 'OTTLA_CONTROLLER' : 'CONTROLLER'],
+  ]);
+  if (server !== undefined && voter === undefined && !(await isOwnAddress(server, plan))) {
+    return completeAlone(plan, { firstId, hasOthers: true });
+  }
+  // If other containers can reach the controller, more brokers may come.
+  const staysAlone =
+    isLoopback(voter?.host ?? '') ||
+    plan.listeners.every(
+      ({ name, host }) => !plan.controllerNames.includes(name) || isLoopback(host),
+    );
+  const tooHigh = OF_INTERNAL_TOPICS.filter((name) => staysAlone && Number(settings.get(name)) > 1);
+  if (tooHigh.length > 0) {
+    log.warn('settings are lowered to 1, because there is only one broker', { settings: tooHigh });
+  }
+  return completeAlone({ ...withoutSettings(plan, tooHigh), bootstrapServers: [] }, { firstId });
+}

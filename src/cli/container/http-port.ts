@@ -1,0 +1,99 @@
+/** The HTTP port of a container: health and metrics for everybody, and the console if asked for. */
+
+import { type NodePlan, toSettings } from '../../broker/plan/node-plan';
+import type { Platform } from '../../platform/platform';
+import {
+  CONSOLE_ENABLE,
+  DEFAULT_REGISTRY_PORT,
+  HTTP_PORT,
+  REGISTRY_HOST,
+  REGISTRY_PORT,
+  refusesHttpPort,
+} from '../../settings/http-port';
+import type { Address } from '../../settings/listeners';
+import { merge } from '../../settings/merge';
+import type { Properties } from '../../settings/settings';
+import type { HttpPort, HttpPortOptions } from '../../tools/endpoints/port';
+import { openHttpPort, openRegistryPort, warnIfClosed } from '../shared/http-port';
+import { ExitError, USAGE } from '../shared/output';
+import { logLine } from './log-lines';
+
+const DEFAULT_PORT = 8080;
+const DEFAULTS: Properties = new Map([
+  [HTTP_PORT, String(DEFAULT_PORT)],
+  ['ottla.http.host', ''],
+  [CONSOLE_ENABLE, 'false'],
+]);
+
+/** The settings that the short variables stand for. Throws ExitError. */
+export function httpVariables(variables: NodeJS.ProcessEnv): Properties {
+  const { OTTLA_HTTP_PORT: port, OTTLA_HTTP_ALLOWED_HOSTS: hosts } = variables;
+  const registry = variables.OTTLA_REGISTRY?.trim().toLowerCase() || 'false';
+  const mode = variables.OTTLA_CONSOLE?.trim().toLowerCase();
+  const properties = new Map<string, string>();
+  // Kubernetes sets it to a URL if there is a service `ottla-http`.
+  if (port && !port.includes('://')) properties.set(HTTP_PORT, port);
+  if (hosts) properties.set('ottla.http.allowed.hosts', hosts);
+  if (!/^(true|false|\d+)$/.test(registry)) {
+    throw new ExitError(USAGE, 'ottla: OTTLA_REGISTRY must be true, false or a port.');
+  }
+  if (registry !== 'false') {
+    properties.set(REGISTRY_PORT, registry === 'true' ? String(DEFAULT_REGISTRY_PORT) : registry);
+  }
+  if (!mode) return properties;
+  if (!['true', 'false', 'read-only'].includes(mode)) {
+    throw new ExitError(USAGE, 'ottla: OTTLA_CONSOLE must be true, false or read-only.');
+  }
+  properties.set(CONSOLE_ENABLE, String(mode !== 'false'));
+  if (mode === 'read-only') properties.set('ottla.console.read.only', 'true');
+  return properties;
+}
+
+/** The settings that open the port. There are none if it is off, or if a listener has it. */
+export function httpDefaults(plan: NodePlan): Properties {
+  const given = toSettings(plan);
+  const isTaken = !given.has(HTTP_PORT) && plan.listeners.some(({ port }) => port === DEFAULT_PORT);
+  return refusesHttpPort(given) || isTaken ? new Map() : DEFAULTS;
+}
+
+/** Undefined if the port is off, or if it is the default one and cannot be opened. */
+export async function openContainerPort(
+  plan: NodePlan,
+  platform: Platform,
+  access: Pick<HttpPortOptions, 'node' | 'registry'>,
+): Promise<HttpPort | undefined> {
+  const [given, defaults] = [toSettings(plan), httpDefaults(plan)];
+  if (defaults.size === 0) return undefined;
+  const options = { platform, properties: merge(defaults, given), ...access };
+  if (given.has(HTTP_PORT)) return openHttpPort(options);
+  // Containers can share their ports with the host or with each other.
+  return warnIfClosed(openHttpPort(options), platform.log);
+}
+
+export const registrySettings = ({ host, port }: Address): (readonly [string, string])[] => [
+  [REGISTRY_HOST, host],
+  [REGISTRY_PORT, String(port)],
+];
+
+/** One registry for each address. Without any, the settings say whether there is one. */
+export async function openRegistries(options: HttpPortOptions, addresses: readonly Address[]) {
+  const { properties } = options;
+  const all = addresses.map((address) => new Map([...properties, ...registrySettings(address)]));
+  if (all.length === 0) all.push(new Map([[REGISTRY_HOST, ''], ...properties]));
+  const opened = all.map((own) => openRegistryPort({ ...options, properties: own }));
+  return (await Promise.all(opened)).filter((registry) => registry !== undefined);
+}
+
+export const registryLogLine = (url: string): string =>
+  logLine('info', `The schema registry is at ${url}`);
+
+/** Logs are often collected, so they get the token only if it cannot be known otherwise. */
+export function httpLogLines(port: HttpPort | undefined): string[] {
+  if (port === undefined) return [];
+  const { url, consoleUrl, isTokenGiven } = port;
+  const link = isTokenGiven ? `${url}/#token= followed by your token` : consoleUrl;
+  return [
+    `Serving /metrics, /livez and /readyz on ${url}`,
+    ...(consoleUrl === undefined ? [] : [`The console is at ${link}`]),
+  ].map((line) => logLine('info', line));
+}

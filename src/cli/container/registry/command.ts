@@ -1,0 +1,86 @@
+/** Runs only the schema registry, as a client of any Kafka, in the place of cp-schema-registry. */
+import { itemsOf } from '../../../base/items-of';
+import { OperatorError } from '../../../base/operator-error';
+import { errorMessage } from '../../../base/system-error';
+import { workerFile } from '../../../broker/worker-file';
+import { holdingProcess } from '../../../platform/keep-alive';
+import { nodePlatform } from '../../../platform/node';
+import { hostAndPort } from '../../../settings/listeners';
+import type { Properties } from '../../../settings/settings';
+import { openRegistry } from '../../../tools/registry/port';
+import { clientOf } from '../../shared/connect';
+import { withJaasLogin } from '../../shared/jaas-file';
+import { keepTrying } from '../../shared/keep-trying';
+import { printLine } from '../../shared/output';
+import { writeReadyFile } from '../../shared/ready-file';
+import { exitOnFailure, stopOnSignals } from '../../shared/signals';
+import { logLine } from '../log-lines';
+import { bootstrapServersBehind, findStandIn } from '../zookeeper/find-brokers';
+import { registryService } from './settings';
+
+/** Resolves when it has read its topic and listens. Rejects with an OperatorError or ExitError. */
+export async function registryCommand(variables: NodeJS.ProcessEnv): Promise<void> {
+  const signals = stopOnSignals();
+  // If nobody reads the lines any more, they are lost, but the registry goes on.
+  process.stdout.on('error', () => undefined);
+  const write = (...entry: Parameters<typeof logLine>) => printLine(logLine(...entry));
+  const platform = nodePlatform({ level: 'warn', write, workerFile });
+  const warn = (line: string) => platform.log.warn(line);
+  const { listeners, client: given, notes, ...options } = registryService(variables);
+  for (const note of notes) warn(note);
+  const bootstrapServer =
+    given.get('bootstrap.servers') ?? (await brokersOf(given, variables, warn));
+  const login = withJaasLogin(given, { KAFKA_OPTS: variables.SCHEMA_REGISTRY_OPTS });
+  const client = clientOf({ bootstrapServer }, login);
+  const refuse = (what: string) => (error: unknown) =>
+    Promise.reject(new OperatorError(`The registry cannot ${what}: ${errorMessage(error)}`));
+
+  // The port opens last, because many health checks only connect to it.
+  await holdingProcess(() => keepTrying(Infinity, warn, () => client.metadata([]))).catch(
+    refuse(`use Kafka at ${bootstrapServer}`),
+  );
+  const hosts = {
+    allowed: itemsOf(variables.OTTLA_HTTP_ALLOWED_HOSTS),
+    ownHosts: () => [
+      ...itemsOf(variables.SCHEMA_REGISTRY_HOST_NAME),
+      ...listeners.map(({ host }) => host),
+    ],
+    remedy: 'For another name, set OTTLA_HTTP_ALLOWED_HOSTS.',
+  };
+  const shared = { platform, hosts, ...options, client: () => client };
+  const ports = await Promise.all(
+    listeners.map(({ host, port }) =>
+      openRegistry({ ...shared, host, port }).catch(
+        refuse(`listen on ${hostAndPort({ host, port })}`),
+      ),
+    ),
+  );
+  exitOnFailure({ failed: new Promise(() => undefined) });
+  for (const { send, url } of ports) {
+    const response = await send('GET', '/subjects');
+    if ('body' in response) {
+      throw new OperatorError(`The registry cannot read its topic: ${response.body}`);
+    }
+    write('info', `ottla is the schema registry at ${url}, for Kafka at ${bootstrapServer}`);
+  }
+  // Testcontainers and many scripts wait for this line.
+  write('info', 'Server started, listening for requests...');
+  if (variables.OTTLA_READY_FILE) writeReadyFile(variables.OTTLA_READY_FILE);
+  signals.nodeRuns({
+    stop: async () => void (await Promise.all(ports.map((port) => port.close()))),
+  });
+}
+
+/** Before Confluent 7, the registry could find the brokers in ZooKeeper. */
+async function brokersOf(
+  client: Properties,
+  variables: NodeJS.ProcessEnv,
+  warn: (line: string) => void,
+): Promise<string> {
+  const connect = client.get('connection.url') ?? '';
+  if (await findStandIn(connect)) return bootstrapServersBehind(connect, variables, warn);
+  throw new OperatorError(
+    `ottla cannot read ZooKeeper at ${connect}. Give ottla's image to the services of ZooKeeper ` +
+      'and Kafka, or set SCHEMA_REGISTRY_KAFKASTORE_BOOTSTRAP_SERVERS.',
+  );
+}

@@ -1,0 +1,69 @@
+/** Starts the node of a container alone, in a KRaft cluster, or in the place that ZooKeeper had. */
+
+import { errorMessage } from '../../base/system-error';
+import type { KafkaNode } from '../../broker/node';
+import { hasOtherNodes, toSettings } from '../../broker/plan/node-plan';
+import { localHost } from '../../platform/local-host';
+import type { Properties } from '../../settings/settings';
+import { printLine } from '../shared/output';
+import { prepareClusterNode } from './cluster-node';
+import { completeNode } from './complete-node';
+import { logLine } from './log-lines';
+import { ZooKeeperBroker, type ZooKeeperBrokerOptions } from './zookeeper/broker';
+import { readRole } from './zookeeper/role';
+import { StandIn } from './zookeeper/stand-in';
+
+export interface TopologyOptions extends Omit<ZooKeeperBrokerOptions, 'connect'> {
+  /** The value of `zookeeper.connect`. */
+  readonly zookeeper: string | undefined;
+  /** Whether something other than a setting shows that the container is not meant as ZooKeeper. */
+  readonly isBroker: boolean;
+}
+
+export interface RunningContainer extends Pick<KafkaNode, 'stop' | 'failed'> {
+  readonly node: KafkaNode;
+  readonly properties: Properties;
+}
+
+/** Resolves when the node is ready for clients. Rejects like `startNode`. */
+export async function startInTopology(options: TopologyOptions): Promise<RunningContainer> {
+  const { zookeeper, given, start, platform } = options;
+  if (zookeeper !== undefined && given.roles.length === 0) {
+    return ZooKeeperBroker.start({ ...options, connect: zookeeper });
+  }
+  const plan = await completeNode(given, platform.log);
+  let properties = toSettings(plan);
+  if (hasOtherNodes(plan) || plan.bootstrapServers.length > 0) {
+    const initialControllers = platform.variables.KAFKA_INITIAL_CONTROLLERS;
+    properties = await prepareClusterNode(properties, initialControllers, platform, localHost);
+  }
+  // Some images of ZooKeeper need no variable. Any setting shows that this is not one of them.
+  const standIn =
+    toSettings(given).size > 0 || options.isBroker ? undefined : await standInIfPossible(options);
+  const node = await start(properties).catch(async (error: unknown) => {
+    await standIn?.stop();
+    throw error;
+  });
+  return {
+    node,
+    properties,
+    failed: Promise.race([node.failed, standIn?.failed ?? node.failed]),
+    stop: (progress) => Promise.all([node.stop(progress), standIn?.stop()]).then(() => undefined),
+  };
+}
+
+/** Most such containers are only brokers, so they must start even if the port is in use. */
+async function standInIfPossible({ platform }: TopologyOptions): Promise<StandIn | undefined> {
+  try {
+    const role = { ...readRole(platform.variables), adminPort: undefined };
+    const standIn = await StandIn.start(role, platform);
+    const line =
+      `This container has no settings, so it also replaces ZooKeeper on port ${role.clientPort}. ` +
+      'Set KAFKA_NODE_ID=1 for only a broker, or ZOO_PORT=2181 for only ZooKeeper.';
+    printLine(logLine('info', line));
+    return standIn;
+  } catch (error) {
+    platform.log.warn('this container cannot replace ZooKeeper', { reason: errorMessage(error) });
+    return undefined;
+  }
+}

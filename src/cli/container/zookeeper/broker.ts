@@ -1,0 +1,330 @@
+/**
+ * Runs a broker that has `zookeeper.connect`. If a stand-in is at that address, the broker joins
+ * its cluster. Otherwise it is its own controller. docs/decisions/zookeeper.md has the rules.
+ */
+
+import { hostname } from 'node:os';
+import { isLoopback } from '../../../base/addresses';
+import { OperatorError } from '../../../base/operator-error';
+import { errorMessage } from '../../../base/system-error';
+import { type LogFolders, logFolders } from '../../../broker/format/log-folders';
+import { takeOverMetadata } from '../../../broker/format/metadata-copy';
+import type { KafkaNode, StopProgress } from '../../../broker/node';
+import { idOf, type NodePlan, toSettings } from '../../../broker/plan/node-plan';
+import { addressesOf } from '../../../platform/host-names';
+import { nodePlatform } from '../../../platform/node';
+import type { Platform } from '../../../platform/platform';
+import { interBrokerListenerName } from '../../../settings/listeners';
+import { type Properties, Settings } from '../../../settings/settings';
+import { isProtected } from '../../../tools/endpoints/options';
+import { CLUSTER_DEFAULTS } from '../cluster-node';
+import { completeNode } from '../complete-node';
+import { storeLeftPasswords } from './early-passwords';
+import {
+  type Address,
+  type Admission,
+  ANNOUNCE_INTERVAL_MS,
+  ask,
+  type Listing,
+  PATIENCE,
+  parseConnect,
+  probe,
+  type RunningBroker,
+} from './messages';
+import { brokerProperties, settingsForController } from './node-properties';
+import { zooKeeperSecurity } from './role';
+import { SET_SECRET, secretOf } from './secret';
+import { discardData, hasRecords, readStoredData, type StoredData } from './stored-data';
+
+const RETRY_MS = 100;
+const FIX = "for a cluster of several brokers, give the ZooKeeper service ottla's image too";
+
+export interface ZooKeeperBrokerOptions {
+  /** The value of `zookeeper.connect`. */
+  readonly connect: string;
+  /** What the user has set. */
+  readonly given: NodePlan;
+  /** Called again if the broker changes between running alone and in a cluster. */
+  readonly start: (properties: Properties) => Promise<KafkaNode>;
+  readonly platform: Platform;
+  readonly patience?: typeof PATIENCE;
+}
+
+export class ZooKeeperBroker {
+  /** Rejects if the broker has stopped for good. Never resolves. */
+  readonly failed: Promise<never>;
+  readonly #options: Required<ZooKeeperBrokerOptions>;
+  readonly #servers: readonly Address[];
+  readonly #chroot: string;
+  readonly #single: NodePlan;
+  readonly #settings: Settings;
+  readonly #folders: LogFolders;
+  readonly #address: string;
+  /** The servers that are known to be a real ZooKeeper. */
+  readonly #real = new Set<Address>();
+  #fail: (error: unknown) => void = () => undefined;
+  #node!: KafkaNode;
+  #properties: Properties = new Map();
+  #isAlone = false;
+  /** If it has started alone with new folders: the end of its metadata at that time. */
+  #unusedOffset: number | undefined;
+  #restarted: Promise<void> = Promise.resolve();
+  #isStopped = false;
+
+  private constructor(options: ZooKeeperBrokerOptions, single: NodePlan) {
+    const { connect, platform } = options;
+    this.#options = { patience: PATIENCE, ...options };
+    this.failed = new Promise((_resolve, reject) => {
+      this.#fail = reject;
+    });
+    ({ servers: this.#servers, chroot: this.#chroot } = parseConnect(connect));
+    this.#single = single;
+    this.#settings = new Settings(toSettings(single));
+    this.#folders = logFolders(platform.disk, this.#settings);
+    const advertised = this.#settings.get('advertised.listeners')?.join();
+    this.#address = advertised ?? `${hostname()} ${this.#settings.get('listeners')}`;
+  }
+
+  /** Resolves when the broker is ready for clients. Rejects like `startNode`. */
+  static async start(options: ZooKeeperBrokerOptions): Promise<ZooKeeperBroker> {
+    // The warnings apply only if the broker really runs alone, and are logged then.
+    const single = await completeNode(options.given, nodePlatform().log, true);
+    const broker = new ZooKeeperBroker(options, single);
+    await broker.#start();
+    broker.#watch().catch(broker.#fail);
+    return broker;
+  }
+
+  get node(): KafkaNode {
+    return this.#node;
+  }
+
+  get properties(): Properties {
+    return this.#properties;
+  }
+
+  async stop(progress?: StopProgress): Promise<void> {
+    this.#isStopped = true;
+    await this.#restarted;
+    await this.#node.stop(progress);
+  }
+
+  async #start(): Promise<void> {
+    const { given, start, platform, connect } = this.#options;
+    const { disk, log } = platform;
+    const stored = readStoredData(disk, this.#folders);
+    const id = idOf(given) === undefined ? stored?.nodeId : this.#settings.nodeId;
+    const admission = stored?.was === 'alone' ? undefined : await this.#join(id, stored);
+    if (admission !== undefined) {
+      // The only broker is like a single node, which also starts again if it has no data.
+      const mayBeEmpty = admission.isOnlyBroker && stored === undefined;
+      this.#properties = new Map([
+        ...CLUSTER_DEFAULTS,
+        ...(mayBeEmpty ? [['ottla.lost.log.dirs', '*'] as const] : []),
+        ...brokerProperties(this.#single, given, admission),
+      ]);
+    } else {
+      if (stored?.was === 'only')
+        await takeOverMetadata(disk, this.#folders.metadata, stored.nodeId);
+      const event = 'this broker runs without ZooKeeper, as a cluster of its own';
+      const fix = this.#lacksSecret() ? `${FIX}. ${SET_SECRET}` : FIX;
+      log.log(this.#needsOthers ? 'error' : 'warn', event, { zookeeper: connect, fix });
+      this.#properties = toSettings(await completeNode(given, log, true));
+    }
+    this.#node = await start(this.#properties);
+    this.#node.failed.catch(this.#fail);
+    this.#isAlone = admission === undefined;
+    const isUnused = this.#isAlone && stored === undefined;
+    await storeLeftPasswords(this.#node, platform);
+    this.#unusedOffset = isUnused ? this.#node.quorum.raftClient.endOffset : undefined;
+  }
+
+  get #needsOthers(): boolean {
+    const names = ['offsets.topic.replication.factor', 'default.replication.factor'];
+    return names.some((name) => Number(this.#options.given.settings.get(name)) > 1);
+  }
+
+  /** A stand-in in this container makes its secret only when it starts. */
+  get #secret(): string | undefined {
+    return secretOf(this.#options.platform.variables);
+  }
+
+  /** Without a secret, anybody can be the controller, or use it to get around logins and ACLs. */
+  #lacksSecret(
+    node: Parameters<typeof isProtected>[0] = { settings: this.#settings, listeners: [] },
+  ) {
+    const ofZooKeeper = zooKeeperSecurity(Object.entries(this.#options.platform.variables));
+    return this.#secret === undefined && (isProtected(node) || ofZooKeeper.length > 0);
+  }
+
+  /** Undefined if the broker shall run alone. Rejects if its data needs a lost controller. */
+  async #join(brokerId?: number, stored?: StoredData): Promise<Admission | undefined> {
+    const { platform, patience, connect } = this.#options;
+    const { clock, log } = platform;
+    const request = {
+      chroot: this.#chroot,
+      brokerId,
+      clusterId: stored?.clusterId,
+      address: this.#address,
+    };
+    const mayRunAlone = stored?.was !== 'one-of-several';
+    const startMs = clock.monotonicMs();
+    let patienceMs = this.#needsOthers ? patience.needsOthers : patience.missing;
+    for (;;) {
+      const findings = await Promise.all(this.#servers.map((server) => this.#probe(server)));
+      let reason = 'it does not answer';
+      for (const server of this.#servers.filter((_, index) => findings[index] === 'stand-in')) {
+        patienceMs = Number.POSITIVE_INFINITY;
+        if (this.#lacksSecret()) {
+          throw new OperatorError(
+            'This broker uses logins or ACLs, so it needs a shared secret to join the cluster at ' +
+              `${connect}. ${SET_SECRET} A single broker also runs without the ZooKeeper service.`,
+          );
+        }
+        const secret = this.#secret;
+        const settings = settingsForController(this.#settings.properties, secret !== undefined);
+        const answer = await ask(server, 'join', { ...request, settings }, secret);
+        if (answer?.kind === 'admitted') return withHostName(answer.admission, server);
+        if (answer?.kind === 'wait') reason = answer.reason;
+        if (answer?.kind !== 'unknown-cluster') continue;
+        if (mayRunAlone) return undefined;
+        throw this.#withoutController('has lost the metadata of that cluster');
+      }
+      if (findings.includes('zookeeper') && !findings.includes('stand-in')) {
+        if (mayRunAlone) return undefined;
+        throw this.#withoutController('is a real ZooKeeper');
+      }
+      if (findings.includes('silent')) patienceMs = Math.max(patienceMs, patience.silent);
+      const waitedMs = clock.monotonicMs() - startMs;
+      if (mayRunAlone && waitedMs >= patienceMs) return undefined;
+      if (waitedMs > patience.silent) {
+        log.recurring('warn', 'this broker waits for its controller', { connect, reason });
+      }
+      await clock.sleep(RETRY_MS);
+    }
+  }
+
+  async #probe(server: Address) {
+    const finding = await probe(server);
+    if (finding === 'zookeeper') this.#real.add(server);
+    return finding;
+  }
+
+  #withoutController(problem: string): OperatorError {
+    return new OperatorError(
+      `${this.#folders.metadata} belongs to a cluster of several brokers, but ` +
+        `${this.#options.connect} ${problem}. Start that service with ottla's image and its old ` +
+        'volume. Or delete the volumes of all brokers, and give that service a volume too.',
+    );
+  }
+
+  /** Announces this broker to the stand-ins, and reacts if one appears, goes or forgets it. */
+  async #watch(): Promise<void> {
+    const { platform, patience } = this.#options;
+    const { clock, log } = platform;
+    let contactMs = clock.monotonicMs();
+    while (!this.#isStopped && this.#real.size === 0) {
+      // A refusal can come from anybody, so it must neither stop this broker nor restart it.
+      const listings = await this.#announce().catch((error: unknown) => {
+        if (!(error instanceof OperatorError)) throw error;
+        const reason = errorMessage(error);
+        log.recurring('error', 'this broker cannot use the ZooKeeper service', { reason });
+        contactMs = clock.monotonicMs();
+        return [];
+      });
+      if (this.#isStopped) return;
+      if (!this.#isAlone && this.#lacksSecret(this.#node)) {
+        const event = 'anybody can get around the logins of this broker through its controller';
+        log.recurring('error', event, { fix: SET_SECRET });
+      }
+      const others = listings
+        .flatMap(({ brokers }) => brokers)
+        .filter(({ address, isAlone }) => address !== this.#address && (isAlone || this.#isAlone));
+      const ids = listings.map(({ clusterId }) => clusterId).filter((id) => id !== undefined);
+      if (ids.includes(this.#node.clusterId)) contactMs = clock.monotonicMs();
+      const isLost = ids.length > 0 || clock.monotonicMs() - contactMs > patience.lost;
+      if (others.length > 0 && this.#isUnused) {
+        await this.#restart();
+        contactMs = clock.monotonicMs();
+        continue;
+      }
+      if (others.length > 0) {
+        log.recurring(this.#isAlone ? 'error' : 'warn', 'brokers are not in the same cluster', {
+          alone: [this.#describe(), ...others].filter((one) => one.isAlone).map(({ id }) => id),
+          fix: 'delete the data of the brokers that run alone, and start them after ZooKeeper',
+        });
+      }
+      if (!this.#isAlone && !ids.includes(this.#node.clusterId) && isLost) {
+        if (this.#node.quorum.metadata.image.brokers.size === 1) await this.#restart();
+        else {
+          const fix = 'start the ZooKeeper service with the data that it had';
+          log.recurring('error', 'the controller of this cluster is gone', { fix });
+        }
+      }
+      await clock.sleep(ANNOUNCE_INTERVAL_MS);
+    }
+  }
+
+  async #announce(): Promise<Listing[]> {
+    const request = { chroot: this.#chroot, self: this.#describe() };
+    const listings = await Promise.all(
+      this.#servers.map(async (server) => {
+        if ((await this.#probe(server)) !== 'stand-in') return undefined;
+        if (this.#isAlone && this.#lacksSecret(this.#node)) {
+          throw new OperatorError(`It uses logins or ACLs, so it stays alone. ${SET_SECRET}`);
+        }
+        return ask(server, 'list', request, this.#secret);
+      }),
+    );
+    return listings.filter((listing) => listing !== undefined);
+  }
+
+  #describe(): RunningBroker {
+    const forBrokers = interBrokerListenerName(this.#settings);
+    const listeners = this.#node.listeners
+      .filter(({ isForControllers }) => !isForControllers)
+      .sort((one, other) => Number(other.name === forBrokers) - Number(one.name === forBrokers))
+      .map(({ advertised, port, protocol }) =>
+        // Another container cannot use a loopback address.
+        isLoopback(advertised.host)
+          ? { host: '', port, protocol }
+          : { host: advertised.host, port: advertised.port, protocol },
+      );
+    return { id: this.#node.nodeId, address: this.#address, isAlone: this.#isAlone, listeners };
+  }
+
+  /** Whether no client has stored anything since this broker started alone with new folders. */
+  get #isUnused(): boolean {
+    const { endOffset } = this.#node.quorum.raftClient;
+    return endOffset === this.#unusedOffset && !hasRecords(this.#folders);
+  }
+
+  #restart(): Promise<void> {
+    this.#restarted = (async () => {
+      const { log } = this.#options.platform;
+      log.warn(
+        this.#isAlone
+          ? 'this broker starts again to join the other brokers'
+          : 'this broker starts again, because its controller is gone',
+      );
+      const offset = this.#node.quorum.raftClient.endOffset;
+      await this.#node.close();
+      // A client may have been faster than the close.
+      if (offset === this.#unusedOffset && this.#isUnused) discardData(this.#folders);
+      await this.#start();
+    })();
+    return this.#restarted;
+  }
+}
+
+/**
+ * A name still works when the container has another IP address. But if the broker has reached the
+ * stand-in through a published port, the controller's port is not published at that name.
+ */
+async function withHostName(admission: Admission, { host }: Address): Promise<Admission> {
+  const addresses = await addressesOf(host);
+  const controllers = admission.controllers.map((one) =>
+    one.isSelf && addresses.includes(one.host) ? { ...one, host } : one,
+  );
+  return { ...admission, controllers };
+}

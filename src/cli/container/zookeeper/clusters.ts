@@ -1,0 +1,299 @@
+/**
+ * The clusters of a stand-in for ZooKeeper, one for each chroot path, and their controllers. A
+ * cluster begins when its first broker joins, because only brokers know its settings.
+ *
+ * In an ensemble, each server runs a voter of each cluster. Only the first server changes the
+ * records of the clusters, so that no two brokers get the same id. The others copy them.
+ */
+import { existsSync, mkdirSync, readFileSync } from 'node:fs';
+import { hostname } from 'node:os';
+import { isDeepStrictEqual } from 'node:util';
+import { OperatorError } from '../../../base/operator-error';
+import { errorMessage } from '../../../base/system-error';
+import { randomUuid } from '../../../broker/format/random-uuid';
+import type { KafkaNode } from '../../../broker/node';
+import { FIRST_GENERATED_ID } from '../../../broker/plan/complete';
+import { startNode } from '../../../broker/start-node';
+import { generateCertificate } from '../../../platform/generate-certificate';
+import type { Platform } from '../../../platform/platform';
+import { isWildcardAddress } from '../../../settings/listeners';
+import { storePasswords } from './early-passwords';
+import {
+  ask,
+  type Cluster,
+  CONTROLLER_IDS,
+  type EarlyPassword,
+  type Join,
+  type JoinAnswer,
+  MAX_REQUEST_BYTES,
+} from './messages';
+import { CONTROLLER_NAME, controllerProperties } from './node-properties';
+import type { Role, Server } from './role';
+import { keyFor, SET_SECRET } from './secret';
+
+const MAX_CLUSTERS = 16;
+/** Of the record of a cluster, as JSON. The records of all clusters must fit into one message. */
+const MAX_CLUSTER_BYTES = 60 * 1024;
+/** Servers on one host often have adjacent ports. */
+const PORT_STEP = 10;
+const WAS_OPEN =
+  'it has a cluster from before it had a secret, which anybody could have changed: start a ' +
+  'broker that has data of that cluster, or delete the volume of the ZooKeeper service';
+
+export class Clusters {
+  readonly #clusters = new Map<string, Cluster>();
+  readonly #controllers = new Map<string, KafkaNode>();
+  /** The servers whose clusters this one knows. */
+  readonly #heard: Set<Server>;
+  /** For chroot paths that have no cluster yet. */
+  #passwords: { readonly chroot: string; readonly password: EarlyPassword }[] = [];
+  #lastChange: Promise<unknown> = Promise.resolve();
+  #isStopped = false;
+
+  constructor(
+    private readonly role: Role,
+    private readonly folder: string,
+    private readonly secret: string | undefined,
+    private readonly platform: Platform,
+    private readonly failed: (error: unknown) => void,
+  ) {
+    this.#heard = new Set([role.self]);
+  }
+
+  /** Starts the controllers of the stored clusters. Changes wait for that. */
+  load(): Promise<void> {
+    return this.#inTurn(async () => {
+      if (!existsSync(this.#file)) return;
+      const stored: Cluster[] = JSON.parse(readFileSync(this.#file, 'utf8'));
+      if (this.secret === undefined && stored.some(({ certificate }) => certificate)) {
+        throw new OperatorError(`The cluster in ${this.folder} had a secret. ${SET_SECRET}`);
+      }
+      for (const cluster of stored) this.#clusters.set(cluster.chroot, cluster);
+      for (const cluster of stored) await this.#startController(cluster);
+    });
+  }
+
+  get all(): readonly Cluster[] {
+    return [...this.#clusters.values()];
+  }
+
+  /** Until a majority has answered, a cluster can exist that this server does not know. */
+  get hasMajority(): boolean {
+    return this.#heard.size > this.role.ensemble.length / 2;
+  }
+
+  /** Whether this server leads the first cluster, or would create it. */
+  get isLeader(): boolean {
+    const [controller] = this.#controllers.values();
+    if (controller === undefined) return this.role.self === this.role.ensemble[0];
+    return controller.quorum.leaderId === controller.nodeId;
+  }
+
+  idOf(chroot: string): string | null | undefined {
+    return this.#clusters.get(chroot)?.id ?? (this.hasMajority ? null : undefined);
+  }
+
+  /** `ownIp` is the address at which the broker has reached this server. */
+  async join(request: Join, ownIp: string): Promise<JoinAnswer> {
+    const { self, ensemble } = this.role;
+    const { chroot, clusterId } = request;
+    const [first = self] = ensemble;
+    if (!this.#clusters.has(chroot)) await this.sync();
+    const known = this.idOf(chroot);
+    if (known === undefined) return { kind: 'wait', reason: 'most servers are not running' };
+    if (clusterId !== undefined && clusterId !== known) return { kind: 'unknown-cluster' };
+    const before = this.#clusters.get(chroot);
+    if (before !== undefined && this.#awaitsSecret(before) && clusterId === undefined) {
+      return { kind: 'wait', reason: WAS_OPEN };
+    }
+    let { brokerId } = request;
+    if (first === self) {
+      brokerId = await this.#inTurn(() => this.#register(request));
+    } else {
+      const address = { host: first.host, port: first.electionPort };
+      const answer = await ask(address, 'join', request, this.secret);
+      if (answer?.kind === 'admitted') brokerId = answer.admission.brokerId;
+    }
+    await this.sync();
+    const cluster = this.#clusters.get(chroot);
+    if (
+      brokerId === undefined ||
+      cluster?.brokers[brokerId] === undefined ||
+      this.#awaitsSecret(cluster)
+    ) {
+      return { kind: 'wait', reason: `a new broker needs the first server, ${first.host}` };
+    }
+    const admission = {
+      clusterId: cluster.id,
+      brokerId,
+      isOnlyBroker: Object.keys(cluster.brokers).length === 1,
+      password: this.#passwordOf(cluster),
+      authority: cluster.certificate?.authority,
+      controllers: ensemble.map((server) => ({
+        ...voterOf(server, cluster),
+        ...(server === self && { host: ownIp }),
+        isSelf: server === self,
+      })),
+    };
+    return { kind: 'admitted', admission };
+  }
+
+  /** Sets SCRAM passwords now, or when the first broker has joined. */
+  async addPasswords(chroot: string, passwords: readonly EarlyPassword[]): Promise<void> {
+    const controller = await this.#inTurn(async () => this.#controllers.get(chroot));
+    if (controller !== undefined) return storePasswords(controller, this.platform, passwords);
+    const all = [...this.#passwords, ...passwords.map((password) => ({ chroot, password }))];
+    if (JSON.stringify(all).length > MAX_REQUEST_BYTES) {
+      throw new OperatorError('Too many passwords wait for a broker: start one first.');
+    }
+    this.#passwords = all;
+  }
+
+  /** Exchanges the clusters with those other servers that are running. */
+  async sync(): Promise<void> {
+    const others = this.role.ensemble.filter((server) => server !== this.role.self);
+    await Promise.all(
+      others.map(async (server) => {
+        const address = { host: server.host, port: server.electionPort };
+        const answer = await ask(address, 'sync', { clusters: this.all }, this.secret).catch(
+          (error: unknown) =>
+            this.platform.log.recurring('error', 'another server refuses this one', {
+              reason: errorMessage(error),
+            }),
+        );
+        if (answer === undefined) return;
+        await this.adopt(answer.clusters);
+        this.#heard.add(server);
+      }),
+    );
+  }
+
+  /** Takes over the records of another server that are newer. */
+  adopt(clusters: readonly Cluster[]): Promise<void> {
+    return this.#inTurn(async () => {
+      for (const cluster of clusters) {
+        const own = this.#clusters.get(cluster.chroot);
+        // It would make a stranger's cluster pass for one that had the secret from its start.
+        if (this.secret === undefined && cluster.certificate) throw new OperatorError(SET_SECRET);
+        if (own === undefined || isNewer(cluster, own)) await this.#store(cluster);
+      }
+    });
+  }
+
+  stop(): Promise<unknown> {
+    return this.#inTurn(() => {
+      this.#isStopped = true;
+      return Promise.all([...this.#controllers.values()].map((node) => node.stop()));
+    });
+  }
+
+  get #file(): string {
+    return `${this.folder}/clusters.json`;
+  }
+
+  /** Whether the cluster is from before this server had a secret. Its controller does not run. */
+  #awaitsSecret({ certificate }: Cluster): boolean {
+    return this.secret !== undefined && certificate === undefined;
+  }
+
+  /** It is not stored, so a new secret locks out whoever knew the old password. */
+  #passwordOf({ id }: Cluster): string {
+    return keyFor(`nodes of ${id}`, this.secret ?? '').toString('base64url');
+  }
+
+  #inTurn<T>(change: () => Promise<T>): Promise<T> {
+    // A request during the stop gets no answer, so that its broker asks again.
+    const result = this.#lastChange.then(() =>
+      this.#isStopped ? new Promise<never>(() => undefined) : change(),
+    );
+    // The caller gets the error.
+    this.#lastChange = result.catch(() => undefined);
+    return result;
+  }
+
+  /** Returns the id of the broker. */
+  async #register({ chroot, brokerId, address, settings }: Join): Promise<number> {
+    const { random, clock } = this.platform;
+    const old: Cluster = this.#clusters.get(chroot) ?? {
+      chroot,
+      id: randomUuid(random),
+      version: 0,
+      portOffset: this.#clusters.size * PORT_STEP,
+      settings,
+      brokers: {},
+    };
+    const ids = Object.keys(old.brokers).map(Number);
+    // A new container at the address of a broker replaces that broker.
+    const id =
+      brokerId ??
+      ids.find((one) => old.brokers[one] === address) ??
+      Math.max(FIRST_GENERATED_ID - 1, ...ids) + 1;
+    const next = { ...old, settings, brokers: { ...old.brokers, [id]: address } };
+    if (this.#awaitsSecret(old)) {
+      next.certificate = generateCertificate([CONTROLLER_NAME], clock.wallMs());
+    }
+    if (!isDeepStrictEqual(next, old)) await this.#store({ ...next, version: old.version + 1 });
+    return id;
+  }
+
+  /** Only a cluster whose controller has started is stored, so wrong settings do not stay. */
+  async #store(cluster: Cluster): Promise<void> {
+    const old = this.#clusters.get(cluster.chroot);
+    if (old === undefined && this.#clusters.size >= MAX_CLUSTERS) {
+      throw new OperatorError(`It serves at most ${MAX_CLUSTERS} chroot paths.`);
+    }
+    if (Buffer.byteLength(JSON.stringify(cluster)) > MAX_CLUSTER_BYTES) {
+      throw new OperatorError('It knows too many brokers: give each broker a fixed broker.id.');
+    }
+    const { settings, certificate } = cluster;
+    if (!isDeepStrictEqual(old && [old.settings, old.certificate], [settings, certificate])) {
+      await this.#controllers.get(cluster.chroot)?.close();
+      await this.#startController(cluster).catch(async (error: unknown) => {
+        if (old !== undefined) await this.#startController(old).catch(this.failed);
+        throw new OperatorError(errorMessage(error), { cause: error });
+      });
+    }
+    this.#clusters.set(cluster.chroot, cluster);
+    await this.platform.disk.replace(this.#file, Buffer.from(JSON.stringify(this.all)));
+  }
+
+  async #startController(cluster: Cluster): Promise<void> {
+    const { self, ensemble } = this.role;
+    if (!/^[\w-]+$/.test(cluster.id)) throw new OperatorError('The cluster id is not valid.');
+    if (this.#awaitsSecret(cluster)) return;
+    // The records contain passwords and keys.
+    mkdirSync(this.folder, { recursive: true });
+    this.platform.disk.makePrivate?.(this.folder);
+    const properties = controllerProperties(
+      cluster,
+      this.#passwordOf(cluster),
+      voterOf(self, cluster),
+      ensemble.map((server) => voterOf(server, cluster)),
+      `${this.folder}/${cluster.id}`,
+    );
+    const node = await startNode({ platform: this.platform, properties, localHost: hostname });
+    node.failed.catch(this.failed);
+    this.#controllers.set(cluster.chroot, node);
+    const waiting = this.#passwords.filter(({ chroot }) => chroot === cluster.chroot);
+    if (waiting.length === 0) return;
+    this.#passwords = this.#passwords.filter((one) => !waiting.includes(one));
+    // In an ensemble this needs the other controllers, which start only after this change.
+    const passwords = waiting.map(({ password }) => password);
+    storePasswords(node, this.platform, passwords).catch((error: unknown) =>
+      this.platform.log.error('cannot store the passwords of kafka-configs', { error }),
+    );
+  }
+}
+
+/** Without a secret, anybody could choose the version. So a record with a certificate wins. */
+function isNewer(cluster: Cluster, own: Cluster): boolean {
+  const gain = Number(cluster.certificate !== undefined) - Number(own.certificate !== undefined);
+  return cluster.id === own.id && (gain || cluster.version - own.version) > 0;
+}
+
+/** In the list of an ensemble, a server can call itself 0.0.0.0. */
+const voterOf = ({ id, host, quorumPort }: Server, { portOffset }: Cluster) => ({
+  id: CONTROLLER_IDS + id,
+  host: isWildcardAddress(host) ? hostname() : host,
+  port: quorumPort + portOffset,
+});

@@ -1,0 +1,39 @@
+/** Runs the stand-in for ZooKeeper as this process. */
+
+import { nodePlatform } from '../../../platform/node';
+import { printLine } from '../../shared/output';
+import { writeReadyFile } from '../../shared/ready-file';
+import { exitOnFailure, stopOnSignals } from '../../shared/signals';
+import { logLine } from '../log-lines';
+import { hasBrokerVariables, mayHaveLogins, readRole } from './role';
+import { makeLocalSecret } from './secret';
+import { StandIn } from './stand-in';
+
+/** Resolves when it listens. `file` is a `zookeeper.properties`. Rejects with an OperatorError. */
+export async function standInCommand(variables: NodeJS.ProcessEnv, file?: string): Promise<void> {
+  const signals = stopOnSignals();
+  // If nobody reads the lines any more, they are lost, but the controller goes on.
+  process.stdout.on('error', () => undefined);
+  const role = readRole(variables, file);
+  const isNextToBroker = hasBrokerVariables(variables);
+  const platform = nodePlatform({
+    level: 'warn',
+    write: (...entry) => printLine(logLine(...entry)),
+  });
+  // Testcontainers starts both in one container, so nobody else needs to know their secret.
+  if (isNextToBroker && (role.securedBy.length > 0 || mayHaveLogins(variables))) {
+    makeLocalSecret(variables);
+  }
+  const standIn = await StandIn.start(
+    // Something else in the container of a broker may want that port.
+    isNextToBroker ? { ...role, adminPort: undefined } : role,
+    platform,
+  );
+  exitOnFailure(standIn);
+  // Scripts wait for the first words, which ZooKeeper logs too.
+  const event = `binding to port 0.0.0.0/0.0.0.0:${role.clientPort}`;
+  printLine(logLine('info', `${event}: ottla is the controller in the place of ZooKeeper`));
+  const { OTTLA_READY_FILE: readyFile } = variables;
+  if (readyFile && !isNextToBroker) writeReadyFile(readyFile);
+  signals.nodeRuns(standIn);
+}

@@ -1,0 +1,45 @@
+/** What the log folders of a broker say about its past, before the broker starts. */
+import { readdirSync, rmSync, statSync } from 'node:fs';
+import { METADATA_PARTITION } from '../../../base/ids';
+import type { LogFolders } from '../../../broker/format/log-folders';
+import { lastStaticVoters, registeredBrokers } from '../../../broker/format/metadata-copy';
+import type { Disk } from '../../../platform/platform';
+import { META_PROPERTIES_FILE, readMetaProperties } from '../../../storage/folder/meta-properties';
+import { CONTROLLER_IDS } from './messages';
+
+export interface StoredData {
+  readonly nodeId: number;
+  readonly clusterId: string;
+  /** `alone`: it was its own controller. `only`: it was the only broker of a stand-in. */
+  readonly was: 'alone' | 'only' | 'one-of-several';
+}
+
+/** Undefined if the folder is new. */
+export function readStoredData(disk: Disk, { metadata }: LogFolders): StoredData | undefined {
+  const properties = readMetaProperties(disk, metadata);
+  if (properties === undefined) return undefined;
+  const wasAlone = lastStaticVoters(disk, metadata)?.every((id) => id < CONTROLLER_IDS);
+  if (wasAlone) return { ...properties, was: 'alone' };
+  const hasOthers = registeredBrokers(disk, metadata).some((id) => id !== properties.nodeId);
+  return { ...properties, was: hasOthers ? 'one-of-several' : 'only' };
+}
+
+/** Whether any partition contains a record. */
+export const hasRecords = ({ all }: LogFolders): boolean =>
+  all.some((folder) =>
+    readdirSync(folder)
+      .filter((name) => /-\d+$/.test(name) && name !== METADATA_PARTITION)
+      .flatMap((name) => readdirSync(`${folder}/${name}`).map((file) => `${name}/${file}`))
+      .some((path) => path.endsWith('.log') && statSync(`${folder}/${path}`).size > 0),
+  );
+
+/** Empties folders that were empty before this process formatted them. */
+export function discardData({ all }: LogFolders): void {
+  for (const folder of all) {
+    const names = readdirSync(folder).filter((name) => name !== 'lost+found');
+    // After a crash in between, the folder is still formatted, and not just "not empty".
+    for (const name of [...names.filter((one) => one !== META_PROPERTIES_FILE), ...names]) {
+      rmSync(`${folder}/${name}`, { recursive: true, force: true });
+    }
+  }
+}

@@ -1,0 +1,183 @@
+/** What the tools for consumer groups, share groups and streams groups have in common. */
+import type { TopicPartition } from '../../base/ids';
+import { javaHash } from '../../base/java-hash-map';
+import { CONSUMER_PROTOCOL_TYPE } from '../../protocol/consumer-protocol';
+import { Errors } from '../../protocol/errors';
+import { type ClusterClient, NotFoundError, ResponseError } from '../../tools/admin/cluster-client';
+import {
+  describeGroup,
+  describeGroupOfType,
+  listGroupsUnsorted,
+  type Member,
+} from '../../tools/admin/groups';
+import { topicsWithPartitions } from '../../tools/admin/partitions';
+import { type Arguments, flag, optionalText, text, UsageError } from './arguments';
+import { CONNECTION_OPTIONS, clientProperties } from './connection';
+import { ToolError } from './java-errors';
+import { inHashOrder } from './java-order';
+import type { ToolContext } from './tool';
+
+/** Which of the three tools runs. The consumer groups include the classic ones. */
+export type Kind = 'consumer' | 'share' | 'streams';
+
+/** Does the work of the tool for the groups that its options name. */
+export type GroupAction = (client: ClusterClient, groups: readonly string[]) => Promise<unknown>;
+
+export const GROUP_OPTIONS = {
+  ...CONNECTION_OPTIONS,
+  timeout: text('milliseconds to wait for the cluster (30000)'),
+  group: text('a group; can be repeated'),
+  'all-groups': flag('all groups of this kind'),
+  list: flag('list the groups'),
+  state: optionalText('show the states; with --list, a value selects some: stable,empty'),
+  describe: flag('show the offsets and the lag, or --members, or --state'),
+  offsets: flag('with --describe: show the offsets, which is the default'),
+  members: flag('with --describe: show the members'),
+  verbose: flag('with --describe: show more columns'),
+  delete: flag('delete groups with their offsets'),
+  'delete-offsets': flag('delete the offsets of a group in the topics'),
+};
+export const TOPIC_OPTION = text('name or name:0,1 for some partitions; can be repeated');
+
+const ACTIONS = ['list', 'describe', 'delete', 'reset-offsets', 'delete-offsets'];
+
+export function checkGroupOptions(args: Arguments): void {
+  if (args.among(...ACTIONS).length !== 1) {
+    throw new UsageError(`use exactly one of --${ACTIONS.join(', --')}`);
+  }
+  for (const action of ['describe', 'delete', 'reset-offsets']) {
+    args.needs(action, 'group', 'all-groups');
+  }
+  for (const option of ['members', 'offsets', 'verbose']) args.needs(option, 'describe');
+  args.needs('state', 'describe', 'list');
+  args.needs('delete-offsets', 'group');
+  args.forbid('group', 'all-groups', 'list');
+  args.forbid('members', 'offsets', 'state');
+  args.forbid('offsets', 'state');
+  if (args.has('describe') && args.text('state') !== undefined) {
+    throw new UsageError('with --describe, --state takes no value');
+  }
+}
+
+/** Connects, and runs the action for the groups in the order of their options. */
+export async function runOnGroups(
+  kind: Kind,
+  args: Arguments,
+  { connect }: ToolContext,
+  action: GroupAction,
+): Promise<void> {
+  const timeoutMs = String(args.integer('timeout') ?? 30_000);
+  const client = await connect(clientProperties(args).set('default.api.timeout.ms', timeoutMs));
+  const groups = args.has('all-groups')
+    ? (await groupsOfKind(client, kind)).map(({ group }) => group)
+    : [...new Set(args.all('group'))];
+  await action(client, groups);
+}
+
+export async function groupsOfKind(client: ClusterClient, kind: Kind) {
+  const groups = (await client.retry(() => listGroupsUnsorted(client))).filter((listed) =>
+    kind === 'consumer'
+      ? ['classic', kind].includes(listed.type) && isOfConsumers(listed)
+      : listed.type === kind,
+  );
+  return inHashOrder(groups, ({ group }) => javaHash(group));
+}
+
+/** The values of `--state` or `--type`, spelled as in `all`. */
+export function chosen(args: Arguments, option: string, all: readonly string[]): readonly string[] {
+  const given = args.text(option);
+  if (!given) return all;
+  return given.split(',').map((word) => {
+    const found = all.find((name) => name.toLowerCase() === word.trim().toLowerCase());
+    if (found !== undefined) return found;
+    throw new UsageError(`--${option} needs some of ${all.join(',')}, not '${word}'`);
+  });
+}
+
+/** `--list` for share groups and streams groups. */
+export function listOf(
+  kind: Kind,
+  allStates: readonly string[],
+  args: Arguments,
+  { print }: ToolContext,
+): GroupAction {
+  const states = chosen(args, 'state', allStates);
+  return async (client) => {
+    const groups = await groupsOfKind(client, kind);
+    if (!args.has('state')) return print(...groups.map(({ group }) => group));
+    const rows = groups.filter(({ state }) => states.includes(state));
+    await print(
+      ...columns(rows, [
+        ['GROUP', GROWING, ({ group }) => group],
+        ['STATE', 0, ({ state }) => state],
+      ]),
+    );
+  };
+}
+
+/** Groups of other protocols, such as those of Kafka Connect, are no consumer groups. */
+const isOfConsumers = ({ protocol }: { readonly protocol: string }): boolean =>
+  protocol === '' || protocol === CONSUMER_PROTOCOL_TYPE;
+
+/** Undefined if the group does not exist. Throws a ToolError if it is no consumer group. */
+export async function consumerGroup(client: ClusterClient, group: string) {
+  const found = await client.retry(() => describeGroup(client, group));
+  if (found === undefined || isOfConsumers(found)) return found;
+  const message = `GroupId ${group} is not a consumer group (${found.protocol}).`;
+  throw new ToolError(`java.lang.IllegalArgumentException: ${message}`);
+}
+
+/** Undefined if there is no such group of this kind. */
+export async function stateOf(client: ClusterClient, kind: 'share' | 'streams', group: string) {
+  try {
+    return (await client.retry(() => describeGroupOfType(client, group, kind))).state;
+  } catch (error) {
+    if (error instanceof ResponseError && error.code === Errors.GROUP_ID_NOT_FOUND)
+      return undefined;
+    throw error;
+  }
+}
+
+/** A number is a fixed width, which long values exceed. With `least`, the column grows. */
+type Column<Row> = readonly [
+  heading: string,
+  width: number | { readonly least: number },
+  cellOf: (row: Row) => string | number | boolean | null | undefined,
+];
+
+/** The line with the headings, and a line for each row. A missing value is a dash. */
+export function columns<Row>(rows: readonly Row[], all: readonly Column<Row>[]): string[] {
+  const cells = all.map(([heading, width, cellOf]) => {
+    const values = rows.map((row) => String(cellOf(row) ?? '-'));
+    const length =
+      typeof width === 'number'
+        ? width
+        : values.reduce((widest, value) => Math.max(widest, value.length), width.least);
+    return [heading, ...values].map((value) => value.padEnd(length));
+  });
+  return Array.from({ length: rows.length + 1 }, (_line, at) =>
+    cells.map((column) => column[at]).join(' '),
+  );
+}
+
+export const GROWING = { least: 15 };
+
+export const when = <Row>(isShown: boolean, ...some: Column<Row>[]) => (isShown ? some : []);
+
+export const hostOf = ({ host }: Member): string => `/${host}`;
+
+export const assignmentText = (partitions: readonly TopicPartition[] = []): string | null =>
+  topicsWithPartitions(partitions).sort().join(';') || null;
+
+export const errorLine = (sentence: string): string => `\nError: ${sentence}`;
+
+/** The originals report a failure on standard output. */
+export const failureLine = (kind: Kind, reason: string): string =>
+  errorLine(`Executing ${kind} group command failed due to ${reason}`);
+
+/** Returns an error with which a broker has refused one item, so that the others go on. */
+export function refusal(error: unknown): ResponseError {
+  if (error instanceof ResponseError) return error;
+  if (!(error instanceof NotFoundError)) throw error;
+  return new ResponseError(Errors.UNKNOWN_TOPIC_OR_PARTITION, error.message, undefined);
+}

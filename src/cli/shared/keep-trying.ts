@@ -1,0 +1,27 @@
+/** For commands that wait for a broker or another service which may not have started yet. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { isWorthWaiting, reasonToWait } from '../../tools/admin/waiting';
+
+const PAUSE_MS = 100;
+
+/** Repeats `attempt` and says what it waits for. After the timeout, rejects with the last error. */
+export async function keepTrying<T>(
+  timeoutMs: number,
+  warn: (line: string) => void,
+  attempt: () => Promise<T>,
+  isWorthIt: (error: unknown) => boolean = isWorthWaiting,
+): Promise<T> {
+  const deadlineMs = performance.now() + timeoutMs;
+  const told = new Set<string>();
+  for (;;) {
+    try {
+      return await attempt();
+    } catch (error) {
+      if (!isWorthIt(error) || performance.now() >= deadlineMs) throw error;
+      const message = reasonToWait(error);
+      if (!told.has(message)) warn(`Trying again: ${message}`);
+      told.add(message);
+    }
+    await sleep(PAUSE_MS);
+  }
+}

@@ -1,0 +1,142 @@
+/**
+ * The only handler of the signals that stop a command, such as SIGTERM and SIGINT. The first one
+ * stops the command cleanly, and the second one ends the process (docs/decisions/signals.md).
+ */
+import { constants } from 'node:os';
+import { systemErrorCode } from '../../base/system-error';
+import type { KafkaNode } from '../../broker/node';
+import { printError, reportCrash } from './output';
+
+/** Stopping this many partitions is quick, so no progress is printed. */
+const QUIET_STOP_PARTITIONS = 100;
+/** How often the progress of a slow stop is printed. */
+const PROGRESS_MS = 1_000;
+/** How long a signal during the start waits for the start to finish. */
+const START_MS = 1_000;
+/** Under npm, ottla receives Ctrl-C from the terminal, and within this time again from npm. */
+const ECHO_MS = 500;
+const PARENT_CHECK_MS = 200;
+
+/** On Windows they come only from the console: Ctrl-C, Ctrl-Break, and closing its window. */
+const STOP_SIGNALS: readonly NodeJS.Signals[] =
+  process.platform === 'win32' ? ['SIGINT', 'SIGBREAK', 'SIGHUP'] : ['SIGTERM', 'SIGINT'];
+
+type Listener = (signal: NodeJS.Signals, isFirst: boolean) => void;
+
+let listener: Listener | undefined;
+let hasReceived = false;
+/** The first signal, for as long as it may come again as an echo. */
+let echo: NodeJS.Signals | undefined;
+
+/** From now on, `next` gets each stop signal that is no echo, instead of the former listener. */
+export function onStopSignal(next: Listener): void {
+  if (listener === undefined) {
+    for (const signal of STOP_SIGNALS) process.on(signal, () => receive(signal));
+  }
+  listener = next;
+}
+
+function receive(signal: NodeJS.Signals): void {
+  if (signal === echo) return;
+  const isFirst = !hasReceived;
+  hasReceived = true;
+  if (isFirst) {
+    echo = signal;
+    const endEcho = (): void => {
+      echo = undefined;
+    };
+    // If the stop blocks the event loop, timers run before the echo that has arrived meanwhile.
+    setTimeout(() => setImmediate(endEcho), ECHO_MS).unref();
+  }
+  listener?.(signal, isFirst);
+}
+
+/**
+ * From now on, the first signal calls `stop` with the exit code that a shell gives that signal.
+ * The second one calls `kill` and ends the process.
+ */
+export function onStop(stop: (exitCode: number) => void, kill?: () => void): void {
+  onStopSignal((signal, isFirst) => {
+    const exitCode = 128 + constants.signals[signal];
+    if (isFirst) return stop(exitCode);
+    kill?.();
+    process.exit(exitCode);
+  });
+}
+
+export interface Signals {
+  /** Stops the node, like the first signal. */
+  stop(): void;
+  /** Call this when the node has started. It stops immediately if a signal came before. */
+  nodeRuns(broker: Pick<KafkaNode, 'stop'>): void;
+}
+
+/** For a command that is about to start a node. */
+export function stopOnSignals(): Signals {
+  let running: Pick<KafkaNode, 'stop'> | undefined;
+  let endOfStart: NodeJS.Timeout | undefined;
+  let isAsked = false;
+  const ask = (exitCode: number): void => {
+    if (isAsked) return;
+    isAsked = true;
+    if (running !== undefined) void stop(running);
+    // The node has not accepted any data, so a crash loses nothing.
+    else endOfStart = setTimeout(() => process.exit(exitCode), START_MS).unref();
+  };
+  onStop(ask);
+  return {
+    stop: () => ask(128 + constants.signals.SIGTERM),
+    nodeRuns(broker) {
+      running = broker;
+      clearTimeout(endOfStart);
+      if (isAsked) void stop(broker);
+    },
+  };
+}
+
+/** From now on, a bug or a failed disk ends the process with a report. */
+export function exitOnFailure({ failed }: Pick<KafkaNode, 'failed'>): void {
+  process.on('uncaughtException', (error) => process.exit(reportCrash(error)));
+  failed.catch((error: unknown) => process.exit(reportCrash(error)));
+}
+
+/** For `--stop-at-eof`. On Windows, a program has no signal that stops another one cleanly. */
+export function stopAtEof(running: Pick<Signals, 'stop'>): void {
+  const { stdin } = process;
+  stdin.on('end', () => running.stop()).resume();
+  // An open standard input must not keep the process alive after a failed start.
+  if ('unref' in stdin) stdin.unref();
+}
+
+/**
+ * Calls `end` when the process that started this one has ended, also by SIGKILL. The end of a pipe
+ * does not always show that, because forked children of the parent keep it open.
+ * This keeps the process alive.
+ */
+export function onEndOfParent(end: () => void): void {
+  const parent = process.ppid;
+  const isGone = (): boolean => {
+    // Windows keeps the old id. Other systems give an orphan a new parent.
+    if (process.platform !== 'win32') return process.ppid !== parent;
+    try {
+      return !process.kill(parent, 0);
+    } catch (error) {
+      return systemErrorCode(error) === 'ESRCH';
+    }
+  };
+  setInterval(() => isGone() && end(), PARENT_CHECK_MS);
+}
+
+async function stop(broker: Pick<KafkaNode, 'stop'>): Promise<void> {
+  let toldAtMs = Date.now();
+  try {
+    await broker.stop((closed, total) => {
+      if (total <= QUIET_STOP_PARTITIONS || Date.now() - toldAtMs < PROGRESS_MS) return;
+      toldAtMs = Date.now();
+      printError(`ottla: stopping, ${closed} of ${total} logs closed`);
+    });
+    process.exit(0);
+  } catch (error) {
+    process.exit(reportCrash(error));
+  }
+}

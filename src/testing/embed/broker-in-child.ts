@@ -1,0 +1,82 @@
+/**
+ * `startBroker({ process: true })`. The child process runs an ordinary broker, and the helpers use
+ * its control port, like those of `connectBroker()`. Only the start, the stop, log lines and
+ * failures travel as messages between the two processes.
+ */
+import { join } from 'node:path';
+import { deferred } from '../../base/deferred';
+import { startChild } from '../../platform/child-process';
+import { keepProcessAlive } from '../../platform/keep-alive';
+import { connect } from '../control/client';
+import { toJson } from '../helpers/arguments';
+import type { FromChild, SentError, StartedFields, ToChild } from './child-messages';
+
+/** Node.js cannot run TypeScript sources, so they use the built file too. */
+const DIST = __filename.endsWith('.js') ? __dirname : join(__dirname, '../../../dist');
+
+interface Options {
+  readonly control?: boolean;
+  readonly waitTimeout?: number;
+  readonly onLog?: (line: string) => void;
+}
+
+/** Resolves with all that a `RunningBroker` has. If it rejects, the child has ended. */
+export async function startBrokerInChild({ onLog, ...given }: Options): Promise<object> {
+  const options: Options = JSON.parse(toJson('startBroker', given));
+  const started = deferred<StartedFields>();
+  const failed = deferred<never>();
+  let ending: { readonly error?: SentError } | undefined;
+  const child = startChild<ToChild, FromChild>(
+    join(DIST, 'testing/runners/broker-process.js'),
+    (said) => {
+      if (said.type === 'started') started.resolve(said.fields);
+      else if (said.type === 'log') onLog?.(said.line);
+      else if (said.type === 'failed') failed.reject(errorOf(said.error));
+      else ending = said;
+    },
+  );
+  const ended = child.ended.then((reason) => {
+    if (ending !== undefined) return ending.error && errorOf(ending.error);
+    const error = new Error(`The process of the broker ${reason}.`);
+    failed.reject(error);
+    return error;
+  });
+  void ended.then(started.reject);
+
+  let stopped: Promise<void> | undefined;
+  const stop = (): Promise<void> => {
+    stopped ??= keepProcessAlive(async () => {
+      child.send({ type: 'stop' });
+      const error = await ended;
+      // If the child has died, there is nothing left to stop, and `failed` has the reason.
+      if (ending?.error !== undefined) throw error;
+    });
+    return stopped;
+  };
+
+  child.send({ type: 'start', options, sendsLog: onLog !== undefined });
+  const fields = await started.promise;
+  const remote = await connect(fields.controlUrl, {
+    token: fields.controlToken,
+    waitTimeout: options.waitTimeout,
+  }).catch(async (error: unknown) => {
+    await stop();
+    throw error;
+  });
+  const { OTTLA_URL, OTTLA_TOKEN, ...env } = remote.env;
+  return {
+    // JSON leaves out what is undefined.
+    httpUrl: undefined,
+    consoleUrl: undefined,
+    registryUrl: undefined,
+    ...fields,
+    ...remote,
+    ...(options.control !== true && { controlUrl: undefined, controlToken: undefined, env }),
+    failed: failed.promise,
+    stop,
+    [Symbol.asyncDispose]: stop,
+  };
+}
+
+const errorOf = (sent: SentError): Error =>
+  Object.assign(sent.name === 'TypeError' ? new TypeError() : new Error(), sent);

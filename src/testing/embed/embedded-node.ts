@@ -1,0 +1,288 @@
+/** A node inside this process that can be killed, paused, disconnected and restarted. */
+
+import { inspect } from 'node:util';
+import { ArgumentError } from '../../base/argument-error';
+import type { NodeId } from '../../base/ids';
+import { OperatorError } from '../../base/operator-error';
+import type { BoundListener } from '../../broker/bind-listener';
+import type { KafkaNode } from '../../broker/node';
+import { idOf, isController, type NodePlan, named, toSettings } from '../../broker/plan/node-plan';
+import { startNode } from '../../broker/start-node';
+import { keepProcessAlive } from '../../platform/keep-alive';
+import type { Disk, Platform } from '../../platform/platform';
+import type { Properties } from '../../settings/settings';
+import type { HttpPort } from '../../tools/endpoints/port';
+import type { RegistryPort } from '../../tools/registry/port';
+import type { Traffic } from '../traffic/traffic';
+import type { ClusterNode, TopicOptions } from '../types';
+import type { ControlledShutdowns } from './controlled-shutdowns';
+import type { NetworkPartitions } from './network-partitions';
+import { processPlatform } from './process/platform';
+import { VirtualProcess } from './process/virtual-process';
+import { createTopics } from './topics';
+
+/** What stays the same in all starts of a node. */
+export interface EmbeddedSetup {
+  /** It must be complete. */
+  readonly plan: NodePlan;
+  /** The address to advertise for a listener that is bound to all interfaces. */
+  readonly localHost: () => string;
+  readonly disk: Disk;
+  /** Formats the log folders, if the node cannot do that itself. Runs before each start. */
+  readonly format?: (platform: Platform) => Promise<void>;
+}
+
+/** What the nodes of a cluster share. */
+interface NodeOptions {
+  readonly base: Platform;
+  readonly nodeIds: readonly NodeId[];
+  readonly networkPartitions: NetworkPartitions;
+  readonly shutdowns: ControlledShutdowns;
+  readonly traffic: Traffic;
+  /** Called before a stop or a kill, while the clients are still connected. */
+  readonly beforeOutage: (nodeId: NodeId) => void;
+  /** Whether the whole cluster was stopped. */
+  readonly isStopped: () => boolean;
+  /** Called if a bug or a failed disk has stopped the node. */
+  readonly failed: (error: unknown) => void;
+}
+
+export class EmbeddedNode implements ClusterNode {
+  readonly nodeId: number;
+  /** It stays open while the node is stopped, so that the link to the console keeps working. */
+  httpPort: HttpPort | undefined;
+  /** The same holds for the schema registry. */
+  registryPort: RegistryPort | undefined;
+  /** Unlike `broker`, it is there during a start and after a stop. */
+  lastCreated: KafkaNode | undefined;
+  readonly isController: boolean;
+  readonly properties: Properties;
+  readonly #setup: EmbeddedSetup;
+  readonly #options: NodeOptions;
+  #listeners: readonly BoundListener[] = [];
+  #process: VirtualProcess | undefined;
+  /** The process before this one. Its ports may not be free yet. */
+  #former: VirtualProcess | undefined;
+  #broker: KafkaNode | undefined;
+  /** The node is stopping, but still votes in the quorum. */
+  #isLeaving = false;
+  #stopping: Promise<void> | undefined;
+  /** Resolves when no start is under way. */
+  #starts: Promise<void> | undefined;
+  /** The start that is under way, unless a stop or a kill has cancelled it. */
+  #starting: Promise<void> | undefined;
+  /** How often the node was stopped or killed. */
+  #stopCount = 0;
+
+  constructor(setup: EmbeddedSetup, options: NodeOptions) {
+    const { plan } = setup;
+    this.nodeId = Number(idOf(plan));
+    this.isController = isController(plan);
+    this.properties = toSettings(plan);
+    for (const { port } of plan.listeners) options.networkPartitions.addPort(this.nodeId, port);
+    this.#setup = setup;
+    this.#options = options;
+  }
+
+  /** The listeners for clients, from the first start on. */
+  get listeners(): readonly BoundListener[] {
+    return this.#listeners;
+  }
+
+  get host(): string {
+    return this.#listeners[0]?.host ?? 'localhost';
+  }
+
+  get port(): number {
+    return this.#listeners[0]?.port ?? 0;
+  }
+
+  get httpUrl(): string | undefined {
+    return this.httpPort?.url;
+  }
+
+  get registryUrl(): string | undefined {
+    return this.registryPort?.url;
+  }
+
+  /** A node cannot tell by itself that a test has killed or paused it. */
+  get outage(): string | undefined {
+    if (this.#process === undefined) return 'This node is stopped.';
+    return this.#process.isPaused ? 'This node is paused.' : undefined;
+  }
+
+  /** Undefined while the node is stopped. Each start creates a new one. */
+  get broker(): KafkaNode | undefined {
+    return this.#broker;
+  }
+
+  get state(): ClusterNode['state'] {
+    if (this.#broker === undefined || this.#process === undefined) return 'stopped';
+    return this.#process.isPaused ? 'frozen' : 'running';
+  }
+
+  /** Whether the node still votes in the quorum, if it is a controller. */
+  get isVoting(): boolean {
+    return this.state === 'running' || this.#isLeaving;
+  }
+
+  kill(): void {
+    this.#cancelStart();
+    this.#options.beforeOutage(this.nodeId);
+    this.#former = this.#process ?? this.#former;
+    // This also ends a process that is still stopping.
+    this.#former?.kill();
+    this.#process = undefined;
+    this.#broker = undefined;
+  }
+
+  stop(): Promise<void> {
+    this.#cancelStart();
+    this.#options.beforeOutage(this.nodeId);
+    this.#stopping ??= keepProcessAlive(() => this.#stop()).finally(() => {
+      this.#stopping = undefined;
+    });
+    return this.#stopping;
+  }
+
+  #cancelStart(): void {
+    this.#stopCount += 1;
+    this.#starting = undefined;
+  }
+
+  async #stop(): Promise<void> {
+    const broker = this.#broker;
+    const nodeProcess = this.#process;
+    this.#broker = undefined;
+    this.#process = undefined;
+    // A paused node could not stop.
+    nodeProcess?.resume();
+    this.#former = nodeProcess ?? this.#former;
+    if (broker !== undefined && nodeProcess !== undefined) {
+      const killed = new Promise<void>((resolve) => nodeProcess.addListener({ killed: resolve }));
+      this.#isLeaving = true;
+      await this.#options.shutdowns.join(() => Promise.race([killed, broker.controlledShutdown()]));
+      this.#isLeaving = false;
+      if (!nodeProcess.isKilled) await Promise.race([killed, broker.close()]);
+    }
+    nodeProcess?.kill();
+  }
+
+  createTopics(topics: readonly (string | TopicOptions)[]): Promise<void> {
+    const broker = this.#broker;
+    const nodeProcess = this.#process;
+    if (broker === undefined || nodeProcess === undefined) {
+      throw new OperatorError(`Node ${this.nodeId} is not running.`);
+    }
+    const message = `Node ${this.nodeId} was stopped before it had created the topics.`;
+    return keepProcessAlive(() =>
+      nodeProcess.runUnlessKilled(() => createTopics(broker, topics), message),
+    );
+  }
+
+  restart(): Promise<void> {
+    if (this.#starting !== undefined) return this.#starting;
+    const starting = keepProcessAlive(() => this.#restart()).finally(() => {
+      if (this.#starting === starting) this.#starting = undefined;
+    });
+    this.#starting = starting;
+    this.#starts = Promise.allSettled([this.#starts, starting]).then(() => undefined);
+    return starting;
+  }
+
+  /** Resumes or restarts the node, if necessary. */
+  async ensureRunning(): Promise<void> {
+    this.resume();
+    await this.#starts;
+    if (this.state === 'stopped') await this.restart();
+  }
+
+  async #restart(): Promise<void> {
+    const stopping = this.#process === undefined ? this.#stopping : this.stop();
+    const stopCount = this.#stopCount;
+    const message = `Node ${this.nodeId} was stopped before it had started.`;
+    if (stopping !== undefined) await stopping;
+    if (this.#stopCount !== stopCount) throw new OperatorError(message);
+    if (this.#options.isStopped()) throw new OperatorError('Nothing can start again after stop().');
+    const nodeProcess = new VirtualProcess(this.#options.base.clock);
+    const former = this.#former;
+    this.#process = nodeProcess;
+    try {
+      const broker = await nodeProcess.runUnlessKilled(async () => {
+        await former?.cleanedUp();
+        return this.#startNode(nodeProcess);
+      }, message);
+      if (nodeProcess.isKilled) throw new OperatorError(message);
+      this.#broker = broker;
+      const { settings } = broker.services;
+      this.#options.traffic.journal.limit = settings.get('ottla.request.journal.size');
+      this.#listeners = broker.listeners.filter(({ isForControllers }) => !isForControllers);
+      broker.failed.catch((error: unknown) => this.#onFailure(nodeProcess, error));
+    } catch (error) {
+      nodeProcess.kill();
+      this.#former = nodeProcess;
+      if (this.#process === nodeProcess) this.#process = undefined;
+      throw error;
+    }
+  }
+
+  async #startNode(nodeProcess: VirtualProcess): Promise<KafkaNode> {
+    const { base, networkPartitions, traffic } = this.#options;
+    const { disk, format, plan, localHost } = this.#setup;
+    // A listener keeps the free port that it had before, where clients look for the node.
+    const listeners = plan.listeners.map((listener) => ({
+      ...listener,
+      port: listener.port || (named(this.#listeners, listener.name)?.port ?? 0),
+    }));
+    const platform = processPlatform(
+      { ...base, disk },
+      nodeProcess,
+      this.nodeId,
+      networkPartitions,
+    );
+    await format?.(platform);
+    nodeProcess.addListener({ killed: () => traffic.onNodeEnded(this.nodeId) });
+    return startNode({
+      platform,
+      interceptor: traffic,
+      onCreated: (node) => {
+        this.lastCreated = node;
+        this.httpPort?.onNodeCreated();
+      },
+      properties: toSettings({ ...plan, listeners }),
+      localHost,
+    });
+  }
+
+  pause(): void {
+    this.#process?.pause();
+  }
+
+  resume(): void {
+    this.#process?.resume();
+  }
+
+  partition(...from: readonly number[]): void {
+    const unknown = from.filter((nodeId) => !this.#options.nodeIds.includes(nodeId));
+    if (unknown.length > 0) {
+      throw new ArgumentError(
+        `The cluster has no node ${inspect(unknown[0])}. Give ids like 1, 2.`,
+      );
+    }
+    for (const other of from.length === 0 ? this.#options.nodeIds : from) {
+      this.#options.networkPartitions.separate(this.nodeId, other);
+    }
+  }
+
+  heal(): void {
+    for (const other of this.#options.nodeIds)
+      this.#options.networkPartitions.heal(this.nodeId, other);
+  }
+
+  #onFailure(nodeProcess: VirtualProcess, error: unknown): void {
+    // After a kill, the node's work fails because it has lost its disk. That is no bug.
+    if (nodeProcess.isKilled) return;
+    if (this.#process === nodeProcess) this.kill();
+    this.#options.failed(error);
+  }
+}

@@ -1,0 +1,146 @@
+/**
+ * `startCluster`: a cluster inside the process of a test. By default it keeps its data in memory
+ * and uses free ports. Each node can be killed, paused, disconnected and restarted.
+ */
+
+import { resolve } from 'node:path';
+import { OperatorError } from '../../base/operator-error';
+import { membersOf, newLocalCluster } from '../../broker/local-cluster';
+import {
+  type ClientAccess,
+  withClientAccess,
+  withNodesAsSuperUsers,
+} from '../../broker/plan/client-access';
+import { defaultControllerCount } from '../../broker/plan/complete';
+import { planOf, toSettings } from '../../broker/plan/node-plan';
+import { keepProcessAlive } from '../../platform/keep-alive';
+import { memoryDisk } from '../../platform/memory-disk';
+import type { Platform } from '../../platform/platform';
+import { withFastDefaults } from '../../settings/differences';
+import { withOwnHttpPort } from '../../settings/http-port';
+import type { Properties } from '../../settings/settings';
+import { checkFields, integer, type OptionNames } from '../helpers/arguments';
+import type { ClientSecurity, ClusterNode } from '../types';
+import { JOURNAL_SIZE, type WithHelpers, withHelpers } from '../with-helpers';
+import { clientAccess, clientSecurity, type SecurityOptions } from './client-security';
+import { EmbeddedCluster } from './embedded-cluster';
+import { freePorts } from './free-ports';
+import { platformFor, type Running, SHARED_OPTIONS, type SharedOptions } from './shared';
+import { brokerSettings } from './topics';
+
+export interface StartClusterOptions extends SharedOptions {
+  /** The number of brokers; 3 by default. Their ids start with 1. */
+  readonly brokers?: number;
+  /**
+   * How many of the brokers are also controllers: by default 3, or 1 if there are fewer brokers.
+   */
+  readonly controllers?: number;
+  /** The port of the first broker; the others get the next ones. By default they are free ones. */
+  readonly port?: number;
+}
+
+const OPTION_NAMES: OptionNames<StartClusterOptions> = {
+  ...SHARED_OPTIONS,
+  brokers: integer(1),
+  controllers: integer(1),
+  port: integer(0),
+};
+
+/** A running cluster. */
+export interface RunningCluster extends Running {
+  readonly nodes: readonly ClusterNode[];
+  /** The node with this id. */
+  node(nodeId: number): ClusterNode;
+  /** The active controller; undefined while there is none. */
+  readonly activeController: ClusterNode | undefined;
+  /** Reconnects all nodes. */
+  heal(): void;
+}
+
+/**
+ * Starts a cluster in this process. Resolves when all brokers accept clients. The cluster installs
+ * no signal handlers, never ends the process, and does not keep it alive.
+ */
+export function startCluster(options: StartClusterOptions = {}): Promise<RunningCluster> {
+  return keepProcessAlive(() => start(options));
+}
+
+async function start(options: StartClusterOptions): Promise<RunningCluster> {
+  checkFields('startCluster', 'options', options, OPTION_NAMES);
+  const base = platformFor(options);
+  const settings = brokerSettings(base, options);
+  const access = clientAccess(options, 'localhost', settings, base);
+  return startNodes(base, options, withFastDefaults(settings, 'tests'), access);
+}
+
+/** Like `startCluster`, for a caller that has read the settings and made the passwords itself. */
+export async function startNodes(
+  base: Platform,
+  options: Omit<StartClusterOptions, 'settings' | keyof SecurityOptions>,
+  settings: Properties,
+  access: ClientAccess | undefined,
+): Promise<RunningCluster> {
+  const {
+    brokers = 3,
+    controllers = defaultControllerCount(brokers),
+    dataFolder,
+    topics = [],
+  } = options;
+  const ports = await portsOf(base, brokers, options.port ?? 0);
+  const folder = dataFolder === undefined ? '/ottla' : resolve(dataFolder);
+  const local = newLocalCluster(base.random, {
+    controllers,
+    ports,
+    dataFolder: (nodeId) => (dataFolder === undefined ? folder : `${folder}/node-${nodeId}`),
+  });
+  const httpPorts = new Set<number>();
+  const cluster = new EmbeddedCluster(
+    base,
+    membersOf(local).map(({ plan, format }) => {
+      const own = [JOURNAL_SIZE, ...withOwnHttpPort(settings, httpPorts)];
+      const all = new Map([...toSettings(withClientAccess(plan, access)), ...own]);
+      return {
+        plan: withNodesAsSuperUsers(planOf(all), access),
+        localHost: () => 'localhost',
+        disk: dataFolder === undefined ? memoryDisk() : base.disk,
+        format,
+      };
+    }),
+  );
+  await cluster.start(topics);
+  return withHelpers(cluster, options, running(cluster, clientSecurity(access)));
+}
+
+/** For each node, the port for clients and then the one for controllers. */
+async function portsOf({ network, random }: Platform, brokers: number, first: number) {
+  if (first === 0) return freePorts(network, random, 2 * brokers);
+  if (first + brokers > 65_536) {
+    throw new OperatorError(
+      `The port must be a number from 0 to ${65_536 - brokers}, not ${first}.`,
+    );
+  }
+  const free = await freePorts(network, random, 2 * brokers);
+  const ofControllers = free.filter((port) => port < first || port >= first + brokers);
+  return ofControllers.slice(0, brokers).flatMap((port, index) => [first + index, port]);
+}
+
+function running(
+  cluster: EmbeddedCluster,
+  security: ClientSecurity,
+): Omit<RunningCluster, keyof WithHelpers> {
+  const brokers = cluster.nodes.map(({ host, port }) => `${host}:${port}`);
+  return {
+    clusterId: cluster.clusterId,
+    brokers,
+    bootstrapServers: brokers.join(','),
+    security,
+    failed: cluster.failed,
+    nodes: cluster.nodes,
+    node: (nodeId) => cluster.node(nodeId),
+    get activeController() {
+      return cluster.activeController;
+    },
+    createTopics: (topics) => cluster.createTopics(topics),
+    heal: () => cluster.heal(),
+  };
+}

@@ -1,0 +1,36 @@
+/** Starts the brokers from Jest's main process. The workers inherit its `process.env`. */
+import type { RunnerOptions, RunningBroker } from '../../../index';
+import { beginRun, type RedeliveryRun } from '../redelivery-run';
+import { REDELIVERY_TIMEOUT_MS, startTestBroker } from '../test-broker';
+
+/** Jest's documented way to pass something to the global teardown is a global. */
+export interface SetupGlobals {
+  ottlaBrokers?: readonly RunningBroker[];
+  ottlaRun?: RedeliveryRun | undefined;
+}
+
+interface Config {
+  /** Undefined unless the user has set it. */
+  readonly testTimeout?: number | undefined;
+}
+
+/** Starts one broker for each worker, or a shared one. Takes the two arguments that Jest passes. */
+export default async function globalSetup(
+  { maxWorkers, testTimeout }: Config & { readonly maxWorkers: number },
+  {
+    globals,
+    testTimeout: ofProject,
+  }: Config & { readonly globals: { readonly ottla?: RunnerOptions } },
+): Promise<void> {
+  const run = beginRun(globals.ottla?.redeliver);
+  const length = globals.ottla?.shared ? 1 : maxWorkers;
+  // When Jest runs tests in this process, they use the first broker and could block it. The other
+  // brokers serve only workers, so they can stay here and save a process each.
+  const start = (index: number) => startTestBroker({ process: index === 0, ...globals.ottla }, run);
+  const brokers = await Promise.all(Array.from({ length }, (_, index) => start(index)));
+  Object.assign(globalThis, { ottlaBrokers: brokers, ottlaRun: run } satisfies SetupGlobals);
+  process.env.OTTLA_JEST_BROKERS = JSON.stringify(brokers.map(({ env }) => env));
+  const needsMoreTime = run !== undefined && (testTimeout ?? ofProject) === undefined;
+  if (needsMoreTime) process.env.OTTLA_JEST_TIMEOUT = String(REDELIVERY_TIMEOUT_MS);
+  if (globals.ottla?.shared) Object.assign(process.env, brokers[0]?.env);
+}

@@ -1,0 +1,60 @@
+/** `ottla/node-test`: a broker for a test file of Node's own test runner. */
+import { after, afterEach, beforeEach } from 'node:test';
+import { connectBroker, type RemoteBroker, type RunnerOptions } from '../../index';
+import { beginRun, endRun } from './redelivery-run';
+import { makeCurrent, prepareTest, RESET_TIMEOUT_MS, startTestBroker } from './test-broker';
+import { testChecks } from './test-checks';
+
+let checks: ReturnType<typeof testChecks> | undefined;
+
+/**
+ * Starts a broker for this test file and puts its address into `process.env`. Call it before you
+ * define tests. The broker ends with the process. With `shared`, it connects to the broker of
+ * `ottla exec -- node --test` instead; that command then chooses the topics and settings.
+ *
+ * node:test has no process that knows all files, so `redeliver` fails each file in which nothing
+ * came twice. `ottla exec --redeliver -- node --test` judges all files together.
+ */
+export async function useBroker(
+  options: (RunnerOptions & { readonly shared?: false }) | { readonly shared: true } = {},
+): Promise<RemoteBroker> {
+  if (checks === undefined) {
+    checks = testChecks();
+    beforeEach(checks.beforeEach);
+    afterEach(checks.afterEach);
+    afterFile(checks.afterAll);
+  }
+  if (options.shared) {
+    const other = Object.keys(options).find((name) => name !== 'shared');
+    if (other === undefined) return makeCurrent(await connectBroker());
+    throw new Error(`Remove the option '${other}': 'ottla exec' configures a shared broker.`);
+  }
+  const run = beginRun(options.redeliver);
+  const starting = startTestBroker(options, run).then(makeCurrent);
+  afterFile(async () => {
+    if (run === undefined || (await endRun(run, await starting))) return;
+    throw new Error(
+      "The option 'redeliver' has failed for this file: see ottla's line above. " +
+        "To judge all files together, run 'ottla exec --redeliver -- node --test'.",
+    );
+  });
+  // The hook also runs for subtests, which need the data of the test that contains them.
+  let outerTest: AbortSignal | undefined;
+  const prepare = async ({ signal }: { readonly signal: AbortSignal }): Promise<void> => {
+    if (outerTest?.aborted === false) return;
+    outerTest = signal;
+    await prepareTest(await starting, options);
+  };
+  beforeEach(prepare, { timeout: RESET_TIMEOUT_MS });
+  return starting;
+}
+
+/** If a hook throws, node:test skips the user's hooks, so their clients would never stop. */
+function afterFile(check: () => Promise<void>): void {
+  after(() =>
+    check().catch(({ message }: Error) => {
+      process.stderr.write(`ottla: ${message}\n`);
+      process.exitCode = 1;
+    }),
+  );
+}

@@ -1,0 +1,90 @@
+/** What the integrations of all test runners have in common. */
+import {
+  connectBroker,
+  type RemoteBroker,
+  type RunnerOptions,
+  type RunningBroker,
+  startBroker,
+} from '../../index';
+import { joinRun, type RedeliveryRun } from './redelivery-run';
+import { mustBeAwaited, mustRepeat } from './test-checks';
+
+/**
+ * The timeout of the hooks that call `reset()`. A reset waits for stopped nodes and for Kafka
+ * Streams, which can take longer than test runners allow by default.
+ */
+export const RESET_TIMEOUT_MS = 120_000;
+
+/** The default timeout of tests while records come twice. Each wait can then take 45 s longer. */
+export const REDELIVERY_TIMEOUT_MS = 120_000;
+
+/** A test that does not await one of these would pass whatever its result is. */
+const WAITS = [
+  'waitForMessages',
+  'expectMessages',
+  'waitForGroup',
+  'waitForLag',
+  'checkGuarantee',
+  'redeliver',
+  'rebalance',
+] as const;
+
+/**
+ * Starts a broker that `connectBroker()` can reach. By default it runs in a child process, so that
+ * a test that calls `spawnSync` does not block it. Rejects if the options are wrong.
+ */
+export async function startTestBroker(
+  options: RunnerOptions,
+  run: RedeliveryRun | undefined,
+): Promise<RunningBroker> {
+  // With the option `redeliver`, each broker would judge its own part of the run.
+  const { shared, resetBeforeEach, redeliver, ...brokerOptions } = options;
+  if (shared && resetBeforeEach) {
+    throw new Error(
+      "Remove ottla's option 'shared' or 'resetBeforeEach': " +
+        'a reset would delete the data of tests that run in other workers.',
+    );
+  }
+  const broker = await startBroker({ process: true, ...brokerOptions, control: true });
+  await joinRun(run, broker);
+  return broker;
+}
+
+export const connectTo = (env: RemoteBroker['env'], { waitTimeout }: RunnerOptions = {}) =>
+  connectBroker(env.OTTLA_URL, { token: env.OTTLA_TOKEN, waitTimeout });
+
+/** A global, because test runners load a module several times. */
+const CURRENT = Symbol.for('ottla.broker');
+const globals = globalThis as { [CURRENT]?: RemoteBroker };
+
+/** The broker of this test file; undefined before `makeCurrent`. */
+export const currentBroker = (): RemoteBroker | undefined => globals[CURRENT];
+
+/** Makes the broker known to the tests, and through `process.env` to the application. */
+export function makeCurrent<Broker extends RemoteBroker>(broker: Broker): Broker {
+  broker.redeliver = mustRepeat(broker);
+  for (const name of WAITS) {
+    const wait = broker[name] as (...values: unknown[]) => Promise<never>;
+    broker[name] = (...values: unknown[]) => {
+      const subject = typeof values[0] === 'string' ? `'${values[0]}'` : '';
+      return mustBeAwaited(`${name}(${subject})`, wait(...values));
+    };
+  }
+  globals[CURRENT] = broker;
+  Object.assign(process.env, broker.env);
+  return broker;
+}
+
+/** What a preset does before a file whose broker has served another file. */
+export const resetForFile = (broker: RemoteBroker, { registry = false }: RunnerOptions = {}) =>
+  broker.reset({
+    deleteTopics: true,
+    deleteSubjects: typeof registry === 'boolean' ? registry : 'port' in registry,
+  });
+
+/** What a preset does before each test. Other tests may be using a shared broker. */
+export async function prepareTest(broker: RemoteBroker, options: RunnerOptions = {}) {
+  const { resetBeforeEach: reset } = options;
+  if (reset) await broker.reset(reset === true ? {} : reset);
+  else if (!options.shared) await broker.startTest();
+}

@@ -1,0 +1,52 @@
+/** Gives a test file its broker, before Vitest loads the application. */
+import { afterAll, afterEach, beforeEach, inject } from 'vitest';
+import type { RemoteBroker } from '../../../index.js';
+import { report } from '../redelivery-run.js';
+import {
+  connectTo,
+  makeCurrent,
+  prepareTest,
+  RESET_TIMEOUT_MS,
+  resetForFile,
+  startTestBroker,
+} from '../test-broker.js';
+import { testChecks } from '../test-checks.js';
+import { addMatchers } from './matchers.mjs';
+
+addMatchers();
+
+const options = inject('ottlaOptions');
+const run = inject('ottlaRun');
+const shared = options.shared ? inject('ottla') : undefined;
+const broker = makeCurrent(await (shared ? connectTo(shared.env, options) : brokerOfWorker()));
+const checks = testChecks();
+
+// Nobody can tell which of several concurrent tests has made a call. So their file fails.
+beforeEach(async ({ task }) => {
+  if (!task.concurrent) checks.beforeEach();
+  if (!task.concurrent || options.resetBeforeEach) await prepareTest(broker, options);
+}, RESET_TIMEOUT_MS);
+afterEach(({ task }) => (task.concurrent ? undefined : checks.afterEach()), RESET_TIMEOUT_MS);
+// Vitest ends a worker without notice, so its broker reports after each file.
+afterAll(async () => {
+  if (!shared) await report(run, broker);
+  await checks.afterAll();
+}, RESET_TIMEOUT_MS);
+
+/**
+ * A worker can run several files, which then use the same broker. With `isolate: false` they share
+ * their globals. In the pools `vmThreads` and `vmForks` they share only the object `process`.
+ */
+async function brokerOfWorker(): Promise<RemoteBroker> {
+  const key = Symbol.for(`ottla.env ${JSON.stringify(options)}`);
+  const worker = process as unknown as Record<symbol, RemoteBroker['env'] | undefined>;
+  const env = worker[key];
+  if (env === undefined) {
+    const started = await startTestBroker(options, run);
+    worker[key] = started.env;
+    return started;
+  }
+  const used = await connectTo(env, options);
+  await resetForFile(used, options);
+  return used;
+}

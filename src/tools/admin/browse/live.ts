@@ -1,0 +1,204 @@
+/**
+ * Follows the ends of partitions. It asks for their offsets instead of fetching all of them, so an
+ * idle partition costs little, and a flood can be skipped without being read.
+ */
+import { eachInTurns } from '../../../base/steps';
+import * as batch from '../../../protocol/records/batch';
+import { partitionName } from '../cluster-client';
+import { EARLIEST, LATEST } from '../partitions';
+import { Lane, merge, PAGE_ROWS, type Undecoded, undecodedIn } from './merge';
+import { fetchBatches, type Reader, readRow } from './read';
+import type { Outcome, Row } from './scan';
+import { lookUp, problemOf, problemsIn, type Selection, type Source, sourcesOf } from './sources';
+
+/** What has changed since the last round. */
+export interface LiveChanges {
+  readonly kind: 'live';
+  /** Partitions, by `partitionName`, whose earlier rows are no longer true. */
+  readonly gone: string[];
+  /** Batches of earlier rows whose transaction has another outcome now. */
+  readonly ended: { name: string; crc: number; outcome: Outcome }[];
+  /** Newest first. */
+  readonly rows: Row[];
+  /** How many new offsets were not looked at. */
+  skipped: number;
+  undecoded: Undecoded;
+  partitions: number;
+  problems: ReturnType<typeof problemsIn>;
+}
+
+/** A partition that has rows on the page. */
+interface Shown {
+  newest: Pick<Row, 'offset' | 'crc'>;
+  /** A row of each batch whose outcome can still change, oldest first, by `crc`. */
+  readonly pending: Map<number, Pick<Row, 'offset' | 'transaction'>>;
+}
+
+export const ROUND_MS = 200;
+/** All partitions are asked this often: every 3 s with 10,000 of them. Those with rows, always. */
+const PARTITIONS_PER_ROUND = 700;
+/** The check reads a whole batch. */
+const ROUNDS_PER_IDLE_CHECK = 5;
+const MAX_SHOWN = 500;
+/** Of each partition. */
+const MAX_PENDING_BATCHES = 1000;
+/** What one round reads at most. The rest is skipped. */
+const ROUND_BYTES = 16 * 1024 * 1024;
+
+const isPending = (outcome: Outcome | undefined) => outcome === 'open' || outcome === 'unknown';
+
+export class LiveTail {
+  /** By name. `start` is the first offset that the tail has not passed yet. */
+  #sources: Map<string, Source>;
+  /** By name. The last one has the latest rows. */
+  readonly #shown = new Map<string, Shown>();
+  #rounds = 0;
+  #sweepAtRound = 0;
+
+  /** Follows from the `end` of each source on. */
+  constructor(
+    private readonly reader: Reader,
+    private readonly selection: Selection,
+    sources: readonly Source[],
+  ) {
+    this.#sources = new Map();
+    for (const source of sources) {
+      if (source.problem === undefined) source.start = source.end;
+      this.#sources.set(source.name, source);
+    }
+  }
+
+  /** Notes that the page shows these rows, which are newest first. */
+  show(rows: readonly Row[]): void {
+    for (const row of [...rows].reverse()) {
+      const name = partitionName(row);
+      const { offset, crc, transaction } = row;
+      const shown: Shown = this.#shown.get(name) ?? { newest: { offset, crc }, pending: new Map() };
+      const { pending } = shown;
+      if (offset > shown.newest.offset) shown.newest = { offset, crc };
+      if (isPending(transaction?.outcome)) pending.set(crc, { offset, transaction });
+      if (pending.size > MAX_PENDING_BATCHES) pending.delete(pending.keys().next().value ?? crc);
+      this.#shown.delete(name);
+      this.#shown.set(name, shown);
+    }
+    for (const name of [...this.#shown.keys()].slice(0, -MAX_SHOWN)) this.#shown.delete(name);
+  }
+
+  /** Call it every `ROUND_MS`. Rejects only if no broker says which topics there are. */
+  async round(): Promise<LiveChanges> {
+    const { client } = this.reader;
+    const changes: LiveChanges = {
+      kind: 'live',
+      gone: [],
+      ended: [],
+      rows: [],
+      skipped: 0,
+      undecoded: { count: 0 },
+      partitions: 0,
+      problems: null,
+    };
+    const isSweep = this.#rounds++ >= this.#sweepAtRound;
+    if (isSweep) await this.#refresh(changes);
+    const all = [...this.#sources.values()];
+    const shown = [...this.#shown.keys()].flatMap((name) => this.#sources.get(name) ?? []);
+    const moved: Source[] = [];
+    await lookUp(client, isSweep ? all : shown, LATEST, (source, end) => {
+      source.end = end;
+      if (end < source.start) this.#forget(source, changes);
+      if (source.start < end) moved.push(source);
+    });
+    // After a reset, a log can have its old length again. So idle partitions are checked in turn.
+    const turn = this.#rounds / ROUNDS_PER_IDLE_CHECK;
+    const idle = Number.isInteger(turn) ? shown[turn % shown.length] : undefined;
+    for (const source of new Set([...moved, ...(idle ? [idle] : [])])) {
+      await this.#checkShown(source, changes).catch((error: unknown) => {
+        source.problem = problemOf(error);
+      });
+    }
+    if (idle && idle.start < idle.end && !moved.includes(idle)) moved.push(idle);
+    await this.#readNew(
+      moved.filter(({ problem }) => problem === undefined),
+      changes,
+    );
+    this.show(changes.rows);
+    return { ...changes, partitions: all.length, problems: problemsIn(all) };
+  }
+
+  /** Finds new and deleted partitions, and new leaders. */
+  async #refresh(changes: LiveChanges): Promise<void> {
+    const { client } = this.reader;
+    const before = this.#sources;
+    const { sources, listed } = await sourcesOf(client, this.selection);
+    this.#sources = new Map();
+    await eachInTurns(client.platform.clock, sources, (source) => {
+      const known = before.get(source.name);
+      const isSame = known?.topicId === source.topicId;
+      if (isSame) {
+        known.leader = source.leader;
+        before.delete(source.name);
+      }
+      this.#sources.set(source.name, isSame ? known : source);
+    });
+    await eachInTurns(client.platform.clock, before.values(), (one) => this.#forget(one, changes));
+    this.#sweepAtRound = this.#rounds + Math.floor(listed / PARTITIONS_PER_ROUND);
+  }
+
+  #forget(source: Source, changes: LiveChanges): void {
+    if (source.start > 0) changes.gone.push(source.name);
+    source.start = 0;
+    this.#shown.delete(source.name);
+  }
+
+  /** Finds rows that are no longer in the log, and transactions that have ended. */
+  async #checkShown(source: Source, changes: LiveChanges): Promise<void> {
+    const shown = this.#shown.get(source.name);
+    if (shown === undefined) return;
+    const { offset } = shown.newest;
+    const batches = await fetchBatches(this.reader.client, source, offset, 1).catch((error) => {
+      // Retention has removed the record.
+      if (problemOf(error) === 'OFFSET_OUT_OF_RANGE') return undefined;
+      throw error;
+    });
+    if (!batches?.bytes.length || batch.crc(batches.bytes, 0) !== shown.newest.crc) {
+      return this.#forget(source, changes);
+    }
+    // The later batches of a producer cannot end before its earlier ones.
+    const waiting = new Set<bigint>();
+    for (const [crc, { offset, transaction }] of shown.pending) {
+      if (transaction === undefined || waiting.has(transaction.producerId)) continue;
+      const outcome = (await readRow(this.reader, source, offset, false))?.transaction?.outcome;
+      if (outcome !== undefined && outcome !== transaction.outcome) {
+        changes.ended.push({ name: source.name, crc, outcome });
+        transaction.outcome = outcome;
+      }
+      if (isPending(outcome)) waiting.add(transaction.producerId);
+      else shown.pending.delete(crc);
+    }
+  }
+
+  async #readNew(sources: readonly Source[], changes: LiveChanges): Promise<void> {
+    await lookUp(this.reader.client, sources, EARLIEST, (source, start) => {
+      source.start = Math.min(Math.max(source.start, start), source.end);
+    });
+    const lanes = sources.map((source) => new Lane(source, 'older', source.end, source.start));
+    let bytes = 0;
+    for await (const step of merge(this.reader, lanes.slice(-PAGE_ROWS), 'older')) {
+      if (typeof step !== 'number') changes.rows.push(step);
+      else bytes += step;
+      if (bytes > ROUND_BYTES) break;
+    }
+    changes.undecoded = undecodedIn(lanes);
+    // What was read already is shown, also if the round could not wait for the other partitions.
+    for (const lane of lanes) {
+      while (changes.rows.length < PAGE_ROWS) {
+        const row = lane.take();
+        if (row === undefined) break;
+        changes.rows.push(row);
+      }
+      // A partition that failed before its first row is read again in a later round.
+      if (lane.source.problem !== undefined && lane.boundary === lane.origin) continue;
+      changes.skipped += lane.offsetsLeft;
+      lane.source.start = lane.source.end;
+    }
+  }
+}

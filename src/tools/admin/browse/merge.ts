@@ -1,0 +1,168 @@
+/**
+ * Reads many partitions as one list, forward or backward. Each partition keeps the order of its
+ * offsets, and the timestamps decide between partitions.
+ */
+import type { Offset } from '../../../base/ids';
+import { eachInTurns } from '../../../base/steps';
+import { MAX_FETCH_BYTES, type Reader, readRows } from './read';
+import { type Row, SCAN_BYTES } from './scan';
+import { problemOf, type Source } from './sources';
+
+export type Direction = 'older' | 'newer';
+
+export const PAGE_ROWS = 200;
+const FIRST_FETCH_BYTES = 32 * 1024;
+/** A step backward aims at this part of what one Fetch returns, so that it seldom misses. */
+const AIM = 0.8;
+
+/** The place of a reader in one partition. */
+export class Lane {
+  /** Rows that were read but not taken. The next one is last. */
+  #rows: Row[] = [];
+  /** Between the offsets that were read and the others. */
+  #position: Offset;
+  /** How many offsets the next step backward tries to cover. */
+  #span = 8;
+  #maxBytes = FIRST_FETCH_BYTES;
+  #taken = 0;
+  /** How many of the records that were read the filter could not look into. */
+  undecoded = 0;
+  /** The offset of one of them. */
+  undecodedOffset: Offset | undefined;
+
+  constructor(
+    readonly source: Source,
+    private readonly direction: Direction,
+    /** Between two offsets: `older` starts with the one below, and `newer` with this one. */
+    readonly origin: Offset,
+    /** Where the lane ends. */
+    private readonly bound: Offset,
+    /** About the timestamp of the next record, as long as that is not read. */
+    private expectedMs = direction === 'older' ? Infinity : -Infinity,
+  ) {
+    this.#position = origin;
+  }
+
+  /** Between the offsets that were taken or did not match, and the others. */
+  get boundary(): Offset {
+    const next = this.#rows.at(-1);
+    if (next === undefined) return this.#position;
+    return this.direction === 'older' ? next.offset + 1 : next.offset;
+  }
+
+  get offsetsRead(): number {
+    return Math.abs(this.#position - this.origin);
+  }
+
+  /** The offsets between `boundary` and the end of the lane. */
+  get offsetsLeft(): number {
+    return Math.abs(this.bound - this.boundary);
+  }
+
+  get nextMs(): number {
+    const next = this.#rows.at(-1);
+    return next === undefined ? this.expectedMs : Number(next.timestamp);
+  }
+
+  /** Undefined if the lane has to read first. */
+  take(): Row | undefined {
+    const row = this.#rows.pop();
+    if (row !== undefined) this.#taken += 1;
+    return row;
+  }
+
+  /** Fetches once. It keeps `share` rows, or more if many were taken. Returns the bytes it read. */
+  async read(reader: Reader, share: number): Promise<number> {
+    const limit = Math.min(PAGE_ROWS, Math.max(share, this.#taken));
+    const maxBytes = this.#maxBytes;
+    this.#maxBytes = Math.min(MAX_FETCH_BYTES, 4 * maxBytes);
+    const { source, bound } = this;
+    const position = this.#position;
+    if (this.direction === 'newer') {
+      const range = { from: position, to: bound, maxBytes };
+      const read = await readRows(reader, source, range, { limit, keeps: 'first' });
+      this.#accept(read.rows.reverse(), read.next, read);
+      return read.bytes;
+    }
+    // Kafka reads only forward, so this guesses how far back one Fetch reaches.
+    const from = Math.max(bound, position - this.#span);
+    const range = { from, to: position, floor: bound, maxBytes };
+    const read = await readRows(reader, source, range, { limit, keeps: 'last' });
+    if (read.next < position) {
+      this.#span = Math.ceil((position - from) / 2);
+      return read.bytes;
+    }
+    const load = Math.max(read.usedBytes / this.#maxBytes, read.bytes / SCAN_BYTES);
+    this.#span = Math.ceil((position - read.from) * Math.min(8, AIM / load));
+    const reached = read.hasMore ? (read.rows[0] as Row).offset : read.from;
+    this.#accept(read.rows, reached, read);
+    return read.bytes;
+  }
+
+  #accept(rows: Row[], position: Offset, read: Awaited<ReturnType<typeof readRows>>): void {
+    const { timestamp, undecoded } = read;
+    this.undecoded += undecoded;
+    this.undecodedOffset ??= read.undecodedOffset;
+    this.#rows = rows;
+    this.#position = position;
+    this.expectedMs =
+      rows[0] === undefined ? (timestamp ?? this.expectedMs) : Number(rows[0].timestamp);
+  }
+}
+
+/** The records that a filter could not look into, because no schema decodes them. */
+export interface Undecoded {
+  readonly count: number;
+  readonly example?: Pick<Row, 'topic' | 'partition' | 'offset'>;
+}
+
+export function undecodedIn(lanes: readonly Lane[]): Undecoded {
+  const count = lanes.reduce((sum, lane) => sum + lane.undecoded, 0);
+  const { source, undecodedOffset: offset = 0 } = lanes.find((lane) => lane.undecoded > 0) ?? {};
+  if (source === undefined) return { count };
+  return { count, example: { topic: source.topic, partition: source.partition, offset } };
+}
+
+/** The order of partitions whose records have the same timestamp. */
+export const isBefore = (one: Source, other: Pick<Source, 'name'>): boolean =>
+  one.name < other.name;
+
+/**
+ * Yields up to `PAGE_ROWS` rows, and after each Fetch the number of bytes that it has read. A lane
+ * that fails ends, and its source has the `problem`.
+ */
+export async function* merge(
+  reader: Reader,
+  lanes: readonly Lane[],
+  direction: Direction,
+): AsyncGenerator<Row | number> {
+  const share = Math.ceil(PAGE_ROWS / lanes.length);
+  const isOlder = (one: Lane, other: Lane): boolean =>
+    one.nextMs === other.nextMs ? isBefore(one.source, other.source) : one.nextMs < other.nextMs;
+  const comesFirst =
+    direction === 'newer' ? isOlder : (one: Lane, other: Lane) => isOlder(other, one);
+  // The lane whose turn it is comes last.
+  const queue: Lane[] = [];
+  const enqueue = (lane: Lane): void => {
+    if (lane.offsetsLeft === 0 || lane.source.problem !== undefined) return;
+    let low = 0;
+    for (let high = queue.length; low < high; ) {
+      const middle = (low + high) >> 1;
+      if (comesFirst(lane, queue[middle] as Lane)) low = middle + 1;
+      else high = middle;
+    }
+    queue.splice(low, 0, lane);
+  };
+  await eachInTurns(reader.client.platform.clock, lanes, enqueue);
+  for (let count = 0, lane = queue.pop(); lane && count < PAGE_ROWS; lane = queue.pop()) {
+    const { source } = lane;
+    const row = lane.take();
+    if (row !== undefined) count += 1;
+    yield row ??
+      (await lane.read(reader, share).catch((error: unknown) => {
+        source.problem = problemOf(error);
+        return 0;
+      }));
+    enqueue(lane);
+  }
+}

@@ -1,0 +1,54 @@
+/** Asks an ottla broker what Kafka's protocol cannot tell (`protocol/inspection.ts`). */
+import type { NodeId } from '../../base/ids';
+import { ChannelError } from '../../client/channel';
+import { DescribeCluster } from '../../protocol/apis/describe-cluster';
+import type { Answer, InspectionKind, Query } from '../../protocol/inspection';
+import { type ClusterClient, checked, isRequestError, orError } from './cluster-client';
+
+/**
+ * Sends a query to a broker that `client.metadata` has listed. Resolves with undefined if the
+ * broker is not ottla, or does not know this kind of query. Rejects with a ChannelError or an
+ * ApiError, for example if an ACL is missing.
+ */
+export async function inspect<Kind extends InspectionKind>(
+  client: ClusterClient,
+  nodeId: NodeId,
+  query: Query<Kind>,
+): Promise<Answer<Kind> | undefined> {
+  const inspection = Buffer.from(JSON.stringify(query));
+  try {
+    const request = { includeClusterAuthorizedOperations: false, includeFencedBrokers: false };
+    const response = await client.toBroker(nodeId, DescribeCluster, { ...request, inspection });
+    const answer = checked(response, `broker ${nodeId}`).inspection;
+    return answer === null ? undefined : JSON.parse(Buffer.from(answer).toString());
+  } catch (error) {
+    // Kafka before 2.8 has no DescribeCluster.
+    if (error instanceof ChannelError && error.failure === 'unsupported') return undefined;
+    if ((error as Error).name !== 'SyntaxError') throw error;
+    throw new ChannelError('malformed', `the answer of broker ${nodeId} is not JSON`);
+  }
+}
+
+export interface Inspected<Kind extends InspectionKind> {
+  /** Brokers that are not ottla are in neither list. */
+  readonly answers: readonly { readonly nodeId: NodeId; readonly answer: Answer<Kind> }[];
+  readonly failures: readonly { readonly nodeId: NodeId; readonly message: string }[];
+}
+
+/** Asks all running brokers at once. Rejects only if it cannot find out which there are. */
+export async function inspectAll<Kind extends InspectionKind>(
+  client: ClusterClient,
+  query: Query<Kind>,
+): Promise<Inspected<Kind>> {
+  const { brokers } = await client.metadata([]);
+  const nodeIds = brokers.map(({ nodeId }) => nodeId).sort((one, other) => one - other);
+  const results = await Promise.all(nodeIds.map((id) => orError(() => inspect(client, id, query))));
+  const answers: Inspected<Kind>['answers'][number][] = [];
+  const failures: Inspected<Kind>['failures'][number][] = [];
+  for (const [index, result] of results.entries()) {
+    const nodeId = nodeIds[index] as NodeId;
+    if (isRequestError(result)) failures.push({ nodeId, message: result.message });
+    else if (result !== undefined) answers.push({ nodeId, answer: result });
+  }
+  return { answers, failures };
+}

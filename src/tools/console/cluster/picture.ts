@@ -1,0 +1,142 @@
+/** The endpoint for the picture of the cluster. It works even if nodes or the quorum are down. */
+import { MAX_TOPIC_LENGTH } from '../../../base/ids';
+import { ChannelError, inTime } from '../../../client/channel';
+import { isTemporary } from '../../admin/cluster-client';
+import {
+  type BrokerHealth,
+  brokerHealth,
+  NO_REPLICAS,
+  type PartitionQuery,
+  partitionHealth,
+  type ReplicaCounts,
+  SILENCE_MS,
+  voterHealth,
+} from '../../admin/cluster-health';
+import { type PartitionState, partitionsOf } from '../../admin/partitions';
+import { describeQuorum } from '../../admin/quorum';
+import { flag, integer, optional, text } from '../arguments';
+import type { ConsoleContext } from '../context';
+import { controlStatus } from '../controls';
+import { read } from '../endpoint';
+import { type Failure, failureOf } from '../failures';
+
+export interface ClusterNode extends Omit<BrokerHealth, 'state'> {
+  /** Only the test controls know `stopped` and `paused`. */
+  readonly state: BrokerHealth['state'] | 'stopped' | 'paused' | 'unknown';
+  readonly isBroker: boolean;
+  /** Null if no active controller has answered since the console started. */
+  readonly isVoter: boolean | null;
+  /** How many records of the metadata log a voter lacks. Null if that is not known. */
+  readonly metadataLag: number | null;
+  /** Null if the node is no broker, or if no broker answers. */
+  readonly replicas: ReplicaCounts | null;
+  /** The brokers that copy partitions from this one. */
+  readonly followers: readonly number[];
+}
+
+type Voter = ReturnType<typeof voterHealth>[number];
+
+export type QuorumState =
+  | { readonly state: 'active'; readonly leaderId: number; readonly epoch: number }
+  /** No active controller answers, or the cluster does not use KRaft. */
+  | { readonly state: 'silent' | 'absent' }
+  | ({ readonly state: 'refused' } & Failure);
+
+const MAX_LISTED = 200;
+/** Only the active controller tells who the voters are, and they matter most when there is none. */
+const lastVoters = new WeakMap<ConsoleContext, readonly Voter[]>();
+
+/**
+ * `topic` (a part of its name) and `internal` choose the partitions in the list. Internal
+ * partitions in trouble are always wanted. `partitions` is null if no broker runs.
+ */
+export const picture = read('/cluster', async (context, { query }) => {
+  const topic = optional(query, 'topic', text, MAX_TOPIC_LENGTH) ?? '';
+  const withInternal = flag(query, 'internal');
+  const isWanted: PartitionQuery['isWanted'] = (partition, isInternal, condition) =>
+    (withInternal || !isInternal || condition !== 'healthy') && partition.topic.includes(topic);
+  const [seen, quorum, status] = await Promise.all([
+    lookAtBrokers(context, { isWanted, limit: MAX_LISTED }),
+    lookAtQuorum(context),
+    context.controls && controlStatus(context),
+  ]);
+  const voters = lastVoters.get(context);
+  const { brokers = [], health } = seen ?? {};
+  const ids = new Set([
+    ...[...brokers, ...(voters ?? [])].map(({ id }) => id),
+    ...(health?.byBroker.keys() ?? []),
+    ...(status?.nodes ?? []).map(({ nodeId }) => nodeId),
+  ]);
+  const nodeOf = (id: number): ClusterNode => {
+    const broker = brokers.find((one) => one.id === id);
+    const voter = voters?.find((one) => one.id === id);
+    const process = status?.nodes.find(({ nodeId }) => nodeId === id);
+    // Before Kafka 4, a fenced broker shows only as a replica.
+    const isBroker = (broker ?? process ?? health?.byBroker.get(id)) !== undefined;
+    const heard = quorum.state === 'active' ? voter : undefined;
+    const asVoter = heard === undefined ? 'unknown' : heard.isSilent ? 'unreachable' : 'running';
+    const state = broker?.state ?? (isBroker && health !== undefined ? 'fenced' : asVoter);
+    return {
+      id,
+      address: broker?.address ?? voter?.address ?? null,
+      rack: broker?.rack ?? null,
+      state: (process && PROCESS_STATES[process.state]) ?? state,
+      isBroker,
+      isVoter: voters === undefined ? null : voter !== undefined,
+      metadataLag: heard?.lag ?? null,
+      replicas: isBroker && health !== undefined ? (health.byBroker.get(id) ?? NO_REPLICAS) : null,
+      followers: [...(health?.followers.get(id) ?? [])],
+    };
+  };
+  return {
+    clusterId: seen?.clusterId ?? null,
+    quorum,
+    nodes: [...ids].sort((one, other) => one - other).map(nodeOf),
+    partitions: health
+      ? { counts: health.counts, wanted: health.wanted, listed: health.listed }
+      : null,
+  };
+});
+
+/** The leader and the replicas of one partition. */
+export const onePartition = read('/cluster/partition', async ({ client }, { query }) => {
+  const [state] = await partitionsOf(
+    client,
+    text(query, 'topic', MAX_TOPIC_LENGTH),
+    integer(query, 'partition'),
+  );
+  return state as PartitionState;
+});
+
+export type Picture = Awaited<ReturnType<typeof picture.handle>>;
+
+const PROCESS_STATES = { running: undefined, frozen: 'paused', stopped: 'stopped' } as const;
+
+/** Undefined if no broker answers, but the test controls can start one. */
+async function lookAtBrokers({ client, controls }: ConsoleContext, query: PartitionQuery) {
+  const metadata = await client.metadata(null).catch((error: unknown) => {
+    if (controls === undefined || !isTemporary(error)) throw error;
+  });
+  if (metadata === undefined) return undefined;
+  const brokers = await brokerHealth(client, metadata);
+  const running = new Set(brokers.filter(({ state }) => state === 'running').map(({ id }) => id));
+  const health = await partitionHealth(client, metadata, running, query);
+  return { clusterId: metadata.clusterId, brokers, health };
+}
+
+async function lookAtQuorum(context: ConsoleContext): Promise<QuorumState> {
+  // Without an active controller, a broker holds this request, and all that follow it.
+  const client = context.newClient();
+  try {
+    const { clock } = context.platform;
+    const quorum = await inTime(clock, 'the controller', describeQuorum(client), SILENCE_MS);
+    lastVoters.set(context, voterHealth(quorum));
+    return { state: 'active', leaderId: quorum.leaderId, epoch: quorum.leaderEpoch };
+  } catch (error) {
+    if (error instanceof ChannelError && error.failure === 'unsupported')
+      return { state: 'absent' };
+    return isTemporary(error) ? { state: 'silent' } : { state: 'refused', ...failureOf(error) };
+  } finally {
+    client.close();
+  }
+}

@@ -1,0 +1,29 @@
+/** What the endpoints of the console work with. */
+import type { Platform } from '../../platform/platform';
+import type { ClusterClient } from '../admin/cluster-client';
+import type { Send } from '../schemas/client';
+import type { LagHistory } from './groups/history';
+
+export interface ConsoleContext {
+  /** For short requests. All endpoints share it. */
+  readonly client: ClusterClient;
+  /** For requests that wait, because they would delay all others. The caller closes it. */
+  newClient(): ClusterClient;
+  readonly platform: Platform;
+  /** The broker's time in milliseconds since 1970, which `advanceTime` moves. */
+  now(): number;
+  /** False for `ottla console -b`, which is a client like any other. */
+  readonly isInside: boolean;
+  readonly isReadOnly: boolean;
+  /** Whoever opens the console's port starts and stops it. */
+  readonly lagHistory: LagHistory;
+  /** The addresses for clients, with commas between them. */
+  bootstrapServers(): string;
+  /** The schema registry of this node, or an external one. Undefined if there is none. */
+  registry(): Send | undefined;
+  /**
+   * Calls a method of docs/reference/control-api.md, except `info`, which has passwords. Rejects
+   * with an HttpError. Undefined unless the test controls are on.
+   */
+  readonly controls: ((method: string, args: object) => Promise<unknown>) | undefined;
+}

@@ -1,0 +1,75 @@
+/** The endpoints for "Why does this consumer get nothing?". */
+import { type Explanation, explainAll, explainGroup } from '../explain/explain';
+import { text } from './arguments';
+import type { ConsoleContext } from './context';
+import { read } from './endpoint';
+
+export interface Troubles {
+  readonly troubles: readonly Explanation[];
+  /** How many groups were left out, because there are too many or a broker has failed. */
+  readonly unchecked: number;
+}
+
+interface Search {
+  readonly result: Promise<Troubles>;
+  untilMs: number;
+  /** The result of the latest search that has ended. */
+  found: readonly Explanation[];
+}
+
+/** All open tabs share one search for troubles. After a slow one, they wait longer. */
+const LEAST_REUSE_MS = 2000;
+const MOST_REUSE_MS = 30_000;
+const REUSE_FACTOR = 4;
+const searches = new WeakMap<ConsoleContext, Search>();
+
+/** For the list of groups, which cannot see these causes in its own figures. */
+const LABELS: Partial<Record<Explanation['cause'], string>> = {
+  'missing-acl': 'missing ACL',
+  'similar-topic': 'mistyped topic?',
+  'starts-at-latest': 'skipped records',
+  'open-transaction': 'open transaction',
+  'full-window': 'blocked by a record',
+  'only-aborted': 'only aborted',
+  throttled: 'throttled',
+  'refused-records': 'records refused',
+  'under-min-isr': 'too few replicas',
+  'different-subscriptions': 'shared group id',
+  'duplicate-instance-id': 'shared instance id',
+  'poll-interval': 'polls too late',
+  'moved-ahead': 'skipped records',
+  'falling-behind': 'falling behind',
+  stuck: 'stuck at a record',
+};
+
+/** A word or two about a group, if the latest search has found a problem. Starts no search. */
+export function troubleLabelsOf(context: ConsoleContext, group: string): string[] {
+  const cause = searches.get(context)?.found.find((one) => one.group === group)?.cause;
+  return [cause && LABELS[cause]].filter((label) => label !== undefined);
+}
+
+export const explanation = read('/groups/explanation', ({ client }, { query }) =>
+  explainGroup(client, text(query, 'group')),
+);
+
+export const troubles = read('/groups/troubles', (context): Promise<Troubles> => {
+  const { clock } = context.platform;
+  const last = searches.get(context);
+  const startMs = clock.monotonicMs();
+  if (last !== undefined && startMs < last.untilMs) return last.result;
+  const result = explainAll(context.client)
+    .then(({ explanations, unchecked }) => {
+      search.found = explanations.filter(({ isProblem }) => isProblem);
+      return { troubles: search.found, unchecked };
+    })
+    .finally(() => {
+      const nowMs = clock.monotonicMs();
+      const reuseMs = Math.max(LEAST_REUSE_MS, REUSE_FACTOR * (nowMs - startMs));
+      search.untilMs = nowMs + Math.min(reuseMs, MOST_REUSE_MS);
+    });
+  const search: Search = { result, untilMs: Infinity, found: last?.found ?? [] };
+  searches.set(context, search);
+  return result;
+});
+
+export const EXPLAIN = [explanation, troubles];

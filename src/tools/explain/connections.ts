@@ -1,0 +1,201 @@
+/** The traces of all brokers, and which of them belong to a member. */
+import type { TopicPartition } from '../../base/ids';
+import {
+  type FetchTrace,
+  MAX_TRACED_ID,
+  type PartitionTrace,
+  type Trace,
+  type TracesQuery,
+} from '../../protocol/consumer-traces';
+import type { ClientName } from '../../protocol/evidence';
+import { groupsOfSender, hasSender, type Sender } from '../../protocol/fetch-senders';
+import { type ClusterClient, partitionName } from '../admin/cluster-client';
+import type { Member } from '../admin/groups';
+import { inspectAll } from '../admin/inspect';
+
+/** How a member reads one partition. */
+export interface Read extends FetchTrace {
+  readonly connection: Trace;
+  /** It had no committed offset, asked for the latest one, and began there. */
+  readonly isFromLatest: boolean;
+  /** It began at the offset that it got when it asked for the latest one. */
+  readonly isAtLatest: boolean;
+  /** The connection may belong to another consumer with the same client id. */
+  readonly isGuess: boolean;
+}
+
+/** The answers of two brokers are not from the same moment. */
+const SKEW_MS = 50;
+/** The default client ids of tools. They look up groups and topics too. */
+const NO_CONSUMER = /^(ottla-(cli|console)$|adminclient-\d)/;
+
+const TOO_MANY = 'there are too many consumers';
+
+export const isOpen = (trace: Trace): boolean => trace.closedAgoMs === null;
+
+/** Several programs on one host can look the same, above all with a default client id. */
+export const isSameClient = (one: ClientName, other: ClientName): boolean =>
+  one.clientId === other.clientId && one.host === other.host && one.principal === other.principal;
+
+export class Connections {
+  readonly #byMemberId = new Map<string | null, Trace>();
+  readonly #partitions = new Map<Trace, Map<string, PartitionTrace>>();
+
+  private constructor(
+    /** Open ones come first, and then the newest. */
+    readonly all: readonly Trace[],
+    /** The time of the brokers, in milliseconds since 1970. */
+    readonly nowMs: number,
+    /** Why connections may be missing. Undefined if all brokers have told everything. */
+    readonly gap: string | undefined,
+  ) {
+    for (const one of [...all].reverse()) this.#byMemberId.set(one.memberId, one);
+  }
+
+  static async ask(client: ClusterClient, query: TracesQuery): Promise<Connections> {
+    const clientIds = [...new Set(query.clientIds.map((id) => id.slice(0, MAX_TRACED_ID)))];
+    const { answers, failures } = await inspectAll(client, {
+      ...query,
+      kind: 'consumers',
+      clientIds,
+    });
+    const traces = answers
+      .flatMap(({ answer }) => answer.traces)
+      .filter((one) => one.memberId !== null || !NO_CONSUMER.test(one.clientId))
+      .sort((one, other) => +isOpen(other) - +isOpen(one) || one.ageMs - other.ageMs);
+    let gap = failures[0]?.message.replace(/\.$/, '');
+    if (answers.length === 0) gap ??= 'only ottla tells what a client asks for and gets';
+    if (answers.some(({ answer }) => !answer.isComplete)) gap ??= TOO_MANY;
+    const nowMs = answers[0]?.answer.nowMs ?? client.platform.clock.wallMs();
+    return new Connections(traces, nowMs, gap);
+  }
+
+  /** The same, for a query that had to leave out some client ids. */
+  withGap(): Connections {
+    return new Connections(this.all, this.nowMs, this.gap ?? TOO_MANY);
+  }
+
+  /** Whether the connection may belong to the same client as one of the others. */
+  isNear(trace: Trace, others: readonly Trace[]): boolean {
+    return trace.memberId === null && others.some((other) => isSameClient(trace, other));
+  }
+
+  /** The connection of a member to its coordinator. */
+  of({ memberId }: Pick<Member, 'memberId'>): Trace | undefined {
+    return this.#byMemberId.get(memberId.slice(0, MAX_TRACED_ID));
+  }
+
+  /** A connection itself, and those of the same client that do not belong to another group. */
+  around(own: Trace): Trace[] {
+    const others = this.all.filter(
+      (one) =>
+        one !== own && isSameClient(one, own) && (one.memberId === null || one.group === own.group),
+    );
+    return [own, ...others];
+  }
+
+  /** A client that uses the group id without joining, as with `assign()`, and what it fetches. */
+  assigning(group: string): { own: Trace; fetched: PartitionTrace[] } | undefined {
+    const open = this.all.filter(isOpen);
+    for (const own of open) {
+      if (own.namedGroup !== group || own.memberId !== null) continue;
+      const same = open.filter((trace) => isSameClient(trace, own));
+      // The fetches can be those of a member of another group, unless this client commits too.
+      if (!own.hasCommitted && same.some(({ memberId }) => memberId)) continue;
+      // A member that has left keeps its other connections until it joins again.
+      const members = this.all.filter(
+        (trace) => trace.group === group && trace.memberId !== null && isSameClient(trace, own),
+      );
+      const fetched = same
+        .filter(({ ageMs }) => members.every(({ closedAgoMs }) => (closedAgoMs ?? 0) > ageMs))
+        .flatMap(({ partitions }) => partitions.filter(({ fetch }) => fetch));
+      if (fetched.length > 0) return { own, fetched };
+    }
+    return undefined;
+  }
+
+  partitionOf(trace: Trace, wanted: TopicPartition): PartitionTrace | undefined {
+    const byName =
+      this.#partitions.get(trace) ?? new Map(trace.partitions.map((p) => [partitionName(p), p]));
+    this.#partitions.set(trace, byName);
+    return byName.get(partitionName(wanted));
+  }
+
+  /** `around` is `this.around(own)`. `protocol/fetch-senders.ts` says which of them may fetch. */
+  readOf(
+    around: readonly Trace[],
+    wanted: TopicPartition,
+    hasCommitted: boolean,
+  ): Read | undefined {
+    const notes = around.map((trace) => ({ trace, at: this.partitionOf(trace, wanted) }));
+    const [first] = notes;
+    if (first === undefined) return undefined;
+    const { trace: member, at: own } = first;
+    const fetching = notes
+      .flatMap(({ trace, at }) => (at?.fetch && isOpen(trace) ? { ...at.fetch, trace } : []))
+      .sort((one, other) => other.firstAgoMs - one.firstAgoMs);
+    const owner = ownerOf(member, own);
+    const owners = [owner, ...this.#rivalsOf(member, wanted)];
+    const senders = fetching.map((fetch) => {
+      const present = owners.filter(({ askedAgoMs }) => fetch.firstAgoMs <= askedAgoMs + SKEW_MS);
+      const sender = { fetch, groups: groupsOfSender(fetch.first, present) };
+      for (const other of present)
+        if (sender.groups.includes(other.group)) other.senders.push(sender);
+      return sender;
+    });
+    // A member that has connected to its coordinator again goes on with an older connection.
+    const candidates = senders
+      .filter(({ groups }) =>
+        owner.senders.length > 0 ? groups.includes(owner.group) : groups.length === 0,
+      )
+      .map(({ fetch }) => fetch);
+    const chosen =
+      candidates.find(({ hasReceived }) => hasReceived === hasCommitted) ?? candidates[0];
+    if (chosen === undefined) return undefined;
+    const { trace, ...best } = chosen;
+    // An earlier member of the group may have committed the latest offset without reading anything.
+    const hasReadBefore = notes.some(({ at }) => at?.fetch && at.fetch.first < best.first);
+    const hasBegunThere = notes.some(
+      ({ trace, at }) => !isOpen(trace) && at?.fetch?.first === best.first,
+    );
+    const hadNoOffset =
+      own?.hadNoOffset ||
+      (hasBegunThere && !hasReadBefore && notes.some(({ at }) => at?.hadNoOffset));
+    const isAtLatest = notes.some(({ at }) => at?.latest === best.first);
+    return {
+      ...best,
+      connection: trace,
+      isFromLatest: hadNoOffset && isAtLatest,
+      isAtLatest,
+      isGuess:
+        !hasSender(owner, owners) ||
+        candidates.some(
+          (one) =>
+            one.first !== best.first ||
+            one.offset !== best.offset ||
+            one.trace.isCommitted !== trace.isCommitted,
+        ),
+    };
+  }
+
+  /** For each other group, the newest member of this client that has asked for the partition. */
+  #rivalsOf(member: Trace, wanted: TopicPartition) {
+    const byGroup = new Map<string | null, ReturnType<typeof ownerOf>>();
+    for (const other of this.#byMemberId.values()) {
+      if (other.group === member.group || !isOpen(other) || !isSameClient(other, member)) continue;
+      const at = this.partitionOf(other, wanted);
+      if (at && (at.askedAgoMs ?? at.lookedUp) !== null)
+        byGroup.set(other.group, ownerOf(other, at));
+    }
+    return byGroup.values();
+  }
+}
+
+/** A member asks for its offset when it gets the partition, and before it fetches. */
+const ownerOf = ({ group }: Trace, at: PartitionTrace | undefined) => ({
+  group: group ?? '',
+  askedAgoMs: at?.askedAgoMs ?? Infinity,
+  lookedUp: at?.lookedUp ?? null,
+  committed: null,
+  senders: [] as Sender[],
+});

@@ -1,0 +1,284 @@
+/** Collects what is known about a group, its clients, and the partitions that it reads. */
+import { groupBy } from '../../base/group-by';
+import type { NodeId, Offset } from '../../base/ids';
+import { nextTurn } from '../../base/next-turn';
+import type { Trace } from '../../protocol/consumer-traces';
+import { Errors } from '../../protocol/errors';
+import type {
+  Commits,
+  Evidence,
+  EvidenceQuery,
+  PartitionCommit,
+  Writes,
+} from '../../protocol/evidence';
+import type { RebalanceTimeline } from '../../protocol/rebalances';
+import {
+  type ClusterClient,
+  isRequestError,
+  orError,
+  partitionName,
+} from '../admin/cluster-client';
+import { currentOffsets } from '../admin/group-offsets';
+import type { GroupDescription, Member } from '../admin/groups';
+import { inspect, inspectAll } from '../admin/inspect';
+import * as partitions from '../admin/partitions';
+import { countMessages } from '../admin/unread';
+import { Connections, isOpen, type Read } from './connections';
+
+/** These limits keep one explanation cheap. The facts say when they have left something out. */
+const MAX_TOPICS = 200;
+const MAX_PARTITIONS = 1000;
+const MAX_CLIENT_IDS = 200;
+const MEMBERS_PER_TURN = 20;
+/** How much is read to tell markers and aborted records from messages. */
+const MAX_READ_OFFSETS = 1000;
+export const MAX_READ_PARTITIONS = 50;
+
+/** What all brokers know about their clients. It is empty with Apache Kafka. */
+export interface ClientFacts extends Omit<Evidence, 'nowMs' | 'arrivals' | 'writes'> {
+  readonly client: ClusterClient;
+  readonly connections: Connections;
+  /**
+   * `connections` comes from an earlier request, so its ages are too low by this many milliseconds.
+   * Add it to such an age before you compare it with the age of a failure, a write or a commit.
+   */
+  readonly sinceConnectionsMs: number;
+  readonly arrivals: ReadonlyMap<NodeId, readonly string[]>;
+  /** By topic. */
+  readonly writes: ReadonlyMap<string, Writes>;
+}
+
+export interface Facts extends ClientFacts {
+  /** A group that does not exist has the state `Dead`. */
+  readonly description: GroupDescription;
+  readonly timeline: RebalanceTimeline | undefined;
+  /** The subscribed or assigned topics. Without members, those that the group has used. */
+  readonly topics: readonly string[];
+  readonly missingTopics: readonly string[];
+  readonly states: readonly partitions.PartitionState[];
+  /** Whether the group has partitions that are not in `states`. */
+  readonly isPartial: boolean;
+  /** Those of `states` that have a leader. There are none if a leader has failed with `error`. */
+  readonly all: readonly PartitionFacts[];
+  readonly error: Error | undefined;
+}
+
+export interface PartitionFacts extends partitions.PartitionState {
+  readonly member: Member | undefined;
+  /** The connection to its coordinator of the member, or of a consumer that uses `assign()`. */
+  readonly own: Trace | undefined;
+  /** Undefined if the member does not fetch it, or if that is unknown. */
+  readonly read: Read | undefined;
+  /** Whether `read` would be there if the member fetched. */
+  readonly isWatched: boolean;
+  /** For a share group, its start offset, and how many offsets from there on are not finished. */
+  readonly committed: Offset | undefined;
+  readonly lag: number | null;
+  readonly commit: PartitionCommit | undefined;
+  readonly start: Offset;
+  /** The last stable offset, the high watermark, and where the leader's log ended before both. */
+  readonly stable: Offset;
+  readonly end: Offset;
+  readonly logEnd: Offset;
+}
+
+export async function clientFacts(
+  client: ClusterClient,
+  query: EvidenceQuery,
+  clientIds: readonly string[] = [],
+): Promise<ClientFacts> {
+  const some = clientIds.slice(0, MAX_CLIENT_IDS);
+  const connections = await Connections.ask(client, { ...query, clientIds: some });
+  const { answers } = await inspectAll(client, { ...query, kind: 'evidence' });
+  const joined = <Item extends { lastAgoMs: number }>(of: (all: Evidence) => readonly Item[]) =>
+    answers.flatMap(({ answer }) => of(answer)).sort((a, b) => a.lastAgoMs - b.lastAgoMs);
+  const writes = new Map<string, Writes>();
+  for (const [topic, all] of groupBy(
+    joined(({ writes }) => writes),
+    ({ topic }) => topic,
+  )) {
+    const latest = all[0] as Writes;
+    const sumAt = (at: number) => all.reduce((sum, { perSecond }) => sum + (perSecond[at] ?? 0), 0);
+    const perSecond = latest.perSecond.map((_, at) => sumAt(at));
+    writes.set(topic, { ...latest, perSecond, isFetched: all.some(({ isFetched }) => isFetched) });
+  }
+  // An earlier coordinator still has its notes.
+  const notes = answers
+    .flatMap(({ answer }) => answer.commits ?? [])
+    .sort((a, b) => (a.lastAgoMs ?? Infinity) - (b.lastAgoMs ?? Infinity));
+  const [latest = null] = notes;
+  // A share group commits nothing. It acknowledges its records to each of their leaders.
+  const commits = latest?.lastAgoMs === null ? { ...latest, steps: joinedSteps(notes) } : latest;
+  return {
+    client,
+    connections: some.length < clientIds.length ? connections.withGap() : connections,
+    sinceConnectionsMs: Math.max(0, (answers[0]?.answer.nowMs ?? 0) - connections.nowMs),
+    failures: joined(({ failures }) => failures),
+    departures: joined(({ departures }) => departures),
+    refusals: joined(({ refusals }) => refusals),
+    directions: joined(({ directions }) => directions),
+    arrivals: new Map(answers.map(({ nodeId, answer }) => [nodeId, answer.arrivals])),
+    autoCreated: answers.flatMap(({ answer }) => answer.autoCreated),
+    writes,
+    commits,
+  };
+}
+
+function joinedSteps(all: readonly Commits[]): Commits['steps'] {
+  const advances = all.flatMap(({ steps }) =>
+    steps.map(({ agoMs, total }, at) => ({ agoMs, by: total - (steps[at - 1]?.total ?? total) })),
+  );
+  let total = 0;
+  return advances
+    .sort((a, b) => b.agoMs - a.agoMs)
+    .map(({ agoMs, by }) => {
+      total += by;
+      return { agoMs, total };
+    });
+}
+
+/** The order matters on a busy cluster: each offset is read after those that it cannot be below. */
+export async function collectFacts(
+  client: ClusterClient,
+  description: GroupDescription,
+): Promise<Facts> {
+  const { group, members, state } = description;
+  const offsets = state === 'Dead' ? undefined : await currentOffsets(client, description);
+  const { names, clientIds } = await usedBy(client, description, [...(offsets?.values() ?? [])]);
+  const topics = names.slice(0, MAX_TOPICS);
+  const clients = await clientFacts(client, { group, topics }, clientIds);
+  const metadata = await client.metadata(topics);
+  const withError = (...codes: number[]) =>
+    metadata.topics.flatMap(({ name, errorCode }) => (codes.includes(errorCode) && name) || []);
+  const existing = partitions.partitionsIn(metadata);
+  const states = existing.slice(0, MAX_PARTITIONS);
+  const led = states.filter(({ leader }) => leader >= 0);
+  const found = await orError(async () => ({
+    logEnds: await partitions.logEndOffsets(client, led),
+    stable: await partitions.offsetRanges(client, led, true),
+    ends: await partitions.listOffsets(client, led, partitions.LATEST, 'uncommitted'),
+  }));
+  const { connections, commits } = clients;
+  const owners = new Map<string, { member?: Member; own?: Trace; read?: Read | undefined }>();
+  const wanted = new Set(led.map(partitionName));
+  for (const [index, member] of members.entries()) {
+    if (index % MEMBERS_PER_TURN === 0) await nextTurn(client.platform.clock);
+    const own = description.type === 'share' ? undefined : connections.of(member);
+    const around = own === undefined ? [] : connections.around(own);
+    for (const assigned of member.assignment) {
+      const name = partitionName(assigned);
+      if (!wanted.has(name)) continue;
+      const read = connections.readOf(around, assigned, offsets?.has(name) === true);
+      owners.set(name, { member, ...(own && { own }), read });
+    }
+  }
+  const assigning = members.length === 0 ? connections.assigning(group) : undefined;
+  if (assigning !== undefined) {
+    const { own, fetched } = assigning;
+    const around = connections.around(own);
+    for (const at of fetched.filter((each) => wanted.has(partitionName(each)))) {
+      const name = partitionName(at);
+      owners.set(name, { own, read: connections.readOf(around, at, offsets?.has(name) === true) });
+    }
+  }
+  const history = new Map(commits?.partitions.map((commit) => [partitionName(commit), commit]));
+  const factsOf = (partition: partitions.PartitionState): PartitionFacts | [] => {
+    if (isRequestError(found)) return [];
+    const name = partitionName(partition);
+    const { member, own, read } = owners.get(name) ?? {};
+    const { start = 0, end: stable = 0 } = found.stable.get(name) ?? {};
+    const { offset: committed, lag = null } = offsets?.get(name) ?? {};
+    return {
+      ...partition,
+      member,
+      own,
+      // What may be the Fetch of another consumer proves nothing.
+      read: read?.isGuess ? undefined : read,
+      isWatched: own !== undefined && (read ? !read.isGuess : connections.gap === undefined),
+      committed,
+      lag,
+      commit: history.get(name),
+      start,
+      stable,
+      end: found.ends.get(name) ?? 0,
+      logEnd: found.logEnds.get(name) ?? 0,
+    };
+  };
+  const coordinator = state === 'Dead' ? undefined : await client.coordinatorOf('group', group);
+  return {
+    ...clients,
+    description,
+    timeline:
+      coordinator &&
+      (await inspect(client, coordinator.id, { kind: 'rebalances', groupId: group })),
+    topics,
+    missingTopics: withError(Errors.UNKNOWN_TOPIC_OR_PARTITION, Errors.INVALID_TOPIC_EXCEPTION),
+    states,
+    isPartial:
+      names.length > MAX_TOPICS ||
+      existing.length > MAX_PARTITIONS ||
+      withError(Errors.TOPIC_AUTHORIZATION_FAILED).length > 0,
+    all: led.flatMap(factsOf),
+    error: isRequestError(found) ? found : undefined,
+  };
+}
+
+/** A classic group tells its subscriptions only while it is stable. */
+async function usedBy(
+  client: ClusterClient,
+  { group, members, state }: GroupDescription,
+  offsets: readonly { readonly topic: string }[],
+) {
+  const names = new Set<string>();
+  const clientIds = new Set(members.map(({ clientId }) => clientId));
+  for (const { subscribedTopics, assignment } of members) {
+    for (const topic of subscribedTopics) names.add(topic);
+    for (const { topic } of assignment) names.add(topic);
+  }
+  if (names.size === 0 && state !== 'Stable') {
+    const { all } = await Connections.ask(client, { group, clientIds: [], topics: [] });
+    const ofGroup = all.filter(({ namedGroup }) => namedGroup === group);
+    for (const { clientId } of ofGroup) clientIds.add(clientId);
+    const ofMembers = ofGroup.flatMap((trace) => (trace.memberId === null ? [] : trace.partitions));
+    const query = { group, clientIds: [...clientIds].slice(0, MAX_CLIENT_IDS), topics: [] };
+    const mayAssign = ofGroup.some((trace) => trace.memberId === null && isOpen(trace));
+    const assigning = mayAssign
+      ? (await Connections.ask(client, query)).assigning(group)
+      : undefined;
+    for (const { topic } of [...offsets, ...ofMembers, ...(assigning?.fetched ?? [])])
+      names.add(topic);
+  }
+  return { names: [...names], clientIds: [...clientIds] };
+}
+
+/** The first offset that the group has not finished, as far as the broker can tell. */
+export const doneUpTo = ({ start, committed, read }: PartitionFacts): Offset =>
+  Math.max(start, committed ?? read?.first ?? 0, read?.jump?.to ?? 0);
+
+/** Whether a member that is known to fetch, or known not to, has records left to fetch. */
+export const isBehind = ({ read, committed, start, stable, end }: PartitionFacts): boolean =>
+  (read?.offset ?? committed ?? start) < (read?.connection.isCommitted ? stable : end);
+
+/** False if there are only markers and aborted or open records. True also if that is unknown. */
+export async function hasMessages(
+  { client }: Facts,
+  partition: PartitionFacts,
+  from: Offset,
+  to: Offset = partition.stable,
+): Promise<boolean> {
+  if (from >= to || to - from > MAX_READ_OFFSETS) return from < to;
+  return (await orError(() => countMessages(client, partition, { from, to }, to))) !== 0;
+}
+
+/** The first partition that has messages from this offset on, or that is too far down the list. */
+export async function firstWithMessages(
+  facts: Facts,
+  all: readonly PartitionFacts[] = facts.all,
+  from: (partition: PartitionFacts) => Offset = doneUpTo,
+): Promise<PartitionFacts | undefined> {
+  for (const [index, partition] of all.filter((each) => from(each) < each.stable).entries()) {
+    const isUnread = index >= MAX_READ_PARTITIONS;
+    if (isUnread || (await hasMessages(facts, partition, from(partition)))) return partition;
+  }
+  return undefined;
+}

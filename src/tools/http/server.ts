@@ -1,0 +1,214 @@
+/** An HTTP server for a list of mounts. It finds the route, and turns errors into responses. */
+import http from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { URLSearchParams } from 'node:url';
+import { types } from 'node:util';
+import type createRouter from 'find-my-way';
+import { plainAddress } from '../../base/addresses';
+import { closest } from '../../base/closest';
+import { sharedTurns, type TakeTurn } from '../../base/shared-turns';
+import { errorMessage } from '../../base/system-error';
+import { FileDescriptors } from '../../platform/file-descriptors';
+import { nodeClock } from '../../platform/node-clock';
+import type { ListeningSocket, Logger } from '../../platform/platform';
+import { Bodies, isChunked } from './bodies';
+import { serveConnections } from './connections';
+import {
+  type Handler,
+  HttpError,
+  type HttpResponse,
+  jsonResponse,
+  type Mount,
+  type Route,
+} from './types';
+
+const MAX_CONNECTIONS = 1000;
+/** Anyone can open connections, and the broker needs the other file descriptors. */
+const SHARE_OF_DESCRIPTORS = 1 / 8;
+/** These limit how long a client may take to send its request. A route may take longer. */
+const TIMEOUTS = { headersTimeout: 60_000, requestTimeout: 300_000 };
+const MAX_HELD_BYTES = 64 * 1024 * 1024;
+/** Node's limit of 16 KiB admits thousands of tiny ones, which take far more memory. */
+const MAX_HEADERS = 100;
+const MAX_PARAMETERS = 100;
+
+export interface HttpServerOptions {
+  readonly host: string;
+  /** 0 chooses a free port. */
+  readonly port: number;
+  /** A request goes to the first mount whose prefix its path has. */
+  readonly mounts: readonly Mount[];
+  readonly log: Logger;
+  readonly maxConnections?: number;
+  readonly maxHeldBytes?: number;
+  /** Builds the routers now. Otherwise the first request does, which stalls the event loop. */
+  readonly isEager?: boolean;
+}
+
+type Router = ReturnType<typeof createRouter>;
+type RoutedMount = Mount & { router?: Router };
+
+/** The server does not keep the process alive. Rejects with Node's error if it cannot listen. */
+export async function startHttpServer(options: HttpServerOptions): Promise<ListeningSocket> {
+  const { host, port, log, maxHeldBytes = MAX_HELD_BYTES } = options;
+  const mounts = options.mounts.map((mount): RoutedMount => ({ ...mount }));
+  if (options.isEager) for (const mount of mounts) mount.router = routerOf(mount);
+  // Node would itself answer a request without Host or with an unknown Expect, beyond all limits.
+  const server = http.createServer({ ...TIMEOUTS, requireHostHeader: false });
+  // It would also ask for a body (100 Continue) before the client has been admitted.
+  for (const event of ['checkExpectation', 'checkContinue']) {
+    server.on(event, (request, response) => server.emit('request', request, response));
+  }
+  server.maxHeadersCount = MAX_HEADERS + 1;
+  const maxConnections =
+    options.maxConnections ??
+    Math.min(MAX_CONNECTIONS, new FileDescriptors().limit * SHARE_OF_DESCRIPTORS);
+  const clock = nodeClock();
+  const takeTurn = sharedTurns(clock);
+  const limits = { maxConnections, maxHeldBytes, takeTurn, log };
+  const bodies = new Bodies(clock);
+  serveConnections(server, limits, async (request, response) => {
+    const [path = ''] = String(request.url).split('?', 1);
+    const mount = mounts.find(({ prefix }) => `${path}/`.startsWith(`${prefix}/`));
+    const result = await respond(mount, path, response, bodies).catch((error: unknown) =>
+      (mount?.errorResponse ?? errorResponse)(failure(error, log), request.headers),
+    );
+    const headers = { ...mount?.headers, ...result.headers };
+    // Node would go on to read the body of a refused request, which may never end.
+    if (isChunked(request) && !request.complete) response.setHeader('connection', 'close');
+    await send(response, { ...result, headers }, takeTurn).catch((error: unknown) => {
+      failure(error, log);
+      response.destroy();
+    });
+  });
+  // Clients do not repeat a POST if the server closes an idle connection at the same moment.
+  server.keepAliveTimeout = 0;
+  await new Promise<void>((resolve, reject) => {
+    // Exclusive: workers of `node:cluster` must not share the port.
+    server.once('error', reject).listen({ host, port, exclusive: true }, resolve);
+  });
+  // Usually no file descriptor is free. The server accepts connections again later.
+  server.on('error', (error) =>
+    log.recurring('warn', 'cannot accept HTTP connection', { error }, error.message),
+  );
+  server.unref();
+  return {
+    host,
+    port: (server.address() as AddressInfo).port,
+    close: () =>
+      new Promise((resolve) => {
+        server.close(() => resolve());
+        server.closeAllConnections();
+      }),
+  };
+}
+
+function checkHead({ url = '', rawHeaders, headers, httpVersion }: http.IncomingMessage): void {
+  if (url.split('&', MAX_PARAMETERS + 1).length > MAX_PARAMETERS) {
+    throw new HttpError(414, `Send at most ${MAX_PARAMETERS} query parameters.`);
+  }
+  if (rawHeaders.length > 2 * MAX_HEADERS) {
+    throw new HttpError(431, `Send at most ${MAX_HEADERS} headers.`);
+  }
+  if (headers.host === undefined && httpVersion === '1.1') {
+    throw new HttpError(400, 'HTTP/1.1 needs a Host header.');
+  }
+}
+
+function routerOf({ prefix, routes }: Mount): Router {
+  const create: typeof createRouter = require('find-my-way');
+  // The name of a topic can be longer than the router allows by default.
+  const router = create({ maxParamLength: http.maxHeaderSize });
+  // The router only finds the route. `respond` calls it.
+  for (const route of routes) router.on(route.method, prefix + route.path, () => undefined, route);
+  return router;
+}
+
+async function respond(
+  mount: RoutedMount | undefined,
+  path: string,
+  response: http.ServerResponse,
+  bodies: Bodies,
+): Promise<HttpResponse> {
+  const { req: request } = response;
+  const { headers, socket } = request;
+  checkHead(request);
+  if (mount === undefined) throw new HttpError(404, `There is no ${path}.`);
+  for (const guard of mount.guards) guard(headers);
+  const method = request.method === 'HEAD' ? 'GET' : (request.method as Route['method']);
+  if (method === 'GET' && isChunked(request)) throw new HttpError(400, 'A GET can have no body.');
+  // Otherwise a client could escape an ACL that denies its address.
+  if (socket.remoteAddress === undefined) throw new HttpError(400, 'The client has left.');
+  const left = new AbortController();
+  response.once('close', () => left.abort());
+  const head = {
+    query: new URLSearchParams(String(request.url).slice(path.length)),
+    headers,
+    clientHost: plainAddress(socket.remoteAddress),
+    signal: left.signal,
+  };
+  const { route, params } = mount.accept
+    ? { route: await mount.accept(head, method, path), params: {} }
+    : findRoute(mount, method, path);
+  const { maxBodyBytes = 0, client = head.clientHost }: Handler = route;
+  return bodies.use(response, client, maxBodyBytes, (body) =>
+    route.handle({ ...head, params, body }),
+  );
+}
+
+function findRoute(mount: RoutedMount, method: Route['method'], path: string) {
+  mount.router ??= routerOf(mount);
+  const found = mount.router.find(method, path);
+  if (found === null) throw missingRoute(mount, mount.router, path);
+  return { route: found.store as Route, params: found.params };
+}
+
+async function send(response: http.ServerResponse, result: HttpResponse, takeTurn: TakeTurn) {
+  const { status, headers, body } = result;
+  if (typeof body === 'string' || types.isUint8Array(body)) {
+    response.writeHead(status, { ...headers, 'content-length': Buffer.byteLength(body) });
+    await write(response, body);
+  } else {
+    // Hundreds of requests can have waited for the same source, such as one scrape of the metrics.
+    await takeTurn();
+    response.writeHead(status, headers);
+    for await (const piece of body) {
+      await write(response, piece);
+      if (response.destroyed || response.req.method === 'HEAD') break;
+    }
+  }
+  response.end();
+}
+
+/** Resolves when the client is ready for more, or has left. */
+async function write(response: http.ServerResponse, piece: string | Uint8Array): Promise<void> {
+  if (response.destroyed || response.write(piece)) return;
+  await new Promise<void>((resolve) => {
+    const goOn = () => {
+      response.off('drain', goOn).off('close', goOn);
+      resolve();
+    };
+    response.on('drain', goOn).on('close', goOn);
+  });
+}
+
+function missingRoute({ prefix, routes }: Mount, router: Router, path: string): HttpError {
+  const methods = new Set(routes.map(({ method }) => method));
+  const allowed = [...methods].filter((method) => router.find(method, path) !== null);
+  if (allowed.length > 0) {
+    const message = `Use ${allowed.join(' or ')}. With curl, add -X ${allowed[0]}.`;
+    return new HttpError(405, message, { allow: allowed.join(', ') });
+  }
+  const paths = routes.map((route) => prefix + route.path);
+  const meant = closest(path.slice(0, 100), paths);
+  return new HttpError(404, `There is no ${path}.${meant && ` Did you mean ${meant}?`}`);
+}
+
+function failure(error: unknown, log: Logger): HttpError {
+  if (error instanceof HttpError) return error;
+  log.recurring('error', 'cannot handle HTTP request', { error }, errorMessage(error));
+  return new HttpError(500, `ottla has a bug: ${errorMessage(error)}`);
+}
+
+const errorResponse = ({ message, fields, status, headers }: HttpError): HttpResponse =>
+  jsonResponse(JSON.stringify({ error: message, ...fields }), status, headers);

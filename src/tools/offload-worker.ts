@@ -1,0 +1,44 @@
+/** The program of the worker threads and the worker processes. */
+import { computeTargetsTask } from '../group/consumer/assignors/compute';
+import type * as Shares from '../group/share/assignor';
+import type * as Tasks from '../group/streams/sticky';
+import { serveOffload } from '../platform/offload-worker';
+import type { OffloadTask } from '../platform/platform';
+import { matchTask } from '../protocol/patterns';
+import { collectIfDue } from '../protocol/records/compression/garbage';
+import { prepareBoundedZstd } from '../protocol/records/compression/zstd';
+import { downConvertTask } from '../protocol/records/message-set';
+import { validateAppendTask } from '../protocol/records/validate';
+import type * as Letters from '../share/dead-letters';
+import { collectKeysTask, filterRecordsTask } from '../storage/cleaner/record-filter';
+import { findRecordTask } from '../storage/log/read';
+import { exportTask, scanTask } from './admin/browse/scan';
+import { parseLinesTask } from './admin/message-json';
+import type * as Schemas from './schemas/schema-work';
+
+const tasks: readonly OffloadTask<never, unknown>[] = [
+  computeTargetsTask,
+  collectKeysTask,
+  filterRecordsTask,
+  validateAppendTask,
+  downConvertTask,
+  findRecordTask,
+  matchTask,
+  scanTask,
+  exportTask,
+  parseLinesTask,
+];
+
+/** The code of share groups, streams groups and schemas loads with the first task of theirs. */
+function rareTasks(name: string): OffloadTask<never, unknown>[] {
+  if (name === 'schema') return [(require('./schemas/schema-work') as typeof Schemas).schemaTask];
+  const { assignSharesTask }: typeof Shares = require('../group/share/assignor');
+  const { assignTasksTask }: typeof Tasks = require('../group/streams/sticky');
+  const { buildLettersTask }: typeof Letters = require('../share/dead-letters');
+  return [assignSharesTask, assignTasksTask, buildLettersTask];
+}
+
+// Tasks wait until the worker has loaded zstd.
+void prepareBoundedZstd().then(() =>
+  serveOffload(tasks, { rareTasks, cleanUp: () => collectIfDue('major') }),
+);

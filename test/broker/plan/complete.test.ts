@@ -1,0 +1,62 @@
+import { complete, type Layout } from '../../../src/broker/plan/complete';
+import { planOf, toSettings } from '../../../src/broker/plan/node-plan';
+
+type Texts = Record<string, string>;
+
+const plan = (settings: Texts) => planOf(new Map(Object.entries(settings)));
+const completed = (nodes: readonly Texts[], layout?: Layout) =>
+  complete(nodes.map(plan), layout).map((node) => Object.fromEntries(toSettings(node)));
+const OPEN = { listeners: 'PLAINTEXT://:1' };
+
+test('a plan gives back the settings that it was made of', () => {
+  const settings = {
+    'process.roles': 'controller,broker',
+    listeners: 'A://[::1]:1,C://:2',
+    'advertised.listeners': '',
+    'listener.security.protocol.map': 'A:SSL,A:PLAINTEXT',
+    'controller.quorum.voters': '1@[::1]:2,2@b:2',
+    'num.partitions': '3',
+  };
+  expect(Object.fromEntries(toSettings(plan(settings)))).toEqual(settings);
+});
+
+test.each<[Texts, string]>([
+  [{ listeners: 'A://a' }, 'use NAME://host:port'],
+  [{ 'controller.quorum.voters': '1@a' }, 'write id@host:port'],
+])('%j is refused with the right form', (settings, message) => {
+  expect(() => plan(settings)).toThrow(message);
+});
+
+test.each([
+  [1, 1, '1', '1'],
+  [2, 1, '2', '1'],
+  [4, 3, '3', '2'],
+])('%d brokers get %d controllers and %s replicas', (brokers, controllers, factor, minIsr) => {
+  const layout = { quorum: 'static', controllerPort: (index: number) => 10 + index } as const;
+  const voters = ['1@localhost:10', '2@localhost:11', '3@localhost:12'].slice(0, controllers);
+  const nodes = completed(Array(brokers).fill(OPEN), layout);
+  expect(nodes.filter(({ listeners }) => listeners?.includes('CONTROLLER'))).toHaveLength(
+    controllers,
+  );
+  expect(nodes.at(-1)).toMatchObject({
+    'controller.quorum.voters': voters.join(),
+    'offsets.topic.replication.factor': factor,
+    'transaction.state.log.min.isr': minIsr,
+  });
+});
+
+test('a controller without brokers gets a valid number of replicas', () => {
+  const [node] = completed([{ 'process.roles': 'controller' }]);
+  expect(node?.['offsets.topic.replication.factor']).toBe('1');
+});
+
+test('what a plan says stays, and no id is given twice', () => {
+  const own = { ...OPEN, 'node.id': '1', 'offsets.topic.replication.factor': '5' };
+  expect(completed([OPEN, own])).toMatchObject([{ 'node.id': '2' }, own]);
+});
+
+test('the added controller needs a login if no listener for clients is open', () => {
+  const [node] = completed([{ listeners: 'SSL://:1' }]);
+  expect(node?.['listener.security.protocol.map']).toContain('CONTROLLER:SASL_PLAINTEXT');
+  expect(node?.['inter.broker.listener.name']).toBe('SSL');
+});

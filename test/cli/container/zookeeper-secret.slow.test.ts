@@ -1,0 +1,246 @@
+/** What strangers and impostors can do to the stand-in for ZooKeeper and its brokers. */
+import { once } from 'node:events';
+import { createConnection, createServer } from 'node:net';
+import { join } from 'node:path';
+import { createServer as createTlsServer } from 'node:tls';
+import { leavePasswords } from '../../../src/cli/container/zookeeper/early-passwords';
+import { bootstrapServersBehind } from '../../../src/cli/container/zookeeper/find-brokers';
+import { ask, VERSION_LINE } from '../../../src/cli/container/zookeeper/messages';
+import { makeLocalSecret } from '../../../src/cli/container/zookeeper/secret';
+import { AUTHORITY, SERVER } from '../../support/certificates';
+import { eventually } from '../../support/eventually';
+import {
+  ACLS,
+  ALICE,
+  broker,
+  brokersOf,
+  connect,
+  createTopic,
+  events,
+  folder,
+  IMPATIENT,
+  id,
+  imageOf,
+  next,
+  ports,
+  running,
+  SECRET,
+  send,
+  standIn,
+  stop,
+  type Texts,
+  word,
+} from './zookeeper-setup';
+
+const OTHER_SECRET = { OTTLA_ZOOKEEPER_SECRET: 'another text that is long' };
+const FIX = /OTTLA_ZOOKEEPER_SECRET.* on the ZooKeeper services, on all brokers/;
+const JOIN = { kind: 'join', chroot: '', address: 'stranger', settings: {} };
+
+describe('the secret', () => {
+  const protocol = (name: string) => ({ 'listener.security.protocol.map': `PLAINTEXT:${name}` });
+
+  test.each<[string, Texts, Texts]>([
+    ['ACLs', ACLS, {}],
+    ['SASL', protocol('SASL_PLAINTEXT'), {}],
+    ['certificates of clients', { ...protocol('SSL'), 'ssl.client.auth': 'required' }, {}],
+    ['a secured ZooKeeper', {}, { KAFKA_ZOOKEEPER_SET_ACL: 'true' }],
+  ])('is needed by a broker with %s, which joins once it has it', async (_what, settings, own) => {
+    const open = await standIn();
+    next.variables = own;
+    await expect(broker('a', settings)).rejects.toThrow(FIX);
+    await stop(open);
+    next.variables = SECRET;
+    await standIn();
+    expect(brokersOf(await broker('a'))).toBe('1001');
+  });
+
+  test('is needed if ZooKeeper has SASL or TLS, and must be long', async () => {
+    next.securedBy = ['ZOO_ENABLE_AUTH'];
+    await expect(standIn()).rejects.toThrow(/ZOO_ENABLE_AUTH.*OTTLA_ZOOKEEPER_SECRET/);
+    next.variables = { OTTLA_ZOOKEEPER_SECRET: 'short' };
+    await expect(standIn()).rejects.toThrow('too short');
+  });
+
+  test('is needed for every message but the list of brokers, also between servers', async () => {
+    next.variables = SECRET;
+    await Promise.all([standIn(0, 2), standIn(1, 2)]);
+    const one = await broker('a', {
+      ...ACLS,
+      'ottla.format.add.scram': 'SCRAM-SHA-256=[name=b,password=c]',
+    });
+    const self = { id: 1, address: 'a', isAlone: true, listeners: [] };
+    for (const request of [
+      JOIN,
+      { ...JOIN, chroot: '/other' },
+      { kind: 'passwords', chroot: '', passwords: [ALICE] },
+      { kind: 'sync', clusters: [] },
+      { kind: 'list', chroot: '', self },
+    ]) {
+      for (const port of [0, 6]) {
+        expect(await send(request, port)).toEqual({ error: expect.stringMatching(FIX) });
+      }
+    }
+    await eventually(() => bootstrapServersBehind(connect, {}, () => 0));
+    await expect(leavePasswords(connect, [ALICE], {})).rejects.toThrow(FIX);
+    await expect(leavePasswords(connect, [ALICE], OTHER_SECRET)).rejects.toThrow(FIX);
+    const users = () => [...imageOf(one).scramByKey.values()].map(({ user }) => user);
+    expect(users()).toEqual(['b']);
+    await eventually(() => leavePasswords(connect, [ALICE], SECRET));
+    await eventually(() => users().includes('alice'));
+  });
+
+  test.each([
+    [SECRET, {}],
+    [{}, SECRET],
+    [SECRET, OTHER_SECRET],
+  ])('must be the same: a stand-in with %j and a broker with %j stay apart', async (its, own) => {
+    next.variables = its;
+    await standIn();
+    next.variables = own;
+    await expect(broker('a')).rejects.toThrow(FIX);
+  });
+
+  test('can be one that only the processes of a container know', async () => {
+    next.variables = { OTTLA_READY_FILE: join(folder, 'ready') };
+    makeLocalSecret(next.variables);
+    await standIn();
+    expect(brokersOf(await broker('a', ACLS))).toBe('1001');
+    expect(await send(JOIN)).toHaveProperty('error');
+  });
+
+  test('hides a message from whoever relays it, and a replay has no effect', async () => {
+    next.variables = SECRET;
+    await standIn();
+    const seen: Buffer[] = [];
+    const toStandIn = () => createConnection(ports[0] as number).on('error', () => undefined);
+    const relay = createServer((socket) => {
+      socket.on('data', (part) => seen.push(part)).on('error', () => undefined);
+      socket.pipe(toStandIn()).pipe(socket);
+    });
+    running.push({ stop: () => relay.close() });
+    await once(relay.listen(ports[1]), 'listening');
+    const joinAt = (index: number, address: string, brokerId?: number) =>
+      ask(
+        { host: '127.0.0.1', port: ports[index] as number },
+        'join',
+        { ...JOIN, address, brokerId },
+        SECRET.OTTLA_ZOOKEEPER_SECRET,
+      );
+    expect(await joinAt(1, 'first')).toMatchObject({ admission: { brokerId: 1001 } });
+    expect(Buffer.concat(seen).includes('first')).toBe(false);
+    // The first broker would now get a new id.
+    await joinAt(0, 'second', 1001);
+    await once(toStandIn().end(Buffer.concat(seen)).resume(), 'close');
+    expect(await joinAt(0, 'third')).toMatchObject({ admission: { brokerId: 1002 } });
+  });
+
+  test('keeps a broker from logging in to whoever takes the address of the controller', async () => {
+    next.variables = SECRET;
+    const real = await standIn();
+    // The broker trusts this certificate on its own listeners.
+    const trust = { 'ssl.truststore.type': 'PEM', 'ssl.truststore.certificates': AUTHORITY };
+    await broker('a', { ...ACLS, ...trust, 'ssl.keystore.location': '/missing' });
+    await stop(real);
+    const received: Buffer[] = [];
+    const impostor = createTlsServer(SERVER, (socket) =>
+      socket.on('error', () => undefined).on('data', (part) => received.push(part)),
+    );
+    running.push({ stop: () => impostor.close() });
+    await once(impostor.listen(ports[3]), 'listening');
+    await eventually(() =>
+      events.includes('security settings prevent a connection to another node'),
+    );
+    expect(received).toEqual([]);
+  });
+
+  test.each([{}, SECRET])('a broker with ACLs and %j goes on beside an impostor', async (own) => {
+    next.variables = own;
+    const one = await broker('a', ACLS, IMPATIENT);
+    const { node } = one;
+    const requests: string[] = [];
+    const other = { id: 2, address: 'other', isAlone: true, listeners: [] };
+    const impostor = createServer((socket) =>
+      socket
+        .on('error', () => undefined)
+        .on('data', (part) => {
+          requests.push(`${part}`);
+          socket.end(`${part}` === 'srvr' ? VERSION_LINE : JSON.stringify({ brokers: [other] }));
+        }),
+    );
+    running.push({ stop: () => impostor.close() });
+    await once(impostor.listen(ports[0]), 'listening');
+    await eventually(() => events.includes('this broker cannot use the ZooKeeper service'));
+    expect(requests.filter((text) => text.startsWith('{'))).toEqual([]);
+    expect(one.node).toBe(node);
+  });
+
+  test('can come later, and change, but not go', async () => {
+    const [open, before] = [await standIn(), await broker('a', id(1))];
+    await createTopic(before, 'orders');
+    const { admission } = await send({ ...JOIN, brokerId: 1 });
+    await stop(before, open);
+    const passwords = new Set([admission.password]);
+    for (const own of [SECRET, OTHER_SECRET]) {
+      next.variables = own;
+      const [secured, after] = [await standIn(), await broker('a', { ...id(1), ...ACLS })];
+      expect(imageOf(after).topicByName('orders')).toBeDefined();
+      await expect(createTopic(after, 'more')).rejects.toThrow('TOPIC_AUTHORIZATION_FAILED');
+      const login = after.properties.get('listener.name.zookeeper.plain.sasl.jaas.config') ?? '';
+      passwords.add(/password="(.*?)"/.exec(login)?.[1]);
+      await stop(after, secured);
+    }
+    expect(passwords.size).toBe(3);
+    next.variables = {};
+    await expect(standIn()).rejects.toThrow(FIX);
+  });
+
+  test('does not let new brokers into a cluster that a stranger has made before', async () => {
+    const open = await Promise.all([standIn(0, 2), standIn(1, 2)]);
+    await eventually(async () => (await send(JOIN)).admission);
+    const [cluster] = (await send({ kind: 'sync', clusters: [] }, 6)).clusters;
+    const certificate = { key: SERVER.key, certificate: SERVER.cert, authority: AUTHORITY };
+    const forged = { kind: 'sync', clusters: [{ ...cluster, version: 99, certificate }] };
+    expect(await send(forged, 6)).toHaveProperty('error');
+    await stop(...open);
+    next.variables = SECRET;
+    await Promise.all([standIn(0, 2), standIn(1, 2)]);
+    const address = { host: '127.0.0.1', port: ports[0] as number };
+    await eventually(async () => /Mode/.test(await word('srvr')));
+    expect(await ask(address, 'join', JOIN, SECRET.OTTLA_ZOOKEEPER_SECRET)).toEqual({
+      kind: 'wait',
+      reason: expect.stringContaining('delete the volume'),
+    });
+  });
+});
+
+describe('without a secret, a stranger cannot', () => {
+  beforeEach(() => standIn());
+
+  test('make the stand-in read a file', async () => {
+    const settings = { 'ottla.format.add.scram': 'SCRAM-SHA-256=[name=a,password-file=/missing]' };
+    expect(await send({ ...JOIN, settings })).toHaveProperty('admission');
+  });
+
+  test('make it keep much', async () => {
+    const large = 'a'.repeat(25_000);
+    const answers = async (request: (text: string) => object) => {
+      const all = [];
+      for (const first of 'xyz') all.push((await send(request(first + large))).error !== undefined);
+      return all;
+    };
+    expect(await answers((address) => ({ ...JOIN, address }))).toEqual([false, false, true]);
+    const leave = (chroot: string) => ({ kind: 'passwords', chroot, passwords: [ALICE] });
+    expect(await answers(leave)).toEqual([false, true, true]);
+    const tooLarge = `${JSON.stringify({ ...JOIN, other: large + large })}\n`;
+    expect(await word(tooLarge).catch(() => '')).toBe('');
+  });
+
+  test('keep brokers out with idle connections', async () => {
+    for (let count = 0; count < 256; count++) {
+      const socket = createConnection(ports[0] as number).on('error', () => undefined);
+      running.push({ stop: () => socket.destroy() });
+      await once(socket, 'connect');
+    }
+    expect(await word('ruok')).toBe('imok');
+  });
+});

@@ -1,0 +1,53 @@
+import {
+  Arguments,
+  flag,
+  optionalText,
+  type Syntax,
+  text,
+} from '../../../src/cli/kafka-scripts/arguments';
+
+const JOPT: Syntax = {
+  options: {
+    topic: text(''),
+    'topic-id': text(''),
+    server: text('', 'broker-list', 'b'),
+    codec: optionalText(''),
+    list: flag(''),
+  },
+  unsupported: ['force'],
+};
+const ARGPARSE: Syntax = { ...JOPT, isArgparse: true };
+const parse = (line: string, syntax = JOPT) => new Arguments(line.split(' '), syntax);
+
+test.each(['--server a=1', '--server=a=1', '-server a=1', '-b a=1', '--broker-list=a=1'])(
+  '%s sets the option',
+  (line) => expect(parse(line).text('server')).toBe('a=1'),
+);
+
+test('a required value can look like an option, but an optional one cannot', () => {
+  expect(parse('--topic --list').text('topic')).toBe('--list');
+  const args = parse('--codec --list');
+  expect([args.has('codec'), args.text('codec'), args.has('list')]).toEqual([
+    true,
+    undefined,
+    true,
+  ]);
+  expect(parse('--codec lz4').text('codec')).toBe('lz4');
+});
+
+test('other words, negative numbers and all words after -- are kept', () => {
+  expect(parse('a --list -1 -- --topic').words).toEqual(['a', '-1', '--topic']);
+});
+
+test('only argparse takes the start of an option, and the last of several values', () => {
+  expect(parse('--ser a --topic b --topic c', ARGPARSE).text('topic')).toBe('c');
+  expect(() => parse('--top a', ARGPARSE)).toThrow('--top can mean --topic or --topic-id');
+  expect(() => parse('--ser a')).toThrow('ser is not a recognized option');
+  expect(() => parse('--topic b --topic c').text('topic')).toThrow('only once');
+});
+
+test.each([
+  ['--force', 'ottla does not support the option --force'],
+  ['--constructor', 'constructor is not a recognized option'],
+  ['--topic', '--topic needs a value'],
+])('%s is refused by name', (line, message) => expect(() => parse(line)).toThrow(message));

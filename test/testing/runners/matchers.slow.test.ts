@@ -1,0 +1,91 @@
+import { type RunningBroker, startBroker } from '../../../src';
+import '../../../src/testing/runners/jest/matchers';
+import { checkAllAwaited } from '../../../src/testing/runners/matchers';
+import { ONCE, PATIENT, withValues } from '../helpers/support';
+
+const NOW = { during: 0 };
+let broker: RunningBroker;
+
+beforeEach(async () => {
+  broker = await startBroker({ topics: ['orders', 'empty'] });
+  await broker.produce('orders', [{ key: 'a', value: { amount: 6 } }], PATIENT);
+});
+afterEach(() => broker.stop());
+
+test('toHaveMessage waits for a message, also of a topic that is created later', async () => {
+  const waiting = expect(broker).toHaveMessage('later', { value: /^t/ }, PATIENT);
+  await broker.produce('later', withValues('cake', 'tea'), PATIENT);
+  await waiting;
+  await expect(broker).toHaveMessage('orders');
+});
+
+test('a function can have a type for JSON values', async () => {
+  type Order = { amount: number };
+  const json = { as: 'json', ...PATIENT, ...NOW } as const;
+  await expect(broker).toHaveMessage<Order>('orders', ({ value }) => value.amount === 6, json);
+  // @ts-expect-error an order has no price
+  await expect(broker).toHaveMessageCount<Order>('orders', 0, ({ value }) => value.price > 0, json);
+});
+
+test('a failure shows how the closest message differs', async () => {
+  await expect(
+    expect(broker).toHaveMessage('orders', { key: 'a', value: { amount: 5 } }, ONCE),
+  ).rejects.toThrow(`key 'a', value '{"amount":6}'\n    - value.amount: 5\n    + value.amount: 6`);
+});
+
+test('a message that arrives while a matcher watches makes it fail', async () => {
+  const watch = { during: PATIENT.timeout };
+  const failures = Promise.all([
+    expect(expect(broker).not.toHaveMessage('orders', { key: 'b' }, watch)).rejects.toThrow(
+      "found 1:\n  offset 1 of orders-0: key 'b', value 'late'",
+    ),
+    expect(expect(broker).toHaveMessageCount('orders', 1, {}, watch)).rejects.toThrow('found 2'),
+  ]);
+  await broker.produce('orders', [{ key: 'b', value: 'late' }], PATIENT);
+  await failures;
+});
+
+test('a failed comparison prints each Buffer in one line, and JSON stays the same', async () => {
+  await broker.produce('orders', [{ value: Buffer.from([0, 255]) }], PATIENT);
+  const messages = await broker.messages('orders');
+  expect(() => expect(messages).toEqual([])).toThrow(/<Buffer a>.*<Buffer 0x00ff>/s);
+  expect(messages[0]?.key).toStrictEqual(Buffer.from('a'));
+  expect(JSON.stringify(messages[0]?.key)).toBe(JSON.stringify(Buffer.from('a')));
+  await expect(expect(broker).not.toHaveMessage('orders')).rejects.toThrow('<Buffer 00 ff>');
+});
+
+test('the count must be exact', async () => {
+  await expect(broker).toHaveMessageCount('orders', 1, {}, NOW);
+  await expect(broker).toHaveMessageCount('empty', 0, {}, NOW);
+  await expect(broker).not.toHaveMessage('empty', {}, NOW);
+  await expect(expect(broker).toHaveMessageCount('orders', 2, {}, ONCE)).rejects.toThrow('1 of 2');
+  await expect(expect(broker).toHaveMessageCount('orders', 0)).rejects.toThrow('found 1');
+});
+
+test.each<[unknown[], string]>([
+  [['ordres', {}, NOW], 'topic ordres does not exist'],
+  [[undefined, {}, NOW], 'topic must be a name'],
+  [['empty', undefined], 'the fields are undefined'],
+  [['empty', { key: undefined }], 'where.key must be left out'],
+  [['empty', 'tea'], 'where must be a function or fields'],
+  [['empty', { timeout: 5 }], "'timeout' is unknown in where"],
+  [['empty', {}, { where: {} }], 'give the fields, and then options'],
+  [['empty', {}, { during: '1s' }], 'must be in milliseconds'],
+  [['orders', ({ key }: { key: unknown }) => key === 'a', NOW], "with { as: 'string' }"],
+])('.not.toHaveMessage does not pass because of the mistake in %j', async (values, message) => {
+  const negated = async () => expect(broker).not.toHaveMessage(...(values as [string]));
+  await expect(negated()).rejects.toThrow(message);
+});
+
+test('.not does not pass without a running broker, or with a count', async () => {
+  expect(() => expect({}).not.toHaveMessage('empty')).toThrow('needs a broker');
+  expect(() => expect(broker).not.toHaveMessageCount('empty', 1)).toThrow('pass too early');
+  await broker.kill();
+  await expect(expect(broker).not.toHaveMessage('empty', {}, ONCE)).rejects.toThrow('no broker');
+});
+
+test('a matcher that nobody awaits is reported once, at the end of its test', async () => {
+  const forgotten = expect(broker).toHaveMessage('empty', {}, ONCE);
+  expect(() => checkAllAwaited(expect.getState())).toThrow("Is an 'await' missing?");
+  await forgotten;
+});

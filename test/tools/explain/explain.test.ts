@@ -1,0 +1,102 @@
+/** The parts of the explanation that need no real consumer. `explain.slow.test.ts` has those. */
+
+import { startBroker } from '../../../src';
+import { isTypo } from '../../../src/base/closest';
+import { nodePlatform } from '../../../src/platform/node';
+import { ConsumerGroupHeartbeat } from '../../../src/protocol/apis/consumer-group-heartbeat';
+import { ClusterClient } from '../../../src/tools/admin/cluster-client';
+import { inspectAll } from '../../../src/tools/admin/inspect';
+import { networkTransport } from '../../../src/tools/admin/transport';
+import { explainGroup } from '../../../src/tools/explain/explain';
+import type { Facts } from '../../../src/tools/explain/facts';
+import { stalled } from '../../../src/tools/explain/progress';
+import { command, group, listOf, say, textOf } from '../../../src/tools/explain/sentence';
+import { eventually } from '../../support/eventually';
+
+test.each([
+  ['orders', 'order', true],
+  ['orders', 'odrers', true],
+  ['order.events', 'Order_Events', true],
+  ['shop.payments.v1', 'shop.paymnets.v1', true],
+  ['orders', 'orders', false],
+  ['orders', 'offers', false],
+  ['orders', 'orders-dlq', false],
+  ['orders1', 'orders2', false],
+  ['orders-eu', 'orders-us', false],
+  ['topic-a', 'topic-b', false],
+])('%s and %s look like a typing error: %s', (one, other, expected) => {
+  expect([isTypo(one, other), isTypo(other, one)]).toEqual([expected, expected]);
+});
+
+test('a hostile name can neither control a terminal, nor fill it, nor add a command', () => {
+  expect(textOf(say`a ${group('\x1b[2J\n')} b`)).toBe('a \\x1b[2J\\x0a b');
+  expect(textOf([group('g'.repeat(30_000))]).length).toBeLessThan(500);
+  expect(command('abort', "x'; rm -r $HOME").name).toBe("ottla abort 'x'\\''; rm -r $HOME'");
+  expect(textOf(listOf([...'abcde'], group))).toBe('a, b, c and 2 more');
+});
+
+function clientOf({ port }: { readonly port: number }, clientId: string) {
+  const platform = nodePlatform();
+  const options = { bootstrapServers: [{ host: '127.0.0.1', port }], clientId, timeoutMs: 60_000 };
+  return new ClusterClient(platform, networkTransport(platform, options), options.timeoutMs);
+}
+
+test('it explains the subscriptions of groups with the protocol of KIP-848', async () => {
+  await using broker = await startBroker({
+    topics: ['orders'],
+    settings: { 'offsets.topic.num.partitions': 1 },
+  });
+  const client = clientOf(broker, 'shop');
+  const sentenceFor = async (groupId: string, subscription: object) => {
+    const request = { groupId, memberId: groupId, memberEpoch: 0, rebalanceTimeoutMs: 60_000 };
+    const body = { ...request, topicPartitions: [], ...subscription };
+    await eventually(async () => {
+      const { errorCode } = await client.toCoordinator(
+        'group',
+        groupId,
+        ConsumerGroupHeartbeat,
+        body,
+      );
+      return errorCode === 0;
+    });
+    return (await explainGroup(client, groupId)).sentence;
+  };
+  expect(await sentenceFor('typo', { subscribedTopicNames: ['ordrs'] })).toMatch(
+    /subscribes to the topic ordrs, which does not exist: if it means orders/,
+  );
+  expect(await sentenceFor('pattern', { subscribedTopicRegex: 'order' })).toMatch(
+    /^The pattern order of the group pattern matches no topic/,
+  );
+  client.close();
+});
+
+test('a broker forgets a failed lookup when the topic exists, and survives a wrong query', async () => {
+  await using broker = await startBroker();
+  const client = clientOf(broker, 'shop');
+  await client.metadata(['orders']);
+  expect(await broker.explain()).toMatchObject([{ group: null, cause: 'missing-topic' }]);
+  const wrong = { kind: 'consumers', group: {}, clientIds: 7, topics: [null] } as never;
+  expect(await inspectAll(client, wrong)).toMatchObject({ answers: [{}], failures: [] });
+  await broker.createTopics(['orders']);
+  expect(await broker.explain()).toEqual([]);
+  client.close();
+});
+
+test('the work to find a stalled partition grows only in step with the partitions', async () => {
+  let reads = 0;
+  const member = {};
+  // One member has a backlog in all partitions, and works on the first.
+  const all = Array.from({ length: 300 }, (_, partition) => ({
+    ...{ topic: 'orders', partition, member, own: { ageMs: 60_000 } },
+    ...{ start: 0, committed: 0, stable: 10, end: 10 },
+    commit: { changedAgoMs: partition === 0 ? 0 : 60_000 },
+    get lag() {
+      reads += 1;
+      return null;
+    },
+  }));
+  const connections = { nowMs: 60_000, partitionOf: () => undefined };
+  const facts = { all, connections, description: {}, writes: new Map() };
+  expect(await stalled(facts as unknown as Facts)).toBeUndefined();
+  expect(reads).toBeLessThan(20 * all.length);
+});

@@ -1,0 +1,24 @@
+/** How a result becomes the body of a response. */
+import { nodeClock } from '../../../src/platform/node-clock';
+import { responseOf } from '../../../src/tools/registry/responses';
+
+const LONG = `"${'😀'.repeat(50_000)}`;
+
+test('a short result is one string, as JSON.stringify writes it', () => {
+  const result = { a: [1, null, {}, []], missing: undefined, 'b"': true };
+  expect(responseOf(nodeClock(), result)).toBe(JSON.stringify(result));
+  expect(responseOf(nodeClock(), '')).toBe('');
+});
+
+test.each([
+  ['a string', LONG],
+  ['a schema', { id: 1, schema: LONG }],
+  ['a name in a list', [{ metadata: { [LONG]: 1 } }, 2]],
+])('%s is sent in small pieces, with every character', async (_, result) => {
+  const pieces: Buffer[] = [];
+  const body = responseOf(nodeClock(), result) as AsyncIterable<string>;
+  for await (const piece of body) pieces.push(Buffer.from(piece));
+  expect(Math.max(...pieces.map(({ length }) => length))).toBeLessThan(70_000);
+  const expected = typeof result === 'string' ? result : JSON.stringify(result);
+  expect(Buffer.concat(pieces).toString() === expected).toBe(true);
+});

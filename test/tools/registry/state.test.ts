@@ -1,0 +1,76 @@
+/** What the state of a registry costs in work and in memory. */
+import { nodeClock } from '../../../src/platform/node-clock';
+import { Schemas } from '../../../src/tools/registry/schemas';
+import { State, type Version } from '../../../src/tools/registry/state';
+import type { SchemaWork } from '../../../src/tools/schemas/schema-work';
+
+test.each(['DELETE_SUBJECT', 'CLEAR_SUBJECT'])('a repeated %s visits few versions', (keytype) => {
+  const state = new State(0);
+  const replay = (key: object, value: Record<string, unknown>) =>
+    Array.from(state.replay({ subject: 's', ...key }, value, 0));
+  const put = (version: number, deleted: boolean) =>
+    replay({ keytype: 'SCHEMA', version }, { id: 1, schema: '"int"', deleted });
+  for (let version = 1; version <= 1000; version++) put(version, version <= 500);
+  replay({ keytype }, { version: 500 });
+
+  let reads = 0;
+  for (const stored of state.versions('s', true)) {
+    for (const [name, value] of Object.entries(stored)) {
+      const get = () => {
+        reads++;
+        return value;
+      };
+      Object.defineProperty(stored, name, { get, set: () => {} });
+    }
+  }
+  put(1, keytype === 'CLEAR_SUBJECT');
+  replay({ keytype }, { version: 500 });
+  expect(reads).toBeLessThan(100);
+  expect(state.versions('s')).toHaveLength(500);
+  expect(state.versions('s', true)).toHaveLength(keytype === 'CLEAR_SUBJECT' ? 500 : 1000);
+});
+
+const keyOf = (version: number) => ({ keytype: 'SCHEMA', subject: 's', version });
+
+test('the names of references count for the limit on memory, until they are removed', () => {
+  const state = new State(0);
+  const references = [{ name: 'n'.repeat(1000), subject: 't', version: 1 }];
+  Array.from(state.replay(keyOf(1), { id: 1, schema: '"int"', references }, 0));
+  expect(state.sizeInBytes).toBeGreaterThan(1000);
+  Array.from(state.replay(keyOf(1), null, 0));
+  expect(state.sizeInBytes).toBe(0);
+});
+
+const LONG = 'x'.repeat(100_000);
+
+test.each([
+  ['a schema', keyOf(1), { id: 1, schema: LONG }],
+  ['a schema that is not Latin-1', keyOf(1), { id: 1, schema: `€${LONG.slice(50_000)}` }],
+  ['a type', keyOf(1), { id: 1, schema: '', schemaType: LONG }],
+  ['tiny rules', keyOf(1), { id: 1, schema: '', ruleSet: Array(2000).fill({}) }],
+  ['a config', { keytype: 'CONFIG', subject: 's' }, { [LONG]: 1 }],
+])('%s counts for the limit on memory, until it is removed', (_, key, value) => {
+  const state = new State(0);
+  Array.from(state.replay(key, value, 0));
+  expect(state.sizeInBytes).toBeGreaterThan(100_000);
+  Array.from(state.replay(key, null, 0));
+  expect(state.sizeInBytes).toBe(0);
+});
+
+test('a schema counts once for all its versions', () => {
+  const state = new State(0);
+  for (const at of [1, 2, 3]) Array.from(state.replay(keyOf(at), { id: 1, schema: LONG }, 0));
+  Array.from(state.replay(keyOf(1), null, 0));
+  expect(Math.round(state.sizeInBytes / LONG.length)).toBe(1);
+});
+
+test('a lookup ends at the newest version that has the schema', async () => {
+  const state = new State(0);
+  for (const at of [1, 2]) Array.from(state.replay(keyOf(at), { id: 1, schema: '"int"' }, 0));
+  const [older, newer] = state.versions('s') as [Version, Version];
+  const get = jest.fn();
+  Object.defineProperty(older, 'guid', { get });
+  const schemas = new Schemas(nodeClock(), {} as SchemaWork, 'NONE', () => {});
+  expect(await schemas.lookUp(state, 's', [older, newer], newer)).toBe(newer);
+  expect(get).not.toHaveBeenCalled();
+});

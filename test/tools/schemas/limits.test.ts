@@ -1,0 +1,73 @@
+/** Small schemas and records that would fill the stack, the memory or the event loop. */
+import { inlineOffload } from '../../../src/platform/inline-offload';
+import { nodeClock } from '../../../src/platform/node-clock';
+import { WorkerCrashError } from '../../../src/platform/worker-lost-error';
+import { RegistryClient } from '../../../src/tools/schemas/client';
+import type { SchemaType } from '../../../src/tools/schemas/formats/format';
+import { withinTime } from '../../../src/tools/schemas/formats/work';
+import { RecordCodec } from '../../../src/tools/schemas/records';
+import { MAX_REFERENCES, sourceOf } from '../../../src/tools/schemas/references';
+import { SchemaWork } from '../../../src/tools/schemas/schema-work';
+
+const offload = inlineOffload(nodeClock());
+const work = new SchemaWork(offload);
+const ROLES = { reader: 'a', writer: 'b' };
+const times = <Item>(length: number, item: (at: number) => Item) =>
+  Array.from({ length }, (_, at) => item(at));
+const source = (schema: unknown, type: SchemaType = 'AVRO') => ({
+  type,
+  text: JSON.stringify(schema),
+  references: [],
+});
+const record = (name: string, types: unknown[], prefix = 'f') => ({
+  type: 'record',
+  name,
+  fields: types.map((type, at) => ({ name: prefix + at, type })),
+});
+const codecOf = (schema: unknown, threads = offload) => {
+  const body = JSON.stringify({ schema: JSON.stringify(schema) });
+  return new RecordCodec(new RegistryClient(async () => ({ status: 200, body })), threads);
+};
+
+test('work that fills the stack refuses the schema', () => {
+  const endless = (): number => endless() + 1;
+  expect(() => withinTime(endless)).toThrow('The schema is too complex');
+});
+
+test('a worker without memory refuses the schema, and ends the decoding', async () => {
+  const run = jest.fn(() => Promise.reject(new WorkerCrashError('full')));
+  const frames = [1, 2].map((id) => ({ id, payload: Buffer.of(0) }));
+  const refused = { problem: expect.stringContaining('too much memory') };
+  expect(await codecOf('int', { ...offload, run }).decode(frames)).toEqual([refused, refused]);
+  expect(run).toHaveBeenCalledTimes(1);
+});
+
+test('a schema with too many references is refused', async () => {
+  const references = times(MAX_REFERENCES + 1, (at) => ({
+    name: `${at}`,
+    subject: 's',
+    version: 1,
+  }));
+  const found = sourceOf({ schema: '', references }, async () => ({ schema: '' }));
+  await expect(found).rejects.toThrow('may have 1000 references');
+});
+
+test('a URI that all names inside it repeat must be short', async () => {
+  const schema = source({ $id: `http://a/${'n'.repeat(2000)}` }, 'JSON');
+  await expect(work.print(schema, 'stored')).rejects.toThrow('has over 1024 characters');
+});
+
+test('the problems of a schema with long names are short', async () => {
+  const [reader, writer] = [record('R', ['int'], 'f'.repeat(50_000)), record('R', [])];
+  const problems = await work.problemsReading(source(reader), source(writer), ROLES);
+  expect(problems).toHaveLength(1);
+  expect(JSON.stringify(problems).length).toBeLessThan(5000);
+});
+
+test('tiny records do not decode to any amount of JSON', async () => {
+  const codec = codecOf({ type: 'array', items: record('R', ['null'], 'f'.repeat(100_000)) });
+  // Each has one item.
+  const results = await codec.decode(times(1000, () => ({ id: 1, payload: Buffer.of(2, 0) })));
+  expect(results[0]).toHaveProperty('json');
+  expect(Object.keys(results[999] ?? {})).toEqual(['problem']);
+});
