@@ -4,77 +4,112 @@ const allowed = {
   settings: ['base'],
   platform: ['base'],
   protocol: ['base'],
-  machine: ['base', 'protocol'],
+  'state-machine': ['base', 'protocol'],
   storage: ['base', 'settings', 'platform', 'protocol'],
-  metadata: ['base', 'settings', 'protocol', 'machine'],
-  security: ['base', 'settings', 'platform', 'protocol', 'machine', 'metadata'],
-  controller: ['base', 'settings', 'protocol', 'machine', 'metadata', 'security'],
-  group: ['base', 'settings', 'protocol', 'machine', 'metadata'],
-  transaction: ['base', 'settings', 'protocol', 'machine', 'metadata'],
-  share: ['base', 'settings', 'protocol', 'machine', 'metadata'],
+  metadata: ['base', 'settings', 'protocol', 'state-machine'],
+  security: ['base', 'settings', 'platform', 'protocol', 'state-machine', 'metadata'],
+  controller: ['base', 'settings', 'protocol', 'state-machine', 'metadata', 'security'],
+  group: ['base', 'settings', 'protocol', 'state-machine', 'metadata'],
+  transaction: ['base', 'settings', 'protocol', 'state-machine', 'metadata'],
+  share: ['base', 'settings', 'protocol', 'state-machine', 'metadata'],
   client: ['base', 'settings', 'platform', 'protocol', 'security'],
   raft: ['base', 'settings', 'platform', 'protocol', 'storage', 'client'],
   replication: ['base', 'settings', 'platform', 'protocol', 'storage', 'metadata', 'client'],
 };
-const lower = Object.keys(allowed);
-allowed.server = lower;
-allowed.plan = ['base', 'settings'];
-allowed.broker = [...lower, 'server', 'admin', 'plan'];
-allowed.admin = ['base', 'settings', 'platform', 'protocol', 'security', 'client'];
-allowed.http = ['base', 'platform'];
-allowed.registry = ['base', 'settings', 'platform', 'protocol', 'client', 'admin', 'http'];
-allowed.testing = [...allowed.broker, 'broker', 'http'].filter(
-  (module) => !['raft', 'security', 'plan'].includes(module),
-);
-allowed.console = [...allowed.admin, 'admin', 'http'];
-allowed.metrics = [...allowed.broker, 'broker', 'admin', 'http'];
-allowed['http-port'] = [...allowed.console, 'broker', 'console', 'metrics'];
-allowed.embed = ['base', 'settings', 'platform', 'plan', 'admin', 'broker', 'testing', 'http-port'];
-allowed.runners = [];
-allowed.command = ['base', 'settings', 'platform', 'protocol', 'client', 'admin'];
-const ofCommands = ['base', 'settings', 'platform', 'plan', 'command'];
-allowed.image = [...ofCommands, 'protocol', 'admin', 'broker', 'http', 'http-port'];
-allowed.compose = [...ofCommands, 'image'];
-allowed['kafka-tools'] = [...ofCommands, 'protocol', 'client', 'admin', 'image'];
+const core = Object.keys(allowed);
+allowed.server = core;
+allowed['broker/plan'] = ['base', 'settings'];
+allowed.broker = [...core, 'server', 'broker/plan'];
+const broker = [...allowed.broker, 'broker'];
+
+const kafkaClient = ['base', 'settings', 'platform', 'protocol', 'security', 'client'];
+allowed['tools/http'] = ['base', 'platform'];
+allowed['tools/schemas'] = ['base', 'settings', 'platform', 'protocol', 'client'];
+allowed['tools/admin'] = [...kafkaClient, 'tools/schemas'];
+const admin = [...allowed['tools/admin'], 'tools/admin'];
+allowed['tools/explain'] = admin;
+allowed['tools/registry'] = [...admin, 'tools/http'];
+allowed['tools/console'] = [...admin, 'tools/http', 'tools/explain'];
+allowed['tools/metrics'] = [...broker, 'tools', 'tools/admin', 'tools/http'];
+allowed['tools/endpoints'] = [
+  ...[...admin, 'broker', 'tools'],
+  ...['tools/http', 'tools/console', 'tools/metrics', 'tools/registry'],
+];
+// The two files directly in tools/ connect the tools to a node.
+allowed.tools = [...broker, 'tools/admin', 'tools/schemas'];
+
+allowed.testing = [
+  ...broker.filter((module) => !['raft', 'security', 'broker/plan'].includes(module)),
+  ...['tools/admin', 'tools/explain', 'tools/http', 'tools/schemas'],
+];
+allowed['testing/embed'] = [
+  ...['base', 'settings', 'platform', 'broker', 'broker/plan', 'testing'],
+  ...['tools/admin', 'tools/endpoints', 'tools/schemas'],
+];
+allowed['testing/runners'] = [];
+
+allowed['cli/shared'] = admin.filter((module) => module !== 'security');
+const command = ['base', 'settings', 'platform', 'broker/plan', 'cli/shared'];
+allowed['cli/container'] = [
+  ...[...command, 'protocol', 'broker'],
+  ...['tools/admin', 'tools/http', 'tools/endpoints', 'tools/schemas'],
+];
+allowed['cli/compose'] = [...command, 'cli/container'];
+allowed['cli/kafka-scripts'] = [...command, 'protocol', 'client', 'tools/admin', 'cli/container'];
 allowed.cli = [
-  ...[...allowed.image, 'image', 'compose', 'kafka-tools'].filter((module) => module !== 'http'),
-  ...['embed', 'testing', 'storage', 'metadata', 'machine'],
+  ...[...command, 'protocol', 'storage', 'metadata', 'state-machine', 'broker'],
+  ...['tools/admin', 'tools/explain', 'tools/endpoints', 'tools/schemas'],
+  ...['testing', 'testing/embed', 'cli/container', 'cli/compose', 'cli/kafka-scripts'],
 ];
 
-/** What a module may import of other modules, as patterns for paths below src/. */
+/** Single files that a module may import from other modules, as patterns for paths below src/. */
 const alsoAllowed = {
-  plan: ['security/sasl/jaas', 'platform/(platform|generate-certificate)'],
-  admin: ['machine/record-codec', '(group|transaction|share/coordinator)/records'],
-  runners: ['index', 'embed/child-messages', 'testing/delivery/(summary|types)'],
-  command: ['broker/node', 'http-port/(port|registry)'],
-  image: [
+  'broker/plan': ['security/sasl/jaas', 'platform/(platform|generate-certificate)'],
+  'tools/schemas': ['tools/admin/messages'],
+  'tools/admin': ['state-machine/record-codec', '(group|transaction|share/coordinator)/records'],
+  'testing/runners': ['index', 'testing/embed/child-messages', 'testing/delivery/(summary|types)'],
+  'cli/shared': ['broker/node', 'tools/endpoints/(port|registry)', 'tools/registry/port'],
+  'testing/embed': ['tools/registry/port'],
+  'cli/container': [
     'storage/folder/meta-properties',
-    'registry/server/port',
-    'embed/(client-security|embedded-cluster|start-broker)',
+    'tools/registry/port',
+    'testing/embed/(client-security|embedded-cluster|start-broker)',
     'testing/with-helpers',
   ],
-  compose: ['broker/settings-check'],
-  'kafka-tools': ['broker/format/[a-z-]+', 'metadata/(features|image/access)'],
-  cli: ['[a-z-]+/(coordinator/)?records', 'runners/redelivery-run'],
+  'cli/compose': ['broker/settings-check'],
+  'cli/kafka-scripts': ['broker/format/[a-z-]+', 'metadata/(features|image/access)'],
+  cli: ['[a-z-]+/(coordinator/)?records', 'testing/runners/redelivery-run'],
 };
 
-/** The registry's server uses `admin`, and `admin` decodes records. So the two are kept apart. */
-const hostsOfRegistry = ['http-port', 'embed', 'command', 'image', 'cli'];
-const usersOfSchemas = [...hostsOfRegistry, 'admin', 'broker', 'console', 'testing'];
+/** A pattern for the files of a module, without those of the modules in its subfolders. */
+function filesOf(module) {
+  const inner = Object.keys(allowed).filter((other) => other.startsWith(`${module}/`));
+  return `^${inner.map((other) => `(?!src/${other}/)`).join('')}src/${module}/`;
+}
 
 const rules = Object.entries(allowed).map(([module, others]) => ({
   name: `${module}-imports-only-what-it-may`,
   severity: 'error',
-  from: { path: `^src/${module}/` },
+  from: { path: filesOf(module) },
   to: {
     path: '^src/',
     pathNot: [
-      `^src/(${[module, ...others].join('|')})/`,
-      ...(usersOfSchemas.includes(module) ? ['^src/registry/(?!server/)'] : []),
-      ...(hostsOfRegistry.includes(module) ? ['^src/registry/server/port\\.ts$'] : []),
+      ...[module, ...others].map(filesOf),
       ...(alsoAllowed[module] ?? []).map((file) => `^src/${file}\\.ts$`),
     ],
   },
+}));
+
+/** No exception above may turn an import around: cli → testing → tools → broker. */
+const oneWay = [
+  ['^src/(?!tools/|testing/|cli/|index|library-launcher)', '^src/(tools|testing|cli)/'],
+  ['^src/tools/', '^src/(testing|cli)/'],
+  ['^src/testing/', '^src/cli/'],
+].map(([from, to]) => ({
+  name: 'imports-go-one-way',
+  severity: 'error',
+  from: { path: from },
+  to: { path: to },
 }));
 
 /** The files that `handlers/index.ts` imports. Other files there hold code that handlers share. */
@@ -87,18 +122,19 @@ const handlerFiles = [
 module.exports = {
   forbidden: [
     { name: 'no-cycles', severity: 'error', from: {}, to: { circular: true } },
+    ...oneWay,
     ...rules,
     {
       name: 'testing-sees-a-node-through-one-interface',
       severity: 'error',
-      from: { path: '^src/testing/' },
+      from: { path: filesOf('testing') },
       to: { path: '^src/broker/', pathNot: '^src/broker/testable-node\\.ts$' },
     },
     {
       name: 'only-the-state-helpers-know-the-state-machines',
       severity: 'error',
       from: { path: '^src/testing/', pathNot: '^src/testing/state/' },
-      to: { path: '^src/(controller|group|transaction|machine)/' },
+      to: { path: '^src/(controller|group|transaction|state-machine)/' },
     },
     {
       name: 'only-migration-knows-both-group-protocols',
@@ -119,10 +155,10 @@ module.exports = {
       to: { path: handlerFiles },
     },
     {
-      name: 'the-package-exports-only-embed-and-testing',
+      name: 'the-package-exports-only-testing',
       severity: 'error',
       from: { path: '^src/index\\.ts$' },
-      to: { path: '^src/', pathNot: '^src/(embed|testing)/' },
+      to: { path: '^src/', pathNot: '^src/testing/' },
     },
     {
       name: 'only-the-platform-touches-the-system',
@@ -130,9 +166,9 @@ module.exports = {
       from: {
         path: '^src/',
         pathNot: [
-          '^src/(platform|http|command|image|compose|kafka-tools|cli)/',
+          '^src/(platform|tools/http|cli)/',
           // The processes of a test run share a folder.
-          '^src/runners/redelivery-run\\.ts$',
+          '^src/testing/runners/redelivery-run\\.ts$',
         ],
       },
       to: {
@@ -149,7 +185,7 @@ module.exports = {
     {
       name: 'no-development-package-in-the-product',
       severity: 'error',
-      from: { path: '^src/', pathNot: '^src/runners/vitest/' },
+      from: { path: '^src/', pathNot: '^src/testing/runners/vitest/' },
       // The build puts jose into the bundle, so users need not install it.
       to: { dependencyTypes: ['npm-dev'], pathNot: 'node_modules/jose/' },
     },

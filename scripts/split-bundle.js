@@ -42,15 +42,17 @@ function hashOfSources(paths, root) {
 }
 
 /**
- * The part for a module that not every start needs. That is its folder in src/, because V8 must
- * parse a whole file, even if only one function is needed.
+ * The part for a module that not every start needs. Each module of src/ has a part, because V8
+ * must parse a whole file, even if only one function is needed.
  */
 function lazyPartOf(path) {
   const [top, folder, below, ...rest] = path.split('/');
   if (top !== 'src') return folder ?? 'package';
-  if (folder === 'cli') return rest.length > 0 ? `cli-${below}` : 'cli';
+  const isInSubfolder = rest.length > 0;
+  if (folder === 'cli') return isInSubfolder ? `cli-${below}` : 'cli';
   // The test helpers recognize a schema id also if there is no registry.
-  if (/^src\/registry\/(frame|messages)\.ts$/.test(path)) return 'admin';
+  if (/^src\/tools\/schemas\/(frame|messages)\.ts$/.test(path)) return 'admin';
+  if (isInSubfolder && (folder === 'tools' || below === 'embed')) return below;
   return /\/(share|streams)\//.exec(path)?.[1] ?? folder;
 }
 
@@ -61,7 +63,7 @@ function lazyPartOf(path) {
 const OWN_PARTS = {
   'src/cli/commands/start-test.ts': 'test-broker',
   'src/cli/start/run-embedded.ts': 'test-broker',
-  'src/http/server.ts': 'http',
+  'src/tools/http/server.ts': 'http',
   'src/testing/control/server.ts': 'control',
 };
 

@@ -49,9 +49,10 @@ const sources: readonly SourceFile[] = filesBelow('src')
   .map((path) => parse(path, read(path)));
 
 describe('every module', () => {
-  const modules = readdirSync(join(ROOT, 'src'), { withFileTypes: true })
-    .filter((entry) => entry.isDirectory() && filesBelow(`src/${entry.name}`).length > 0)
-    .map(({ name }) => name);
+  const { forbidden } = require('../.dependency-cruiser.js') as {
+    readonly forbidden: readonly { readonly name: string }[];
+  };
+  const modules = forbidden.flatMap(({ name }) => /^(.+)-imports-only-what/.exec(name)?.[1] ?? []);
 
   test.each(modules)('%s has a README with 10 to 40 lines', (name) => {
     const lines = read(`src/${name}/README.md`).trimEnd().split('\n');
@@ -61,11 +62,10 @@ describe('every module', () => {
   });
 
   test('has a rule that says which modules it may import', () => {
-    const { forbidden } = require('../.dependency-cruiser.js') as {
-      readonly forbidden: readonly { readonly name: string }[];
-    };
-    const ruled = forbidden.map(({ name }) => name.replace('-imports-only-what-it-may', ''));
-    expect(modules.filter((name) => !ruled.includes(name))).toEqual([]);
+    const folders = sources.flatMap(
+      ({ path }) => /^src\/((?:tools\/)?[^/]+)\//.exec(path)?.[1] ?? [],
+    );
+    expect([...new Set(folders)].filter((name) => !modules.includes(name))).toEqual([]);
   });
 });
 
@@ -99,8 +99,7 @@ describe('sources', () => {
 
   test('use the operating system, clocks and random numbers only in platform, http, commands and runners', () => {
     const inside = sources.filter(
-      ({ path }) =>
-        !/^src\/(platform|http|command|cli|image|compose|kafka-tools|runners)\//.test(path),
+      ({ path }) => !/^src\/(platform|tools\/http|cli|testing\/runners)\//.test(path),
     );
     expect(inside.flatMap(forbiddenUses)).toEqual([]);
   });
@@ -110,7 +109,7 @@ describe('sources', () => {
     // These belong to the packages cross-spawn and Jest.
     expect(others.flatMap(privateUses)).toEqual([
       'src/cli/windows-command.ts _parse',
-      'src/runners/jest/matchers.ts getOwnPropertySymbols',
+      'src/testing/runners/jest/matchers.ts getOwnPropertySymbols',
     ]);
   });
 
@@ -141,7 +140,8 @@ describe('sources', () => {
   test('of the test helpers throw ArgumentError or OperatorError, not TypeError or Error', () => {
     const plain = sources.filter(
       ({ path, text }) =>
-        /^src\/testing\/(?!control\/client\.ts)/.test(path) && /new (Type)?Error\(/.test(text),
+        /^src\/testing\/(?!control\/client\.ts|embed|runners)/.test(path) &&
+        /new (Type)?Error\(/.test(text),
     );
     expect(plain.map(({ path }) => path)).toEqual([]);
   });
