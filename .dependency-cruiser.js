@@ -71,7 +71,7 @@ const alsoAllowed = {
   'cli/shared': ['broker/node', 'tools/endpoints/(port|registry)', 'tools/registry/port'],
   'testing/embed': ['tools/registry/port'],
   'cli/container': [
-    'storage/folder/meta-properties',
+    'storage/log-dir/meta-properties',
     'tools/registry/port',
     'testing/embed/(client-security|embedded-cluster|start-broker)',
     'testing/with-helpers',

@@ -82,7 +82,7 @@ module.exports = {
   'compat-tests/image/': 'image',
   'compat-tests/install/': 'install',
   'compat-tests/java/': 'java',
-  'compat-tests/kafka-folders/': 'kafka-folders kafka-folders-and-back share-state',
+  'compat-tests/kafka-log-dirs/': 'kafka-log-dirs kafka-log-dirs-and-back share-state',
   'compat-tests/kafka-tools/': 'kafka-tools',
   'compat-tests/kafkajs/': 'test/compat kafkajs',
   'compat-tests/kcat/': 'kcat',

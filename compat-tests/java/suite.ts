@@ -4,7 +4,7 @@ import { writeFileSync } from 'node:fs';
 import { kafkaTool, missingKafka } from '../support/apache-kafka';
 import { type ForeignSuite, unique } from '../support/suite';
 import { administrationCases } from './administration';
-import { folderCases } from './folders';
+import { folderCases } from './log-dirs';
 import { consume, groups, produce, tool, topics } from './tools';
 import { transactionCases } from './transactions';
 

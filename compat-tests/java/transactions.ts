@@ -9,7 +9,7 @@ import { lastingTool } from '../support/apache-kafka';
 import { freePort } from '../support/free-port';
 import { startOttla, startOttlaCluster, temporaryFolder } from '../support/ottla';
 import { type ForeignCase, unique } from '../support/suite';
-import { withKafka } from './folders';
+import { withKafka } from './log-dirs';
 import { dumpFolder, dumpLogs, tool, topics } from './tools';
 import { Clients } from './transaction-steps';
 

@@ -38,10 +38,10 @@ import type { Endpoint } from '../settings/listeners';
 import type { Settings } from '../settings/settings';
 import { AppendRejected } from '../state-machine/machine';
 import { StorageError } from '../storage/errors';
-import type { LogFolder } from '../storage/folder/log-folder';
+import type { LogFolder } from '../storage/log-dir/log-dir';
 import type { ClientFactory } from './connections/client-factory';
 import { bootstrapFeatures, bootstrapRecords } from './format/bootstrap-features';
-import { checkFeatures, staticVotersOf } from './format/existing-folder';
+import { checkFeatures, staticVotersOf } from './format/existing-dir';
 import { randomUuid } from './format/random-uuid';
 import { bootstrapServers, controllerSettings, quorumSettings } from './node-settings';
 

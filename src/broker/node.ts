@@ -25,14 +25,14 @@ import type { Services } from '../server/services';
 import type { ListenerConfig } from '../settings/listeners';
 import type { Settings } from '../settings/settings';
 import { StorageError } from '../storage/errors';
-import type { LogFolder } from '../storage/folder/log-folder';
+import type { LogFolder } from '../storage/log-dir/log-dir';
 import { LogManager } from '../storage/log-manager';
 import type { BoundListener } from './bind-listener';
 import { BrokerRole } from './broker-role';
 import { ClientFactory } from './connections/client-factory';
 import { ControllerClient } from './connections/controller-client';
 import { ControllerRole } from './controller-role';
-import { checkVoters } from './format/existing-folder';
+import { checkVoters } from './format/existing-dir';
 import {
   checkMetadataExists,
   formatAddedFolder,
@@ -40,7 +40,7 @@ import {
   type LogFolders,
   logFolders,
   metadataOnlyFolder,
-} from './format/log-folders';
+} from './format/log-dirs';
 import { checkReplicas } from './format/lost-replicas';
 import { guardedClock } from './guarded-clock';
 import { noControllerError } from './membership/broker-lifecycle-manager';

@@ -3,7 +3,7 @@ import type { Platform } from '../platform/platform';
 import type { Settings } from '../settings/settings';
 import { StorageError } from '../storage/errors';
 import type { LoadProgress, LogManager } from '../storage/log-manager';
-import { checkOwners } from './format/log-folders';
+import { checkOwners } from './format/log-dirs';
 
 const PROGRESS_INTERVAL_MS = 2_000;
 

@@ -2,7 +2,7 @@
 
 import { OperatorError } from '../base/operator-error';
 import type { BrokerSettingName as Name } from '../settings/broker-settings';
-import { cordonProblem } from '../settings/cordoned-folders';
+import { cordonProblem } from '../settings/cordoned-dirs';
 import { assignorNames } from '../settings/group-settings';
 import { GROUP_BOUNDS } from '../settings/group-values';
 import { ignoredSecurityProblem } from '../settings/ignored-security';

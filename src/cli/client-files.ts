@@ -10,7 +10,7 @@ import { tmpdir } from 'node:os';
 import { join, relative, resolve } from 'node:path';
 import { errorMessage } from '../base/system-error';
 import { wallMs } from '../base/times';
-import { logFolders } from '../broker/format/log-folders';
+import { logFolders } from '../broker/format/log-dirs';
 import {
   type ClientAccess,
   clientProperties,

@@ -1,7 +1,7 @@
 /** The options of a `RaftClient`. */
 import type { NodeId } from '../base/ids';
 import type { Platform } from '../platform/platform';
-import type { LogFolder } from '../storage/folder/log-folder';
+import type { LogFolder } from '../storage/log-dir/log-dir';
 import type { InboundResponse, OutboundRequest } from './core/messages';
 import type { Destination, Endpoint } from './core/voter-set';
 import type { RaftListener, RecordSerde } from './listener';

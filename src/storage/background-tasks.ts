@@ -4,7 +4,8 @@ import { crash, crashOnBug } from '../platform/crash';
 import type { Clock, Timer } from '../platform/platform';
 import type { StorageContext } from './context';
 import { isTooManyOpenFiles, StorageError } from './errors';
-import type { LockedFolder } from './folder/locked-folder';
+import type { Log } from './log/log';
+import type { LockedFolder } from './log-dir/locked-dir';
 import {
   type CheckpointEntry,
   type CheckpointFile,
@@ -12,8 +13,7 @@ import {
   HIGH_WATERMARK_FILE,
   RECOVERY_POINT_FILE,
   START_OFFSET_FILE,
-} from './folder/offset-checkpoints';
-import type { Log } from './log/log';
+} from './log-dir/offset-checkpoints';
 
 export interface BackgroundTaskIntervals {
   /** `log.retention.check.interval.ms` */

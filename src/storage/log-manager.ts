@@ -15,18 +15,18 @@ import { type CleanerOptions, LogCleaner } from './cleaner/log-cleaner';
 import { StorageContext, type StoragePlatform, type StorageSettings } from './context';
 import { CorruptLogError, ignoreStorageError, StorageError } from './errors';
 import { deletedFolderName, futureFolderName } from './files/names';
-import { closeAllLogs } from './folder/close-logs';
-import { type FoundLog, LockedFolder } from './folder/locked-folder';
-import type { LogFolder } from './folder/log-folder';
-import {
-  CLEANER_OFFSET_FILE,
-  checkpointKey,
-  RECOVERY_POINT_FILE,
-} from './folder/offset-checkpoints';
 import type { Log } from './log/log';
 import { createLog, openLogInTurns, openLogSync } from './log/open';
 import { PARTITION_METADATA_FILE } from './log/partition-metadata';
 import type { LogOptions } from './log/types';
+import { closeAllLogs } from './log-dir/close-logs';
+import { type FoundLog, LockedFolder } from './log-dir/locked-dir';
+import type { LogFolder } from './log-dir/log-dir';
+import {
+  CLEANER_OFFSET_FILE,
+  checkpointKey,
+  RECOVERY_POINT_FILE,
+} from './log-dir/offset-checkpoints';
 import { LogTable } from './log-table';
 import type { LogSettings } from './settings';
 

@@ -5,9 +5,9 @@
  * which of them is the replica.
  */
 import type { TopicPartition, Uuid } from '../base/ids';
-import type { LogFolder } from './folder/log-folder';
-import { checkpointKey } from './folder/offset-checkpoints';
 import type { Log } from './log/log';
+import type { LogFolder } from './log-dir/log-dir';
+import { checkpointKey } from './log-dir/offset-checkpoints';
 
 export class LogTable {
   /** One log for each partition. If there are several, one whose folder is online. */

@@ -1,4 +1,6 @@
-/** At the start, a log folder is missing, wrong or unusable. No replica may start empty unnoticed. */
+/**
+ * At the start, a log folder is missing, wrong or unusable. No replica may start empty unnoticed.
+ */
 
 import { OperatorError } from '../../src/base/operator-error';
 import { startNode } from '../../src/broker/start-node';
@@ -14,7 +16,7 @@ import {
   type MetaProperties,
   readMetaProperties,
   writeMetaProperties,
-} from '../../src/storage/folder/meta-properties';
+} from '../../src/storage/log-dir/meta-properties';
 import { createTopics } from '../../src/testing/embed/topics';
 import { WholeNode } from '../server/support/whole-node';
 import { namesIn } from '../storage/support';

@@ -3,7 +3,7 @@ import { OperatorError } from '../../src/base/operator-error';
 import { ExitError, reportCrash, reportFailure } from '../../src/cli/shared/output';
 import { diskError } from '../../src/platform/disk-error';
 import { CorruptLogError, FolderLockedError, StorageError } from '../../src/storage/errors';
-import { MetaPropertiesError } from '../../src/storage/folder/meta-properties';
+import { MetaPropertiesError } from '../../src/storage/log-dir/meta-properties';
 
 /** Returns what `report` prints to standard error, and its exit code. */
 function capture(report: () => number): { readonly text: string; readonly exitCode: number } {

@@ -8,7 +8,7 @@ import { MAX_BATCH_BYTES } from '../../src/raft/log/batches';
 import { decodeQuorumState } from '../../src/raft/log/quorum-state-file';
 import { encodeSnapshot, listSnapshots } from '../../src/raft/log/snapshots';
 import type { QuorumSettings } from '../../src/raft/options';
-import { LogFolder } from '../../src/storage/folder/log-folder';
+import { LogFolder } from '../../src/storage/log-dir/log-dir';
 import { DEFAULT_QUORUM_SETTINGS } from '../support/settings';
 import { type TestMachine, TestWorld } from '../support/world';
 import { TextListener, textSerde } from './text-listener';

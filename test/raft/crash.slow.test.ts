@@ -5,7 +5,7 @@
 import { silentLogger } from '../../src/platform/logger';
 import type { Platform } from '../../src/platform/platform';
 import { RaftClient } from '../../src/raft/client';
-import { LogFolder } from '../../src/storage/folder/log-folder';
+import { LogFolder } from '../../src/storage/log-dir/log-dir';
 import { Machine } from '../simulation/engine/machine';
 import type { CrashKind } from '../simulation/engine/simulated-disk';
 import { SimulatedNetworks } from '../simulation/engine/simulated-network';

@@ -21,7 +21,7 @@ import { vote } from '../../src/server/handlers/controller/vote';
 import { Registry } from '../../src/server/registry';
 import { Server } from '../../src/server/server';
 import type { QuorumAccess, Services } from '../../src/server/services';
-import { LogFolder } from '../../src/storage/folder/log-folder';
+import { LogFolder } from '../../src/storage/log-dir/log-dir';
 import { FaultyDisk } from '../storage/faulty-disk';
 import { DEFAULT_QUORUM_SETTINGS, testSettings } from '../support/settings';
 import { type TestMachine, TestWorld } from '../support/world';

@@ -30,7 +30,7 @@ import { handlers } from '../../src/server/handlers';
 import { Registry } from '../../src/server/registry';
 import { Server } from '../../src/server/server';
 import type { Services } from '../../src/server/services';
-import { writeMetaProperties } from '../../src/storage/folder/meta-properties';
+import { writeMetaProperties } from '../../src/storage/log-dir/meta-properties';
 import { LogManager } from '../../src/storage/log-manager';
 import { RawClient } from '../server/support/raw-client';
 import { testSettings, topicSettings } from '../support/settings';

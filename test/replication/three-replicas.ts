@@ -22,9 +22,9 @@ import { partitionSettings } from '../../src/replication/partition/settings';
 import { Purgatory } from '../../src/replication/purgatory';
 import { ReplicationQuotaManager } from '../../src/replication/quota-manager';
 import { StorageContext } from '../../src/storage/context';
-import { LogFolder } from '../../src/storage/folder/log-folder';
 import type { Log } from '../../src/storage/log/log';
 import { createLog, openLogSync } from '../../src/storage/log/open';
+import { LogFolder } from '../../src/storage/log-dir/log-dir';
 import { topicSettings } from '../support/settings';
 import { TestWorld } from '../support/world';
 

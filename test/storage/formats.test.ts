@@ -7,14 +7,14 @@ import {
   partitionFolderName,
   segmentPath,
 } from '../../src/storage/files/names';
-import { decodeCleanShutdown, encodeCleanShutdown } from '../../src/storage/folder/locked-folder';
-import { readMetaProperties, writeMetaProperties } from '../../src/storage/folder/meta-properties';
-import { decodeOffsets, encodeOffsets } from '../../src/storage/folder/offset-checkpoints';
 import { decodeEpochs, encodeEpochs } from '../../src/storage/log/leader-epochs';
 import {
   decodePartitionMetadata,
   encodePartitionMetadata,
 } from '../../src/storage/log/partition-metadata';
+import { decodeCleanShutdown, encodeCleanShutdown } from '../../src/storage/log-dir/locked-dir';
+import { readMetaProperties, writeMetaProperties } from '../../src/storage/log-dir/meta-properties';
+import { decodeOffsets, encodeOffsets } from '../../src/storage/log-dir/offset-checkpoints';
 import { logSettings } from '../../src/storage/settings';
 import { topicSettings } from '../support/settings';
 

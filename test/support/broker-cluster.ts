@@ -1,4 +1,6 @@
-/** A cluster of real nodes in a simulated environment. Faults happen only if the test causes them. */
+/**
+ * A cluster of real nodes in a simulated environment. Faults happen only if the test causes them.
+ */
 
 import { formatFolders, randomUuid } from '../../src/broker/format/format';
 import type { KafkaNode } from '../../src/broker/node';
@@ -9,7 +11,7 @@ import { createLogger } from '../../src/platform/logger';
 import type { Disk, Platform } from '../../src/platform/platform';
 import type { AnyApi, RequestDraft, ResponseOf } from '../../src/protocol/api';
 import type { SaslClient } from '../../src/security/sasl/sasl-client';
-import { readMetaProperties } from '../../src/storage/folder/meta-properties';
+import { readMetaProperties } from '../../src/storage/log-dir/meta-properties';
 import { Machine, USUAL_TRAITS } from '../simulation/engine/machine';
 import { SimulatedNetworks } from '../simulation/engine/simulated-network';
 import { Simulation } from '../simulation/engine/simulation';

@@ -14,7 +14,7 @@ import { BOOTSTRAP_SNAPSHOT_ID } from '../../raft/core/log-view';
 import type { VoterSet } from '../../raft/core/voter-set';
 import { encodeSnapshot, snapshotName } from '../../raft/log/snapshots';
 import { syncFile, writeFile } from '../../storage/files/sync';
-import { readMetaProperties, writeMetaProperties } from '../../storage/folder/meta-properties';
+import { readMetaProperties, writeMetaProperties } from '../../storage/log-dir/meta-properties';
 import { type BootstrapFeatures, bootstrapFeatures, bootstrapRecords } from './bootstrap-features';
 import { type InitialController, initialVoters } from './initial-controllers';
 import { randomUuid } from './random-uuid';

@@ -13,7 +13,7 @@ import {
 } from '../../metadata/image/topics';
 import type { Logger } from '../../platform/platform';
 import type { Settings } from '../../settings/settings';
-import { UNKNOWN_DIRECTORY_ID } from '../../storage/folder/log-folder';
+import { UNKNOWN_DIRECTORY_ID } from '../../storage/log-dir/log-dir';
 import type { LogManager } from '../../storage/log-manager';
 
 const SETTING = 'ottla.lost.log.dirs';

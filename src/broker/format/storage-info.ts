@@ -4,7 +4,7 @@ import {
   META_PROPERTIES_FILE,
   type MetaProperties,
   readMetaProperties,
-} from '../../storage/folder/meta-properties';
+} from '../../storage/log-dir/meta-properties';
 
 export interface StorageInfo {
   /** The output, in the format of Kafka's tool. */

@@ -10,7 +10,7 @@ import {
   newUuid,
   storageFormat,
   storageInfoOf,
-} from '../kafka-scripts/folders';
+} from '../kafka-scripts/log-dirs';
 import { ExitError, FAILED, printLine, USAGE } from '../shared/output';
 import { readProperties } from '../shared/properties-file';
 import { CLUSTER_OPTIONS, type ClusterOptions, clusterCommand } from './cluster';

@@ -2,7 +2,7 @@
 
 import { existsSync } from 'node:fs';
 import { warnOfUnknownHosts } from '../../broker/advertised-hosts';
-import { logFolders } from '../../broker/format/log-folders';
+import { logFolders } from '../../broker/format/log-dirs';
 import { toSettings } from '../../broker/plan/node-plan';
 import { workerFile } from '../../broker/worker-file';
 import { holdingProcess } from '../../platform/keep-alive';

@@ -2,13 +2,13 @@
 import { once } from 'node:events';
 import { connect } from 'node:net';
 import { parseInitialControllers } from '../../broker/format/format';
-import { formatController, logFolders } from '../../broker/format/log-folders';
+import { formatController, logFolders } from '../../broker/format/log-dirs';
 import { bootstrapServers } from '../../broker/node-settings';
 import { isThisMachine, sharedLookup } from '../../platform/host-names';
 import type { Platform } from '../../platform/platform';
 import { readListeners } from '../../settings/listeners';
 import { type Properties, Settings } from '../../settings/settings';
-import { readMetaProperties } from '../../storage/folder/meta-properties';
+import { readMetaProperties } from '../../storage/log-dir/meta-properties';
 
 const RETRY_MS = 100;
 const CONNECT_TIMEOUT_MS = 1_000;

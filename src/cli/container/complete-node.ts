@@ -20,8 +20,8 @@ import {
 } from '../../broker/plan/node-plan';
 import { nodeDisk } from '../../platform/node-disk';
 import type { Logger } from '../../platform/platform';
-import { readMetaProperties } from '../../storage/folder/meta-properties';
-import { dataFolder, prepareDataFolders } from './data-folder';
+import { readMetaProperties } from '../../storage/log-dir/meta-properties';
+import { dataFolder, prepareDataFolders } from './data-dir';
 import { isOwnAddress } from './outside-container';
 import { readMounts } from './volumes';
 

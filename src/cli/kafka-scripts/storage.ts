@@ -9,7 +9,7 @@ import { explainVolume } from '../container/volumes';
 import { FAILED } from '../shared/output';
 import { readProperties } from '../shared/properties-file';
 import { type Arguments, UsageError } from './arguments';
-import { FORMAT_OPTIONS, newUuid, storageFormat, storageInfoOf } from './folders';
+import { FORMAT_OPTIONS, newUuid, storageFormat, storageInfoOf } from './log-dirs';
 import type { Terminal, Tool } from './tool';
 
 export const STORAGE: Tool = {

@@ -3,8 +3,12 @@ import { basename, dirname, join, resolve } from 'node:path';
 import { METADATA_PARTITION, METADATA_TOPIC } from '../../base/ids';
 import type { RecordValue } from '../../metadata/records/metadata-record';
 import { parsePartitionFolder, parseSegmentFile } from '../../storage/files/names';
-import { CLEAN_SHUTDOWN_FILE } from '../../storage/folder/locked-folder';
-import { META_PROPERTIES_FILE, readMetaProperties } from '../../storage/folder/meta-properties';
+import {
+  decodePartitionMetadata,
+  PARTITION_METADATA_FILE,
+} from '../../storage/log/partition-metadata';
+import { CLEAN_SHUTDOWN_FILE } from '../../storage/log-dir/locked-dir';
+import { META_PROPERTIES_FILE, readMetaProperties } from '../../storage/log-dir/meta-properties';
 import {
   CLEANER_OFFSET_FILE,
   checkpointKey,
@@ -13,11 +17,7 @@ import {
   type OffsetCheckpoint,
   RECOVERY_POINT_FILE,
   START_OFFSET_FILE,
-} from '../../storage/folder/offset-checkpoints';
-import {
-  decodePartitionMetadata,
-  PARTITION_METADATA_FILE,
-} from '../../storage/log/partition-metadata';
+} from '../../storage/log-dir/offset-checkpoints';
 import { ExitError, USAGE } from '../shared/output';
 import { disk, readBatches } from './files';
 import { Findings } from './findings';

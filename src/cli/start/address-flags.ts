@@ -1,7 +1,7 @@
 /** Applies `--port`, `--host` and `--advertised-host` to listeners from any source. */
 
 import { isLoopback } from '../../base/addresses';
-import { isSingleNodeCluster } from '../../broker/format/log-folders';
+import { isSingleNodeCluster } from '../../broker/format/log-dirs';
 import {
   clientListeners,
   interBrokerName,

@@ -18,7 +18,7 @@ import { REGISTRY_PORT, withOwnHttpPort } from '../../settings/http-port';
 import type { Endpoint } from '../../settings/listeners';
 import { merge } from '../../settings/merge';
 import { Settings } from '../../settings/settings';
-import { META_PROPERTIES_FILE } from '../../storage/folder/meta-properties';
+import { META_PROPERTIES_FILE } from '../../storage/log-dir/meta-properties';
 import { freePorts } from '../../testing/embed/free-ports';
 import type * as Access from '../../tools/endpoints/registry-access';
 import { registryFlags, type StartOptions, topicsOf } from '../commands/start-options';

@@ -1,6 +1,6 @@
 /** Runs the plans of `ottla start` and `ottla exec`. Only `exec --nodes` has a way of its own. */
 
-import { isSingleNodeCluster } from '../../broker/format/log-folders';
+import { isSingleNodeCluster } from '../../broker/format/log-dirs';
 import type { KafkaNode } from '../../broker/node';
 import { withClientAccess } from '../../broker/plan/client-access';
 import { toSettings } from '../../broker/plan/node-plan';

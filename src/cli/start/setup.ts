@@ -3,7 +3,7 @@
  * overrides those before it: defaults, file, environment, `--set`, flags.
  */
 import { resolve } from 'node:path';
-import { nodeIdOf } from '../../broker/format/existing-folder';
+import { nodeIdOf } from '../../broker/format/existing-dir';
 import { completeAlone, withDefaultListener } from '../../broker/plan/complete';
 import {
   clientListeners,

@@ -25,7 +25,7 @@ import {
   CLIENT_METRICS_SETTINGS,
   validateClientMetricsSettings,
 } from '../../settings/client-metrics-settings';
-import { folderList } from '../../settings/cordoned-folders';
+import { folderList } from '../../settings/cordoned-dirs';
 import type { SettingProblem, SettingsTable } from '../../settings/definition';
 import { GROUP_SETTINGS, validateGroupSettings } from '../../settings/group-settings';
 import { TOPIC_SETTINGS, validateTopicSettings } from '../../settings/topic-settings';

@@ -7,9 +7,9 @@ import { TopicSettings } from '../../settings/topic-settings';
 import { StorageContext } from '../../storage/context';
 import { ignoreStorageError, isTooManyOpenFiles } from '../../storage/errors';
 import { retryWhileTooManyOpenFiles } from '../../storage/files/sync';
-import type { LogFolder } from '../../storage/folder/log-folder';
 import type { Log } from '../../storage/log/log';
 import { createLog, openLogSync } from '../../storage/log/open';
+import type { LogFolder } from '../../storage/log-dir/log-dir';
 import { type LogSettings, logSettings } from '../../storage/settings';
 import type { ElectionState } from '../core/epoch-state';
 import {

@@ -9,7 +9,7 @@ import type { Timer } from '../../platform/platform';
 import type { StorageContext } from '../context';
 import { StorageError } from '../errors';
 import { awaitSyncs, retryWhileTooManyOpenFiles, syncFile, writeFile } from '../files/sync';
-import type { LogFolder } from '../folder/log-folder';
+import type { LogFolder } from '../log-dir/log-dir';
 import type { LogSegments } from '../segment/segments';
 import type { LogSettings } from '../settings';
 import { EPOCH_FILE, encodeEpochs, type LeaderEpochCache } from './leader-epochs';

@@ -9,7 +9,7 @@ import type { WallMs } from '../../base/times';
 import * as batch from '../../protocol/records/batch';
 import type { StorageContext } from '../context';
 import { StorageError } from '../errors';
-import type { LogFolder, LogFolderListener } from '../folder/log-folder';
+import type { LogFolder, LogFolderListener } from '../log-dir/log-dir';
 import {
   type AppendRejection,
   beginVerification,

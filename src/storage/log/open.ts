@@ -2,7 +2,7 @@
 import type { TopicPartition, Uuid } from '../../base/ids';
 import { nextTurn } from '../../base/next-turn';
 import type { StorageContext } from '../context';
-import type { LogFolder } from '../folder/log-folder';
+import type { LogFolder } from '../log-dir/log-dir';
 import { type LoadStep, loadLog, newLogState } from '../recovery/recovery';
 import type { LogSettings } from '../settings';
 import { Log } from './log';

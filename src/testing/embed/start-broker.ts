@@ -4,7 +4,7 @@
  */
 import { resolve } from 'node:path';
 import { warnOfUnknownHosts } from '../../broker/advertised-hosts';
-import { nodeIdOf } from '../../broker/format/existing-folder';
+import { nodeIdOf } from '../../broker/format/existing-dir';
 import { withClientAccess } from '../../broker/plan/client-access';
 import { completeAlone, withDefaultListener } from '../../broker/plan/complete';
 import { planOf } from '../../broker/plan/node-plan';

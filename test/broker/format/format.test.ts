@@ -11,7 +11,7 @@ import { metadataRecordSerde } from '../../../src/metadata/records/metadata-reco
 import { silentLogger } from '../../../src/platform/logger';
 import { isUuid } from '../../../src/protocol/uuid';
 import { SnapshotReader } from '../../../src/raft/log/snapshots';
-import { readMetaProperties } from '../../../src/storage/folder/meta-properties';
+import { readMetaProperties } from '../../../src/storage/log-dir/meta-properties';
 import { Machine } from '../../simulation/engine/machine';
 import { TestWorld } from '../../support/world';
 

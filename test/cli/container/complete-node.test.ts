@@ -3,7 +3,7 @@ import { hostname } from 'node:os';
 import { OperatorError } from '../../../src/base/operator-error';
 import { planOf, toSettings } from '../../../src/broker/plan/node-plan';
 import { completeNode } from '../../../src/cli/container/complete-node';
-import { dataFolder, inVolumeOfUser } from '../../../src/cli/container/data-folder';
+import { dataFolder, inVolumeOfUser } from '../../../src/cli/container/data-dir';
 import { explainVolume, readMounts } from '../../../src/cli/container/volumes';
 import { silentLogger } from '../../../src/platform/logger';
 import { readListeners } from '../../../src/settings/listeners';

@@ -7,7 +7,7 @@ import { LogView, type OffsetAndEpoch } from '../../../src/raft/core/log-view';
 import { dataBatch } from '../../../src/raft/log/batches';
 import { MetadataLog } from '../../../src/raft/log/metadata-log';
 import { encodeSnapshot, RawSnapshotWriter } from '../../../src/raft/log/snapshots';
-import { LogFolder } from '../../../src/storage/folder/log-folder';
+import { LogFolder } from '../../../src/storage/log-dir/log-dir';
 import { DEFAULT_QUORUM_SETTINGS } from '../../support/settings';
 import { textSerde } from '../text-listener';
 

@@ -1,7 +1,7 @@
 import { silentLogger } from '../../../src/platform/logger';
 import { MetadataLog } from '../../../src/raft/log/metadata-log';
 import { StorageError } from '../../../src/storage/errors';
-import { LogFolder } from '../../../src/storage/folder/log-folder';
+import { LogFolder } from '../../../src/storage/log-dir/log-dir';
 import { Machine } from '../../simulation/engine/machine';
 import type { SimulatedDisk } from '../../simulation/engine/simulated-disk';
 import { DEFAULT_QUORUM_SETTINGS } from '../../support/settings';

@@ -26,7 +26,7 @@ import type {
   TransactionalProducer,
   TransactionVerifier,
 } from '../../../src/server/services';
-import { writeMetaProperties } from '../../../src/storage/folder/meta-properties';
+import { writeMetaProperties } from '../../../src/storage/log-dir/meta-properties';
 import { LogManager } from '../../../src/storage/log-manager';
 import { testSettings, topicSettings } from '../../support/settings';
 import { type TestMachine, TestWorld } from '../../support/world';

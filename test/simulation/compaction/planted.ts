@@ -4,7 +4,7 @@ import {
   CLEANER_OFFSET_FILE,
   OffsetCheckpoints,
   RECOVERY_POINT_FILE,
-} from '../../../src/storage/folder/offset-checkpoints';
+} from '../../../src/storage/log-dir/offset-checkpoints';
 import { LogSegment } from '../../../src/storage/segment/segment';
 import { LogSegments } from '../../../src/storage/segment/segments';
 import { type Plant, patch, withPlanted } from '../planted/plant';

@@ -7,7 +7,7 @@ import { hostname } from 'node:os';
 import { isLoopback } from '../../../base/addresses';
 import { OperatorError } from '../../../base/operator-error';
 import { errorMessage } from '../../../base/system-error';
-import { type LogFolders, logFolders } from '../../../broker/format/log-folders';
+import { type LogFolders, logFolders } from '../../../broker/format/log-dirs';
 import { takeOverMetadata } from '../../../broker/format/metadata-copy';
 import type { KafkaNode, StopProgress } from '../../../broker/node';
 import { idOf, type NodePlan, toSettings } from '../../../broker/plan/node-plan';

@@ -1,10 +1,10 @@
 /** What the log folders of a broker say about its past, before the broker starts. */
 import { readdirSync, rmSync, statSync } from 'node:fs';
 import { METADATA_PARTITION } from '../../../base/ids';
-import type { LogFolders } from '../../../broker/format/log-folders';
+import type { LogFolders } from '../../../broker/format/log-dirs';
 import { lastStaticVoters, registeredBrokers } from '../../../broker/format/metadata-copy';
 import type { Disk } from '../../../platform/platform';
-import { META_PROPERTIES_FILE, readMetaProperties } from '../../../storage/folder/meta-properties';
+import { META_PROPERTIES_FILE, readMetaProperties } from '../../../storage/log-dir/meta-properties';
 import { CONTROLLER_IDS } from './messages';
 
 export interface StoredData {

@@ -8,7 +8,7 @@ import type { DiskSpace } from '../../../platform/platform';
 import type { RequestOf, ResponseDraft } from '../../../protocol/api';
 import { DescribeLogDirs } from '../../../protocol/apis/describe-log-dirs';
 import { Errors } from '../../../protocol/errors';
-import type { LogFolder } from '../../../storage/folder/log-folder';
+import type { LogFolder } from '../../../storage/log-dir/log-dir';
 import { serve } from '../../handler';
 import type { Services } from '../../services';
 

@@ -6,7 +6,7 @@ import { FolderLockedError } from '../errors';
 import { isTemporaryFile, type PartitionFolderName, parsePartitionFolder } from '../files/names';
 import type { LogOptions } from '../log/types';
 import type { LogSettings } from '../settings';
-import { LogFolder, UNKNOWN_DIRECTORY_ID } from './log-folder';
+import { LogFolder, UNKNOWN_DIRECTORY_ID } from './log-dir';
 import { MetaPropertiesError, readMetaProperties } from './meta-properties';
 import {
   CLEANER_OFFSET_FILE,

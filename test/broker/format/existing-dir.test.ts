@@ -1,5 +1,5 @@
 /** Folders that were written with other settings. `npm run compat` uses those of a real Kafka. */
-import { checkFeatures, nodeIdOf } from '../../../src/broker/format/existing-folder';
+import { checkFeatures, nodeIdOf } from '../../../src/broker/format/existing-dir';
 import { type MetadataRecord, metadataRecord } from '../../../src/metadata/records/metadata-record';
 import { memoryDisk } from '../../../src/platform/memory-disk';
 import { AddRaftVoter } from '../../../src/protocol/apis/add-raft-voter';

@@ -139,14 +139,14 @@ const caseOf = (scenario: Scenario) => ({
 
 export const suites: readonly OwnBrokersSuite[] = [
   {
-    name: 'kafka-folders',
+    name: 'kafka-log-dirs',
     isLong: true,
     broker: 'own',
     missing: missingKafka,
     cases: [caseOf({ quorum: 'static', signal: 'SIGKILL', isLong: false })],
   },
   {
-    name: 'kafka-folders-and-back',
+    name: 'kafka-log-dirs-and-back',
     broker: 'own',
     isLong: true,
     missing: missingStreams,

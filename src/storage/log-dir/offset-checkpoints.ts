@@ -10,7 +10,7 @@ import {
   encodeCheckpoint,
   parseNumber,
 } from '../files/checkpoint-file';
-import type { LogFolder } from './log-folder';
+import type { LogFolder } from './log-dir';
 
 export const RECOVERY_POINT_FILE = 'recovery-point-offset-checkpoint';
 export const START_OFFSET_FILE = 'log-start-offset-checkpoint';

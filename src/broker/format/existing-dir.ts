@@ -8,7 +8,7 @@ import type { Destination } from '../../raft/core/voter-set';
 import { readQuorumState } from '../../raft/log/quorum-state-file';
 import type { Endpoint } from '../../settings/listeners';
 import type { Settings } from '../../settings/settings';
-import { readMetaProperties } from '../../storage/folder/meta-properties';
+import { readMetaProperties } from '../../storage/log-dir/meta-properties';
 import { staticVoters } from '../node-settings';
 
 /** The id of the node that a folder belongs to; 1 for a new folder. */

@@ -2,7 +2,7 @@ import { type ChildProcess, spawn, spawnSync } from 'node:child_process';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { lockFile } from '../../src/platform/folder-lock';
+import { lockFile } from '../../src/platform/dir-lock';
 
 const JAVA_LOCKER = `
   import java.io.RandomAccessFile;
@@ -85,7 +85,7 @@ test('if the system has no such locks, the folder is used without one and a warn
       throw new Error('no native build was found for this machine');
     });
     const unlocked =
-      require('../../src/platform/folder-lock') as typeof import('../../src/platform/folder-lock');
+      require('../../src/platform/dir-lock') as typeof import('../../src/platform/dir-lock');
     const lock = unlocked.lockFile(path);
     expect(lock?.isEnforced).toBe(false);
     expect(unlocked.lockFile(path)).toBeDefined();

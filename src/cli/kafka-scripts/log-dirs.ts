@@ -10,7 +10,7 @@ import {
   randomUuid,
   storageInfo,
 } from '../../broker/format/format';
-import { logFolders } from '../../broker/format/log-folders';
+import { logFolders } from '../../broker/format/log-dirs';
 import { nodePlatform } from '../../platform/node';
 import { findBrokerSetting } from '../../settings/broker-synonyms';
 import { ConfigProviders } from '../../settings/config-providers';

@@ -4,12 +4,12 @@ import {
   formatNewFolders,
   type LogFolders,
   logFolders,
-} from '../../../src/broker/format/log-folders';
+} from '../../../src/broker/format/log-dirs';
 import { silentLogger } from '../../../src/platform/logger';
 import { memoryDisk } from '../../../src/platform/memory-disk';
 import type { Disk, Platform } from '../../../src/platform/platform';
 import { type Properties, Settings } from '../../../src/settings/settings';
-import { readMetaProperties } from '../../../src/storage/folder/meta-properties';
+import { readMetaProperties } from '../../../src/storage/log-dir/meta-properties';
 import { Machine } from '../../simulation/engine/machine';
 import type { CrashKind } from '../../simulation/engine/simulated-disk';
 import { singleNodeProperties } from '../../support/single-node-properties';

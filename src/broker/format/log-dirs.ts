@@ -13,7 +13,7 @@ import {
   MetaPropertiesError,
   readMetaProperties,
   writeMetaProperties,
-} from '../../storage/folder/meta-properties';
+} from '../../storage/log-dir/meta-properties';
 import { planOf } from '../plan/node-plan';
 import { type FormatOptions, formatFolders, parseScramUser, randomUuid } from './format';
 

@@ -4,7 +4,7 @@ import { nextTurn } from '../../base/next-turn';
 import type { StorageContext } from '../context';
 import { ignoreStorageError } from '../errors';
 import type { Log } from '../log/log';
-import type { LogFolder } from './log-folder';
+import type { LogFolder } from './log-dir';
 
 /**
  * A changed log needs up to eight fsyncs. From this many logs on, one sync of the whole file system
