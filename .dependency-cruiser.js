@@ -81,7 +81,7 @@ const alsoAllowed = {
   cli: ['[a-z-]+/(coordinator/)?records', 'testing/runners/redelivery-run'],
 };
 
-/** A pattern for the files of a module, without those of the modules in its subfolders. */
+/** A pattern for the files of a module, without those of the modules in its subdirectories. */
 function filesOf(module) {
   const inner = Object.keys(allowed).filter((other) => other.startsWith(`${module}/`));
   return `^${inner.map((other) => `(?!src/${other}/)`).join('')}src/${module}/`;
@@ -167,7 +167,7 @@ module.exports = {
         path: '^src/',
         pathNot: [
           '^src/(platform|tools/http|cli)/',
-          // The processes of a test run share a folder.
+          // The processes of a test run share a directory.
           '^src/testing/runners/redelivery-run\\.ts$',
         ],
       },

@@ -1,7 +1,7 @@
 # The image of ottla: `docker build -t ottla .`
 # image/README.md explains the steps, and docs/guides/containers.md how to use the result.
 
-# Any image of Debian or Ubuntu that has node and npm. The folder lock needs glibc.
+# Any image of Debian or Ubuntu that has node and npm. The directory lock needs glibc.
 ARG BASE_IMAGE=docker.io/library/node:26-trixie-slim
 
 FROM ${BASE_IMAGE} AS package

@@ -8,7 +8,7 @@ import { readFileSync } from 'node:fs';
 import { connect } from 'node:net';
 import { join } from 'node:path';
 import { freePort } from '../compat-tests/support/free-port';
-import { startOttla, temporaryFolder } from '../compat-tests/support/ottla';
+import { startOttla, temporaryDir } from '../compat-tests/support/ottla';
 import { Server } from '../compat-tests/support/process';
 import { metadataFrame } from './frames';
 import { installCopy, removeCaches } from './installed-copy';
@@ -52,7 +52,7 @@ export async function measureFloor(repetitions: number): Promise<void> {
 }
 
 export async function measureFirstStarts(repetitions: number): Promise<void> {
-  const project = temporaryFolder();
+  const project = temporaryDir();
   try {
     const path = installCopy(project.path);
     const starts = { 'ottla start': startupMs, 'require and startBroker()': embeddedStartMs };
@@ -117,10 +117,10 @@ async function inTurn(
 }
 
 async function measureRequests(repetitions: number): Promise<void> {
-  const folder = temporaryFolder();
-  const ottla = await startOttla(join(folder.path, 'ottla'));
+  const dir = temporaryDir();
+  const ottla = await startOttla(join(dir.path, 'ottla'));
   const program = join(__dirname, 'floor-server.js');
-  const withFile = new Server(process.execPath, [program, join(folder.path, 'floor')]);
+  const withFile = new Server(process.execPath, [program, join(dir.path, 'floor')]);
   const withoutFile = new Server(process.execPath, [program]);
   const load = new LoadProcess();
   try {
@@ -153,21 +153,21 @@ async function measureRequests(repetitions: number): Promise<void> {
   } finally {
     load.stop();
     await Promise.all([withFile.stop(), withoutFile.stop(), ottla.stop()]);
-    folder.end();
+    dir.end();
   }
 }
 
-/** From the start of the process to the first Metadata response, with an empty data folder. */
+/** From the start of the process to the first Metadata response, with an empty data directory. */
 async function startupMs(ottla: string): Promise<number> {
-  const folder = temporaryFolder();
+  const dir = temporaryDir();
   const port = await freePort();
   const startedAt = performance.now();
-  const args = [join(ottla, 'dist/ottla.js'), 'start', '--data', folder.path, '--port', `${port}`];
+  const args = [join(ottla, 'dist/ottla.js'), 'start', '--data', dir.path, '--port', `${port}`];
   const server = new Server(process.execPath, [...args, '--log-level', 'warn']);
   await requestMetadata(port);
   const tookMs = performance.now() - startedAt;
   await server.stop();
-  folder.end();
+  dir.end();
   return tookMs;
 }
 
@@ -185,13 +185,13 @@ async function embeddedStartMs(library: string): Promise<number> {
 }
 
 async function measureMemory(): Promise<Ratio> {
-  const folder = temporaryFolder();
-  const node = await startOttla(folder.path);
+  const dir = temporaryDir();
+  const node = await startOttla(dir.path);
   const empty = new Server(process.execPath, ['-e', 'setInterval(() => {}, 1000)']);
   await new Promise((resolve) => setTimeout(resolve, IDLE_MS));
   const [ottla, floor] = [residentMebibytes([node.server.pid]), residentMebibytes([empty.pid])];
   await Promise.all([node.stop(), empty.stop()]);
-  folder.end();
+  dir.end();
   return { ottla, floor, ratio: ottla / floor };
 }
 

@@ -11,7 +11,7 @@ import {
   untilOpen,
 } from '../compat-tests/support/apache-kafka';
 import { freePort } from '../compat-tests/support/free-port';
-import { formatOttla, startOttlaNode, temporaryFolder } from '../compat-tests/support/ottla';
+import { formatOttla, startOttlaNode, temporaryDir } from '../compat-tests/support/ottla';
 import type { Server } from '../compat-tests/support/process';
 import { COMMON_SETTINGS, KAFKA_JVM_OPTIONS, type TargetKind, target } from './targets';
 
@@ -22,7 +22,7 @@ interface Place {
   readonly port: number;
   readonly controllerPort: number;
   readonly file: string;
-  readonly logFolder: string;
+  readonly logDir: string;
 }
 
 export interface NodeKind {
@@ -58,31 +58,32 @@ export class Cluster {
   readonly #kind: NodeKind;
   readonly #places: readonly Place[];
   readonly #servers = new Map<number, Server>();
-  readonly #removeFolder: () => void;
+  readonly #removeDir: () => void;
 
-  private constructor(kind: NodeKind, places: readonly Place[], removeFolder: () => void) {
+  private constructor(kind: NodeKind, places: readonly Place[], removeDir: () => void) {
     this.#kind = kind;
     this.#places = places;
-    this.#removeFolder = removeFolder;
+    this.#removeDir = removeDir;
   }
 
   /**
-   * Formats the folders of the nodes. All nodes get the settings, which are lines of properties.
+   * Formats the directories of the nodes. All nodes get the settings, which are lines of
+   * properties.
    */
   static async format(kind: NodeKind, settings: readonly string[] = []): Promise<Cluster> {
-    const folder = temporaryFolder();
+    const dir = temporaryDir();
     const places: Place[] = [];
     for (const id of IDS) {
       const [port, controllerPort] = [await freePort(), await freePort()];
-      const file = join(folder.path, `${id}.properties`);
-      places.push({ id, port, controllerPort, file, logFolder: join(folder.path, `data-${id}`) });
+      const file = join(dir.path, `${id}.properties`);
+      places.push({ id, port, controllerPort, file, logDir: join(dir.path, `data-${id}`) });
     }
     const clusterId = randomBytes(16).toString('base64url').replace(/^-/, 'A');
     for (const place of places) {
       writeFileSync(place.file, properties(place, places, settings));
       await kind.format(place.file, clusterId);
     }
-    return new Cluster(kind, places, () => folder.end());
+    return new Cluster(kind, places, () => dir.end());
   }
 
   get ids(): readonly number[] {
@@ -97,8 +98,8 @@ export class Cluster {
     return [...this.#servers.values()].map(({ pid }) => pid);
   }
 
-  get logFolders(): readonly string[] {
-    return this.#places.map(({ logFolder }) => logFolder);
+  get logDirs(): readonly string[] {
+    return this.#places.map(({ logDir }) => logDir);
   }
 
   node(id: number): Server {
@@ -120,7 +121,7 @@ export class Cluster {
   /** Kills all nodes and removes their data. */
   async end(): Promise<void> {
     await Promise.all([...this.#servers.values()].map((server) => server.stop()));
-    this.#removeFolder();
+    this.#removeDir();
   }
 }
 
@@ -133,15 +134,15 @@ function clusterOf(kind: NodeKind): TargetKind {
       const cluster = await Cluster.format(kind);
       return async () => {
         await cluster.startAll();
-        const { ports, pids, logFolders } = cluster;
-        return target(kind.name, ports.get(1) ?? 0, pids, logFolders, () => cluster.end());
+        const { ports, pids, logDirs } = cluster;
+        return target(kind.name, ports.get(1) ?? 0, pids, logDirs, () => cluster.end());
       };
     },
   };
 }
 
 function properties(
-  { id, port, controllerPort, logFolder }: Place,
+  { id, port, controllerPort, logDir }: Place,
   all: readonly Place[],
   settings: readonly string[],
 ): string {
@@ -153,7 +154,7 @@ function properties(
     `listeners=PLAINTEXT://localhost:${port},CONTROLLER://localhost:${controllerPort}`,
     'controller.listener.names=CONTROLLER',
     'listener.security.protocol.map=CONTROLLER:PLAINTEXT,PLAINTEXT:PLAINTEXT',
-    `log.dirs=${logFolder}`,
+    `log.dirs=${logDir}`,
     ...COMMON_SETTINGS,
     ...settings,
     '',

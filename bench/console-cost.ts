@@ -3,7 +3,7 @@
  * looks: the CPU time of small requests without the HTTP port and with the console.
  */
 import { join, resolve } from 'node:path';
-import { COMMAND, temporaryFolder } from '../compat-tests/support/ottla';
+import { COMMAND, temporaryDir } from '../compat-tests/support/ottla';
 import { Server } from '../compat-tests/support/process';
 import { LoadProcess } from './load';
 import { median } from './median';
@@ -32,13 +32,13 @@ export async function measureConsole({ repetitions, baseline }: ConsoleCommand):
     'no port': [COMMAND, 'start'],
     console: [COMMAND, 'start', '--console'],
   };
-  const folder = temporaryFolder();
+  const dir = temporaryDir();
   const load = new LoadProcess();
   const servers: Server[] = [];
   try {
     const sides: Side[] = [];
     for (const [name, command] of Object.entries(commands)) {
-      const options = ['--data', join(folder.path, name), '--port', '0', '--json'];
+      const options = ['--data', join(dir.path, name), '--port', '0', '--json'];
       const server = new Server(process.execPath, [...command, ...options]);
       servers.push(server);
       const port = Number((await server.until(/"bootstrapServers":"[^"]*:(\d+)"/))[1]);
@@ -51,7 +51,7 @@ export async function measureConsole({ repetitions, baseline }: ConsoleCommand):
   } finally {
     load.stop();
     await Promise.all(servers.map((server) => server.stop()));
-    folder.end();
+    dir.end();
   }
 }
 

@@ -2,24 +2,24 @@
 import { lstatSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { packedPackage } from '../compat-tests/embed/project';
-import { temporaryFolder } from '../compat-tests/support/ottla';
+import { temporaryDir } from '../compat-tests/support/ottla';
 import { runWell } from '../compat-tests/support/process';
 
 /** The size in MiB of the package with its dependencies, installed in an empty project. */
 export async function installedPackageMebibytes(): Promise<number> {
-  const folder = temporaryFolder();
+  const dir = temporaryDir();
   try {
-    const install = ['install', '--no-audit', '--no-fund', '--prefix', folder.path];
+    const install = ['install', '--no-audit', '--no-fund', '--prefix', dir.path];
     await runWell('npm', [...install, await packedPackage()]);
-    return folderMebibytes(join(folder.path, 'node_modules'));
+    return dirMebibytes(join(dir.path, 'node_modules'));
   } finally {
-    folder.end();
+    dir.end();
   }
 }
 
-export function folderMebibytes(folder: string): number {
-  const files = readdirSync(folder, { recursive: true, encoding: 'utf8' })
-    .map((name) => lstatSync(join(folder, name)))
+export function dirMebibytes(dir: string): number {
+  const files = readdirSync(dir, { recursive: true, encoding: 'utf8' })
+    .map((name) => lstatSync(join(dir, name)))
     .filter((entry) => entry.isFile());
   return files.reduce((sum, { size }) => sum + size, 0) / 2 ** 20;
 }

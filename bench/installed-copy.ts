@@ -4,7 +4,7 @@ import { join } from 'node:path';
 
 const ROOT = join(__dirname, '..');
 
-/** Returns the folder of the package. */
+/** Returns the directory of the package. */
 export function installCopy(project: string): string {
   const path = join(project, 'node_modules/ottla');
   const filter = (source: string): boolean => !source.endsWith('.cache');

@@ -16,7 +16,7 @@ import { measureEmbedded } from './embedded';
 import { measureFailover } from './failover';
 import { groupRows } from './groups';
 import { hostileRows, measureHostile } from './hostile/measure';
-import { folderMebibytes, installedPackageMebibytes } from './install-size';
+import { dirMebibytes, installedPackageMebibytes } from './install-size';
 import { measureInstructions } from './instructions';
 import { kafkajsRows } from './kafkajs-rows';
 import { LoadProcess } from './load';
@@ -39,8 +39,8 @@ import { roundOn } from './usage';
 import { measureValidation } from './validation';
 import { warmUp, warmUpText } from './warm-up';
 
-const START_ROW = 'footprint: start on an empty folder';
-const FIRST_SHARE_GROUP_ROW = 'first share group of a broker, on an empty folder';
+const START_ROW = 'footprint: start on an empty directory';
+const FIRST_SHARE_GROUP_ROW = 'first share group of a broker, on an empty directory';
 const NEW_PROCESSES = 'none, because each start is a new process';
 const VALIDATION_ROW = 'validation of batches';
 const WARM_UP_PERIOD_SECONDS = 5;
@@ -193,7 +193,7 @@ async function measureStarts(
     }
   }
   for (const kind of kinds) {
-    const value = kind === KAFKA ? folderMebibytes(kafkaJars) : await installedPackageMebibytes();
+    const value = kind === KAFKA ? dirMebibytes(kafkaJars) : await installedPackageMebibytes();
     result.note(kind.name, [{ name: 'install size', unit: 'MiB', value, isBetterWhen: 'less' }]);
   }
   result.print();

@@ -2,7 +2,7 @@
 import { execFileSync, spawnSync } from 'node:child_process';
 import { existsSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
-import { temporaryFolder } from '../compat-tests/support/ottla';
+import { temporaryDir } from '../compat-tests/support/ottla';
 import { compareStarts } from './against-floor';
 import { removeCaches } from './installed-copy';
 import { say } from './report';
@@ -26,7 +26,7 @@ const JAVA = `public class Start {
 
 /** The times leave out the start of Python and the JVM. Both run the Node.js of this process. */
 export async function measurePackageStarts(repetitions: number): Promise<void> {
-  const { path: cwd, end } = temporaryFolder();
+  const { path: cwd, end } = temporaryDir();
   const cache = join(cwd, 'cache');
   const run = (program: string, ...args: string[]): string => {
     const env = { ...process.env, OTTLA_NODE: process.execPath, OTTLA_CACHE: cache };

@@ -42,16 +42,16 @@ function startInNewProcess(registry: boolean): number {
   return Number(execFileSync(process.execPath, ['-e', script, LIBRARY]));
 }
 
-async function measureManySchemas(dataFolder: string): Promise<void> {
+async function measureManySchemas(dataDir: string): Promise<void> {
   const { startBroker }: typeof Ottla = require(LIBRARY);
-  let broker = await startBroker({ registry: true, dataFolder });
+  let broker = await startBroker({ registry: true, dataDir });
   const ask = (path: string, body?: object) => request(broker.registryUrl + path, body);
   await measure(`register one of ${SCHEMAS} schemas`, SCHEMAS, (at) =>
     ask(`/subjects/s${Math.floor(at / VERSIONS_PER_SUBJECT)}/versions`, schemaOf(at)),
   );
   await broker.stop();
   await measure('start the broker again', 1, async () => {
-    broker = await startBroker({ registry: true, dataFolder });
+    broker = await startBroker({ registry: true, dataDir });
   });
   await measure('then the first answer, with the replay', 1, () => ask(`/schemas/ids/${SCHEMAS}`));
   await measure('look up an id', LOOKUPS, (at) => ask(`/schemas/ids/${1 + ((at * 7) % SCHEMAS)}`));

@@ -1,6 +1,6 @@
 /** What a scrape of many partitions costs, and how long it keeps other clients waiting. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { startOttla, temporaryFolder } from '../compat-tests/support/ottla';
+import { startOttla, temporaryDir } from '../compat-tests/support/ottla';
 import { runWell } from '../compat-tests/support/process';
 import { TopicClient } from '../compat-tests/support/topic-client';
 import { adminOf, commit } from '../test/tools/metrics/admin';
@@ -12,8 +12,8 @@ const TOPICS = 20;
 const PARTITIONS = 500;
 
 export async function measureScrape(repetitions: number, say: (line: string) => void) {
-  const folder = temporaryFolder();
-  const ottla = await startOttla(folder.path, ['--http-port', '0']);
+  const dir = temporaryDir();
+  const ottla = await startOttla(dir.path, ['--http-port', '0']);
   const { pid, stdout } = ottla.server;
   const admin = adminOf(ottla.bootstrapServers);
   try {
@@ -68,6 +68,6 @@ export async function measureScrape(repetitions: number, say: (line: string) => 
   } finally {
     admin.close();
     await ottla.stop('SIGKILL');
-    folder.end();
+    dir.end();
   }
 }

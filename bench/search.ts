@@ -1,6 +1,6 @@
 /** Measures the console's search and live list: their speed, and how long they block the broker. */
 import { join } from 'node:path';
-import { temporaryFolder } from '../compat-tests/support/ottla';
+import { temporaryDir } from '../compat-tests/support/ottla';
 import { TopicClient } from '../compat-tests/support/topic-client';
 import type * as Ottla from '../src/index';
 import { Produce } from '../src/protocol/apis/produce';
@@ -66,17 +66,20 @@ export async function measureSearch({ mebibytes, select }: SearchCommand): Promi
 
 async function withBroker(topics: string[], work: (broker: Ottla.RunningBroker) => Promise<void>) {
   const { startBroker }: typeof Ottla = require(join(process.cwd(), 'dist/index.js'));
-  const { path: dataFolder, end } = temporaryFolder();
+  const { path: dataDir, end } = temporaryDir();
   const settings = { 'message.max.bytes': 32 * MIB };
   try {
-    await using broker = await startBroker({ console: true, topics, dataFolder, settings });
+    await using broker = await startBroker({ console: true, topics, dataDir, settings });
     await work(broker);
   } finally {
     end();
   }
 }
 
-/** Reads a stream to its end, or for `forMs`. The broker runs on this thread, so a timer sees its turns. */
+/**
+ * Reads a stream to its end, or for `forMs`. The broker runs on this thread, so a timer sees its
+ * turns.
+ */
 async function watched({ consoleUrl }: Ottla.RunningBroker, query: string, forMs = Infinity) {
   const { pid } = process;
   const { origin, hash } = new URL(`${consoleUrl}`);

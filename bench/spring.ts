@@ -72,10 +72,10 @@ function report(names: readonly string[], rounds: readonly Record<string, Figure
 }
 
 /** Derives the other test classes from MovedTest, so that they differ only in the broker. */
-async function compile({ folder, runWell }: Project): Promise<void> {
+async function compile({ dir, runWell }: Project): Promise<void> {
   const derive = (name: string, ...changes: (readonly [RegExp, string])[]): void => {
-    const file = join(folder, TESTS, `${name}.java`);
-    fs.copyFileSync(join(folder, TESTS, 'MovedTest.java'), file);
+    const file = join(dir, TESTS, `${name}.java`);
+    fs.copyFileSync(join(dir, TESTS, 'MovedTest.java'), file);
     replaceIn(file, 'MovedTest', name);
     for (const [old, text] of changes) replaceIn(file, old, text);
   };
@@ -94,11 +94,11 @@ async function compile({ folder, runWell }: Project): Promise<void> {
       while (consumer.assignment().isEmpty()) consumer.poll(java.time.Duration.ofMillis(100));`,
     ],
   );
-  fs.copyFileSync(join(__dirname, 'FirstTest.java'), join(folder, 'src/test/java/FirstTest.java'));
-  await useBuiltJar(folder);
+  fs.copyFileSync(join(__dirname, 'FirstTest.java'), join(dir, 'src/test/java/FirstTest.java'));
+  await useBuiltJar(dir);
   const launcher =
     '<groupId>org.junit.platform</groupId><artifactId>junit-platform-launcher</artifactId>';
-  const pom = join(folder, 'pom.xml');
+  const pom = join(dir, 'pom.xml');
   replaceIn(pom, '</dependencies>', `<dependency>${launcher}</dependency></dependencies>`);
   const goals = ['test-compile', 'dependency:build-classpath', '-Dmdep.outputFile=jars.txt'];
   await runWell('mvn', ['-B', '-q', ...goals]);
@@ -120,14 +120,14 @@ async function withRunningBroker(project: Project): Promise<Figures> {
   }
 }
 
-async function runTest({ folder }: Project, name: string, ...flags: string[]): Promise<Figures> {
-  const jars = fs.readFileSync(join(folder, 'jars.txt'), 'utf8');
+async function runTest({ dir }: Project, name: string, ...flags: string[]): Promise<Figures> {
+  const jars = fs.readFileSync(join(dir, 'jars.txt'), 'utf8');
   const path = `target/test-classes:target/classes:${jars}`;
   // Kafka's broker logs much more than ottla, which would count against it.
   const options = ['-cp', path, '-Dlogging.level.root=warn', ...flags];
   const start = performance.now();
   const jvm = spawn('java', [...options, 'FirstTest', `com.example.billing.${name}`], {
-    cwd: folder,
+    cwd: dir,
   });
   const closed = once(jvm, 'close');
   let output = '';

@@ -1,7 +1,7 @@
 /** Measures restarts and stops with many partitions and with a large log, and `--durable`. */
 import { closeSync, ftruncateSync, openSync, readdirSync, rmSync, writeSync } from 'node:fs';
 import { join } from 'node:path';
-import { type OttlaProcess, startOttla, temporaryFolder } from '../compat-tests/support/ottla';
+import { type OttlaProcess, startOttla, temporaryDir } from '../compat-tests/support/ottla';
 import { TopicClient } from '../compat-tests/support/topic-client';
 import { setBaseOffset } from '../src/protocol/records/batch';
 import { buildBatch } from '../src/protocol/records/builder';
@@ -19,19 +19,19 @@ const SPARSE_BATCH_BYTES = 16 * MIB;
 const WARM_UP = { periodSeconds: 2, maxSeconds: 30 };
 
 export async function measureStorage({ parts, partitions }: StorageCommand): Promise<void> {
-  if (parts.includes('partitions')) await inFolder((folder) => manyPartitions(folder, partitions));
+  if (parts.includes('partitions')) await inDir((dir) => manyPartitions(dir, partitions));
   if (parts.includes('large')) {
-    for (const batches of [1, 64]) await inFolder((folder) => largeLog(folder, batches));
+    for (const batches of [1, 64]) await inDir((dir) => largeLog(dir, batches));
   }
   if (parts.includes('durable')) {
-    for (const flags of [[], ['--durable']]) await inFolder((folder) => produce(folder, flags));
+    for (const flags of [[], ['--durable']]) await inDir((dir) => produce(dir, flags));
   }
 }
 
 /** The worst case: every partition has new records and producer state at each stop. */
-async function manyPartitions(folder: string, partitions: number): Promise<void> {
+async function manyPartitions(dir: string, partitions: number): Promise<void> {
   say(`${partitions} partitions`);
-  let ottla = await startOttla(folder);
+  let ottla = await startOttla(dir);
   const forEachTopic = async (work: (topic: TopicClient) => Promise<void>): Promise<void> => {
     for (let left = partitions; left > 0; left -= PARTITIONS_PER_TOPIC) {
       const count = Math.min(left, PARTITIONS_PER_TOPIC);
@@ -45,26 +45,26 @@ async function manyPartitions(folder: string, partitions: number): Promise<void>
   await timed('create', () => forEachTopic((topic) => topic.create()));
   await timed('write to each', () => write(0));
   await ottla.stop('SIGKILL');
-  ottla = await restart('restart after SIGKILL', folder);
+  ottla = await restart('restart after SIGKILL', dir);
   await timed('first clean stop', () => ottla.stop());
-  ottla = await restart('restart after a clean stop', folder);
+  ottla = await restart('restart after a clean stop', dir);
   await write(1);
   await timed('clean stop after a write to each', () => ottla.stop());
-  ottla = await startOttla(folder);
+  ottla = await startOttla(dir);
   await timed('clean stop without writes', () => ottla.stop());
 }
 
-async function largeLog(folder: string, batchesPerSegment: number): Promise<void> {
+async function largeLog(dir: string, batchesPerSegment: number): Promise<void> {
   const gibibytes = (SEGMENTS * batchesPerSegment * SPARSE_BATCH_BYTES) / 1024 / MIB;
   say(`one log of ${gibibytes.toFixed(1)} GiB in ${SEGMENTS} segments`);
-  const first = await startOttla(folder);
+  const first = await startOttla(dir);
   await new TopicClient(first.bootstrapServers, 'large', 1).create();
   await first.stop();
-  writeSparseSegments(join(folder, 'large-0'), batchesPerSegment);
+  writeSparseSegments(join(dir, 'large-0'), batchesPerSegment);
   // This start builds the indexes.
-  await (await startOttla(folder)).stop();
-  await (await restart('restart after a clean stop', folder)).stop('SIGKILL');
-  await (await restart('restart after SIGKILL (checks one segment)', folder)).stop();
+  await (await startOttla(dir)).stop();
+  await (await restart('restart after a clean stop', dir)).stop('SIGKILL');
+  await (await restart('restart after SIGKILL (checks one segment)', dir)).stop();
 }
 
 /** The batches are valid. Their values are zeros, which need no space on the disk. */
@@ -84,9 +84,9 @@ function writeSparseSegments(path: string, batchesPerSegment: number): void {
   }
 }
 
-async function produce(folder: string, flags: readonly string[]): Promise<void> {
+async function produce(dir: string, flags: readonly string[]): Promise<void> {
   say(`produce one record of 100 B with acks=all, ${flags[0] ?? 'default'}`);
-  const ottla = await startOttla(folder, flags);
+  const ottla = await startOttla(dir, flags);
   const load = new LoadProcess();
   try {
     const topic = new TopicClient(ottla.bootstrapServers, 't', 1);
@@ -110,8 +110,8 @@ async function produce(folder: string, flags: readonly string[]): Promise<void> 
   }
 }
 
-async function restart(name: string, folder: string): Promise<OttlaProcess> {
-  const ottla = await timed(name, () => startOttla(folder));
+async function restart(name: string, dir: string): Promise<OttlaProcess> {
+  const ottla = await timed(name, () => startOttla(dir));
   const { pid } = ottla.server;
   const files = readdirSync(`/proc/${pid}/fd`).length;
   const memory = residentMebibytes([pid]).toFixed(0);
@@ -126,12 +126,12 @@ async function timed<Result>(name: string, work: () => Promise<Result>): Promise
   return result;
 }
 
-async function inFolder(work: (folder: string) => Promise<void>): Promise<void> {
-  const folder = temporaryFolder();
+async function inDir(work: (dir: string) => Promise<void>): Promise<void> {
+  const dir = temporaryDir();
   try {
-    await work(folder.path);
+    await work(dir.path);
   } finally {
-    folder.end();
+    dir.end();
   }
 }
 

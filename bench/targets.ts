@@ -1,4 +1,4 @@
-/** The measured brokers. Each runs in its own process with an empty folder. */
+/** The measured brokers. Each runs in its own process with an empty directory. */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type Admin, Kafka, logLevel } from 'kafkajs';
@@ -10,7 +10,7 @@ import {
   untilOpen,
 } from '../compat-tests/support/apache-kafka';
 import { freePort } from '../compat-tests/support/free-port';
-import { startOttla, temporaryFolder } from '../compat-tests/support/ottla';
+import { startOttla, temporaryDir } from '../compat-tests/support/ottla';
 
 export interface Target {
   readonly name: string;
@@ -19,8 +19,8 @@ export interface Target {
   readonly tlsListener?: { readonly port: number; readonly ca: string };
   /** Set for the rows whose load uses that listener. */
   readonly tls?: Target['tlsListener'];
-  /** The folder with the partitions of each node. */
-  readonly logFolders: readonly string[];
+  /** The directory with the partitions of each node. */
+  readonly logDirs: readonly string[];
   /** The process id of each node. */
   readonly pids: readonly number[];
   readonly admin: Admin;
@@ -32,7 +32,7 @@ export interface TargetKind {
   /** Returns why this broker cannot be measured here, or undefined. */
   missing(): Promise<string | undefined>;
   /**
-   * Prepares the start, for example by formatting the folder. The returned function starts the
+   * Prepares the start, for example by formatting the directory. The returned function starts the
    * broker.
    */
   prepare(): Promise<() => Promise<Target>>;
@@ -61,13 +61,13 @@ export const OTTLA: TargetKind = {
   name: 'ottla',
   missing: async () => undefined,
   prepare: async () => {
-    const folder = temporaryFolder();
+    const dir = temporaryDir();
     return async () => {
-      const node = await startOttla(folder.path);
+      const node = await startOttla(dir.path);
       const port = Number(node.bootstrapServers.split(':')[1]);
-      return target('ottla', port, [node.server.pid], [folder.path], async () => {
+      return target('ottla', port, [node.server.pid], [dir.path], async () => {
         await node.stop();
-        folder.end();
+        dir.end();
       });
     };
   },
@@ -78,11 +78,11 @@ export const KAFKA: TargetKind = {
   name: 'kafka',
   missing: missingKafka,
   prepare: async () => {
-    const folder = temporaryFolder();
+    const dir = temporaryDir();
     const [port, controllerPort] = [await freePort(), await freePort()];
-    const file = join(folder.path, 'server.properties');
-    const logs = join(folder.path, 'logs');
-    const node = { folder: logs, port, controllerPort, hasStaticVoters: true };
+    const file = join(dir.path, 'server.properties');
+    const logs = join(dir.path, 'logs');
+    const node = { dir: logs, port, controllerPort, hasStaticVoters: true };
     writeFileSync(file, kafkaProperties(node) + COMMON_SETTINGS.join('\n'));
     await formatKafka(file);
     return async () => {
@@ -90,7 +90,7 @@ export const KAFKA: TargetKind = {
       await untilOpen(port, server);
       return target('kafka', port, [server.pid], [logs], async () => {
         await server.stop();
-        folder.end();
+        dir.end();
       });
     };
   },
@@ -101,7 +101,7 @@ export async function target(
   name: string,
   port: number,
   pids: readonly number[],
-  logFolders: readonly string[],
+  logDirs: readonly string[],
   stop: () => Promise<void>,
 ): Promise<Target> {
   const kafka = new Kafka({
@@ -114,7 +114,7 @@ export async function target(
     name,
     port,
     pids,
-    logFolders,
+    logDirs,
     admin,
     stop: async () => {
       await admin.disconnect();

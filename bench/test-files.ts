@@ -1,11 +1,11 @@
 /**
- * Measures what `startBroker()` adds to each test file in Jest and Vitest. Both load ottla again for
- * every file. It compares files that start and stop a broker with equal files that do not.
+ * Measures what `startBroker()` adds to each test file in Jest and Vitest. Both load ottla again
+ * for every file. It compares files that start and stop a broker with equal files that do not.
  */
 import { execFileSync } from 'node:child_process';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { temporaryFolder } from '../compat-tests/support/ottla';
+import { temporaryDir } from '../compat-tests/support/ottla';
 import { installCopy } from './installed-copy';
 import { median } from './median';
 import { say } from './report';
@@ -37,7 +37,7 @@ const RUNNERS: readonly Runner[] = [
 ];
 
 export function measureTestFiles(repetitions: number): void {
-  const project = temporaryFolder();
+  const project = temporaryDir();
   try {
     writeFileSync(join(project.path, 'package.json'), '{}');
     installCopy(project.path);
@@ -66,9 +66,9 @@ function writeTests(project: string, { name, extension, importLine }: Runner): v
     broker: `${importLine}\ntest('a broker', async () => (await startBroker()).stop());`,
   };
   for (const [kind, text] of Object.entries(texts)) {
-    const folder = join(project, `${name}-${kind}`);
-    mkdirSync(folder);
-    for (let at = 0; at < FILES; at++) writeFileSync(join(folder, `${at}.test.${extension}`), text);
+    const dir = join(project, `${name}-${kind}`);
+    mkdirSync(dir);
+    for (let at = 0; at < FILES; at++) writeFileSync(join(dir, `${at}.test.${extension}`), text);
   }
 }
 

@@ -11,7 +11,7 @@ import {
   untilOpen,
 } from '../compat-tests/support/apache-kafka';
 import { freePort } from '../compat-tests/support/free-port';
-import { formatOttla, startOttlaNode, temporaryFolder } from '../compat-tests/support/ottla';
+import { formatOttla, startOttlaNode, temporaryDir } from '../compat-tests/support/ottla';
 import type { Server } from '../compat-tests/support/process';
 import { wallMs } from '../src/base/times';
 import { generateCertificate } from '../src/platform/generate-certificate';
@@ -20,11 +20,11 @@ import { COMMON_SETTINGS, KAFKA, KAFKA_JVM_OPTIONS, type TargetKind, target } fr
 export const withTls = (kind: TargetKind): TargetKind => ({
   ...kind,
   prepare: async () => {
-    const folder = temporaryFolder();
+    const dir = temporaryDir();
     const [port, tlsPort, controllerPort] = [await freePort(), await freePort(), await freePort()];
     const { key, certificate, authority } = generateCertificate(['127.0.0.1'], wallMs(Date.now()));
-    const [file, keyStore] = [join(folder.path, 'server.properties'), join(folder.path, 'key.pem')];
-    const node = { folder: join(folder.path, 'logs'), port, controllerPort, hasStaticVoters: true };
+    const [file, keyStore] = [join(dir.path, 'server.properties'), join(dir.path, 'key.pem')];
+    const node = { dir: join(dir.path, 'logs'), port, controllerPort, hasStaticVoters: true };
     const properties = kafkaProperties(node)
       .replace(/listeners=/g, `$&SSL://localhost:${tlsPort},`)
       .replace('protocol.map=', '$&SSL:SSL,');
@@ -36,8 +36,8 @@ export const withTls = (kind: TargetKind): TargetKind => ({
       const server: Server =
         kind === KAFKA ? startKafka(file, KAFKA_JVM_OPTIONS) : await startOttlaNode(file);
       await untilOpen(port, server);
-      const plain = await target(kind.name, port, [server.pid], [node.folder], () =>
-        server.stop().then(folder.end),
+      const plain = await target(kind.name, port, [server.pid], [node.dir], () =>
+        server.stop().then(dir.end),
       );
       return { ...plain, tlsListener: { port: tlsPort, ca: authority } };
     };

@@ -16,7 +16,9 @@ const DELETION_MS = 60_000;
 export const upTo = (length: number): number[] => Array.from({ length }, (_, index) => index);
 let made = 0;
 
-/** Creates a topic for `body`. Afterwards it deletes the topic, and waits until its files are gone. */
+/**
+ * Creates a topic for `body`. Afterwards it deletes the topic, and waits until its files are gone.
+ */
 export async function withTopic<T>(
   target: Target,
   body: (topic: string) => Promise<T>,
@@ -26,7 +28,7 @@ export async function withTopic<T>(
   const result = await body(topic);
   await target.admin.deleteTopics({ topics: [topic] });
   const deadline = performance.now() + DELETION_MS;
-  while (partitionFolders(target, topic).length > 0) {
+  while (partitionDirs(target, topic).length > 0) {
     if (performance.now() > deadline) throw new Error(`${target.name} does not delete ${topic}`);
     await sleep(10);
   }
@@ -112,10 +114,10 @@ export class Backlog {
 
   /** The segments and their indexes. */
   files(target: Target): string[] {
-    return partitionFolders(target, this.#topic).flatMap((folder) =>
-      readdirSync(folder)
+    return partitionDirs(target, this.#topic).flatMap((dir) =>
+      readdirSync(dir)
         .filter((name) => /\.(log|index|timeindex)$/.test(name))
-        .map((name) => join(folder, name)),
+        .map((name) => join(dir, name)),
     );
   }
 
@@ -137,9 +139,9 @@ export class Backlog {
   }
 }
 
-const partitionFolders = ({ logFolders }: Target, topic: string): string[] =>
-  logFolders.flatMap((folder) =>
-    readdirSync(folder)
+const partitionDirs = ({ logDirs }: Target, topic: string): string[] =>
+  logDirs.flatMap((dir) =>
+    readdirSync(dir)
       .filter((name) => name.startsWith(`${topic}-`))
-      .map((name) => join(folder, name)),
+      .map((name) => join(dir, name)),
   );

@@ -26,7 +26,7 @@ import { suites as image } from './image/suite';
 import { suites as install } from './install/suite';
 import { suite as java } from './java/suite';
 import { suite as shareState } from './kafka-log-dirs/share-state';
-import { suites as kafkaFolders } from './kafka-log-dirs/suite';
+import { suites as kafkaDirs } from './kafka-log-dirs/suite';
 import { suite as kafkaTools } from './kafka-tools/suite';
 import { suite as kafkajs } from './kafkajs/suite';
 import { suite as kcat } from './kcat/suite';
@@ -100,7 +100,7 @@ const PARTS: Readonly<Record<string, readonly AnySuite[]>> = {
     ...security,
     compaction,
     registryAvro,
-    ...kafkaFolders,
+    ...kafkaDirs,
     shareState,
     streamsGroups.onOttla,
     streamsGroups.onKafka,
@@ -136,7 +136,7 @@ const USAGE = `npm run compat -- [SUITE …] [--checkout DIR] [--only PATTERN] [
                 ottla.zero.copy.min.bytes=1
 
 The suite kafkajs has these options, and librdkafka has --only and --write-docs:
-  --checkout    a clone of kafkajs; by default, one is created in the cache folder
+  --checkout    a clone of kafkajs; by default, one is created in the cache directory
   --oauth       runs the tests of OAUTHBEARER instead of all others
   --write-docs  writes the results into docs/reference/compatibility.md`;
 

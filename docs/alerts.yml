@@ -59,7 +59,7 @@ groups:
         for: 10s
         labels: { severity: critical }
         annotations:
-          summary: "A log folder of {{ $labels.instance }} has failed."
+          summary: "A log directory of {{ $labels.instance }} has failed."
           description: "Repair the disk or free space on it, then restart the node."
 
       - alert: TooLargeConsumerGroupLag

@@ -32,9 +32,9 @@ async function main() {
   const flags = flagsOf(JSON.parse(OTTLA_ACTION_INPUTS));
   const node = suitableNode();
   const command = build(node, env);
-  const folder = fs.mkdtempSync(join(env.RUNNER_TEMP, 'ottla-broker-'));
-  const logFile = join(folder, 'ottla.log');
-  const args = [command, 'exec', ...flags, `--log-file=${logFile}`, `--client-files=${folder}`];
+  const dir = fs.mkdtempSync(join(env.RUNNER_TEMP, 'ottla-broker-'));
+  const logFile = join(dir, 'ottla.log');
+  const args = [command, 'exec', ...flags, `--log-file=${logFile}`, `--client-files=${dir}`];
   const { pid, variables } = await start(node, [...args, '--', node, '-e', REPORTER], env, logFile);
 
   const added = Object.entries(variables).filter(([name, value]) => process.env[name] !== value);
@@ -97,7 +97,7 @@ function suitableNode() {
 
 /**
  * Returns the path of the command. It builds in a copy, once for each job, because the action's own
- * folder can be the job's workspace.
+ * directory can be the job's workspace.
  */
 function build(node, env) {
   const hash = createHash('sha256').update(root).digest('hex').slice(0, 8);

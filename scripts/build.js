@@ -16,11 +16,11 @@ const { consoleFiles } = require('./build-console');
 const { splitBundles } = require('./split-bundle');
 
 const root = resolve(__dirname, '..');
-const folder = join(root, 'dist');
-const consoleFolder = join(folder, 'console');
+const dir = join(root, 'dist');
+const consoleDir = join(dir, 'console');
 const common = {
   absWorkingDir: root,
-  outdir: folder,
+  outdir: dir,
   write: false,
   platform: 'node',
   target: 'node20.19',
@@ -57,7 +57,7 @@ function write({ path, text }) {
   }
   mkdirSync(dirname(path), { recursive: true });
   // Write to a temporary name first, so that a starting broker never reads an incomplete file.
-  const temporary = join(folder, `.${name}.${process.pid}`);
+  const temporary = join(dir, `.${name}.${process.pid}`);
   writeFileSync(temporary, text + end, { mode: name === 'ottla.js' ? 0o755 : 0o644 });
   renameSync(temporary, path);
 }
@@ -71,7 +71,7 @@ function stateOfSources() {
 }
 
 async function main() {
-  const stamp = { path: join(folder, 'sources.cache'), text: stateOfSources() };
+  const stamp = { path: join(dir, 'sources.cache'), text: stateOfSources() };
   if (existsSync(stamp.path) && readFileSync(stamp.path, 'utf8') === stamp.text) return;
   const files = await Promise.all([
     splitBundles(
@@ -87,7 +87,7 @@ async function main() {
       entryPoints: { ottla: 'src/cli/launcher.ts', index: 'src/library-launcher.ts' },
       external: ['./command.js', './library.js'],
     }),
-    consoleFiles(root, consoleFolder),
+    consoleFiles(root, consoleDir),
     // The integrations of test runners are not bundled, so they all load the same dist/index.js.
     filesOf({
       ...common,
@@ -105,15 +105,15 @@ async function main() {
   ]);
   // The bundle contains jose, so the package must contain its license.
   const license = {
-    path: join(folder, 'jose-license.txt'),
+    path: join(dir, 'jose-license.txt'),
     text: readFileSync(join(root, 'node_modules/jose/LICENSE.md'), 'utf8'),
   };
   for (const file of [...files.flat(), license, stamp]) write(file);
   // The names of parts and of the page's files change, so those of earlier builds would pile up.
   const written = new Set(files.flat().map(({ path }) => path));
   const pathsIn = (parent) => readdirSync(parent).map((name) => join(parent, name));
-  const bundles = pathsIn(folder).filter((path) => /\.js(\.map)?$/.test(path));
-  for (const path of [...bundles, ...pathsIn(consoleFolder)]) {
+  const bundles = pathsIn(dir).filter((path) => /\.js(\.map)?$/.test(path));
+  for (const path of [...bundles, ...pathsIn(consoleDir)]) {
     if (!written.has(path)) rmSync(path, { force: true });
   }
 }

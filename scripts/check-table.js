@@ -1,8 +1,8 @@
 /**
  * What `npm run check` runs if a file changes. The longest path that a file begins with decides.
  *
- * Each word of a row is a step of `steps.js`, a folder in `test/` whose slow tests run, or a suite
- * of `npm run compat`. `lint`, `layers` and `tests` run for every change. They check the
+ * Each word of a row is a step of `steps.js`, a directory in `test/` whose slow tests run, or a
+ * suite of `npm run compat`. `lint`, `layers` and `tests` run for every change. They check the
  * documents too, so a file `*.md` needs no row.
  */
 module.exports = {
@@ -56,7 +56,7 @@ module.exports = {
   Dockerfile: 'image',
   '.dockerignore': 'image',
 
-  // A changed file in test/ also runs the slow tests of its own folder.
+  // A changed file in test/ also runs the slow tests of its own directory.
   'test/': 'tests',
   'test/fuzz/': 'fuzzer',
   'test/simulation/': 'slow simulation',

@@ -7,7 +7,7 @@ const { print, Run, script, STEPS } = require('./steps');
 
 const USAGE = `npm run check -- [PATH …] [--base COMMIT] [--dry-run]
 
-  PATH       checks these files or folders instead of the changed files
+  PATH       checks these files or directories instead of the changed files
   --base     the changes are those since this commit; by default, since the upstream branch
   --dry-run  prints what it would run, and why`;
 const ALWAYS = ['lint', 'layers', 'tests'];
@@ -33,7 +33,7 @@ function defaultBase(cwd) {
 /** All files that differ from the last commit that the branch shares with `base`, or are new. */
 function changedFiles(cwd, base) {
   const fork = git(cwd, 'merge-base', base, 'HEAD').trim();
-  // A file that has moved counts for both of its folders.
+  // A file that has moved counts for both of its directories.
   const changed = gitPaths(cwd, 'diff', '--name-only', '--no-renames', fork, '--');
   return [...changed, ...gitPaths(cwd, ...untracked)];
 }
@@ -50,10 +50,10 @@ function rowsOf(files) {
   const unknown = [];
   for (const file of files) {
     const path = paths.find((each) => (each.endsWith('/') ? file.startsWith(each) : file === each));
-    const ownFolder = /^(test\/[^/]+|compat-tests\/kafkajs)(?=\/)/.exec(file)?.slice(1) ?? [];
+    const ownDir = /^(test\/[^/]+|compat-tests\/kafkajs)(?=\/)/.exec(file)?.slice(1) ?? [];
     if (file.endsWith('.md')) add('*.md', ['tests'], file);
     else if (path === undefined) unknown.push(file);
-    else add(path, [...TABLE[path].split(' '), ...ownFolder], file);
+    else add(path, [...TABLE[path].split(' '), ...ownDir], file);
   }
   if (unknown.length > 0) {
     throw new Error(`Add a row to scripts/check-table.js for:\n  ${unknown.join('\n  ')}`);
@@ -67,10 +67,10 @@ const isSuite = (word) => !(word in STEPS) && !word.includes('/');
 function stepsOf(rows, slowTests) {
   const wordsOf = (some) => [...new Set(some.flatMap(({ words }) => [...words]))];
   const words = [...ALWAYS, ...wordsOf(rows)];
-  const folders = words
+  const dirs = words
     .filter((word) => word.includes('/') && !words.includes('slow'))
     .map((word) => `${word}/`)
-    .filter((folder) => slowTests.some((path) => path.startsWith(folder)));
+    .filter((dir) => slowTests.some((path) => path.startsWith(dir)));
   const whole = wordsOf(rows.filter(({ path }) => /^(compat-tests|examples)\//.test(path))).filter(
     isSuite,
   );
@@ -78,7 +78,7 @@ function stepsOf(rows, slowTests) {
   const ifAny = (args, ...step) => (args.length > 0 ? [script(...step, ...args)] : []);
   return [
     ...Object.keys(STEPS).flatMap((name) => (words.includes(name) ? [STEPS[name]] : [])),
-    ...ifAny(folders, 'slow tests', 'printed', 'test:slow'),
+    ...ifAny(dirs, 'slow tests', 'printed', 'test:slow'),
     ...ifAny(short, 'clients', 'printed', 'compat', '--short'),
     ...ifAny(whole, 'changed suites', 'printed', 'compat'),
   ];

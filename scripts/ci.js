@@ -1,4 +1,6 @@
-/** The order of the steps of `.ci/run`. `--all` adds the long suites, searches and the benchmark. */
+/**
+ * The order of the steps of `.ci/run`. `--all` adds the long suites, searches and the benchmark.
+ */
 const { spawnSync } = require('node:child_process');
 const { parseArgs } = require('node:util');
 const { print, Run, script, STEPS } = require('./steps');
@@ -36,7 +38,7 @@ async function main() {
   // These never wait and have no timeouts, so it does not matter when they get CPU time.
   const searches = all ? [LONG_SIMULATION, STEPS.fuzzer] : [STEPS.simulation];
   const background = searches.map((step) => run.inBackground(step));
-  // The parts below share the cache folder, so it must be complete before they start.
+  // The parts below share the cache directory, so it must be complete before they start.
   await run.together([STEPS.slow], [PREPARE]);
   await run.together([STEPS.browser]);
   if (all) {

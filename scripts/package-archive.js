@@ -1,4 +1,6 @@
-/** Builds the archive for this system: Node.js, ottla's files with their add-ons, and a launcher. */
+/**
+ * Builds the archive for this system: Node.js, ottla's files with their add-ons, and a launcher.
+ */
 const { parse } = require('dot-properties');
 const { createHash } = require('node:crypto');
 const fs = require('node:fs');
@@ -12,8 +14,8 @@ const isWindows = process.platform === 'win32';
 const SYSTEM = `${process.platform}-${process.arch}`;
 const NODE = parse(fs.readFileSync(join(root, 'packages/node.properties'), 'utf8'));
 
-const FOLDER = `ottla-${version}-${isWindows ? 'windows' : process.platform}-${process.arch}`;
-const ARCHIVE = `${FOLDER}.${isWindows ? 'zip' : 'tar.gz'}`;
+const DIR = `ottla-${version}-${isWindows ? 'windows' : process.platform}-${process.arch}`;
+const ARCHIVE = `${DIR}.${isWindows ? 'zip' : 'tar.gz'}`;
 /** The tar of Windows writes zip files. That of Git, which may come first in the PATH, does not. */
 const TAR = isWindows ? join(process.env.SystemRoot, 'System32', 'tar.exe') : 'tar';
 /** If root unpacks the archive, the files must not belong to whoever has the builder's user id. */
@@ -43,11 +45,11 @@ function nodePackage(system, run) {
 
 /** Writes the archive into release/. `run(command, args)` must throw if the command fails. */
 function buildArchive(run) {
-  const folder = join(root, 'build', FOLDER);
-  writeFiles(folder, { hasAddOns: true });
+  const dir = join(root, 'build', DIR);
+  writeFiles(dir, { hasAddOns: true });
 
-  // Node.js is not next to the launcher, whose folder people add to their PATH.
-  const runtime = join(folder, 'runtime');
+  // Node.js is not next to the launcher, whose directory people add to their PATH.
+  const runtime = join(dir, 'runtime');
   fs.mkdirSync(runtime);
   const extract = (archive, path) => {
     const strip = `--strip-components=${path.split('/').length - 1}`;
@@ -61,11 +63,11 @@ function buildArchive(run) {
   const launcher = isWindows ? 'ottla.cmd' : 'ottla';
   const script = fs.readFileSync(join(root, 'packages/archive', launcher), 'utf8');
   const lines = script.replace(/\r?\n/g, isWindows ? '\r\n' : '\n');
-  fs.writeFileSync(join(folder, launcher), lines, { mode: 0o755 });
+  fs.writeFileSync(join(dir, launcher), lines, { mode: 0o755 });
 
   const archive = join(root, 'release', ARCHIVE);
-  run(TAR, ['-cf', archive, ...TAR_OPTIONS[process.platform], '-C', join(root, 'build'), FOLDER]);
-  fs.rmSync(folder, { recursive: true });
+  run(TAR, ['-cf', archive, ...TAR_OPTIONS[process.platform], '-C', join(root, 'build'), DIR]);
+  fs.rmSync(dir, { recursive: true });
 }
 
 module.exports = { ARCHIVE, buildArchive, TAR };

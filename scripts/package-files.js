@@ -21,7 +21,7 @@ const ALL_SYSTEMS = ['darwin', 'linux', 'win32'].flatMap((name) => [
 const ASSETS = ['@bokuweb/zstd-wasm/dist/common/zstd.wasm', 'yargs/locales/en.json'];
 
 const exists = (path) => fs.existsSync(join(root, path));
-const filesIn = (folder) => fs.readdirSync(join(root, folder)).map((name) => `${folder}/${name}`);
+const filesIn = (dir) => fs.readdirSync(join(root, dir)).map((name) => `${dir}/${name}`);
 const lockFor = (system) =>
   `node_modules/fs-native-extensions/prebuilds/${system}/fs-native-extensions.node`;
 
@@ -62,16 +62,16 @@ function installedAddOns() {
 
 /** Node.js reads these to find a file, and to see whether it is an ES module. */
 function manifestsAbove(path) {
-  const folder = posix.dirname(path);
-  if (folder === '.') return [];
-  return [`${folder}/package.json`, ...manifestsAbove(folder)].filter(exists);
+  const dir = posix.dirname(path);
+  if (dir === '.') return [];
+  return [`${dir}/package.json`, ...manifestsAbove(dir)].filter(exists);
 }
 
 /**
- * Replaces `folder`. Without `hasAddOns`, the result is the same on all systems and runs on all.
+ * Replaces `dir`. Without `hasAddOns`, the result is the same on all systems and runs on all.
  * With it, the result is for this system only.
  */
-function writeFiles(folder, { hasAddOns }) {
+function writeFiles(dir, { hasAddOns }) {
   const bundles = filesIn('dist').filter((path) =>
     /^dist\/(ottla|(command|offload-worker)(\..+)?)\.js$/.test(path),
   );
@@ -88,10 +88,10 @@ function writeFiles(folder, { hasAddOns }) {
   const paths = new Set([...loaded, ...loaded.flatMap(manifestsAbove), 'LICENSE']);
   const licenses = thirdPartyLicenses(root, [...paths]);
 
-  fs.rmSync(folder, { recursive: true, force: true });
+  fs.rmSync(dir, { recursive: true, force: true });
   const write = (path, content) => {
-    fs.mkdirSync(dirname(join(folder, path)), { recursive: true });
-    fs.writeFileSync(join(folder, path), content, {
+    fs.mkdirSync(dirname(join(dir, path)), { recursive: true });
+    fs.writeFileSync(join(dir, path), content, {
       mode: path === manifest.bin.ottla ? 0o755 : 0o644,
     });
   };

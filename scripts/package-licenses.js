@@ -39,30 +39,30 @@ const WITHOUT_FILE = {
  */
 function thirdPartyLicenses(root, paths) {
   const read = (...path) => readFileSync(join(root, ...path), 'utf8').replaceAll('\r\n', '\n');
-  const manifestOf = (folder) => JSON.parse(read(folder, 'package.json'));
+  const manifestOf = (dir) => JSON.parse(read(dir, 'package.json'));
   const packagesOfFiles = paths.flatMap(
     (path) => path.match(/.*node_modules\/(@[^/]+\/)?[^/]+/)?.[0] ?? [],
   );
-  const folders = [...new Set([...packagesOfFiles, 'node_modules/jose'])];
+  const dirs = [...new Set([...packagesOfFiles, 'node_modules/jose'])];
 
-  function textsOf(folder) {
-    const { name, os } = manifestOf(folder);
-    const files = readdirSync(join(root, folder)).sort();
+  function textsOf(dir) {
+    const { name, os } = manifestOf(dir);
+    const files = readdirSync(join(root, dir)).sort();
     const licenses = files.filter((file) => /^(licen[sc]e|copying)/i.test(file));
     const notices = files.filter((file) => /^notice/i.test(file));
-    if (licenses.length > 0) return [...licenses, ...notices].map((file) => read(folder, file));
+    if (licenses.length > 0) return [...licenses, ...notices].map((file) => read(dir, file));
     if (name in WITHOUT_FILE) return WITHOUT_FILE[name]((path) => read('node_modules', path));
     // The build of an add-on for one system has the license of the package that loads it.
-    const loader = folders.find((other) => manifestOf(other).optionalDependencies?.[name]);
+    const loader = dirs.find((other) => manifestOf(other).optionalDependencies?.[name]);
     if (os !== undefined && loader !== undefined) return textsOf(loader);
-    throw new Error(`${folder} has no license file. Add it to scripts/package-licenses.js.`);
+    throw new Error(`${dir} has no license file. Add it to scripts/package-licenses.js.`);
   }
 
   const section = (title, texts) =>
     [`${RULE}\n${title}\n${RULE}`, ...texts.map((text) => text.trim())].join('\n\n');
-  const sections = folders.map((folder) => {
-    const { name, version } = manifestOf(folder);
-    return section(`${name} ${version}`, textsOf(folder));
+  const sections = dirs.map((dir) => {
+    const { name, version } = manifestOf(dir);
+    return section(`${name} ${version}`, textsOf(dir));
   });
   const all = [
     'ottla contains the following software, in node_modules/ or bundled into dist/.',

@@ -46,19 +46,19 @@ function hashOfSources(paths, root) {
  * must parse a whole file, even if only one function is needed.
  */
 function lazyPartOf(path) {
-  const [top, folder, below, ...rest] = path.split('/');
-  if (top !== 'src') return folder ?? 'package';
-  const isInSubfolder = rest.length > 0;
-  if (folder === 'cli') return isInSubfolder ? `cli-${below}` : 'cli';
+  const [top, dir, below, ...rest] = path.split('/');
+  if (top !== 'src') return dir ?? 'package';
+  const isInSubdir = rest.length > 0;
+  if (dir === 'cli') return isInSubdir ? `cli-${below}` : 'cli';
   // The test helpers recognize a schema id also if there is no registry.
   if (/^src\/tools\/schemas\/(frame|messages)\.ts$/.test(path)) return 'admin';
-  if (isInSubfolder && (folder === 'tools' || below === 'embed')) return below;
-  return /\/(share|streams)\//.exec(path)?.[1] ?? folder;
+  if (isInSubdir && (dir === 'tools' || below === 'embed')) return below;
+  return /\/(share|streams)\//.exec(path)?.[1] ?? dir;
 }
 
 /**
- * A broker for tests needs a few modules from each of a dozen folders. So each of these modules has
- * a part of its own, with all that it imports and that no earlier part has.
+ * A broker for tests needs a few modules from each of a dozen directories. So each of these modules
+ * has a part of its own, with all that it imports and that no earlier part has.
  */
 const OWN_PARTS = {
   'src/cli/commands/start-test.ts': 'test-broker',

@@ -11,7 +11,7 @@ const unsaved: (() => void)[] = [];
 let hasStarted = false;
 
 const library = (loadWithCache('./library.js', {
-  folder: __dirname,
+  dir: __dirname,
   name: 'library',
   onOutdated: (save) => unsaved.push(save),
   require,

@@ -23,14 +23,14 @@ const PROJECT = ['src', 'web', 'test', 'compat-tests', 'bench', 'scripts', 'docs
 
 const read = (path: string): string => readFileSync(join(ROOT, path), 'utf8');
 
-/** Folders that builds, brokers and package managers create. */
+/** Directories that builds, brokers and package managers create. */
 const NO_SOURCES = new Set(['node_modules', 'dist', 'target', 'ottla-data', '.venv']);
 
-/** Returns the paths of all files in a folder of the project. */
-function filesBelow(folder: string): string[] {
-  return readdirSync(join(ROOT, folder), { withFileTypes: true }).flatMap((entry) => {
+/** Returns the paths of all files in a directory of the project. */
+function filesBelow(dir: string): string[] {
+  return readdirSync(join(ROOT, dir), { withFileTypes: true }).flatMap((entry) => {
     if (NO_SOURCES.has(entry.name)) return [];
-    const path = join(folder, entry.name);
+    const path = join(dir, entry.name);
     return entry.isDirectory() ? filesBelow(path) : [path];
   });
 }
@@ -62,10 +62,8 @@ describe('every module', () => {
   });
 
   test('has a rule that says which modules it may import', () => {
-    const folders = sources.flatMap(
-      ({ path }) => /^src\/((?:tools\/)?[^/]+)\//.exec(path)?.[1] ?? [],
-    );
-    expect([...new Set(folders)].filter((name) => !modules.includes(name))).toEqual([]);
+    const dirs = sources.flatMap(({ path }) => /^src\/((?:tools\/)?[^/]+)\//.exec(path)?.[1] ?? []);
+    expect([...new Set(dirs)].filter((name) => !modules.includes(name))).toEqual([]);
   });
 });
 

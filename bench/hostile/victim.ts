@@ -5,7 +5,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { kafkaProperties } from '../../compat-tests/support/apache-kafka';
 import { freePort } from '../../compat-tests/support/free-port';
-import { startOttlaNode, temporaryFolder } from '../../compat-tests/support/ottla';
+import { startOttlaNode, temporaryDir } from '../../compat-tests/support/ottla';
 import type { Server } from '../../compat-tests/support/process';
 import { CreateTopics } from '../../src/protocol/apis';
 import { Errors, errorName } from '../../src/protocol/errors';
@@ -31,11 +31,11 @@ export interface Victim {
 
 /** Starts a node with the default limits, in a process of its own. */
 export async function startVictim(): Promise<Victim> {
-  const folder = temporaryFolder();
+  const dir = temporaryDir();
   const [port, saslPort, controllerPort] = [await freePort(), await freePort(), await freePort()];
   const httpPort = await freePort();
-  const file = join(folder.path, 'server.properties');
-  const node = { folder: join(folder.path, 'logs'), port, controllerPort, hasStaticVoters: true };
+  const file = join(dir.path, 'server.properties');
+  const node = { dir: join(dir.path, 'logs'), port, controllerPort, hasStaticVoters: true };
   const module = 'org.apache.kafka.common.security.plain.PlainLoginModule';
   const properties = [
     kafkaProperties(node)
@@ -54,7 +54,7 @@ export async function startVictim(): Promise<Victim> {
   const end = async (): Promise<void> => {
     client.close();
     await server.stop('SIGKILL');
-    folder.end();
+    dir.end();
   };
   return { server, port, saslPort, controllerPort, httpPort, client, end };
 }

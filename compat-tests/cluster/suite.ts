@@ -6,7 +6,7 @@ import { deepStrictEqual, match, ok, strictEqual } from 'node:assert';
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
-import { consume, dumpFolder, produce, tool, topics } from '../java/tools';
+import { consume, dumpDir, produce, tool, topics } from '../java/tools';
 import { missingKafka } from '../support/apache-kafka';
 import { freePort } from '../support/free-port';
 import {
@@ -14,7 +14,7 @@ import {
   type OttlaCluster,
   startOttlaCluster,
   startOttlaNode,
-  temporaryFolder,
+  temporaryDir,
 } from '../support/ottla';
 import type { OwnBrokersSuite } from '../support/suite';
 
@@ -45,21 +45,21 @@ export const suite: OwnBrokersSuite = {
 };
 
 async function withCluster(body: (cluster: OttlaCluster) => Promise<void>): Promise<void> {
-  const folder = temporaryFolder();
-  const cluster = await startOttlaCluster(join(folder.path, 'cluster'));
+  const dir = temporaryDir();
+  const cluster = await startOttlaCluster(join(dir.path, 'cluster'));
   try {
     await body(cluster);
   } finally {
     await cluster.stop();
-    folder.end();
+    dir.end();
   }
 }
 
-async function moveTopics({ servers, folder }: OttlaCluster): Promise<void> {
+async function moveTopics({ servers, dir }: OttlaCluster): Promise<void> {
   const [one = '', two = '', three = ''] = servers;
   await topics(one, ...'--create --topic t --partitions 6 --replication-factor 1'.split(' '));
   await produce(two, 't', values(600), 'acks=all');
-  const file = join(folder, 'reassignment.json');
+  const file = join(dir, 'reassignment.json');
   const partitions = Array.from({ length: 6 }, (_, partition) => {
     const first = partition % 3;
     return {
@@ -88,18 +88,18 @@ async function moveTopics({ servers, folder }: OttlaCluster): Promise<void> {
   deepStrictEqual((await consume(three, 't', 600, 'g')).sort(), values(600).sort());
 }
 
-async function changeVoters({ servers, folder, clusterId }: OttlaCluster): Promise<void> {
+async function changeVoters({ servers, dir, clusterId }: OttlaCluster): Promise<void> {
   const [one = '', two = '', three = ''] = servers;
-  const joining = join(folder, 'node-4.properties');
+  const joining = join(dir, 'node-4.properties');
   const port = await freePort();
   const bootstrap = /^controller\.quorum\.bootstrap\.servers.*$/m;
-  const known = readFileSync(join(folder, 'node-1.properties'), 'utf8');
+  const known = readFileSync(join(dir, 'node-1.properties'), 'utf8');
   const lines = [
     'process.roles=controller',
     'node.id=4',
     `listeners=CONTROLLER://localhost:${port}`,
     'controller.listener.names=CONTROLLER',
-    `log.dirs=${join(folder, 'node-4')}`,
+    `log.dirs=${join(dir, 'node-4')}`,
     bootstrap.exec(known)?.[0] ?? '',
   ];
   writeFileSync(joining, `${lines.join('\n')}\n`);
@@ -112,7 +112,7 @@ async function changeVoters({ servers, folder, clusterId }: OttlaCluster): Promi
     match(await replication(), /^4\s.*Follower/m);
     const status = await quorum(three, 'describe', '--status');
     const leader = /LeaderId:\s+(\d)/.exec(status)?.[1] ?? '';
-    const directoryId = directoryOf(folder, leader);
+    const directoryId = directoryOf(dir, leader);
     const named = ['--controller-id', leader, '--controller-directory-id', directoryId];
     await quorum(one, 'remove-controller', ...named);
     await until(async () => new RegExp(`^${leader}\\s.*Observer`, 'm').test(await replication()));
@@ -138,8 +138,8 @@ async function changeFeatures({ servers }: OttlaCluster): Promise<void> {
 }
 
 async function dumpSnapshots(): Promise<void> {
-  const folder = temporaryFolder();
-  const data = join(folder.path, 'cluster');
+  const dir = temporaryDir();
+  const data = join(dir.path, 'cluster');
   const snapshotOften = 'metadata.log.max.record.bytes.between.snapshots=2000';
   const cluster = await startOttlaCluster(data, snapshotOften);
   const nodes = [1, 2, 3].map((node) => join(data, `node-${node}`));
@@ -155,18 +155,18 @@ async function dumpSnapshots(): Promise<void> {
     const hasOne = (node: string): boolean => snapshots(node).some((name) => !isBootstrap(name));
     await until(async () => nodes.every(hasOne));
     await cluster.stop();
-    for (const node of nodes) ok((await dumpFolder(node)) > 0);
+    for (const node of nodes) ok((await dumpDir(node)) > 0);
   } finally {
     await cluster.stop();
-    folder.end();
+    dir.end();
   }
 }
 
 const quorum = (server: string, ...args: string[]): Promise<string> =>
   tool('MetadataQuorumCommand', server, ...args);
 
-function directoryOf(folder: string, nodeId: string): string {
-  const properties = readFileSync(join(folder, `node-${nodeId}`, 'meta.properties'), 'utf8');
+function directoryOf(dir: string, nodeId: string): string {
+  const properties = readFileSync(join(dir, `node-${nodeId}`, 'meta.properties'), 'utf8');
   return /^directory\.id=(.*)$/m.exec(properties)?.[1] ?? '';
 }
 

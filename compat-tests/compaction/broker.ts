@@ -25,15 +25,15 @@ const TIMEOUT_MS = 180_000;
 
 export class Broker {
   private constructor(
-    readonly folder: string,
+    readonly dir: string,
     readonly server: Server,
     readonly channel: Channel,
   ) {}
 
-  /** Formats the folder if it does not exist. */
-  static async start(kind: BrokerKind, folder: string): Promise<Broker> {
+  /** Formats the directory if it does not exist. */
+  static async start(kind: BrokerKind, dir: string): Promise<Broker> {
     const port = await freePort();
-    const server = await (kind === 'kafka' ? runKafka : runOttla)(folder, port);
+    const server = await (kind === 'kafka' ? runKafka : runOttla)(dir, port);
     await prepareZstd();
     const channel = await Channel.connect(
       { ...nodePlatform(), buffers: channelBuffers() },
@@ -45,11 +45,11 @@ export class Broker {
         requestTimeoutMs: TIMEOUT_MS,
       },
     );
-    return new Broker(folder, server, channel);
+    return new Broker(dir, server, channel);
   }
 
   files(topic: string): string[] {
-    return readdirSync(join(this.folder, `${topic}-0`));
+    return readdirSync(join(this.dir, `${topic}-0`));
   }
 
   segmentOffsets(topic: string): number[] {
@@ -59,7 +59,7 @@ export class Broker {
 
   /** Whether the checkpoint says that everything before the active segment is compacted. */
   isCompacted(topic: string): boolean {
-    const path = join(this.folder, 'cleaner-offset-checkpoint');
+    const path = join(this.dir, 'cleaner-offset-checkpoint');
     const activeOffset = this.segmentOffsets(topic).at(-1);
     if (activeOffset === 0) return true;
     const line = `\n${topic} 0 ${activeOffset}\n`;
@@ -78,15 +78,15 @@ export class Broker {
   }
 }
 
-async function runOttla(folder: string, port: number): Promise<Server> {
+async function runOttla(dir: string, port: number): Promise<Server> {
   const args = SETTINGS.flatMap((setting) => ['--set', setting]);
-  return (await startOttla(folder, args, port)).server;
+  return (await startOttla(dir, args, port)).server;
 }
 
-async function runKafka(folder: string, port: number): Promise<Server> {
-  const isNew = !existsSync(folder);
-  const node = { folder, port, controllerPort: await freePort(), hasStaticVoters: isNew };
-  const file = `${folder}.properties`;
+async function runKafka(dir: string, port: number): Promise<Server> {
+  const isNew = !existsSync(dir);
+  const node = { dir, port, controllerPort: await freePort(), hasStaticVoters: isNew };
+  const file = `${dir}.properties`;
   writeFileSync(file, kafkaProperties(node) + SETTINGS.join('\n'));
   if (isNew) await formatKafka(file);
   const server = startKafka(file, ['-Xmx512m', '-XX:TieredStopAtLevel=1', '-XX:+UseSerialGC']);

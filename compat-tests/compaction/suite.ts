@@ -1,11 +1,13 @@
-/** Compares ottla's compaction with that of Apache Kafka 4.4, and lets each continue the other's. */
+/**
+ * Compares ottla's compaction with that of Apache Kafka 4.4, and lets each continue the other's.
+ */
 import { deepStrictEqual, doesNotMatch, match, strictEqual } from 'node:assert';
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { dumpFolder, dumpLogs } from '../java/tools';
+import { dumpDir, dumpLogs } from '../java/tools';
 import { missingKafka } from '../support/apache-kafka';
-import { temporaryFolder } from '../support/ottla';
+import { temporaryDir } from '../support/ottla';
 import type { OwnBrokersSuite } from '../support/suite';
 import { Broker, type BrokerKind } from './broker';
 import { History, type TopicPlan, tableOf } from './history';
@@ -29,9 +31,9 @@ export const suite: OwnBrokersSuite = {
     {
       name: 'the same history leaves the same records and batches as in Apache Kafka',
       run: () =>
-        inFolder(async (folder) => {
-          const ours = await resultsOf('ottla', join(folder, 'ottla'));
-          const theirs = await resultsOf('kafka', join(folder, 'kafka'));
+        inDir(async (dir) => {
+          const ours = await resultsOf('ottla', join(dir, 'ottla'));
+          const theirs = await resultsOf('kafka', join(dir, 'kafka'));
           for (const [step, lines] of theirs)
             deepStrictEqual({ [step]: ours.get(step) }, { [step]: lines });
           // The history must contain the cases that matter.
@@ -44,15 +46,15 @@ export const suite: OwnBrokersSuite = {
     },
     {
       name: 'each broker continues to compact after the other was stopped, or killed in a cleaning',
-      run: () => inFolder((folder) => takeTurns(join(folder, 'data'))),
+      run: () => inDir((dir) => takeTurns(join(dir, 'data'))),
     },
   ],
 };
 
 /** Returns the records and batches of each topic after each round. */
-async function resultsOf(kind: BrokerKind, folder: string): Promise<Map<string, string[]>> {
+async function resultsOf(kind: BrokerKind, dir: string): Promise<Map<string, string[]>> {
   const results = new Map<string, string[]>();
-  const broker = await Broker.start(kind, folder);
+  const broker = await Broker.start(kind, dir);
   const run = async (history: History): Promise<void> => {
     const { topic } = history;
     await history.createTopic(broker.channel);
@@ -65,7 +67,7 @@ async function resultsOf(kind: BrokerKind, folder: string): Promise<Map<string, 
         await broker.until('old segments are deleted', isDeleted);
       }
       const records = await compact(broker, history);
-      results.set(`${topic}, round ${round}`, [...records, ...(await batchesOf(folder, topic))]);
+      results.set(`${topic}, round ${round}`, [...records, ...(await batchesOf(dir, topic))]);
     }
   };
   try {
@@ -85,15 +87,15 @@ async function compact(broker: Broker, history: History): Promise<string[]> {
   deepStrictEqual(tableOf(records), history.table);
   const activeOffset = broker.segmentOffsets(topic).at(-1) ?? 0;
   const keys = records.filter(({ offset }) => offset < activeOffset).map(({ key }) => `${key}`);
-  strictEqual(new Set(keys).size, keys.length, `${topic} in ${broker.folder} has old records`);
+  strictEqual(new Set(keys).size, keys.length, `${topic} in ${broker.dir} has old records`);
   return records.map(({ offset, key, value, timestamp, headers }) =>
     [offset, key, `${value}`, timestamp, JSON.stringify(headers)].join(' '),
   );
 }
 
 /** What kafka-dump-log says, without what depends on the clock or on the codec's library. */
-async function batchesOf(folder: string, topic: string): Promise<string[]> {
-  const lines = (await dumpLogs(folder, new RegExp(`^${topic}-0$`))).split('\n');
+async function batchesOf(dir: string, topic: string): Promise<string[]> {
+  const lines = (await dumpLogs(dir, new RegExp(`^${topic}-0$`))).split('\n');
   return lines
     .filter((line) => line.startsWith('baseOffset: '))
     .map((line) =>
@@ -113,10 +115,10 @@ const TURNS: readonly (readonly [BrokerKind, RegExp?])[] = [
   ['ottla'],
 ];
 
-async function takeTurns(folder: string): Promise<void> {
+async function takeTurns(dir: string): Promise<void> {
   const histories = TOPICS.map((plan) => new History(plan));
   for (const [turn, [kind, killedAt]] of TURNS.entries()) {
-    const broker = await Broker.start(kind, folder);
+    const broker = await Broker.start(kind, dir);
     const { channel, server } = broker;
     const continueWith = async (history: History): Promise<void> => {
       if (turn === 0) await history.createTopic(channel);
@@ -130,7 +132,7 @@ async function takeTurns(folder: string): Promise<void> {
     };
     try {
       await Promise.all(histories.map(continueWith));
-      doesNotMatch(readdirSync(folder).join(), /-stray/);
+      doesNotMatch(readdirSync(dir).join(), /-stray/);
       doesNotMatch(server.output, / (ERROR|FATAL) | WARN \S*\.log\.|"module":"storage"/);
       if (killedAt === undefined) await broker.stop();
       else await freezeInCleaning(broker, histories, killedAt);
@@ -140,7 +142,7 @@ async function takeTurns(folder: string): Promise<void> {
       await broker.stop('SIGKILL');
     }
   }
-  await dumpFolder(folder);
+  await dumpDir(dir);
 }
 
 /** Writes more rounds until it catches the broker with a file that matches. */
@@ -165,11 +167,11 @@ function freezeInCleaning(broker: Broker, histories: readonly History[], file: R
   });
 }
 
-async function inFolder(body: (folder: string) => Promise<void>): Promise<void> {
-  const folder = temporaryFolder();
+async function inDir(body: (dir: string) => Promise<void>): Promise<void> {
+  const dir = temporaryDir();
   try {
-    await body(folder.path);
+    await body(dir.path);
   } finally {
-    folder.end();
+    dir.end();
   }
 }

@@ -1,4 +1,4 @@
-/** `npm run compose-files -- FOLDER`: runs compose files with ottla's image. See ../README.md. */
+/** `npm run compose-files -- DIR`: runs compose files with ottla's image. See ../README.md. */
 import {
   cpSync,
   mkdirSync,
@@ -21,19 +21,19 @@ const { values, positionals } = parseArgs({
   options: { image: { type: 'string', default: 'ottla' }, logs: { type: 'string' } },
 });
 
-function composeFilesIn(folder: string): string[] {
-  return readdirSync(folder, { recursive: true, encoding: 'utf8' })
-    .filter((file) => /\.ya?ml$/.test(file) && statSync(join(folder, file)).isFile())
-    .filter((file) => /^services:/m.test(readFileSync(join(folder, file), 'utf8')))
+function composeFilesIn(dir: string): string[] {
+  return readdirSync(dir, { recursive: true, encoding: 'utf8' })
+    .filter((file) => /\.ya?ml$/.test(file) && statSync(join(dir, file)).isFile())
+    .filter((file) => /^services:/m.test(readFileSync(join(dir, file), 'utf8')))
     .sort();
 }
 
 type Verdict = 'works' | 'FAILS' | 'invalid';
 
-async function tryFile(setup: Setup, folder: string, file: string): Promise<[Verdict, string]> {
+async function tryFile(setup: Setup, dir: string, file: string): Promise<[Verdict, string]> {
   const copy = mkdtempSync(join(tmpdir(), 'ottla-compose-file-'));
   const [repository = ''] = file.split(sep);
-  cpSync(join(folder, repository), join(copy, repository), { recursive: true });
+  cpSync(join(dir, repository), join(copy, repository), { recursive: true });
   const project = new Project(setup, copy, join(copy, file));
   let isPrepared = false;
   try {
@@ -53,9 +53,9 @@ async function tryFile(setup: Setup, folder: string, file: string): Promise<[Ver
 }
 
 async function main(): Promise<number> {
-  const [folder, ...named] = positionals;
-  if (folder === undefined) {
-    console.error('usage: npm run compose-files -- FOLDER [FILE…] [--image NAME] [--logs FOLDER]');
+  const [dir, ...named] = positionals;
+  if (dir === undefined) {
+    console.error('usage: npm run compose-files -- DIR [FILE…] [--image NAME] [--logs DIR]');
     return 2;
   }
   const bundle = mkdtempSync(join(tmpdir(), 'ottla-compose-client-'));
@@ -70,8 +70,8 @@ async function main(): Promise<number> {
     ? ['docker-compose']
     : ['docker', 'compose'];
   const counts = { works: 0, FAILS: 0, invalid: 0 };
-  for (const file of named.length > 0 ? named : composeFilesIn(folder)) {
-    const [verdict, reason] = await tryFile({ image: values.image, compose, client }, folder, file);
+  for (const file of named.length > 0 ? named : composeFilesIn(dir)) {
+    const [verdict, reason] = await tryFile({ image: values.image, compose, client }, dir, file);
     counts[verdict]++;
     console.log(`${verdict.padEnd(8)}${file}: ${reason.replace(/\s+/g, ' ')}`);
   }

@@ -46,15 +46,15 @@ const serviceOf = ({ Config }: Container): string =>
 
 export class Project {
   readonly #setup: Setup;
-  readonly #folder: string;
+  readonly #dir: string;
   readonly #file: string;
   /** The services that get ottla's image, as the file has them. */
   #services = new Map<string, Service>();
 
-  /** `file` is in `folder`, a copy that the containers may change. */
-  constructor(setup: Setup, folder: string, file: string) {
+  /** `file` is in `dir`, a copy that the containers may change. */
+  constructor(setup: Setup, dir: string, file: string) {
     this.#setup = setup;
-    this.#folder = folder;
+    this.#dir = dir;
     this.#file = file;
   }
 
@@ -97,13 +97,12 @@ export class Project {
     writeFileSync(this.#file, JSON.stringify(model, undefined, 2));
   }
 
-  /** A stranger's file must not mount this machine's folders, or its Docker socket. */
+  /** A stranger's file must not mount this machine's directories, or its Docker socket. */
   #confine(source: string, { image = '' }: Service): string {
-    const path = source.startsWith(`${this.#folder}/`)
-      ? source
-      : join(this.#folder, 'root', source);
+    const path = source.startsWith(`${this.#dir}/`) ? source : join(this.#dir, 'root', source);
     if (existsSync(path)) return path;
-    // Docker gives a new folder to root. If the original image needs more, its users have done that.
+    // Docker gives a new directory to root. If the original image needs more, its users have done
+    // that.
     mkdirSync(path, { recursive: true });
     if (!RUNS_AS_ROOT.test(image)) chmodSync(path, 0o777);
     return path;

@@ -7,7 +7,7 @@ import { FindCoordinator } from '../../src/protocol/apis/find-coordinator';
 import { OffsetCommit } from '../../src/protocol/apis/offset-commit';
 import { OffsetFetch } from '../../src/protocol/apis/offset-fetch';
 import { freePort } from '../support/free-port';
-import { type OttlaProcess, startOttla, temporaryFolder } from '../support/ottla';
+import { type OttlaProcess, startOttla, temporaryDir } from '../support/ottla';
 import type { OwnBrokersSuite } from '../support/suite';
 
 /** How often the node is killed. Use `CRASH_KILLS=50` for a long run. */
@@ -32,9 +32,9 @@ export const suite: OwnBrokersSuite = {
 };
 
 async function killAgainAndAgain(): Promise<void> {
-  const folder = temporaryFolder();
+  const dir = temporaryDir();
   const port = await freePort();
-  let node = await startOttla(folder.path, [], port);
+  let node = await startOttla(dir.path, [], port);
   const kafka = clientOf(node);
   const load = new SteadyLoad(kafka.producer({ idempotent: true, maxInFlightRequests: 1 }));
   try {
@@ -47,7 +47,7 @@ async function killAgainAndAgain(): Promise<void> {
       await load.until(load.acknowledged + 40 + 13 * (kill % 7));
       await commit(port, kill + 1);
       await node.stop('SIGKILL');
-      node = await startOttla(folder.path, [], port);
+      node = await startOttla(dir.path, [], port);
       deepStrictEqual(await committed(port), kill + 1, `the commit before kill ${kill + 1}`);
     }
     await load.until(load.acknowledged + 40);
@@ -57,7 +57,7 @@ async function killAgainAndAgain(): Promise<void> {
   } finally {
     load.isOver = true;
     await node.stop();
-    folder.end();
+    dir.end();
   }
 }
 
@@ -136,13 +136,13 @@ class SteadyLoad {
 }
 
 async function freeze(): Promise<void> {
-  const folder = temporaryFolder();
-  const node = await startOttla(folder.path);
+  const dir = temporaryDir();
+  const node = await startOttla(dir.path);
   try {
     await freezeUnderMember(node);
   } finally {
     await node.stop();
-    folder.end();
+    dir.end();
   }
 }
 

@@ -11,24 +11,24 @@ import { cache, NEW_NODE } from '../embed/examples';
 import { nodeProgram } from '../embed/node-versions';
 import { compileWithKafka } from '../support/apache-kafka';
 import { confluentPython } from '../support/confluent-kafka';
-import { temporaryFolder } from '../support/ottla';
+import { temporaryDir } from '../support/ottla';
 import { Server } from '../support/process';
 
 export const PATIENT = { timeout: 60_000 };
 
-const inFolder = (file: string): string => join(__dirname, file);
-const host = (program: string, args: readonly string[], folder = __dirname) =>
-  new Server(program, args, {}, folder, 'pipe');
+const inDir = (file: string): string => join(__dirname, file);
+const host = (program: string, args: readonly string[], dir = __dirname) =>
+  new Server(program, args, {}, dir, 'pipe');
 
 const HOSTS = {
-  kafkajs: async () => host(process.execPath, [inFolder('clients.mjs'), 'kafkajs']),
-  'confluent-kafka': async () => host(confluentPython, [inFolder('clients.py')]),
+  kafkajs: async () => host(process.execPath, [inDir('clients.mjs'), 'kafkajs']),
+  'confluent-kafka': async () => host(confluentPython, [inDir('clients.py')]),
   '@platformatic/kafka': async () =>
-    host(nodeProgram(NEW_NODE), [inFolder('clients.mjs'), '@platformatic/kafka'], cache),
+    host(nodeProgram(NEW_NODE), [inDir('clients.mjs'), '@platformatic/kafka'], cache),
   Java: async () => {
-    const classes = temporaryFolder();
+    const classes = temporaryDir();
     process.once('exit', classes.end);
-    const compiled = await compileWithKafka(inFolder('Clients.java'), classes.path);
+    const compiled = await compileWithKafka(inDir('Clients.java'), classes.path);
     return host('java', compiled('Clients', []));
   },
 };

@@ -316,7 +316,7 @@ export const BROKER_CLAIMS: readonly Claim[] = [
   },
   {
     row: 'formatting-and-keys',
-    claim: 'a broker does not start with an empty folder',
+    claim: 'a broker does not start with an empty directory',
     observe: (subject) => startOf(subject, {}, /meta\.properties/),
     kafka: 'refuses',
     ottla: 'starts',

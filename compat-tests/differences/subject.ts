@@ -6,7 +6,7 @@ import type * as Ottla from '../../src';
 import { InitProducerId } from '../../src/protocol/apis';
 import { formatKafka, startKafka, untilOpen } from '../support/apache-kafka';
 import { freePort, freePorts } from '../support/free-port';
-import { COMMAND, temporaryFolder } from '../support/ottla';
+import { COMMAND, temporaryDir } from '../support/ottla';
 import { Server } from '../support/process';
 import { Node, nameOf, stopwatch, type Texts } from './client';
 import { KeyServer } from './key-server';
@@ -58,7 +58,7 @@ function once<T>(make: () => Promise<T>): () => Promise<T> {
 }
 
 export class Subject {
-  readonly #folder = temporaryFolder();
+  readonly #dir = temporaryDir();
   readonly #stops: (() => unknown)[] = [];
   readonly #turns = new Map<string, Promise<unknown>>();
   #files = 0;
@@ -143,7 +143,7 @@ export class Subject {
     return broker;
   }
 
-  /** Starts a process with a properties file of Kafka. Its folder is not formatted. */
+  /** Starts a process with a properties file of Kafka. Its directory is not formatted. */
   async launch(settings: Texts): Promise<{ readonly server: Server; readonly port: number }> {
     const [port = 0, controllerPort = 0] = await freePorts(2);
     const file = this.#properties(1, port, [controllerPort], settings);
@@ -158,7 +158,7 @@ export class Subject {
 
   async stop(): Promise<void> {
     await Promise.all(this.#stops.map((stop) => stop()));
-    this.#folder.end();
+    this.#dir.end();
   }
 
   async #startNode(
@@ -215,20 +215,20 @@ export class Subject {
   }
 
   #properties(id: number, port: number, controllerPorts: number[], settings: Texts): string {
-    const folder = join(this.#folder.path, `node-${++this.#files}`);
+    const dir = join(this.#dir.path, `node-${++this.#files}`);
     const voters = controllerPorts.map((each, index) => `${index + 1}@localhost:${each}`);
     const all = {
       'process.roles': 'broker,controller',
       'node.id': id,
       'controller.quorum.voters': voters.join(','),
       'controller.listener.names': 'CONTROLLER',
-      'log.dirs': folder,
+      'log.dirs': dir,
       ...listeners(port, controllerPorts[id - 1] ?? 0),
       ...settings,
     };
     const lines = Object.entries(all).map(([name, value]) => `${name}=${value}\n`);
-    writeFileSync(`${folder}.properties`, lines.join(''));
-    return `${folder}.properties`;
+    writeFileSync(`${dir}.properties`, lines.join(''));
+    return `${dir}.properties`;
   }
 }
 

@@ -2,7 +2,7 @@
 import { deepStrictEqual, match, ok, rejects } from 'node:assert';
 import { mkdirSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { type OttlaProcess, startOttla, temporaryFolder } from '../support/ottla';
+import { type OttlaProcess, startOttla, temporaryDir } from '../support/ottla';
 import { run, runWell } from '../support/process';
 import type { OwnBrokersSuite } from '../support/suite';
 import { TopicClient } from '../support/topic-client';
@@ -11,10 +11,10 @@ export const suite: OwnBrokersSuite = {
   name: 'disks',
   broker: 'own',
   missing: async () => {
-    const folder = temporaryFolder();
+    const dir = temporaryDir();
     const mount = 'mount -t tmpfs tmpfs "$0" && umount "$0"';
-    const canMount = process.platform === 'linux' && (await run('sh', ['-c', mount, folder.path]));
-    folder.end();
+    const canMount = process.platform === 'linux' && (await run('sh', ['-c', mount, dir.path]));
+    dir.end();
     return canMount && canMount.exitCode === 0 ? undefined : 'it needs the right to mount a tmpfs';
   },
   cases: [
@@ -25,31 +25,31 @@ export const suite: OwnBrokersSuite = {
 };
 
 interface Place {
-  /** A folder on the usual disk. */
+  /** A directory on the usual disk. */
   readonly plain: string;
   /** The mount point of a file system of 512 KiB. */
   readonly small: string;
-  start(...folders: readonly string[]): Promise<OttlaProcess>;
+  start(...dirs: readonly string[]): Promise<OttlaProcess>;
 }
 
 function on(body: (place: Place) => Promise<void>): () => Promise<void> {
   return async () => {
-    const folder = temporaryFolder();
-    const small = join(folder.path, 'small');
+    const dir = temporaryDir();
+    const small = join(dir.path, 'small');
     const nodes: OttlaProcess[] = [];
-    const start = async (...folders: readonly string[]): Promise<OttlaProcess> => {
-      const node = await startOttla(folder.path, ['--set', `log.dirs=${folders.join(',')}`]);
+    const start = async (...dirs: readonly string[]): Promise<OttlaProcess> => {
+      const node = await startOttla(dir.path, ['--set', `log.dirs=${dirs.join(',')}`]);
       nodes.push(node);
       return node;
     };
     mkdirSync(small);
     await runWell('mount', ['-t', 'tmpfs', '-o', 'size=512k', 'tmpfs', small]);
     try {
-      await body({ plain: join(folder.path, 'plain'), small, start });
+      await body({ plain: join(dir.path, 'plain'), small, start });
     } finally {
       for (const node of nodes) await node.stop('SIGKILL');
       await runWell('umount', [small]);
-      folder.end();
+      dir.end();
     }
   };
 }
@@ -75,7 +75,9 @@ async function fullDisk({ small, start }: Place): Promise<void> {
   await again.writeToAll('more');
 }
 
-/** Leaves partition 0 in the plain folder and partition 1 on the small disk, each with a record. */
+/**
+ * Leaves partition 0 in the plain directory and partition 1 on the small disk, each with a record.
+ */
 async function fillBoth({ plain, small, start }: Place): Promise<void> {
   const node = await start(plain, small);
   await topicOf(node, 2).create();
@@ -89,7 +91,7 @@ async function unmountedDisk(place: Place): Promise<void> {
   // A tmpfs loses its files when it is unmounted. So an empty one hides it instead.
   await runWell('mount', ['-t', 'tmpfs', 'tmpfs', small]);
   try {
-    await rejects(start(plain, small), /ended with 2.*A log folder is missing: t-1/s);
+    await rejects(start(plain, small), /ended with 2.*A log directory is missing: t-1/s);
     deepStrictEqual(readdirSync(small), []);
   } finally {
     await runWell('umount', ['--lazy', small]);
@@ -102,7 +104,7 @@ async function readOnlyDisk(place: Place): Promise<void> {
   await fillBoth(place);
   await runWell('mount', ['-o', 'remount,ro', small]);
   const node = await start(plain, small);
-  match(node.server.stderr, /EROFS.*log folder is offline/);
+  match(node.server.stderr, /EROFS.*log directory is offline/);
   await topicOf(node, 1).writeToAll('more');
   await rejects(topicOf(node, 2).writeToAll('refused'));
   await node.stop();

@@ -3,7 +3,7 @@ import { doesNotMatch, equal, match, rejects } from 'node:assert';
 import { createHash } from 'node:crypto';
 import { copyFileSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { delimiter, dirname, join } from 'node:path';
-import { cacheFolder, installOnce } from '../support/cache';
+import { cacheDir, installOnce } from '../support/cache';
 import { confluentPython, missingConfluentKafka } from '../support/confluent-kafka';
 import { runWell } from '../support/process';
 import type { OwnBrokersSuite } from '../support/suite';
@@ -21,7 +21,7 @@ const downloads = Object.entries(manifestIn(EXAMPLES).devDependencies).filter(
   ([name, version]) => manifestIn(ROOT).devDependencies[name] !== version,
 );
 const cacheFor = (packages: readonly unknown[]): string =>
-  cacheFolder(`examples-${createHash('sha256').update(packages.join()).digest('hex').slice(0, 8)}`);
+  cacheDir(`examples-${createHash('sha256').update(packages.join()).digest('hex').slice(0, 8)}`);
 export const cache = cacheFor(downloads);
 
 export function missingDownloads(packages = downloads): Promise<string | undefined> {
@@ -37,7 +37,7 @@ export function missingDownloads(packages = downloads): Promise<string | undefin
 }
 
 function inExamples<T>(
-  use: (folder: string) => Promise<T>,
+  use: (dir: string) => Promise<T>,
   project = EXAMPLES,
   packages = downloads,
 ): Promise<T> {
@@ -48,7 +48,7 @@ function inExamples<T>(
 interface Script {
   readonly script: string;
   readonly args?: readonly string[];
-  /** A program whose folder comes first in the PATH. */
+  /** A program whose directory comes first in the PATH. */
   readonly program?: string;
   readonly env?: Readonly<Record<string, string>>;
 }
@@ -70,7 +70,7 @@ async function runScript(cwd: string, script: Script, rounds = 1): Promise<strin
 /** `passed` matches the output only if the tests have really run. */
 const recipe = (script: string, passed: RegExp, ...args: string[]): Case => ({
   name: `the recipe '${script}' works`,
-  run: () => inExamples(async (folder) => match(await runScript(folder, { script, args }), passed)),
+  run: () => inExamples(async (dir) => match(await runScript(dir, { script, args }), passed)),
 });
 
 interface ShopTests extends Script {
@@ -83,12 +83,12 @@ interface ShopTests extends Script {
 const shop = (tests: ShopTests): Case => ({
   name: `the ten tests of the shop pass with ${tests.script}`,
   run: ({ rounds }) =>
-    inExamples(async (folder) => {
-      const path = (file: string): string => join(folder, tests.script, file);
+    inExamples(async (dir) => {
+      const path = (file: string): string => join(dir, tests.script, file);
       for (let round = 2; round <= rounds; round++) {
         copyFileSync(path(tests.file), path(tests.file.replace('shop', `shop${round}`)));
       }
-      const output = await runScript(folder, tests, rounds);
+      const output = await runScript(dir, tests, rounds);
       const results = [...output.matchAll(tests.result)];
       equal(results.length, 10 * rounds, output);
       if (rounds > 1) printTimes(results);
@@ -123,13 +123,13 @@ const runtime = (name: string, passed: RegExp, ...args: string[]): Case => ({
 const NESTJS = join(EXAMPLES, 'nestjs');
 const nestPackages = Object.entries(manifestIn(NESTJS).devDependencies);
 
-async function checkNestjs(folder: string): Promise<void> {
+async function checkNestjs(dir: string): Promise<void> {
   const script = { script: 'test', args: ['--runInBand', '--testTimeout=60000'] };
-  match(await runScript(folder, script), /Tests:\s+2 passed/);
-  const file = join(folder, 'billing.ts');
+  match(await runScript(dir, script), /Tests:\s+2 passed/);
+  const file = join(dir, 'billing.ts');
   const broken = readFileSync(file, 'utf8').replace('amount === 0', 'amount !== 0');
   writeFileSync(file, broken);
-  await rejects(runScript(folder, script), /Tests:\s+2 failed/);
+  await rejects(runScript(dir, script), /Tests:\s+2 failed/);
 }
 
 const AVRO = join(EXAMPLES, 'avro');
@@ -137,20 +137,20 @@ const avroPackages = Object.entries(manifestIn(AVRO).devDependencies).filter(
   ([name]) => manifestIn(ROOT).devDependencies[name] === undefined,
 );
 
-async function checkAvro(folder: string): Promise<void> {
+async function checkAvro(dir: string): Promise<void> {
   const script = { script: 'test', args: ['--runInBand', '--testTimeout=60000'] };
-  match(await runScript(folder, script), /Tests:\s+2 passed/);
-  const file = join(folder, 'billing.js');
+  match(await runScript(dir, script), /Tests:\s+2 passed/);
+  const file = join(dir, 'billing.js');
   writeFileSync(file, readFileSync(file, 'utf8').replace('cents === 0', 'cents !== 0'));
-  await rejects(runScript(folder, script), /Tests:\s+2 failed/);
+  await rejects(runScript(dir, script), /Tests:\s+2 failed/);
 }
 
 /** Runs a script of the guide about lost messages with its broken service, or the repaired one. */
 function inGuide(script: string, service: string, ...moreFiles: string[]): Promise<string> {
-  return inExamples((folder) => {
-    const path = (file: string): string => join(folder, 'lost-messages', file);
+  return inExamples((dir) => {
+    const path = (file: string): string => join(dir, 'lost-messages', file);
     copyFileSync(path(service), path('billing.js'));
-    return runScript(folder, {
+    return runScript(dir, {
       script,
       args: [...moreFiles, '--runInBand', '--testTimeout=120000'],
     });
@@ -170,9 +170,9 @@ export const suites: readonly OwnBrokersSuite[] = [
     {
       name: "the recipe 'first-test' works, and prints no warning",
       run: () =>
-        inExamples(async (folder) => {
+        inExamples(async (dir) => {
           const env = { KAFKAJS_NO_PARTITIONER_WARNING: '' };
-          const output = await runScript(folder, { script: 'first-test', env });
+          const output = await runScript(dir, { script: 'first-test', env });
           match(output, /Tests:\s+2 passed/);
           doesNotMatch(output, /"WARN"|"ERROR"|ottla:|did not exit/);
         }),
@@ -186,13 +186,13 @@ export const suites: readonly OwnBrokersSuite[] = [
     {
       name: 'the examples in docs/reference/test-helpers.md work',
       run: () =>
-        inExamples(async (folder) => {
+        inExamples(async (dir) => {
           const page = readFileSync(join(ROOT, 'docs/reference/test-helpers.md'), 'utf8');
           const blocks = page.match(/(?<=^```js\n).*?(?=^```)/gms) ?? [];
-          writeFileSync(join(folder, 'jest', 'page.test.js'), blocks.join('\n'));
+          writeFileSync(join(dir, 'jest', 'page.test.js'), blocks.join('\n'));
           const script = { script: 'jest', args: ['--testTimeout=60000', 'page'] };
           // Each block but the first is a test.
-          match(await runScript(folder, script), RegExp(`Tests: +${blocks.length - 1} passed`));
+          match(await runScript(dir, script), RegExp(`Tests: +${blocks.length - 1} passed`));
         }),
     },
     {
@@ -245,9 +245,9 @@ export const suites: readonly OwnBrokersSuite[] = [
   needing(missingConfluentKafka, {
     name: "the recipe 'first-exec' works",
     run: () =>
-      inExamples(async (folder) => {
+      inExamples(async (dir) => {
         const script = { script: 'first-exec', program: confluentPython };
-        match(await runScript(folder, script), /1 passed/);
+        match(await runScript(dir, script), /1 passed/);
       }),
   }),
   needing(() => missingDownloads(nestPackages), {

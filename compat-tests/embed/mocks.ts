@@ -1,8 +1,10 @@
-/** Runs the three presets in projects that forbid HTTP requests with nock or msw, and use spawnSync. */
+/**
+ * Runs the three presets in projects that forbid HTTP requests with nock or msw, and use spawnSync.
+ */
 import { match } from 'node:assert';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { cacheFolder, installOnce } from '../support/cache';
+import { cacheDir, installOnce } from '../support/cache';
 import { runWell } from '../support/process';
 import type { OwnBrokersSuite } from '../support/suite';
 import { NEW_NODE } from './examples';
@@ -16,7 +18,7 @@ const PACKAGES = {
   msw2: 'npm:msw@2.15.0',
   msw3: 'npm:msw@3.0.13',
 };
-const cache = cacheFolder(
+const cache = cacheDir(
   Object.values(PACKAGES)
     .join('-')
     .replace(/npm:|@/g, ''),

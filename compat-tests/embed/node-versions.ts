@@ -5,7 +5,7 @@
  */
 import { match } from 'node:assert';
 import { join } from 'node:path';
-import { cacheFolder, installFromCondaForge } from '../support/cache';
+import { cacheDir, installFromCondaForge } from '../support/cache';
 import { runWell } from '../support/process';
 import type { OwnBrokersSuite } from '../support/suite';
 import { inProject, ROOT } from './project';
@@ -51,12 +51,12 @@ const isRunning = (version: number): boolean => process.versions.node.startsWith
 
 /** The path of this version of Node.js, once `missingNode` has installed it. */
 export const nodeProgram = (version: number): string =>
-  isRunning(version) ? process.execPath : join(cacheFolder(`node-${version}`), 'bin', 'node');
+  isRunning(version) ? process.execPath : join(cacheDir(`node-${version}`), 'bin', 'node');
 
 /** Returns why this Node.js version is not available here, or undefined. */
 export async function missingNode(version: number): Promise<string | undefined> {
   if (isRunning(version)) return undefined;
-  return installFromCondaForge(`Node ${version}`, cacheFolder(`node-${version}`), [
+  return installFromCondaForge(`Node ${version}`, cacheDir(`node-${version}`), [
     `nodejs=${version}`,
   ]);
 }

@@ -18,8 +18,8 @@ interface Manifest {
   readonly bin?: string | Readonly<Record<string, string>>;
 }
 
-export const manifestIn = (folder: string): Manifest =>
-  JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8'));
+export const manifestIn = (dir: string): Manifest =>
+  JSON.parse(readFileSync(join(dir, 'package.json'), 'utf8'));
 
 let packed: Promise<string> | undefined;
 
@@ -30,26 +30,26 @@ export function packedPackage(): Promise<string> {
 }
 
 async function pack(): Promise<string> {
-  const folder = mkdtempSync(join(tmpdir(), 'ottla-package-'));
-  process.on('exit', () => rmSync(folder, { recursive: true, force: true }));
-  const args = ['pack', '--silent', '--pack-destination', folder];
+  const dir = mkdtempSync(join(tmpdir(), 'ottla-package-'));
+  process.on('exit', () => rmSync(dir, { recursive: true, force: true }));
+  const args = ['pack', '--silent', '--pack-destination', dir];
   const { stdout } = await runWell('npm', args, { cwd: ROOT, timeoutMs: 600_000 });
-  return join(folder, stdout.trim());
+  return join(dir, stdout.trim());
 }
 
 /**
  * Calls `use` with a temporary copy of a project, in which ottla is installed. The project can load
- * only ottla's dependencies, the `TOOLS`, and the `packages`, which map names to folders.
+ * only ottla's dependencies, the `TOOLS`, and the `packages`, which map names to directories.
  */
 export async function inCopyOf<T>(
   project: string,
   packages: ReadonlyMap<string, string>,
-  use: (folder: string) => Promise<T>,
+  use: (dir: string) => Promise<T>,
 ): Promise<T> {
-  const folder = mkdtempSync(join(tmpdir(), 'ottla-embed-'));
-  const modules = join(folder, 'node_modules');
+  const dir = mkdtempSync(join(tmpdir(), 'ottla-embed-'));
+  const modules = join(dir, 'node_modules');
   try {
-    cpSync(project, folder, {
+    cpSync(project, dir, {
       recursive: true,
       filter: (path) => basename(path) !== 'node_modules',
     });
@@ -62,9 +62,9 @@ export async function inCopyOf<T>(
       link(packages.get(name) ?? join(ROOT, 'node_modules', name), join(modules, name));
       linkCommands(modules, name);
     }
-    return await use(folder);
+    return await use(dir);
   } finally {
-    rmSync(folder, { recursive: true, force: true });
+    rmSync(dir, { recursive: true, force: true });
   }
 }
 
@@ -81,8 +81,8 @@ function link(target: string, path: string): void {
 }
 
 /**
- * Installs ottla in a copy of a folder of `projects/`. `use` runs Node.js there and gets its output.
- * `program` is the Node.js to run.
+ * Installs ottla in a copy of a directory of `projects/`. `use` runs Node.js there and gets its
+ * output. `program` is the Node.js to run.
  */
 export function inProject(
   project: string,

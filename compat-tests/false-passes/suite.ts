@@ -27,12 +27,12 @@ const BRIEF = { timeout: 50 };
 const SETTINGS = { 'ottla.request.journal.size': 500_000 };
 const ALL_TESTS = Object.keys(USER_TESTS) as UserTest[];
 
-const inFolder = (file: string): string => join(__dirname, file);
+const inDir = (file: string): string => join(__dirname, file);
 const CLIENTS: Record<string, (servers: string) => Server> = {
   kafkajs: (servers) =>
     new Server(
       process.execPath,
-      [inFolder('services.mjs'), servers, 'kafkajs'],
+      [inDir('services.mjs'), servers, 'kafkajs'],
       {},
       __dirname,
       'pipe',
@@ -40,13 +40,13 @@ const CLIENTS: Record<string, (servers: string) => Server> = {
   '@platformatic/kafka': (servers) =>
     new Server(
       nodeProgram(NEW_NODE),
-      [inFolder('services.mjs'), servers, '@platformatic/kafka'],
+      [inDir('services.mjs'), servers, '@platformatic/kafka'],
       {},
       cache,
       'pipe',
     ),
   'confluent-kafka': (servers) =>
-    new Server(confluentPython, [inFolder('services.py'), servers], {}, __dirname, 'pipe'),
+    new Server(confluentPython, [inDir('services.py'), servers], {}, __dirname, 'pipe'),
 };
 /**
  * This client commits records when it fetches them, before the handler sees them. So no broker can

@@ -15,8 +15,8 @@ export interface FireClient {
   readonly readsCommitted: boolean;
   /** Returns why the client cannot run here, or undefined. */
   missing(): Promise<string | undefined>;
-  /** Prepares the client. It can keep files in `folder`. */
-  prepare(folder: string): Promise<WorkerCommand>;
+  /** Prepares the client. It can keep files in `dir`. */
+  prepare(dir: string): Promise<WorkerCommand>;
 }
 
 const source = (name: string): string => resolve(__dirname, 'workers', name);
@@ -47,8 +47,8 @@ export const CLIENTS: readonly FireClient[] = [
     transactionVersions: [1, 2],
     readsCommitted: true,
     missing: missingKafka,
-    prepare: async (folder) => {
-      const java = await compileWithKafka(source('FireWorker.java'), folder);
+    prepare: async (dir) => {
+      const java = await compileWithKafka(source('FireWorker.java'), dir);
       return (task) => ['java', java('FireWorker', workerArguments(task))];
     },
   },

@@ -38,7 +38,7 @@ export interface FireOptions {
   readonly seed: number;
   /** Input records per second for each client. */
   readonly rate: number;
-  readonly folder: string;
+  readonly dir: string;
   /** Called with the progress every few seconds. */
   readonly say: (line: string) => void;
 }
@@ -50,9 +50,9 @@ export interface FireReport {
 }
 
 export async function fire(options: FireOptions): Promise<FireReport> {
-  const { folder, nodes, say } = options;
+  const { dir, nodes, say } = options;
   const violations: string[] = [];
-  const cluster = await LocalCluster.start(folder, {
+  const cluster = await LocalCluster.start(dir, {
     optionsOfStart: stressOptions,
     nodes,
     settings: SETTINGS,
@@ -111,14 +111,14 @@ async function setVersion(cluster: LocalCluster, maxVersionLevel: number): Promi
 }
 
 async function makeLoads(cluster: LocalCluster, options: FireOptions): Promise<Load[]> {
-  const { folder, rate, seed, groupProtocol } = options;
+  const { dir, rate, seed, groupProtocol } = options;
   const kafka = clientOf(cluster);
   const loads: Load[] = [];
   for (const client of options.clients) {
-    const classes = join(folder, 'classes');
+    const classes = join(dir, 'classes');
     mkdirSync(classes, { recursive: true });
     const command = await client.prepare(classes);
-    const load = new Load({ client, command, kafka, cluster, folder, rate, seed, groupProtocol });
+    const load = new Load({ client, command, kafka, cluster, dir, rate, seed, groupProtocol });
     await cluster.ask(CreateTopics, 7, {
       topics: [load.input, load.output].map((topic) => ({
         ...{ name: topic, numPartitions: PARTITIONS, replicationFactor: -1 },

@@ -24,7 +24,7 @@ export interface LoadOptions {
   readonly command: WorkerCommand;
   readonly kafka: Kafka;
   readonly cluster: LocalCluster;
-  readonly folder: string;
+  readonly dir: string;
   readonly groupProtocol: GroupProtocol;
   readonly rate: number;
   readonly seed: number;
@@ -44,12 +44,12 @@ export class Load {
   readonly reader: Reader;
   readonly #command: WorkerCommand;
   readonly #groupProtocol: GroupProtocol;
-  readonly #folder: string;
+  readonly #dir: string;
   readonly #servers: string;
   readonly #slots: readonly Slot[];
   readonly #pick: (bound: number) => number;
 
-  constructor({ client, command, kafka, cluster, folder, rate, seed, groupProtocol }: LoadOptions) {
+  constructor({ client, command, kafka, cluster, dir, rate, seed, groupProtocol }: LoadOptions) {
     const { name } = client;
     this.client = client;
     this.input = `${name}-input`;
@@ -65,10 +65,10 @@ export class Load {
     this.transactionalIds = [...workers, ...perPartition];
     this.#command = command;
     this.#groupProtocol = groupProtocol;
-    this.#folder = folder;
+    this.#dir = dir;
     this.#servers = cluster.bootstrapServers;
     this.#slots = workers.map((worker) => {
-      const logFile = join(folder, `${worker}.log`);
+      const logFile = join(dir, `${worker}.log`);
       return new Slot({
         counts: this.counts,
         logFile,
@@ -85,7 +85,7 @@ export class Load {
   startReading(said: (line: string) => void): Worker {
     const name = `${this.name}-reader`;
     const task = this.#task('read', name);
-    const logFile = join(this.#folder, `${name}.log`);
+    const logFile = join(this.#dir, `${name}.log`);
     return new Worker(this.#command({ ...task, group: name }), said, logFile);
   }
 

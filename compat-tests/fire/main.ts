@@ -3,7 +3,7 @@ import { execFileSync } from 'node:child_process';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { commandLine } from '../support/command-line';
-import { temporaryFolder } from '../support/ottla';
+import { temporaryDir } from '../support/ottla';
 import { fire } from './fire';
 import { parseOptions, USAGE } from './options';
 
@@ -30,7 +30,7 @@ async function main(): Promise<void> {
     if (reason !== undefined) throw new Error(`${client.name} cannot run, because ${reason}`);
   }
   execFileSync(process.execPath, ['scripts/build.js'], { stdio: 'inherit' });
-  const folder = typed.folder === undefined ? temporaryFolder() : keptFolder(typed.folder);
+  const dir = typed.dir === undefined ? temporaryDir() : keptDir(typed.dir);
   say(
     `${clients.map(({ name }) => name).join(', ')} on ${typed.nodes} nodes for ` +
       `${typed.seconds} s, transaction.version ${typed.transactionVersion}, ` +
@@ -38,22 +38,22 @@ async function main(): Promise<void> {
   );
   const { figures, violations } = await fire({
     ...typed,
-    folder: folder.path,
+    dir: dir.path,
     say,
   });
   for (const line of figures) say(line);
   if (violations.length === 0) {
     say('exactly once');
-    folder.end();
+    dir.end();
     process.exit(0);
   }
   for (const line of violations) say(`VIOLATION ${line}`);
-  writeFileSync(join(folder.path, 'violations.txt'), violations.join('\n'));
-  say(`what nodes and workers left is in ${folder.path}`);
+  writeFileSync(join(dir.path, 'violations.txt'), violations.join('\n'));
+  say(`what nodes and workers left is in ${dir.path}`);
   process.exit(1);
 }
 
-function keptFolder(path: string): ReturnType<typeof temporaryFolder> {
+function keptDir(path: string): ReturnType<typeof temporaryDir> {
   mkdirSync(path, { recursive: true });
   return { path, end: () => undefined };
 }

@@ -14,11 +14,11 @@ export interface FireCommand {
   /** The number of records per second in the input of each client. */
   readonly rate: number;
   /** Keeps the files of nodes and workers. By default they are kept only after an error. */
-  readonly folder: string | undefined;
+  readonly dir: string | undefined;
 }
 
 export const USAGE = `npm run fire -- [--client kafkajs|librdkafka|java …] [--transaction-version 1|2] [--nodes 1|3]
-               [--minutes M | --seconds S] [--seed S] [--rate RECORDS] [--folder KEPT]
+               [--minutes M | --seconds S] [--seed S] [--rate RECORDS] [--dir KEPT]
                [--group-protocol classic|consumer]
 
   --client               whose transactions; several work side by side, kafkajs by default
@@ -28,7 +28,7 @@ export const USAGE = `npm run fire -- [--client kafkajs|librdkafka|java …] [--
   --minutes, --seconds   how long workers and brokers are killed; 60 seconds by default
   --seed                 which faults come in which order; 1 by default
   --rate                 records a second that each client's input gets; 100 by default
-  --folder               keeps what nodes and workers leave; otherwise it is kept only if something is wrong`;
+  --dir               keeps what nodes and workers leave; otherwise it is kept only if something is wrong`;
 
 /** Parses the command line. Returns undefined for --help, and throws if an option is invalid. */
 export function parseOptions(args: readonly string[]): FireCommand | undefined {
@@ -43,7 +43,7 @@ export function parseOptions(args: readonly string[]): FireCommand | undefined {
       seconds: { type: 'string', default: '60' },
       seed: { type: 'string', default: '1' },
       rate: { type: 'string', default: '100' },
-      folder: { type: 'string' },
+      dir: { type: 'string' },
       help: { type: 'boolean', default: false },
     },
   });
@@ -64,7 +64,7 @@ export function parseOptions(args: readonly string[]): FireCommand | undefined {
         : numberOf('minutes', values.minutes) * 60,
     seed: numberOf('seed', values.seed),
     rate: numberOf('rate', values.rate),
-    folder: values.folder,
+    dir: values.dir,
   };
 }
 

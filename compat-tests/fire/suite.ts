@@ -1,6 +1,6 @@
 /** A short form of `npm run fire`: some seconds of faults for each available client. */
 import { ok } from 'node:assert';
-import { temporaryFolder } from '../support/ottla';
+import { temporaryDir } from '../support/ottla';
 import type { OwnBrokersSuite } from '../support/suite';
 import { CLIENTS, type FireClient } from './clients';
 import { fire } from './fire';
@@ -23,7 +23,7 @@ export const suites: readonly OwnBrokersSuite[] = CLIENTS.map((client) => ({
 }));
 
 async function underFire(client: FireClient, transactionVersion: 1 | 2): Promise<void> {
-  const folder = temporaryFolder();
+  const dir = temporaryDir();
   const lines: string[] = [];
   try {
     const { violations, figures } = await fire({
@@ -34,11 +34,11 @@ async function underFire(client: FireClient, transactionVersion: 1 | 2): Promise
       seconds: SECONDS,
       seed: SEED,
       rate: RATE,
-      folder: folder.path,
+      dir: dir.path,
       say: (line) => lines.push(line),
     });
     ok(violations.length === 0, [...lines, ...figures, ...violations].join('\n'));
   } finally {
-    folder.end();
+    dir.end();
   }
 }

@@ -10,7 +10,7 @@ import {
   untilOpen,
 } from '../support/apache-kafka';
 import { freePort } from '../support/free-port';
-import { startOttla, temporaryFolder } from '../support/ottla';
+import { startOttla, temporaryDir } from '../support/ottla';
 import { runWell, Server } from '../support/process';
 import type { OwnBrokersSuite } from '../support/suite';
 
@@ -60,7 +60,7 @@ interface Setup {
   readonly server: string;
   /** The arguments of `java` that run a scenario. */
   java(scenario: string): string[];
-  /** Stops the broker, and starts another with the same folder and port. */
+  /** Stops the broker, and starts another with the same directory and port. */
   replaceBroker(kind: 'ottla' | 'kafka'): Promise<void>;
 }
 
@@ -84,20 +84,20 @@ async function takeOver({ server, java, replaceBroker }: Setup): Promise<void> {
 }
 
 async function withOttla(body: (setup: Setup) => Promise<void>): Promise<void> {
-  const temporary = temporaryFolder();
-  const folder = join(temporary.path, 'data');
+  const temporary = temporaryDir();
+  const dir = join(temporary.path, 'data');
   const java = await compileWithKafka(join(__dirname, 'GroupScenarios.java'), temporary.path);
   const port = await freePort();
   const start = {
     ottla: () =>
       startOttla(
-        folder,
+        dir,
         SETTINGS.flatMap((setting) => ['--set', setting]),
         port,
       ),
     kafka: async () => {
       const file = join(temporary.path, 'kafka.properties');
-      const node = { folder, port, controllerPort: await freePort(), hasStaticVoters: false };
+      const node = { dir, port, controllerPort: await freePort(), hasStaticVoters: false };
       writeFileSync(file, kafkaProperties(node) + SETTINGS.join('\n'));
       const kafka = startKafka(file);
       await untilOpen(port, kafka);

@@ -47,13 +47,13 @@ public class Host {
 
     private static final Map<String, AutoCloseable> services = new ConcurrentHashMap<>();
 
-    /** The argument is a folder for the state of Kafka Streams. */
+    /** The argument is a directory for the state of Kafka Streams. */
     public static void main(String[] args) throws IOException {
         new BufferedReader(new InputStreamReader(System.in)).lines()
             .forEach(line -> new Thread(() -> carryOut(line.split(" "), Path.of(args[0]))).start());
     }
 
-    private static void carryOut(String[] words, Path folder) {
+    private static void carryOut(String[] words, Path directory) {
         String id = words[0];
         try {
             if (words[1].equals("stop")) {
@@ -62,7 +62,7 @@ public class Host {
                 var options = new Options(id, words[3], words[4], words[5], words[6]);
                 services.put(id, switch (words[2]) {
                     case "Spring" -> SpringBilling.start(options);
-                    case "Streams" -> StreamsBilling.start(options, folder.resolve(id));
+                    case "Streams" -> StreamsBilling.start(options, directory.resolve(id));
                     default -> PlainBilling.start(options);
                 });
             }

@@ -25,7 +25,7 @@ public class StreamsBilling {
         public void configure(Map<String, ?> settings) { }
     }
 
-    static AutoCloseable start(Host.Options options, Path folder) {
+    static AutoCloseable start(Host.Options options, Path directory) {
         var builder = new StreamsBuilder();
         KStream<String, String> orders = builder.stream("orders");
         var own = options.variant().equals("own-producer")
@@ -34,7 +34,7 @@ public class StreamsBilling {
         if (own == null) orders.to("invoices");
         else orders.foreach((key, value) -> own.send(new ProducerRecord<>("invoices", key, value)));
 
-        var streams = new KafkaStreams(builder.build(), settingsOf(options, folder));
+        var streams = new KafkaStreams(builder.build(), settingsOf(options, directory));
         streams.setUncaughtExceptionHandler(error -> {
             options.log("crashed: " + error);
             return StreamThreadExceptionResponse.SHUTDOWN_CLIENT;
@@ -46,13 +46,13 @@ public class StreamsBilling {
         };
     }
 
-    private static Properties settingsOf(Host.Options options, Path folder) {
+    private static Properties settingsOf(Host.Options options, Path directory) {
         var settings = new Properties();
         settings.putAll(Map.of(
             "application.id", "billing",
             "bootstrap.servers", options.servers(),
             "group.protocol", options.protocol(),
-            "state.dir", folder.toString(),
+            "state.dir", directory.toString(),
             "default.key.serde", Serdes.StringSerde.class,
             "default.value.serde", Serdes.StringSerde.class));
         if (options.isTransactional()) settings.put("processing.guarantee", "exactly_once_v2");

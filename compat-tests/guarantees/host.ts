@@ -8,13 +8,13 @@ import { EventEmitter } from 'node:events';
 import { delimiter, join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { missingJars } from '../support/apache-kafka';
-import { cacheFolder } from '../support/cache';
+import { cacheDir } from '../support/cache';
 import { confluentPython, missingConfluentKafka } from '../support/confluent-kafka';
 import { endsWithUs, isInstalled, runWell } from '../support/process';
 import type { Client } from './services';
 
 const [KAFKA, SPRING] = ['4.4.0', '4.2.0'];
-const jars = cacheFolder(`kafka-streams-${KAFKA}-spring-kafka-${SPRING}`);
+const jars = cacheDir(`kafka-streams-${KAFKA}-spring-kafka-${SPRING}`);
 const ANSWER_MS = 180_000;
 
 export async function missingClients(): Promise<string | undefined> {
@@ -74,20 +74,20 @@ export class Host {
   }
 }
 
-async function startJava(folder: string): Promise<Host> {
-  const classPath = ['-cp', [folder, join(jars, 'libs', '*')].join(delimiter)];
+async function startJava(dir: string): Promise<Host> {
+  const classPath = ['-cp', [dir, join(jars, 'libs', '*')].join(delimiter)];
   const source = ['-sourcepath', __dirname, join(__dirname, 'Host.java')];
-  await runWell('javac', ['-J-XX:TieredStopAtLevel=1', ...classPath, '-d', folder, ...source]);
+  await runWell('javac', ['-J-XX:TieredStopAtLevel=1', ...classPath, '-d', dir, ...source]);
   const small = ['-Xmx2g', '-XX:TieredStopAtLevel=1', '-XX:+UseSerialGC'];
-  return new Host('java', [...small, ...classPath, 'Host', folder]);
+  return new Host('java', [...small, ...classPath, 'Host', dir]);
 }
 
 /** Starts each host when it is first needed. */
 export class Hosts {
   readonly #started = new Map<string, Promise<Host>>();
 
-  /** `folder` is for Java's classes and the state of Kafka Streams. */
-  constructor(private readonly folder: string) {}
+  /** `dir` is for Java's classes and the state of Kafka Streams. */
+  constructor(private readonly dir: string) {}
 
   of(client: Client): Promise<Host> {
     const kind = client === 'kafkajs' || client === 'librdkafka' ? client : 'Java';
@@ -103,6 +103,6 @@ export class Hosts {
   async #start(kind: Client): Promise<Host> {
     if (kind === 'kafkajs') return new Host(process.execPath, [join(__dirname, 'kafkajs.mjs')]);
     if (kind === 'librdkafka') return new Host(confluentPython, [join(__dirname, 'librdkafka.py')]);
-    return startJava(this.folder);
+    return startJava(this.dir);
   }
 }

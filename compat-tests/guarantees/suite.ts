@@ -4,7 +4,7 @@
  */
 import { startBroker, startCluster } from '../../src';
 import { isLongTest } from '../long-tests';
-import { temporaryFolder } from '../support/ottla';
+import { temporaryDir } from '../support/ottla';
 import { type ClientTestsSuite, unique } from '../support/suite';
 import { type SetUp, TESTS, type Test } from './cases';
 import { Hosts, missingClients } from './host';
@@ -94,8 +94,8 @@ async function runAll(tests: readonly Test[], times: number | undefined): Promis
   const queue = plans
     .flatMap((plan) => Array.from({ length: plan.count }, (_, turn) => ({ ...plan, turn })))
     .sort((a, b) => a.turn - b.turn);
-  const folder = temporaryFolder();
-  const hosts = new Hosts(folder.path);
+  const dir = temporaryDir();
+  const hosts = new Hosts(dir.path);
   const work = async () => {
     for (let next = queue.shift(); next !== undefined; next = queue.shift()) {
       const { test, count, runs, turn } = next;
@@ -110,7 +110,7 @@ async function runAll(tests: readonly Test[], times: number | undefined): Promis
     await Promise.all(Array.from({ length: AT_ONCE }, work));
   } finally {
     await hosts.stop();
-    folder.end();
+    dir.end();
   }
   return plans.map(({ runs }) => runs);
 }

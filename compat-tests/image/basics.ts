@@ -110,8 +110,8 @@ export const cases: readonly ImageCase[] = [
   {
     name: 'a node and a script use the cached code, with any user and with limits',
     async run(docker) {
-      const folder = docker.folder({ 'spy.js': SPY });
-      const spy = [`--volume=${folder}:/spy`, '--env=NODE_OPTIONS=--require=/spy/spy.js'];
+      const dir = docker.dir({ 'spy.js': SPY });
+      const spy = [`--volume=${dir}:/spy`, '--env=NODE_OPTIONS=--require=/spy/spy.js'];
       const kafka = await docker.start([...spy, '--user=12345', '--memory=256m', '--cpus=1']);
       await kafka.untilHealth();
       match(await kafka.logs(), /command\.js cached/);
@@ -120,19 +120,19 @@ export const cases: readonly ImageCase[] = [
     },
   },
   {
-    name: 'the empty folders of the image do not keep a node from using the folder above them',
+    name: 'the empty directories of the image do not keep a node from using the directory above them',
     async run(docker) {
-      const folders = '--env=KAFKA_LOG_DIRS=/var/lib/kafka,/bitnami/kafka/';
-      const kafka = await docker.start(['--volume=/var/lib/kafka', folders]);
+      const dirs = '--env=KAFKA_LOG_DIRS=/var/lib/kafka,/bitnami/kafka/';
+      const kafka = await docker.start(['--volume=/var/lib/kafka', dirs]);
       await kafka.untilLog(/Kafka Server started/);
     },
   },
   {
-    name: 'a mounted folder of another user ends the container with a message',
+    name: 'a mounted directory of another user ends the container with a message',
     async run(docker) {
-      const folder = docker.folder();
-      chmodSync(folder, 0o555);
-      const options = ['--user=12345', `--volume=${folder}:/var/lib/kafka/data`];
+      const dir = docker.dir();
+      chmodSync(dir, 0o555);
+      const options = ['--user=12345', `--volume=${dir}:/var/lib/kafka/data`];
       const { exitCode, stderr } = await docker.complete(options);
       strictEqual(exitCode, 2);
       match(stderr, /\/var\/lib\/kafka\/data/);
@@ -152,8 +152,8 @@ export const cases: readonly ImageCase[] = [
   {
     name: 'SIGTERM ends a node that is still loading, and a script that waits for a broker',
     async run(docker) {
-      const folder = docker.folder({ 'slow.js': "console.log('loading'); for (;;);" });
-      const slow = [`--volume=${folder}:/slow`, '--env=NODE_OPTIONS=--require=/slow/slow.js'];
+      const dir = docker.dir({ 'slow.js': "console.log('loading'); for (;;);" });
+      const slow = [`--volume=${dir}:/slow`, '--env=NODE_OPTIONS=--require=/slow/slow.js'];
       const list = ['kafka-topics', '--bootstrap-server=localhost:1', '--list'];
       for (const container of [await docker.start(slow), await docker.start([], list)]) {
         await container.untilLog(/loading|Trying again/);

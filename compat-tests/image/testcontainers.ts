@@ -7,7 +7,7 @@ import { NEW_NODE } from '../embed/examples';
 import { missingNode, nodeProgram } from '../embed/node-versions';
 import { QUIET_ENV, ROOT } from '../embed/project';
 import { kafkaJars, missingJars, missingKafka } from '../support/apache-kafka';
-import { cacheFolder, installOnce } from '../support/cache';
+import { cacheDir, installOnce } from '../support/cache';
 import { createCa, createCertificate, openssl } from '../support/certificates';
 import { confluentPython, missingConfluentKafka } from '../support/confluent-kafka';
 import { isInstalled, runWell, wellFinished } from '../support/process';
@@ -21,7 +21,7 @@ const REDPANDA_MODULE = '@testcontainers/redpanda@12.1.0';
 const timeoutMs = 600_000;
 
 const cacheOf = (language: keyof typeof VERSIONS): string =>
-  cacheFolder(
+  cacheDir(
     `testcontainers-${language}-${VERSIONS[language]}${language === 'node' ? '-redpanda' : ''}`,
   );
 
@@ -58,7 +58,7 @@ export const cases: readonly ImageCase[] = [
   {
     name: 'Testcontainers for Go: default and WithClusterID',
     missing: missingGoProgram,
-    run: (docker) => runProgram(docker, join(goFolder(), 'program'), [docker.image]),
+    run: (docker) => runProgram(docker, join(goDir(), 'program'), [docker.image]),
   },
   ...[
     { who: 'Node.js and Java', path: '/tmp/testcontainers_start.sh', shell: '' },
@@ -68,7 +68,7 @@ export const cases: readonly ImageCase[] = [
     name: `the start script of Testcontainers for ${who} runs only when Docker has copied all of it`,
     async run(docker: Docker) {
       const container = await docker.start([], loop(path, shell));
-      const cwd = docker.folder({ [path]: `#!/bin/bash\n${'#'.repeat(2_100_000)}\nexit 7\n` });
+      const cwd = docker.dir({ [path]: `#!/bin/bash\n${'#'.repeat(2_100_000)}\nexit 7\n` });
       // Docker gets the end a second late, as on a busy machine. The part before it is larger than
       // all buffers, so Docker has created the file by then.
       const copy = `tar -cf script.tar ${path.slice(1)}
@@ -116,8 +116,8 @@ export const cases: readonly ImageCase[] = [
       const path = '/tmp/testcontainers_start.sh';
       const container = await docker.start([], loop(path, ''));
       const script = '#!/bin/bash\ntrap : TERM\n/etc/kafka/docker/run\necho "ended with $?"\n';
-      const folder = docker.folder({ 'start.sh': script });
-      await docker.run('cp', join(folder, 'start.sh'), `${container.id}:${path}`);
+      const dir = docker.dir({ 'start.sh': script });
+      await docker.run('cp', join(dir, 'start.sh'), `${container.id}:${path}`);
       await container.untilHealth();
       await docker.run('stop', '--time=60', container.id);
       strictEqual(await container.exitCode(), 143);
@@ -149,20 +149,20 @@ async function runProgram(
   wellFinished(await docker.onHost(program, args, options), program, args);
 }
 
-/** Returns a folder with ca.pem, keystore.pfx and truststore.pfx. */
+/** Returns a directory with ca.pem, keystore.pfx and truststore.pfx. */
 async function keyStores(docker: Docker): Promise<string> {
-  const folder = docker.folder();
-  const ca = await createCa(folder);
-  const { key, certificate } = await createCertificate(folder, 'broker');
+  const dir = docker.dir();
+  const ca = await createCa(dir);
+  const { key, certificate } = await createCertificate(dir, 'broker');
   const stores = {
     keystore: ['-inkey', key, '-in', certificate],
     truststore: ['-nokeys', '-in', ca],
   };
   for (const [name, content] of Object.entries(stores)) {
-    const output = ['-out', join(folder, `${name}.pfx`), '-passout', `pass:${name}Password`];
+    const output = ['-out', join(dir, `${name}.pfx`), '-passout', `pass:${name}Password`];
     await openssl('pkcs12', '-export', ...content, ...output);
   }
-  return folder;
+  return dir;
 }
 
 function missingNodeModule(): Promise<string | undefined> {
@@ -185,18 +185,18 @@ function missingPythonModule(): Promise<string | undefined> {
   });
 }
 
-function goFolder(): string {
+function goDir(): string {
   const hash = createHash('sha256');
   for (const name of ['main.go', 'go.sum']) hash.update(readFileSync(join(PROGRAMS, 'go', name)));
-  return cacheFolder(`testcontainers-go-${hash.digest('hex').slice(0, 8)}`);
+  return cacheDir(`testcontainers-go-${hash.digest('hex').slice(0, 8)}`);
 }
 
 function missingGoProgram(): Promise<string | undefined> {
-  return installOnce('Testcontainers for Go', goFolder(), async () => {
+  return installOnce('Testcontainers for Go', goDir(), async () => {
     if (!(await isInstalled('go'))) throw new Error('Go is missing');
     // Without optimizations and debug information, the compiler needs less time.
     const quickly = ['-gcflags=all=-N -l -dwarf=false', '-ldflags=-s -w', '-buildvcs=false'];
-    const args = ['build', ...quickly, '-o', join(goFolder(), 'program')];
+    const args = ['build', ...quickly, '-o', join(goDir(), 'program')];
     await runWell('go', args, { cwd: join(PROGRAMS, 'go'), env: { CGO_ENABLED: '0' }, timeoutMs });
   });
 }

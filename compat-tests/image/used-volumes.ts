@@ -14,9 +14,9 @@ async function volumeAt(docker: Docker, path: string, line: string, name?: strin
 }
 
 /** What Kafka 2.8.1 leaves, as far as it matters. */
-const withZooKeeper = (folder: string, owner: string) =>
-  `mkdir -p ${folder}/orders-0; echo old >${folder}/orders-0/0.log; touch ${folder}/.lock
-   printf 'broker.id=1\\nversion=0\\n' >${folder}/meta.properties; chown -R ${owner} ${folder}`;
+const withZooKeeper = (dir: string, owner: string) =>
+  `mkdir -p ${dir}/orders-0; echo old >${dir}/orders-0/0.log; touch ${dir}/.lock
+   printf 'broker.id=1\\nversion=0\\n' >${dir}/meta.properties; chown -R ${owner} ${dir}`;
 
 /** No image can be pulled here, but ottla's image is a Debian too. */
 async function runPrintedCommand(docker: Docker, container: Container): Promise<void> {
@@ -53,17 +53,17 @@ export const cases: readonly ImageCase[] = [
   {
     name: 'topics of a broker with ZooKeeper stay as they are, and the printed command works',
     async run(docker) {
-      for (const [path, folder, owner, source] of [
+      for (const [path, dir, owner, source] of [
         ['/kafka', 'kafka-logs-3f2a9c', '0:0', undefined],
-        ['/bitnami/kafka', 'data', '1001:0', docker.folder()],
+        ['/bitnami/kafka', 'data', '1001:0', docker.dir()],
         ['/var/lib/kafka/data', '.', '1000:1000', undefined],
       ] as const) {
         const container = await startAfterCommand(docker, [
-          await volumeAt(docker, path, withZooKeeper(folder, owner), source),
+          await volumeAt(docker, path, withZooKeeper(dir, owner), source),
           ...['--env=KAFKA_ZOOKEEPER_CONNECT=zookeeper', '--env=KAFKA_BROKER_ID=1'],
         ]);
         match(await container.logs(), /WARN the topics of a broker with ZooKeeper are not served/);
-        strictEqual(await container.sh(`${TOPICS}; cat ${path}/${folder}/orders-0/0.log`), 'old');
+        strictEqual(await container.sh(`${TOPICS}; cat ${path}/${dir}/orders-0/0.log`), 'old');
       }
     },
   },

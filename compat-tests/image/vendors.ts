@@ -1,4 +1,6 @@
-/** A single broker with the variables, folders and secrets of each image that ottla replaces. */
+/**
+ * A single broker with the variables, directories and secrets of each image that ottla replaces.
+ */
 import { deepStrictEqual, match, notStrictEqual, rejects, strictEqual } from 'node:assert';
 import { AUTHORITY, CLIENT, SERVER } from '../../test/support/certificates';
 import { JKS_KEYS, JKS_TRUST } from '../../test/support/key-stores';
@@ -38,7 +40,7 @@ export const cases: readonly ImageCase[] = [
   {
     name: 'cp-kafka without its ZooKeeper has SASL_SSL and ACLs from mounted secrets',
     async run(docker) {
-      const secrets = docker.folder({
+      const secrets = docker.dir({
         'keys.jks': JKS_KEYS,
         'trust.jks': JKS_TRUST,
         store: 'secret123\n',
@@ -89,7 +91,7 @@ export const cases: readonly ImageCase[] = [
   {
     name: 'apache/kafka reads a mounted file, and a volume of root is an error with the fix',
     async run(docker) {
-      const config = docker.folder({
+      const config = docker.dir({
         'server.properties': [
           ...['process.roles=broker,controller', 'node.id=3', 'num.partitions=4'],
           'listeners=PLAINTEXT://:19092,CONTROLLER://:9093',
@@ -108,21 +110,21 @@ export const cases: readonly ImageCase[] = [
 
       const refused = await docker.start([
         '--user=4321',
-        `--volume=${docker.folder()}:/var/lib/kafka/data`,
+        `--volume=${docker.dir()}:/var/lib/kafka/data`,
       ]);
       notStrictEqual(await refused.exitCode(), 0);
-      match(await refused.logs(), /Cannot write to the data folder.*chown -R 4321/s);
+      match(await refused.logs(), /Cannot write to the data directory.*chown -R 4321/s);
     },
   },
   {
     name: 'bitnami/kafka has its users and certificates, and keeps data and scripts in its volume',
     async run(docker) {
-      const certificates = docker.folder({
+      const certificates = docker.dir({
         'kafka.keystore.key': SERVER.key,
         'kafka.keystore.pem': SERVER.cert,
         'kafka.truststore.pem': AUTHORITY,
       });
-      const scripts = docker.folder({ 'once.sh': 'echo run >> /bitnami/kafka/runs' });
+      const scripts = docker.dir({ 'once.sh': 'echo run >> /bitnami/kafka/runs' });
       const { start, use } = await broker(
         docker,
         {

@@ -29,14 +29,14 @@ const withZooKeeper = (id: number) => `
 
 export const cases: readonly ImageCase[] = [
   {
-    name: 'any user can keep data in a volume on the folder of any image, with a read-only root',
+    name: 'any user can keep data in a volume on the directory of any image, with a read-only root',
     async run(docker) {
       const volumes: string[] = [];
-      for (const [folder, user, logDirs] of MOUNTS) {
+      for (const [dir, user, logDirs] of MOUNTS) {
         const volume = await docker.create('volume');
         volumes.push(`--volume=${volume}:/volumes/${volumes.length}`);
         const options = [`--user=${user}`, `--env=KAFKA_LOG_DIRS=${logDirs}`, '--read-only'];
-        const kafka = await docker.start([...options, `--volume=${volume}:${folder}`]);
+        const kafka = await docker.start([...options, `--volume=${volume}:${dir}`]);
         await kafka.untilLog(/Kafka Server started/);
         await kafka.sh('/usr/lib/ottla/image/scripts/health');
         await docker.run('kill', kafka.id);

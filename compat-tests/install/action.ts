@@ -11,7 +11,7 @@ import {
 import { dirname, join } from 'node:path';
 import { parse } from 'yaml';
 import { ROOT } from '../embed/project';
-import { COMMAND, temporaryFolder } from '../support/ottla';
+import { COMMAND, temporaryDir } from '../support/ottla';
 import { type Finished, run, runWell } from '../support/process';
 import type { OwnBrokersSuite } from '../support/suite';
 
@@ -97,7 +97,7 @@ let shared: string | undefined;
 /** All steps belong to one job, so the action builds ottla only once. */
 function runnerTemp(): string {
   if (shared !== undefined) return shared;
-  const { path, end } = temporaryFolder();
+  const { path, end } = temporaryDir();
   process.on('exit', end);
   shared = path;
   return path;

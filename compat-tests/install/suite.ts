@@ -3,8 +3,8 @@ import { match, ok } from 'node:assert';
 import { cpSync, existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { packedPackage, ROOT } from '../embed/project';
-import { cacheFolder, installFromCondaForge } from '../support/cache';
-import { temporaryFolder } from '../support/ottla';
+import { cacheDir, installFromCondaForge } from '../support/cache';
+import { temporaryDir } from '../support/ottla';
 import { isInstalled, runWell, Server } from '../support/process';
 import type { OwnBrokersSuite } from '../support/suite';
 import { actionCases } from './action';
@@ -25,12 +25,12 @@ export const suites: readonly OwnBrokersSuite[] = [
   {
     name: 'install',
     broker: 'own',
-    missing: () => installFromCondaForge('actionlint', cacheFolder('actionlint'), ['actionlint']),
+    missing: () => installFromCondaForge('actionlint', cacheDir('actionlint'), ['actionlint']),
     cases: [
       {
         name: 'actionlint accepts all GitHub workflows, and the action that they use',
         run: async () => {
-          await runWell(join(cacheFolder('actionlint'), 'bin', 'actionlint'), [], { cwd: ROOT });
+          await runWell(join(cacheDir('actionlint'), 'bin', 'actionlint'), [], { cwd: ROOT });
         },
       },
     ],
@@ -38,7 +38,7 @@ export const suites: readonly OwnBrokersSuite[] = [
 ];
 
 async function installFromGit(): Promise<void> {
-  const { path, end } = temporaryFolder();
+  const { path, end } = temporaryDir();
   try {
     const [repository, cwd] = [join(path, 'repository'), join(path, 'project')];
     await commitWorkingTree(repository);
@@ -63,7 +63,7 @@ async function installFromGit(): Promise<void> {
 }
 
 async function installWithoutOptional(): Promise<void> {
-  const { path: cwd, end } = temporaryFolder();
+  const { path: cwd, end } = temporaryDir();
   try {
     writeFileSync(join(cwd, 'package.json'), '{}');
     const options = { cwd, env: { npm_config_prefer_offline: 'true' }, timeoutMs: TIMEOUT_MS };

@@ -1,10 +1,10 @@
-/** Kafka's tools for dynamic settings, log levels and log folders. */
+/** Kafka's tools for dynamic settings, log levels and log directories. */
 import { match, ok } from 'node:assert';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
 import { kafkaTool } from '../support/apache-kafka';
-import { startOttla, temporaryFolder } from '../support/ottla';
+import { startOttla, temporaryDir } from '../support/ottla';
 import { type ForeignCase, unique } from '../support/suite';
 import { produce, tool, topics } from './tools';
 
@@ -45,27 +45,27 @@ export const administrationCases: readonly ForeignCase[] = [
       match(listed, /^1\s+localhost\s+\d+\s+null\s+unfenced\s+broker/m);
     },
   },
-  { name: 'a replica moves to another log folder of its broker', run: moveReplica },
+  { name: 'a replica moves to another log directory of its broker', run: moveReplica },
 ];
 
 async function moveReplica(): Promise<void> {
-  const folder = temporaryFolder();
-  const logFolders = ['one', 'two'].map((name) => join(folder.path, name));
-  for (const path of logFolders) mkdirSync(path);
-  const ottla = await startOttla(folder.path, ['--set', `log.dirs=${logFolders.join()}`]);
+  const dir = temporaryDir();
+  const logDirs = ['one', 'two'].map((name) => join(dir.path, name));
+  for (const path of logDirs) mkdirSync(path);
+  const ottla = await startOttla(dir.path, ['--set', `log.dirs=${logDirs.join()}`]);
   try {
     const server = ottla.bootstrapServers;
     const topic = unique('moved');
     await topics(server, '--create', '--topic', topic);
     await produce(server, topic, ['a', 'b']);
     const describe = () => tool('LogDirsCommand', server, '--describe', '--topic-list', topic);
-    const [one = '', two = ''] = logFolders;
+    const [one = '', two = ''] = logDirs;
     const isIn = async (path: string): Promise<boolean> =>
       new RegExp(`"partition":"${topic}-0"[^\\]]*\\],"error":null,"logDir":"${path}"`).test(
         await describe(),
       );
     const to = (await isIn(one)) ? two : one;
-    const file = join(folder.path, 'moves.json');
+    const file = join(dir.path, 'moves.json');
     const partitions = [{ topic, partition: 0, replicas: [1], log_dirs: [to] }];
     writeFileSync(file, JSON.stringify({ version: 1, partitions }));
     const move = (step: string): Promise<string> =>
@@ -79,6 +79,6 @@ async function moveReplica(): Promise<void> {
     ok(await isIn(to));
   } finally {
     await ottla.stop();
-    folder.end();
+    dir.end();
   }
 }

@@ -1,42 +1,42 @@
-/** Starts Apache Kafka with log folders of ottla, and checks the lock between the two. */
+/** Starts Apache Kafka with log directories of ottla, and checks the lock between the two. */
 import { deepStrictEqual, match, ok, rejects } from 'node:assert';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { kafkaProperties, startKafka, untilOpen } from '../support/apache-kafka';
 import { freePort } from '../support/free-port';
-import { startOttla, temporaryFolder } from '../support/ottla';
+import { startOttla, temporaryDir } from '../support/ottla';
 import type { ForeignCase } from '../support/suite';
-import { consume, dumpFolder, groups, produce, tool } from './tools';
+import { consume, dumpDir, groups, produce, tool } from './tools';
 
 const RECORDS = Array.from({ length: 200 }, (_, at) => `record ${at}`);
 
-/** Runs `body` with a folder that contains records and committed offsets, written by ottla. */
-async function withWrittenFolder(
+/** Runs `body` with a directory that contains records and committed offsets, written by ottla. */
+async function withWrittenDir(
   signal: NodeJS.Signals,
-  body: (folder: string) => Promise<void>,
+  body: (dir: string) => Promise<void>,
 ): Promise<void> {
-  const folder = temporaryFolder();
+  const dir = temporaryDir();
   try {
     const small = ['--set', 'log.segment.bytes=1048576', '--set', 'log.index.interval.bytes=100'];
-    const ottla = await startOttla(folder.path, small);
+    const ottla = await startOttla(dir.path, small);
     await produce(ottla.bootstrapServers, 'written', RECORDS, 'batch.size=200', 'linger.ms=0');
     await consume(ottla.bootstrapServers, 'written', 120, 'readers', 'max.poll.records=120');
     await ottla.stop(signal);
-    await body(folder.path);
+    await body(dir.path);
   } finally {
-    folder.end();
+    dir.end();
   }
 }
 
-/** Starts Apache Kafka with a folder that contains the topic, and runs `body` against it. */
+/** Starts Apache Kafka with a directory that contains the topic, and runs `body` against it. */
 export async function withKafka(
-  folder: string,
+  dir: string,
   body: (bootstrap: string) => Promise<void>,
   { topic = 'written', port: wanted }: { topic?: string; port?: number } = {},
 ): Promise<void> {
   const [port, controllerPort] = [wanted ?? (await freePort()), await freePort()];
-  const file = join(folder, '..', `kafka-${port}.properties`);
-  writeFileSync(file, kafkaProperties({ folder, port, controllerPort, hasStaticVoters: false }));
+  const file = join(dir, '..', `kafka-${port}.properties`);
+  writeFileSync(file, kafkaProperties({ dir, port, controllerPort, hasStaticVoters: false }));
   const kafka = startKafka(file);
   try {
     await untilOpen(port, kafka);
@@ -49,27 +49,27 @@ export async function withKafka(
   }
 }
 
-export const folderCases: readonly ForeignCase[] = [
+export const dirCases: readonly ForeignCase[] = [
   {
-    name: 'DumpLogSegments reads every file of a folder that was stopped cleanly',
+    name: 'DumpLogSegments reads every file of a directory that was stopped cleanly',
     run: () =>
-      withWrittenFolder('SIGTERM', async (folder) => {
-        ok((await dumpFolder(folder)) > 50);
+      withWrittenDir('SIGTERM', async (dir) => {
+        ok((await dumpDir(dir)) > 50);
       }),
   },
   {
-    name: 'DumpLogSegments reads every log of a folder whose node was killed and started again',
+    name: 'DumpLogSegments reads every log of a directory whose node was killed and started again',
     run: () =>
-      withWrittenFolder('SIGKILL', async (folder) => {
-        await (await startOttla(folder)).stop();
-        ok((await dumpFolder(folder)) > 50);
+      withWrittenDir('SIGKILL', async (dir) => {
+        await (await startOttla(dir)).stop();
+        ok((await dumpDir(dir)) > 50);
       }),
   },
   {
-    name: 'Apache Kafka serves every record and committed offset of a folder of ours',
+    name: 'Apache Kafka serves every record and committed offset of a directory of ours',
     run: () =>
-      withWrittenFolder('SIGTERM', (folder) =>
-        withKafka(folder, async (bootstrap) => {
+      withWrittenDir('SIGTERM', (dir) =>
+        withKafka(dir, async (bootstrap) => {
           deepStrictEqual(await consume(bootstrap, 'written', 200, 'newcomers'), RECORDS);
           deepStrictEqual(await consume(bootstrap, 'written', 80, 'readers'), RECORDS.slice(120));
           match(await groups(bootstrap, '--list'), /newcomers/);
@@ -77,29 +77,29 @@ export const folderCases: readonly ForeignCase[] = [
       ),
   },
   {
-    name: 'we go on where Apache Kafka stopped on the same folder',
+    name: 'we go on where Apache Kafka stopped on the same directory',
     run: () =>
-      withWrittenFolder('SIGTERM', async (folder) => {
-        await withKafka(folder, (bootstrap) => produce(bootstrap, 'written', ['by Apache Kafka']));
-        const ottla = await startOttla(folder);
+      withWrittenDir('SIGTERM', async (dir) => {
+        await withKafka(dir, (bootstrap) => produce(bootstrap, 'written', ['by Apache Kafka']));
+        const ottla = await startOttla(dir);
         const got = await consume(ottla.bootstrapServers, 'written', 201, 'later');
         await ottla.stop();
         deepStrictEqual(got, [...RECORDS, 'by Apache Kafka']);
       }),
   },
   {
-    name: 'neither broker starts on a folder that the other one holds',
+    name: 'neither broker starts on a directory that the other one holds',
     run: () =>
-      withWrittenFolder('SIGTERM', async (folder) => {
-        const ottla = await startOttla(folder);
+      withWrittenDir('SIGTERM', async (dir) => {
+        const ottla = await startOttla(dir);
         await rejects(
-          withKafka(folder, async () => undefined),
+          withKafka(dir, async () => undefined),
           /Failed to acquire lock/,
         );
         await ottla.stop();
-        await withKafka(folder, async (bootstrap) => {
+        await withKafka(dir, async (bootstrap) => {
           await consume(bootstrap, 'written', 1, 'holder');
-          await rejects(startOttla(folder), /is in use by another/);
+          await rejects(startOttla(dir), /is in use by another/);
         });
       }),
   },

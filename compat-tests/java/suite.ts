@@ -4,7 +4,7 @@ import { writeFileSync } from 'node:fs';
 import { kafkaTool, missingKafka } from '../support/apache-kafka';
 import { type ForeignSuite, unique } from '../support/suite';
 import { administrationCases } from './administration';
-import { folderCases } from './log-dirs';
+import { dirCases } from './log-dirs';
 import { consume, groups, produce, tool, topics } from './tools';
 import { transactionCases } from './transactions';
 
@@ -126,10 +126,10 @@ export const suite: ForeignSuite = {
     },
     {
       name: 'records are deleted up to an offset',
-      run: async ({ bootstrapServers, folder }) => {
+      run: async ({ bootstrapServers, dir }) => {
         const topic = unique('cut');
         await produce(bootstrapServers, topic, values(10));
-        const file = `${folder}/delete-${topic}.json`;
+        const file = `${dir}/delete-${topic}.json`;
         const partitions = [{ topic, partition: 0, offset: 7 }];
         writeFileSync(file, JSON.stringify({ partitions, version: 1 }));
         match(
@@ -168,7 +168,7 @@ export const suite: ForeignSuite = {
       },
     },
     {
-      name: 'the log folders are described with the size of each partition',
+      name: 'the log directories are described with the size of each partition',
       run: async ({ bootstrapServers }) => {
         const topic = unique('sized');
         await produce(bootstrapServers, topic, values(10));
@@ -181,7 +181,7 @@ export const suite: ForeignSuite = {
       },
     },
     ...administrationCases,
-    ...folderCases,
+    ...dirCases,
     ...transactionCases,
   ],
 };

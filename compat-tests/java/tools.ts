@@ -48,18 +48,18 @@ export async function consume(
 }
 
 /**
- * Reads all files in a stopped node's folder with DumpLogSegments. Rejects if it reports an error,
- * otherwise returns the number of files.
+ * Reads all files in a stopped node's directory with DumpLogSegments. Rejects if it reports an
+ * error, otherwise returns the number of files.
  */
-export async function dumpFolder(folder: string): Promise<number> {
+export async function dumpDir(dir: string): Promise<number> {
   const byFlags = new Map<string, string[]>();
-  for (const partition of readdirSync(folder, { withFileTypes: true })) {
+  for (const partition of readdirSync(dir, { withFileTypes: true })) {
     if (!partition.isDirectory()) continue;
-    for (const name of readdirSync(join(folder, partition.name))) {
+    for (const name of readdirSync(join(dir, partition.name))) {
       const flags = flagsFor(partition.name, name);
       if (flags === undefined) continue;
       const files = byFlags.get(flags) ?? [];
-      byFlags.set(flags, [...files, join(folder, partition.name, name)]);
+      byFlags.set(flags, [...files, join(dir, partition.name, name)]);
     }
   }
   for (const [flags, files] of byFlags) await dump(files, ...flags.split(' '));
@@ -87,12 +87,12 @@ function flagsFor(partition: string, name: string): string | undefined {
  * Returns the output of DumpLogSegments for the logs of these partitions. Rejects if it reports an
  * error.
  */
-export function dumpLogs(folder: string, partitions: RegExp, ...flags: string[]): Promise<string> {
-  const names = readdirSync(folder).filter((name) => partitions.test(name));
+export function dumpLogs(dir: string, partitions: RegExp, ...flags: string[]): Promise<string> {
+  const names = readdirSync(dir).filter((name) => partitions.test(name));
   const files = names.flatMap((name) =>
-    readdirSync(join(folder, name))
+    readdirSync(join(dir, name))
       .filter((file) => file.endsWith('.log'))
-      .map((file) => join(folder, name, file)),
+      .map((file) => join(dir, name, file)),
   );
   return dump(files, '--deep-iteration', ...flags);
 }

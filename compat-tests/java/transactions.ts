@@ -7,10 +7,10 @@ import { readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { lastingTool } from '../support/apache-kafka';
 import { freePort } from '../support/free-port';
-import { startOttla, startOttlaCluster, temporaryFolder } from '../support/ottla';
+import { startOttla, startOttlaCluster, temporaryDir } from '../support/ottla';
 import { type ForeignCase, unique } from '../support/suite';
 import { withKafka } from './log-dirs';
-import { dumpFolder, dumpLogs, tool, topics } from './tools';
+import { dumpDir, dumpLogs, tool, topics } from './tools';
 import { Clients } from './transaction-steps';
 
 /** How often the coordinator looks for expired transactions. */
@@ -36,13 +36,13 @@ const mend = (server: string, ...args: string[]): Promise<string> =>
     ...args,
   ]);
 
-/** Runs `body` with the folder and port of a new node. */
+/** Runs `body` with the directory and port of a new node. */
 async function withNode(
   level: Level,
   body: (clients: Clients, server: string) => Promise<void>,
 ): Promise<void> {
-  const folder = temporaryFolder();
-  const node = await startOttla(folder.path, ['--set', SOON]);
+  const dir = temporaryDir();
+  const node = await startOttla(dir.path, ['--set', SOON]);
   const clients = new Clients(node.bootstrapServers);
   try {
     if (level === 1) await lowered(node.bootstrapServers);
@@ -50,7 +50,7 @@ async function withNode(
   } finally {
     await clients.close();
     await node.stop();
-    folder.end();
+    dir.end();
   }
 }
 
@@ -190,12 +190,12 @@ const atEachLevel: readonly ForeignCase[] = ([2, 1] as const).flatMap((level) =>
  * A hanging transaction: its records are in the partition, but the coordinator does not know it.
  */
 async function hang(): Promise<void> {
-  const folder = temporaryFolder();
+  const dir = temporaryDir();
   const port = await freePort();
   const server = `localhost:${port}`;
   const clients = new Clients(server);
   try {
-    const before = await startOttla(folder.path, [], port);
+    const before = await startOttla(dir.path, [], port);
     const producer = await clients.producer('payments');
     await producer.init();
     await producer.begin();
@@ -210,11 +210,11 @@ async function hang(): Promise<void> {
     deepStrictEqual(await find(), undefined);
     await producer.close();
     await before.stop();
-    for (const name of readdirSync(folder.path)) {
-      if (name.startsWith('__transaction_state-')) rmSync(join(folder.path, name), RECURSIVE);
+    for (const name of readdirSync(dir.path)) {
+      if (name.startsWith('__transaction_state-')) rmSync(join(dir.path, name), RECURSIVE);
     }
 
-    const after = await startOttla(folder.path, ['--set', 'ottla.lost.log.dirs=*'], port);
+    const after = await startOttla(dir.path, ['--set', 'ottla.lost.log.dirs=*'], port);
     try {
       ok((await find()) !== undefined);
       match(await mend(server, 'describe-producers', ...about), /\s0\s*$/m);
@@ -233,7 +233,7 @@ async function hang(): Promise<void> {
     }
   } finally {
     await clients.close();
-    folder.end();
+    dir.end();
   }
 }
 
@@ -267,9 +267,9 @@ async function changeLevels(clients: Clients, server: string): Promise<void> {
 }
 
 async function dumpTransactions(): Promise<void> {
-  const folder = temporaryFolder();
+  const dir = temporaryDir();
   try {
-    const node = await startOttla(folder.path);
+    const node = await startOttla(dir.path);
     const clients = new Clients(node.bootstrapServers);
     try {
       await commitAndAbort(clients);
@@ -278,9 +278,9 @@ async function dumpTransactions(): Promise<void> {
       await clients.close();
       await node.stop();
     }
-    ok((await dumpFolder(folder.path)) > 50);
+    ok((await dumpDir(dir.path)) > 50);
     const coordinated = await dumpLogs(
-      folder.path,
+      dir.path,
       /^__transaction_state-/,
       '--transaction-log-decoder',
     );
@@ -288,33 +288,33 @@ async function dumpTransactions(): Promise<void> {
     for (const status of ['Ongoing', 'PrepareCommit', 'CompleteCommit', 'CompleteAbort']) {
       match(coordinated, new RegExp(`"transactionStatus":"${status}"`));
     }
-    const written = await dumpLogs(folder.path, /^t-0$/, '--print-data-log');
+    const written = await dumpLogs(dir.path, /^t-0$/, '--print-data-log');
     match(written, /isTransactional: true.*\n.*payload: one a/);
     for (const marker of ['COMMIT', 'ABORT']) match(written, new RegExp(`endTxnMarker: ${marker}`));
-    const offsets = await dumpLogs(folder.path, /^__consumer_offsets-/, '--offsets-decoder');
+    const offsets = await dumpLogs(dir.path, /^__consumer_offsets-/, '--offsets-decoder');
     match(offsets, /isTransactional: true.*endTxnMarker: COMMIT/s);
   } finally {
-    folder.end();
+    dir.end();
   }
 }
 
 /**
- * Kafka and ottla take turns with the same folder while a producer keeps its transaction open. Each
- * begins transactions that the other one commits.
+ * Kafka and ottla take turns with the same directory while a producer keeps its transaction open.
+ * Each begins transactions that the other one commits.
  */
 async function handOver(): Promise<void> {
-  const folder = temporaryFolder();
+  const dir = temporaryDir();
   const port = await freePort();
   const clients = new Clients(`localhost:${port}`);
   try {
-    const before = await startOttla(folder.path, [], port);
+    const before = await startOttla(dir.path, [], port);
     const producer = await clients.producer('payments');
     await producer.init();
     await producer.begin();
     await producer.send('t', 'begun by ottla');
     await before.stop();
     await withKafka(
-      folder.path,
+      dir.path,
       async () => {
         await producer.send('t', 'ended by Kafka');
         await producer.commit();
@@ -323,7 +323,7 @@ async function handOver(): Promise<void> {
       },
       { port, topic: 't' },
     );
-    const after = await startOttla(folder.path, [], port);
+    const after = await startOttla(dir.path, [], port);
     try {
       await producer.send('t', 'ended by ottla');
       await producer.commit();
@@ -340,13 +340,13 @@ async function handOver(): Promise<void> {
     }
   } finally {
     await clients.close();
-    folder.end();
+    dir.end();
   }
 }
 
 async function onThreeNodes(): Promise<void> {
-  const folder = temporaryFolder();
-  const cluster = await startOttlaCluster(join(folder.path, 'cluster'));
+  const dir = temporaryDir();
+  const cluster = await startOttlaCluster(join(dir.path, 'cluster'));
   const clients = new Clients(cluster.servers.join(','));
   try {
     const [one = '', two = '', three = ''] = cluster.servers;
@@ -361,7 +361,7 @@ async function onThreeNodes(): Promise<void> {
   } finally {
     await clients.close();
     await cluster.stop();
-    folder.end();
+    dir.end();
   }
 }
 
@@ -385,7 +385,7 @@ export const transactionCases: readonly ForeignCase[] = [
     run: dumpTransactions,
   },
   {
-    name: 'a transaction goes from us to Apache Kafka on the same folder, and back',
+    name: 'a transaction goes from us to Apache Kafka on the same directory, and back',
     run: handOver,
   },
   { name: 'transactions work the same on three nodes', run: onThreeNodes },

@@ -19,12 +19,12 @@ const TOPICS = [
 const KAFKA_RECORD = /^\| offset: .*? key: (\{.*?\}\})(?: payload: (.*))?$/gm;
 
 /** Both must show the same fields and values. Returns the types of the records. */
-export async function compareDumps(folder: string): Promise<Set<string>> {
+export async function compareDumps(dir: string): Promise<Set<string>> {
   const types = new Set<string>();
   for (const [partitions, decoder] of TOPICS) {
-    const ours = await dumpedRecords(folder, partitions);
+    const ours = await dumpedRecords(dir, partitions);
     if (ours.length === 0) continue;
-    const theirs = [...(await dumpLogs(folder, partitions, decoder)).matchAll(KAFKA_RECORD)];
+    const theirs = [...(await dumpLogs(dir, partitions, decoder)).matchAll(KAFKA_RECORD)];
     deepStrictEqual(ours.length, theirs.length);
     theirs.forEach(([, keyText = '', valueText = '<DELETE>'], at) => {
       const { type = '', key, value } = ours[at] as DumpedRecord;
@@ -40,10 +40,10 @@ export async function compareDumps(folder: string): Promise<Set<string>> {
 }
 
 /** The records of these partitions as `ottla log dump` shows them, without transaction markers. */
-async function dumpedRecords(folder: string, partitions: RegExp): Promise<DumpedRecord[]> {
-  const files = readdirSync(folder)
+async function dumpedRecords(dir: string, partitions: RegExp): Promise<DumpedRecord[]> {
+  const files = readdirSync(dir)
     .filter((name) => partitions.test(name))
-    .flatMap((name) => readdirSync(join(folder, name)).map((file) => join(folder, name, file)))
+    .flatMap((name) => readdirSync(join(dir, name)).map((file) => join(dir, name, file)))
     .filter((file) => file.endsWith('.log'));
   if (files.length === 0) return [];
   const { stdout } = await runWell(process.execPath, [COMMAND, 'log', 'dump', '--json', ...files]);

@@ -1,6 +1,6 @@
 /**
  * The share coordinators of Apache Kafka and ottla get the same random requests. Then they swap
- * their folders and go on. All responses must be the same.
+ * their directories and go on. All responses must be the same.
  */
 import { deepStrictEqual, ok } from 'node:assert';
 import { cpSync, writeFileSync } from 'node:fs';
@@ -24,7 +24,7 @@ import {
   untilOpen,
 } from '../support/apache-kafka';
 import { freePort } from '../support/free-port';
-import { startOttlaNode, temporaryFolder } from '../support/ottla';
+import { startOttlaNode, temporaryDir } from '../support/ottla';
 import type { Server } from '../support/process';
 import type { OwnBrokersSuite } from '../support/suite';
 import { TopicClient } from '../support/topic-client';
@@ -79,8 +79,8 @@ function* randomRequests(topicId: string, round: number) {
 
 async function compare(root: string, servers: Server[]): Promise<void> {
   const configure = async (name: string) => {
-    const [folder, file] = [join(root, name), join(root, `${name}.properties`)];
-    const node = { folder, port: await freePort(), controllerPort: await freePort() };
+    const [dir, file] = [join(root, name), join(root, `${name}.properties`)];
+    const node = { dir, port: await freePort(), controllerPort: await freePort() };
     writeFileSync(file, kafkaProperties({ ...node, hasStaticVoters: true }) + SETTINGS.join('\n'));
     return { ...node, file };
   };
@@ -93,7 +93,7 @@ async function compare(root: string, servers: Server[]): Promise<void> {
   };
   const stopAll = () => Promise.all(servers.splice(0).map((server) => server.stop()));
 
-  // Both folders need the same topic id.
+  // Both directories need the same topic id.
   await formatKafka(nodes[0].file);
   const first = await start(nodes[0], false);
   await first.create();
@@ -101,7 +101,7 @@ async function compare(root: string, servers: Server[]): Promise<void> {
   const topicId = topics[0]?.topicId as string;
   await first.ask(FindCoordinator, 6, { keyType: 2, coordinatorKeys: [`a:${topicId}:0`] });
   await stopAll();
-  cpSync(nodes[0].folder, nodes[1].folder, { recursive: true });
+  cpSync(nodes[0].dir, nodes[1].dir, { recursive: true });
 
   for (const round of [0, 1] as const) {
     const kafka = await start(nodes[round], true);
@@ -122,7 +122,7 @@ async function compare(root: string, servers: Server[]): Promise<void> {
     for (const client of [kafka, ottla]) while (!(await isPruned(client))) await sleep(100);
     await stopAll();
   }
-  for (const { folder } of nodes) ok((await compareDumps(folder)).has('ShareUpdate'));
+  for (const { dir } of nodes) ok((await compareDumps(dir)).has('ShareUpdate'));
 }
 
 async function isPruned(client: TopicClient): Promise<boolean> {
@@ -141,7 +141,7 @@ export const suite: OwnBrokersSuite = {
     {
       name: 'the share coordinators of Kafka and ottla agree, also on the log of the other',
       async run() {
-        const root = temporaryFolder();
+        const root = temporaryDir();
         const servers: Server[] = [];
         try {
           await compare(root.path, servers);

@@ -1,4 +1,4 @@
-/** Apache Kafka formats and fills a data folder. Then ottla gets nothing but `--data`. */
+/** Apache Kafka formats and fills a data directory. Then ottla gets nothing but `--data`. */
 import { deepStrictEqual, doesNotMatch, match, strictEqual } from 'node:assert';
 import { readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -12,7 +12,7 @@ import {
   untilOpen,
 } from '../support/apache-kafka';
 import { freePort } from '../support/free-port';
-import { COMMAND, startOttla, temporaryFolder } from '../support/ottla';
+import { COMMAND, startOttla, temporaryDir } from '../support/ottla';
 import { runWell, Server } from '../support/process';
 import type { OwnBrokersSuite } from '../support/suite';
 import { compareDumps } from './dumps';
@@ -34,17 +34,17 @@ const SETTINGS = [
 interface Scenario {
   readonly quorum: 'static' | 'dynamic';
   readonly signal: NodeJS.Signals;
-  /** Adds a streams group, and gives the folder back to Kafka at the end. */
+  /** Adds a streams group, and gives the directory back to Kafka at the end. */
   readonly isLong: boolean;
 }
 
 async function handOver(root: string, { quorum, signal, isLong }: Scenario, servers: Server[]) {
-  const [folder, file] = [join(root, 'data'), join(root, 'server.properties')];
+  const [dir, file] = [join(root, 'data'), join(root, 'server.properties')];
   const [port, controllerPort] = [await freePort(), await freePort()];
   const address = `localhost:${port}`;
   // Neither the node id nor the name of the controller's listener is ottla's default.
   const properties = kafkaProperties({
-    folder,
+    dir,
     port,
     controllerPort,
     hasStaticVoters: quorum === 'static',
@@ -82,16 +82,16 @@ async function handOver(root: string, { quorum, signal, isLong }: Scenario, serv
   }
   match(written, /zstd3.*^classic [^\n]*offset=.*^consumer [^\n]*offset=/ms);
   await kafka.stop(signal);
-  await inspect(folder, isLong);
+  await inspect(dir, isLong);
 
-  const ottla = await startOttla(folder);
+  const ottla = await startOttla(dir);
   servers.push(ottla.server);
   strictEqual(await history(ottla.bootstrapServers, 'print'), written);
   const continued = await history(ottla.bootstrapServers, 'append', 'print');
   await ottla.stop();
   const warnings = ottla.server.stderr.split('\n').filter((line) => line.startsWith('{'));
   deepStrictEqual(warnings, []);
-  await inspect(folder, isLong);
+  await inspect(dir, isLong);
   if (!isLong) return;
 
   const again = await runKafka();
@@ -107,12 +107,12 @@ async function handOver(root: string, { quorum, signal, isLong }: Scenario, serv
 }
 
 /** `ottla log` accepts every file, and the records of all kinds of groups are there. */
-async function inspect(folder: string, hasStreams: boolean): Promise<void> {
-  await runWell(process.execPath, [COMMAND, 'log', 'verify', folder]);
-  const names = readdirSync(folder, { recursive: true }) as string[];
+async function inspect(dir: string, hasStreams: boolean): Promise<void> {
+  await runWell(process.execPath, [COMMAND, 'log', 'verify', dir]);
+  const names = readdirSync(dir, { recursive: true }) as string[];
   const files = names.filter((name) => !/(-\d+|\.lock|\.tmp|\.part|\.cleaned)$/.test(name));
   const { stdout } = await runWell(process.execPath, [COMMAND, 'log', 'dump', ...files], {
-    cwd: folder,
+    cwd: dir,
   });
   const types = ['ConsumerGroupMetadata', 'ShareGroupMetadata', 'ShareSnapshot', 'TransactionLog'];
   if (hasStreams) types.push('StreamsGroupTopology');
@@ -120,13 +120,13 @@ async function inspect(folder: string, hasStreams: boolean): Promise<void> {
     types.filter((type) => !stdout.includes(type)),
     [],
   );
-  if (hasStreams) await compareDumps(folder);
+  if (hasStreams) await compareDumps(dir);
 }
 
 const caseOf = (scenario: Scenario) => ({
   name: `ottla serves all records and offsets of Kafka (${scenario.quorum} quorum, ${scenario.signal})`,
   async run() {
-    const root = temporaryFolder();
+    const root = temporaryDir();
     const servers: Server[] = [];
     try {
       await handOver(root.path, scenario, servers);

@@ -4,7 +4,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { finishedKafkaTool, stopKafkaTools } from '../support/apache-kafka';
 import { LocalCluster } from '../support/local-cluster';
-import { COMMAND, temporaryFolder } from '../support/ottla';
+import { COMMAND, temporaryDir } from '../support/ottla';
 import { type Finished, run } from '../support/process';
 
 const CLASSES: Readonly<Record<string, string>> = {
@@ -31,7 +31,7 @@ export interface Scenario {
   /** 1 by default. */
   readonly nodes?: number;
   readonly settings?: Readonly<Record<string, string>>;
-  /** By name. They are written into the folder `$DIR`, with the placeholders of `Row.line`. */
+  /** By name. They are written into the directory `$DIR`, with the placeholders of `Row.line`. */
   readonly files?: Readonly<Record<string, string>>;
   /** A string is a row with only a `line`. A function prepares the following rows. */
   readonly steps: readonly (string | Row | ((cluster: LocalCluster) => Promise<unknown>))[];
@@ -40,8 +40,8 @@ export interface Scenario {
 export interface Row {
   /**
    * The tool and its arguments. Single quotes keep spaces. `$B` is `--bootstrap-server …`, and
-   * `$DIR` is a temporary folder. `$WHO` is `apache` for Kafka's tool and `little` for ottla's, so
-   * that each can change a topic, group or file of its own.
+   * `$DIR` is a temporary directory. `$WHO` is `apache` for Kafka's tool and `little` for ottla's,
+   * so that each can change a topic, group or file of its own.
    */
   readonly line: string;
   readonly input?: string;
@@ -68,15 +68,15 @@ const WHO = { kafka: 'apache', ottla: 'little' } as const;
 
 /** Rejects with all differences in standard output and exit codes. */
 export async function compare({ nodes = 1, settings = {}, files = {}, steps }: Scenario) {
-  const folder = temporaryFolder();
-  const cluster = await LocalCluster.start(folder.path, { nodes, settings });
+  const dir = temporaryDir();
+  const cluster = await LocalCluster.start(dir.path, { nodes, settings });
   const filled = (text: string, who: string): string =>
-    text.replaceAll('$WHO', who).replaceAll('$DIR', folder.path);
+    text.replaceAll('$WHO', who).replaceAll('$DIR', dir.path);
   const differences: string[] = [];
   try {
     for (const who of Object.values(WHO)) {
       for (const [name, text] of Object.entries(files)) {
-        writeFileSync(join(folder.path, filled(name, who)), filled(text, who));
+        writeFileSync(join(dir.path, filled(name, who)), filled(text, who));
       }
     }
     for (const step of steps) {
@@ -90,7 +90,7 @@ export async function compare({ nodes = 1, settings = {}, files = {}, steps }: S
   } finally {
     stopKafkaTools();
     await cluster.stop();
-    folder.end();
+    dir.end();
   }
   assert(differences.length === 0, differences.join('\n\n'));
 }

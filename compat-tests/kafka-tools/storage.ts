@@ -1,9 +1,9 @@
 /** The rows for `kafka-storage`. */
 import { fails, type Scenario } from './compare';
 
-const node = (folders: string, quorum: string): string =>
+const node = (dirs: string, quorum: string): string =>
   [
-    ...['process.roles=broker,controller', 'node.id=1', `log.dirs=${folders}`, quorum],
+    ...['process.roles=broker,controller', 'node.id=1', `log.dirs=${dirs}`, quorum],
     'listeners=PLAINTEXT://localhost:9092,CONTROLLER://localhost:9093',
     'controller.listener.names=CONTROLLER',
   ].join('\n');
@@ -14,7 +14,7 @@ const formats = (options: string): string => `kafka-storage format ${options}`;
 
 export const STORAGE: readonly Scenario[] = [
   {
-    name: 'kafka-storage formats and describes folders as the original does',
+    name: 'kafka-storage formats and describes directories as the original does',
     files: {
       '$WHO.properties': node('$DIR/$WHO', STATIC),
       '$WHO-old.properties': node('$DIR/$WHO-old', STATIC),

@@ -1,4 +1,4 @@
-/** The sources of kafkajs with its tests. They are kept in the cache folder of the user. */
+/** The sources of kafkajs with its tests. They are kept in the cache directory of the user. */
 import { existsSync, mkdirSync, rmSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
@@ -10,10 +10,10 @@ const COMMIT = '55b0b416308b9e597a5a6b97b0a6fd6b846255dc';
 const cache = process.env.XDG_CACHE_HOME ?? join(homedir(), '.cache');
 const home = join(cache, `ottla-kafkajs-${COMMIT.slice(0, 8)}`);
 
-/** Returns a checkout with its dependencies installed. Without `folder` it clones one. */
-export async function kafkajsCheckout(folder: string | undefined): Promise<string> {
-  const checkout = folder ?? home;
-  if (folder === undefined && !existsSync(join(home, 'package.json'))) await clone();
+/** Returns a checkout with its dependencies installed. Without `dir` it clones one. */
+export async function kafkajsCheckout(dir: string | undefined): Promise<string> {
+  const checkout = dir ?? home;
+  if (dir === undefined && !existsSync(join(home, 'package.json'))) await clone();
   if (!existsSync(join(checkout, 'node_modules'))) {
     // The lock file is that of yarn 1.
     const yarn = ['--yes', 'yarn@1.22.22', 'install', '--frozen-lockfile', '--ignore-scripts'];

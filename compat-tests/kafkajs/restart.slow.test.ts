@@ -5,11 +5,11 @@ import { Kafka, logLevel } from 'kafkajs';
 import { startBroker } from '../../src';
 import { unique } from './support';
 
-const folder = mkdtempSync(join(tmpdir(), 'ottla-restart-'));
-afterAll(() => rmSync(folder, { recursive: true, force: true }));
+const dir = mkdtempSync(join(tmpdir(), 'ottla-restart-'));
+afterAll(() => rmSync(dir, { recursive: true, force: true }));
 
 test('a running consumer continues when its broker comes back', async () => {
-  let broker = await startBroker({ dataFolder: folder, topics: ['restarted'] });
+  let broker = await startBroker({ dataDir: dir, topics: ['restarted'] });
   const { port } = broker;
   const kafka = new Kafka({
     brokers: broker.brokers,
@@ -39,7 +39,7 @@ test('a running consumer continues when its broker comes back', async () => {
   await until(1);
 
   await broker.stop();
-  broker = await startBroker({ dataFolder: folder, port });
+  broker = await startBroker({ dataDir: dir, port });
   await producer.send({ topic: 'restarted', messages: [{ value: 'after' }] });
   await until(2);
   expect(got).toEqual(['0:before', '1:after']);
@@ -49,9 +49,9 @@ test('a running consumer continues when its broker comes back', async () => {
   await broker.stop();
 });
 
-test('a new broker with the same folder has all records and committed offsets', async () => {
+test('a new broker with the same directory has all records and committed offsets', async () => {
   const groupId = unique('group');
-  let broker = await startBroker({ dataFolder: folder, topics: ['kept'] });
+  let broker = await startBroker({ dataDir: dir, topics: ['kept'] });
   const before = new Kafka({ brokers: broker.brokers, logLevel: logLevel.NOTHING });
   const producer = before.producer();
   await producer.connect();
@@ -63,7 +63,7 @@ test('a new broker with the same folder has all records and committed offsets', 
   await setter.disconnect();
   await broker.stop();
 
-  broker = await startBroker({ dataFolder: folder });
+  broker = await startBroker({ dataDir: dir });
   const after = new Kafka({ brokers: broker.brokers, logLevel: logLevel.NOTHING });
   const admin = after.admin();
   await admin.connect();

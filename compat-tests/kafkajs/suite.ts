@@ -3,7 +3,7 @@ import { mkdirSync, readFileSync, realpathSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { delimiter, join } from 'node:path';
 import { neededSettings, writeResults } from '../support/docs';
-import { temporaryFolder } from '../support/ottla';
+import { temporaryDir } from '../support/ottla';
 import { isInstalled } from '../support/process';
 import { NODE_IDS, startSecureCluster } from '../support/secure-cluster';
 import type { ClientTestsSuite, SuiteOptions } from '../support/suite';
@@ -71,13 +71,13 @@ async function runTests(options: SuiteOptions): ReturnType<ClientTestsSuite['run
   const slowNames = slow.map(({ name }) => name.replace(/[^\w ]/g, '\\$&')).join('|');
   // A complete run also finds the files that the list lacks.
   const files = only === '' && !usesOauth ? [] : filesOf(expected);
-  const folder = temporaryFolder();
+  const dir = temporaryDir();
   const normalArgs = [...files, `--testNamePattern=^(?!(${slowNames})$)`];
-  const normalRounds = await runRounds(join(folder.path, 'normal'), {}, normalArgs, options);
+  const normalRounds = await runRounds(join(dir.path, 'normal'), {}, normalArgs, options);
   const slowArgs = [...filesOf(slow), `--testNamePattern=^(${slowNames})$`];
   const needsSlow = slow.length > 0 && normalRounds.at(-1)?.stop === undefined;
   const slowRounds = needsSlow
-    ? await runRounds(join(folder.path, 'slow'), SLOW, slowArgs, options)
+    ? await runRounds(join(dir.path, 'slow'), SLOW, slowArgs, options)
     : [];
   const stop = normalRounds.at(-1)?.stop ?? slowRounds.at(-1)?.stop;
   const rounds = normalRounds.map(({ results }, round) => {
@@ -94,8 +94,8 @@ async function runTests(options: SuiteOptions): ReturnType<ClientTestsSuite['run
     say(`kafkajs: ${slow.length} of them ran with delayed requests and ${SLOW.moreSettings}`);
   }
   const counts = countsOf(rounds.flat());
-  if (counts.failed === 0) folder.end();
-  else say(`The results, and the data and logs of the nodes, are in ${folder.path}.`);
+  if (counts.failed === 0) dir.end();
+  else say(`The results, and the data and logs of the nodes, are in ${dir.path}.`);
   if (options.writesDocs && stop === undefined) {
     const client = usesOauth ? 'kafkajs with OAUTHBEARER' : 'kafkajs';
     writeResults(client, VERSION, { ...countsOf(rounds.at(-1) ?? []), settings });
@@ -128,17 +128,17 @@ function canListen(port: number): Promise<boolean> {
   });
 }
 
-/** Starts a cluster in a new folder, and returns each round up to the first that was stopped. */
+/** Starts a cluster in a new directory, and returns each round up to the first that was stopped. */
 async function runRounds(
-  folder: string,
+  dir: string,
   slowness: Partial<typeof SLOW>,
   args: readonly string[],
   options: SuiteOptions,
 ): Promise<JestRun[]> {
   // Jest reports real paths.
   const checkout = realpathSync(await kafkajsCheckout(options.checkout));
-  mkdirSync(folder);
-  const cluster = await startSecureCluster(folder, {
+  mkdirSync(dir);
+  const cluster = await startSecureCluster(dir, {
     settingsFile: SETTINGS_FILE,
     ports: (id) => Object.fromEntries(LISTENERS.map((name, index) => [name, portOf(id, index)])),
     scramUsers: SCRAM_USERS,
@@ -154,7 +154,7 @@ async function runRounds(
       ...(options.usesOauth ? { OAUTHBEARER_ENABLED: '1' } : {}),
     };
     while (rounds.length < options.rounds && rounds.at(-1)?.stop === undefined) {
-      const log = join(folder, `round-${rounds.length + 1}.jsonl`);
+      const log = join(dir, `round-${rounds.length + 1}.jsonl`);
       rounds.push(await runJest({ checkout, args, env, log, timeoutMs: TIMEOUT_MS, say }));
     }
     return rounds;

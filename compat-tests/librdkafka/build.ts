@@ -87,12 +87,12 @@ export interface TestResult {
 export async function runTests(
   numbers: readonly string[],
   properties: Readonly<Record<string, string>>,
-  folder: string,
+  dir: string,
   env: Readonly<Record<string, string>> = {},
   atOnce = 4,
 ): Promise<TestResult[]> {
   if (numbers.length === 0) return [];
-  const configuration = join(folder, 'test.conf');
+  const configuration = join(dir, 'test.conf');
   const lines = Object.entries({ 'test.timeout.multiplier': '4', ...properties });
   writeFileSync(configuration, lines.map((line) => `${line.join('=')}\n`).join(''));
   const finished = await run(runner, ['-L', `-p${atOnce}`], {
@@ -169,8 +169,8 @@ async function fetchSources(): Promise<void> {
   });
 }
 
-const make = (folder: string, ...targets: string[]) =>
-  runWell('make', [`-j${availableParallelism()}`, '-C', folder, ...targets], {
+const make = (dir: string, ...targets: string[]) =>
+  runWell('make', [`-j${availableParallelism()}`, '-C', dir, ...targets], {
     cwd: home,
     timeoutMs: BUILD_TIMEOUT_MS,
   });

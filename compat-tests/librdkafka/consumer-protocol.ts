@@ -1,6 +1,6 @@
 /** librdkafka's own tests of groups, with the consumer group protocol (KIP-848). */
 import { freePort } from '../support/free-port';
-import { temporaryFolder } from '../support/ottla';
+import { temporaryDir } from '../support/ottla';
 import { startSecureCluster } from '../support/secure-cluster';
 import type { ClientTestsSuite } from '../support/suite';
 import { countsOf, missingTests, printResults, runTests, SETTINGS_FILE } from './build';
@@ -22,9 +22,9 @@ export const suite: ClientTestsSuite = {
   isLong: true,
   missing: missingTests,
   runTests: async ({ only = '' }) => {
-    const folder = temporaryFolder();
+    const dir = temporaryDir();
     const port = await freePort();
-    const cluster = await startSecureCluster(folder.path, {
+    const cluster = await startSecureCluster(dir.path, {
       settingsFile: SETTINGS_FILE,
       ports: (id) => ({ PLAINTEXT: id === 0 ? port : 0, SSL: 0, SASL_PLAINTEXT: 0 }),
       scramUsers: [],
@@ -33,14 +33,14 @@ export const suite: ClientTestsSuite = {
       const wanted = TESTS.filter((test) => new RegExp(only).test(test));
       const properties = { 'bootstrap.servers': `localhost:${port}` };
       const env = { TEST_CONSUMER_GROUP_PROTOCOL: 'consumer' };
-      const run = (numbers: string[]) => runTests(numbers, properties, folder.path, env, AT_ONCE);
+      const run = (numbers: string[]) => runTests(numbers, properties, dir.path, env, AT_ONCE);
       const others = await run(wanted.filter((test) => test !== ADMIN));
       const admin = await run(wanted.filter((test) => test === ADMIN));
       printResults(NAME, [...others, ...admin]);
       return countsOf([...others, ...admin]);
     } finally {
       await cluster.stop();
-      folder.end();
+      dir.end();
     }
   },
 };

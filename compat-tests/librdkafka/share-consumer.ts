@@ -1,7 +1,7 @@
 /** librdkafka's own tests of its share consumer (KIP-932). */
 import { join } from 'node:path';
 import { missingKafka, withNewKafka } from '../support/apache-kafka';
-import { startOttla, temporaryFolder } from '../support/ottla';
+import { startOttla, temporaryDir } from '../support/ottla';
 import type { ClientTestsSuite } from '../support/suite';
 import { countsOf, missingTests, printResults, runTests, type TestResult } from './build';
 
@@ -30,13 +30,13 @@ function suiteOf(name: string, withBroker: WithBroker): ClientTestsSuite {
     runTests: async ({ only = '' }) => {
       const wanted = TESTS.filter((test) => new RegExp(only).test(test));
       if (wanted.length === 0) return countsOf([]);
-      const folder = temporaryFolder();
+      const dir = temporaryDir();
       let results: TestResult[] = [];
       await withBroker(async (server) => {
         // The tests wait most of the time, so they all run at once.
         const properties = { 'bootstrap.servers': server };
-        results = await runTests(wanted, properties, folder.path, {}, wanted.length);
-      }).finally(folder.end);
+        results = await runTests(wanted, properties, dir.path, {}, wanted.length);
+      }).finally(dir.end);
       printResults(name, results, SETTINGS);
       return countsOf(results);
     },
@@ -44,13 +44,13 @@ function suiteOf(name: string, withBroker: WithBroker): ClientTestsSuite {
 }
 
 async function withOttla(use: (server: string) => Promise<void>): Promise<void> {
-  const folder = temporaryFolder();
+  const dir = temporaryDir();
   const flags = SETTINGS.flatMap((setting) => ['--set', setting]);
-  const ottla = await startOttla(join(folder.path, 'data'), flags);
+  const ottla = await startOttla(join(dir.path, 'data'), flags);
   try {
     await use(ottla.bootstrapServers);
   } finally {
     await ottla.stop();
-    folder.end();
+    dir.end();
   }
 }

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { createCertificate, openssl } from '../support/certificates';
 import { neededSettings, writeResults } from '../support/docs';
 import { freePort } from '../support/free-port';
-import { startOttla, temporaryFolder } from '../support/ottla';
+import { startOttla, temporaryDir } from '../support/ottla';
 import { startSecureCluster } from '../support/secure-cluster';
 import type { ClientTestsSuite } from '../support/suite';
 import {
@@ -74,25 +74,25 @@ async function runOnOneNode(
   args?: readonly string[],
 ): Promise<TestResult[]> {
   if (tests.length === 0) return [];
-  const folder = temporaryFolder();
-  const ottla = await startOttla(join(folder.path, 'data'), args);
+  const dir = temporaryDir();
+  const ottla = await startOttla(join(dir.path, 'data'), args);
   try {
-    return await runTests(tests, { 'bootstrap.servers': ottla.bootstrapServers }, folder.path);
+    return await runTests(tests, { 'bootstrap.servers': ottla.bootstrapServers }, dir.path);
   } finally {
     await ottla.stop();
-    folder.end();
+    dir.end();
   }
 }
 
 async function runOnThreeNodes(isWanted: (test: string) => boolean): Promise<TestResult[]> {
-  const folder = temporaryFolder();
+  const dir = temporaryDir();
   const anyPorts = { PLAINTEXT: 0, SSL: 0, SASL_PLAINTEXT: 0 };
   const bootstrap = {
     PLAINTEXT: await freePort(),
     SSL: await freePort(),
     SASL_PLAINTEXT: await freePort(),
   };
-  const cluster = await startSecureCluster(folder.path, {
+  const cluster = await startSecureCluster(dir.path, {
     settingsFile: SETTINGS_FILE,
     ports: (id) => (id === 0 ? bootstrap : anyPorts),
     scramUsers: [],
@@ -104,10 +104,10 @@ async function runOnThreeNodes(isWanted: (test: string) => boolean): Promise<Tes
     env: Readonly<Record<string, string>> = {},
   ) => {
     const server = { 'bootstrap.servers': `localhost:${bootstrap[listener]}` };
-    return runTests(tests.filter(isWanted), { ...server, ...properties }, folder.path, env);
+    return runTests(tests.filter(isWanted), { ...server, ...properties }, dir.path, env);
   };
   try {
-    const client = await clientCertificate(folder.path);
+    const client = await clientCertificate(dir.path);
     return [
       ...(await run(
         ON_THREE_NODES.filter((test) => test !== WITHOUT_LOAD),
@@ -120,16 +120,16 @@ async function runOnThreeNodes(isWanted: (test: string) => boolean): Promise<Tes
     ];
   } finally {
     await cluster.stop();
-    folder.end();
+    dir.end();
   }
 }
 
 /** The certificate in the formats that the tests read, and the variables that contain the paths. */
-async function clientCertificate(folder: string) {
+async function clientCertificate(dir: string) {
   const password = 'client-secret';
-  const { key, certificate } = await createCertificate(folder, 'client', password);
-  const ca = join(folder, 'ca.pem');
-  const file = (name: string): string => join(folder, name);
+  const { key, certificate } = await createCertificate(dir, 'client', password);
+  const ca = join(dir, 'ca.pem');
+  const file = (name: string): string => join(dir, name);
   await openssl('x509', '-in', certificate, '-outform', 'DER', '-out', file('client.der'));
   await openssl('x509', '-in', ca, '-outform', 'DER', '-out', file('ca.der'));
   const input = ['-inkey', key, '-in', certificate, '-certfile', ca, '-passin', `pass:${password}`];

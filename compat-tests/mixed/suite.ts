@@ -12,7 +12,7 @@ import {
   untilOpen,
 } from '../support/apache-kafka';
 import { freePort } from '../support/free-port';
-import { formatOttla, startOttlaNode, temporaryFolder } from '../support/ottla';
+import { formatOttla, startOttlaNode, temporaryDir } from '../support/ottla';
 import type { Server } from '../support/process';
 import type { OwnBrokersSuite } from '../support/suite';
 
@@ -27,8 +27,8 @@ export const suite: OwnBrokersSuite = {
     {
       name: 'brokers of both kinds copy from each other, survive each other, and hand over',
       run: async () => {
-        const folder = temporaryFolder();
-        const cluster = new MixedCluster(folder.path);
+        const dir = temporaryDir();
+        const cluster = new MixedCluster(dir.path);
         try {
           await cluster.start();
           await copyEachOther(cluster);
@@ -36,7 +36,7 @@ export const suite: OwnBrokersSuite = {
           await moveReplicas(cluster);
         } finally {
           await cluster.stop();
-          folder.end();
+          dir.end();
         }
       },
     },
@@ -66,7 +66,7 @@ async function surviveAKilledOne(cluster: MixedCluster): Promise<void> {
 }
 
 async function moveReplicas(cluster: MixedCluster): Promise<void> {
-  const file = join(cluster.folder, 'move.json');
+  const file = join(cluster.dir, 'move.json');
   const moveTo = async (assignment: readonly (readonly number[])[]): Promise<void> => {
     const partitions = assignment.map((replicas, partition) => ({
       topic: 'u',
@@ -102,7 +102,7 @@ class MixedCluster {
   readonly #servers = new Map<number, Server>();
   readonly #ports = new Map<number, number>();
 
-  constructor(readonly folder: string) {}
+  constructor(readonly dir: string) {}
 
   get #bootstrapServers(): string {
     return [...this.#ports.values()].map((port) => `localhost:${port}`).join(',');
@@ -122,7 +122,7 @@ class MixedCluster {
 
   async #startKafka(controllerPort: number, clusterId: string): Promise<void> {
     const port = this.#ports.get(1) ?? 0;
-    const place = { folder: this.#data(1), port, controllerPort, hasStaticVoters: true };
+    const place = { dir: this.#data(1), port, controllerPort, hasStaticVoters: true };
     writeFileSync(this.#file(1), kafkaProperties(place));
     await formatKafka(this.#file(1), clusterId);
     const kafka = startKafka(this.#file(1));
@@ -223,11 +223,11 @@ class MixedCluster {
     return kafkaTool(className, all, { toleratesWarnings: true, timeoutMs: 120_000 });
   }
 
-  #file = (id: number): string => join(this.folder, `${id}.properties`);
-  #data = (id: number): string => join(this.folder, `data-${id}`);
+  #file = (id: number): string => join(this.dir, `${id}.properties`);
+  #data = (id: number): string => join(this.dir, `data-${id}`);
 }
 
-function logBytes(folder: string): Buffer {
-  const segments = readdirSync(folder).filter((name) => name.endsWith('.log'));
-  return Buffer.concat(segments.sort().map((name) => readFileSync(join(folder, name))));
+function logBytes(dir: string): Buffer {
+  const segments = readdirSync(dir).filter((name) => name.endsWith('.log'));
+  return Buffer.concat(segments.sort().map((name) => readFileSync(join(dir, name))));
 }

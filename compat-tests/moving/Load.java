@@ -43,7 +43,7 @@ public class Load {
   /** The numbers whose acceptance the broker has confirmed to the share group. */
   static final Set<Long> accepted = ConcurrentHashMap.newKeySet();
 
-  /** Arguments: the brokers, the replication factor, a folder for Kafka Streams. */
+  /** Arguments: the brokers, the replication factor, a directory for Kafka Streams. */
   public static void main(String[] args) throws Exception {
     servers = args[0];
     Thread.setDefaultUncaughtExceptionHandler((thread, error) -> fail(error));
@@ -169,13 +169,13 @@ public class Load {
   }
 
   /** Needs a repartition topic and a changelog topic. */
-  static void count(String folder) {
+  static void count(String directory) {
     var builder = new StreamsBuilder();
     builder.<Long, Long>stream(INPUT).groupBy((key, number) -> number % REMAINDERS)
         .count(Materialized.as(Stores.inMemoryKeyValueStore("counts"))).toStream().to("counts");
     var settings = new Properties();
     settings.putAll(Map.of(
-        "bootstrap.servers", servers, "application.id", "streams", "group.protocol", "streams", "state.dir", folder,
+        "bootstrap.servers", servers, "application.id", "streams", "group.protocol", "streams", "state.dir", directory,
         "processing.guarantee", "exactly_once_v2", "statestore.cache.max.bytes", "0", "commit.interval.ms", "300",
         "transaction.timeout.ms", "60000", "default.key.serde", Serdes.LongSerde.class, "default.value.serde", Serdes.LongSerde.class));
     var streams = new KafkaStreams(builder.build(), settings);

@@ -32,9 +32,9 @@ export class Guide {
   readonly #blocks: readonly string[];
   readonly #path: string;
 
-  /** The commands run in `folder`. `ports` replaces the ports of the page with free ones. */
+  /** The commands run in `dir`. `ports` replaces the ports of the page with free ones. */
   constructor(
-    private readonly folder: string,
+    private readonly dir: string,
     ports: Readonly<Record<string, number>> = {},
   ) {
     const page = readFileSync(resolve(__dirname, '../../docs/guides/moving-to-kafka.md'), 'utf8');
@@ -43,7 +43,7 @@ export class Guide {
     );
     ok(this.#blocks.length === STEPS.length, 'each block of the page needs a row in STEPS');
 
-    const bin = join(folder, 'bin');
+    const bin = join(dir, 'bin');
     mkdirSync(bin);
     const write = (name: string, command: readonly string[]): void => {
       const quoted = command.map((word) => `'${word}'`).join(' ');
@@ -60,7 +60,7 @@ export class Guide {
   /** Returns the standard output. Rejects if one of the commands fails. */
   async run(step: Step, variables: Variables): Promise<string> {
     const env = { ...variables, PATH: this.#path };
-    const options = { env, cwd: this.folder, timeoutMs: 300_000 };
+    const options = { env, cwd: this.dir, timeoutMs: 300_000 };
     return (await runWell('sh', ['-ec', this.#block(step)], options)).stdout;
   }
 
@@ -68,7 +68,7 @@ export class Guide {
   start(step: Step, variables: Variables): Server {
     const script = this.#block(step).replace(/.*$/, 'exec $&');
     const env = { ...variables, PATH: this.#path };
-    return watched(new Server('sh', ['-ec', script], env, this.folder));
+    return watched(new Server('sh', ['-ec', script], env, this.dir));
   }
 
   #block(step: Step): string {

@@ -9,7 +9,7 @@ import { missingStreams } from '../streams/counter';
 import { compileWithKafka, formatKafka, untilOpen } from '../support/apache-kafka';
 import { freePort } from '../support/free-port';
 import { LocalCluster } from '../support/local-cluster';
-import { temporaryFolder } from '../support/ottla';
+import { temporaryDir } from '../support/ottla';
 import { Server } from '../support/process';
 import type { OwnBrokersSuite } from '../support/suite';
 import { Guide } from './guide';
@@ -36,7 +36,7 @@ class Move {
   #load: Server | undefined;
   #steps = 0;
 
-  constructor(readonly folder: string) {}
+  constructor(readonly dir: string) {}
 
   keep(server: Server): Server {
     this.#servers.push(server);
@@ -44,8 +44,8 @@ class Move {
   }
 
   async startLoad(brokers: string, replicationFactor: number): Promise<void> {
-    const java = await compileWithKafka(join(__dirname, 'Load.java'), this.folder);
-    const args = java('Load', [brokers, `${replicationFactor}`, join(this.folder, 'state')]);
+    const java = await compileWithKafka(join(__dirname, 'Load.java'), this.dir);
+    const args = java('Load', [brokers, `${replicationFactor}`, join(this.dir, 'state')]);
     this.#load = this.keep(new Server('java', args, {}, undefined, 'pipe'));
     await this.progress();
   }
@@ -100,9 +100,9 @@ const addressesOf = (nodes: readonly Node[]): string =>
 
 /** The nodes have the properties files of `ottla cluster`, with a dynamic quorum. */
 async function clusterOfOttla(move: Move): Promise<void> {
-  const { nodes } = await LocalCluster.start(move.folder, { nodes: 3, settings: FEW_PARTITIONS });
+  const { nodes } = await LocalCluster.start(move.dir, { nodes: 3, settings: FEW_PARTITIONS });
   for (const { server } of nodes) move.keep(server as Server);
-  const guide = new Guide(move.folder);
+  const guide = new Guide(move.dir);
   await move.startLoad(addressesOf(nodes), nodes.length);
   await move.replaceAll(guide, nodes, 'Kafka');
   await move.replaceAll(guide, nodes, 'ottla');
@@ -110,7 +110,7 @@ async function clusterOfOttla(move: Move): Promise<void> {
 
 /** Kafka formats the nodes, with its default features and a static quorum. */
 async function clusterOfKafka(move: Move): Promise<void> {
-  const guide = new Guide(move.folder);
+  const guide = new Guide(move.dir);
   const places = [];
   for (const id of [1, 2, 3]) {
     places.push({ id, port: await freePort(), controller: `localhost:${await freePort()}` });
@@ -118,14 +118,14 @@ async function clusterOfKafka(move: Move): Promise<void> {
   const voters = places.map(({ id, controller }) => `${id}@${controller}`).join(',');
   const nodes: Node[] = [];
   for (const { id, port, controller } of places) {
-    const propertiesFile = join(move.folder, `${id}.properties`);
+    const propertiesFile = join(move.dir, `${id}.properties`);
     const properties = Object.entries({
       'process.roles': 'broker,controller',
       'node.id': id,
       listeners: `PLAINTEXT://localhost:${port},CONTROLLER://${controller}`,
       'controller.listener.names': 'CONTROLLER',
       'controller.quorum.voters': voters,
-      'log.dirs': join(move.folder, `data-${id}`),
+      'log.dirs': join(move.dir, `data-${id}`),
       'default.replication.factor': 3,
       'min.insync.replicas': 2,
       ...FEW_PARTITIONS,
@@ -143,9 +143,9 @@ async function clusterOfKafka(move: Move): Promise<void> {
 
 async function singleNode(move: Move): Promise<void> {
   const port = await freePort();
-  const guide = new Guide(move.folder, { 9092: port, 9093: await freePort() });
+  const guide = new Guide(move.dir, { 9092: port, 9093: await freePort() });
   const start = async (kind: Kind): Promise<Server> => {
-    const variables = { DATA: join(move.folder, 'data') };
+    const variables = { DATA: join(move.dir, 'data') };
     const server = move.keep(guide.start(`start a single ${kind}`, variables));
     await untilOpen(port, server);
     return server;
@@ -163,8 +163,8 @@ async function singleNode(move: Move): Promise<void> {
 const caseOf = (name: string, steps: (move: Move) => Promise<void>) => ({
   name: `${name}, and nothing acknowledged is lost or duplicated`,
   async run() {
-    const folder = temporaryFolder();
-    const move = new Move(folder.path);
+    const dir = temporaryDir();
+    const move = new Move(dir.path);
     try {
       await steps(move);
       await move.check();
@@ -172,7 +172,7 @@ const caseOf = (name: string, steps: (move: Move) => Promise<void>) => ({
       throw new Error(`${error}\n${move.logs}`, { cause: error });
     } finally {
       await move.stop();
-      folder.end();
+      dir.end();
     }
   },
 });

@@ -7,7 +7,7 @@ import { CompressionCodecs, CompressionTypes, Kafka, logLevel, Partitioners } fr
 import { errorMessage } from '../../src/base/system-error';
 import { compress } from '../../src/protocol/records/compression/compression';
 import { prepareZstd } from '../../src/protocol/records/compression/zstd';
-import { type OttlaProcess, startOttla, temporaryFolder } from '../support/ottla';
+import { type OttlaProcess, startOttla, temporaryDir } from '../support/ottla';
 import { runWell } from '../support/process';
 import type { OwnBrokersSuite } from '../support/suite';
 
@@ -22,13 +22,13 @@ export const suite: OwnBrokersSuite = {
   cases: Object.entries(CLIENTS).map(([client, version]) => ({
     name: `${client} ${version} produces, and consumes in a group what newer clients wrote`,
     run: async () => {
-      const folder = temporaryFolder();
-      const ottla = await startOttla(folder.path);
+      const dir = temporaryDir();
+      const ottla = await startOttla(dir.path);
       try {
         await useClient(client, ottla);
       } finally {
         await ottla.stop();
-        folder.end();
+        dir.end();
       }
     },
   })),

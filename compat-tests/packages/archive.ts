@@ -7,7 +7,7 @@ import {
   ARCHIVE,
   built,
   type Case,
-  folderForAllCases,
+  dirForAllCases,
   inProject,
   needs,
   type Project,
@@ -21,9 +21,9 @@ let unpacked: Promise<string> | undefined;
 /** Unpacks the archive once. Returns the path of its launcher. */
 export function launcher(): Promise<string> {
   unpacked ??= built('archive').then(async (archive) => {
-    const folder = folderForAllCases('ottla archive-');
-    await runWell('tar', ['-xzf', archive, '-C', folder]);
-    return join(folder, ARCHIVE, 'ottla');
+    const dir = dirForAllCases('ottla archive-');
+    await runWell('tar', ['-xzf', archive, '-C', dir]);
+    return join(dir, ARCHIVE, 'ottla');
   });
   return unpacked;
 }
@@ -43,11 +43,11 @@ const archive = part(
   needs('tar', 'npm', 'ps'),
   withArchive(
     'the launcher of the archive works through symbolic links and with an empty PATH',
-    async ({ folder, runWell }, ottla) => {
-      mkdirSync(join(folder, 'deep/bin'), { recursive: true });
-      symlinkSync(ottla, join(folder, 'first link'));
-      symlinkSync('../../first link', join(folder, 'deep/bin/ottla'));
-      symlinkSync('deep/bin', join(folder, 'bin'));
+    async ({ dir, runWell }, ottla) => {
+      mkdirSync(join(dir, 'deep/bin'), { recursive: true });
+      symlinkSync(ottla, join(dir, 'first link'));
+      symlinkSync('../../first link', join(dir, 'deep/bin/ottla'));
+      symlinkSync('deep/bin', join(dir, 'bin'));
       const env = { PATH: '', CDPATH: 'deep' };
       const { stdout, stderr } = await runWell('bin/ottla', ['--version'], { env });
       deepEqual([stdout, stderr], [`${VERSION}\n`, '']);
@@ -67,10 +67,10 @@ const archive = part(
   ),
   withArchive(
     'the broker of the archive ends when its parent is killed',
-    async ({ folder, env }, ottla) => {
+    async ({ dir, env }, ottla) => {
       // The shell gives the broker no pipe, so only the end of the parent can stop it.
       const script = '"$0" start --test & echo "child $!"; wait';
-      const parent = new Server('sh', ['-c', script, ottla], env, folder);
+      const parent = new Server('sh', ['-c', script, ottla], env, dir);
       const { pid, version } = JSON.parse((await parent.until(READY_LINE))[0]);
       const [, child] = await parent.until(/child (\d+)\n/);
       parent.signal('SIGKILL');
@@ -95,13 +95,13 @@ const go = part(
   ),
   withArchive(
     'the Go example fails if the message is wrong, if a fault never hits, or without ottla',
-    async ({ folder, run }, ottla) => {
+    async ({ dir, run }, ottla) => {
       const failure = async (OTTLA: string | undefined): Promise<string> => {
         const { exitCode, stdout, stderr } = await run('go', GO_TEST, { env: { OTTLA } });
         notEqual(exitCode, 0, stdout);
         return stdout + stderr;
       };
-      const file = join(folder, 'orders_test.go');
+      const file = join(dir, 'orders_test.go');
       const broken = readFileSync(file, 'utf8')
         .replace('[]byte("tea")', '[]byte("coffee")')
         .replace('"count": 1', '"count": 1, "timeout": 100')

@@ -17,38 +17,37 @@ import {
 } from './support';
 
 const read = (...path: string[]): string => readFileSync(join(...path), 'utf8');
-const filesIn = (folder: string): string[] =>
-  readdirSync(folder, { recursive: true, encoding: 'utf8' });
+const filesIn = (dir: string): string[] => readdirSync(dir, { recursive: true, encoding: 'utf8' });
 const FILES = join(ROOT, 'build/ottla');
 
-/** Checks a folder with ottla's files. */
-function checkVersionAndLicenses(folder: string): void {
-  equal(JSON.parse(read(folder, 'package.json')).version, VERSION);
-  equal(read(folder, 'LICENSE'), read(ROOT, 'LICENSE'));
-  const licenses = read(folder, 'THIRD-PARTY-LICENSES.txt');
-  const installed = filesIn(folder).flatMap(
+/** Checks a directory with ottla's files. */
+function checkVersionAndLicenses(dir: string): void {
+  equal(JSON.parse(read(dir, 'package.json')).version, VERSION);
+  equal(read(dir, 'LICENSE'), read(ROOT, 'LICENSE'));
+  const licenses = read(dir, 'THIRD-PARTY-LICENSES.txt');
+  const installed = filesIn(dir).flatMap(
     (path) => path.match(/node_modules\/((?:@[^/]+\/)?[^@/]+)$/)?.[1] ?? [],
   );
-  ok(installed.includes('yargs'), `${folder} has no packages`);
+  ok(installed.includes('yargs'), `${dir} has no packages`);
   const missing = [...installed, 'jose', 'preact'].filter(
     (name) => !RegExp(`^${name}( \\d.*)?$`, 'm').test(licenses),
   );
   deepEqual(missing, []);
-  const unwanted = filesIn(folder).filter((path) => /\.(map|cache)$/.test(path));
+  const unwanted = filesIn(dir).filter((path) => /\.(map|cache)$/.test(path));
   deepEqual(unwanted, []);
 }
 
-const unpacked = (target: Target, name: string, check: (folder: string) => unknown): Case => ({
+const unpacked = (target: Target, name: string, check: (dir: string) => unknown): Case => ({
   name,
   run: () =>
-    inProject(undefined, async ({ folder, runWell }) => {
+    inProject(undefined, async ({ dir, runWell }) => {
       const file = await built(target);
       if (/gz$/.test(file)) await runWell('tar', ['-xzf', file, '--strip-components=1']);
       else await runWell('unzip', ['-q', file]);
       await runWell('sh', ['-c', `grep -F ${basename(file)} SHA256SUMS | shasum -a 256 -c`], {
         cwd: dirname(file),
       });
-      await check(folder);
+      await check(dir);
     }),
 });
 
@@ -65,12 +64,12 @@ const COMPOSE = `services:
 
 /** Uses each part of ottla that loads a package or a file of its own. */
 function useEverything(node: string, files: string): Promise<void> {
-  return inProject(undefined, async ({ folder, env, run, runWell }) => {
+  return inProject(undefined, async ({ dir, env, run, runWell }) => {
     // The copy cannot find the packages of the repository.
-    cpSync(files, join(folder, 'app'), { recursive: true });
+    cpSync(files, join(dir, 'app'), { recursive: true });
     const command = (line: string): string[] => ['app/dist/ottla.js', ...line.split(' ')];
     const start = 'start --data data --port 0 --control --json --http-port 0 --console';
-    const broker = new Server(node, command(`${start} --registry-port 0`), env, folder);
+    const broker = new Server(node, command(`${start} --registry-port 0`), env, dir);
     try {
       const ready = JSON.parse((await broker.until(READY_LINE))[0]);
       const call = async (method: string, body: object): Promise<string> => {
@@ -91,7 +90,7 @@ function useEverything(node: string, files: string): Promise<void> {
         });
         await call('produce', { topic, messages: [{ value }] });
         ok((await call('messages', { topic })).includes(value), topic);
-        const stored = read(folder, `data/${topic}-0/00000000000000000000.log`);
+        const stored = read(dir, `data/${topic}-0/00000000000000000000.log`);
         ok(!stored.includes(value), `${topic} has not compressed the batch`);
       }
       for (const [type, schema] of Object.entries(SCHEMAS)) {
@@ -114,7 +113,7 @@ function useEverything(node: string, files: string): Promise<void> {
     } finally {
       await broker.stop();
     }
-    writeFileSync(join(folder, 'compose.yml'), COMPOSE);
+    writeFileSync(join(dir, 'compose.yml'), COMPOSE);
     for (const options of ['--tls --user ada', '--file compose.yml --port 0']) {
       doesNotMatch((await runWell(node, command(`exec ${options} -- true`))).stderr, /warn/i);
     }
@@ -129,8 +128,8 @@ export const parts = [
       match(read(at, 'LICENSE'), /Apache License/);
       match(read(at, 'dist/jose-license.txt'), /MIT/);
       match(read(at, 'dist/console/licenses.txt'), /^preact$/m);
-      const folders = readdirSync(at, { withFileTypes: true }).filter((one) => one.isDirectory());
-      deepEqual(folders.map(({ name }) => name).sort(), ['dist', 'docs']);
+      const dirs = readdirSync(at, { withFileTypes: true }).filter((one) => one.isDirectory());
+      deepEqual(dirs.map(({ name }) => name).sort(), ['dist', 'docs']);
     }),
     unpacked('archive', 'the archive has the version, all licenses and add-ons', async (cwd) => {
       checkVersionAndLicenses(cwd);

@@ -21,7 +21,9 @@ const EXAMPLE = 'examples/junit';
 const TEST_VERSION = `${VERSION}-compat`;
 const WITH_JAR = `-Dottla.version=${TEST_VERSION}`;
 export const BATCH = ['-B', '-ntp'];
-/** The JVMs end too soon to gain from the second compiler. The long timeout is for busy machines. */
+/**
+ * The JVMs end too soon to gain from the second compiler. The long timeout is for busy machines.
+ */
 const QUICK = { JAVA_TOOL_OPTIONS: '-XX:TieredStopAtLevel=1', OTTLA_WAIT_TIMEOUT: '60000' };
 export const WITH_NODE = { ...QUICK, OTTLA_NODE: process.execPath };
 export const passed = (count: string): RegExp =>
@@ -31,7 +33,7 @@ export const passed = (count: string): RegExp =>
 async function installJar(project: Project): Promise<void> {
   const jar = await built('jar');
   const text = fs.readFileSync(jar.replace(/jar$/, 'pom'), 'utf8');
-  const pom = join(project.folder, 'ottla.pom');
+  const pom = join(project.dir, 'ottla.pom');
   fs.writeFileSync(pom, text.replace(`<version>${VERSION}<`, `<version>${TEST_VERSION}<`));
   const files = [`-Dfile=${jar}`, `-DpomFile=${pom}`];
   await project.runWell('mvn', [...BATCH, 'install:install-file', ...files], { env: QUICK });
@@ -55,7 +57,7 @@ const withDownload: Case = {
     inProject(EXAMPLE, async (project) => {
       await installJar(project);
       const registry = await runWell('npm', ['config', 'get', 'registry'], { cwd: ROOT });
-      const OTTLA_CACHE = join(project.folder, 'cache');
+      const OTTLA_CACHE = join(project.dir, 'cache');
       const env = { ...QUICK, OTTLA_CACHE, OTTLA_MIRROR: registry.stdout.trim() };
       const { stdout } = await project.runWell('mvn', [...BATCH, WITH_JAR, 'test'], { env });
       match(stdout, passed('3'));
@@ -91,7 +93,7 @@ const withRedelivery: Case = {
   run: () =>
     inProject(EXAMPLE, async (project) => {
       await installJar(project);
-      fs.writeFileSync(join(project.folder, 'src/test/java/NeverClosedTest.java'), NEVER_CLOSED);
+      fs.writeFileSync(join(project.dir, 'src/test/java/NeverClosedTest.java'), NEVER_CLOSED);
       const runs = [
         ['BillingTest#aBrokenOrder*', 'true', 0, /delivered 1 record twice: billing 1\./],
         ['BillingTest#aLostResponse*', 'true', 1, /aLostResponseCausesNoSecondInvoice.*FAILURE/],
@@ -115,7 +117,7 @@ const withGradle: Case = {
       await installJar(project);
       const args = ['--no-daemon', `-Pottla.version=${TEST_VERSION}`, 'test'];
       await project.runWell(GRADLE, args, { env: WITH_NODE });
-      const report = join(project.folder, 'build/test-results/test/TEST-shop.BillingTest.xml');
+      const report = join(project.dir, 'build/test-results/test/TEST-shop.BillingTest.xml');
       match(fs.readFileSync(report, 'utf8'), /tests="3" skipped="0" failures="0" errors="0"/);
     }),
 };

@@ -2,9 +2,9 @@
 import { match } from 'node:assert';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { cacheFolder, installOnce } from '../support/cache';
+import { cacheDir, installOnce } from '../support/cache';
 import { runWell } from '../support/process';
-import { built, type Case, folderForAllCases, inProject, missingPip, part } from './support';
+import { built, type Case, dirForAllCases, inProject, missingPip, part } from './support';
 
 const PACKAGES = [
   'aiokafka==0.15.0',
@@ -15,7 +15,7 @@ const PACKAGES = [
   'pytest-asyncio==1.5.0',
   'pytest-xdist==3.9.0',
 ];
-const libraries = cacheFolder(`python-${PACKAGES.map((one) => one.split('==')[1]).join('-')}`);
+const libraries = cacheDir(`python-${PACKAGES.map((one) => one.split('==')[1]).join('-')}`);
 const PIP = ['-m', 'pip', '--quiet', '--disable-pip-version-check'];
 const SLOW = { timeoutMs: 600_000 };
 
@@ -28,7 +28,7 @@ const missing = async (): Promise<string | undefined> =>
 /** Installs the wheel into a new environment that also sees the libraries. Returns its Python. */
 async function install(): Promise<string> {
   const wheel = await built('wheel');
-  const home = folderForAllCases('ottla-python-');
+  const home = dirForAllCases('ottla-python-');
   const python = join(home, 'bin', 'python');
   await runWell('python3', ['-m', 'venv', '--without-pip', home], SLOW);
   const { stdout } = await runWell(python, ['-c', 'import site; print(site.getsitepackages()[0])']);
@@ -59,7 +59,7 @@ export const parts = [
         inProject('examples/pytest', async (project) => {
           const pytest = ['-m', 'pytest', '-o', 'ottla_wait_timeout=60'];
           match((await project.runWell(await python(), pytest)).stdout, /12 passed/);
-          const file = join(project.folder, 'shop.py');
+          const file = join(project.dir, 'shop.py');
           writeFileSync(file, readFileSync(file, 'utf8').replace('* 100', '* 10'));
           const broken = await project.run(await python(), [...pytest, '-k', 'schema_change']);
           match(broken.stdout, /1 failed/);

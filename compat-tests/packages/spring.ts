@@ -29,47 +29,47 @@ export function replaceIn(file: string, old: string | RegExp, text: string): voi
 }
 
 /** Maven's own repository would keep an older build of the same version. */
-export async function useBuiltJar(folder: string): Promise<void> {
+export async function useBuiltJar(dir: string): Promise<void> {
   const path = `<scope>system</scope><systemPath>${await built('jar')}</systemPath>`;
-  const pom = join(folder, 'pom.xml');
+  const pom = join(dir, 'pom.xml');
   replaceIn(pom, /(<artifactId>ottla<.*?)<scope>test<\/scope>/s, `$1${path}`);
 }
 
 const dependency = (group: string, name: string): string =>
   `<groupId>${group}</groupId><artifactId>${name}</artifactId>`;
 
-function useOlderBoot({ folder }: Project, version: string): void {
-  const pom = join(folder, 'pom.xml');
+function useOlderBoot({ dir }: Project, version: string): void {
+  const pom = join(dir, 'pom.xml');
   replaceIn(pom, /<version>4[^<]*/, `<version>${version}`);
   const kafka = dependency('org.springframework.kafka', 'spring-kafka');
   const starter = /-kafka<\/artifactId>/;
   replaceIn(pom, starter, `</artifactId></dependency><dependency>${kafka}`);
   if (version >= '3.2') return;
-  replaceIn(join(folder, CHECKS, 'KafkaBrokerClassTest.java'), /KraftBroker/g, 'Broker');
+  replaceIn(join(dir, CHECKS, 'KafkaBrokerClassTest.java'), /KraftBroker/g, 'Broker');
 }
 
-function withoutServer({ folder }: Project): void {
+function withoutServer({ dir }: Project): void {
   const groups = ['org.apache.kafka', 'org.scala-lang'];
   const all = groups.map((group) => `<exclusion>${dependency(group, '*')}</exclusion>`).join('');
   const name = '<artifactId>spring-kafka-test</artifactId>';
-  replaceIn(join(folder, 'pom.xml'), name, `${name}<exclusions>${all}</exclusions>`);
-  fs.rmSync(join(folder, CHECKS, 'KafkaBrokerClassTest.java'));
+  replaceIn(join(dir, 'pom.xml'), name, `${name}<exclusions>${all}</exclusions>`);
+  fs.rmSync(join(dir, CHECKS, 'KafkaBrokerClassTest.java'));
 }
 
-function withoutKafkaTest({ folder }: Project): void {
-  replaceIn(join(folder, 'pom.xml'), /<!-- Only MovedTest.*?<\/dependency>/s, '');
+function withoutKafkaTest({ dir }: Project): void {
+  replaceIn(join(dir, 'pom.xml'), /<!-- Only MovedTest.*?<\/dependency>/s, '');
   const checks = ['KafkaBrokerTest', 'KafkaBrokerClassTest'].map(
     (name) => `${CHECKS}/${name}.java`,
   );
-  for (const file of [MOVED_TEST, ...checks]) fs.rmSync(join(folder, file));
+  for (const file of [MOVED_TEST, ...checks]) fs.rmSync(join(dir, file));
 }
 
 function withJUnit4(project: Project): void {
   useOlderBoot(project, '2.7.18');
   const engine = dependency('org.junit.vintage', 'junit-vintage-engine');
-  const pom = join(project.folder, 'pom.xml');
+  const pom = join(project.dir, 'pom.xml');
   replaceIn(pom, '</dependencies>', `<dependency>${engine}</dependency></dependencies>`);
-  const test = join(project.folder, MOVED_TEST);
+  const test = join(project.dir, MOVED_TEST);
   const runner = 'org.springframework.test.context.junit4.SpringRunner.class';
   replaceIn(test, 'org.junit.jupiter.api.Test', 'org.junit.Test');
   replaceIn(test, 'class MovedTest', `@org.junit.runner.RunWith(${runner}) public class MovedTest`);
@@ -80,11 +80,11 @@ const withMaven = (name: string, tests: number, change?: (project: Project) => v
   name: `@EmbeddedOttla works ${name}`,
   run: () =>
     inProject(EXAMPLE, async (project) => {
-      const { folder } = project;
-      fs.cpSync(join(__dirname, 'spring'), join(folder, CHECKS), { recursive: true });
-      const resources = join(folder, 'src/test/resources');
-      fs.cpSync(join(folder, CHECKS, 'broker.properties'), join(resources, 'broker.properties'));
-      await useBuiltJar(folder);
+      const { dir } = project;
+      fs.cpSync(join(__dirname, 'spring'), join(dir, CHECKS), { recursive: true });
+      const resources = join(dir, 'src/test/resources');
+      fs.cpSync(join(dir, CHECKS, 'broker.properties'), join(resources, 'broker.properties'));
+      await useBuiltJar(dir);
       change?.(project);
       const { stdout } = await project.runWell('mvn', [...BATCH, 'test'], { env });
       match(stdout, passed(`${tests}`));
@@ -94,11 +94,11 @@ const withMaven = (name: string, tests: number, change?: (project: Project) => v
 const withGradle: Case = {
   name: '@EmbeddedOttla works with Gradle',
   run: () =>
-    inProject(EXAMPLE, async ({ folder, runWell }) => {
+    inProject(EXAMPLE, async ({ dir, runWell }) => {
       const jar = JSON.stringify(await built('jar'));
-      replaceIn(join(folder, 'build.gradle'), /'dev\.ottla:ottla:[^']+'/, `files(${jar})`);
+      replaceIn(join(dir, 'build.gradle'), /'dev\.ottla:ottla:[^']+'/, `files(${jar})`);
       await runWell(GRADLE, ['--no-daemon', 'test'], { env });
-      const results = fs.readdirSync(join(folder, 'build/test-results/test'));
+      const results = fs.readdirSync(join(dir, 'build/test-results/test'));
       equal(results.filter((name) => name.endsWith('.xml')).length, 2);
     }),
 };

@@ -6,7 +6,7 @@ import { basename, delimiter, join } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
 import { systemErrorCode } from '../../src/base/system-error';
 import { ROOT } from '../embed/project';
-import { cacheFolder, installFromCondaForge } from '../support/cache';
+import { cacheDir, installFromCondaForge } from '../support/cache';
 import { type Finished, isInstalled, type RunOptions, run, runWell } from '../support/process';
 import type { OwnBrokersSuite } from '../support/suite';
 
@@ -60,13 +60,13 @@ export const needs =
   };
 
 const GRADLE_VERSION = '9.3.1';
-const gradleFolder = cacheFolder(`gradle-${GRADLE_VERSION}`);
-export const GRADLE = join(gradleFolder, 'bin/gradle');
+const gradleDir = cacheDir(`gradle-${GRADLE_VERSION}`);
+export const GRADLE = join(gradleDir, 'bin/gradle');
 
 /** Maven builds the jar. Gradle runs with the same JDK, so it needs none from conda-forge. */
 export const missingGradle = async (): Promise<string | undefined> =>
   (await needs('mvn')()) ??
-  installFromCondaForge('Gradle', gradleFolder, ['--no-deps', `gradle=${GRADLE_VERSION}`]);
+  installFromCondaForge('Gradle', gradleDir, ['--no-deps', `gradle=${GRADLE_VERSION}`]);
 
 /** Some systems have Python without pip, which builds the wheel. */
 export const missingPip = async (): Promise<string | undefined> =>
@@ -74,21 +74,21 @@ export const missingPip = async (): Promise<string | undefined> =>
     ? undefined
     : 'Python 3 with pip is not installed';
 
-/** A new folder that lasts as long as this process. */
-export function folderForAllCases(prefix: string): string {
-  const folder = fs.realpathSync(fs.mkdtempSync(join(tmpdir(), prefix)));
-  process.on('exit', () => fs.rmSync(folder, { recursive: true, force: true }));
-  return folder;
+/** A new directory that lasts as long as this process. */
+export function dirForAllCases(prefix: string): string {
+  const dir = fs.realpathSync(fs.mkdtempSync(join(tmpdir(), prefix)));
+  process.on('exit', () => fs.rmSync(dir, { recursive: true, force: true }));
+  return dir;
 }
 
 const HIDDEN_PROGRAMS = ['node', 'nodejs', 'npm', 'npx', 'ottla'];
 
-/** Node.js is often in /usr/bin. So a folder of links to all other programs takes its place. */
-function withoutHiddenPrograms(folder: string): string {
-  if (!HIDDEN_PROGRAMS.some((name) => fs.existsSync(join(folder, name)))) return folder;
-  const links = folderForAllCases('ottla-path-');
-  for (const name of fs.readdirSync(folder)) {
-    if (!HIDDEN_PROGRAMS.includes(name)) fs.symlinkSync(join(folder, name), join(links, name));
+/** Node.js is often in /usr/bin. So a directory of links to all other programs takes its place. */
+function withoutHiddenPrograms(dir: string): string {
+  if (!HIDDEN_PROGRAMS.some((name) => fs.existsSync(join(dir, name)))) return dir;
+  const links = dirForAllCases('ottla-path-');
+  for (const name of fs.readdirSync(dir)) {
+    if (!HIDDEN_PROGRAMS.includes(name)) fs.symlinkSync(join(dir, name), join(links, name));
   }
   return links;
 }
@@ -99,8 +99,8 @@ let pathWithoutNode: string | undefined;
 type Variables = NonNullable<RunOptions['env']>;
 
 function variablesWithoutNode(): Variables {
-  const folders = new Set(process.env.PATH?.split(delimiter));
-  pathWithoutNode ??= [...folders].map(withoutHiddenPrograms).join(delimiter);
+  const dirs = new Set(process.env.PATH?.split(delimiter));
+  pathWithoutNode ??= [...dirs].map(withoutHiddenPrograms).join(delimiter);
   const hints = Object.keys(process.env).filter((name) =>
     /^(NODE|NODE_OPTIONS|NODE_PATH|npm_node_execpath|OTTLA(_.*)?|KAFKA_.*)$/.test(name),
   );
@@ -111,10 +111,10 @@ type Run = (program: string, args: readonly string[], options?: RunOptions) => P
 
 export interface Project {
   /** Its name has a space, because that breaks careless scripts. */
-  readonly folder: string;
+  readonly dir: string;
   /** For `Server` and other ways to start a program. The PATH has no `node` and no `ottla`. */
   readonly env: Variables;
-  /** Runs a program in the folder with `env`, for at most ten minutes. `options` add to that. */
+  /** Runs a program in the directory with `env`, for at most ten minutes. `options` add to that. */
   readonly run: Run;
   /** The same, but rejects with the output if the exit code is not 0. */
   readonly runWell: Run;
@@ -124,21 +124,21 @@ export interface Project {
 const LEFTOVERS = ['target', 'build', '.gradle', '.venv', '__pycache__', '.pytest_cache'];
 
 /**
- * Calls `use` with a temporary copy of `source`, a folder of the repository such as `examples/go`.
- * Without a source, the project is empty.
+ * Calls `use` with a temporary copy of `source`, a directory of the repository such as
+ * `examples/go`. Without a source, the project is empty.
  */
 export async function inProject<T>(
   source: string | undefined,
   use: (project: Project) => Promise<T>,
 ): Promise<T> {
-  const folder = fs.realpathSync(fs.mkdtempSync(join(tmpdir(), 'ottla project-')));
-  // In the home folder, the jar would leave a copy of ottla for each build.
-  const env = { ...variablesWithoutNode(), OTTLA_CACHE: join(folder, 'cache') };
+  const dir = fs.realpathSync(fs.mkdtempSync(join(tmpdir(), 'ottla project-')));
+  // In the home directory, the jar would leave a copy of ottla for each build.
+  const env = { ...variablesWithoutNode(), OTTLA_CACHE: join(dir, 'cache') };
   const here =
     (start: Run): Run =>
     (program, args, options = {}) =>
       start(program, args, {
-        cwd: folder,
+        cwd: dir,
         timeoutMs: 600_000,
         ...options,
         env: { ...env, ...options.env },
@@ -146,14 +146,14 @@ export async function inProject<T>(
   try {
     if (source !== undefined) {
       const filter = (path: string): boolean => !LEFTOVERS.includes(basename(path));
-      fs.cpSync(join(ROOT, source), folder, { recursive: true, filter });
+      fs.cpSync(join(ROOT, source), dir, { recursive: true, filter });
     }
-    const project = { folder, env, run: here(run), runWell: here(runWell) };
+    const project = { dir, env, run: here(run), runWell: here(runWell) };
     const { stdout } = await project.run('sh', ['-c', 'command -v node; command -v nodejs']);
     equal(stdout, '', `A project must not find Node.js, but it finds ${stdout}`);
     return await use(project);
   } finally {
-    fs.rmSync(folder, { recursive: true, force: true });
+    fs.rmSync(dir, { recursive: true, force: true });
   }
 }
 

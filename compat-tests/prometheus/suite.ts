@@ -11,7 +11,7 @@ import { adminOf, commit } from '../../test/tools/metrics/admin';
 import { scrape, valuesOf } from '../../test/tools/metrics/scrape';
 import { freePort } from '../support/free-port';
 import { LocalCluster } from '../support/local-cluster';
-import { COMMAND, formatOttla, startOttlaNode, temporaryFolder } from '../support/ottla';
+import { COMMAND, formatOttla, startOttlaNode, temporaryDir } from '../support/ottla';
 import { run, runWell } from '../support/process';
 import type { OwnBrokersSuite } from '../support/suite';
 import { missingPrometheus, Prometheus, programOf, RULES } from './prometheus';
@@ -87,21 +87,21 @@ async function testLagAlerts(): Promise<void> {
       },
     ],
   };
-  const folder = temporaryFolder();
+  const dir = temporaryDir();
   try {
-    const file = join(folder.path, 'test.yml');
+    const file = join(dir.path, 'test.yml');
     writeFileSync(file, JSON.stringify({ rule_files: [RULES], tests: [test] }));
     await runWell(await programOf('promtool'), ['test', 'rules', file]);
   } finally {
-    folder.end();
+    dir.end();
   }
 }
 
 async function withMonitoredCluster(steps: ((given: Monitored) => Promise<void>)[]): Promise<void> {
-  const folder = temporaryFolder();
-  const cleanUps: (() => unknown)[] = [folder.end];
+  const dir = temporaryDir();
+  const cleanUps: (() => unknown)[] = [dir.end];
   try {
-    const cluster = await LocalCluster.start(folder.path, {
+    const cluster = await LocalCluster.start(dir.path, {
       nodes: 3,
       // With `flush.messages`, every node has fsyncs to report.
       settings: {
@@ -112,7 +112,7 @@ async function withMonitoredCluster(steps: ((given: Monitored) => Promise<void>)
     });
     cleanUps.unshift(() => cluster.stop());
     const targets = cluster.nodes.map(({ server }) => new URL(httpUrlOf(server?.stdout)).host);
-    const prometheus = await Prometheus.start(folder.path, targets, TOKEN);
+    const prometheus = await Prometheus.start(dir.path, targets, TOKEN);
     cleanUps.unshift(() => prometheus.stop());
     const stopLoad = await startLoad(cluster);
     cleanUps.unshift(stopLoad);
@@ -298,8 +298,8 @@ async function alerts(monitored: Monitored): Promise<void> {
 }
 
 async function scrapeController(): Promise<void> {
-  const folder = temporaryFolder();
-  const file = join(folder.path, 'controller.properties');
+  const dir = temporaryDir();
+  const file = join(dir.path, 'controller.properties');
   const port = await freePort();
   const lines = [
     'process.roles=controller',
@@ -307,7 +307,7 @@ async function scrapeController(): Promise<void> {
     `listeners=CONTROLLER://localhost:${port}`,
     'controller.listener.names=CONTROLLER',
     `controller.quorum.voters=1@localhost:${port}`,
-    `log.dirs=${join(folder.path, 'data')}`,
+    `log.dirs=${join(dir.path, 'data')}`,
     'ottla.http.port=0',
   ];
   writeFileSync(file, `${lines.join('\n')}\n`);
@@ -325,6 +325,6 @@ async function scrapeController(): Promise<void> {
     });
   } finally {
     await server.stop();
-    folder.end();
+    dir.end();
   }
 }

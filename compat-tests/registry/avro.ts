@@ -8,14 +8,14 @@ import { parseAvro } from '../../src/tools/schemas/formats/avro';
 import { type Schema, SchemaError } from '../../src/tools/schemas/formats/format';
 import { isObject, type Json, JsonNumber, parseJson } from '../../src/tools/schemas/formats/json';
 import { missingJars } from '../support/apache-kafka';
-import { cacheFolder } from '../support/cache';
+import { cacheDir } from '../support/cache';
 import { isInstalled, runWell } from '../support/process';
 import type { OwnBrokersSuite } from '../support/suite';
 import { Samples, textOf } from './avro-samples';
 
 const VERSION = '1.12.1';
 const SEEDS = 300;
-const home = cacheFolder(`avro-${VERSION}`);
+const home = cacheDir(`avro-${VERSION}`);
 
 /** AvroJudge.java answers with `error` if Avro throws. */
 interface Answer {

@@ -9,7 +9,7 @@ import { type Json, JsonNumber, parseJson } from '../../src/tools/schemas/format
 import { parseProtobuf } from '../../src/tools/schemas/formats/protobuf';
 import { builtInNames } from '../../src/tools/schemas/formats/protobuf/built-in';
 import { descriptorOf } from '../../src/tools/schemas/formats/protobuf/to-descriptor';
-import { temporaryFolder } from '../support/ottla';
+import { temporaryDir } from '../support/ottla';
 import type { OwnBrokersSuite, SuiteOptions } from '../support/suite';
 import { IMPORTED, Samples } from './protobuf-samples';
 import { compile, googleFiles, meaningOf, missingProtoc, protoc } from './protoc';
@@ -19,32 +19,32 @@ const parse = (text: string) => parseProtobuf({ type: 'PROTOBUF', text, referenc
 
 /** Calls `check` for each seed, with its schema in `main.proto`. */
 function withSchemas(
-  folder: string,
+  dir: string,
   { includesLong }: SuiteOptions,
-  check: (folder: string, text: string, samples: Samples) => void,
+  check: (dir: string, text: string, samples: Samples) => void,
 ): void {
-  mkdirSync(join(folder, 'lib'));
-  for (const { name, text } of references) writeFileSync(join(folder, name), text);
+  mkdirSync(join(dir, 'lib'));
+  for (const { name, text } of references) writeFileSync(join(dir, name), text);
   for (let seed = 1; seed <= (includesLong ? 60 : 12); seed++) {
     const samples = new Samples(seed);
     const text = samples.file();
-    writeFileSync(join(folder, 'main.proto'), text);
+    writeFileSync(join(dir, 'main.proto'), text);
     try {
-      check(folder, text, samples);
+      check(dir, text, samples);
     } catch (cause) {
       throw new Error(`seed ${seed}: ${(cause as Error).message}`, { cause });
     }
   }
 }
 
-function checkForms(folder: string, text: string): void {
-  const { proto, registry } = compile(folder, 'main.proto');
+function checkForms(dir: string, text: string): void {
+  const { proto, registry } = compile(dir, 'main.proto');
   const expected = meaningOf(proto, registry);
   const serialized = (schema: Schema) =>
     fromBinary(FileDescriptorProtoSchema, Buffer.from(schema.print('serialized'), 'base64'));
   const compiled = (printed: string) => {
-    writeFileSync(join(folder, 'printed.proto'), printed);
-    return compile(folder, 'printed.proto').proto;
+    writeFileSync(join(dir, 'printed.proto'), printed);
+    return compile(dir, 'printed.proto').proto;
   };
   const ofText = parse(text);
   const ofDescriptor = parse(
@@ -71,16 +71,16 @@ const comparable = (json: Json): unknown => {
     : json;
 };
 
-function checkRecords(folder: string, text: string, samples: Samples): void {
-  const { registry } = compile(folder, 'main.proto');
+function checkRecords(dir: string, text: string, samples: Samples): void {
+  const { registry } = compile(dir, 'main.proto');
   const batch = registry.getFile('main.proto')?.messages.at(-1) as DescMessage;
   const schema = parse(parse(text).print('stored'));
   // Batch is the fourth message. These are the count of indexes and its index, as zigzag varints.
   const indexes = Buffer.from([2, 6]);
   const shown = (bytes: Buffer) =>
-    protoc(folder, [`--decode=${batch.typeName}`, 'main.proto'], bytes).toString();
+    protoc(dir, [`--decode=${batch.typeName}`, 'main.proto'], bytes).toString();
   const [record, json] = samples.record(batch);
-  const theirs = protoc(folder, [`--encode=${batch.typeName}`, 'main.proto'], record);
+  const theirs = protoc(dir, [`--encode=${batch.typeName}`, 'main.proto'], record);
   const decoded = schema.decode(Buffer.concat([indexes, theirs]));
   assert.deepEqual(comparable(parseJson(decoded)), comparable(parseJson(json)));
   const ours = schema.encode(parseJson(json), 'Batch');
@@ -88,20 +88,20 @@ function checkRecords(folder: string, text: string, samples: Samples): void {
   assert.equal(shown(ours.subarray(2)), shown(theirs));
 }
 
-function checkBuiltIn(folder: string): void {
+function checkBuiltIn(dir: string): void {
   for (const name of readdirSync(join(googleFiles, 'google/type'))) {
-    const { proto, registry } = compile(folder, `google/type/${name}`);
+    const { proto, registry } = compile(dir, `google/type/${name}`);
     const expected = meaningOf({ ...proto, options: undefined }, registry);
     assert.deepEqual(meaningOf(descriptorOf(proto.name, builtInNames()), registry), expected);
   }
 }
 
-async function inFolder(work: (folder: string) => void): Promise<void> {
-  const folder = temporaryFolder();
+async function inDir(work: (dir: string) => void): Promise<void> {
+  const dir = temporaryDir();
   try {
-    work(folder.path);
+    work(dir.path);
   } finally {
-    folder.end();
+    dir.end();
   }
 }
 
@@ -112,15 +112,15 @@ export const suite: OwnBrokersSuite = {
   cases: [
     {
       name: 'each form of a schema means the same as the descriptor of protoc',
-      run: (options) => inFolder((folder) => withSchemas(folder, options, checkForms)),
+      run: (options) => inDir((dir) => withSchemas(dir, options, checkForms)),
     },
     {
       name: 'protoc and ottla read the records of each other',
-      run: (options) => inFolder((folder) => withSchemas(folder, options, checkRecords)),
+      run: (options) => inDir((dir) => withSchemas(dir, options, checkRecords)),
     },
     {
       name: 'the built-in files of google/type define the same as those of Google',
-      run: () => inFolder(checkBuiltIn),
+      run: () => inDir(checkBuiltIn),
     },
   ],
 };

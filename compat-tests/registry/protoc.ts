@@ -8,13 +8,13 @@ import {
   FileDescriptorProtoSchema,
   FileDescriptorSetSchema,
 } from '@bufbuild/protobuf/wkt';
-import { cacheFolder, installOnce } from '../support/cache';
+import { cacheDir, installOnce } from '../support/cache';
 import { isInstalled, runWell } from '../support/process';
 
 const VERSION = '4.33.0';
 const SYSTEM = process.platform === 'darwin' ? 'osx' : 'linux';
 const CLASSIFIER = `${SYSTEM}-${process.arch === 'arm64' ? 'aarch_64' : 'x86_64'}`;
-const home = cacheFolder(`protoc-${VERSION}`);
+const home = cacheDir(`protoc-${VERSION}`);
 const program = join(home, `protoc-${VERSION}-${CLASSIFIER}.exe`);
 /** Has `google/protobuf/` and `google/type/`. */
 export const googleFiles = join(home, 'include');
@@ -24,9 +24,9 @@ export function missingProtoc(): Promise<string | undefined> {
   return installOnce('protoc', home, async () => {
     if (!(await isInstalled('mvn'))) throw new Error('Maven is missing');
     mkdirSync(home, { recursive: true });
-    const maven = (goal: string, artifact: string, folder: string) => {
+    const maven = (goal: string, artifact: string, dir: string) => {
       const what = [`-Dartifact=${artifact}`, '-Dmdep.unpack.includes=**/*.proto'];
-      const args = ['-q', '-B', `dependency:${goal}`, ...what, `-DoutputDirectory=${folder}`];
+      const args = ['-q', '-B', `dependency:${goal}`, ...what, `-DoutputDirectory=${dir}`];
       return runWell('mvn', args, { cwd: home, timeoutMs: 600_000 });
     };
     await maven('copy', `com.google.protobuf:protoc:${VERSION}:exe:${CLASSIFIER}`, home);
@@ -37,18 +37,18 @@ export function missingProtoc(): Promise<string | undefined> {
 }
 
 /** Returns the output, and throws if protoc fails. */
-export const protoc = (folder: string, args: string[], input: string | Buffer = ''): Buffer =>
+export const protoc = (dir: string, args: string[], input: string | Buffer = ''): Buffer =>
   execFileSync(program, ['-I.', `-I${googleFiles}`, ...args], {
-    cwd: folder,
+    cwd: dir,
     input,
     stdio: 'pipe',
     maxBuffer: 2 ** 28,
   });
 
 /** The registry has the file and all that it imports. */
-export function compile(folder: string, path: string) {
-  protoc(folder, ['--include_imports', '--retain_options', '--descriptor_set_out=set', path]);
-  const set = fromBinary(FileDescriptorSetSchema, readFileSync(join(folder, 'set')));
+export function compile(dir: string, path: string) {
+  protoc(dir, ['--include_imports', '--retain_options', '--descriptor_set_out=set', path]);
+  const set = fromBinary(FileDescriptorSetSchema, readFileSync(join(dir, 'set')));
   return { proto: set.file.at(-1) as FileDescriptorProto, registry: createFileRegistry(set) };
 }
 

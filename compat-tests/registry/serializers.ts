@@ -17,7 +17,7 @@ import {
   runGo,
   runNode,
   runPython,
-  SCHEMA_FOLDER,
+  SCHEMA_DIR,
 } from './serializers/install';
 
 /**
@@ -31,14 +31,14 @@ interface Client {
   readonly name: string;
   readonly modes: readonly Mode[];
   /** The program prints the values of `reads` by their keys, as JSON. */
-  run(job: string, folder: string): Promise<Finished>;
+  run(job: string, dir: string): Promise<Finished>;
   canRead(step: Step): boolean;
 }
 
 const FORMATS = ['AVRO', 'PROTOBUF', 'JSON'] as const;
 const LOGIN = { username: 'shop', password: 'a secret: ä' };
 
-const text = (file: string): string => readFileSync(join(SCHEMA_FOLDER, file), 'utf8');
+const text = (file: string): string => readFileSync(join(SCHEMA_DIR, file), 'utf8');
 const filesOf = (reference: string, customer: string, order: string) => ({
   reference,
   customer: text(customer),
@@ -86,17 +86,17 @@ const valuesOf = (steps: readonly Step[]) =>
   Object.fromEntries(steps.map(({ key, value }) => [key, value]));
 
 async function exchange(clients: readonly Client[], normalizes: boolean): Promise<void> {
-  const folder = mkdtempSync(join(tmpdir(), 'ottla-serializers-'));
+  const dir = mkdtempSync(join(tmpdir(), 'ottla-serializers-'));
   const topics = FORMATS.map((format) => format.toLowerCase());
   const users = { [LOGIN.username]: LOGIN.password };
   const broker = await startBroker({ registry: true, users, topics });
   try {
     const { bootstrapServers, registryUrl } = broker;
-    const descriptorFile = await compileProtobuf(folder);
+    const descriptorFile = await compileProtobuf(dir);
     const shared = { broker: bootstrapServers, registryUrl, descriptorFile, schemas: SCHEMAS };
     const run = async (client: Client, writes: readonly Step[], reads: readonly Step[]) => {
       const job = JSON.stringify({ ...shared, ...LOGIN, normalizes, writes, reads });
-      return JSON.parse((await client.run(job, folder)).stdout);
+      return JSON.parse((await client.run(job, dir)).stdout);
     };
     const written: Step[] = [];
     for (const client of clients) {
@@ -120,7 +120,7 @@ async function exchange(clients: readonly Client[], normalizes: boolean): Promis
     }
   } finally {
     await broker.stop();
-    rmSync(folder, { recursive: true });
+    rmSync(dir, { recursive: true });
   }
 }
 

@@ -9,7 +9,7 @@ import { runRandomResets } from '../../test/support/random-resets';
 import { cache, missingDownloads, NEW_NODE } from '../embed/examples';
 import { missingNode, nodeProgram } from '../embed/node-versions';
 import { confluentPython, missingConfluentKafka } from '../support/confluent-kafka';
-import { temporaryFolder } from '../support/ottla';
+import { temporaryDir } from '../support/ottla';
 import { Server } from '../support/process';
 import type { OwnBrokersSuite } from '../support/suite';
 
@@ -51,8 +51,8 @@ async function check(
   settings: object,
   seed: string,
 ): Promise<void> {
-  const folder = temporaryFolder();
-  const path = join(folder.path, 'seen');
+  const dir = temporaryDir();
+  const path = join(dir.path, 'seen');
   writeFileSync(path, '');
   const target = await start();
   // The topic is not in the option `topics`, so only its consumer keeps it from being deleted.
@@ -66,7 +66,7 @@ async function check(
   } finally {
     await service.stop('SIGKILL');
     await target.stop();
-    folder.end();
+    dir.end();
   }
 }
 

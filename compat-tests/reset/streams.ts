@@ -3,17 +3,17 @@ import { deepStrictEqual } from 'node:assert/strict';
 import { join } from 'node:path';
 import { startBroker } from '../../src';
 import { compileCounter, missingStreams } from '../streams/counter';
-import { temporaryFolder } from '../support/ottla';
+import { temporaryDir } from '../support/ottla';
 import { Server } from '../support/process';
 import type { OwnBrokersSuite } from '../support/suite';
 
 const PATIENT = { timeout: 120_000 };
 
 async function check(protocol: string): Promise<void> {
-  const folder = temporaryFolder();
-  const java = await compileCounter(folder.path);
+  const dir = temporaryDir();
+  const java = await compileCounter(dir.path);
   const broker = await startBroker({ topics: ['words', 'counts'] });
-  const args = [broker.bootstrapServers, join(folder.path, 'state'), protocol];
+  const args = [broker.bootstrapServers, join(dir.path, 'state'), protocol];
   const application = new Server('java', java('Counter', args));
   /** Writes the word once more. `counts` is all that the topic must then have. */
   const count = async (...counts: string[]) => {
@@ -41,7 +41,7 @@ async function check(protocol: string): Promise<void> {
   } finally {
     await application.stop('SIGKILL');
     await broker.stop();
-    folder.end();
+    dir.end();
   }
 }
 

@@ -13,7 +13,7 @@ import { cache, missingDownloads, NEW_NODE } from '../embed/examples';
 import { missingNode, nodeProgram } from '../embed/node-versions';
 import { compileWithKafka, type JavaClass, missingKafka } from '../support/apache-kafka';
 import { confluentPython, missingConfluentKafka } from '../support/confluent-kafka';
-import { temporaryFolder } from '../support/ottla';
+import { temporaryDir } from '../support/ottla';
 import { Server } from '../support/process';
 import type { OwnBrokersSuite } from '../support/suite';
 
@@ -33,7 +33,7 @@ interface Client {
 let compiled: Promise<JavaClass> | undefined;
 
 function compile(): Promise<JavaClass> {
-  const classes = temporaryFolder();
+  const classes = temporaryDir();
   process.once('exit', classes.end);
   return compileWithKafka(join(__dirname, 'Service.java'), classes.path);
 }

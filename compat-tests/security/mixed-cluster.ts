@@ -40,26 +40,26 @@ const USERS = ['node', 'alice'].flatMap((name) => [
 ]);
 const TIMEOUT_MS = 120_000;
 
-export async function useMixedCluster(folder: string, security: MixedSecurity): Promise<void> {
-  const stores = await createStores(folder);
+export async function useMixedCluster(dir: string, security: MixedSecurity): Promise<void> {
+  const stores = await createStores(dir);
   const [controllerPort, ...ports] = [await freePort(), await freePort(), await freePort()];
   const servers: Server[] = [];
   try {
     for (const [id, port] of ports.entries()) {
-      const file = join(folder, `${id}.properties`);
+      const file = join(dir, `${id}.properties`);
       const controller = id === 0 ? `,CONTROLLER://localhost:${controllerPort}` : '';
       const ofNode = [
         `node.id=${id}`,
         `process.roles=broker${id === 0 ? ',controller' : ''}`,
         `controller.quorum.voters=0@localhost:${controllerPort}`,
         `listeners=BROKER://localhost:${port}${controller}`,
-        `log.dirs=${join(folder, `data-${id}`)}`,
+        `log.dirs=${join(dir, `data-${id}`)}`,
       ];
       writeFileSync(file, [...ofNode, ...stores, ...settingsOf(security)].join('\n'));
       const isKafka = (id === 0) === (security.controller === 'Kafka');
       servers.unshift(await (isKafka ? runKafka(file, port) : runOttla(file)));
     }
-    const ca = readFileSync(join(folder, 'ca.pem'), 'utf8');
+    const ca = readFileSync(join(dir, 'ca.pem'), 'utf8');
     await replicate(ports, ca);
     await forward(ports[1], ca, security.controller === 'Kafka' ? 0 : 7);
   } catch (error) {
@@ -70,10 +70,10 @@ export async function useMixedCluster(folder: string, security: MixedSecurity): 
 }
 
 /** Returns the settings for a key store in PKCS12 and a trust store in JKS. */
-async function createStores(folder: string): Promise<string[]> {
-  const ca = await createCa(folder);
-  const { key, certificate } = await createCertificate(folder, 'node');
-  const [keys, trusted] = [join(folder, 'keys.p12'), join(folder, 'trusted.jks')];
+async function createStores(dir: string): Promise<string[]> {
+  const ca = await createCa(dir);
+  const { key, certificate } = await createCertificate(dir, 'node');
+  const [keys, trusted] = [join(dir, 'keys.p12'), join(dir, 'trusted.jks')];
   const output = ['-out', keys, '-passout', `pass:${PASSWORD}`];
   await openssl('pkcs12', '-export', '-inkey', key, '-in', certificate, ...output);
   const store = ['-storetype', 'JKS', '-keystore', trusted, '-storepass', PASSWORD];

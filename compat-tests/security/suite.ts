@@ -1,6 +1,6 @@
 /** TLS, SASL and ACLs with the tools and nodes of Apache Kafka. */
 import { missingKafka } from '../support/apache-kafka';
-import { temporaryFolder } from '../support/ottla';
+import { temporaryDir } from '../support/ottla';
 import { isInstalled } from '../support/process';
 import type { OwnBrokersSuite } from '../support/suite';
 import { type MixedSecurity, useMixedCluster } from './mixed-cluster';
@@ -17,7 +17,7 @@ export const suites: readonly OwnBrokersSuite[] = [
     broker: 'own',
     missing: missingKafka,
     cases: [
-      { name: "Kafka's 14 tools work with TLS, users and ACLs", run: () => inFolder(useAllTools) },
+      { name: "Kafka's 14 tools work with TLS, users and ACLs", run: () => inDir(useAllTools) },
     ],
   },
   {
@@ -28,12 +28,12 @@ export const suites: readonly OwnBrokersSuite[] = [
       (await isInstalled('openssl')) ? missingKafka() : 'openssl is not installed',
     cases: CLUSTERS.map((each) => ({
       name: `${each.controller} controls over ${each.controllerProtocol}, and brokers use ${each.brokerMechanism}`,
-      run: () => inFolder((folder) => useMixedCluster(folder, each)),
+      run: () => inDir((dir) => useMixedCluster(dir, each)),
     })),
   },
 ];
 
-function inFolder(body: (folder: string) => Promise<void>): Promise<void> {
-  const folder = temporaryFolder();
-  return body(folder.path).finally(folder.end);
+function inDir(body: (dir: string) => Promise<void>): Promise<void> {
+  const dir = temporaryDir();
+  return body(dir.path).finally(dir.end);
 }

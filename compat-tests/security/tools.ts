@@ -14,9 +14,9 @@ const SETTINGS = [
   'delegation.token.secret.key=only-for-tests',
 ];
 
-export async function useAllTools(folder: string): Promise<void> {
+export async function useAllTools(dir: string): Promise<void> {
   const settings = SETTINGS.flatMap((setting) => ['--set', setting]);
-  const ottla = await startOttla(folder, ['--user', 'admin', '--tls', ...settings]);
+  const ottla = await startOttla(dir, ['--user', 'admin', '--tls', ...settings]);
   try {
     await manageRecords(ottla);
     await manageCluster(ottla);
@@ -28,11 +28,11 @@ export async function useAllTools(folder: string): Promise<void> {
 
 /** Returns a function that runs a tool as this user. Spaces separate the words of `command`. */
 const toolsOf =
-  ({ folder, bootstrapServers }: OttlaProcess, user: string) =>
+  ({ dir, bootstrapServers }: OttlaProcess, user: string) =>
   (command: string, ...more: string[]): Promise<string> => {
     const [name, ...args] = command.split(' ');
     const className = `org.apache.kafka.tools.${name}`;
-    const file = join(folder, `client-${user}.properties`);
+    const file = join(dir, `client-${user}.properties`);
     const connection = ['--bootstrap-server', bootstrapServers, '--command-config', file];
     return kafkaTool(className, [...connection, ...args, ...more], {
       input: 'a\nb\n',
@@ -41,8 +41,8 @@ const toolsOf =
   };
 
 /** Writes a JSON file about partition 0 of the topic. Returns its path. */
-function partitionFile({ folder }: OttlaProcess, fields: object): string {
-  const file = join(folder, 'partitions.json');
+function partitionFile({ dir }: OttlaProcess, fields: object): string {
+  const file = join(dir, 'partitions.json');
   const partitions = [{ topic: 'orders', partition: 0, ...fields }];
   writeFileSync(file, JSON.stringify({ version: 1, partitions }));
   return file;
@@ -122,10 +122,10 @@ async function manageUsers(ottla: OttlaProcess): Promise<void> {
 
 function withScram(ottla: OttlaProcess, name: string, login: string) {
   const lines = [
-    readFileSync(join(ottla.folder, 'client-admin.properties'), 'utf8'),
+    readFileSync(join(ottla.dir, 'client-admin.properties'), 'utf8'),
     'sasl.mechanism=SCRAM-SHA-512',
     `sasl.jaas.config=org.apache.kafka.common.security.scram.ScramLoginModule required ${login};`,
   ];
-  writeFileSync(join(ottla.folder, `client-${name}.properties`), lines.join('\n'));
+  writeFileSync(join(ottla.dir, `client-${name}.properties`), lines.join('\n'));
   return toolsOf(ottla, name);
 }

@@ -1,4 +1,6 @@
-/** The same scenarios of Java's share consumer and of Kafka's tools, on ottla and on Apache Kafka. */
+/**
+ * The same scenarios of Java's share consumer and of Kafka's tools, on ottla and on Apache Kafka.
+ */
 import { strictEqual } from 'node:assert';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -13,7 +15,7 @@ import {
 } from '../support/apache-kafka';
 import { freePort } from '../support/free-port';
 import { LocalCluster } from '../support/local-cluster';
-import { startOttla, temporaryFolder } from '../support/ottla';
+import { startOttla, temporaryDir } from '../support/ottla';
 import { Server } from '../support/process';
 import type { OwnBrokersSuite } from '../support/suite';
 import { useTools } from './tools';
@@ -123,38 +125,38 @@ async function runStages(brokers: Brokers, ...stages: string[]): Promise<void> {
 
 function compiled(): Promise<JavaClass> {
   if (classes === undefined) {
-    const { path, end } = temporaryFolder();
+    const { path, end } = temporaryDir();
     classes = { java: compileWithKafka(join(__dirname, 'ShareScenarios.java'), path), end };
   }
   return classes.java;
 }
 
 async function withBrokers(
-  start: (folder: string) => Promise<Brokers>,
+  start: (dir: string) => Promise<Brokers>,
   body: (brokers: Brokers) => Promise<void>,
 ): Promise<void> {
-  const folder = temporaryFolder();
-  const brokers = await start(folder.path);
+  const dir = temporaryDir();
+  const brokers = await start(dir.path);
   try {
     await body(brokers);
   } finally {
     await brokers.stop();
-    folder.end();
+    dir.end();
   }
 }
 
-function oneOttla(...more: string[]): (folder: string) => Promise<Brokers> {
+function oneOttla(...more: string[]): (dir: string) => Promise<Brokers> {
   const flags = [...LINES, ...more].flatMap((setting) => ['--set', setting]);
-  return async (folder) => {
+  return async (dir) => {
     const port = await freePort();
-    return oneNode(port, 'SIGKILL', async () => (await startOttla(folder, flags, port)).server);
+    return oneNode(port, 'SIGKILL', async () => (await startOttla(dir, flags, port)).server);
   };
 }
 
-async function oneKafka(folder: string): Promise<Brokers> {
-  const file = join(folder, 'server.properties');
+async function oneKafka(dir: string): Promise<Brokers> {
+  const file = join(dir, 'server.properties');
   const [port, controllerPort] = [await freePort(), await freePort()];
-  const node = { folder: join(folder, 'data'), port, controllerPort, hasStaticVoters: true };
+  const node = { dir: join(dir, 'data'), port, controllerPort, hasStaticVoters: true };
   writeFileSync(file, kafkaProperties(node) + LINES.join('\n'));
   await formatKafka(file);
   // After SIGKILL, Kafka would wait until the session of its previous process has timed out.
@@ -181,9 +183,9 @@ async function oneNode(
   };
 }
 
-async function threeNodes(folder: string): Promise<Brokers> {
+async function threeNodes(dir: string): Promise<Brokers> {
   const settings = { ...SETTINGS, 'default.replication.factor': '3', 'min.insync.replicas': '2' };
-  const cluster = await LocalCluster.start(folder, { nodes: 3, settings });
+  const cluster = await LocalCluster.start(dir, { nodes: 3, settings });
   return {
     servers: cluster.bootstrapServers,
     startNode: (nodeId) => cluster.startNode(nodeId),

@@ -5,7 +5,7 @@ import org.apache.kafka.streams.*;
 import org.apache.kafka.streams.kstream.*;
 
 public class Counter {
-  /** Arguments: the server, the folder for the state, the group protocol. */
+  /** Arguments: the server, the directory for the state, the group protocol. */
   public static void main(String[] args) {
     var settings = new Properties();
     settings.put("application.id", "counter");

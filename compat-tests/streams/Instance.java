@@ -6,7 +6,7 @@ import org.apache.kafka.streams.*;
 import org.apache.kafka.streams.kstream.*;
 
 public class Instance {
-  /** Arguments: the server, the folder for the state, the name of the instance. */
+  /** Arguments: the server, the directory for the state, the name of the instance. */
   public static void main(String[] args) throws InterruptedException {
     var settings = new Properties();
     settings.put("application.id", "app");

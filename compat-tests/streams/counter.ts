@@ -10,5 +10,5 @@ import {
 export const missingStreams = async (): Promise<string | undefined> =>
   (await missingKafka()) ?? missingExtraJars();
 
-export const compileCounter = (folder: string): Promise<JavaClass> =>
-  compileWithKafka(join(__dirname, 'Counter.java'), folder);
+export const compileCounter = (dir: string): Promise<JavaClass> =>
+  compileWithKafka(join(__dirname, 'Counter.java'), dir);

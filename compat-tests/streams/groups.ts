@@ -9,7 +9,7 @@ import { Kafka, logLevel, Partitioners } from 'kafkajs';
 import { tasksOf } from '../../src/group/streams/tasks';
 import { StreamsGroupDescribe } from '../../src/protocol/apis/streams-group-describe';
 import { compileWithKafka, withNewKafka } from '../support/apache-kafka';
-import { startOttla, temporaryFolder } from '../support/ottla';
+import { startOttla, temporaryDir } from '../support/ottla';
 import { Server } from '../support/process';
 import type { OwnBrokersSuite } from '../support/suite';
 import { TopicClient } from '../support/topic-client';
@@ -102,12 +102,12 @@ async function survivesAKill(server: string, root: string): Promise<void> {
 }
 
 function suiteOf(name: string, run: (root: string) => Promise<void>): OwnBrokersSuite {
-  const inFolder = (): Promise<void> => {
-    const root = temporaryFolder();
+  const inDir = (): Promise<void> => {
+    const root = temporaryDir();
     return run(root.path).finally(root.end);
   };
   const title = 'Kafka Streams counts exactly once when one of two instances is killed';
-  return { name, broker: 'own', missing: missingStreams, cases: [{ name: title, run: inFolder }] };
+  return { name, broker: 'own', missing: missingStreams, cases: [{ name: title, run: inDir }] };
 }
 
 export const onOttla = suiteOf('streams-groups', async (root) => {

@@ -13,7 +13,7 @@ import { readAllRecords } from '../../src/protocol/records/record';
 import { consume } from '../java/tools';
 import { compileWithKafka, type JavaClass } from '../support/apache-kafka';
 import { freePort } from '../support/free-port';
-import { COMMAND, type OttlaProcess, startOttla, temporaryFolder } from '../support/ottla';
+import { COMMAND, type OttlaProcess, startOttla, temporaryDir } from '../support/ottla';
 import { runWell, Server } from '../support/process';
 import type { OwnBrokersSuite } from '../support/suite';
 import { TopicClient } from '../support/topic-client';
@@ -217,7 +217,7 @@ const workerProperties = (server: string, url: string): string =>
   ].join('\n');
 
 const onStage = (body: (stage: Stage) => Promise<void>) => async (): Promise<void> => {
-  const root = temporaryFolder();
+  const root = temporaryDir();
   const stage = new Stage(root.path, await freePort(), await compileCounter(root.path));
   try {
     await stage.startBroker();

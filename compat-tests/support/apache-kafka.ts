@@ -5,10 +5,10 @@ import { randomBytes } from 'node:crypto';
 import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { connect } from 'node:net';
 import { delimiter, dirname, join, resolve } from 'node:path';
-import { cacheFolder } from './cache';
+import { cacheDir } from './cache';
 import { freePort } from './free-port';
 import { JavaTools } from './java-tools';
-import { temporaryFolder } from './ottla';
+import { temporaryDir } from './ottla';
 import { isInstalled, type RunOptions, runWell, Server, wellFinished } from './process';
 
 const VERSION = '4.4.0';
@@ -18,8 +18,8 @@ const ARTIFACTS = [
   ['org.apache.logging.log4j', 'log4j-core', '2.24.3'],
   ['org.apache.logging.log4j', 'log4j-slf4j-impl', '2.24.3'],
 ] as const;
-const home = cacheFolder(`kafka-${VERSION}`);
-/** The folder with the jars of the broker and its tools. */
+const home = cacheDir(`kafka-${VERSION}`);
+/** The directory with the jars of the broker and its tools. */
 export const kafkaJars = join(home, 'libs');
 const extra = join(home, 'extra');
 const LOGGING_OPTION = `-Dlog4j2.configurationFile=${join(home, 'log4j2.xml')}`;
@@ -45,23 +45,22 @@ export const missingExtraJars = (): Promise<string | undefined> =>
 /** Group, name and version of each. */
 type Artifacts = readonly (readonly string[])[];
 
-/** Downloads the artifacts and what they need into `libs` in the folder, unless they are there. */
-export async function missingJars(
-  folder: string,
-  artifacts: Artifacts,
-): Promise<string | undefined> {
-  if (existsSync(join(folder, 'complete'))) return undefined;
+/**
+ * Downloads the artifacts and what they need into `libs` in the directory, unless they are there.
+ */
+export async function missingJars(dir: string, artifacts: Artifacts): Promise<string | undefined> {
+  if (existsSync(join(dir, 'complete'))) return undefined;
   if (!(await isInstalled('mvn'))) return 'Maven is not installed';
-  mkdirSync(folder, { recursive: true });
-  writeFileSync(join(folder, 'pom.xml'), pom(artifacts));
+  mkdirSync(dir, { recursive: true });
+  writeFileSync(join(dir, 'pom.xml'), pom(artifacts));
   try {
     const args = ['-q', '-B', 'dependency:copy-dependencies', '-DoutputDirectory=libs'];
-    await runWell('mvn', args, { cwd: folder, timeoutMs: 600_000 });
+    await runWell('mvn', args, { cwd: dir, timeoutMs: 600_000 });
   } catch (error) {
     const reason = error instanceof Error ? error.message.split('\n')[0] : String(error);
     return `${artifacts[0]?.[1]} could not be fetched: ${reason}`;
   }
-  writeFileSync(join(folder, 'complete'), '');
+  writeFileSync(join(dir, 'complete'), '');
   return undefined;
 }
 
@@ -122,7 +121,7 @@ export async function lastingTool(className: string, args: readonly string[]): P
   return wellFinished(await lasting.run(className, args, {}), className, args).stdout;
 }
 
-/** Formats the folders of these properties, by default for a new cluster. */
+/** Formats the directories of these properties, by default for a new cluster. */
 export async function formatKafka(
   propertiesFile: string,
   clusterId = randomBytes(16).toString('base64url').replace(/^-/, 'A'),
@@ -131,20 +130,20 @@ export async function formatKafka(
 }
 
 /** Compiles a class with Kafka's clients on the class path, and returns how to run it. */
-export async function compileWithKafka(source: string, folder: string): Promise<JavaClass> {
+export async function compileWithKafka(source: string, dir: string): Promise<JavaClass> {
   const libs = [home, extra].map((path) => join(path, 'libs', '*')).join(delimiter);
-  const paths = ['-cp', libs, '-sourcepath', dirname(source), '-d', folder];
+  const paths = ['-cp', libs, '-sourcepath', dirname(source), '-d', dir];
   await runWell('javac', [...paths, source], { timeoutMs: 120_000 });
   return (className, args) => [
     ...['-Xmx128m', '-XX:TieredStopAtLevel=1', '-XX:+UseSerialGC'],
-    ...['-cp', [folder, libs].join(delimiter), LOGGING_OPTION, className, ...args],
+    ...['-cp', [dir, libs].join(delimiter), LOGGING_OPTION, className, ...args],
   ];
 }
 
 /** Returns the arguments of `java`. */
 export type JavaClass = (className: string, args: readonly string[]) => string[];
 
-/** Starts a node of Apache Kafka with these properties. Its folder must be formatted. */
+/** Starts a node of Apache Kafka with these properties. Its directory must be formatted. */
 export function startKafka(propertiesFile: string, heap: readonly string[] = ['-Xmx512m']): Server {
   return new Server('java', javaArguments(heap, 'kafka.Kafka', [propertiesFile]));
 }
@@ -154,10 +153,10 @@ export async function withNewKafka(
   settings: string,
   use: (address: string) => Promise<void>,
 ): Promise<void> {
-  const folder = temporaryFolder();
-  const file = join(folder.path, 'server.properties');
+  const dir = temporaryDir();
+  const file = join(dir.path, 'server.properties');
   const [port, controllerPort] = [await freePort(), await freePort()];
-  const node = { folder: join(folder.path, 'data'), port, controllerPort, hasStaticVoters: true };
+  const node = { dir: join(dir.path, 'data'), port, controllerPort, hasStaticVoters: true };
   writeFileSync(file, kafkaProperties(node) + settings);
   await formatKafka(file);
   const server = startKafka(file);
@@ -166,7 +165,7 @@ export async function withNewKafka(
     await use(`localhost:${port}`);
   } finally {
     await server.stop('SIGKILL');
-    folder.end();
+    dir.end();
   }
 }
 
@@ -189,13 +188,13 @@ export async function untilOpen(port: number, server: Server): Promise<void> {
 
 /** Returns the properties of a single combined node. */
 export function kafkaProperties(node: {
-  readonly folder: string;
+  readonly dir: string;
   readonly port: number;
   readonly controllerPort: number;
-  /** With a dynamic quorum, the voters are in the folder instead. */
+  /** With a dynamic quorum, the voters are in the directory instead. */
   readonly hasStaticVoters: boolean;
 }): string {
-  const { folder, port, controllerPort, hasStaticVoters } = node;
+  const { dir, port, controllerPort, hasStaticVoters } = node;
   const controller = `localhost:${controllerPort}`;
   return [
     'process.roles=broker,controller',
@@ -207,7 +206,7 @@ export function kafkaProperties(node: {
     `advertised.listeners=PLAINTEXT://localhost:${port},CONTROLLER://${controller}`,
     'controller.listener.names=CONTROLLER',
     'listener.security.protocol.map=CONTROLLER:PLAINTEXT,PLAINTEXT:PLAINTEXT',
-    `log.dirs=${folder}`,
+    `log.dirs=${dir}`,
     'offsets.topic.replication.factor=1',
     'transaction.state.log.replication.factor=1',
     'transaction.state.log.min.isr=1',

@@ -1,10 +1,10 @@
 /** librdkafka in the Python package confluent-kafka, and pytest. They stay in the user's cache. */
 import { join } from 'node:path';
-import { cacheFolder, installOnce } from './cache';
+import { cacheDir, installOnce } from './cache';
 import { isInstalled, runWell } from './process';
 
 const PACKAGES = ['confluent-kafka==2.16.1', 'pytest==9.2.0'];
-const home = cacheFolder(PACKAGES.join('-').replaceAll('==', '-'));
+const home = cacheDir(PACKAGES.join('-').replaceAll('==', '-'));
 
 /** The Python interpreter that has the packages. */
 export const confluentPython = join(home, 'bin', 'python');

@@ -48,8 +48,8 @@ export class LocalCluster {
     this.#died = died ?? (() => undefined);
   }
 
-  /** Creates the nodes in `folder` with free ports, starts them, and waits until they are ready. */
-  static async start(folder: string, options: LocalClusterOptions): Promise<LocalCluster> {
+  /** Creates the nodes in `dir` with free ports, starts them, and waits until they are ready. */
+  static async start(dir: string, options: LocalClusterOptions): Promise<LocalCluster> {
     const { nodes: brokers, settings = {} } = options;
     const ports: number[] = [];
     while (ports.length < 2 * brokers) {
@@ -60,14 +60,14 @@ export class LocalCluster {
       controllers: defaultControllerCount(brokers),
       host: HOST,
       ports,
-      dataFolder: (nodeId) => join(folder, `node-${nodeId}`),
+      dataDir: (nodeId) => join(dir, `node-${nodeId}`),
     });
     const nodes: LocalNode[] = [];
     for (const { plan, format } of membersOf(local)) {
       const nodeId = Number(idOf(plan));
       const given = new Map([...toSettings(plan), ...Object.entries(settings)]);
       const properties = [...withFastDefaults(given, 'development')];
-      const propertiesFile = join(folder, `node-${nodeId}.properties`);
+      const propertiesFile = join(dir, `node-${nodeId}.properties`);
       writeFileSync(propertiesFile, properties.map((pair) => `${pair.join('=')}\n`).join(''));
       await format(platform);
       nodes.push({ nodeId, port: plan.listeners[0]?.port ?? 0, propertiesFile, server: undefined });

@@ -45,14 +45,14 @@ export interface OttlaProcess {
   readonly bootstrapServers: string;
   readonly controllerServers: string;
   readonly clusterId: string;
-  readonly folder: string;
+  readonly dir: string;
   readonly server: Server;
   stop(signal?: NodeJS.Signals): Promise<void>;
 }
 
-/** Starts a node with free ports and its data in `folder`. */
+/** Starts a node with free ports and its data in `dir`. */
 export async function startOttla(
-  folder: string,
+  dir: string,
   args: readonly string[] = [],
   port = 0,
 ): Promise<OttlaProcess> {
@@ -63,7 +63,7 @@ export async function startOttla(
         COMMAND,
         'start',
         // The flag would override the setting.
-        ...(args.some((arg) => arg.startsWith('log.dirs=')) ? [] : ['--data', folder]),
+        ...(args.some((arg) => arg.startsWith('log.dirs=')) ? [] : ['--data', dir]),
         '--port',
         `${port}`,
         '--json',
@@ -82,13 +82,13 @@ export async function startOttla(
     bootstrapServers: ready.bootstrapServers,
     controllerServers: `${controller?.host}:${controller?.port}`,
     clusterId: ready.clusterId,
-    folder,
+    dir,
     server,
     stop: (signal) => server.stop(signal),
   };
 }
 
-/** Formats the folders of these properties. */
+/** Formats the directories of these properties. */
 export async function formatOttla(
   propertiesFile: string,
   clusterId: string,
@@ -103,21 +103,18 @@ export interface OttlaCluster {
   readonly servers: readonly string[];
   readonly clusterId: string;
   /** Contains `node-1`, `node-1.properties`, … */
-  readonly folder: string;
+  readonly dir: string;
   stop(): Promise<void>;
 }
 
-/** Starts three nodes on free ports with `ottla cluster`. Their data is in `folder`. */
-export async function startOttlaCluster(
-  folder: string,
-  ...settings: string[]
-): Promise<OttlaCluster> {
-  const args = [COMMAND, 'cluster', '--data', folder, '--port', '0', '--json'];
+/** Starts three nodes on free ports with `ottla cluster`. Their data is in `dir`. */
+export async function startOttlaCluster(dir: string, ...settings: string[]): Promise<OttlaCluster> {
+  const args = [COMMAND, 'cluster', '--data', dir, '--port', '0', '--json'];
   args.push(...commonOptions, ...settings.flatMap((setting) => ['--set', setting]));
   const server = watched(new Server(process.execPath, args, { NODE_EXTRA_CA_CERTS: '' }));
   const [line] = await server.until(/^\{"ready":true.*\}$/m);
   const { clusterId, bootstrapServers } = JSON.parse(line) as Ready;
-  return { servers: bootstrapServers.split(','), clusterId, folder, stop: () => server.stop() };
+  return { servers: bootstrapServers.split(','), clusterId, dir, stop: () => server.stop() };
 }
 
 /** Starts one node of a cluster with these properties, and waits until it is ready. */
@@ -141,8 +138,8 @@ interface Ready {
   }[];
 }
 
-/** Creates a temporary folder. `end` removes it. */
-export function temporaryFolder(): { readonly path: string; end(): void } {
+/** Creates a temporary directory. `end` removes it. */
+export function temporaryDir(): { readonly path: string; end(): void } {
   const path = mkdtempSync(join(tmpdir(), 'ottla-compat-'));
   return { path, end: () => rmSync(path, { recursive: true, force: true }) };
 }

@@ -1,7 +1,7 @@
 /** Runs suites and counts their results. Nothing that went wrong counts as passed or skipped. */
 import { isLongTest } from '../long-tests';
 import { stopKafkaTools } from './apache-kafka';
-import { startOttla, takeCrashes, temporaryFolder } from './ottla';
+import { startOttla, takeCrashes, temporaryDir } from './ottla';
 import type { AnySuite, Counts, ForeignSuite, SuiteOptions } from './suite';
 
 export interface Command {
@@ -111,8 +111,8 @@ class Run {
   }
 
   async #shared(suite: ForeignSuite): Promise<void> {
-    const folder = temporaryFolder();
-    const ottla = await startOttla(folder.path);
+    const dir = temporaryDir();
+    const ottla = await startOttla(dir.path);
     try {
       for (const one of suite.cases) await this.#test(suite.name, one.name, () => one.run(ottla));
       await this.#test(suite.name, 'the broker logged no warning', async () => {
@@ -121,7 +121,7 @@ class Run {
       });
     } finally {
       await ottla.stop();
-      folder.end();
+      dir.end();
     }
   }
 

@@ -26,15 +26,15 @@ export interface SecureCluster {
   stop(): Promise<void>;
 }
 
-/** Starts a new cluster. `folder` keeps its data, and the logs after `stop`. */
+/** Starts a new cluster. `dir` keeps its data, and the logs after `stop`. */
 export async function startSecureCluster(
-  folder: string,
+  dir: string,
   { settingsFile, ports, scramUsers, moreSettings = [], delaysMs = {} }: SecureClusterOptions,
 ): Promise<SecureCluster> {
   const settings = readFileSync(settingsFile, 'utf8');
-  const truststore = await createCa(folder);
-  const { key, certificate } = await createCertificate(folder, 'broker');
-  const keystore = join(folder, 'keystore.pem');
+  const truststore = await createCa(dir);
+  const { key, certificate } = await createCertificate(dir, 'broker');
+  const keystore = join(dir, 'keystore.pem');
   writeFileSync(keystore, `${readFileSync(key, 'utf8')}${readFileSync(certificate, 'utf8')}`);
   const controllerPorts = [await freePort(), await freePort(), await freePort()];
   const voters = NODE_IDS.map((id) => `${id}@localhost:${controllerPorts[id]}`);
@@ -56,13 +56,13 @@ export async function startSecureCluster(
       `listeners=${listenersAt(bound)}`,
       ...(proxies.length > 0 ? [`advertised.listeners=${listenersAt(advertised)}`] : []),
       `controller.quorum.voters=${voters}`,
-      `log.dirs=${join(folder, `data-${id}`)}`,
+      `log.dirs=${join(dir, `data-${id}`)}`,
       'ssl.keystore.type=PEM',
       `ssl.keystore.location=${keystore}`,
       'ssl.truststore.type=PEM',
       `ssl.truststore.location=${truststore}`,
     ];
-    const file = join(folder, `${id}.properties`);
+    const file = join(dir, `${id}.properties`);
     writeFileSync(file, `${settings}\n${ofNode.join('\n')}\n`);
     const users = scramUsers.flatMap((user) => ['--add-scram', user]);
     await formatOttla(file, 'three-secure-nodes-000', ...users);
@@ -73,7 +73,7 @@ export async function startSecureCluster(
     stop: async () => {
       await Promise.all(nodes.map((node) => node.stop()));
       for (const proxy of proxies) proxy.close();
-      for (const id of NODE_IDS) writeFileSync(join(folder, `${id}.log`), nodes[id]?.output ?? '');
+      for (const id of NODE_IDS) writeFileSync(join(dir, `${id}.log`), nodes[id]?.output ?? '');
     },
   };
 }

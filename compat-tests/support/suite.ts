@@ -1,4 +1,4 @@
-/** The test suites that the folders of compat-tests export. */
+/** The test suites that the directories of compat-tests export. */
 import type { OttlaProcess } from './ottla';
 
 interface Suite<Arguments extends readonly unknown[]> {

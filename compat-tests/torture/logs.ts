@@ -1,4 +1,4 @@
-/** Checks the log folders of the nodes after a clean shutdown. */
+/** Checks the log directories of the nodes after a clean shutdown. */
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { METADATA_TOPIC, OFFSETS_TOPIC } from '../../src/base/ids';
@@ -7,7 +7,7 @@ import * as batch from '../../src/protocol/records/batch';
 import { walkBatches } from '../../src/protocol/records/batches';
 import { readRecords } from '../../src/protocol/records/record';
 import { recordCodec } from '../../src/state-machine/record-codec';
-import { parsePartitionFolder, parseSegmentFile } from '../../src/storage/files/names';
+import { parsePartitionDir, parseSegmentFile } from '../../src/storage/files/names';
 import { idIn } from './clients';
 import type { GroupLedger, Ledger, Violated } from './ledger';
 
@@ -21,22 +21,22 @@ export interface StoredBatch {
   readonly bytes: Buffer;
 }
 
-/** Returns the names of the partitions in a node's folder. */
+/** Returns the names of the partitions in a node's directory. */
 export const partitionsIn = (data: string): string[] =>
   readdirSync(data, { withFileTypes: true })
-    .filter((entry) => entry.isDirectory() && parsePartitionFolder(entry.name) !== undefined)
+    .filter((entry) => entry.isDirectory() && parsePartitionDir(entry.name) !== undefined)
     .map(({ name }) => name)
     .sort();
 
 /** Returns the batches of a partition's log. Reports incomplete and damaged ones. */
 export function batchesOf(data: string, partition: string, violated: Violated): StoredBatch[] {
-  const folder = join(data, partition);
-  const segments = readdirSync(folder).filter((name) => {
+  const dir = join(data, partition);
+  const segments = readdirSync(dir).filter((name) => {
     const file = parseSegmentFile(name);
     return file?.suffix === '.log' && file.state === '';
   });
   return segments.sort().flatMap((name) => {
-    const path = join(folder, name);
+    const path = join(dir, name);
     const bytes = readFileSync(path);
     const batches: StoredBatch[] = [];
     const { rest, end } = walkBatches(bytes, 0, bytes.length, (position, size) => {

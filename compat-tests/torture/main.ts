@@ -14,12 +14,12 @@ async function main(): Promise<void> {
   const typed = commandLine(USAGE, parseOptions);
   // Node.js exits by itself if the run waits for something that can no longer happen.
   process.exitCode = 1;
-  const folder = typed.folder ?? mkdtempSync(join(tmpdir(), 'ottla-torture-'));
-  mkdirSync(folder, { recursive: true });
-  const options = { ...typed, folder };
+  const dir = typed.dir ?? mkdtempSync(join(tmpdir(), 'ottla-torture-'));
+  mkdirSync(dir, { recursive: true });
+  const options = { ...typed, dir };
   for (const signal of ['SIGINT', 'SIGTERM'] as const) process.on(signal, () => process.exit(130));
   execFileSync(process.execPath, ['scripts/build.js'], { stdio: 'inherit' });
-  say(`${replayCommand(options)}, in ${folder}`);
+  say(`${replayCommand(options)}, in ${dir}`);
   const storm = new Storm(options);
   const isTerminal = process.stdout.isTTY === true;
   const timer = setInterval(
@@ -33,11 +33,11 @@ async function main(): Promise<void> {
   clearInterval(timer);
   if (isTerminal) say('');
   say(printed(report));
-  const file = join(folder, 'report.json');
+  const file = join(dir, 'report.json');
   writeFileSync(file, `${JSON.stringify(report, null, 2)}\n`);
   const isWell = report.violationCount === 0;
-  if (isWell && typed.folder === undefined) rmSync(folder, { recursive: true });
-  else say(`report, log lines and data: ${folder}`);
+  if (isWell && typed.dir === undefined) rmSync(dir, { recursive: true });
+  else say(`report, log lines and data: ${dir}`);
   // A kafkajs client that still retries would keep the process running.
   process.exit(isWell ? 0 : 1);
 }

@@ -1,4 +1,4 @@
-/** The nodes: `ottla` processes, each with its own folder. */
+/** The nodes: `ottla` processes, each with its own directory. */
 import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { closeSync, mkdirSync, openSync, readFileSync, writeFileSync } from 'node:fs';
@@ -29,17 +29,17 @@ interface Ports {
 }
 const PORTS_A_NODE = 5;
 
-/** Creates the folders of a new cluster. */
+/** Creates the directories of a new cluster. */
 export async function makeNodes(options: {
   readonly count: number;
-  readonly folder: string;
+  readonly dir: string;
   readonly profile: string;
   readonly links: Links;
   /** Called when a node violates a guarantee. */
   readonly violated: (sentence: string) => void;
 }): Promise<StormNode[]> {
-  const { count, folder, profile, links, violated } = options;
-  mkdirSync(folder, { recursive: true });
+  const { count, dir, profile, links, violated } = options;
+  mkdirSync(dir, { recursive: true });
   const free = await freePorts(PORTS_A_NODE * count);
   const plans = Array.from({ length: count }, (_, index) => {
     const [client = 0, broker = 0, brokerDoor = 0, controller = 0, controllerDoor = 0] = free.slice(
@@ -55,8 +55,8 @@ export async function makeNodes(options: {
   const bootstrap = plans.map(({ ports }) => place(ports.controllerDoor)).join(',');
   const nodes: StormNode[] = [];
   for (const { id, ports } of plans) {
-    const file = join(folder, `node-${id}.properties`);
-    const data = join(folder, `node-${id}`);
+    const file = join(dir, `node-${id}.properties`);
+    const data = join(dir, `node-${id}`);
     writeFileSync(file, propertiesOf(id, ports, data, bootstrap, profile));
     await formatOttla(file, clusterId, '--initial-controllers', controllers);
     const doors = [
@@ -81,7 +81,7 @@ interface NodeOptions {
 export class StormNode {
   readonly id: number;
   readonly port: number;
-  /** The log folder. */
+  /** The log directory. */
   readonly data: string;
   readonly #options: NodeOptions;
   #child: ChildProcess | undefined;

@@ -18,23 +18,23 @@ export interface StormOptions {
   readonly wholeWithinMs: number;
   /** Additional lines of settings for all nodes. */
   readonly profile: string;
-  /** The folder for the nodes' data, their logs and the report. */
-  readonly folder: string;
+  /** The directory for the nodes' data, their logs and the report. */
+  readonly dir: string;
 }
 
-export const USAGE = `npm run torture -- [--minutes 10] [--down 1] [--seed N] [--nodes 3] [--profile FILE] [--folder DIR]
+export const USAGE = `npm run torture -- [--minutes 10] [--down 1] [--seed N] [--nodes 3] [--profile FILE] [--dir DIR]
 
   --minutes   how long nodes are killed, stopped, frozen and cut off
   --down      how many of them at most at a time
   --seed      which faults come in which order; one is chosen and printed otherwise
   --nodes     how many nodes
   --profile   file of settings that all nodes get
-  --folder    keeps data, log lines and report there; otherwise they are kept only if something is wrong`;
+  --dir    keeps data, log lines and report there; otherwise they are kept only if something is wrong`;
 
 /** Parses the command line. Returns undefined for --help, and throws if an option is invalid. */
 export function parseOptions(
   args: readonly string[],
-): (Omit<StormOptions, 'folder'> & { readonly folder: string | undefined }) | undefined {
+): (Omit<StormOptions, 'dir'> & { readonly dir: string | undefined }) | undefined {
   const { values } = parseArgs({
     args: [...args],
     options: {
@@ -43,7 +43,7 @@ export function parseOptions(
       seed: { type: 'string', default: String(Date.now() % 1_000_000) },
       nodes: { type: 'string', default: '3' },
       profile: { type: 'string' },
-      folder: { type: 'string' },
+      dir: { type: 'string' },
       help: { type: 'boolean', default: false },
     },
   });
@@ -60,6 +60,6 @@ export function parseOptions(
     longestMs: 15_000,
     wholeWithinMs: 60_000,
     profile: values.profile === undefined ? '' : readFileSync(values.profile, 'utf8'),
-    folder: values.folder === undefined ? undefined : resolve(values.folder),
+    dir: values.dir === undefined ? undefined : resolve(values.dir),
   };
 }

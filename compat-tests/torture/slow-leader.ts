@@ -3,7 +3,7 @@ import { deepStrictEqual } from 'node:assert';
 import { CreatePartitions } from '../../src/protocol/apis/create-partitions';
 import { CreateTopics } from '../../src/protocol/apis/create-topics';
 import { LocalCluster } from '../support/local-cluster';
-import { temporaryFolder } from '../support/ottla';
+import { temporaryDir } from '../support/ottla';
 import type { Server } from '../support/process';
 import { sleep } from './faults';
 
@@ -23,9 +23,9 @@ const RUNNING_MS = 2;
  * writes, so all replicas are complete and must stay in the ISR.
  */
 export async function addPartitionsWhileLeaderIsSlow(): Promise<void> {
-  const folder = temporaryFolder();
+  const dir = temporaryDir();
   const settings = { 'replica.lag.time.max.ms': `${LAG_TIME_MAX_MS}` };
-  const cluster = await LocalCluster.start(folder.path, { nodes: 3, settings });
+  const cluster = await LocalCluster.start(dir.path, { nodes: 3, settings });
   try {
     const controller = await cluster.activeController();
     const slow = cluster.nodes.find(({ nodeId }) => nodeId !== controller)?.server;
@@ -40,7 +40,7 @@ export async function addPartitionsWhileLeaderIsSlow(): Promise<void> {
     }
   } finally {
     await cluster.stop();
-    folder.end();
+    dir.end();
   }
 }
 

@@ -67,15 +67,15 @@ export class Storm {
 
   /** Runs the test. The report contains all violations. */
   async run(): Promise<Report> {
-    const { nodes: count, folder, profile } = this.#options;
+    const { nodes: count, dir, profile } = this.#options;
     const violated = (sentence: string): void => this.#violated(sentence);
-    this.#nodes = await makeNodes({ count, folder, profile, links: this.#links, violated });
+    this.#nodes = await makeNodes({ count, dir, profile, links: this.#links, violated });
     for (const node of this.#nodes) await node.start();
     this.#memoryTimer = setInterval(() => this.#lookAtMemory(), 2_000);
     const clients = new Clients({
       brokers: this.#nodes.map(({ port }) => `127.0.0.1:${port}`),
       ledger: this.#ledger,
-      logFile: join(folder, 'clients.log'),
+      logFile: join(dir, 'clients.log'),
       violated,
     });
     try {
@@ -222,7 +222,7 @@ export class Storm {
   /** Adds a line to the log of events. */
   #note(sentence: string): void {
     const line = `${new Date().toISOString()} ${sentence}\n`;
-    writeFileSync(join(this.#options.folder, 'storm.log'), line, { flag: 'a' });
+    writeFileSync(join(this.#options.dir, 'storm.log'), line, { flag: 'a' });
   }
 
   #report(clients: Clients): Report {

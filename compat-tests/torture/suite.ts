@@ -1,5 +1,5 @@
 /** A short form of `npm run torture`, and a test with a slow node. */
-import { temporaryFolder } from '../support/ottla';
+import { temporaryDir } from '../support/ottla';
 import type { OwnBrokersSuite } from '../support/suite';
 import { printed } from './report';
 import { addPartitionsWhileLeaderIsSlow } from './slow-leader';
@@ -22,7 +22,7 @@ export const suite: OwnBrokersSuite = {
 };
 
 async function shortStorm(): Promise<void> {
-  const folder = temporaryFolder();
+  const dir = temporaryDir();
   const report = await new Storm({
     nodes: 3,
     down: 1,
@@ -31,8 +31,8 @@ async function shortStorm(): Promise<void> {
     longestMs: 4_000,
     wholeWithinMs: 60_000,
     profile: '',
-    folder: folder.path,
+    dir: dir.path,
   }).run();
-  if (report.violationCount > 0) throw new Error(`${printed(report)}\nkept: ${folder.path}`);
-  folder.end();
+  if (report.violationCount > 0) throw new Error(`${printed(report)}\nkept: ${dir.path}`);
+  dir.end();
 }

@@ -8,15 +8,15 @@ import { cpSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { packedPackage, QUIET_ENV, ROOT } from '../embed/project';
-import { cacheFolder, installFromCondaForge } from '../support/cache';
+import { cacheDir, installFromCondaForge } from '../support/cache';
 import { isInstalled, run, runWell, wellFinished } from '../support/process';
 import type { OwnBrokersSuite } from '../support/suite';
 
-const NODE_FOLDER = cacheFolder('node-22-windows');
+const NODE_DIR = cacheDir('node-22-windows');
 const TIMEOUT_MS = 300_000;
 const FILES = {
   memory: 'kafkajs works with a broker and a cluster in memory, with every compression',
-  disk: 'a folder is locked, recovered and compacted, and topics with any name are deleted',
+  disk: 'a directory is locked, recovered and compacted, and topics with any name are deleted',
   cluster: 'the processes of `ottla cluster` serve kafkajs and stop cleanly',
   exec: '`ottla exec` runs `npm test` and other commands',
   child: 'a broker in a child process works, and ends when its parent is killed',
@@ -31,7 +31,7 @@ export const suites: readonly OwnBrokersSuite[] = [
       if (process.arch !== 'x64') return 'Node.js for Windows needs an x64 processor';
       if (!(await isInstalled('wine'))) return 'Wine is missing (Debian: wine and wine64)';
       const options = ['--platform', 'win-64', '--no-deps'];
-      return installFromCondaForge('Node.js for Windows', NODE_FOLDER, ['nodejs=22', ...options]);
+      return installFromCondaForge('Node.js for Windows', NODE_DIR, ['nodejs=22', ...options]);
     },
     cases: Object.entries(FILES).map(([file, name]) => ({ name, run: () => runTests(file) })),
   },
@@ -41,21 +41,21 @@ let installed: Promise<string> | undefined;
 
 async function runTests(file: string): Promise<void> {
   installed ??= install();
-  const folder = await installed;
+  const dir = await installed;
   try {
-    const report = await wine(folder, 'node', '--test', '--test-reporter=tap', `${file}.test.mjs`);
+    const report = await wine(dir, 'node', '--test', '--test-reporter=tap', `${file}.test.mjs`);
     match(report, /^# pass [1-9]/m);
     doesNotMatch(report, /^# (fail|cancelled|skipped) [1-9]/m);
   } finally {
-    stopWine(folder);
+    stopWine(dir);
   }
 }
 
-/** Returns a temporary folder with Wine's drive C: and the project. */
+/** Returns a temporary directory with Wine's drive C: and the project. */
 async function install(): Promise<string> {
-  const folder = mkdtempSync(join(tmpdir(), 'ottla-windows-'));
-  process.on('exit', () => rmSync(folder, { recursive: true, force: true }));
-  const cwd = join(folder, 'project');
+  const dir = mkdtempSync(join(tmpdir(), 'ottla-windows-'));
+  process.on('exit', () => rmSync(dir, { recursive: true, force: true }));
+  const cwd = join(dir, 'project');
   cpSync(join(ROOT, 'compat-tests/embed/projects/systems'), cwd, { recursive: true });
   cpSync(join(__dirname, 'wine.cjs'), join(cwd, 'wine.cjs'));
   const installPackage = async (): Promise<void> => {
@@ -64,17 +64,16 @@ async function install(): Promise<string> {
     await runWell('npm', args, { cwd, timeoutMs: TIMEOUT_MS });
   };
   // Wine 8 claims to be Windows 7, which Node.js refuses.
-  const createWindows = () =>
-    wine(folder, 'winecfg', '-v', 'win10').finally(() => stopWine(folder));
+  const createWindows = () => wine(dir, 'winecfg', '-v', 'win10').finally(() => stopWine(dir));
   await Promise.all([installPackage(), createWindows()]);
-  return folder;
+  return dir;
 }
 
 /** Returns the output. It goes through a file, because Node.js cannot use a pipe of Linux. */
-async function wine(folder: string, ...command: readonly string[]): Promise<string> {
-  const file = join(folder, 'output.txt');
+async function wine(dir: string, ...command: readonly string[]): Promise<string> {
+  const file = join(dir, 'output.txt');
   const args = ['-c', 'exec wine "$@" >"$0" 2>&1 </dev/null', file, ...command];
-  const options = { cwd: join(folder, 'project'), env: wineEnv(folder), timeoutMs: TIMEOUT_MS };
+  const options = { cwd: join(dir, 'project'), env: wineEnv(dir), timeoutMs: TIMEOUT_MS };
   const { exitCode } = await run('sh', args, options).catch((error: Error) => {
     throw new Error(`${error.message}\n${readFileSync(file, 'utf8')}`);
   });
@@ -82,24 +81,24 @@ async function wine(folder: string, ...command: readonly string[]): Promise<stri
   return wellFinished({ exitCode, stdout, stderr: '' }, 'wine', command).stdout;
 }
 
-/** Ends only the processes that use this folder. It fails if there are none. */
-function stopWine(folder: string): void {
-  spawnSync('wineserver', ['-k'], { env: { ...process.env, ...wineEnv(folder) } });
+/** Ends only the processes that use this directory. It fails if there are none. */
+function stopWine(dir: string): void {
+  spawnSync('wineserver', ['-k'], { env: { ...process.env, ...wineEnv(dir) } });
 }
 
 /** Wine shows all files of this machine on the drive Z:. */
 const windowsPath = (path: string): string => `Z:${path.replaceAll('/', '\\')}`;
 
-const wineEnv = (folder: string): Record<string, string> => ({
+const wineEnv = (dir: string): Record<string, string> => ({
   ...QUIET_ENV,
-  WINEPREFIX: join(folder, 'wine'),
-  WINEPATH: windowsPath(NODE_FOLDER),
+  WINEPREFIX: join(dir, 'wine'),
+  WINEPATH: windowsPath(NODE_DIR),
   WINEDEBUG: '-all',
   // Otherwise Wine offers to install .NET and a browser, and adds entries to the user's menus.
   WINEDLLOVERRIDES: 'mscoree=;mshtml=;winemenubuilder.exe=',
   DISPLAY: '',
   LC_ALL: 'C.UTF-8',
-  NODE_OPTIONS: `--title=node --require ${JSON.stringify(windowsPath(`${folder}/project/wine.cjs`))}`,
+  NODE_OPTIONS: `--title=node --require ${JSON.stringify(windowsPath(`${dir}/project/wine.cjs`))}`,
   NODE_EXTRA_CA_CERTS: '',
   npm_config_update_notifier: 'false',
 });

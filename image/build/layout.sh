@@ -1,12 +1,12 @@
 #!/bin/bash
-# Creates the folders, scripts and files that the images of Apache, Confluent, Bitnami and
+# Creates the directories, scripts and files that the images of Apache, Confluent, Bitnami and
 # wurstmeister have, and those of their ZooKeeper images.
 set -euo pipefail
 image=/usr/lib/ottla/image
 
-# The container may run with any user id, and a new named volume gets the mode of the folder on
+# The container may run with any user id, and a new named volume gets the mode of the directory on
 # which it is mounted. So everybody may write here. With the sticky bit, `sed -i` would fail.
-writable_folders=(
+writable_dirs=(
   /home/appuser
   /etc/kafka/{,docker,kraft,secrets}
   /etc/confluent/{,docker}
@@ -51,7 +51,7 @@ copy_script() {
 # The modes in a clone depend on the system and on the umask.
 chmod -R u=rwX,go=rX "$image"
 chmod 755 "$image"/scripts/*
-install --directory --mode 777 --owner 1000 "${writable_folders[@]}"
+install --directory --mode 777 --owner 1000 "${writable_dirs[@]}"
 
 link "$image/scripts/ottla" /usr/bin/ottla
 # Kafka's scripts have the ending .sh in some images, and none in others.

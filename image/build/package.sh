@@ -1,5 +1,5 @@
 #!/bin/bash
-# package.sh FOLDER: builds the command, and puts only what it loads at run time into FOLDER.
+# package.sh DIR: builds the command, and puts only what it loads at run time into DIR.
 set -euo pipefail
 target=$1
 

@@ -21,9 +21,9 @@ done
 # The slim images of Node.js have none of these, but the full ones do.
 packages | sed -nE '/^(gcc|g\+\+|cpp|clang)(-[0-9]+)?$|^(make|binutils|npm)$|-dev$/p' \
   | xargs --no-run-if-empty apt-get purge --yes
-for folder in "$prefix" /usr/local /usr; do
-  rm -rf "$folder"/{include,lib/node_modules,share/{doc/node,man,info},CHANGELOG.md,README.md}
-  rm -f "$folder"/bin/{npm,npx,corepack,yarn,yarnpkg,pnpm,pnpx,docker-entrypoint.sh}
+for directory in "$prefix" /usr/local /usr; do
+  rm -rf "$directory"/{include,lib/node_modules,share/{doc/node,man,info},CHANGELOG.md,README.md}
+  rm -f "$directory"/bin/{npm,npx,corepack,yarn,yarnpkg,pnpm,pnpx,docker-entrypoint.sh}
 done
 rm -rf /opt/yarn* /root/.npm
 

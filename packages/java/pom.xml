@@ -29,7 +29,7 @@
     <!-- `npm run package` passes the version of package.json, and a release also the repository. -->
     <revision>0-SNAPSHOT</revision>
     <repository.url>https://repository.invalid/ottla</repository.url>
-    <!-- `node scripts/package.js files` writes this folder. -->
+    <!-- `node scripts/package.js files` writes this directory. -->
     <ottla.files>${project.basedir}/../../build/ottla</ottla.files>
     <maven.compiler.release>17</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
@@ -87,7 +87,7 @@
             <phase>generate-resources</phase>
             <goals><goal>run</goal></goals>
             <configuration>
-              <!-- One zip file can be read through every class loader. Its hash names its folder in the cache. -->
+              <!-- One zip file can be read through every class loader. Its hash names its directory in the cache. -->
               <target>
                 <property name="own" value="${project.build.outputDirectory}/dev/ottla"/>
                 <property name="meta" value="${project.build.outputDirectory}/META-INF"/>

@@ -25,7 +25,7 @@ import { isCordoned } from '../settings/cordoned-dirs';
 import type { ListenerConfig } from '../settings/listeners';
 import type { Settings } from '../settings/settings';
 import { ignoreStorageError } from '../storage/errors';
-import { type LogFolder, UNKNOWN_DIRECTORY_ID } from '../storage/log-dir/log-dir';
+import { type LogDir, UNKNOWN_DIRECTORY_ID } from '../storage/log-dir/log-dir';
 import type { LogManager } from '../storage/log-manager';
 import type { ClientFactory } from './connections/client-factory';
 import type { ControllerClient } from './connections/controller-client';
@@ -106,8 +106,8 @@ export class BrokerRole {
     );
     this.#scheduler = new TimeSlicedScheduler(clock);
 
-    logs.onFolderOffline(({ path }) => {
-      replicas.folderFailed(path);
+    logs.onDirOffline(({ path }) => {
+      replicas.dirFailed(path);
       lifecycle.sendHeartbeat();
     });
     metadata.subscribe((newImage, delta) => this.#onMetadataUpdate(newImage, delta));
@@ -184,20 +184,20 @@ export class BrokerRole {
   /** Registers the broker. Resolves when it is ready for clients. */
   async start(): Promise<void> {
     await this.#lifecycle.register();
-    await this.#whenFoldersAreMarked();
+    await this.#whenDirsAreMarked();
     if (!this.#hasStoppedReplication) this.#fetchers.start();
     await Promise.all([this.#lifecycle.unfence(), this.#fetchProducerIds()]);
   }
 
   /**
-   * New folders get their checkpoints with the first image. These must be durable before the broker
-   * writes records. Otherwise a start after a crash would think that the disk was wiped, and would
-   * take lost records for the gaps of a compaction.
+   * New directories get their checkpoints with the first image. These must be durable before the
+   * broker writes records. Otherwise a start after a crash would think that the disk was wiped, and
+   * would take lost records for the gaps of a compaction.
    */
-  async #whenFoldersAreMarked(): Promise<void> {
+  async #whenDirsAreMarked(): Promise<void> {
     const { quorum, logs } = this.#options;
     await new Promise<void>((resolve) => quorum.metadata.whenApplied(0, resolve));
-    for (const folder of logs.folders) await folder.checkpointsCleaned().catch(ignoreStorageError);
+    for (const dir of logs.dirs) await dir.checkpointsCleaned().catch(ignoreStorageError);
   }
 
   /** Resolves when other brokers lead this broker's partitions, or after `timeoutMs`. */
@@ -251,12 +251,12 @@ export class BrokerRole {
   #updateCordons({ metadataVersion }: MetadataImage): void {
     if (!supports.cordonedDirectories(metadataVersion)) return;
     const { platform, settings, logs } = this.#options;
-    const folders = logs.replicaFolders;
-    const cordoned = folders.filter(({ path }) =>
+    const dirs = logs.replicaDirs;
+    const cordoned = dirs.filter(({ path }) =>
       isCordoned(settings.get('cordoned.log.dirs'), path, platform.disk),
     );
-    if (folders.every((folder) => folder.isCordoned === cordoned.includes(folder))) return;
-    for (const folder of folders) folder.isCordoned = cordoned.includes(folder);
+    if (dirs.every((dir) => dir.isCordoned === cordoned.includes(dir))) return;
+    for (const dir of dirs) dir.isCordoned = cordoned.includes(dir);
     this.#lifecycle.reportCordoned(idsOf(cordoned));
   }
 
@@ -271,8 +271,8 @@ export class BrokerRole {
   }
 }
 
-const idsOf = (folders: readonly LogFolder[]): Uuid[] =>
-  folders.map(({ directoryId }) => directoryId).filter((id) => id !== UNKNOWN_DIRECTORY_ID);
+const idsOf = (dirs: readonly LogDir[]): Uuid[] =>
+  dirs.map(({ directoryId }) => directoryId).filter((id) => id !== UNKNOWN_DIRECTORY_ID);
 
 function createLifecycleManager(
   options: BrokerRoleOptions,
@@ -280,7 +280,7 @@ function createLifecycleManager(
 ): BrokerLifecycleManager {
   const { platform, settings, logs, quorum, listeners } = options;
   const directories = (isOffline: boolean) =>
-    idsOf(logs.replicaFolders.filter((folder) => folder.isOffline === isOffline));
+    idsOf(logs.replicaDirs.filter((dir) => dir.isOffline === isOffline));
   return new BrokerLifecycleManager({
     ...options,
     clock: platform.clock,

@@ -1,8 +1,8 @@
-/** The nodes of a cluster on one machine: their ids, ports, folders and plans. */
+/** The nodes of a cluster on one machine: their ids, ports, directories and plans. */
 
 import type { NodeId, Uuid } from '../base/ids';
 import type { Platform } from '../platform/platform';
-import { formatFolders } from './format/format';
+import { formatDirs } from './format/format';
 import { randomUuid } from './format/random-uuid';
 import { complete, replicationFor, withDefaultListener } from './plan/complete';
 import { planOf } from './plan/node-plan';
@@ -14,7 +14,7 @@ interface LocalClusterNode {
   readonly port: number;
   readonly controllerPort: number;
   /** Absolute. */
-  readonly dataFolder: string;
+  readonly dataDir: string;
   readonly directoryId: Uuid;
 }
 
@@ -29,32 +29,32 @@ export interface ClusterSize {
   readonly host?: string;
   /** For each broker, its port for clients and then the one for controllers. */
   readonly ports: readonly number[];
-  readonly dataFolder: (nodeId: NodeId) => string;
+  readonly dataDir: (nodeId: NodeId) => string;
 }
 
 /** Describes a new cluster. The ids of the nodes start with 1. */
 export function newLocalCluster(random: Platform['random'], size: ClusterSize): LocalCluster {
-  const { controllers, host = 'localhost', ports, dataFolder } = size;
+  const { controllers, host = 'localhost', ports, dataDir } = size;
   const nodes = Array.from({ length: ports.length / 2 }, (_, index) => ({
     nodeId: index + 1,
     isController: index < controllers,
     host,
     port: ports[2 * index] as number,
     controllerPort: ports[2 * index + 1] as number,
-    dataFolder: dataFolder(index + 1),
+    dataDir: dataDir(index + 1),
     directoryId: randomUuid(random),
   }));
   return { clusterId: randomUuid(random), nodes };
 }
 
-/** For each node, its complete plan, and a function that formats its folder if necessary. */
+/** For each node, its complete plan, and a function that formats its directory if necessary. */
 export function membersOf(cluster: LocalCluster) {
   const { nodes } = cluster;
   const { factor, minIsr } = replicationFor(nodes.length);
-  const plans = nodes.map(({ nodeId, host, port, dataFolder }) => {
+  const plans = nodes.map(({ nodeId, host, port, dataDir }) => {
     const settings = new Map([
       ['node.id', String(nodeId)],
-      ['log.dirs', dataFolder],
+      ['log.dirs', dataDir],
       ['default.replication.factor', factor],
       ['min.insync.replicas', minIsr],
     ]);
@@ -81,9 +81,9 @@ async function format(platform: Platform, { nodes, clusterId }: LocalCluster, in
       port,
       directoryId,
     }));
-  await formatFolders(platform, {
-    folders: [node.dataFolder],
-    metadataFolder: node.dataFolder,
+  await formatDirs(platform, {
+    dirs: [node.dataDir],
+    metadataDir: node.dataDir,
     nodeId: node.nodeId,
     clusterId,
     isController: node.isController,

@@ -38,7 +38,7 @@ import type { Endpoint } from '../settings/listeners';
 import type { Settings } from '../settings/settings';
 import { AppendRejected } from '../state-machine/machine';
 import { StorageError } from '../storage/errors';
-import type { LogFolder } from '../storage/log-dir/log-dir';
+import type { LogDir } from '../storage/log-dir/log-dir';
 import type { ClientFactory } from './connections/client-factory';
 import { bootstrapFeatures, bootstrapRecords } from './format/bootstrap-features';
 import { checkFeatures, staticVotersOf } from './format/existing-dir';
@@ -51,8 +51,8 @@ export interface MetadataQuorumOptions {
   readonly clients: ClientFactory;
   readonly metadata: MetadataCache;
   readonly clusterId: string;
-  /** The log folder with `__cluster_metadata-0`. */
-  readonly folder: LogFolder;
+  /** The log directory with `__cluster_metadata-0`. */
+  readonly dir: LogDir;
   /** Called with the first image before it is published. If it throws, the node does not start. */
   readonly checkFirstImage: (image: MetadataImage) => void;
   /** The advertised addresses of this node's controller. Empty without the controller role. */
@@ -119,12 +119,7 @@ export class MetadataQuorum implements RaftListener<MetadataRecord>, QuorumAcces
       nodeId: settings.nodeId,
       isController,
       listenerName,
-      staticVoters: staticVotersOf(
-        platform.disk,
-        options.folder.path,
-        settings,
-        options.endpoints[0],
-      ),
+      staticVoters: staticVotersOf(platform.disk, options.dir.path, settings, options.endpoints[0]),
       bootstrapServers: bootstrapServers(settings),
       settings: quorumSettings(settings),
       transport: new PeerNetworkChannel(newClient, listenerName, options.denied),
@@ -301,11 +296,11 @@ export class MetadataQuorum implements RaftListener<MetadataRecord>, QuorumAcces
   }
 
   #createController(raftClient: RaftClient<MetadataRecord>): QuorumController {
-    const { platform, settings, clusterId, folder, failed } = this.#options;
+    const { platform, settings, clusterId, dir, failed } = this.#options;
     const { clock, random, log, disk } = platform;
     return new QuorumController({
       settings: controllerSettings(settings, clusterId),
-      log: controllerLog(raftClient, () => assertExists(folder, disk)),
+      log: controllerLog(raftClient, () => assertExists(dir, disk)),
       bootstrap: () => bootstrapRecordsOf(settings, raftClient.bootstrapRecords()),
       now: () => ({ nowMs: clock.monotonicMs(), wallMs: clock.wallMs() }),
       random: { below: (bound) => random.below(bound), uuid: () => randomUuid(random) },
@@ -323,11 +318,13 @@ export class MetadataQuorum implements RaftListener<MetadataRecord>, QuorumAcces
   }
 }
 
-/** Writes to a deleted folder succeed and are lost, so check that it exists before each write. */
-function assertExists(folder: LogFolder, disk: Platform['disk']): void {
-  folder.assertAvailable(disk);
-  const path = `${folder.path}/${METADATA_PARTITION}`;
-  if (!disk.exists(path)) throw folder.fail(`looking for ${path}`, new Error('it was deleted'));
+/**
+ * Writes to a deleted directory succeed and are lost, so check that it exists before each write.
+ */
+function assertExists(dir: LogDir, disk: Platform['disk']): void {
+  dir.assertAvailable(disk);
+  const path = `${dir.path}/${METADATA_PARTITION}`;
+  if (!disk.exists(path)) throw dir.fail(`looking for ${path}`, new Error('it was deleted'));
 }
 
 function controllerLog(

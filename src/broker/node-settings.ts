@@ -81,7 +81,7 @@ export const bootstrapServers = (settings: Settings): readonly Address[] =>
 
 export function logManagerSettings(
   settings: Settings,
-): Omit<LogManagerOptions, 'folders' | 'settingsOf'> {
+): Omit<LogManagerOptions, 'dirs' | 'settingsOf'> {
   return {
     retentionCheckIntervalMs: settings.get('log.retention.check.interval.ms'),
     recoveryPointCheckpointIntervalMs: settings.get('log.flush.offset.checkpoint.interval.ms'),

@@ -25,7 +25,7 @@ import type { Services } from '../server/services';
 import type { ListenerConfig } from '../settings/listeners';
 import type { Settings } from '../settings/settings';
 import { StorageError } from '../storage/errors';
-import type { LogFolder } from '../storage/log-dir/log-dir';
+import type { LogDir } from '../storage/log-dir/log-dir';
 import { LogManager } from '../storage/log-manager';
 import type { BoundListener } from './bind-listener';
 import { BrokerRole } from './broker-role';
@@ -35,11 +35,11 @@ import { ControllerRole } from './controller-role';
 import { checkVoters } from './format/existing-dir';
 import {
   checkMetadataExists,
-  formatAddedFolder,
-  formatNewFolders,
-  type LogFolders,
-  logFolders,
-  metadataOnlyFolder,
+  formatAddedDir,
+  formatNewDirs,
+  type LogDirs,
+  logDirs,
+  metadataOnlyDir,
 } from './format/log-dirs';
 import { checkReplicas } from './format/lost-replicas';
 import { guardedClock } from './guarded-clock';
@@ -47,7 +47,7 @@ import { noControllerError } from './membership/broker-lifecycle-manager';
 import { MetadataQuorum } from './metadata-quorum';
 import { NodeListeners } from './node-listeners';
 import { connectionQuotaOptions, logManagerSettings, serverLimits } from './node-settings';
-import { fatalDiskFailure, openLogs, type UsedFolders } from './open-logs';
+import { fatalDiskFailure, openLogs, type UsedDirs } from './open-logs';
 import { PartitionSettingsCache } from './partition-settings-cache';
 import { createServices } from './services';
 import type { TestableNode } from './testable-node';
@@ -81,7 +81,7 @@ export class KafkaNode implements TestableNode {
   readonly activity: Activity;
   readonly #options: NodeOptions;
   readonly #metadata: MetadataCache;
-  readonly #folders: LogFolders;
+  readonly #dirs: LogDirs;
   readonly #partitionSettings: PartitionSettingsCache;
   readonly #logs: LogManager;
   readonly #authorizer: StandardAuthorizer | undefined;
@@ -114,16 +114,16 @@ export class KafkaNode implements TestableNode {
     this.nodeId = settings.nodeId;
     this.#metadata = new MetadataCache((run) => clock.afterTurn(run));
     this.#tls = new NodeTls(platform, settings, options.listeners);
-    this.#folders = logFolders(platform.disk, settings);
+    this.#dirs = logDirs(platform.disk, settings);
     this.#partitionSettings = new PartitionSettingsCache(settings);
     const log = platform.log.with({ module: 'storage' });
     this.#logs = new LogManager(
       { ...platform, log },
       {
         ...logManagerSettings(settings),
-        folders: this.#folders.all,
+        dirs: this.#dirs.all,
         overwritesLentBytes,
-        metadataOnlyFolder: metadataOnlyFolder(platform.disk, settings),
+        metadataOnlyDir: metadataOnlyDir(platform.disk, settings),
         cleaner: settings.get('log.cleaner.enable')
           ? { offload: platform.offload, settings }
           : undefined,
@@ -165,7 +165,7 @@ export class KafkaNode implements TestableNode {
 
   /**
    * Resolves when the node is ready for clients. Rejects with an OperatorError if it cannot start
-   * because of a wrong setting, a locked folder or the like.
+   * because of a wrong setting, a locked directory or the like.
    */
   static async start(options: NodeOptions): Promise<KafkaNode> {
     const node = new KafkaNode(options);
@@ -294,14 +294,14 @@ export class KafkaNode implements TestableNode {
     const controllerEndpoints = controllerListeners.map(({ advertised }) => advertised);
     await this.#listeners.bind(clientListeners.filter(({ port }) => port === 0));
 
-    const empty = await formatNewFolders(platform, settings, this.#folders, controllerEndpoints[0]);
-    const metadataFolder = this.#folders.metadata;
-    const clusterId = await openLogs(platform, settings, this.#logs, metadataFolder, empty);
+    const empty = await formatNewDirs(platform, settings, this.#dirs, controllerEndpoints[0]);
+    const metadataDir = this.#dirs.metadata;
+    const clusterId = await openLogs(platform, settings, this.#logs, metadataDir, empty);
     this.#clusterId = clusterId;
-    checkMetadataExists(disk, settings, this.#folders, this.#logs.count);
+    checkMetadataExists(disk, settings, this.#dirs, this.#logs.count);
 
-    const folder = this.#metadataFolder;
-    invariant(folder !== undefined, 'the metadata folder is one of the log folders');
+    const dir = this.#metadataDir;
+    invariant(dir !== undefined, 'the metadata directory is one of the log directories');
     const clients = new ClientFactory(platform, settings, this.#tls, () => this.#metadata.image);
     this.#clients = clients;
     const quorum = await MetadataQuorum.open({
@@ -310,7 +310,7 @@ export class KafkaNode implements TestableNode {
       clients,
       metadata: this.#metadata,
       clusterId,
-      folder,
+      dir,
       checkFirstImage: (image) => {
         checkReplicas(image, settings, this.#logs, empty, platform.log);
         this.#logs.forgetLosses();
@@ -320,9 +320,9 @@ export class KafkaNode implements TestableNode {
       denied: () => this.#onDenied(),
     });
     this.#quorum = quorum;
-    this.#logs.onFolderOffline(() => this.#stopIfDiskFailed());
+    this.#logs.onDirOffline(() => this.#stopIfDiskFailed());
     if (this.#diskFailure !== undefined) throw this.#diskFailure;
-    checkVoters(metadataFolder, settings, [...quorum.voters.keys()]);
+    checkVoters(metadataDir, settings, [...quorum.voters.keys()]);
 
     // From here to `server.start` nothing may wait: the quorum publishes its first image then, and
     // all listeners must have subscribed.
@@ -376,7 +376,7 @@ export class KafkaNode implements TestableNode {
     });
     this.#server.start(this.#services);
 
-    if (empty.length > 0) await this.#addFolders(empty);
+    if (empty.length > 0) await this.#addDirs(empty);
     await this.#brokerRole?.start();
     await this.#options.beforeClients?.(this);
     await this.#listeners.bind(clientListeners.filter(({ port }) => port !== 0));
@@ -385,8 +385,10 @@ export class KafkaNode implements TestableNode {
     if (areDynamic) await this.#listeners.update();
   }
 
-  /** Waits for the first image, which is published only if no replica belongs in these folders. */
-  async #addFolders(paths: readonly string[]): Promise<void> {
+  /**
+   * Waits for the first image, which is published only if no replica belongs in these directories.
+   */
+  async #addDirs(paths: readonly string[]): Promise<void> {
     const { platform, settings } = this.#options;
     await new Promise<void>((resolve, reject) => {
       const timeoutMs = settings.get('initial.broker.registration.timeout.ms');
@@ -397,18 +399,18 @@ export class KafkaNode implements TestableNode {
       });
     });
     for (const path of paths) {
-      await formatAddedFolder(platform, settings, this.#folders.metadata, path);
+      await formatAddedDir(platform, settings, this.#dirs.metadata, path);
       if (this.#isClosing) throw new OperatorError('This node was stopped while it started.');
-      this.#logs.addFolder(path);
+      this.#logs.addDir(path);
     }
   }
 
   get #diskFailure(): StorageError | undefined {
-    return fatalDiskFailure(this.#options.settings, this.#logs, this.#folders.metadata);
+    return fatalDiskFailure(this.#options.settings, this.#logs, this.#dirs.metadata);
   }
 
-  get #metadataFolder(): LogFolder | undefined {
-    return this.#logs.folders.find(({ path }) => path === this.#folders.metadata);
+  get #metadataDir(): LogDir | undefined {
+    return this.#logs.dirs.find(({ path }) => path === this.#dirs.metadata);
   }
 
   async #stop(progress: StopProgress | undefined): Promise<void> {
@@ -418,7 +420,7 @@ export class KafkaNode implements TestableNode {
   }
 
   #shutDownBroker(): Promise<void> {
-    this.#logs.checkFolders();
+    this.#logs.checkDirs();
     this.#stopIfDiskFailed();
     return this.#unlessFailed(() =>
       this.#brokerRole?.controlledShutdown(CONTROLLED_SHUTDOWN_TIMEOUT_MS),
@@ -444,7 +446,7 @@ export class KafkaNode implements TestableNode {
     await this.#controllerRole?.stop();
     await this.#quorum?.close();
     const logs = this.#logs;
-    const used = { folders: logs.folders, replicaFolders: logs.replicaFolders };
+    const used = { dirs: logs.dirs, replicaDirs: logs.replicaDirs };
     await (this.#hasFailed ? logs.closeWithoutFlush() : logs.close(brokerEpoch, progress));
     if (this.#hasStarted) this.#stopIfDiskFailed(used);
     await this.#options.platform.offload.close();
@@ -463,7 +465,7 @@ export class KafkaNode implements TestableNode {
 
   #onMetadataFailure(error: unknown): void {
     if (error instanceof StorageError) {
-      this.#metadataFolder?.fail('using the metadata log', error);
+      this.#metadataDir?.fail('using the metadata log', error);
       this.#stopIfDiskFailed();
     } else if (error instanceof OperatorError && !this.#hasStarted) {
       this.#refusal.reject(error);
@@ -473,14 +475,14 @@ export class KafkaNode implements TestableNode {
   }
 
   /** A node that stayed up would look healthy to its supervisor, while its clients time out. */
-  #stopIfDiskFailed(used: UsedFolders = this.#logs): void {
-    const failure = fatalDiskFailure(this.#options.settings, used, this.#folders.metadata);
+  #stopIfDiskFailed(used: UsedDirs = this.#logs): void {
+    const failure = fatalDiskFailure(this.#options.settings, used, this.#dirs.metadata);
     if (failure !== undefined) this.#failStop(failure, 'node has stopped because its disk failed');
   }
 
   /**
    * Stops everything that other nodes and clients can see, because this node may do harm or cannot
-   * work. The log folders stay as after a crash, and are recovered at the next start.
+   * work. The log directories stay as after a crash, and are recovered at the next start.
    */
   #failStop(error: unknown, event = 'node has stopped because of a bug'): void {
     if (this.#hasFailed) return;

@@ -1,4 +1,4 @@
-/** Locks and opens the log folders of a node, and decides whether it can work with them. */
+/** Locks and opens the log directories of a node, and decides whether it can work with them. */
 import type { Platform } from '../platform/platform';
 import type { Settings } from '../settings/settings';
 import { StorageError } from '../storage/errors';
@@ -7,24 +7,24 @@ import { checkOwners } from './format/log-dirs';
 
 const PROGRESS_INTERVAL_MS = 2_000;
 
-export type UsedFolders = Pick<LogManager, 'folders' | 'replicaFolders'>;
+export type UsedDirs = Pick<LogManager, 'dirs' | 'replicaDirs'>;
 
-/** Leaves out `emptyFolders`. Returns the id of the cluster that the folders belong to. */
+/** Leaves out `emptyDirs`. Returns the id of the cluster that the directories belong to. */
 export async function openLogs(
   { clock, disk, log }: Platform,
   settings: Settings,
   logs: LogManager,
-  metadataFolder: string,
-  emptyFolders: readonly string[],
+  metadataDir: string,
+  emptyDirs: readonly string[],
 ): Promise<string> {
   const assertCanWork = (): void => {
-    const failure = fatalDiskFailure(settings, logs, metadataFolder);
+    const failure = fatalDiskFailure(settings, logs, metadataDir);
     if (failure !== undefined) throw failure;
   };
-  logs.lock(emptyFolders);
+  logs.lock(emptyDirs);
   assertCanWork();
-  const online = logs.folders.flatMap(({ path, isOffline }) => (isOffline ? [] : [path]));
-  const clusterId = checkOwners(disk, settings, metadataFolder, online);
+  const online = logs.dirs.flatMap(({ path, isOffline }) => (isOffline ? [] : [path]));
+  const clusterId = checkOwners(disk, settings, metadataDir, online);
   let loggedAtMs = clock.monotonicMs();
   await logs.open(({ logsOpened, logsTotal, bytesScanned }: LoadProgress) => {
     const nowMs = clock.monotonicMs();
@@ -37,17 +37,17 @@ export async function openLogs(
 }
 
 /**
- * As in Kafka, a node cannot work without its metadata log, nor a broker without a folder for
+ * As in Kafka, a node cannot work without its metadata log, nor a broker without a directory for
  * replicas. Returns the error for the operator, or undefined if the node can continue.
  */
 export function fatalDiskFailure(
   settings: Settings,
-  { folders, replicaFolders }: UsedFolders,
-  metadataFolder: string,
+  { dirs, replicaDirs }: UsedDirs,
+  metadataDir: string,
 ): StorageError | undefined {
-  const hasNoFolder = settings.hasRole('broker') && replicaFolders.every((one) => one.isOffline);
-  const failed = folders.filter(
-    ({ path, isOffline }) => isOffline && (hasNoFolder || path === metadataFolder),
+  const hasNoDir = settings.hasRole('broker') && replicaDirs.every((one) => one.isOffline);
+  const failed = dirs.filter(
+    ({ path, isOffline }) => isOffline && (hasNoDir || path === metadataDir),
   );
   if (failed.length === 0) return undefined;
   const paths = failed.map(({ path }) => path).join(' and ');

@@ -19,8 +19,8 @@ export function checkSettings(settings: Settings): void {
   checkClientAuth(settings);
   checkRetention(settings);
   checkQuorum(settings);
-  const folders = settings.get('log.dirs') ?? settings.get('log.dir');
-  const problem = cordonProblem(settings.get('cordoned.log.dirs'), folders);
+  const dirs = settings.get('log.dirs') ?? settings.get('log.dir');
+  const problem = cordonProblem(settings.get('cordoned.log.dirs'), dirs);
   if (problem !== undefined) throw new OperatorError(problem);
   checkAssignors(settings);
   checkGroupLimits(settings);

@@ -16,7 +16,7 @@ export interface TestableNode {
   readonly quorum: Pick<MetadataQuorum, 'metadata' | 'controller' | 'uncleanElections'>;
   readonly brokerRole: Pick<BrokerRole, 'brokerEpoch' | 'groups' | 'transactions' | 'loadedShare'>;
   readonly replicas: ReplicaManager;
-  readonly logs: Pick<LogManager, 'folders' | 'compactNow'>;
+  readonly logs: Pick<LogManager, 'dirs' | 'compactNow'>;
   readonly connections: Server['connections'];
   /** Forgets how much of their quotas the clients have used. */
   forgetQuotaUsage(): void;

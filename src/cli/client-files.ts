@@ -10,7 +10,7 @@ import { tmpdir } from 'node:os';
 import { join, relative, resolve } from 'node:path';
 import { errorMessage } from '../base/system-error';
 import { wallMs } from '../base/times';
-import { logFolders } from '../broker/format/log-dirs';
+import { logDirs } from '../broker/format/log-dirs';
 import {
   type ClientAccess,
   clientProperties,
@@ -40,15 +40,15 @@ export interface ClientFiles {
 /** A certificate is replaced this long before it expires. */
 const MIN_VALID_MS = 90 * 24 * 60 * 60 * 1000;
 
-/** The path from the current folder, unless that would lead out of it. */
+/** The path from the current directory, unless that would lead out of it. */
 export function shortPath(path: string): string {
   const short = relative(process.cwd(), path);
   return short.startsWith('..') ? path : short;
 }
 
-/** What clients need, and the folder for their files. */
+/** What clients need, and the directory for their files. */
 export interface StoredAccess extends ClientAccess {
-  readonly folder: string;
+  readonly dir: string;
 }
 
 /**
@@ -65,12 +65,12 @@ export function clientAccess(
   if (users.length === 0 && usersFile === undefined && !tls) return undefined;
   const properties = toSettings(plan);
   refuseContradictions(options, properties);
-  const folder = folderOfFiles(options, properties);
+  const dir = dirOfFiles(options, properties);
   const { random } = platform;
   const given = usersFile === undefined ? [] : readProperties(usersFile);
   const passwords = resolvePasswords(given, properties, platform);
   for (const user of users) {
-    const file = propertiesFile(folder, user);
+    const file = propertiesFile(dir, user);
     const known = existsSync(file) ? passwordIn(readProperties(file)) : undefined;
     passwords.set(user, known ?? randomPassword(random));
   }
@@ -78,31 +78,31 @@ export function clientAccess(
     throw new ExitError(USAGE, `ottla: ${usersFile} contains no users: write name=password.`);
   }
   const nodePassword = randomPassword(random);
-  if (!tls) return { passwords, nodePassword, folder };
+  if (!tls) return { passwords, nodePassword, dir };
   const advertised = [...plan.advertised, ...plan.listeners].map(({ host }) =>
     isWildcardAddress(host) ? localHost() : host,
   );
   const hosts = [...new Set([...advertised, 'localhost', '127.0.0.1', '::1'])];
   const certificates: Certificates = require('../platform/generate-certificate');
   const certificate =
-    certificateIn(folder, hosts) ?? certificates.generateCertificate(hosts, wallMs(Date.now()));
-  return { passwords, nodePassword, certificate, folder };
+    certificateIn(dir, hosts) ?? certificates.generateCertificate(hosts, wallMs(Date.now()));
+  return { passwords, nodePassword, certificate, dir };
 }
 
-/** Call it after the start, because the first start creates the folder. */
+/** Call it after the start, because the first start creates the directory. */
 export function writeClientFiles(
   { user: users = [] }: StartOptions,
   access: StoredAccess,
   bootstrapServers: string,
 ): ClientFiles {
-  const { certificate, folder } = access;
-  const caCertificate = join(folder, 'ca.pem');
+  const { certificate, dir } = access;
+  const caCertificate = join(dir, 'ca.pem');
   if (certificate !== undefined) {
-    writePrivate(join(folder, 'server.pem'), certificate.key + certificate.certificate);
+    writePrivate(join(dir, 'server.pem'), certificate.key + certificate.certificate);
     writeFileSync(caCertificate, certificate.authority);
   }
   const files = users.map((user) => {
-    const file = propertiesFile(folder, user);
+    const file = propertiesFile(dir, user);
     const settings = clientProperties(access, user, bootstrapServers, caCertificate);
     writeProperties(file, settings);
     return [user, file] as const;
@@ -132,8 +132,8 @@ function refuseContradictions(
   }
 }
 
-/** A node in memory has no data folder. Its files are deleted when the process ends. */
-function folderOfFiles(options: StartOptions, properties: Properties): string {
+/** A node in memory has no data directory. Its files are deleted when the process ends. */
+function dirOfFiles(options: StartOptions, properties: Properties): string {
   const chosen = options['client-files'];
   if (chosen !== undefined) {
     try {
@@ -143,18 +143,18 @@ function folderOfFiles(options: StartOptions, properties: Properties): string {
     }
     return resolve(chosen);
   }
-  if (options.memory !== true) return logFolders(nodeDisk(), new Settings(properties)).all[0] ?? '';
-  const folder = mkdtempSync(join(tmpdir(), 'ottla-clients-'));
-  process.once('exit', () => rmSync(folder, { recursive: true, force: true }));
-  return folder;
+  if (options.memory !== true) return logDirs(nodeDisk(), new Settings(properties)).all[0] ?? '';
+  const dir = mkdtempSync(join(tmpdir(), 'ottla-clients-'));
+  process.once('exit', () => rmSync(dir, { recursive: true, force: true }));
+  return dir;
 }
 
-const propertiesFile = (folder: string, user: string): string =>
-  join(folder, `client-${user}.properties`);
+const propertiesFile = (dir: string, user: string): string =>
+  join(dir, `client-${user}.properties`);
 
 /** Undefined if there is none, or if it expires soon or is not valid for all hosts. */
-function certificateIn(folder: string, hosts: readonly string[]): GeneratedCertificate | undefined {
-  const files = ['server.pem', 'ca.pem'].map((name) => join(folder, name));
+function certificateIn(dir: string, hosts: readonly string[]): GeneratedCertificate | undefined {
+  const files = ['server.pem', 'ca.pem'].map((name) => join(dir, name));
   if (!files.every((file) => existsSync(file))) return undefined;
   const [server = '', authority = ''] = files.map((file) => readFileSync(file, 'utf8'));
   const start = server.indexOf('-----BEGIN CERTIFICATE-----');

@@ -15,8 +15,7 @@ const unsaved = new Set<() => void>();
 const args = process.argv.slice(2);
 const name = nameOfCache();
 const cached =
-  name &&
-  loadWithCache('./command.js', { folder: __dirname, name, onOutdated: saveLater, require });
+  name && loadWithCache('./command.js', { dir: __dirname, name, onOutdated: saveLater, require });
 const command = (cached ?? require('./command.js')) as Command;
 // Cached code cannot call import(), so this file does it.
 void command.main(args, () => import('yargs'));

@@ -176,7 +176,10 @@ export class ControllerContext {
     return String(new TopicSettings({ static: this.settings.given }).get(MIN_INSYNC_REPLICAS));
   }
 
-  /** The log folder of a new replica. If the broker has several folders, it chooses one itself. */
+  /**
+   * The log directory of a new replica. If the broker has several directories, it chooses one
+   * itself.
+   */
   defaultDirectory(id: NodeId): Uuid {
     if (!supports.directories(this.metadataVersion)) return DIRECTORY_MIGRATING;
     const directories = this.image.broker(id)?.directories;
@@ -187,7 +190,7 @@ export class ControllerContext {
   }
 }
 
-/** Whether a log folder of the broker accepts new replicas. */
+/** Whether a log directory of the broker accepts new replicas. */
 export function hasUncordonedDirectory(broker: Broker): boolean {
   const { directories, cordonedDirectories } = broker;
   if (directories.length === 0 || cordonedDirectories === null) return true;

@@ -57,7 +57,7 @@ function brokerLine(
   if (fenced === -1) return info('broker unfenced', { brokerId });
   if (inControlledShutdown === 1) return info('broker in controlled shutdown', { brokerId });
   if (logDirs.length > 0)
-    return warn('log folders of a broker are offline', { brokerId, online: logDirs });
+    return warn('log directories of a broker are offline', { brokerId, online: logDirs });
   return undefined;
 }
 

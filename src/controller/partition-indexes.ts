@@ -1,4 +1,4 @@
-/** Indexes of partitions by ISR member, leader, log folder and reassignment. */
+/** Indexes of partitions by ISR member, leader, log directory and reassignment. */
 import type { NodeId, Uuid } from '../base/ids';
 import type { MetadataDelta } from '../metadata/image/delta';
 import type { MetadataImage } from '../metadata/image/image';

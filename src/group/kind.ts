@@ -7,7 +7,7 @@ import type { CommitRequest, FetchRequest } from './offsets';
 import type { Awaited } from './rebalance-history';
 import type { GroupTimer } from './timers';
 
-/** To add a kind, implement this in a new folder, and give `Groups` a field named after it. */
+/** To add a kind, implement this in a new directory, and give `Groups` a field named after it. */
 export interface GroupKind {
   /** Whether the client may commit offsets for the group. */
   commitError(request: CommitRequest, caller: Caller, isTransactional: boolean): ErrorCode;

@@ -95,8 +95,8 @@ export const FEATURES_TO_REGISTER = [...SUPPORTED_FEATURES].map(([name, { min, m
 }));
 
 /**
- * The finalized features that ottla does not have at all. Folders of Apache Kafka contain some. A
- * node that is alone in its cluster keeps their records and does not serve their APIs.
+ * The finalized features that ottla does not have at all. Directories of Apache Kafka contain some.
+ * A node that is alone in its cluster keeps their records and does not serve their APIs.
  */
 export const unsupportedFeatures = (finalized: ReadonlyMap<string, number>): string[] =>
   [...finalized.keys()].filter((name) => !SUPPORTED_FEATURES.has(name));

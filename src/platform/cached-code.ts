@@ -8,12 +8,12 @@ import { type Context, runInThisContext, Script } from 'node:vm';
 import { ownSandbox } from './private-node';
 
 export interface CacheOptions {
-  /** The folder of the bundle, and of its caches. */
-  readonly folder: string;
+  /** The directory of the bundle, and of its caches. */
+  readonly dir: string;
   /** Programs that run the same functions share a name, and with it their caches. */
   readonly name: string;
   /**
-   * Called for each cache that is missing or unusable, if the folder is writable. V8 compiles a
+   * Called for each cache that is missing or unusable, if the directory is writable. V8 compiles a
    * function on its first call, so a later `save` covers more. It never throws.
    */
   readonly onOutdated: (save: () => void) => void;
@@ -44,8 +44,8 @@ function realFs() {
 }
 
 /**
- * Returns the exports of `file`, which is relative to the folder. The parts of the bundle that it
- * requires are loaded in the same way. Returns undefined if `require` would be just as fast.
+ * Returns the exports of `file`, which is relative to the directory. The parts of the bundle that
+ * it requires are loaded in the same way. Returns undefined if `require` would be just as fast.
  */
 export function loadWithCache(file: string, options: CacheOptions): unknown {
   if (!mayUseCaches()) return undefined;
@@ -55,7 +55,7 @@ export function loadWithCache(file: string, options: CacheOptions): unknown {
   const sandbox = isInSandbox ? ownSandbox() : undefined;
   if (isInSandbox && sandbox === undefined) return undefined;
   const fs = realFs();
-  const canSave = ifPossible(() => fs.accessSync(options.folder, fs.constants.W_OK)) !== null;
+  const canSave = ifPossible(() => fs.accessSync(options.dir, fs.constants.W_OK)) !== null;
   return load(file, { ...options, sandbox, fs, canSave });
 }
 
@@ -67,8 +67,8 @@ function mayUseCaches(): boolean {
 }
 
 function load(file: string, options: Loading): unknown {
-  const { folder, name, sandbox, fs, canSave } = options;
-  const filename = join(folder, file);
+  const { dir, name, sandbox, fs, canSave } = options;
+  const filename = join(dir, file);
   const { version, platform, arch } = process;
   const path = `${filename}-${name}-${version}-${platform}-${arch}.cache`;
   const cache = fs.existsSync(path) ? ifPossible(() => readCache(path, filename, fs)) : null;
@@ -90,13 +90,13 @@ function load(file: string, options: Loading): unknown {
     (other.startsWith('./') ? load(other, options) : undefined) ?? options.require(other);
   const run = sandbox === undefined ? script.runInThisContext() : script.runInContext(sandbox);
   const loaded = { exports: {} };
-  run(loaded, Object.assign(requireInBundle, options.require), filename, folder);
+  run(loaded, Object.assign(requireInBundle, options.require), filename, dir);
   return loaded.exports;
 }
 
 /** Returns null unless the cache is intact and can be trusted like the code in `filename`. */
 function readCache(path: string, filename: string, fs: Loading['fs']): Buffer | null {
-  // A link can lead to a folder of another user, and a pipe would block.
+  // A link can lead to a directory of another user, and a pipe would block.
   const { O_NOFOLLOW, O_NONBLOCK, O_RDONLY } = fs.constants;
   const file = fs.openSync(path, O_RDONLY | O_NOFOLLOW | O_NONBLOCK);
   try {

@@ -1,7 +1,8 @@
 /**
- * Locks the `.lock` file of a log folder. This is the same lock of the operating system that Java's
- * `FileChannel.tryLock` uses (fcntl on Unix), so ottla and Apache Kafka cannot use a folder at the
- * same time. The system releases the lock when the process ends, even after a crash.
+ * Locks the `.lock` file of a log directory. This is the same lock of the operating system that
+ * Java's `FileChannel.tryLock` uses (fcntl on Unix), so ottla and Apache Kafka cannot use a
+ * directory at the same time. The system releases the lock when the process ends, even after a
+ * crash.
  */
 import * as fs from 'node:fs';
 import { systemErrorCode } from '../base/system-error';

@@ -13,8 +13,8 @@ export function memoryDisk(capacityBytes = Number.POSITIVE_INFINITY): Disk {
   return new MemoryDisk(capacityBytes);
 }
 
-interface Folder {
-  readonly kind: 'folder';
+interface Dir {
+  readonly kind: 'directory';
   readonly entries: Map<string, Inode>;
 }
 
@@ -25,11 +25,11 @@ interface Contents {
   holders: number;
 }
 
-type Inode = Folder | Contents;
+type Inode = Dir | Contents;
 
 class MemoryDisk implements Disk {
   readonly descriptorLimit = Number.POSITIVE_INFINITY;
-  readonly #root: Folder = { kind: 'folder', entries: new Map() };
+  readonly #root: Dir = { kind: 'directory', entries: new Map() };
   readonly #locked = new Set<string>();
   readonly #space: Space;
 
@@ -49,14 +49,14 @@ class MemoryDisk implements Disk {
   assertCanOpen(): void {}
 
   open(path: string, mode: OpenMode): DiskFile {
-    const { folder, name } = this.#place(path, 'open');
-    let contents = folder.entries.get(name);
+    const { dir, name } = this.#place(path, 'open');
+    let contents = dir.entries.get(name);
     if (contents === undefined) {
       if (mode !== 'create') throw diskError('ENOENT', 'open', path);
       contents = { kind: 'file', bytes: new Chunks(), holders: 1 };
-      folder.entries.set(name, contents);
+      dir.entries.set(name, contents);
     }
-    if (contents.kind === 'folder') throw diskError('EISDIR', 'open', path);
+    if (contents.kind === 'directory') throw diskError('EISDIR', 'open', path);
     return new MemoryFile(path, mode, contents, this.#space);
   }
 
@@ -73,61 +73,61 @@ class MemoryDisk implements Disk {
   }
 
   list(path: string): readonly DiskEntry[] {
-    const folder = this.#find(path);
-    if (folder === undefined) throw diskError('ENOENT', 'scandir', path);
-    if (folder.kind === 'file') throw diskError('ENOTDIR', 'scandir', path);
-    return [...folder.entries]
-      .map(([name, inode]) => ({ name, isFolder: inode.kind === 'folder' }))
+    const dir = this.#find(path);
+    if (dir === undefined) throw diskError('ENOENT', 'scandir', path);
+    if (dir.kind === 'file') throw diskError('ENOTDIR', 'scandir', path);
+    return [...dir.entries]
+      .map(([name, inode]) => ({ name, isDir: inode.kind === 'directory' }))
       .sort((a, b) => (a.name < b.name ? -1 : 1));
   }
 
-  makeFolder(path: string): void {
-    let folder = this.#root;
+  makeDir(path: string): void {
+    let dir = this.#root;
     const names = segments(path);
     for (const [at, name] of names.entries()) {
-      let next = folder.entries.get(name);
+      let next = dir.entries.get(name);
       if (next?.kind === 'file') {
         throw diskError(at === names.length - 1 ? 'EEXIST' : 'ENOTDIR', 'mkdir', path);
       }
       if (next === undefined) {
-        next = { kind: 'folder', entries: new Map() };
-        folder.entries.set(name, next);
+        next = { kind: 'directory', entries: new Map() };
+        dir.entries.set(name, next);
       }
-      folder = next;
+      dir = next;
     }
   }
 
   rename(from: string, to: string): void {
     const source = this.#place(from, 'rename');
     const target = this.#place(to, 'rename');
-    const moved = source.folder.entries.get(source.name);
+    const moved = source.dir.entries.get(source.name);
     if (moved === undefined) throw diskError('ENOENT', 'rename', from);
-    const replaced = target.folder.entries.get(target.name);
+    const replaced = target.dir.entries.get(target.name);
     if (replaced === moved) return;
     if (replaced !== undefined) assertReplaceable(moved, replaced, to);
-    source.folder.entries.delete(source.name);
-    target.folder.entries.set(target.name, moved);
+    source.dir.entries.delete(source.name);
+    target.dir.entries.set(target.name, moved);
     if (replaced !== undefined) this.#space.release(replaced);
   }
 
   remove(path: string): void {
-    const { folder, name } = this.#place(path, 'unlink');
-    const inode = folder.entries.get(name);
+    const { dir, name } = this.#place(path, 'unlink');
+    const inode = dir.entries.get(name);
     if (inode === undefined) throw diskError('ENOENT', 'unlink', path);
-    if (inode.kind === 'folder') throw diskError('EISDIR', 'unlink', path);
-    folder.entries.delete(name);
+    if (inode.kind === 'directory') throw diskError('EISDIR', 'unlink', path);
+    dir.entries.delete(name);
     this.#space.release(inode);
   }
 
-  removeFolder(path: string): void {
+  removeDir(path: string): void {
     const inode = this.#find(path);
     if (inode === undefined) return;
-    const { folder, name } = this.#place(path, 'rm');
-    folder.entries.delete(name);
+    const { dir, name } = this.#place(path, 'rm');
+    dir.entries.delete(name);
     this.#space.release(inode);
   }
 
-  async syncFolder(path: string): Promise<void> {
+  async syncDir(path: string): Promise<void> {
     if (this.#find(path) === undefined) throw diskError('ENOENT', 'open', path);
   }
 
@@ -167,18 +167,19 @@ class MemoryDisk implements Disk {
   #find(path: string): Inode | undefined {
     let inode: Inode = this.#root;
     for (const name of segments(path)) {
-      const next: Inode | undefined = inode.kind === 'folder' ? inode.entries.get(name) : undefined;
+      const next: Inode | undefined =
+        inode.kind === 'directory' ? inode.entries.get(name) : undefined;
       if (next === undefined) return undefined;
       inode = next;
     }
     return inode;
   }
 
-  #place(path: string, syscall: string): { readonly folder: Folder; readonly name: string } {
-    const folder = this.#find(posix.dirname(path));
-    if (folder === undefined) throw diskError('ENOENT', syscall, path);
-    if (folder.kind === 'file') throw diskError('ENOTDIR', syscall, path);
-    return { folder, name: posix.basename(path) };
+  #place(path: string, syscall: string): { readonly dir: Dir; readonly name: string } {
+    const dir = this.#find(posix.dirname(path));
+    if (dir === undefined) throw diskError('ENOENT', syscall, path);
+    if (dir.kind === 'file') throw diskError('ENOTDIR', syscall, path);
+    return { dir, name: posix.basename(path) };
   }
 }
 
@@ -256,7 +257,7 @@ class Space {
   constructor(readonly capacityBytes: number) {}
 
   release(inode: Inode): void {
-    if (inode.kind === 'folder') {
+    if (inode.kind === 'directory') {
       for (const child of inode.entries.values()) this.release(child);
       return;
     }
@@ -267,7 +268,7 @@ class Space {
 
 function assertReplaceable(moved: Inode, replaced: Inode, to: string): void {
   if (replaced.kind === 'file') {
-    if (moved.kind === 'folder') throw diskError('ENOTDIR', 'rename', to);
+    if (moved.kind === 'directory') throw diskError('ENOTDIR', 'rename', to);
     return;
   }
   if (moved.kind === 'file') throw diskError('EISDIR', 'rename', to);

@@ -30,11 +30,11 @@ export function nodeDisk(
   const privatePaths = new Set<string>();
   const syncDurations = new SyncDurations();
 
-  const syncFolder = (path: string): Promise<void> => {
+  const syncDir = (path: string): Promise<void> => {
     let sync = syncing.get(path);
     if (sync === undefined) {
       sync = coalesceCalls(
-        () => threads.count(fsyncFolder(path, descriptors)).finally(() => syncing.delete(path)),
+        () => threads.count(fsyncDir(path, descriptors)).finally(() => syncing.delete(path)),
         false,
       );
       syncing.set(path, sync);
@@ -55,25 +55,25 @@ export function nodeDisk(
     },
     exists: (path) => fs.existsSync(path),
     readFile: (path) => descriptors.retryOnShortage(() => readFile(path)),
-    list: (path) => descriptors.retryOnShortage(() => listFolder(path)),
-    makeFolder,
+    list: (path) => descriptors.retryOnShortage(() => listDir(path)),
+    makeDir,
     makePrivate: (path) => {
       privatePaths.add(path);
-      // On Windows, a file has the permissions of its folder, which the operator chooses.
+      // On Windows, a file has the permissions of its directory, which the operator chooses.
       return isWindows || makePrivate(path);
     },
     rename: (from, to) => fs.renameSync(from, to),
     remove: (path) => fs.unlinkSync(path),
-    removeFolder: (path) =>
+    removeDir: (path) =>
       descriptors.retryOnShortage(() => fs.rmSync(path, { recursive: true, force: true })),
-    syncFolder,
+    syncDir,
     syncFileSystem,
     replace: (path, bytes) => {
       const before = replacing.get(path) ?? Promise.resolve();
       const replaced = before
         .catch(() => undefined)
         .then(() => replaceFile(disk, path, bytes))
-        .then(() => syncFolder(dirname(path)));
+        .then(() => syncDir(dirname(path)));
       replacing.set(path, replaced);
       return replaced.finally(() => {
         if (replacing.get(path) === replaced) replacing.delete(path);
@@ -93,7 +93,7 @@ export function nodeDisk(
  * Replaces Node's recursive mkdir, which hangs if the system answers ENOENT although the parent
  * exists (as in /proc), and reports a read-only file system as ENOENT.
  */
-function makeFolder(path: string): void {
+function makeDir(path: string): void {
   try {
     fs.mkdirSync(path);
   } catch (error) {
@@ -102,20 +102,22 @@ function makeFolder(path: string): void {
     const lacksParent =
       (error as NodeJS.ErrnoException).code === 'ENOENT' && !fs.existsSync(parent);
     if (!lacksParent || parent === path) throw error;
-    makeFolder(parent);
-    makeFolder(path);
+    makeDir(parent);
+    makeDir(path);
   }
 }
 
 const PRIVATE_FILE = 0o600;
-const PRIVATE_FOLDER = 0o700;
+const PRIVATE_DIR = 0o700;
 
-/** The files too, because a copy or a backup keeps their permissions, but not always the folder. */
+/**
+ * The files too, because a copy or a backup keeps their permissions, but not always the directory.
+ */
 function makePrivate(path: string): boolean {
   try {
-    const isFolder = fs.statSync(path).isDirectory();
-    fs.chmodSync(path, isFolder ? PRIVATE_FOLDER : PRIVATE_FILE);
-    for (const entry of isFolder ? fs.readdirSync(path, { withFileTypes: true }) : []) {
+    const isDir = fs.statSync(path).isDirectory();
+    fs.chmodSync(path, isDir ? PRIVATE_DIR : PRIVATE_FILE);
+    for (const entry of isDir ? fs.readdirSync(path, { withFileTypes: true }) : []) {
       if (entry.isFile()) fs.chmodSync(`${path}/${entry.name}`, PRIVATE_FILE);
     }
     return true;
@@ -342,10 +344,10 @@ function readFile(path: string): Buffer {
   }
 }
 
-function listFolder(path: string): readonly DiskEntry[] {
+function listDir(path: string): readonly DiskEntry[] {
   return fs
     .readdirSync(path, { withFileTypes: true })
-    .map((entry) => ({ name: entry.name, isFolder: entry.isDirectory() }))
+    .map((entry) => ({ name: entry.name, isDir: entry.isDirectory() }))
     .sort((a, b) => (a.name < b.name ? -1 : 1));
 }
 
@@ -362,8 +364,8 @@ async function replaceFile(disk: Disk, path: string, bytes: Uint8Array): Promise
   disk.rename(temporary, path);
 }
 
-function fsyncFolder(path: string, descriptors: FileDescriptors): Promise<void> {
-  // Windows cannot fsync a folder; its file system journals names anyway.
+function fsyncDir(path: string, descriptors: FileDescriptors): Promise<void> {
+  // Windows cannot fsync a directory; its file system journals names anyway.
   if (process.platform === 'win32') return Promise.resolve();
   return new Promise((resolve, reject) => {
     const descriptor = descriptors.open(path, fs.constants.O_RDONLY);

@@ -93,7 +93,7 @@ export interface Random {
 }
 
 /**
- * Files and folders. All calls are synchronous, except those that need an fsync. Paths are
+ * Files and directories. All calls are synchronous, except those that need an fsync. Paths are
  * absolute. Errors are those of Node, with a `code` such as ENOENT, ENOSPC or EIO.
  */
 export interface Disk {
@@ -109,7 +109,7 @@ export interface Disk {
   /**
    * The absolute form of a path on this disk. Use it instead of `node:path`: the real disk follows
    * the rules of the operating system, but a disk in memory has POSIX paths everywhere. Every disk
-   * accepts `${folder}/${name}`.
+   * accepts `${directory}/${name}`.
    */
   resolve(path: string): string;
   /**
@@ -127,29 +127,29 @@ export interface Disk {
    * missing file and keeps the contents of an existing one.
    */
   open(path: string, mode: OpenMode): DiskFile;
-  /** Whether a file or folder exists at the path. */
+  /** Whether a file or directory exists at the path. */
   exists(path: string): boolean;
   readFile(path: string): Buffer;
-  /** The files and folders in a folder, sorted by name. */
+  /** The files and directories in a directory, sorted by name. */
   list(path: string): readonly DiskEntry[];
-  /** Creates a folder and its parents; they are not durable before `syncFolder`. */
-  makeFolder(path: string): void;
+  /** Creates a directory and its parents; they are not durable before `syncDir`. */
+  makeDir(path: string): void;
   /**
-   * Lets only this user read the file, or the folder with its present and future files. Returns
+   * Lets only this user read the file, or the directory with its present and future files. Returns
    * false if the system refuses, for example because another user owns it. Only real disks have it.
    */
   makePrivate?(path: string): boolean;
-  /** Moves a file or folder and replaces an existing file. Open files stay open. */
+  /** Moves a file or directory and replaces an existing file. Open files stay open. */
   rename(from: string, to: string): void;
   /** Fails if the file does not exist. An open file can still be read afterwards. */
   remove(path: string): void;
-  /** Removes a folder with its contents, if it exists. */
-  removeFolder(path: string): void;
-  /** Makes it durable which files the folder contains. */
-  syncFolder(path: string): Promise<void>;
+  /** Removes a directory with its contents, if it exists. */
+  removeDir(path: string): void;
+  /** Makes it durable which files the directory contains. */
+  syncDir(path: string): Promise<void>;
   /**
-   * Makes everything durable on the file system that contains the folder, also the files of other
-   * processes. Resolves with false if that is not possible: then sync each file.
+   * Makes everything durable on the file system that contains the directory, also the files of
+   * other processes. Resolves with false if that is not possible: then sync each file.
    */
   syncFileSystem?(path: string): Promise<boolean>;
   /**
@@ -157,7 +157,7 @@ export interface Disk {
    * Calls for the same path run one after another.
    */
   replace(path: string, bytes: Uint8Array): Promise<void>;
-  /** The size of the file system that contains the folder. */
+  /** The size of the file system that contains the directory. */
   space(path: string): DiskSpace;
   /** Locks the file, also against Apache Kafka. Returns undefined if it is already locked. */
   lock(path: string): DiskLock | undefined;
@@ -166,7 +166,7 @@ export interface Disk {
 /** Files named in settings, for example certificates. They are never in memory like `disk`. */
 export interface Files {
   readFile(path: string): Buffer;
-  /** The absolute path without symbolic links. Throws if there is no file or folder. */
+  /** The absolute path without symbolic links. Throws if there is no file or directory. */
   realPath(path: string): string;
 }
 
@@ -180,7 +180,7 @@ export type OpenMode = 'read' | 'write' | 'create';
 
 export interface DiskEntry {
   readonly name: string;
-  readonly isFolder: boolean;
+  readonly isDir: boolean;
 }
 
 /** An open file; positions and lengths are bytes. */

@@ -71,7 +71,7 @@ export class ProcessMonitor {
 
 /** In pieces, because there may be 100,000. */
 async function countDescriptors(): Promise<number> {
-  // The folder lists the descriptor with which it is read.
+  // The directory lists the descriptor with which it is read.
   let count = -1;
   for await (const _ of await opendir('/proc/self/fd', { bufferSize: 256 })) count += 1;
   return count;

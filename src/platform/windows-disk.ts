@@ -1,7 +1,7 @@
 /**
  * Lets a disk with the rules of Windows keep the promises of `Disk`. Windows refuses to rename a
- * folder that contains an open file, and to replace an open file. It may keep the name of a removed
- * file until that is closed. Virus scanners and indexers also hold new files for a moment.
+ * directory that contains an open file, and to replace an open file. It may keep the name of a
+ * removed file until that is closed. Virus scanners and indexers also hold new files for a moment.
  */
 import { groupBy } from '../base/group-by';
 import { invariant } from '../base/invariant';
@@ -19,7 +19,7 @@ export type SystemDisk = Omit<Disk, 'open'> & { open(...given: OpenArguments): C
 
 /** What Windows answers while another program has a file open. */
 const BUSY_CODES: readonly unknown[] = ['EPERM', 'EBUSY', 'EACCES'];
-/** These pauses block the event loop, but after a failure the log folder would be offline. */
+/** These pauses block the event loop, but after a failure the log directory would be offline. */
 const PAUSES_MS = [1, 2, 5, 10, 20, 50, 100, 200, 400, 800];
 
 function blockFor(ms: number): void {
@@ -44,8 +44,9 @@ export function windowsDisk(disk: SystemDisk, pause = blockFor): Disk {
   }
 
   /**
-   * Removes the open files at or below `path`. They first leave their folder, because their names
-   * may stay until they are closed, and would keep that folder from being renamed or removed.
+   * Removes the open files at or below `path`. They first leave their directory, because their
+   * names may stay until they are closed, and would keep that directory from being renamed or
+   * removed.
    */
   function removeOpenFiles(path: string): void {
     for (const [place, files] of places.within(disk.resolve(path))) {
@@ -62,7 +63,7 @@ export function windowsDisk(disk: SystemDisk, pause = blockFor): Disk {
     if (source === target) return;
     if (places.within(target).has(target) && disk.exists(from)) removeOpenFiles(to);
     const moved = [...places.within(source)];
-    // An open file can be renamed, but not its folder.
+    // An open file can be renamed, but not its directory.
     for (const [place, files] of moved) {
       if (place !== source) for (const file of files) file.closeHandle();
     }
@@ -89,9 +90,9 @@ export function windowsDisk(disk: SystemDisk, pause = blockFor): Disk {
       if (places.within(place).has(place)) removeOpenFiles(path);
       else retry(() => disk.remove(path));
     },
-    removeFolder: (path) => {
+    removeDir: (path) => {
       removeOpenFiles(path);
-      retry(() => disk.removeFolder(path), [...BUSY_CODES, 'ENOTEMPTY']);
+      retry(() => disk.removeDir(path), [...BUSY_CODES, 'ENOTEMPTY']);
     },
   };
 }
@@ -131,7 +132,7 @@ class Places {
 const withParents = (path: string): readonly string[] =>
   Array.from(path.matchAll(/[\\/]|$/g), ({ index }) => path.slice(0, index));
 
-/** An open file whose handle is replaced when its folder is renamed. */
+/** An open file whose handle is replaced when its directory is renamed. */
 class MovableFile implements DiskFile {
   readonly path: string;
   readonly #places: Places;

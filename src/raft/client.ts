@@ -86,8 +86,8 @@ export class RaftClient<R> {
    * first called after this returns. Throws if the log cannot be used.
    */
   static async open<R>(options: RaftClientOptions<R>): Promise<RaftClient<R>> {
-    const { platform, folder, settings } = options;
-    const client = new RaftClient(options, await MetadataLog.open(platform, folder, settings));
+    const { platform, dir, settings } = options;
+    const client = new RaftClient(options, await MetadataLog.open(platform, dir, settings));
     client.#drain();
     client.#scheduleDelivery();
     return client;
@@ -101,7 +101,7 @@ export class RaftClient<R> {
   /** What this node knows of the current epoch. The listener learns of a leader later. */
   get election(): ElectionStatus {
     const { state, epoch, leaderId } = this.#raft;
-    const self = { id: this.#options.nodeId, directoryId: this.#options.folder.directoryId };
+    const self = { id: this.#options.nodeId, directoryId: this.#options.dir.directoryId };
     // A leader has voted for itself, although its state does not need to remember that.
     const votedId = leaderId === self.id ? self.id : votedFor(state, self)?.id;
     return { state: state.kind, epoch, leaderId, votedId };
@@ -274,7 +274,7 @@ export class RaftClient<R> {
       throw new NotLeaderError(`node ${this.#options.nodeId} does not lead epoch ${epoch}`);
     }
     const { openError } = this.#barrier;
-    if (openError !== undefined) throw this.#options.folder.toStorageError('appending', openError);
+    if (openError !== undefined) throw this.#options.dir.toStorageError('appending', openError);
     invariant(!this.#barrier.isActive, 'a node leads only after it has saved that it does');
   }
 
@@ -451,12 +451,13 @@ export class RaftClient<R> {
     });
   }
 
-  /** The log folder failed, or has records that this release cannot read. */
+  /** The log directory failed, or has records that this release cannot read. */
   #fail(cause: unknown): void {
     if (this.#failure !== undefined || this.#isClosed) return;
-    const { folder, platform } = this.#options;
-    const error = asError(folder.toStorageError(`using ${this.#metadataLog.path}`, cause));
-    // A folder that fails notifies all its logs, so this method may have run within the last call.
+    const { dir, platform } = this.#options;
+    const error = asError(dir.toStorageError(`using ${this.#metadataLog.path}`, cause));
+    // A directory that fails notifies all its logs, so this method may have run within the last
+    // call.
     if (this.#failure !== undefined) return;
     this.#failure = error;
     this.#timer?.timer.cancel();
@@ -496,7 +497,7 @@ function createCore<R>(options: RaftClientOptions<R>, log: MetadataLog): Raft {
   return new Raft(
     {
       clusterId: options.clusterId,
-      self: { id: options.nodeId, directoryId: options.folder.directoryId },
+      self: { id: options.nodeId, directoryId: options.dir.directoryId },
       canBecomeVoter: options.isController,
       endpoints: options.endpoints,
       listenerName,

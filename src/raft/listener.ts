@@ -67,7 +67,9 @@ export interface RaftListener<R> {
    * Undefined if no snapshot is possible now, because a metadata transaction is open.
    */
   snapshotRecords(): Iterable<readonly R[]> | undefined;
-  /** This node has left the quorum: its log folder failed, or a committed record is unreadable. */
+  /**
+   * This node has left the quorum: its log directory failed, or a committed record is unreadable.
+   */
   handleFailure(error: Error): void;
 }
 

@@ -1,7 +1,7 @@
 /** The options of a `RaftClient`. */
 import type { NodeId } from '../base/ids';
 import type { Platform } from '../platform/platform';
-import type { LogFolder } from '../storage/log-dir/log-dir';
+import type { LogDir } from '../storage/log-dir/log-dir';
 import type { InboundResponse, OutboundRequest } from './core/messages';
 import type { Destination, Endpoint } from './core/voter-set';
 import type { RaftListener, RecordSerde } from './listener';
@@ -32,8 +32,8 @@ export interface NetworkChannel {
 
 export interface RaftClientOptions<R> {
   readonly platform: Pick<Platform, 'clock' | 'random' | 'disk' | 'log'>;
-  /** The log folder `metadata.log.dir`, formatted and locked. */
-  readonly folder: LogFolder;
+  /** The log directory `metadata.log.dir`, formatted and locked. */
+  readonly dir: LogDir;
   readonly clusterId: string;
   readonly nodeId: NodeId;
   /** `process.roles` contains controller: this node can become a voter. */

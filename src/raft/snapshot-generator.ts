@@ -58,8 +58,8 @@ export class SnapshotGenerator<R> {
     if (delivered.end.offset >= this.#dueAt) this.#dueAt = Infinity;
     this.#running = this.#write(delivered, records)
       .catch((cause: unknown) => {
-        // Like every failed write, a disk error takes the folder offline.
-        const error = this.#options.folder.toStorageError('writing a metadata snapshot', cause);
+        // Like every failed write, a disk error takes the directory offline.
+        const error = this.#options.dir.toStorageError('writing a metadata snapshot', cause);
         const { offset, epoch } = delivered.end;
         const { log, clock } = this.#options.platform;
         log.recurring('error', 'metadata snapshot failed', { offset, epoch, error });

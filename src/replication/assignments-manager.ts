@@ -1,6 +1,7 @@
 /**
- * Reports to the controller which log folder each replica of this broker is in (KIP-858). This is
- * needed on brokers with several log folders, until the metadata image contains the right folder.
+ * Reports to the controller which log directory each replica of this broker is in (KIP-858). This
+ * is needed on brokers with several log directories, until the metadata image contains the right
+ * directory.
  */
 import { groupBy } from '../base/group-by';
 import type { BrokerEpoch, NodeId, Uuid } from '../base/ids';
@@ -47,7 +48,7 @@ export class AssignmentsManager {
     });
   }
 
-  /** The replica is in that folder, but the metadata image names another one. */
+  /** The replica is in that directory, but the metadata image names another one. */
   assign(topicId: Uuid, partition: number, directoryId: Uuid): void {
     this.#pending.set(keyOf(topicId, partition), { topicId, partition, directoryId });
     this.#requests.schedule();
@@ -108,7 +109,7 @@ export class AssignmentsManager {
     if (this.#requests.isStopped) return;
     crashOnBug(this.#options.clock, reason);
     const error = errorMessage(reason);
-    const event = 'reporting the log folders of replicas failed, retrying';
+    const event = 'reporting the log directories of replicas failed, retrying';
     const fields = { error, replicas: this.#pending.size };
     this.#options.logger.recurring('warn', event, fields, error);
     this.#retry();

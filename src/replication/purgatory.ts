@@ -16,7 +16,7 @@ export const Change = {
   lastStable: 4,
   /** The log start offset: a fetch offset may now be out of range. */
   logStart: 8,
-  /** The role, leader epoch, ISR or topic id changed, or the log folder failed. */
+  /** The role, leader epoch, ISR or topic id changed, or the log directory failed. */
   role: 16,
   /** Records are durable: acks=1 writes with `flush.messages=1` complete. */
   flushed: 32,

@@ -22,7 +22,7 @@ import { Errors } from '../protocol/errors';
 import { isTooManyOpenFiles, StorageError } from '../storage/errors';
 import { TOO_MANY_OPEN_FILES_RETRY_MS } from '../storage/files/sync';
 import type { Log } from '../storage/log/log';
-import type { LogFolder } from '../storage/log-dir/log-dir';
+import type { LogDir } from '../storage/log-dir/log-dir';
 import type { LogManager } from '../storage/log-manager';
 import { AlterPartitionManager } from './alter-partition-manager';
 import { AssignmentsManager } from './assignments-manager';
@@ -42,7 +42,7 @@ export interface ReplicaManagerCluster {
   /** The epoch of this broker's registration; -1 = not registered yet. */
   readonly brokerEpoch: () => BrokerEpoch;
   readonly leaderQuota: ReplicationQuotaManager;
-  /** Limits how fast replicas move between log folders. */
+  /** Limits how fast replicas move between log directories. */
   readonly moveQuota: ReplicationQuotaManager;
 }
 
@@ -63,14 +63,16 @@ export interface ReplicaManagerOptions {
 export interface PartitionListener {
   /** The partition was opened, or has a new role, leader or leader epoch. */
   changed?(partition: Partition): void;
-  /** This broker no longer serves the partition: deleted, reassigned, or its log folder failed. */
+  /**
+   * This broker no longer serves the partition: deleted, reassigned, or its log directory failed.
+   */
   removed?(partition: Partition): void;
   /** A follower's last records are flushed, so that it can fetch again. */
   readyToFetch?(partition: Partition): void;
 }
 
-/** For how many replicas that do not exist yet the broker remembers a folder. */
-const MAX_PREFERRED_FOLDERS = 20_000;
+/** For how many replicas that do not exist yet the broker remembers a directory. */
+const MAX_PREFERRED_DIRS = 20_000;
 
 export class ReplicaManager {
   /** By topic name, then by partition number. */
@@ -85,7 +87,7 @@ export class ReplicaManager {
   readonly #assignmentsManager: AssignmentsManager;
   readonly #moves: ReplicaMoves;
   /** Where AlterReplicaLogDirs wants future replicas, by topic and partition. */
-  readonly #preferredFolders = new Map<string, LogFolder>();
+  readonly #preferredDirs = new Map<string, LogDir>();
   #image: MetadataImage | undefined;
   #isFirstImage = true;
   #isrTimer: Timer | undefined;
@@ -112,7 +114,7 @@ export class ReplicaManager {
       assign: ({ topicId, index }, directoryId) =>
         this.#assignmentsManager.assign(topicId, index, directoryId),
       ended: (partition) => {
-        this.#reportFolder(partition);
+        this.#reportDir(partition);
         this.#notify(partition.isOffline ? 'removed' : 'changed', partition);
       },
     });
@@ -172,40 +174,41 @@ export class ReplicaManager {
     return this.missingPartitionError(topic, index);
   }
 
-  /** The log folders of this broker, including offline ones. */
-  get folders(): readonly LogFolder[] {
-    return this.options.logs.replicaFolders;
+  /** The log directories of this broker, including offline ones. */
+  get dirs(): readonly LogDir[] {
+    return this.options.logs.replicaDirs;
   }
 
-  /** Moves a replica to another log folder of this broker. Returns Kafka's error code. */
-  moveToFolder(topic: string, index: number, path: string): number {
-    const folder = this.folders.find((candidate) => candidate.path === path);
-    if (folder === undefined) return Errors.LOG_DIR_NOT_FOUND;
-    if (folder.isOffline) return Errors.KAFKA_STORAGE_ERROR;
-    if (folder.isCordoned) return Errors.INVALID_REPLICA_ASSIGNMENT;
+  /** Moves a replica to another log directory of this broker. Returns Kafka's error code. */
+  moveToDir(topic: string, index: number, path: string): number {
+    const dir = this.dirs.find((candidate) => candidate.path === path);
+    if (dir === undefined) return Errors.LOG_DIR_NOT_FOUND;
+    if (dir.isOffline) return Errors.KAFKA_STORAGE_ERROR;
+    if (dir.isCordoned) return Errors.INVALID_REPLICA_ASSIGNMENT;
     const partition = this.get(topic, index);
     if (partition === undefined) {
-      // If this broker gets a replica later, it will be in this folder. The topic need not exist.
-      this.#prefer(`${topic}-${index}`, folder);
+      // If this broker gets a replica later, it will be in this directory. The topic need not
+      // exist.
+      this.#prefer(`${topic}-${index}`, dir);
       const errorCode = this.missingPartitionError(topic, index);
       return errorCode === Errors.NOT_LEADER_OR_FOLLOWER ? Errors.REPLICA_NOT_AVAILABLE : errorCode;
     }
-    // The partition could have another log in an offline folder.
-    const needsCopy = partition.log?.folder !== folder;
-    if (needsCopy && this.folders.some(({ isOffline }) => isOffline))
+    // The partition could have another log in an offline directory.
+    const needsCopy = partition.log?.dir !== dir;
+    if (needsCopy && this.dirs.some(({ isOffline }) => isOffline))
       return Errors.KAFKA_STORAGE_ERROR;
     try {
-      const isPossible = this.#moves.start(partition, folder);
+      const isPossible = this.#moves.start(partition, dir);
       return isPossible ? Errors.NONE : Errors.INVALID_TOPIC_EXCEPTION;
     } catch (error) {
       return storageErrorCode(error);
     } finally {
-      // The controller may know the folder of a move that was cancelled now.
-      this.#reportFolder(partition);
+      // The controller may know the directory of a move that was cancelled now.
+      this.#reportDir(partition);
     }
   }
 
-  /** The incomplete copy of a replica that is moving to another log folder. */
+  /** The incomplete copy of a replica that is moving to another log directory. */
   futureLogOf(partition: Partition): Log | undefined {
     return this.#moves.futureOf(partition);
   }
@@ -263,12 +266,12 @@ export class ReplicaManager {
     this.#applyRegistration(topic, index, registration);
   }
 
-  #prefer(partitionName: string, folder: LogFolder): void {
-    const preferred = this.#preferredFolders;
+  #prefer(partitionName: string, dir: LogDir): void {
+    const preferred = this.#preferredDirs;
     preferred.delete(partitionName);
-    preferred.set(partitionName, folder);
+    preferred.set(partitionName, dir);
     const [oldest = partitionName] = preferred.keys();
-    if (preferred.size > MAX_PREFERRED_FOLDERS) preferred.delete(oldest);
+    if (preferred.size > MAX_PREFERRED_DIRS) preferred.delete(oldest);
   }
 
   /** Starts the moves again that were not complete when the broker stopped. */
@@ -282,14 +285,14 @@ export class ReplicaManager {
         continue;
       }
       logs.forgetInterruptedMove(move);
-      if (partition !== undefined) this.moveToFolder(move.topic, move.partition, move.folder.path);
+      if (partition !== undefined) this.moveToDir(move.topic, move.partition, move.dir.path);
     }
   }
 
-  /** A log folder failed. Its partitions respond with KAFKA_STORAGE_ERROR from now on. */
-  folderFailed(path: string): void {
+  /** A log directory failed. Its partitions respond with KAFKA_STORAGE_ERROR from now on. */
+  dirFailed(path: string): void {
     for (const partition of this.opened()) {
-      if (partition.log?.folder.path !== path) continue;
+      if (partition.log?.dir.path !== path) continue;
       partition.goOffline();
       this.#notify('removed', partition);
     }
@@ -315,7 +318,7 @@ export class ReplicaManager {
     partition ??= this.#open(topic, index, registration);
     partition.applyRegistration(registration, this.options.clock.monotonicMs());
     if (partition.lacksRole) this.#openLater(partition);
-    this.#reportFolder(partition);
+    this.#reportDir(partition);
     if (registration.isr.length > 1 && partition.isLeader) this.#scheduleIsrCheck();
     this.#notify('changed', partition);
   }
@@ -352,15 +355,14 @@ export class ReplicaManager {
     this.#applyRegistration(topic, index, registration);
   }
 
-  /** The controller must know which replicas fail with a log folder (KIP-858). */
-  #reportFolder(partition: Partition): void {
+  /** The controller must know which replicas fail with a log directory (KIP-858). */
+  #reportDir(partition: Partition): void {
     const { log, topicId, index, registration } = partition;
     if (log === undefined || registration === undefined) return;
-    const { directoryId } = log.folder;
+    const { directoryId } = log.dir;
     const known = directoryOf(registration, this.options.nodeId);
-    // The controller hears of a move before the replica is in the new folder.
-    const isKnown =
-      known === directoryId || known === this.futureLogOf(partition)?.folder.directoryId;
+    // The controller hears of a move before the replica is in the new directory.
+    const isKnown = known === directoryId || known === this.futureLogOf(partition)?.dir.directoryId;
     const assignments = this.#assignmentsManager;
     if (isKnown || registration.directories.length === 0) assignments.forget(topicId, index);
     else assignments.assign(topicId, index, directoryId);
@@ -398,7 +400,7 @@ export class ReplicaManager {
     return partition;
   }
 
-  /** The existing log, or a new one. Undefined if its log folder is offline. */
+  /** The existing log, or a new one. Undefined if its log directory is offline. */
   #openLog(
     topic: Topic,
     index: number,
@@ -407,7 +409,7 @@ export class ReplicaManager {
     const { logs, logger, nodeId } = this.options;
     this.#toDelete.runNow(topic.name, index);
     let existing = logs.get(topic.name, index);
-    // Logs of deleted topics with the same name, in folders that failed before the first image.
+    // Logs of deleted topics with the same name, in directories that failed before the first image.
     while (existing !== undefined && existing.topicId !== topic.id) {
       this.#setAside(existing);
       existing = logs.get(topic.name, index);
@@ -415,24 +417,24 @@ export class ReplicaManager {
     if (existing !== undefined) return existing.failure === undefined ? existing : undefined;
     const directoryId = directoryOf(registration, nodeId);
     const isAssigned = directoryId !== undefined && !RESERVED_DIRECTORY_IDS.has(directoryId);
-    // The folder of a replica from an earlier run is unknown with an old metadata.version. It is
-    // also unknown if the broker acknowledged records and crashed before it reported the folder.
-    const mayBeUnreported = logs.hasUnreadFolder && !isCompleteElsewhere(registration, nodeId);
+    // The directory of a replica from an earlier run is unknown with an old metadata.version. It is
+    // also unknown if the broker acknowledged records and crashed before it reported the directory.
+    const mayBeUnreported = logs.hasUnreadDir && !isCompleteElsewhere(registration, nodeId);
     const mayBeOld = directoryId !== DIRECTORY_UNASSIGNED || mayBeUnreported;
     const mayExist = isAssigned || (this.#isFirstImage && mayBeOld);
-    const folder = logs.folders.find((candidate) => candidate.directoryId === directoryId);
-    const hasOfflineFolder = logs.folders.some((candidate) => candidate.isOffline);
-    // The log may be in the offline folder. A second, empty log would lose its records.
-    const isInFolder = folder?.isOffline === false && !this.#wasMoving(topic.name, index);
-    if (mayExist && hasOfflineFolder && !isInFolder) return undefined;
+    const dir = logs.dirs.find((candidate) => candidate.directoryId === directoryId);
+    const hasOfflineDir = logs.dirs.some((candidate) => candidate.isOffline);
+    // The log may be in the offline directory. A second, empty log would lose its records.
+    const isInDir = dir?.isOffline === false && !this.#wasMoving(topic.name, index);
+    if (mayExist && hasOfflineDir && !isInDir) return undefined;
     try {
       const key = `${topic.name}-${index}`;
-      const preferred = this.#preferredFolders.get(key);
+      const preferred = this.#preferredDirs.get(key);
       const isUsable = preferred?.isCordoned === false && !preferred.isOffline;
-      const wanted = isUsable ? preferred : folder;
+      const wanted = isUsable ? preferred : dir;
       const onlineId = wanted?.isOffline === false ? wanted.directoryId : undefined;
       const log = logs.create({ topic: topic.name, partition: index }, topic.id, onlineId);
-      this.#preferredFolders.delete(key);
+      this.#preferredDirs.delete(key);
       return log;
     } catch (error) {
       if (!(error instanceof StorageError)) throw error;
@@ -453,7 +455,7 @@ export class ReplicaManager {
     }
   }
 
-  /** This broker no longer has a replica. Deletes the log, unless its log folder is offline. */
+  /** This broker no longer has a replica. Deletes the log, unless its log directory is offline. */
   #remove(partition: Partition): void {
     const { topic, index, topicId } = partition;
     const log = this.options.logs.get(topic, index);
@@ -487,14 +489,14 @@ export class ReplicaManager {
       const assigned = partition && directoryOf(partition, nodeId);
       const isReplaced = logs
         .logsOf(log, log.topicId)
-        .some((other) => other !== log && other.folder.directoryId === assigned);
+        .some((other) => other !== log && other.dir.directoryId === assigned);
       const belongsHere = partition?.replicas.includes(nodeId) === true && !isReplaced;
-      // Setting one aside can fail its log folder, and with it the next logs of this loop.
+      // Setting one aside can fail its log directory, and with it the next logs of this loop.
       if (!belongsHere && log.failure === undefined) this.#setAside(log);
     }
   }
 
-  /** Stops using the log. Its files stay as they are if the log folder is offline. */
+  /** Stops using the log. Its files stay as they are if the log directory is offline. */
   #setAside(log: Log): void {
     const { logs, logger } = this.options;
     const { topic, partition, topicId } = log;

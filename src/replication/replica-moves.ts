@@ -1,7 +1,7 @@
 /**
- * Moves replicas between the log folders of this broker (KIP-113). A move copies the log while the
- * partition stays in use. When the copy is complete and the controller knows the new folder, the
- * partition continues with the copy.
+ * Moves replicas between the log directories of this broker (KIP-113). A move copies the log while
+ * the partition stays in use. When the copy is complete and the controller knows the new directory,
+ * the partition continues with the copy.
  */
 import type { NodeId, Uuid } from '../base/ids';
 import { nextTurn } from '../base/next-turn';
@@ -12,7 +12,7 @@ import { CorruptLogError, isTooManyOpenFiles, StorageError } from '../storage/er
 import { TOO_MANY_OPEN_FILES_RETRY_MS } from '../storage/files/sync';
 import { loadForRead } from '../storage/log/load';
 import type { Log } from '../storage/log/log';
-import type { LogFolder } from '../storage/log-dir/log-dir';
+import type { LogDir } from '../storage/log-dir/log-dir';
 import type { LogManager } from '../storage/log-manager';
 import { appendFetched, truncationOffset } from './partition/follower-role';
 import type { Partition } from './partition/partition';
@@ -25,7 +25,7 @@ export interface ReplicaMovesOptions {
   readonly logger: Logger;
   /** `replica.alter.log.dirs.io.max.bytes.per.second` */
   readonly quota: ReplicationQuotaManager;
-  /** Tells the controller that the replica is in that folder. */
+  /** Tells the controller that the replica is in that directory. */
   readonly assign: (partition: Partition, directoryId: Uuid) => void;
   /** The move is complete or has failed. The partition may have a new log. */
   readonly ended: (partition: Partition) => void;
@@ -59,22 +59,22 @@ export class ReplicaMoves {
   }
 
   /**
-   * Moves the partition to the folder. Does nothing if it is there or on its way. Returns false if
-   * the name of the topic is too long. Throws StorageError.
+   * Moves the partition to the directory. Does nothing if it is there or on its way. Returns false
+   * if the name of the topic is too long. Throws StorageError.
    */
-  start(partition: Partition, folder: LogFolder): boolean {
+  start(partition: Partition, dir: LogDir): boolean {
     const { log } = partition;
     // A large request can still be at work when the node stops.
     if (this.#isClosed) throw new StorageError('the broker is stopping');
-    if (log === undefined) throw new StorageError('the log folder of the partition is offline');
-    if (this.futureOf(partition)?.folder === folder) return true;
+    if (log === undefined) throw new StorageError('the log directory of the partition is offline');
+    if (this.futureOf(partition)?.dir === dir) return true;
     this.cancel(partition);
-    if (log.folder === folder) return true;
-    const future = this.options.logs.createFuture(log, folder);
+    if (log.dir === dir) return true;
+    const future = this.options.logs.createFuture(log, dir);
     if (future === undefined) return false;
     const move = { partition, log, future };
     this.#moves.set(partition, move);
-    this.#log('moving a replica to another log folder', move);
+    this.#log('moving a replica to another log directory', move);
     this.#run(move).catch((error: unknown) => crash(this.options.clock, error));
     return true;
   }
@@ -113,9 +113,9 @@ export class ReplicaMoves {
   async #continue(move: Move): Promise<void> {
     const { clock, quota } = this.options;
     const { log, future } = move;
-    // After a power loss, the folder that the controller knows decides between the logs of a move.
-    // So it must not hear of this move before the previous one is durable.
-    await log.folder.checkpointsCleaned();
+    // After a power loss, the directory that the controller knows decides between the logs of a
+    // move. So it must not hear of this move before the previous one is durable.
+    await log.dir.checkpointsCleaned();
     let flushes = 0;
     // Only a flush writes the leader epochs to their file.
     let savedEpoch: number | undefined;
@@ -134,7 +134,7 @@ export class ReplicaMoves {
       if (future.endOffset !== log.endOffset) {
         await (bytes > 0 ? nextTurn(clock) : clock.sleep(FOLLOW_INTERVAL_MS));
       } else if (!this.#isAssigned(move)) {
-        this.options.assign(move.partition, future.folder.directoryId);
+        this.options.assign(move.partition, future.dir.directoryId);
         await clock.sleep(FOLLOW_INTERVAL_MS);
       } else if (flushes > 0 && isDurable()) {
         this.#finish(move);
@@ -158,12 +158,12 @@ export class ReplicaMoves {
     return read.bytes.length;
   }
 
-  /** Whether the controller knows that the replica will be in the new folder. */
+  /** Whether the controller knows that the replica will be in the new directory. */
   #isAssigned({ partition, future }: Move): boolean {
     const { registration } = partition;
     if (registration === undefined) return false;
     if (registration.directories.length === 0) return true;
-    return directoryOf(registration, this.options.nodeId) === future.folder.directoryId;
+    return directoryOf(registration, this.options.nodeId) === future.dir.directoryId;
   }
 
   /** In the same turn of the event loop as the last copy, so that no record is missing. */
@@ -173,7 +173,7 @@ export class ReplicaMoves {
     const log = logs.replaceWithFuture(move.log, future);
     this.#moves.delete(partition);
     partition.replaceLog(log, clock.monotonicMs());
-    this.#log('moved a replica to another log folder', move);
+    this.#log('moved a replica to another log directory', move);
     ended(partition);
   }
 
@@ -181,7 +181,7 @@ export class ReplicaMoves {
     const { logger } = this.options;
     const { topic, index } = partition;
     const { path } = future;
-    logger.error('cannot move a replica to another log folder', {
+    logger.error('cannot move a replica to another log directory', {
       ...{ topic, partition: index, path, error },
     });
     this.cancel(partition);
@@ -197,7 +197,7 @@ export class ReplicaMoves {
 
   #log(event: string, { partition, future }: Move): void {
     const { topic, index } = partition;
-    this.options.logger.info(event, { topic, partition: index, folder: future.folder.path });
+    this.options.logger.info(event, { topic, partition: index, dir: future.dir.path });
   }
 }
 

@@ -1,4 +1,4 @@
-/** Keeps a path that somebody else has chosen inside the folders that the operator allows. */
+/** Keeps a path that somebody else has chosen inside the directories that the operator allows. */
 import { resolve, sep } from 'node:path';
 
 /** The files that settings can name. Both functions throw if the file does not exist. */
@@ -17,16 +17,15 @@ export function allowedFile(
   allowed: readonly string[],
   files: NamedFiles,
 ): string | undefined {
-  const realFolders = allowed.flatMap((folder) => existingPath(folder, files) ?? []);
+  const realDirs = allowed.flatMap((dir) => existingPath(dir, files) ?? []);
   // The system must not even look at other paths: on Windows, a path can name another machine.
   const absolute = resolve(path);
-  if (!isInside(absolute, [...allowed.map((one) => resolve(one)), ...realFolders]))
-    return undefined;
+  if (!isInside(absolute, [...allowed.map((one) => resolve(one)), ...realDirs])) return undefined;
   const real = existingPath(absolute, files);
-  return real !== undefined && isInside(real, realFolders) ? real : undefined;
+  return real !== undefined && isInside(real, realDirs) ? real : undefined;
 }
 
-/** The real path, or undefined if this process cannot reach a file or folder there. */
+/** The real path, or undefined if this process cannot reach a file or directory there. */
 export function existingPath(path: string, files: NamedFiles): string | undefined {
   try {
     return files.realPath(path);
@@ -36,7 +35,5 @@ export function existingPath(path: string, files: NamedFiles): string | undefine
 }
 
 /** The root ends with a separator already, so it allows only its own files, not the whole disk. */
-const isInside = (path: string, folders: readonly string[]): boolean =>
-  folders.some(
-    (folder) => path === folder || resolve(path, '..') === folder || path.startsWith(folder + sep),
-  );
+const isInside = (path: string, dirs: readonly string[]): boolean =>
+  dirs.some((dir) => path === dir || resolve(path, '..') === dir || path.startsWith(dir + sep));

@@ -79,10 +79,10 @@ const ROWS = [
   bool('allow.everyone.if.no.acl.found', 'false', 'low',
     'Whether everyone may use the resources for which there is no ACL.', { isInternal: true }),
   int('alter.log.dirs.replication.quota.window.num', '11', 'low',
-    'The number of time windows over which the rate of moves between log folders is measured.',
+    'The number of time windows over which the rate of moves between log directories is measured.',
     { valid: atLeast(1) }),
   int('alter.log.dirs.replication.quota.window.size.seconds', '1', 'low',
-    'The length of each time window for the rate of moves between log folders.',
+    'The length of each time window for the rate of moves between log directories.',
     { valid: atLeast(1) }),
   string('authorizer.class.name', '', 'low',
     'The class that decides which client may do what; without it, everyone may do everything.'),
@@ -175,7 +175,7 @@ const ROWS = [
   int('controller.socket.timeout.ms', '30000', 'medium',
     'How long a request to the active controller may take.'),
   list('cordoned.log.dirs', '', 'medium',
-    'The log folders in which no new replicas are created, or `*` for all.',
+    'The log directories in which no new replicas are created, or `*` for all.',
     { update: 'per-broker' }),
   classOf('create.topic.policy.class.name', null, 'low',
     'The class that decides whether a topic may be created.', { isIgnored: true }),
@@ -479,11 +479,11 @@ const ROWS = [
       valid: { kind: 'list', values: ['compact', 'delete'], mayBeEmpty: true },
       update: 'cluster-wide',
     }),
-  list('log.dir', '/tmp/kafka-logs', 'high', 'The log folder, if `log.dirs` is not set.'),
+  list('log.dir', '/tmp/kafka-logs', 'high', 'The log directory, if `log.dirs` is not set.'),
   long('log.dir.failure.timeout.ms', '30000', 'low',
-    'How long a broker whose log folder failed tries to tell the controller before it stops.',
+    'How long a broker whose log directory failed tries to tell the controller before it stops.',
     { valid: atLeast(1), isIgnored: true }),
-  list('log.dirs', null, 'high', 'The folders that store the logs.'),
+  list('log.dirs', null, 'high', 'The directories that store the logs.'),
   long('log.flush.interval.messages', '9223372036854775807', 'high',
     'The default for the topic setting `flush.messages`.',
     { valid: atLeast(1), update: 'cluster-wide' }),
@@ -582,7 +582,7 @@ const ROWS = [
     'The default for the topic setting `max.message.bytes`.',
     { valid: atLeast(0), update: 'cluster-wide' }),
   string('metadata.log.dir', null, 'high',
-    'The folder of the metadata log; if not set, the first log folder.'),
+    'The directory of the metadata log; if not set, the first log directory.'),
   long('metadata.log.max.record.bytes.between.snapshots', '20971520', 'high',
     'After this many bytes of new records the node takes a snapshot of the metadata log.',
     { valid: atLeast(1) }),
@@ -626,10 +626,10 @@ const ROWS = [
     'controller applies, unless a broker that sets its own creates the topic automatically.',
     { valid: atLeast(1) }),
   int('num.recovery.threads.per.data.dir', '2', 'high',
-    'The number of threads that check the logs of one folder at the start.',
+    'The number of threads that check the logs of one directory at the start.',
     { valid: atLeast(1), update: 'cluster-wide', isIgnored: true }),
   int('num.replica.alter.log.dirs.threads', null, 'high',
-    'The number of threads that move replicas between log folders.', { isIgnored: true }),
+    'The number of threads that move replicas between log directories.', { isIgnored: true }),
   int('num.replica.fetchers', '1', 'high',
     'The number of connections on which a follower fetches from one leader.',
     { valid: atLeast(1), update: 'cluster-wide' }),
@@ -1094,7 +1094,7 @@ const ROWS = [
     'The most bytes per second that this broker fetches for its throttled replicas.',
     { valid: atLeast(0), update: 'cluster-wide', isInternal: true }),
   long('replica.alter.log.dirs.io.max.bytes.per.second', '9223372036854775807', 'medium',
-    'The most bytes per second that this broker copies to move replicas between log folders.',
+    'The most bytes per second that this broker copies to move replicas between log directories.',
     { valid: atLeast(0), update: 'cluster-wide', isInternal: true }),
   bool('ottla.advertised.listeners.auto', 'false', 'medium',
     'Without `advertised.listeners`, each client gets the address at which it reaches this ' +
@@ -1117,20 +1117,20 @@ const ROWS = [
   password('ottla.console.token', null, 'medium',
     'The token for the console. By default `OTTLA_CONSOLE_TOKEN`, or a new one for each start.'),
   list('ottla.dynamic.allowed.paths', '', 'low',
-    'More folders in which dynamic settings may name key stores and trust stores. The folders of ' +
-    'the stores in the properties are always allowed.'),
+    'More directories in which dynamic settings may name key stores and trust stores. The ' +
+    'directories of the stores in the properties are always allowed.'),
   list('ottla.dynamic.allowed.providers', '', 'low',
     'The names in `config.providers` that passwords in dynamic settings may use.'),
   list('ottla.dynamic.allowed.urls', '', 'low',
     'The URLs of keys and tokens that dynamic settings may name, besides those in the properties.'),
   password('ottla.format.add.scram', null, 'low',
-    'SCRAM users for a new folder that the start formats: one value of `--add-scram` per line.'),
+    'SCRAM users for a new directory that the start formats: one value of `--add-scram` per line.'),
   string('ottla.format.cluster.id', null, 'low',
-    'The cluster id, if the start formats a new folder. With it, brokers and the controllers in ' +
-    '`controller.quorum.voters` need no `ottla storage format`.'),
+    'The cluster id, if the start formats a new directory. With it, brokers and the ' +
+    'controllers in `controller.quorum.voters` need no `ottla storage format`.'),
   bool('ottla.format.enable', 'true', 'low',
-    'Whether the start may format empty folders. With `false`, only `ottla storage format` does, ' +
-    'as in Kafka. Then a single node also notices that its only disk is not mounted.'),
+    'Whether the start may format empty directories. With `false`, only `ottla storage format` ' +
+    'does, as in Kafka. Then a single node also notices that its only disk is not mounted.'),
   list('ottla.http.allowed.hosts', '', 'low',
     'The [public names](../guides/security.md#host-names) under which the console, the metrics ' +
     'and the schema registry answer: host names like `kafka.example.com`, addresses of proxies ' +
@@ -1145,9 +1145,9 @@ const ROWS = [
     'Whether a new internal topic gets fewer than three replicas if fewer brokers are ' +
     'registered. This applies only if its replication factor is not set.'),
   list('ottla.lost.log.dirs', '', 'low',
-    'What is lost for good and may start empty: the `directory.id` of log folders, partitions ' +
-    'such as `orders-0`, `replicated` for folders whose records other brokers have, or `*` for ' +
-    'everything. See [storage](storage.md#a-disk-is-missing).'),
+    'What is lost for good and may start empty: the `directory.id` of log directories, ' +
+    'partitions such as `orders-0`, `replicated` for directories whose records other brokers ' +
+    'have, or `*` for everything. See [storage](storage.md#a-disk-is-missing).'),
   int('ottla.max.open.files', '2048', 'low',
     'How many segment files stay open; at most half of `ulimit -n`. The others are opened when ' +
     'they are needed.', { valid: atLeast(1) }),

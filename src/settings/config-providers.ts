@@ -1,6 +1,6 @@
 /**
  * Replaces placeholders such as `${env:PASSWORD}` in the values of settings, like Kafka's providers
- * for environment variables, files and folders (KIP-297, KIP-421, KIP-887, KIP-993).
+ * for environment variables, files and directories (KIP-297, KIP-421, KIP-887, KIP-993).
  *
  * Kafka keeps a placeholder that it cannot replace, and that text then works as a password. Here it
  * is an error. No error contains a value that a provider has read.
@@ -36,7 +36,7 @@ const PACKAGE = 'org.apache.kafka.common.config.provider';
 const CLASSES = new Map<string, ProviderClass>([
   [`${PACKAGE}.EnvVarConfigProvider`, { limit: 'allowlist.pattern', create: variableLookup }],
   [`${PACKAGE}.FileConfigProvider`, { limit: 'allowed.paths', create: fileLookup }],
-  [`${PACKAGE}.DirectoryConfigProvider`, { limit: 'allowed.paths', create: folderLookup }],
+  [`${PACKAGE}.DirectoryConfigProvider`, { limit: 'allowed.paths', create: dirLookup }],
 ]);
 
 /** `${provider:key}` or `${provider:path:key}`. The path can start with a drive letter. */
@@ -193,12 +193,14 @@ function fileLookup(allowedPaths: string | undefined, { files }: SecretSources):
   };
 }
 
-/** The key names a file in the folder. As in Kafka, a newline at its end is part of the value. */
-function folderLookup(allowedPaths: string | undefined, { files }: SecretSources): Lookup {
+/**
+ * The key names a file in the directory. As in Kafka, a newline at its end is part of the value.
+ */
+function dirLookup(allowedPaths: string | undefined, { files }: SecretSources): Lookup {
   const read = textReader(allowedPaths, files);
   return (path, key) => {
     if (path !== '' && !/[\\/]/.test(key)) return read(join(path, key));
-    throw new Error('write the folder, a colon and the name of a file');
+    throw new Error('write the directory, a colon and the name of a file');
   };
 }
 

@@ -1,4 +1,4 @@
-/** `cordoned.log.dirs`: the log folders that get no new replicas (KIP-1066). */
+/** `cordoned.log.dirs`: the log directories that get no new replicas (KIP-1066). */
 import { resolve } from 'node:path';
 
 const ALL = '*';
@@ -11,7 +11,7 @@ export const isCordoned = (
 ): boolean => cordoned.some((entry) => entry === ALL || disk.resolve(entry) === path);
 
 /** The entries of the setting's text. */
-export const folderList = (text: string): string[] =>
+export const dirList = (text: string): string[] =>
   text
     .split(',')
     .map((entry) => entry.trim())
@@ -20,14 +20,14 @@ export const folderList = (text: string): string[] =>
 /** Why the value does not fit `log.dirs`; undefined if it does. */
 export function cordonProblem(
   cordoned: readonly string[],
-  folders: readonly string[],
+  dirs: readonly string[],
 ): string | undefined {
   if (cordoned.includes(ALL)) {
-    return cordoned.length === 1 ? undefined : 'cordoned.log.dirs cannot have both * and folders.';
+    return cordoned.length === 1
+      ? undefined
+      : 'cordoned.log.dirs cannot have both * and directories.';
   }
-  const missing = cordoned.filter(
-    (entry) => !folders.some((one) => resolve(one) === resolve(entry)),
-  );
+  const missing = cordoned.filter((entry) => !dirs.some((one) => resolve(one) === resolve(entry)));
   if (missing.length === 0) return undefined;
   return (
     'All entries in cordoned.log.dirs must be present in log.dirs or log.dir. ' +

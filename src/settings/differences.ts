@@ -72,7 +72,7 @@ export const FAST_DEFAULTS: readonly FastDefault[] = [
     kafka: 'A Fetch that finds no records waits as long as the consumer has asked for.',
   },
   // With one broker, 50 partitions only make the first group, the first transaction and each
-  // restart take twice as long. A data folder keeps them, because it may later join a cluster.
+  // restart take twice as long. A data directory keeps them, because it may later join a cluster.
   {
     setting: 'offsets.topic.num.partitions',
     value: '1',
@@ -331,8 +331,9 @@ export const KEPT = {
     reason: 'Try a migration between group protocols with Kafka itself.',
   },
   'formatting-and-keys': {
-    kafka: 'The broker needs formatted folders, and rejects the first token with a new OAuth key.',
-    ottla: 'It formats empty folders. It fetches the key at once, but at most every 10 s.',
+    kafka:
+      'The broker needs formatted directories, and rejects the first token with a new OAuth key.',
+    ottla: 'It formats empty directories. It fetches the key at once, but at most every 10 s.',
     reason: 'This concerns operators, not applications.',
   },
 } as const satisfies Record<string, Difference & { readonly reason: string }>;

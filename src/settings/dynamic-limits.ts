@@ -67,20 +67,16 @@ export class DynamicLimits {
   }
 
   /**
-   * Reads a store that the properties name, one in the same folder, or one in an allowed folder.
-   * Throws the same error for a file elsewhere as for one that does not exist.
+   * Reads a store that the properties name, one in the same directory, or one in an allowed
+   * directory. Throws the same error for a file elsewhere as for one that does not exist.
    */
   readStore(path: string, files: NamedFiles): Buffer {
     if (this.isOwnStore(path)) return files.readFile(path);
-    // A store can be a link to the folder in which its next version will appear.
+    // A store can be a link to the directory in which its next version will appear.
     const stores = this.#values(STORES).flatMap((own) => [own, existingPath(own, files) ?? own]);
-    const folders = stores.map((store) => dirname(resolve(store)));
-    const file = allowedFile(
-      path,
-      [...folders, ...this.#list('ottla.dynamic.allowed.paths')],
-      files,
-    );
-    if (file === undefined) throw new Error('there is no such file in the allowed folders');
+    const dirs = stores.map((store) => dirname(resolve(store)));
+    const file = allowedFile(path, [...dirs, ...this.#list('ottla.dynamic.allowed.paths')], files);
+    if (file === undefined) throw new Error('there is no such file in the allowed directories');
     return files.readFile(file);
   }
 

@@ -171,7 +171,7 @@ export interface Marker {
 export type Rejection =
   /** This node is not the leader of the log, or stopped being it while the request waited. */
   | 'not-leader'
-  /** The log folder failed. */
+  /** The log directory failed. */
   | 'storage'
   /** A newer producer has taken over. */
   | 'producer-fenced'

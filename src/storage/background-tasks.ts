@@ -5,7 +5,7 @@ import type { Clock, Timer } from '../platform/platform';
 import type { StorageContext } from './context';
 import { isTooManyOpenFiles, StorageError } from './errors';
 import type { Log } from './log/log';
-import type { LockedFolder } from './log-dir/locked-dir';
+import type { LockedDir } from './log-dir/locked-dir';
 import {
   type CheckpointEntry,
   type CheckpointFile,
@@ -29,14 +29,16 @@ export interface BackgroundTaskIntervals {
 }
 
 export interface BackgroundTaskTargets {
-  /** The logs of all folders that are online. */
+  /** The logs of all directories that are online. */
   readonly logs: () => Iterable<Log>;
-  readonly folders: () => Iterable<LockedFolder>;
+  readonly dirs: () => Iterable<LockedDir>;
 }
 
 /** The delay before the first retention check, as in Kafka. */
 const FIRST_RETENTION_CHECK_MS = 30_000;
-/** How many logs to process in one turn of the event loop. Retention lists the folder of each. */
+/**
+ * How many logs to process in one turn of the event loop. Retention lists the directory of each.
+ */
 const LOGS_PER_TURN = 16;
 
 export const CHECKPOINT_FILES = [
@@ -55,8 +57,8 @@ export class BackgroundTasks {
   readonly #intervals: BackgroundTaskIntervals;
   readonly #timers = new Map<Task, Timer>();
   readonly #running = new Set<Promise<void>>();
-  /** Folders whose checkpoints will be cleaned in the next turn of the event loop. */
-  readonly #toClean = new Set<LockedFolder>();
+  /** Directories whose checkpoints will be cleaned in the next turn of the event loop. */
+  readonly #toClean = new Set<LockedDir>();
   #isStopped = true;
   #isRetentionStarted = false;
 
@@ -104,26 +106,26 @@ export class BackgroundTasks {
     await Promise.all(this.#running);
   }
 
-  /** Writes one checkpoint of one folder. It survives a power loss when this resolves. */
-  async writeCheckpoint({ folder, checkpoints }: LockedFolder, file: CheckpointFile) {
-    if (folder.isOffline) return;
+  /** Writes one checkpoint of one directory. It survives a power loss when this resolves. */
+  async writeCheckpoint({ dir, checkpoints }: LockedDir, file: CheckpointFile) {
+    if (dir.isOffline) return;
     const entries: CheckpointEntry[] = [];
     for (const log of this.#targets.logs()) {
-      if (log.folder === folder) addEntry(entries, file, log);
+      if (log.dir === dir) addEntry(entries, file, log);
     }
     await checkpoints.write(file, entries);
   }
 
-  /** Writes all checkpoints of a folder, without deleted logs. See `LogFolder.cleanCheckpoints`. */
-  async cleanCheckpoints(locked: LockedFolder): Promise<void> {
+  /** Writes all checkpoints of a directory, without deleted logs. See `LogDir.cleanCheckpoints`. */
+  async cleanCheckpoints(locked: LockedDir): Promise<void> {
     await Promise.all(CHECKPOINT_FILES.map((file) => this.writeCheckpoint(locked, file)));
   }
 
   /** Does `cleanCheckpoints` once for all logs that are deleted or created in this turn. */
-  scheduleCleaning(locked: LockedFolder): void {
+  scheduleCleaning(locked: LockedDir): void {
     if (this.#toClean.has(locked)) return;
     this.#toClean.add(locked);
-    locked.folder.cleanCheckpoints(async () => {
+    locked.dir.cleanCheckpoints(async () => {
       await nextTurn(this.#clock);
       this.#toClean.delete(locked);
       await this.cleanCheckpoints(locked);
@@ -131,8 +133,8 @@ export class BackgroundTasks {
   }
 
   async #writeCheckpoints(file: CheckpointFile): Promise<void> {
-    const folders = [...this.#targets.folders()];
-    await Promise.all(folders.map((locked) => this.writeCheckpoint(locked, file)));
+    const dirs = [...this.#targets.dirs()];
+    await Promise.all(dirs.map((locked) => this.writeCheckpoint(locked, file)));
   }
 
   #schedule(task: Task, delayMs: number): void {
@@ -149,7 +151,7 @@ export class BackgroundTasks {
       () => undefined,
       (error: unknown) => {
         if (isTooManyOpenFiles(error)) this.scheduleCheckpoints();
-        // After a StorageError the folder is offline and has logged why.
+        // After a StorageError the directory is offline and has logged why.
         else if (!(error instanceof StorageError)) crash(this.#clock, error);
       },
     );

@@ -103,13 +103,13 @@ export class StorageContext {
     };
   }
 
-  /** Deletes a file or folder after `delayMs`, without blocking the broker. */
-  deleteLater(path: string, kind: 'file' | 'folder', delayMs: number): void {
+  /** Deletes a file or directory after `delayMs`, without blocking the broker. */
+  deleteLater(path: string, kind: 'file' | 'directory', delayMs: number): void {
     this.#deletion.schedule(path, kind, delayMs);
   }
 
   /** Like `deleteLater` without a delay, but frees the name at once by renaming it to `trash`. */
-  discard(path: string, kind: 'file' | 'folder', trash: string): void {
+  discard(path: string, kind: 'file' | 'directory', trash: string): void {
     this.#deletion.discard(path, kind, trash);
   }
 

@@ -3,8 +3,8 @@ import { OperatorError } from '../base/operator-error';
 import { isOutOfDescriptors } from '../base/system-error';
 
 /**
- * A log folder failed or was already offline. Clients get KAFKA_STORAGE_ERROR. The folder stays
- * offline until the next start, except after a TooManyOpenFilesError.
+ * A log directory failed or was already offline. Clients get KAFKA_STORAGE_ERROR. The directory
+ * stays offline until the next start, except after a TooManyOpenFilesError.
  */
 export class StorageError extends OperatorError {
   override readonly name = 'StorageError';
@@ -16,7 +16,7 @@ export class TooManyOpenFilesError extends StorageError {}
 export const isTooManyOpenFiles = (error: unknown): boolean =>
   error instanceof TooManyOpenFilesError || isOutOfDescriptors(error);
 
-/** For callers that need not react: the folder has logged its failure and is offline. */
+/** For callers that need not react: the directory has logged its failure and is offline. */
 export function ignoreStorageError(error: unknown): void {
   if (!(error instanceof StorageError)) throw error;
 }
@@ -31,9 +31,9 @@ export class OffsetsOutOfOrderError extends Error {
   override readonly name = 'OffsetsOutOfOrderError';
 }
 
-/** Another process uses the log folder. */
-export class FolderLockedError extends OperatorError {
-  override readonly name = 'FolderLockedError';
+/** Another process uses the log directory. */
+export class DirLockedError extends OperatorError {
+  override readonly name = 'DirLockedError';
 }
 
 /** The log was truncated, closed or is no longer compacted, or the broker is stopping. */

@@ -1,5 +1,5 @@
 /**
- * All logs of a broker, in all its log folders (Kafka's LogManager): opens them at the start,
+ * All logs of a broker, in all its log directories (Kafka's LogManager): opens them at the start,
  * creates and deletes them, and closes them at shutdown. The metadata log is not among them; raft
  * opens it.
  */
@@ -14,14 +14,14 @@ import {
 import { type CleanerOptions, LogCleaner } from './cleaner/log-cleaner';
 import { StorageContext, type StoragePlatform, type StorageSettings } from './context';
 import { CorruptLogError, ignoreStorageError, StorageError } from './errors';
-import { deletedFolderName, futureFolderName } from './files/names';
+import { deletedDirName, futureDirName } from './files/names';
 import type { Log } from './log/log';
 import { createLog, openLogInTurns, openLogSync } from './log/open';
 import { PARTITION_METADATA_FILE } from './log/partition-metadata';
 import type { LogOptions } from './log/types';
 import { closeAllLogs } from './log-dir/close-logs';
-import { type FoundLog, LockedFolder } from './log-dir/locked-dir';
-import type { LogFolder } from './log-dir/log-dir';
+import { type FoundLog, LockedDir } from './log-dir/locked-dir';
+import type { LogDir } from './log-dir/log-dir';
 import {
   CLEANER_OFFSET_FILE,
   checkpointKey,
@@ -33,10 +33,10 @@ import type { LogSettings } from './settings';
 export type { StoragePlatform } from './context';
 
 export interface LogManagerOptions extends BackgroundTaskIntervals, StorageSettings {
-  /** The folders in `log.dirs` and `metadata.log.dir`, as absolute paths. */
-  readonly folders: readonly string[];
+  /** The directories in `log.dirs` and `metadata.log.dir`, as absolute paths. */
+  readonly dirs: readonly string[];
   /** `metadata.log.dir` if it is not in `log.dirs`. It gets no replicas. */
-  readonly metadataOnlyFolder?: string | undefined;
+  readonly metadataOnlyDir?: string | undefined;
   /** The settings of a topic, as far as they are known when its logs are opened or created. */
   readonly settingsOf: (topic: string) => LogSettings;
   /** Without it no log is compacted: `log.cleaner.enable=false`. */
@@ -50,9 +50,9 @@ export interface LoadProgress {
   readonly bytesScanned: number;
 }
 
-/** A replica that was moving to `folder` when the broker stopped. */
+/** A replica that was moving to `dir` when the broker stopped. */
 export interface InterruptedMove extends TopicPartition {
-  readonly folder: LogFolder;
+  readonly dir: LogDir;
   /** The incomplete copy. */
   readonly path: string;
 }
@@ -63,16 +63,16 @@ const LOGS_PER_TURN = 16;
 export class LogManager {
   readonly #context: StorageContext;
   readonly #options: LogManagerOptions;
-  readonly #offlineListeners: ((folder: LogFolder) => void)[] = [];
+  readonly #offlineListeners: ((dir: LogDir) => void)[] = [];
   readonly #tasks: BackgroundTasks;
   readonly #cleaner: LogCleaner | undefined;
   readonly #logs = new LogTable();
-  /** The logs that move to another folder, and their copies, which are not in `#logs`. */
+  /** The logs that move to another directory, and their copies, which are not in `#logs`. */
   readonly #futures = new Map<Log, Log>();
   readonly #interruptedMoves: InterruptedMove[] = [];
-  #locked: LockedFolder[] = [];
+  #locked: LockedDir[] = [];
   #isOpen = false;
-  #hasUnreadFolder = false;
+  #hasUnreadDir = false;
 
   constructor(platform: StoragePlatform, options: LogManagerOptions) {
     this.#options = options;
@@ -84,10 +84,10 @@ export class LogManager {
         this.#tasks.checkpointNow(CLEANER_OFFSET_FILE);
       },
     });
-    const targets = { logs: () => this.all(), folders: () => this.#locked };
+    const targets = { logs: () => this.all(), dirs: () => this.#locked };
     this.#tasks = new BackgroundTasks(this.#context, targets, options);
-    const writeCheckpoints = async ({ folder }: Log): Promise<void> => {
-      const locked = this.#locked.find((other) => other.folder === folder);
+    const writeCheckpoints = async ({ dir }: Log): Promise<void> => {
+      const locked = this.#locked.find((other) => other.dir === dir);
       if (locked !== undefined) await this.#tasks.cleanCheckpoints(locked);
     };
     const isMoving = (log: Log): boolean => this.#futures.has(log);
@@ -97,31 +97,31 @@ export class LogManager {
   }
 
   /**
-   * Locks the folders, except those that `addFolder` gets later. After that raft can use its
-   * folder, even before `open`. A folder that cannot be used is offline. Throws FolderLockedError;
-   * then no folder is locked.
+   * Locks the directories, except those that `addDir` gets later. After that raft can use its
+   * directory, even before `open`. A directory that cannot be used is offline. Throws
+   * DirLockedError; then no directory is locked.
    */
   lock(except: readonly string[] = []): void {
     try {
-      for (const path of this.#options.folders) if (!except.includes(path)) this.addFolder(path);
+      for (const path of this.#options.dirs) if (!except.includes(path)) this.addDir(path);
     } catch (error) {
       this.unlock();
       throw error;
     }
   }
 
-  /** Locks one of the folders in the options. After `open`, it must not contain logs. */
-  addFolder(path: string): void {
-    const locked = LockedFolder.lock(this.#context, path);
-    const position = ({ folder }: LockedFolder) => this.#options.folders.indexOf(folder.path);
+  /** Locks one of the directories in the options. After `open`, it must not contain logs. */
+  addDir(path: string): void {
+    const locked = LockedDir.lock(this.#context, path);
+    const position = ({ dir }: LockedDir) => this.#options.dirs.indexOf(dir.path);
     this.#locked = [...this.#locked, locked].sort((one, other) => position(one) - position(other));
-    const { folder } = locked;
-    if (folder.failure !== undefined) this.#folderFailed(folder, folder.failure);
-    folder.addListener({ folderFailed: (error) => this.#folderFailed(folder, error) });
+    const { dir } = locked;
+    if (dir.failure !== undefined) this.#dirFailed(dir, dir.failure);
+    dir.addListener({ dirFailed: (error) => this.#dirFailed(dir, error) });
     if (this.#isOpen) this.#tasks.scheduleCleaning(locked);
   }
 
-  /** Unlocks the folders. Call it only if they were not opened. */
+  /** Unlocks the directories. Call it only if they were not opened. */
   unlock(): void {
     for (const locked of this.#locked) locked.unlock();
     this.#locked = [];
@@ -132,38 +132,38 @@ export class LogManager {
     this.#context.producerIdExpirationMs = expirationMs;
   }
 
-  get folders(): readonly LogFolder[] {
-    return this.#locked.map(({ folder }) => folder);
+  get dirs(): readonly LogDir[] {
+    return this.#locked.map(({ dir }) => dir);
   }
 
-  /** Whether a folder was offline after `open`. It can have logs that `get` does not know. */
-  get hasUnreadFolder(): boolean {
-    return this.#hasUnreadFolder;
+  /** Whether a directory was offline after `open`. It can have logs that `get` does not know. */
+  get hasUnreadDir(): boolean {
+    return this.#hasUnreadDir;
   }
 
-  /** The folders in `log.dirs`. */
-  get replicaFolders(): readonly LogFolder[] {
-    return this.folders.filter(({ path }) => path !== this.#options.metadataOnlyFolder);
+  /** The directories in `log.dirs`. */
+  get replicaDirs(): readonly LogDir[] {
+    return this.dirs.filter(({ path }) => path !== this.#options.metadataOnlyDir);
   }
 
   /** From the last clean shutdown. Undefined if there was none, or if records may be missing. */
   get previousBrokerEpoch(): BrokerEpoch | undefined {
     if (this.#locked.some(({ checkpoints }) => checkpoints.hasVanished())) return undefined;
-    // A folder that waits for `addFolder` is empty. It may replace a disk that was lost.
-    if (this.#locked.length < this.#options.folders.length) return undefined;
+    // A directory that waits for `addDir` is empty. It may replace a disk that was lost.
+    if (this.#locked.length < this.#options.dirs.length) return undefined;
     const [first, ...others] = this.#locked.map(({ brokerEpoch }) => brokerEpoch);
     return others.every((epoch) => epoch === first) ? first : undefined;
   }
 
   /**
-   * Opens every log and recovers those in folders that were not shut down cleanly. Then starts the
-   * background tasks, except retention. A folder that fails goes offline. Throws StorageError if
-   * all folders have failed.
+   * Opens every log and recovers those in directories that were not shut down cleanly. Then starts
+   * the background tasks, except retention. A directory that fails goes offline. Throws
+   * StorageError if all directories have failed.
    */
   async open(progress: (progress: LoadProgress) => void = () => undefined): Promise<void> {
-    const found: { locked: LockedFolder; log: FoundLog; options: LogOptions }[] = [];
+    const found: { locked: LockedDir; log: FoundLog; options: LogOptions }[] = [];
     for (const locked of this.#locked) {
-      await locked.folder.whileOnline(async () => {
+      await locked.dir.whileOnline(async () => {
         await locked.readCleanShutdownFile();
         locked.removeTemporaryFiles();
         const optionsOf = locked.readLogOptions(this.#options.settingsOf);
@@ -178,14 +178,13 @@ export class LogManager {
       (one, other) => Number(one.log.state === 'future') - Number(other.log.state === 'future'),
     );
     for (const { locked, log, options: given } of found) {
-      await locked.folder.whileOnline(async () => {
-        const options =
-          log.state === 'current' ? given : this.#adoptCopy(log, locked.folder, given);
+      await locked.dir.whileOnline(async () => {
+        const options = log.state === 'current' ? given : this.#adoptCopy(log, locked.dir, given);
         if (options === undefined) {
-          this.#skip(log, locked.folder, given.settings);
+          this.#skip(log, locked.dir, given.settings);
           return;
         }
-        const opened = await openLogInTurns(this.#context, locked.folder, options, (bytes) => {
+        const opened = await openLogInTurns(this.#context, locked.dir, options, (bytes) => {
           state.bytesScanned += bytes;
           progress({ ...state });
         });
@@ -199,11 +198,11 @@ export class LogManager {
     const existing = found.filter(({ log, options }) => !options.isClean || this.#logs.get(log));
     const keys = new Set(existing.map(({ log }) => checkpointKey(log)));
     for (const locked of this.#locked) {
-      if (!locked.folder.isOffline) locked.checkpoints.findVanished((key) => keys.has(key));
+      if (!locked.dir.isOffline) locked.checkpoints.findVanished((key) => keys.has(key));
       await this.#tasks.cleanCheckpoints(locked).catch(ignoreStorageError);
     }
     this.#assertAnyOnline();
-    this.#hasUnreadFolder = this.folders.some(({ isOffline }) => isOffline);
+    this.#hasUnreadDir = this.dirs.some(({ isOffline }) => isOffline);
     this.#isOpen = true;
     this.#tasks.start();
   }
@@ -222,23 +221,23 @@ export class LogManager {
     await this.#cleaner?.cleanNow(forced);
   }
 
-  /** Calls `listener` once for each folder that goes offline. */
-  onFolderOffline(listener: (folder: LogFolder) => void): void {
+  /** Calls `listener` once for each directory that goes offline. */
+  onDirOffline(listener: (dir: LogDir) => void): void {
     this.#offlineListeners.push(listener);
   }
 
-  /** Includes logs in folders that are offline. */
+  /** Includes logs in directories that are offline. */
   get count(): number {
     return this.#logs.count;
   }
 
-  /** The logs in folders that are online. */
+  /** The logs in directories that are online. */
   *all(): Generator<Log> {
     for (const log of this.#logs.values()) if (log.failure === undefined) yield log;
   }
 
   /**
-   * If its folder is offline, the methods of the log throw StorageError. A partition can have
+   * If its directory is offline, the methods of the log throw StorageError. A partition can have
    * several logs with different topic ids. Call `moveToStray` for a wrong one, then `get` returns
    * the next.
    */
@@ -255,17 +254,18 @@ export class LogManager {
   }
 
   /**
-   * The folder that had records of a partition that has no log now. The `assigned` folder also
-   * counts if it is blank, because a disk can be formatted again with the same `directory.id`.
+   * The directory that had records of a partition that has no log now. The `assigned` directory
+   * also counts if it is blank, because a disk can be formatted again with the same `directory.id`.
    */
-  folderThatLost(partition: TopicPartition, assigned: Uuid | undefined): LogFolder | undefined {
-    const hasLost = ({ folder, checkpoints }: LockedFolder): boolean =>
-      checkpoints.hasVanished(partition) ||
-      (checkpoints.isBlank && folder.directoryId === assigned);
-    return this.#locked.find(hasLost)?.folder;
+  dirThatLost(partition: TopicPartition, assigned: Uuid | undefined): LogDir | undefined {
+    const hasLost = ({ dir, checkpoints }: LockedDir): boolean =>
+      checkpoints.hasVanished(partition) || (checkpoints.isBlank && dir.directoryId === assigned);
+    return this.#locked.find(hasLost)?.dir;
   }
 
-  /** Vanished logs were deleted or may be created again. Blank folders are in use from now on. */
+  /**
+   * Vanished logs were deleted or may be created again. Blank directories are in use from now on.
+   */
   forgetLosses(): void {
     for (const locked of this.#locked) {
       if (locked.checkpoints.isBlank) this.#tasks.scheduleCleaning(locked);
@@ -274,25 +274,25 @@ export class LogManager {
   }
 
   /**
-   * Creates an empty log in the folder with `directoryId`, or else in the online folder with the
-   * fewest logs that is not cordoned. Throws StorageError if no folder is online.
+   * Creates an empty log in the directory with `directoryId`, or else in the online directory with
+   * the fewest logs that is not cordoned. Throws StorageError if no directory is online.
    */
   create(partition: TopicPartition, topicId: Uuid, directoryId?: Uuid): Log {
     invariant(this.#logs.get(partition) === undefined, 'a log is created once');
-    const folder = this.#chooseFolder(directoryId);
-    const path = folder.pathFor(partition, this.#context.disk, this.#logs);
+    const dir = this.#chooseDir(directoryId);
+    const path = dir.pathFor(partition, this.#context.disk, this.#logs);
     const settings = this.#options.settingsOf(partition.topic);
-    this.#removeLeftovers(folder, path, partition);
+    this.#removeLeftovers(dir, path, partition);
     try {
-      const log = createLog(this.#context, folder, partition, path, topicId, settings);
+      const log = createLog(this.#context, dir, partition, path, topicId, settings);
       this.#logs.add(log);
       this.#tasks.scheduleCheckpoints();
       return log;
     } catch (error) {
-      if (this.replicaFolders.every(({ isOffline }) => isOffline)) throw error;
-      if (!folder.isOffline || directoryId !== undefined) throw error;
-      // The disk is full or broken. The next start must not find the log in two folders.
-      this.#context.deleteLater(path, 'folder', 0);
+      if (this.replicaDirs.every(({ isOffline }) => isOffline)) throw error;
+      if (!dir.isOffline || directoryId !== undefined) throw error;
+      // The disk is full or broken. The next start must not find the log in two directories.
+      this.#context.deleteLater(path, 'directory', 0);
       return this.create(partition, topicId);
     }
   }
@@ -309,16 +309,16 @@ export class LogManager {
   }
 
   /**
-   * Creates an empty copy of the log in another folder. Complete it with `appendAsFollower`, then
-   * call `replaceWithFuture`. Undefined if the name of the topic is too long.
+   * Creates an empty copy of the log in another directory. Complete it with `appendAsFollower`,
+   * then call `replaceWithFuture`. Undefined if the name of the topic is too long.
    */
-  createFuture(log: Log, folder: LogFolder): Log | undefined {
+  createFuture(log: Log, dir: LogDir): Log | undefined {
     const { topic, partition, topicId, settings } = log;
-    const name = futureFolderName(log, this.#randomHex());
+    const name = futureDirName(log, this.#randomHex());
     if (name === undefined || topicId === undefined) return undefined;
-    folder.assertAvailable(this.#context.disk);
-    const path = `${folder.path}/${name}`;
-    const future = createLog(this.#context, folder, { topic, partition }, path, topicId, settings);
+    dir.assertAvailable(this.#context.disk);
+    const path = `${dir.path}/${name}`;
+    const future = createLog(this.#context, dir, { topic, partition }, path, topicId, settings);
     this.#futures.set(log, future);
     return future;
   }
@@ -334,21 +334,21 @@ export class LogManager {
 
   /**
    * Deletes a log and uses its complete copy instead. Returns the new log. As in Kafka, the old
-   * folder is renamed first. After a crash or an error in between, the next start adopts the copy.
-   * If a power loss undoes only the first rename, the next start finds both: see `logsOf`.
+   * directory is renamed first. After a crash or an error in between, the next start adopts the
+   * copy. If a power loss undoes only the first rename, the next start finds both: see `logsOf`.
    */
   replaceWithFuture(log: Log, future: Log): Log {
     const { topic, partition, startOffset, highWatermark, settings } = log;
-    const { folder } = future;
+    const { dir } = future;
     // The new segment comes with a snapshot of the producers, so that opening the log is quick.
     future.roll();
     future.writeIndexes();
-    folder.assertAvailable(this.#context.disk);
+    dir.assertAvailable(this.#context.disk);
     const oldPath = this.#closeAndRename(log, 'delete');
     this.#futures.delete(log);
     future.closeWithoutFlush();
-    const path = this.#renameCopy(future, folder);
-    const moved = openLogSync(this.#context, folder, {
+    const path = this.#renameCopy(future, dir);
+    const moved = openLogSync(this.#context, dir, {
       ...{ topic, partition, path, settings, startOffset, highWatermark },
       recoveryPoint: future.flushedEndOffset,
       isClean: true,
@@ -356,32 +356,34 @@ export class LogManager {
     });
     this.#logs.add(moved);
     const isDurable = Promise.all(
-      [log.folder, folder].map((changed) =>
-        changed.whileOnline(() => this.#context.disk.syncFolder(changed.path)),
+      [log.dir, dir].map((changed) =>
+        changed.whileOnline(() => this.#context.disk.syncDir(changed.path)),
       ),
     ).catch(ignoreStorageError);
-    folder.logMovedHere(isDurable);
+    dir.logMovedHere(isDurable);
     moved.flush().catch(ignoreStorageError);
     this.#deleteAfter(isDurable, oldPath, log);
     return moved;
   }
 
-  /** Renames the partition's folder to `…-delete` and deletes it after `file.delete.delay.ms`. */
+  /**
+   * Renames the partition's directory to `…-delete` and deletes it after `file.delete.delay.ms`.
+   */
   delete(log: Log): void {
     const path = this.#closeAndRename(log, 'delete');
     this.#context.log.info('deleted a log', { path: log.path });
-    this.#deleteAfter(log.folder.checkpointsCleaned(), path, log);
+    this.#deleteAfter(log.dir.checkpointsCleaned(), path, log);
   }
 
-  /** For a log that does not belong to a current topic. Renames its folder to `…-stray`. */
+  /** For a log that does not belong to a current topic. Renames its directory to `…-stray`. */
   moveToStray(log: Log): void {
     const path = this.#closeAndRename(log, 'stray');
     this.#context.log.warn('log does not belong to this cluster, renamed it', { path });
   }
 
-  /** Takes folders offline that somebody has deleted or unmounted. */
-  checkFolders(): void {
-    for (const folder of this.folders) folder.checkAvailable(this.#context.disk);
+  /** Takes directories offline that somebody has deleted or unmounted. */
+  checkDirs(): void {
+    for (const dir of this.dirs) dir.checkAvailable(this.#context.disk);
   }
 
   /** Applies new settings to all logs of a topic. */
@@ -390,28 +392,23 @@ export class LogManager {
   }
 
   /**
-   * Flushes and closes all logs and unlocks the folders. Close the metadata log first. Does not
-   * reject if a folder fails: the next start recovers its logs.
+   * Flushes and closes all logs and unlocks the directories. Close the metadata log first. Does not
+   * reject if a directory fails: the next start recovers its logs.
    */
   async close(
     brokerEpoch: BrokerEpoch,
     progress: (closed: number, total: number) => void = () => undefined,
   ): Promise<void> {
-    this.checkFolders();
+    this.checkDirs();
     await this.#stopTasks();
     try {
-      const unclean = await closeAllLogs(
-        this.#context,
-        this.folders,
-        this.#logs.values(),
-        progress,
-      );
+      const unclean = await closeAllLogs(this.#context, this.dirs, this.#logs.values(), progress);
       for (const locked of this.#locked) {
-        if (!this.#isOpen || unclean.has(locked.folder)) continue;
-        await locked.folder
+        if (!this.#isOpen || unclean.has(locked.dir)) continue;
+        await locked.dir
           .whileOnline(async () => {
             for (const file of CHECKPOINT_FILES) await this.#tasks.writeCheckpoint(locked, file);
-            if (!locked.folder.isOffline) await locked.writeCleanShutdownFile(brokerEpoch);
+            if (!locked.dir.isOffline) await locked.writeCleanShutdownFile(brokerEpoch);
           })
           .catch(ignoreStorageError);
       }
@@ -432,7 +429,7 @@ export class LogManager {
     this.#futures.clear();
     await this.#cleaner?.stop();
     await this.#tasks.stop();
-    for (const folder of this.folders) await folder.checkpointsCleaned().catch(ignoreStorageError);
+    for (const dir of this.dirs) await dir.checkpointsCleaned().catch(ignoreStorageError);
   }
 
   async #release(): Promise<void> {
@@ -455,118 +452,114 @@ export class LogManager {
       log.closeWithoutFlush();
       const cause = new CorruptLogError(
         `${path}/${PARTITION_METADATA_FILE} is missing or damaged, so the topic id of this log ` +
-          'is unknown. Restore the file, or move the folder out of the log folder.',
+          'is unknown. Restore the file, or move the directory out of the log directory.',
       );
-      throw log.folder.fail(`opening ${path}`, cause);
+      throw log.dir.fail(`opening ${path}`, cause);
     } else {
       this.#logs.add(log);
     }
   }
 
   /**
-   * For folders of deleted and stray logs, and of replicas that were being moved between folders.
+   * For directories of deleted and stray logs, and of replicas that were being moved between
+   * directories.
    */
-  #skip(found: FoundLog, folder: LogFolder, settings: LogSettings): void {
+  #skip(found: FoundLog, dir: LogDir, settings: LogSettings): void {
     const { state, path } = found;
     if (state === 'delete') {
-      this.#context.deleteLater(path, 'folder', settings.fileDeleteDelayMs);
+      this.#context.deleteLater(path, 'directory', settings.fileDeleteDelayMs);
     } else if (state === 'future') {
-      this.#interruptedMoves.push({ ...found, folder });
+      this.#interruptedMoves.push({ ...found, dir });
     } else {
       this.#context.log.warn('log is not in use and is ignored', { path, state });
     }
   }
 
   /** A copy whose original is gone becomes the log. Returns the options to open it with. */
-  #adoptCopy(found: FoundLog, folder: LogFolder, options: LogOptions): LogOptions | undefined {
+  #adoptCopy(found: FoundLog, dir: LogDir, options: LogOptions): LogOptions | undefined {
     if (found.state !== 'future' || this.#logs.get(found) !== undefined) return undefined;
-    // The original could be in an offline folder.
-    if (this.folders.some(({ isOffline }) => isOffline)) return undefined;
-    const path = this.#renameCopy(found, folder);
-    this.#context.log.warn('completed an interrupted move to another log folder', { path });
+    // The original could be in an offline directory.
+    if (this.dirs.some(({ isOffline }) => isOffline)) return undefined;
+    const path = this.#renameCopy(found, dir);
+    this.#context.log.warn('completed an interrupted move to another log directory', { path });
     return { ...options, path, isClean: false };
   }
 
-  #renameCopy(copy: Log | FoundLog, folder: LogFolder): string {
-    const path = folder.pathFor(copy, this.#context.disk, this.#logs);
+  #renameCopy(copy: Log | FoundLog, dir: LogDir): string {
+    const path = dir.pathFor(copy, this.#context.disk, this.#logs);
     try {
       this.#context.disk.rename(copy.path, path);
     } catch (error) {
-      throw folder.fail(`renaming ${copy.path}`, error);
+      throw dir.fail(`renaming ${copy.path}`, error);
     }
     return path;
   }
 
-  #chooseFolder(directoryId: Uuid | undefined): LogFolder {
+  #chooseDir(directoryId: Uuid | undefined): LogDir {
     const { disk } = this.#context;
-    const requested = this.folders.find((folder) => folder.directoryId === directoryId);
+    const requested = this.dirs.find((dir) => dir.directoryId === directoryId);
     if (requested?.isOffline === false) {
       requested.assertAvailable(disk);
       return requested;
     }
-    const online = this.replicaFolders.filter((folder) => folder.checkAvailable(disk));
-    // The controller may assign a replica just before the last folder is cordoned.
+    const online = this.replicaDirs.filter((dir) => dir.checkAvailable(disk));
+    // The controller may assign a replica just before the last directory is cordoned.
     const [least = online[0]] = online
       .filter(({ isCordoned }) => !isCordoned)
       .sort((one, other) => this.#logs.countIn(one) - this.#logs.countIn(other));
-    if (least === undefined) throw new StorageError('no log folder is online');
+    if (least === undefined) throw new StorageError('no log directory is online');
     return least;
   }
 
-  /** Returns the new path of the partition's folder. */
+  /** Returns the new path of the partition's directory. */
   #closeAndRename(log: Log, kind: 'delete' | 'stray'): string {
     this.#logs.remove(log);
     log.closeWithoutFlush();
-    const { folder } = log;
-    if (folder.failure !== undefined) throw folder.failure;
-    const path = this.#rename(folder, log.path, log, kind);
+    const { dir } = log;
+    if (dir.failure !== undefined) throw dir.failure;
+    const path = this.#rename(dir, log.path, log, kind);
     for (const locked of this.#locked) {
-      if (locked.folder === folder) this.#tasks.scheduleCleaning(locked);
+      if (locked.dir === dir) this.#tasks.scheduleCleaning(locked);
     }
     this.#tasks.scheduleCheckpoints();
     return path;
   }
 
   /** An older log with the same name must not get in the way of a new one, nor its checkpoints. */
-  #removeLeftovers(folder: LogFolder, path: string, partition: TopicPartition): void {
+  #removeLeftovers(dir: LogDir, path: string, partition: TopicPartition): void {
     if (this.#context.disk.exists(path)) {
-      const stray = this.#rename(folder, path, partition, 'stray');
-      this.#context.log.warn('renamed an unknown folder to create a log', { path, stray });
+      const stray = this.#rename(dir, path, partition, 'stray');
+      this.#context.log.warn('renamed an unknown directory to create a log', { path, stray });
     }
     for (const locked of this.#locked) {
-      const { isOffline } = locked.folder;
+      const { isOffline } = locked.dir;
       if (!isOffline && locked.checkpoints.remove(partition)) this.#tasks.scheduleCleaning(locked);
     }
   }
 
-  #rename(
-    folder: LogFolder,
-    from: string,
-    partition: TopicPartition,
-    kind: 'delete' | 'stray',
-  ): string {
-    const path = `${folder.path}/${deletedFolderName(partition, this.#randomHex(), kind)}`;
+  #rename(dir: LogDir, from: string, partition: TopicPartition, kind: 'delete' | 'stray'): string {
+    const path = `${dir.path}/${deletedDirName(partition, this.#randomHex(), kind)}`;
     const { disk, log } = this.#context;
     try {
       disk.rename(from, path);
     } catch (error) {
-      folder.assertAvailable(disk);
-      if (disk.exists(from)) throw folder.fail(`renaming ${from}`, error);
-      log.warn('folder of a log is missing, somebody has removed it', { path: from });
+      dir.assertAvailable(disk);
+      if (disk.exists(from)) throw dir.fail(`renaming ${from}`, error);
+      log.warn('directory of a log is missing, somebody has removed it', { path: from });
     }
     return path;
   }
 
   /** Deletes a copy or an incomplete log. No start must find half of it under its name. */
   #discard(log: Log | InterruptedMove): void {
-    const trash = `${log.folder.path}/${deletedFolderName(log, this.#randomHex(), 'delete')}`;
-    this.#context.discard(log.path, 'folder', trash);
+    const trash = `${log.dir.path}/${deletedDirName(log, this.#randomHex(), 'delete')}`;
+    this.#context.discard(log.path, 'directory', trash);
   }
 
   /** Until the new name of a deleted log is durable, a power loss could bring back half of it. */
   #deleteAfter(isRenamed: Promise<unknown>, path: string, { settings }: Log): void {
     const { fileDeleteDelayMs } = settings;
-    const schedule = (): void => this.#context.deleteLater(path, 'folder', fileDeleteDelayMs);
+    const schedule = (): void => this.#context.deleteLater(path, 'directory', fileDeleteDelayMs);
     isRenamed.then(schedule, schedule);
   }
 
@@ -574,17 +567,17 @@ export class LogManager {
     return this.#context.random.bytes(16).toString('hex');
   }
 
-  #folderFailed(folder: LogFolder, error: Error): void {
-    const { path } = folder;
-    this.#context.log.error('log folder is offline until the next start', { path, error });
-    this.#logs.folderFailed();
+  #dirFailed(dir: LogDir, error: Error): void {
+    const { path } = dir;
+    this.#context.log.error('log directory is offline until the next start', { path, error });
+    this.#logs.dirFailed();
     this.#context.clock.nextTurn(() => {
-      for (const listener of this.#offlineListeners) listener(folder);
+      for (const listener of this.#offlineListeners) listener(dir);
     });
   }
 
   #assertAnyOnline(): void {
-    const failures = this.replicaFolders.map(({ failure }) => failure);
+    const failures = this.replicaDirs.map(({ failure }) => failure);
     const [first] = failures;
     if (first !== undefined && failures.every((failure) => failure !== undefined)) throw first;
   }

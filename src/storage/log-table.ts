@@ -1,21 +1,21 @@
 /**
  * All logs of a broker, by partition. A partition can have several logs: a topic was deleted and
- * created again while one of the log folders was missing, and then the folder came back with the
- * old log. Or the power failed at the end of a move between folders. Only the metadata image tells
- * which of them is the replica.
+ * created again while one of the log directories was missing, and then the directory came back with
+ * the old log. Or the power failed at the end of a move between directories. Only the metadata
+ * image tells which of them is the replica.
  */
 import type { TopicPartition, Uuid } from '../base/ids';
 import type { Log } from './log/log';
-import type { LogFolder } from './log-dir/log-dir';
+import type { LogDir } from './log-dir/log-dir';
 import { checkpointKey } from './log-dir/offset-checkpoints';
 
 export class LogTable {
-  /** One log for each partition. If there are several, one whose folder is online. */
+  /** One log for each partition. If there are several, one whose directory is online. */
   readonly #logs = new Map<string, Log>();
   /** The other logs of the same partitions. */
   readonly #others = new Set<Log>();
   readonly #byTopic = new Map<string, Set<Log>>();
-  readonly #countsByFolder = new Map<LogFolder, number>();
+  readonly #countsByDir = new Map<LogDir, number>();
   /** How many logs have each path, in lower case. */
   readonly #countsByPath = new Map<string, number>();
 
@@ -31,8 +31,8 @@ export class LogTable {
     return this.#byTopic.get(topic) ?? [];
   }
 
-  countIn(folder: LogFolder): number {
-    return this.#countsByFolder.get(folder) ?? 0;
+  countIn(dir: LogDir): number {
+    return this.#countsByDir.get(dir) ?? 0;
   }
 
   /** Whether a log has this path, or one that differs only in upper and lower case. */
@@ -40,7 +40,7 @@ export class LogTable {
     return this.#countsByPath.has(path.toLowerCase());
   }
 
-  /** All logs, including those in folders that are offline. */
+  /** All logs, including those in directories that are offline. */
   *values(): Generator<Log> {
     yield* this.#logs.values();
     yield* this.#others;
@@ -55,7 +55,7 @@ export class LogTable {
   add(log: Log): void {
     this.#addToPartition(log);
     this.#byTopic.set(log.topic, (this.#byTopic.get(log.topic) ?? new Set<Log>()).add(log));
-    this.#countsByFolder.set(log.folder, this.countIn(log.folder) + 1);
+    this.#countsByDir.set(log.dir, this.countIn(log.dir) + 1);
     this.#countPath(log, 1);
   }
 
@@ -82,7 +82,7 @@ export class LogTable {
     const ofTopic = this.#byTopic.get(log.topic);
     if (ofTopic?.delete(log) !== true) return;
     if (ofTopic.size === 0) this.#byTopic.delete(log.topic);
-    this.#countsByFolder.set(log.folder, this.countIn(log.folder) - 1);
+    this.#countsByDir.set(log.dir, this.countIn(log.dir) - 1);
     this.#countPath(log, -1);
     if (this.#others.delete(log)) return;
     const key = checkpointKey(log);
@@ -94,8 +94,8 @@ export class LogTable {
     this.#logs.set(key, next);
   }
 
-  /** Call it when a folder has gone offline, so that `get` prefers logs in other folders. */
-  folderFailed(): void {
+  /** Call it when a directory has gone offline, so that `get` prefers logs in other directories. */
+  dirFailed(): void {
     for (const other of [...this.#others]) {
       const current = this.#logs.get(checkpointKey(other));
       if (current !== undefined) this.#preferOnline(current);

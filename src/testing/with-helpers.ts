@@ -76,7 +76,7 @@ export interface WithHelpers extends TestHelpers, StateHelpers, DeliveryHelpers,
 /** Changes and returns `broker`. If it rejects, the cluster is stopped. */
 export async function withHelpers<Broker extends { readonly bootstrapServers: string }>(
   cluster: TestCluster,
-  { control, seed = 0, dataFolder, ...options }: HelperOptions & { readonly dataFolder?: string },
+  { control, seed = 0, dataDir, ...options }: HelperOptions & { readonly dataDir?: string },
   broker: Broker,
   controlAddress?: ControlAddress,
 ): Promise<Broker & WithHelpers> {
@@ -118,7 +118,7 @@ export async function withHelpers<Broker extends { readonly bootstrapServers: st
         local?.onStop();
         if (cluster.traffic.connections.size > 0) {
           await local?.removeFaults();
-          await takeLeaveOfClients(cluster, dataFolder === undefined);
+          await takeLeaveOfClients(cluster, dataDir === undefined);
         }
         await Promise.all([cluster.stop(), port?.close()]);
       }
@@ -210,6 +210,6 @@ async function takeLeaveOfClients(cluster: TestCluster, isInMemory: boolean): Pr
   const line = await remainingClients(traffic, platform.clock);
   if (line === undefined) return;
   printWarning(line);
-  // With a data folder, the test may start the broker again, and its consumers should continue.
+  // With a data directory, the test may start the broker again, and its consumers should continue.
   if (isInMemory) await dismissConsumers(traffic, platform.clock);
 }

@@ -1,6 +1,6 @@
 /**
  * The transactional ids of one partition of `__transaction_state`. Finds the id that a request, a
- * timer or a response is about. The other files of this folder decide about it.
+ * timer or a response is about. The other files of this directory decide about it.
  *
  *     Empty ──AddPartitions──▶ Ongoing ──EndTxn──▶ Prepare{Commit,Abort} ──markers──▶ Complete…
  *

@@ -117,15 +117,15 @@ test('a single node stops within a second after its metadata log has failed on a
   );
 });
 
-test('without its metadata log, a node does not serve partitions in other folders either', async () => {
+test('without its metadata log, a node does not serve partitions in other directories either', async () => {
   const world = new TestWorld();
   const { disk, breakNow } = breakableDisk(diskError('ENOSPC', 'write', '/data'));
   const { broker } = await startOn(world, disk, { 'log.dirs': '/data,/other' });
   await world.outcome(createTopics(broker, [{ topic: 'topic', partitions: 2 }]));
-  const folders = ['/data', '/other'].map((folder) =>
-    disk.list(folder).some(({ name }) => name.startsWith('topic-')),
+  const dirs = ['/data', '/other'].map((dir) =>
+    disk.list(dir).some(({ name }) => name.startsWith('topic-')),
   );
-  expect(folders).toEqual([true, true]);
+  expect(dirs).toEqual([true, true]);
   const client = new RawClient(world.machine('client').network, 'one', 9092);
   const errors = async (): Promise<readonly number[]> => {
     client.send(Produce, 11, produced('x', [0, 1]));

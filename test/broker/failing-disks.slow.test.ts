@@ -12,7 +12,9 @@ const BUSY = {
   'log.cleaner.min.cleanable.ratio': '0',
 };
 
-/** Topic creation, append, fsync, roll, compaction, metadata snapshots, checkpoints and the stop. */
+/**
+ * Topic creation, append, fsync, roll, compaction, metadata snapshots, checkpoints and the stop.
+ */
 async function work(host: DurableNode, node: KafkaNode): Promise<void> {
   await host.createTopic('t', { 'cleanup.policy': 'compact', 'internal.segment.bytes': '100' });
   for (const _ of [1, 2]) await host.write();
@@ -54,14 +56,14 @@ test.each<[DiskOperation, 'EIO' | 'ENOSPC']>([
 );
 
 test.each<[string, readonly string[], boolean]>([
-  ['one of two folders for replicas', ['/a'], false],
-  ['both folders for replicas', ['/a', '/b'], true],
-  ['the folder of the metadata log', ['/metadata'], true],
+  ['one of two directories for replicas', ['/a'], false],
+  ['both directories for replicas', ['/a', '/b'], true],
+  ['the directory of the metadata log', ['/metadata'], true],
 ])('after a failure of %s (%s), the node stops: %s', async (_, paths, stops) => {
   const host = new DurableNode(1);
   const { logs } = await host.start({ 'log.dirs': '/a,/b', 'metadata.log.dir': '/metadata' });
-  for (const folder of logs.folders) {
-    if (paths.includes(folder.path)) folder.fail('writing', new Error('EROFS'));
+  for (const dir of logs.dirs) {
+    if (paths.includes(dir.path)) dir.fail('writing', new Error('EROFS'));
   }
   await host.advance(100);
   expect(host.isRunning).toBe(!stops);

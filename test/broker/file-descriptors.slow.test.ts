@@ -44,7 +44,7 @@ test.each([0, 1, 2, 3, 5, 8])(
     disk.openLimit = Number.POSITIVE_INFINITY;
     await world.advance(5_000);
 
-    expect(broker.replicas.folders.map(({ failure }) => failure)).toEqual([undefined]);
+    expect(broker.replicas.dirs.map(({ failure }) => failure)).toEqual([undefined]);
     const created = await world.outcome(creating);
     if (created !== 'created') await world.outcome(create(broker, 'during'));
     await world.outcome(create(broker, 'after'));

@@ -17,7 +17,7 @@ test('the first start and a later one need exactly the documented fsyncs', async
   const disk = memoryDisk();
   const [open, replace] = [disk.open.bind(disk), disk.replace.bind(disk)];
   disk.open = (path, mode) => Object.assign(open(path, mode), { sync });
-  disk.syncFolder = sync;
+  disk.syncDir = sync;
   disk.replace = (path, bytes) => replace(path, bytes).then(sync).then(sync);
   const countStart = async () => {
     all = 0;

@@ -1,4 +1,4 @@
-/** The power fails at each disk operation of replica moves between two log folders. */
+/** The power fails at each disk operation of replica moves between two log directories. */
 import type { KafkaNode } from '../../src/broker/node';
 import { Errors } from '../../src/protocol/errors';
 import type { Log } from '../../src/storage/log/log';
@@ -8,8 +8,8 @@ import { DurableNode } from './durable-node';
 /** Moves the replica there and back while records arrive. */
 async function moveTwice(host: DurableNode, node: KafkaNode): Promise<void> {
   for (const path of ['/b', '/a']) {
-    node.replicas.moveToFolder('t', 0, path);
-    const hasMoved = () => node.replicas.get('t', 0)?.log?.folder.path === path;
+    node.replicas.moveToDir('t', 0, path);
+    const hasMoved = () => node.replicas.get('t', 0)?.log?.dir.path === path;
     while (host.isRunning && !hasMoved()) await host.advance(1);
     await host.write();
   }
@@ -48,7 +48,7 @@ test('no move begins after replication has stopped', async () => {
   const host = new DurableNode(1);
   const { replicas } = await host.start({ 'log.dirs': '/a,/b' });
   await host.createTopic();
-  const other = replicas.get('t', 0)?.log?.folder.path === '/a' ? '/b' : '/a';
+  const other = replicas.get('t', 0)?.log?.dir.path === '/a' ? '/b' : '/a';
   replicas.close();
-  expect(replicas.moveToFolder('t', 0, other)).toBe(Errors.KAFKA_STORAGE_ERROR);
+  expect(replicas.moveToDir('t', 0, other)).toBe(Errors.KAFKA_STORAGE_ERROR);
 });

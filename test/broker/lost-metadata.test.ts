@@ -35,8 +35,8 @@ function emptyLog(disk: Disk): void {
 }
 
 const LOSSES: Readonly<Record<string, (disk: Disk) => void>> = {
-  'its folder is missing': (disk) => disk.removeFolder(METADATA),
-  'its folder is empty': removeAll,
+  'its directory is missing': (disk) => disk.removeDir(METADATA),
+  'its directory is empty': removeAll,
   'its log is empty': emptyLog,
 };
 

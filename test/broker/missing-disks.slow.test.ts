@@ -1,5 +1,6 @@
 /**
- * At the start, a log folder is missing, wrong or unusable. No replica may start empty unnoticed.
+ * At the start, a log directory is missing, wrong or unusable. No replica may start empty
+ * unnoticed.
  */
 
 import { OperatorError } from '../../src/base/operator-error';
@@ -75,11 +76,11 @@ const idOf = (disk: Disk, path: string): string => `${readMetaProperties(disk, p
 
 function unmount(disk: Disk, path: string): void {
   disk.rename(path, `${path}.disk`);
-  disk.makeFolder(path);
+  disk.makeDir(path);
 }
 
 function mount(disk: Disk, path: string): void {
-  disk.removeFolder(path);
+  disk.removeDir(path);
   disk.rename(`${path}.disk`, path);
 }
 
@@ -91,18 +92,18 @@ function rewrite(disk: Disk, path: string, changes: object): Promise<void> {
 const OTHER_ID = 'b3RoZXItZGlyZWN0b3J5LQ';
 
 describe.each([
-  ['in the first folder', TWO],
-  ['in its own folder', SEPARATE],
+  ['in the first directory', TWO],
+  ['in its own directory', SEPARATE],
 ])('with the metadata log %s', (_, settings) => {
   const LOSSES: readonly [string, (disk: Disk) => unknown, Properties][] = [
     ['is empty', () => undefined, {}],
-    ['has only lost+found', (disk) => disk.makeFolder('/b/lost+found'), {}],
-    ['does not exist', (disk) => disk.removeFolder('/b'), {}],
+    ['has only lost+found', (disk) => disk.makeDir('/b/lost+found'), {}],
+    ['does not exist', (disk) => disk.removeDir('/b'), {}],
     ['is not in log.dirs', () => undefined, { 'log.dirs': '/a' }],
     ['was formatted again', (disk) => rewrite(disk, '/b', { directoryId: OTHER_ID }), {}],
   ];
 
-  test.each(LOSSES)('no start succeeds while a folder %s', async (how, lose, changes) => {
+  test.each(LOSSES)('no start succeeds while a directory %s', async (how, lose, changes) => {
     const { disk, refusal, expectWhole } = await used(settings);
     const id = idOf(disk, '/b');
     unmount(disk, '/b');
@@ -114,7 +115,7 @@ describe.each([
     await expectWhole();
   });
 
-  test.each(LOSSES)('the operator can give up a folder that %s', async (_how, lose, changes) => {
+  test.each(LOSSES)('the operator can give up a directory that %s', async (_how, lose, changes) => {
     const { disk, start, refusal } = await used(settings);
     const id = idOf(disk, '/b');
     unmount(disk, '/b');
@@ -126,7 +127,7 @@ describe.each([
     expect(await produce(await start(changes), 'b')).toBe(1);
   });
 
-  test('no start succeeds while the folder of the metadata log is empty', async () => {
+  test('no start succeeds while the directory of the metadata log is empty', async () => {
     const { disk, refusal, expectWhole } = await used(settings);
     const path = settings === TWO ? '/a' : '/metadata';
     unmount(disk, path);
@@ -142,11 +143,11 @@ describe.each([
     await node.createTopic('c');
     expect(await produce(node, 'c')).toBe(0);
     expect(disk.exists('/c/c-0')).toBe(true);
-    expect(node.node.replicas.folders.map(({ path }) => path)).toEqual(['/a', '/c', '/b']);
+    expect(node.node.replicas.dirs.map(({ path }) => path)).toEqual(['/a', '/c', '/b']);
   });
 });
 
-test('the error names all missing folders, also if no folder for replicas is left', async () => {
+test('the error names all missing directories, also if no directory for replicas is left', async () => {
   const { disk, refusal } = await used(SEPARATE);
   const ids = ['/a', '/b'].map((path) => idOf(disk, path));
   for (const path of ['/a', '/b']) unmount(disk, path);
@@ -154,7 +155,7 @@ test('the error names all missing folders, also if no folder for replicas is lef
   for (const id of ids) expect(message.split(`${LOST}=`)[1]).toContain(id);
 });
 
-test('a folder that has only committed offsets is missed too', async () => {
+test('a directory that has only committed offsets is missed too', async () => {
   const { disk, start, refusal } = await used();
   const three = { 'log.dirs': '/a,/b,/c' };
   const node = await start(three);
@@ -183,18 +184,18 @@ test('a disk that was given up does not replace its successor unnoticed', async 
   await produce(without, 'b');
   await stop(without);
   mount(disk, '/b');
-  expect(await refusal(lost)).toMatch('A log folder is missing: b-0');
+  expect(await refusal(lost)).toMatch('A log directory is missing: b-0');
 });
 
 test.each<[string, (disk: Disk) => object, string]>([
   ['another node', () => ({ nodeId: 2 }), '/b belongs to node 2'],
   ['another cluster', () => ({ clusterId: 'other' }), '/b belongs to the cluster other'],
   ['a copy', (disk) => ({ directoryId: idOf(disk, '/a') }), 'have the same directory.id'],
-])('a node does not touch the folder of %s', async (_, changes, expected) => {
+])('a node does not touch the directory of %s', async (_, changes, expected) => {
   const { disk, refusal } = await used();
   unmount(disk, '/b');
   await rewrite(disk, '/b', changes(disk));
-  disk.makeFolder('/b/theirs-0');
+  disk.makeDir('/b/theirs-0');
   expect(await refusal({ [LOST]: '*' })).toMatch(expected);
   expect(namesIn(disk, '/b')).toEqual(['.lock', 'meta.properties', 'theirs-0']);
 });
@@ -217,7 +218,7 @@ test('without automatic formatting, a single node misses its only disk', async (
 describe.each([
   ['a clean stop', true],
   ['a crash', false],
-])('after %s, the folder of an only replica', (_, isClean) => {
+])('after %s, the directory of an only replica', (_, isClean) => {
   test('must be there', async () => {
     const { disk, refusal, expectWhole } = await used(TWO, isClean);
     disk.rename('/b/b-0', '/elsewhere');
@@ -228,24 +229,24 @@ describe.each([
 
   test('can be given up', async () => {
     const { disk, start } = await used(TWO, isClean);
-    disk.removeFolder('/b/b-0');
+    disk.removeDir('/b/b-0');
     const node = await start({ [LOST]: 'b-0' });
     expect(await produce(node, 'b')).toBe(0);
     await stop(node);
     expect(await produce(await start(), 'b')).toBe(1);
   });
 
-  test('can be moved to another log folder by hand', async () => {
+  test('can be moved to another log directory by hand', async () => {
     const { disk, expectWhole } = await used(TWO, isClean);
     disk.rename('/b/b-0', '/a/b-0');
     await expectWhole();
   });
 });
 
-test('the folder of an only replica must not be empty after a clean stop', async () => {
+test('the directory of an only replica must not be empty after a clean stop', async () => {
   const { disk, refusal } = await used();
-  disk.removeFolder('/b/b-0');
-  disk.makeFolder('/b/b-0');
+  disk.removeDir('/b/b-0');
+  disk.makeDir('/b/b-0');
   for (const _attempt of [1, 2]) expect(await refusal()).toContain(`${LOST}=b-0 `);
 });
 
@@ -262,7 +263,7 @@ test('a disk that was formatted again with the same directory.id has lost its re
 test.each([
   ['belongs to a new node', false],
   ['was added later', true],
-])('a broker is ready only when a new folder that %s is marked as used', async (_, isAdded) => {
+])('a broker is ready only when a new directory that %s is marked as used', async (_, isAdded) => {
   const disk = isAdded ? (await used()).disk : memoryDisk();
   const world = new TestWorld();
   const platform = world.machine('one', disk);
@@ -276,7 +277,7 @@ test.each([
   expect(disk.exists(marker)).toBe(true);
 });
 
-/** Makes these operations fail in a folder. */
+/** Makes these operations fail in a directory. */
 function deny(disk: Disk, path: string, code: string, methods: readonly (keyof Disk)[]): void {
   for (const method of methods) {
     const real = (disk[method] as (...args: unknown[]) => unknown).bind(disk);
@@ -287,7 +288,7 @@ function deny(disk: Disk, path: string, code: string, methods: readonly (keyof D
   }
 }
 
-const WRITES = ['lock', 'open', 'replace', 'remove', 'rename', 'makeFolder'] as const;
+const WRITES = ['lock', 'open', 'replace', 'remove', 'rename', 'makeDir'] as const;
 const overwrite = (file: string, text: string) => (disk: Disk, path: string) =>
   disk.replace(`${path}/${file.replace('*', path.slice(1))}`, Buffer.from(text));
 
@@ -297,7 +298,7 @@ const DEFECTS: readonly [string, (disk: Disk, path: string) => unknown][] = [
   [
     'is a file',
     (disk, path) => {
-      disk.removeFolder(path);
+      disk.removeDir(path);
       disk.open(path, 'create').close();
     },
   ],
@@ -314,7 +315,7 @@ const DEFECTS: readonly [string, (disk: Disk, path: string) => unknown][] = [
   ['has a damaged partition.metadata', overwrite('*-0/partition.metadata', 'x')],
 ];
 
-describe.each(DEFECTS)('a log folder that %s', (_, damage) => {
+describe.each(DEFECTS)('a log directory that %s', (_, damage) => {
   test.each([
     ['second', TWO, 'b', 'a'],
     ['first', SEPARATE, 'a', 'b'],
@@ -338,7 +339,7 @@ describe.each(DEFECTS)('a log folder that %s', (_, damage) => {
   });
 });
 
-test('an offline folder serves its records again when it is repaired', async () => {
+test('an offline directory serves its records again when it is repaired', async () => {
   const { disk, start } = await used();
   deny(disk, '/b', 'EIO', ['readFile']);
   await stop(await start());
@@ -349,7 +350,7 @@ test('an offline folder serves its records again when it is repaired', async () 
 test.each([
   ['read-only', WRITES],
   ['unreadable', ['readFile']],
-] as const)('a folder that is %s does not hide that another is missing', async (_, methods) => {
+] as const)('a directory that is %s does not hide that another is missing', async (_, methods) => {
   const { disk, start, refusal } = await used();
   const three = { 'log.dirs': '/a,/b,/c' };
   const node = await start(three);
@@ -357,31 +358,34 @@ test.each([
   await stop(node);
   deny(disk, '/c', 'EIO', methods);
   unmount(disk, '/b');
-  expect(await refusal(three)).toMatch('A log folder is missing: b-0');
+  expect(await refusal(three)).toMatch('A log directory is missing: b-0');
 });
 
-test.each(DEFECTS.slice(0, 3))('a new node starts if its second folder %s', async (_, damage) => {
-  const disk = memoryDisk();
-  disk.makeFolder('/b');
-  await damage(disk, '/b');
-  const node = await WholeNode.start(TWO, disk);
-  await node.createTopic('t');
-  expect(await produce(node, 't')).toBe(0);
-});
+test.each(DEFECTS.slice(0, 3))(
+  'a new node starts if its second directory %s',
+  async (_, damage) => {
+    const disk = memoryDisk();
+    disk.makeDir('/b');
+    await damage(disk, '/b');
+    const node = await WholeNode.start(TWO, disk);
+    await node.createTopic('t');
+    expect(await produce(node, 't')).toBe(0);
+  },
+);
 
-test('a folder of an old release gets a directory.id', async () => {
+test('a directory of an old release gets a directory.id', async () => {
   const { disk, start } = await used();
-  disk.makeFolder('/c');
+  disk.makeDir('/c');
   const { clusterId = '' } = readMetaProperties(disk, '/a') ?? {};
   await rewrite(disk, '/c', { clusterId, nodeId: 1 });
   const { node } = await start({ 'log.dirs': '/a,/b,/c' });
-  expect(node.replicas.folders[2]).toMatchObject({
+  expect(node.replicas.dirs[2]).toMatchObject({
     isOffline: false,
     directoryId: idOf(disk, '/c'),
   });
 });
 
-test('a controller with only metadata.log.dir uses no other folder', async () => {
+test('a controller with only metadata.log.dir uses no other directory', async () => {
   const disk = memoryDisk();
   const world = new TestWorld();
   const properties = new Map([
@@ -443,27 +447,27 @@ describe('in a cluster', () => {
     await cluster.outcome(node.askController(CreateTopics, request));
     await cluster.advance(6000);
     await cluster.stop(2);
-    await expect(boot((disk) => disk.removeFolder('/other'))).rejects.toThrow(/missing: alone-\d/);
+    await expect(boot((disk) => disk.removeDir('/other'))).rejects.toThrow(/missing: alone-\d/);
   });
 
   test('formatting new disks does not give up the old ones', async () => {
     const { cluster, settings, boot, hasRecord } = await stopped();
     const wipe = (disk: Disk): void => {
-      for (const path of ['/data', '/other']) disk.removeFolder(path);
+      for (const path of ['/data', '/other']) disk.removeDir(path);
     };
     await expect(boot(wipe)).rejects.toThrow('is not formatted');
     cluster.kill(2);
     // This start runs `ottla storage format` first.
-    await expect(boot(() => undefined)).rejects.toThrow('A log folder is missing: t-0');
+    await expect(boot(() => undefined)).rejects.toThrow('A log directory is missing: t-0');
     cluster.kill(2);
     settings[LOST] = '*';
     await boot(() => undefined);
     await cluster.until(hasRecord);
   });
 
-  test('a broker fetches a partition again whose folder was removed', async () => {
+  test('a broker fetches a partition again whose directory was removed', async () => {
     const { cluster, boot, hasRecord } = await stopped();
-    await boot((disk) => disk.removeFolder('/other/t-0'));
+    await boot((disk) => disk.removeDir('/other/t-0'));
     await cluster.until(hasRecord);
   });
 });

@@ -20,7 +20,7 @@ class Nodes {
       controllers: count,
       host: 'host',
       ports: Array.from({ length: 2 * count }, (_, at) => 9000 + at),
-      dataFolder: () => '/data',
+      dataDir: () => '/data',
     });
     const starts = membersOf(cluster).map(async ({ plan, format }) => {
       const platform = this.world.machine('host');

@@ -14,8 +14,8 @@ import { TestWorld } from '../support/world';
 const AT_ONCE_MS = 300;
 
 const emptied = (disk: Disk, path: string): void => {
-  disk.removeFolder(path);
-  disk.makeFolder(path);
+  disk.removeDir(path);
+  disk.makeDir(path);
 };
 
 async function running(settings: Readonly<Record<string, string>> = {}) {
@@ -46,9 +46,9 @@ async function running(settings: Readonly<Record<string, string>> = {}) {
 }
 
 const LOSSES: Readonly<Record<string, (disk: Disk) => void>> = {
-  'whose data folder was deleted': (disk) => disk.removeFolder('/data'),
-  'whose data folder is empty, as after unmounting its disk': (disk) => emptied(disk, '/data'),
-  'whose metadata log was deleted': (disk) => disk.removeFolder('/data/__cluster_metadata-0'),
+  'whose data directory was deleted': (disk) => disk.removeDir('/data'),
+  'whose data directory is empty, as after unmounting its disk': (disk) => emptied(disk, '/data'),
+  'whose metadata log was deleted': (disk) => disk.removeDir('/data/__cluster_metadata-0'),
 };
 
 describe.each(Object.entries(LOSSES))('a node %s', (_, lose) => {
@@ -78,10 +78,10 @@ describe.each(Object.entries(LOSSES))('a node %s', (_, lose) => {
   });
 });
 
-test('a node continues with its second log folder if the other one was deleted', async () => {
+test('a node continues with its second log directory if the other one was deleted', async () => {
   const { disk, create, remove, stop } = await running({ 'log.dirs': '/data,/other' });
   expect(disk.list('/other').map(({ name }) => name)).toContain('old-1');
-  disk.removeFolder('/other');
+  disk.removeDir('/other');
   expect(await create('new')).toBe(Errors.NONE);
   expect(disk.exists('/data/new-0')).toBe(true);
   expect(await remove('old')).toBe(Errors.NONE);
@@ -90,9 +90,9 @@ test('a node continues with its second log folder if the other one was deleted',
   expect(disk.exists('/data/.kafka_cleanshutdown')).toBe(true);
 });
 
-test('a topic can be deleted after its folder was deleted, and other topics are not affected', async () => {
+test('a topic can be deleted after its directory was deleted, and other topics are not affected', async () => {
   const { disk, create, remove, stop } = await running();
-  disk.removeFolder('/data/old-0');
+  disk.removeDir('/data/old-0');
   expect(await remove('old')).toBe(Errors.NONE);
   expect(await create('new')).toBe(Errors.NONE);
   await stop();

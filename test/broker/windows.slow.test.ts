@@ -52,9 +52,9 @@ const remove = (node: WholeNode, ...topicNames: string[]) =>
 const move = (node: WholeNode, name: string, path: string) =>
   node.ask(AlterReplicaLogDirs, 2, { dirs: [{ path, topics: [{ name, partitions: [0] }] }] });
 
-function setUp(folders = DATA, settings: Readonly<Record<string, string>> = {}) {
+function setUp(dirs = DATA, settings: Readonly<Record<string, string>> = {}) {
   const windows = new WindowsMachine();
-  const start = () => WholeNode.start({ 'log.dirs': folders, ...settings }, windows.disk);
+  const start = () => WholeNode.start({ 'log.dirs': dirs, ...settings }, windows.disk);
   return {
     windows,
     start,
@@ -62,10 +62,10 @@ function setUp(folders = DATA, settings: Readonly<Record<string, string>> = {}) 
       await node.world.outcome(node.node.stop());
       return start();
     },
-    partitionsIn: (folder: string) =>
+    partitionsIn: (dir: string) =>
       windows.disk
-        .list(folder)
-        .filter(({ name, isFolder }) => isFolder && name !== '__cluster_metadata-0')
+        .list(dir)
+        .filter(({ name, isDir }) => isDir && name !== '__cluster_metadata-0')
         .map(({ name }) => name),
   };
 }
@@ -73,8 +73,8 @@ function setUp(folders = DATA, settings: Readonly<Record<string, string>> = {}) 
 describe('log.dirs', () => {
   test.each(['C:\\a\\b\\c', 'C:/a/b/', 'data', 'C:\\', '\\\\server\\share\\a', 'C:\\a,C:\\b'])(
     'a node formats and uses %s',
-    async (folders) => {
-      const { start, restart } = setUp(folders);
+    async (dirs) => {
+      const { start, restart } = setUp(dirs);
       const node = await start();
       await create(node, 'orders');
       await expectOwnRecords(await restart(node), 'orders');
@@ -83,21 +83,21 @@ describe('log.dirs', () => {
 
   test.each(['X:\\a\\b', 'X:\\', '\\\\nobody\\share\\a'])(
     'the start fails if the root of %s is missing',
-    async (folder) => {
-      await expect(setUp(folder).start()).rejects.toThrow(folder);
+    async (dir) => {
+      await expect(setUp(dir).start()).rejects.toThrow(dir);
     },
   );
 });
 
-test('the files that the Explorer and the Finder leave in folders do no harm', async () => {
+test('the files that the Explorer and the Finder leave in directories do no harm', async () => {
   const { windows, start, restart } = setUp();
-  const browse = (folder: string): void => {
-    windows.disk.makeFolder(folder);
+  const browse = (dir: string): void => {
+    windows.disk.makeDir(dir);
     for (const name of ['.DS_Store', 'desktop.ini']) {
-      windows.disk.open(`${folder}/${name}`, 'create').close();
+      windows.disk.open(`${dir}/${name}`, 'create').close();
     }
   };
-  windows.disk.makeFolder(`${DATA}/System Volume Information`);
+  windows.disk.makeDir(`${DATA}/System Volume Information`);
   browse(DATA);
   const node = await start();
   await create(node, 'orders');
@@ -121,7 +121,7 @@ describe('topics whose names differ only in upper and lower case', () => {
     await expectOwnRecords(await restart(node), 'ab', 'aB', 'Ab');
   });
 
-  test('can move into the same log folder', async () => {
+  test('can move into the same log directory', async () => {
     const { start, restart, partitionsIn } = setUp(`${DATA},${OTHER}`);
     const node = await start();
     await create(node, 'a', 'A');
@@ -132,14 +132,14 @@ describe('topics whose names differ only in upper and lower case', () => {
     await expectOwnRecords(await restart(node), 'a', 'A');
   });
 
-  test('do not take the folder of the metadata log', async () => {
+  test('do not take the directory of the metadata log', async () => {
     const { start, restart } = setUp();
     const node = await start();
     await create(node, 'orders', '__CLUSTER_METADATA');
     await expectOwnRecords(await restart(node), 'orders', '__CLUSTER_METADATA');
   });
 
-  test('have Kafka’s folder names on a disk that tells them apart', async () => {
+  test('have Kafka’s directory names on a disk that tells them apart', async () => {
     const node = await WholeNode.start();
     await create(node, 'a', 'A', '__CLUSTER_METADATA');
     const names = node.machine.disk.list('/data').map(({ name }) => name);
@@ -156,7 +156,7 @@ test('topics can have names that Windows does not allow for files', async () => 
 });
 
 test.each(['0', '60000'])(
-  'with file.delete.delay.ms=%s, slow fsyncs and a virus scanner take no folder offline',
+  'with file.delete.delay.ms=%s, slow fsyncs and a virus scanner take no directory offline',
   async (delayMs) => {
     const { windows, start, restart, partitionsIn } = setUp(`${DATA},${OTHER}`, {
       'log.segment.delete.delay.ms': delayMs,
@@ -197,15 +197,15 @@ test.each(['0', '60000'])(
 
 test('a file that another program holds for good is an error after less than two seconds', () => {
   const { windows } = setUp();
-  windows.disk.makeFolder(DATA);
+  windows.disk.makeDir(DATA);
   windows.refusals = Number.POSITIVE_INFINITY;
   expect(() => windows.disk.rename(DATA, OTHER)).toThrow('EBUSY');
   expect(windows.pausedMs).toBeLessThan(2000);
 });
 
-test('a failed fsync stays final when the folder of the file is renamed', async () => {
+test('a failed fsync stays final when the directory of the file is renamed', async () => {
   const { windows } = setUp();
-  windows.disk.makeFolder(DATA);
+  windows.disk.makeDir(DATA);
   const file = windows.disk.open(`${DATA}/file`, 'create');
   windows.sync = () => Promise.reject(new Error('EIO'));
   await expect(file.sync()).rejects.toThrow('EIO');

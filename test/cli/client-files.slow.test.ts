@@ -11,7 +11,7 @@ beforeEach(() => {
 });
 afterEach(() => place.end());
 
-/** The topics that alice sees with the files in the data folder. */
+/** The topics that alice sees with the files in the data directory. */
 async function topicsOfAlice(): Promise<string[]> {
   const properties = readProperties(place.path('ottla-data/client-alice.properties'));
   expect(properties.get('security.protocol')).toBe('SASL_SSL');

@@ -77,13 +77,13 @@ describe('ottla cluster', () => {
     expect(existsSync(place.path('c/node-1/.kafka_cleanshutdown'))).toBe(true);
   });
 
-  test('restarts the cluster in an existing folder', async () => {
+  test('restarts the cluster in an existing directory', async () => {
     const first = await place.cluster('--port', '0', '--json', '--nodes', '1');
     const { clusterId, bootstrapServers } = readyOf(first);
     await first.stop();
     const failed = await place.run('cluster', '--nodes', '3');
     expect(failed).toMatchObject({ exitCode: 2, stdout: '' });
-    expect(failed.stderr).toMatch(/has --nodes 1: remove --nodes, or use another folder/);
+    expect(failed.stderr).toMatch(/has --nodes 1: remove --nodes, or use another directory/);
     for (const same of [['--port', '0', '--nodes', '1'], []]) {
       const restarted = await place.cluster('--json', ...same);
       expect(readyOf(restarted)).toMatchObject({ clusterId, bootstrapServers });
@@ -91,18 +91,18 @@ describe('ottla cluster', () => {
     }
   });
 
-  test('works after its folder was moved, even if cluster.json has the old paths', async () => {
+  test('works after its directory was moved, even if cluster.json has the old paths', async () => {
     const first = await place.cluster('--port', '0', '--json', '--nodes', '1', '--data', 'c');
     const { clusterId } = readyOf(first);
     await first.stop();
     const plan = JSON.parse(readFileSync(place.path('c/cluster.json'), 'utf8'));
-    plan.nodes[0].dataFolder = place.path('c/node-1');
+    plan.nodes[0].dataDir = place.path('c/node-1');
     writeFileSync(place.path('c/cluster.json'), JSON.stringify(plan));
     renameSync(place.path('c'), place.path('prod'));
     const restarted = await place.cluster('--json', '--data', 'prod');
     expect(readyOf(restarted)).toMatchObject({
       clusterId,
-      nodes: [{ dataFolder: place.path('prod/node-1') }],
+      nodes: [{ dataDir: place.path('prod/node-1') }],
     });
     await restarted.stop();
     expect(existsSync(place.path('c'))).toBe(false);
@@ -114,7 +114,7 @@ describe('ottla cluster', () => {
     ['no node', ['--nodes', '0'], /--nodes needs a number from 1 to 100, not '0'/],
     ['no controller', ['--controllers', '0'], /--controllers needs a number from 1 to 3, not '0'/],
     ['an invalid port', ['--port', '70000'], /--port needs a number from 0 to/],
-  ])('creates no folder if an option is invalid: %s', async (_what, args, message) => {
+  ])('creates no directory if an option is invalid: %s', async (_what, args, message) => {
     const failed = await place.run('cluster', '--port', '0', ...args);
     expect(failed).toMatchObject({ exitCode: 2, stdout: '' });
     expect(failed.stderr).toMatch(message);

@@ -1,4 +1,4 @@
-/** Runs the built command `ottla` in a temporary folder. */
+/** Runs the built command `ottla` in a temporary directory. */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { connect } from 'node:net';
 import { tmpdir } from 'node:os';
@@ -9,15 +9,15 @@ export const COMMAND = resolve(__dirname, '../../dist/ottla.js');
 /** Additional certificates would slow down each start, and containers would all open port 8080. */
 export const ENV = { NODE_EXTRA_CA_CERTS: '', OTTLA_HTTP_PORT: '-1' };
 
-/** A temporary folder for one test. At the end, servers that still run are killed. */
+/** A temporary directory for one test. At the end, servers that still run are killed. */
 export class Workplace {
-  readonly folder = mkdtempSync(join(tmpdir(), 'ottla-cli-'));
+  readonly dir = mkdtempSync(join(tmpdir(), 'ottla-cli-'));
   readonly #servers: Server[] = [];
   readonly #clusters: Server[] = [];
 
   /** Runs `ottla …` to its end. */
   run(...args: readonly string[]): Promise<Finished> {
-    return run(process.execPath, [COMMAND, ...args], { env: ENV, cwd: this.folder });
+    return run(process.execPath, [COMMAND, ...args], { env: ENV, cwd: this.dir });
   }
 
   /** Runs `ottla start …` and waits until it is ready. */
@@ -30,7 +30,7 @@ export class Workplace {
   /** Runs `ottla cluster …` and waits until it is ready. */
   async cluster(...args: readonly string[]): Promise<Server> {
     const command = [COMMAND, 'cluster', ...args];
-    const server = new Server(process.execPath, command, ENV, this.folder);
+    const server = new Server(process.execPath, command, ENV, this.dir);
     this.#clusters.push(server);
     await server.until(/^(ottla cluster ready on .*|\{"ready":true.*\})$/m);
     return server;
@@ -43,20 +43,20 @@ export class Workplace {
   /** Runs `ottla start …` without waiting. `stdin` is a file descriptor. */
   launch(args: readonly string[], stdin?: number): Server {
     const command = [COMMAND, 'start', ...args];
-    const server = new Server(process.execPath, command, ENV, this.folder, stdin);
+    const server = new Server(process.execPath, command, ENV, this.dir, stdin);
     this.#servers.push(server);
     return server;
   }
 
   path(name: string): string {
-    return join(this.folder, name);
+    return join(this.dir, name);
   }
 
   async end(): Promise<void> {
     // The nodes of a cluster would keep running if their supervisor were killed.
     for (const cluster of this.#clusters) await cluster.stop();
     for (const server of this.#servers) await server.stop('SIGKILL');
-    rmSync(this.folder, { recursive: true, force: true });
+    rmSync(this.dir, { recursive: true, force: true });
   }
 }
 

@@ -12,7 +12,7 @@ afterAll(async () => {
 
 async function openConsole(...args: readonly string[]) {
   const command = [COMMAND, 'console', '--json', ...args];
-  const server = new Server(process.execPath, command, ENV, place.folder);
+  const server = new Server(process.execPath, command, ENV, place.dir);
   servers.push(server);
   await server.until(/consoleUrl.*\n/);
   const { consoleUrl } = JSON.parse(server.stdout) as { consoleUrl: string };

@@ -22,7 +22,7 @@ async function during(
     setInterval(() => {}, 1000);
     console.log(JSON.stringify(process.env));`;
   const args = [COMMAND, 'exec', ...options, '--', process.execPath, '-e', script];
-  const server = new Server(process.execPath, args, { ...ENV, ...shell }, place.folder);
+  const server = new Server(process.execPath, args, { ...ENV, ...shell }, place.dir);
   try {
     const [json] = await server.until(/^\{.*\}\n/);
     await use(JSON.parse(json));

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Kafka, logLevel } from 'kafkajs';
-import { temporaryFolder } from '../../compat-tests/support/ottla';
+import { temporaryDir } from '../../compat-tests/support/ottla';
 import { run, Server } from '../../compat-tests/support/process';
 import { connectBroker, startBroker } from '../../src';
 import { COMMAND, ENV, Workplace } from './command';
@@ -109,7 +109,7 @@ test('a misspelled command gets a suggestion', async () => {
 });
 
 test('--log-file gets the log also if the command succeeds, and must be writable', async () => {
-  const { path, end } = temporaryFolder();
+  const { path, end } = temporaryDir();
   try {
     const file = join(path, 'broker.log');
     const finished = await run(process.execPath, exec('', '--log-file', file), { env: ENV });

@@ -1,6 +1,6 @@
 /**
- * What happens when an invariant fails in a real process. To cause this, the test adds an index entry
- * with an offset far beyond the end of the log.
+ * What happens when an invariant fails in a real process. To cause this, the test adds an index
+ * entry with an offset far beyond the end of the log.
  */
 import { existsSync, writeFileSync } from 'node:fs';
 import { type Admin, Kafka, logLevel } from 'kafkajs';
@@ -38,8 +38,8 @@ async function produce(kafka: Kafka, ...values: readonly string[]): Promise<void
 
 const INDEX = 'ottla-data/t-0/00000000000000000000.index';
 
-/** Creates a folder that contains a topic with one record and a damaged index. */
-async function createDamagedFolder(): Promise<void> {
+/** Creates a directory that contains a topic with one record and a damaged index. */
+async function createDamagedDir(): Promise<void> {
   const node = await place.start('--port', '0');
   const kafka = kafkaAt(`127.0.0.1:${portOf(node)}`);
   const configEntries = [{ name: 'index.interval.bytes', value: '0' }];
@@ -52,7 +52,7 @@ async function createDamagedFolder(): Promise<void> {
 }
 
 test('the command exits with code 70 and an explanation, and the next start has all records', async () => {
-  await createDamagedFolder();
+  await createDamagedDir();
   const node = await place.start('--port', '0');
   await expect(produce(kafkaAt(`127.0.0.1:${portOf(node)}`), 'second', 'third')).rejects.toThrow();
   await eventually(() => node.exitCode !== null);
@@ -68,9 +68,9 @@ test('the command exits with code 70 and an explanation, and the next start has 
 });
 
 test('an embedded broker rejects `failed`, and the process continues', async () => {
-  await createDamagedFolder();
-  const dataFolder = place.path('ottla-data');
-  const broker = await startBroker({ dataFolder });
+  await createDamagedDir();
+  const dataDir = place.path('ottla-data');
+  const broker = await startBroker({ dataDir });
   const failed = broker.failed.catch((error: unknown) => String(error));
   await expect(produce(kafkaAt(broker.bootstrapServers), 'second', 'third')).rejects.toThrow();
   expect(await failed).toMatch(/offsets increase in an offset index/);

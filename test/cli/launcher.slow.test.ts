@@ -20,28 +20,28 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 
-let folder: string;
+let dir: string;
 beforeEach(() => {
-  folder = mkdtempSync(join(tmpdir(), 'ottla-launcher-'));
-  copyFileSync(join(__dirname, '../../dist/ottla.js'), join(folder, 'ottla.js'));
+  dir = mkdtempSync(join(tmpdir(), 'ottla-launcher-'));
+  copyFileSync(join(__dirname, '../../dist/ottla.js'), join(dir, 'ottla.js'));
   install('a');
 });
-afterEach(() => rmSync(folder, { recursive: true }));
+afterEach(() => rmSync(dir, { recursive: true }));
 
 function install(letter: string, hash = letter): void {
   const program = `module.exports = { main: () => process.stdout.write('${letter}') };`;
-  writeFileSync(join(folder, 'command.js'), `${program}\n// ${hash.repeat(64)}`);
+  writeFileSync(join(dir, 'command.js'), `${program}\n// ${hash.repeat(64)}`);
 }
 const start = (env = {}, command = 'start'): string =>
-  execFileSync(process.execPath, [join(folder, 'ottla.js'), command], {
+  execFileSync(process.execPath, [join(dir, 'ottla.js'), command], {
     env,
     encoding: 'utf8',
     timeout: 20_000,
   });
 const caches = (): string[] =>
-  readdirSync(folder)
+  readdirSync(dir)
     .filter((name) => name.endsWith('.cache'))
-    .map((name) => join(folder, name));
+    .map((name) => join(dir, name));
 
 test('the first start writes a cache, and the second one keeps it', () => {
   start();
@@ -61,7 +61,7 @@ test('a new bundle of the same length does not run the cached code of the old on
 function plantCache(): string {
   start();
   install('b', 'a');
-  chmodSync(join(folder, 'command.js'), 0o644);
+  chmodSync(join(dir, 'command.js'), 0o644);
   return caches()[0] ?? '';
 }
 
@@ -86,7 +86,7 @@ describe('a damaged cache does not run, and is replaced', () => {
   ])('if %s', (_, spoil) => expectReplaced(spoil));
 });
 
-test('a folder in the place of the cache stays, and no other file is left behind', () => {
+test('a directory in the place of the cache stays, and no other file is left behind', () => {
   const path = plantCache();
   rmSync(path);
   mkdirSync(path);
@@ -94,7 +94,7 @@ test('a folder in the place of the cache stays, and no other file is left behind
 });
 
 test('parallel first starts leave one cache that works', async () => {
-  const run = () => promisify(execFile)(process.execPath, [join(folder, 'ottla.js'), 'start']);
+  const run = () => promisify(execFile)(process.execPath, [join(dir, 'ottla.js'), 'start']);
   await Promise.all([run(), run(), run()]);
   install('b', 'a');
   expect([start(), caches().length]).toEqual(['a', 1]);
@@ -126,24 +126,24 @@ test('parallel first starts leave one cache that works', async () => {
   test.each(['644', '600', '444'])(
     'with umask 000, code with mode %s gets such a cache',
     (mode) => {
-      chmodSync(join(folder, 'command.js'), mode);
-      const command = [process.execPath, join(folder, 'ottla.js'), 'start'];
+      chmodSync(join(dir, 'command.js'), mode);
+      const command = [process.execPath, join(dir, 'ottla.js'), 'start'];
       execFileSync('sh', ['-c', 'umask 000 && "$@"', 'sh', ...command]);
       expect(caches().map((path) => (statSync(path).mode & 0o777).toString(8))).toEqual([mode]);
     },
   );
 
   test('a read-only installation uses its cache', () => {
-    for (const path of [plantCache(), join(folder, 'command.js')]) chmodSync(path, 0o444);
-    chmodSync(folder, 0o555);
+    for (const path of [plantCache(), join(dir, 'command.js')]) chmodSync(path, 0o444);
+    chmodSync(dir, 0o555);
     const printed = start();
-    chmodSync(folder, 0o700);
+    chmodSync(dir, 0o700);
     expect(printed).toBe('a');
   });
 });
 
-test("Node's own cache, whose folder other users may own, stays off", () => {
-  const spy = join(folder, 'spy.js');
+test("Node's own cache, whose directory other users may own, stays off", () => {
+  const spy = join(dir, 'spy.js');
   writeFileSync(spy, "require('node:module').enableCompileCache = () => process.exit(1);");
   expect(start({ NODE_OPTIONS: `--require ${JSON.stringify(spy)}` })).toBe('a');
 });
@@ -157,8 +157,8 @@ describe('a lazy part', () => {
   function installLazy(letter: string): void {
     const main = `module.exports = { main: () => require('./command.part.js')() };`;
     const lazy = `module.exports = () => process.stdout.write('${letter}');`;
-    writeFileSync(join(folder, 'command.js'), `${main}\n// ${'m'.repeat(64)}`);
-    writeFileSync(join(folder, 'command.part.js'), `${lazy}\n// ${letter.repeat(64)}`);
+    writeFileSync(join(dir, 'command.js'), `${main}\n// ${'m'.repeat(64)}`);
+    writeFileSync(join(dir, 'command.part.js'), `${lazy}\n// ${letter.repeat(64)}`);
   }
 
   test("has a cache of its own, which all of Kafka's scripts share", () => {

@@ -1,4 +1,4 @@
-/** `ottla log dump` and `ottla log verify`, on a folder that a broker wrote, and with damage. */
+/** `ottla log dump` and `ottla log verify`, on a directory that a broker wrote, and with damage. */
 import { cpSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { Kafka, logLevel, Partitioners } from 'kafkajs';
 import { TopicClient } from '../../compat-tests/support/topic-client';
@@ -84,8 +84,8 @@ const inSecondBatch = (at: number, value: number) => (bytes: Buffer) => {
   return bytes;
 };
 
-test.each(['clean', 'killed', 'clean/orders-0', '.'])('verify finds nothing in %s', (folder) => {
-  const { problems, checked } = verify(place.path(folder));
+test.each(['clean', 'killed', 'clean/orders-0', '.'])('verify finds nothing in %s', (dir) => {
+  const { problems, checked } = verify(place.path(dir));
   expect(problems).toEqual([]);
   expect(checked.records).toBeGreaterThan(10);
 });
@@ -131,7 +131,7 @@ test.each<[string, string, Change]>([
     'orders-0/partition.metadata',
     () => `version: 0\ntopic_id: ${'A'.repeat(22)}`,
   ],
-  ['folder is missing', 'recovery-point-offset-checkpoint', () => '0\n1\nlost 0 5\n'],
+  ['directory is missing', 'recovery-point-offset-checkpoint', () => '0\n1\nlost 0 5\n'],
   ['malformed', 'replication-offset-checkpoint', () => 'x'],
 ])('verify reports "%s" for damage in %s', (expected, file, change) =>
   whileDamaged(file, change, () => {
@@ -233,7 +233,7 @@ test('the commands exit with 0, with 1 for damage, and with 2 for a wrong name',
   });
 }, 60_000);
 
-test('verify finds a partition whose folder has a suffix, as on Windows and macOS', () => {
+test('verify finds a partition whose directory has a suffix, as on Windows and macOS', () => {
   cpSync(place.path('clean'), place.path('suffix'), { recursive: true });
   renameSync(place.path('suffix/orders-0'), place.path('suffix/orders-0+1'));
   expect(verify(place.path('suffix')).problems).toEqual([]);

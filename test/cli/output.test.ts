@@ -2,7 +2,7 @@ import { InvariantError } from '../../src/base/invariant';
 import { OperatorError } from '../../src/base/operator-error';
 import { ExitError, reportCrash, reportFailure } from '../../src/cli/shared/output';
 import { diskError } from '../../src/platform/disk-error';
-import { CorruptLogError, FolderLockedError, StorageError } from '../../src/storage/errors';
+import { CorruptLogError, DirLockedError, StorageError } from '../../src/storage/errors';
 import { MetaPropertiesError } from '../../src/storage/log-dir/meta-properties';
 
 /** Returns what `report` prints to standard error, and its exit code. */
@@ -24,7 +24,7 @@ function capture(report: () => number): { readonly text: string; readonly exitCo
 
 test.each([
   new OperatorError('The port is taken.'),
-  new FolderLockedError('The folder is in use.'),
+  new DirLockedError('The directory is in use.'),
   new MetaPropertiesError('meta.properties is damaged.'),
   new StorageError('The disk is full.'),
   new CorruptLogError('The log is damaged.'),

@@ -6,14 +6,14 @@ import { Workplace } from './command';
 const place = new Workplace();
 afterAll(() => place.end());
 
-const pathsIn = (folder: string): string[] =>
-  readdirSync(place.path(folder), { recursive: true, encoding: 'utf8' }).map((name) =>
-    join(place.path(folder), name),
+const pathsIn = (dir: string): string[] =>
+  readdirSync(place.path(dir), { recursive: true, encoding: 'utf8' }).map((name) =>
+    join(place.path(dir), name),
   );
 
 /** The metadata, and all files that contain the password. */
-function secretPaths(folder: string): string[] {
-  const paths = pathsIn(folder).filter(
+function secretPaths(dir: string): string[] {
+  const paths = pathsIn(dir).filter(
     (path) =>
       /__cluster_metadata|bootstrap\.checkpoint/.test(path) ||
       (statSync(path).isFile() && readFileSync(path).includes('hunter2')),
@@ -22,8 +22,8 @@ function secretPaths(folder: string): string[] {
   return paths;
 }
 
-const openToOthers = (folder: string): string[] =>
-  secretPaths(folder).filter((path) => (statSync(path).mode & 0o077) !== 0);
+const openToOthers = (dir: string): string[] =>
+  secretPaths(dir).filter((path) => (statSync(path).mode & 0o077) !== 0);
 
 test('the files of a cluster are private, even if others could read them before', async () => {
   const secret = 'delegation.token.secret.key=hunter2';
@@ -44,11 +44,11 @@ test('storage format resolves placeholders, and writes the first users to a priv
     'listeners=PLAINTEXT://localhost:1,CONTROLLER://localhost:2',
     'config.providers=file',
     'config.providers.file.class=org.apache.kafka.common.config.provider.FileConfigProvider',
-    `log.dirs=\${file:values:folder}`,
+    `log.dirs=\${file:values:directory}`,
     `ssl.key.password=\${file:values:only.at.the.start}`,
   ];
   place.write('server.properties', lines.join('\n'));
-  place.write('values', 'folder=formatted\nalice=hunter2');
+  place.write('values', 'directory=formatted\nalice=hunter2');
   const { stderr } = await place.run(
     ...['storage', 'format', '--config', 'server.properties', '--standalone'],
     ...['--cluster-id', '5L6g3nShT-eMCtK--X86sw'],

@@ -33,10 +33,10 @@ test('ottla ready needs no secrets of a broker in memory with --user and --tls',
   expect(topics.exitCode).toBe(0);
 });
 
-test('--memory puts the files for clients into a temporary folder', async () => {
+test('--memory puts the files for clients into a temporary directory', async () => {
   const options = ['--memory', '--port', '0', '--user', 'alice', '--tls', '--json'];
   const { clientProperties } = JSON.parse((await place.start(...options)).stdout);
-  expect(clientProperties.alice).not.toContain(place.folder);
+  expect(clientProperties.alice).not.toContain(place.dir);
   expect(existsSync(clientProperties.alice)).toBe(true);
 });
 

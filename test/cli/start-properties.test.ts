@@ -183,12 +183,12 @@ test('a file from the ZooKeeper era works without the lines that the error names
   expect(readListeners(settings, () => 'here').map(({ port }) => port)).toEqual([9092, 0]);
 });
 
-test('the first screen names the folder, and commands with the address of the broker', async () => {
+test('the first screen names the directory, and commands with the address of the broker', async () => {
   const settings = new Settings(await propertiesOf({ port: '1234' }, {}, log));
   const listeners = readListeners(settings, () => 'here');
-  expect(
-    firstScreen({ listeners, folders: ['/data'], files: undefined, command: 'ottla' }),
-  ).toMatch(/\/data\n.*Ctrl-C\n.*echo hello \| ottla produce greetings -b localhost:1234\n/s);
+  expect(firstScreen({ listeners, dirs: ['/data'], files: undefined, command: 'ottla' })).toMatch(
+    /\/data\n.*Ctrl-C\n.*echo hello \| ottla produce greetings -b localhost:1234\n/s,
+  );
 });
 
 test.each<[string, () => StartOptions, string | undefined]>([

@@ -89,7 +89,7 @@ test('a fault that has never hit a request is reported at the end', async () => 
 });
 
 test.each([
-  [['--data', 'folder'], /Unknown option '--data'. See `ottla start --test --help`/],
+  [['--data', 'directory'], /Unknown option '--data'. See `ottla start --test --help`/],
   [['--set', 'num.partition=3'], /num\.partitions/],
   [['--topics', 'no spaces'], /no spaces/],
   [['--registry', '--registry-url', 'http://localhost:1'], /either --registry-url or/],

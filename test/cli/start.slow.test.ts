@@ -56,7 +56,7 @@ describe('ottla start', () => {
 
   test('keeps its data in ./ottla-data by default', async () => {
     await place.start('--port', '0');
-    expect(readdirSync(place.folder)).toEqual(['ottla-data']);
+    expect(readdirSync(place.dir)).toEqual(['ottla-data']);
     expect(existsSync(place.path('ottla-data/meta.properties'))).toBe(true);
   });
 
@@ -72,7 +72,7 @@ describe('ottla start', () => {
   test('creates no files with --memory', async () => {
     const server = await place.start('--memory', '--port', '0');
     await server.stop();
-    expect(readdirSync(place.folder)).toEqual([]);
+    expect(readdirSync(place.dir)).toEqual([]);
   });
 
   test('advertises an address of this machine if it listens on all interfaces', async () => {
@@ -167,14 +167,14 @@ describe('ottla start exits with code 2 and explains why', () => {
     );
   });
 
-  test('if another process uses the folder', async () => {
+  test('if another process uses the directory', async () => {
     await place.start('--data', 'shared', '--port', '0');
     expect(await errorOf('--data', 'shared', '--port', '0')).toMatch(
-      /^ottla: The log folder .*shared is in use by another process/m,
+      /^ottla: The log directory .*shared is in use by another process/m,
     );
   });
 
-  test('if the folder belongs to another node', async () => {
+  test('if the directory belongs to another node', async () => {
     const server = await place.start('--data', 'one', '--port', '0');
     await server.stop();
     expect(await errorOf('--data', 'one', '--port', '0', '--node-id', '2')).toMatch(
@@ -182,7 +182,7 @@ describe('ottla start exits with code 2 and explains why', () => {
     );
   });
 
-  test('if the folder of a cluster node is not formatted', async () => {
+  test('if the directory of a cluster node is not formatted', async () => {
     writeFileSync(
       place.path('cluster.properties'),
       [
@@ -223,7 +223,7 @@ describe('ottla start exits with code 2 and explains why', () => {
     );
   });
 
-  test('if the folder cannot be created', async () => {
+  test('if the directory cannot be created', async () => {
     writeFileSync(place.path('file'), '');
     expect(await errorOf('--data', 'file/data', '--port', '0')).toMatch(/^ottla: .*ENOTDIR/m);
   });
@@ -325,7 +325,7 @@ describe('a running node', () => {
     });
   });
 
-  test('ends and unlocks its folder if it gets a signal while it waits for the quorum', async () => {
+  test('ends and unlocks its directory if it gets a signal while it waits for the quorum', async () => {
     const properties = [
       'process.roles=broker,controller',
       'node.id=1',

@@ -1,4 +1,4 @@
-/** A real `ottla` process loses a log folder, or runs out of room or file descriptors. */
+/** A real `ottla` process loses a log directory, or runs out of room or file descriptors. */
 import { once } from 'node:events';
 import { existsSync, mkdirSync, renameSync, rmdirSync, rmSync } from 'node:fs';
 import { connect } from 'node:net';
@@ -25,7 +25,7 @@ afterEach(async () => {
 function spawn(limit: string, flags = ['--data', 'data']): void {
   const command = [process.execPath, COMMAND, 'start', ...flags, '--port', '0', '--json'];
   const args = ['-c', `ulimit ${limit} && exec "$@"`, 'sh', ...command];
-  server = new Server('sh', args, { NODE_EXTRA_CA_CERTS: '' }, place.folder);
+  server = new Server('sh', args, { NODE_EXTRA_CA_CERTS: '' }, place.dir);
 }
 
 async function start(limit: string, flags?: string[]): Promise<void> {
@@ -50,7 +50,7 @@ async function expectExit(exitCode: number, message: RegExp): Promise<void> {
   expect(server.stderr).not.toContain('"stack"');
 }
 
-test('without its data folder, a broker exits with 1', async () => {
+test('without its data directory, a broker exits with 1', async () => {
   await start('-n 1024');
   rmSync(place.path('data'), { recursive: true, maxRetries: 3 });
   await expect(topicOf('new').create()).rejects.toThrow();
@@ -82,7 +82,7 @@ test('a broker does not start while one of its disks is not mounted', async () =
   renameSync(place.path('second'), place.path('disk'));
   mkdirSync(place.path('second'));
   spawn('-n 1024', flags);
-  await expectExit(2, /^ottla: A log folder is missing: both-1 .*ottla\.lost\.log\.dirs=/);
+  await expectExit(2, /^ottla: A log directory is missing: both-1 .*ottla\.lost\.log\.dirs=/);
   expect(server.stderr.trimEnd().split('\n')).toHaveLength(1);
   rmdirSync(place.path('second'));
   renameSync(place.path('disk'), place.path('second'));

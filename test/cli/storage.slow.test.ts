@@ -41,7 +41,7 @@ test('random-uuid prints an id that format accepts', async () => {
 });
 
 describe('format', () => {
-  test('formats a folder that start can use', async () => {
+  test('formats a directory that start can use', async () => {
     const file = properties();
     const formatted = await place.run(
       ...['storage', 'format', '--config', file, '--cluster-id', ID, '--standalone'],
@@ -92,7 +92,7 @@ describe('format', () => {
     expect(formatted.stdout).toMatch(/^Formatting metadata directory/);
   });
 
-  test('accepts formatted folders only with --ignore-formatted', async () => {
+  test('accepts formatted directories only with --ignore-formatted', async () => {
     const command = ['storage', 'format', '-c', properties(), '-t', ID, '-s'];
     await place.run(...command);
     const before = metaProperties();
@@ -127,7 +127,7 @@ describe('format', () => {
 });
 
 describe('info', () => {
-  test('prints the contents of a formatted folder', async () => {
+  test('prints the contents of a formatted directory', async () => {
     const file = properties();
     await place.run('storage', 'format', '-c', file, '-t', ID, '-s');
     const { exitCode, stdout } = await place.run('storage', 'info', '-c', file);
@@ -136,7 +136,7 @@ describe('info', () => {
     expect(stdout).toContain(ID);
   });
 
-  test('exits with code 1 if a folder is not formatted', async () => {
+  test('exits with code 1 if a directory is not formatted', async () => {
     const { exitCode, stdout } = await place.run('storage', 'info', '-c', properties());
     expect(exitCode).toBe(1);
     expect(stdout).toContain('Found problem');

@@ -1,6 +1,8 @@
-/** `ottla log verify` knows what belongs in a transaction index, so it must raise no false alarm. */
+/**
+ * `ottla log verify` knows what belongs in a transaction index, so it must raise no false alarm.
+ */
 import { mkdirSync, writeFileSync } from 'node:fs';
-import { temporaryFolder } from '../../compat-tests/support/ottla';
+import { temporaryDir } from '../../compat-tests/support/ottla';
 import { verify } from '../../src/cli/log/verify';
 import { appendFetched } from '../../src/replication/partition/follower-role';
 import type { Log } from '../../src/storage/log/log';
@@ -43,19 +45,19 @@ test.each(range(0, 9))('overlapping transactions are no damage (seed %i)', async
   }
   const logs = [table.log, copyOf(table)];
   await table.stop(true);
-  const folder = temporaryFolder();
+  const dir = temporaryDir();
   try {
     for (const { path, topic } of logs) {
-      const target = `${folder.path}/${topic}-0`;
+      const target = `${dir.path}/${topic}-0`;
       mkdirSync(target);
       const names = namesIn(table.disk, path);
       expect(names.join()).toContain('.txnindex');
       for (const name of names)
         writeFileSync(`${target}/${name}`, table.disk.readFile(`${path}/${name}`));
-      writeFileSync(`${folder.path}/.kafka_cleanshutdown`, '');
+      writeFileSync(`${dir.path}/.kafka_cleanshutdown`, '');
       expect(verify(target).problems).toEqual([]);
     }
   } finally {
-    folder.end();
+    dir.end();
   }
 });

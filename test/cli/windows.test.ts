@@ -45,7 +45,9 @@ describe('a properties file', () => {
   });
 
   test('keeps the paths of Windows that ottla writes into it', () => {
-    const properties = new Map([['log.dirs', 'C:\\users\\Zoë\\new folder\\,\\\\server\\temp\\']]);
+    const properties = new Map([
+      ['log.dirs', 'C:\\users\\Zoë\\new directory\\,\\\\server\\temp\\'],
+    ]);
     writeProperties(place.path('file'), properties);
     expect(readProperties(place.path('file'))).toEqual(properties);
   });

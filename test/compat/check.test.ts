@@ -7,13 +7,13 @@ import { ROOT } from '../support/root';
 
 const TABLE = require('../../scripts/check-table') as Readonly<Record<string, string>>;
 const { changedFiles, defaultBase, rowsOf, stepsOf } = require('../../scripts/check') as {
-  changedFiles(folder: string, base: string): string[];
-  defaultBase(folder: string): string;
+  changedFiles(dir: string, base: string): string[];
+  defaultBase(dir: string): string;
   rowsOf(files: readonly string[]): object[];
   stepsOf(rows: object[], slowTests: readonly string[]): { command: string[] }[];
 };
 
-const SLOW_TESTS = ['kafka-tools', 'group', 'http-port'].map(
+const SLOW_TESTS = ['cli/kafka-scripts', 'group', 'tools/endpoints'].map(
   (name) => `test/${name}/a.slow.test.ts`,
 );
 
@@ -45,10 +45,10 @@ test.each(['src/new/a.ts', 'src/groups/a.ts', 'compat-tests/new/suite.ts', 'Dock
   (file) => expect(() => rowsOf(['README.md', file])).toThrow(`check-table.js for:\n  ${file}`),
 );
 
-test('the table has a row for every module, and for every folder of compat-tests', () => {
-  const paths = ['src', 'compat-tests'].flatMap((folder) =>
-    readdirSync(join(ROOT, folder), { withFileTypes: true }).map(
-      (entry) => `${folder}/${entry.name}${entry.isDirectory() ? '/' : ''}`,
+test('the table has a row for every module, and for every directory of compat-tests', () => {
+  const paths = ['src', 'compat-tests'].flatMap((dir) =>
+    readdirSync(join(ROOT, dir), { withFileTypes: true }).map(
+      (entry) => `${dir}/${entry.name}${entry.isDirectory() ? '/' : ''}`,
     ),
   );
   expect(() => rowsOf(paths)).not.toThrow();

@@ -2,7 +2,7 @@
 import { writeFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import fc from 'fast-check';
-import { temporaryFolder } from '../../compat-tests/support/ottla';
+import { temporaryDir } from '../../compat-tests/support/ottla';
 import { run, runWell } from '../../compat-tests/support/process';
 import { ROOT } from '../support/root';
 
@@ -26,13 +26,13 @@ test('property tests have a fixed seed', () => {
 
 /** Runs CI with programs that do nothing. They fail if an argument is `failing`. */
 async function runCi(failing: string, ...args: string[]) {
-  const folder = temporaryFolder();
+  const dir = temporaryDir();
   const text = `#!/bin/sh\necho '1 passed, 0 failed'\nfor word; do [ "$word" != ${failing} ] || exit 1; done`;
   for (const name of ['npm', 'bash', 'git', 'sh']) {
-    writeFileSync(join(folder.path, name), text, { mode: 0o755 });
+    writeFileSync(join(dir.path, name), text, { mode: 0o755 });
   }
-  const options = { env: { PATH: folder.path }, cwd: ROOT };
-  return run(process.execPath, ['scripts/ci.js', ...args], options).finally(folder.end);
+  const options = { env: { PATH: dir.path }, cwd: ROOT };
+  return run(process.execPath, ['scripts/ci.js', ...args], options).finally(dir.end);
 }
 
 test('CI begins with lint, and runs the benchmark only with --all', async () => {

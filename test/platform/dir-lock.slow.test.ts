@@ -22,18 +22,18 @@ const NODE_LOCKER = `
   setInterval(() => undefined, 1000);
 `;
 
-let folder: string;
+let dir: string;
 let path: string;
 let children: ChildProcess[];
 
 beforeEach(() => {
-  folder = mkdtempSync(join(tmpdir(), 'ottla-lock-'));
-  path = join(folder, '.lock');
+  dir = mkdtempSync(join(tmpdir(), 'ottla-lock-'));
+  path = join(dir, '.lock');
   children = [];
 });
 afterEach(() => {
   for (const child of children) child.kill('SIGKILL');
-  rmSync(folder, { recursive: true, force: true });
+  rmSync(dir, { recursive: true, force: true });
 });
 
 /** Starts a process that tries to take the lock, and returns its output. */
@@ -67,7 +67,7 @@ test('a lock of another process is released when that process is killed', async 
 const hasJava = spawnSync('java', ['-version']).status === 0;
 
 (hasJava ? test : test.skip)('our lock and that of a Java process exclude each other', async () => {
-  const source = join(folder, 'Locker.java');
+  const source = join(dir, 'Locker.java');
   writeFileSync(source, JAVA_LOCKER);
   expect(await locker('java', [source, path])).toBe('held');
   expect(lockFile(path)).toBeUndefined();
@@ -78,7 +78,7 @@ const hasJava = spawnSync('java', ['-version']).status === 0;
   lock?.unlock();
 });
 
-test('if the system has no such locks, the folder is used without one and a warning is logged', () => {
+test('if the system has no such locks, the directory is used without one and a warning is logged', () => {
   jest.isolateModules(() => {
     const build = `prebuilds/${process.platform}-${process.arch}/fs-native-extensions.node`;
     jest.doMock(`fs-native-extensions/${build}`, () => {

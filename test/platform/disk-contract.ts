@@ -4,7 +4,7 @@ import type { Disk } from '../../src/platform/platform';
 
 export interface DiskUnderTest {
   readonly disk: Disk;
-  /** An empty folder. */
+  /** An empty directory. */
   readonly root: string;
   /** Waits for the result of an asynchronous call. */
   wait<Value>(promise: Promise<Value>): Promise<Value>;
@@ -117,40 +117,40 @@ export function diskContract(name: string, make: () => DiskUnderTest): void {
       expect(() => file.sync()).toThrow('a closed file is not used');
     });
 
-    test('lists a folder in the order of names, and marks folders', () => {
+    test('lists a directory in the order of names, and marks directories', () => {
       put('b', '');
       put('Z', '');
       put('a', '');
-      disk.makeFolder(path('c', 'd'));
+      disk.makeDir(path('c', 'd'));
       expect(disk.list(world.root)).toEqual([
-        { name: 'Z', isFolder: false },
-        { name: 'a', isFolder: false },
-        { name: 'b', isFolder: false },
-        { name: 'c', isFolder: true },
+        { name: 'Z', isDir: false },
+        { name: 'a', isDir: false },
+        { name: 'b', isDir: false },
+        { name: 'c', isDir: true },
       ]);
-      expect(disk.list(path('c'))).toEqual([{ name: 'd', isFolder: true }]);
+      expect(disk.list(path('c'))).toEqual([{ name: 'd', isDir: true }]);
       expect(codeOf(() => disk.list(path('no')))).toBe('ENOENT');
       expect(codeOf(() => disk.list(path('a')))).toBe('ENOTDIR');
     });
 
-    test('creates folders that may already exist, but fails if there is a file with that name', () => {
-      disk.makeFolder(path('c', 'd'));
-      disk.makeFolder(path('c', 'd'));
+    test('creates directories that may already exist, but fails if there is a file with that name', () => {
+      disk.makeDir(path('c', 'd'));
+      disk.makeDir(path('c', 'd'));
       put('a', '');
-      expect(codeOf(() => disk.makeFolder(path('a')))).toBe('EEXIST');
-      expect(codeOf(() => disk.makeFolder(path('a', 'b')))).toBe('ENOTDIR');
+      expect(codeOf(() => disk.makeDir(path('a')))).toBe('EEXIST');
+      expect(codeOf(() => disk.makeDir(path('a', 'b')))).toBe('ENOTDIR');
       expect([disk.exists(path('c', 'd')), disk.exists(path('c', 'e'))]).toEqual([true, false]);
     });
 
-    test('renames files over existing ones, and moves folders', () => {
+    test('renames files over existing ones, and moves directories', () => {
       put('a', 'new');
       put('b', 'old');
       disk.rename(path('a'), path('b'));
       expect(get('b')).toBe('new');
       expect(disk.exists(path('a'))).toBe(false);
-      disk.makeFolder(path('c', 'd'));
+      disk.makeDir(path('c', 'd'));
       disk.rename(path('c'), path('e'));
-      expect(disk.list(path('e'))).toEqual([{ name: 'd', isFolder: true }]);
+      expect(disk.list(path('e'))).toEqual([{ name: 'd', isDir: true }]);
       expect(codeOf(() => disk.rename(path('no'), path('x')))).toBe('ENOENT');
       expect(codeOf(() => disk.rename(path('b'), path('e')))).toBe('EISDIR');
       expect(codeOf(() => disk.rename(path('e'), path('b')))).toBe('ENOTDIR');
@@ -174,15 +174,15 @@ export function diskContract(name: string, make: () => DiskUnderTest): void {
       replaced.close();
     });
 
-    test('an open file moves with its folder, also during an fsync', async () => {
-      disk.makeFolder(path('a'));
+    test('an open file moves with its directory, also during an fsync', async () => {
+      disk.makeDir(path('a'));
       const file = disk.open(path('a', 'kept'), 'create');
       const closed = disk.open(path('a', 'closed'), 'create');
       file.write([text('one')], 0);
       const syncs = [file.sync(), file.sync(), closed.sync(), closed.sync()];
       closed.close();
       disk.rename(path('a'), path('b'));
-      disk.makeFolder(path('a'));
+      disk.makeDir(path('a'));
       put('a/kept', 'another file');
       disk.rename(path('b', 'kept'), path('b', 'renamed'));
       file.write([text(' two')], 3);
@@ -193,8 +193,8 @@ export function diskContract(name: string, make: () => DiskUnderTest): void {
       expect([get('c/renamed'), get('a/kept')]).toEqual(['one two three', 'another file']);
     });
 
-    test('an open file keeps neither its name nor its folder from being used again', () => {
-      disk.makeFolder(path('a'));
+    test('an open file keeps neither its name nor its directory from being used again', () => {
+      disk.makeDir(path('a'));
       const files = ['removed', 'kept'].map((name) => {
         put(`a/${name}`, name);
         return disk.open(path('a', name), 'read');
@@ -202,7 +202,7 @@ export function diskContract(name: string, make: () => DiskUnderTest): void {
       disk.remove(path('a', 'removed'));
       put('a/removed', 'new');
       disk.rename(path('a'), path('b'));
-      disk.removeFolder(path('b'));
+      disk.removeDir(path('b'));
       const into = Buffer.alloc(9);
       const texts = files.map((file) => into.toString('utf8', 0, file.read(into, 0, 9, 0)));
       for (const file of files) file.close();
@@ -212,30 +212,30 @@ export function diskContract(name: string, make: () => DiskUnderTest): void {
 
     test('resolves a path to a form that it accepts, without `..`', () => {
       put('a', 'here');
-      const resolved = disk.resolve(`${world.root}/folder/../a`);
+      const resolved = disk.resolve(`${world.root}/directory/../a`);
       expect([resolved, `${disk.readFile(resolved)}`]).toEqual([disk.resolve(path('a')), 'here']);
     });
 
-    test('removes files, and folders with their contents', () => {
+    test('removes files, and directories with their contents', () => {
       put('a', '');
       disk.remove(path('a'));
       expect(codeOf(() => disk.remove(path('a')))).toBe('ENOENT');
-      disk.makeFolder(path('c', 'd'));
+      disk.makeDir(path('c', 'd'));
       put(join('c', 'd', 'e'), '');
-      disk.removeFolder(path('c'));
-      disk.removeFolder(path('c'));
+      disk.removeDir(path('c'));
+      disk.removeDir(path('c'));
       expect(disk.list(world.root)).toEqual([]);
     });
 
-    test('syncs files and folders, even if they are closed meanwhile', async () => {
+    test('syncs files and directories, even if they are closed meanwhile', async () => {
       const file = disk.open(path('a'), 'create');
       file.write([text('x')], 0);
       const syncs = [file.sync(), file.sync(), file.sync()];
       file.close();
       await world.wait(Promise.all(syncs));
-      await world.wait(disk.syncFolder(world.root));
+      await world.wait(disk.syncDir(world.root));
       // It must reject and not throw, or nobody would wait for the syncs that began before it.
-      expect(await waitedCode(disk.syncFolder(path('no')))).toBe('ENOENT');
+      expect(await waitedCode(disk.syncDir(path('no')))).toBe('ENOENT');
     });
 
     test('replaces files atomically and in order', async () => {
@@ -250,12 +250,12 @@ export function diskContract(name: string, make: () => DiskUnderTest): void {
       expect(get('a')).toBe('after a failure');
     });
 
-    test('returns the total and usable space for an existing folder', () => {
+    test('returns the total and usable space for an existing directory', () => {
       const { totalBytes, usableBytes } = disk.space(world.root);
       expect(totalBytes).toBeGreaterThan(0);
       expect(usableBytes).toBeGreaterThan(0);
       expect(usableBytes).toBeLessThanOrEqual(totalBytes);
-      expect(codeOf(() => disk.space(path('no-such-folder')))).toBe('ENOENT');
+      expect(codeOf(() => disk.space(path('no-such-directory')))).toBe('ENOENT');
     });
 
     test('a lock has only one holder', () => {

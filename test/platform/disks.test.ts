@@ -14,7 +14,7 @@ for (const isWindows of [false, true]) {
     const parent = mkdtempSync(join(tmpdir(), 'ottla-disk-'));
     const disk = nodeDisk(undefined, isWindows);
     const root = join(parent, 'data');
-    disk.makeFolder(root);
+    disk.makeDir(root);
     return {
       disk,
       root,
@@ -26,13 +26,13 @@ for (const isWindows of [false, true]) {
 
 diskContract('a disk with the rules of Windows', () => {
   const { disk } = new WindowsMachine();
-  disk.makeFolder('/data');
+  disk.makeDir('/data');
   return { disk, root: '/data', wait: (promise) => promise, close: () => undefined };
 });
 
 diskContract('the disk in memory', () => {
   const disk = memoryDisk();
-  disk.makeFolder('/data');
+  disk.makeDir('/data');
   return { disk, root: '/data', wait: (promise) => promise, close: () => undefined };
 });
 
@@ -40,16 +40,16 @@ diskContract('the simulated disk', () => {
   const world = new TestWorld();
   const machine = new Machine(world.simulation, world.networks, 'node', 1);
   const { disk } = machine.boot(silentLogger).platform;
-  disk.makeFolder('/data');
+  disk.makeDir('/data');
   return { disk, root: '/data', wait: (promise) => world.outcome(promise), close: () => undefined };
 });
 
 const hasProc = existsSync('/proc/self');
 (hasProc ? test : test.skip)(
-  'creating a folder fails immediately if the system does not allow it',
+  'creating a directory fails immediately if the system does not allow it',
   () => {
-    expect(() => nodeDisk().makeFolder('/proc/no-such-folder')).toThrow('ENOENT');
-    expect(() => nodeDisk().makeFolder('/proc/no-such-folder/within')).toThrow('ENOENT');
+    expect(() => nodeDisk().makeDir('/proc/no-such-directory')).toThrow('ENOENT');
+    expect(() => nodeDisk().makeDir('/proc/no-such-directory/within')).toThrow('ENOENT');
   },
 );
 
@@ -70,9 +70,9 @@ test('a disk in memory has a limited capacity, and removed files free it', () =>
   expect(other.length()).toBe(1000);
 });
 
-test('Windows renames a folder while a file in it is closed, but still being loaded', async () => {
+test('Windows renames a directory while a file in it is closed, but still being loaded', async () => {
   const { disk } = new WindowsMachine();
-  disk.makeFolder('C:\\one');
+  disk.makeDir('C:\\one');
   const file = disk.open('C:\\one\\file', 'create');
   const loading = file.load?.(0, 1);
   file.close();

@@ -31,19 +31,19 @@ const FAIL: OffloadTask<null, never> = {
 };
 const task = (name: string): OffloadTask<null, unknown> => ({ name, work: () => undefined });
 
-let folder: string;
+let dir: string;
 let worker: Offload;
 
 beforeAll(() => {
-  folder = mkdtempSync(join(tmpdir(), 'ottla-offload-'));
-  const entry = join(folder, 'entry.js');
+  dir = mkdtempSync(join(tmpdir(), 'ottla-offload-'));
+  const entry = join(dir, 'entry.js');
   writeFileSync(entry, ENTRY);
   const execArgv = ['-r', require.resolve('ts-node/register/transpile-only')];
   worker = nodeOffload(nodeClock(), { entry, execArgv, idleMs: 100 });
 });
 afterAll(async () => {
   await worker.close();
-  rmSync(folder, { recursive: true, force: true });
+  rmSync(dir, { recursive: true, force: true });
 });
 
 describe.each([

@@ -79,11 +79,11 @@ async function deliver(client: net.Socket, text: string): Promise<void> {
   await nextTurn();
 }
 
-function temporaryFolder(): string {
-  // The folder of temporary files can be a tmpfs, from which ottla copies.
-  const folder = mkdtempSync(join(process.platform === 'linux' ? '/var/tmp' : tmpdir(), 'ottla-'));
-  cleanUps.push(() => rmSync(folder, { recursive: true }));
-  return folder;
+function temporaryDir(): string {
+  // The directory of temporary files can be a tmpfs, from which ottla copies.
+  const dir = mkdtempSync(join(process.platform === 'linux' ? '/var/tmp' : tmpdir(), 'ottla-'));
+  cleanUps.push(() => rmSync(dir, { recursive: true }));
+  return dir;
 }
 
 test('a listener opens its port without `listen`', async () => {
@@ -111,7 +111,7 @@ onUnix('a connection writes to its descriptor', async () => {
 
 onLinux('a connection sends a file without a copy', async () => {
   const { client, link } = await connected();
-  const path = join(temporaryFolder(), 'records');
+  const path = join(temporaryDir(), 'records');
   writeFileSync(path, 'some records');
   const file = nodeDisk().open(path, 'read');
   cleanUps.push(() => file.close());
@@ -147,9 +147,9 @@ test('the handshakes of a listener share one TLS server', async () => {
 });
 
 test("cached code runs in the context of Jest's test file", () => {
-  const folder = temporaryFolder();
-  writeFileSync(join(folder, 'bundle.js'), `module.exports = Array;\n// ${'0'.repeat(64)}`);
-  const options = { folder, name: 'test', onOutdated: () => undefined, require };
+  const dir = temporaryDir();
+  writeFileSync(join(dir, 'bundle.js'), `module.exports = Array;\n// ${'0'.repeat(64)}`);
+  const options = { dir, name: 'test', onOutdated: () => undefined, require };
   expect(loadWithCache('./bundle.js', options)).toBe(Array);
 });
 

@@ -55,18 +55,18 @@ test('writes stay on the event loop for a while if nothing else came during the 
 });
 
 test('real writes reach their places, also while fsyncs occupy the threads', async () => {
-  const folder = mkdtempSync(join(os.tmpdir(), 'ottla-threads-'));
-  const file = nodeDisk(undefined, false).open(join(folder, 'file'), 'create');
+  const dir = mkdtempSync(join(os.tmpdir(), 'ottla-threads-'));
+  const file = nodeDisk(undefined, false).open(join(dir, 'file'), 'create');
   try {
     const letters = [...'abcdef'];
     const partsOf = (letter: string) => [Buffer.from(letter), Buffer.from('12')];
     const write = (at: number) => file.writeInBackground?.(partsOf(letters[at] ?? ''), 3 * at);
     const early = [0, 1, 2].map(write);
-    const syncs = [1, 2, 3].map(() => nodeDisk(undefined, false).syncFolder(folder));
+    const syncs = [1, 2, 3].map(() => nodeDisk(undefined, false).syncDir(dir));
     await Promise.all([...early, ...syncs, ...[3, 4, 5].map(write)]);
     expect(readFileSync(file.path, 'latin1')).toBe('a12b12c12d12e12f12');
   } finally {
     file.close();
-    rmSync(folder, { recursive: true });
+    rmSync(dir, { recursive: true });
   }
 });

@@ -26,20 +26,20 @@ const PROGRAM = `
   else for (const _ of [1, 2]) loadForever(nodeDisk().open('segment', 'read'));`;
 
 test('the process survives the end of a worker thread that loads a file', () => {
-  const folder = mkdtempSync(join(tmpdir(), 'ottla-worker-'));
+  const dir = mkdtempSync(join(tmpdir(), 'ottla-worker-'));
   try {
-    symlinkSync(join(ROOT, 'node_modules'), join(folder, 'node_modules'), 'junction');
-    writeFileSync(join(folder, 'segment'), Buffer.alloc(4_000_000));
+    symlinkSync(join(ROOT, 'node_modules'), join(dir, 'node_modules'), 'junction');
+    writeFileSync(join(dir, 'segment'), Buffer.alloc(4_000_000));
     buildSync({
       stdin: { contents: PROGRAM, resolveDir: ROOT },
       bundle: true,
       platform: 'node',
       packages: 'external',
-      outfile: join(folder, 'program.js'),
+      outfile: join(dir, 'program.js'),
     });
-    const { status, signal, stderr } = spawnSync(process.execPath, ['program.js'], { cwd: folder });
+    const { status, signal, stderr } = spawnSync(process.execPath, ['program.js'], { cwd: dir });
     expect([status, signal, `${stderr}`]).toEqual([0, null, '']);
   } finally {
-    rmSync(folder, { recursive: true });
+    rmSync(dir, { recursive: true });
   }
 });

@@ -8,7 +8,7 @@ import { MAX_BATCH_BYTES } from '../../src/raft/log/batches';
 import { decodeQuorumState } from '../../src/raft/log/quorum-state-file';
 import { encodeSnapshot, listSnapshots } from '../../src/raft/log/snapshots';
 import type { QuorumSettings } from '../../src/raft/options';
-import { LogFolder } from '../../src/storage/log-dir/log-dir';
+import { LogDir } from '../../src/storage/log-dir/log-dir';
 import { DEFAULT_QUORUM_SETTINGS } from '../support/settings';
 import { type TestMachine, TestWorld } from '../support/world';
 import { TextListener, textSerde } from './text-listener';
@@ -26,20 +26,20 @@ interface Node {
 interface Options {
   readonly settings?: Partial<QuorumSettings>;
   readonly isDynamic?: boolean;
-  readonly folder?: LogFolder;
+  readonly dir?: LogDir;
 }
 
 async function start(
   world: TestWorld,
   disk: Disk,
-  { settings, isDynamic = false, folder = new LogFolder('/data', DIRECTORY) }: Options = {},
+  { settings, isDynamic = false, dir = new LogDir('/data', DIRECTORY) }: Options = {},
 ): Promise<Node> {
   const machine = world.machine('one', disk);
   const listener = new TextListener();
   const client = await world.outcome(
     RaftClient.open({
       platform: machine,
-      folder,
+      dir,
       clusterId: 'cluster',
       nodeId: 1,
       isController: true,
@@ -58,7 +58,7 @@ async function start(
 }
 
 function writeBootstrap(disk: Disk, records: readonly string[]): void {
-  disk.makeFolder(LOG);
+  disk.makeDir(LOG);
   const parts = encodeSnapshot({
     serde: textSerde,
     epoch: 0,
@@ -86,7 +86,7 @@ function writeBootstrap(disk: Disk, records: readonly string[]): void {
 
 const newData = (): Disk => {
   const disk = memoryDisk();
-  disk.makeFolder('/data');
+  disk.makeDir('/data');
   return disk;
 };
 
@@ -264,11 +264,11 @@ test('a snapshot is postponed while the listener cannot provide its records', as
   expect(listSnapshots(disk, LOG)).toMatchObject([{ id: { offset: 3, epoch: 1 } }]);
 });
 
-test('a node whose log folder fails leaves the quorum', async () => {
+test('a node whose log directory fails leaves the quorum', async () => {
   const world = new TestWorld();
   const disk = newData();
-  const folder = new LogFolder('/data', DIRECTORY);
-  const { listener, client } = await start(world, disk, { folder });
+  const dir = new LogDir('/data', DIRECTORY);
+  const { listener, client } = await start(world, disk, { dir });
   const waiting = client.request({
     kind: 'fetch',
     clusterId: null,
@@ -280,7 +280,7 @@ test('a node whose log folder fails leaves the quorum', async () => {
     maxWaitMs: 500,
     maxBytes: 1000,
   });
-  const failure = folder.fail('writing', new Error('the disk is full'));
+  const failure = dir.fail('writing', new Error('the disk is full'));
   await world.advance(10);
   expect(await waiting).toEqual({ kind: 'failed', error: 'KAFKA_STORAGE_ERROR' });
   expect(listener.events.slice(5)).toEqual([

@@ -96,7 +96,7 @@ describe('a quorum of three nodes', () => {
   });
 
   test.each(['open', 'write', 'sync', 'rename'] as const)(
-    'loses a node that cannot write a snapshot (%s fails), because its log folder is offline',
+    'loses a node that cannot write a snapshot (%s fails), because its log directory is offline',
     async (operation) => {
       const { cluster, follower } = await withNodeFarBehind();
       failSnapshots(cluster.disks.get(follower) as Disk, operation);

@@ -5,7 +5,7 @@
 import { silentLogger } from '../../src/platform/logger';
 import type { Platform } from '../../src/platform/platform';
 import { RaftClient } from '../../src/raft/client';
-import { LogFolder } from '../../src/storage/log-dir/log-dir';
+import { LogDir } from '../../src/storage/log-dir/log-dir';
 import { Machine } from '../simulation/engine/machine';
 import type { CrashKind } from '../simulation/engine/simulated-disk';
 import { SimulatedNetworks } from '../simulation/engine/simulated-network';
@@ -52,8 +52,8 @@ class CrashingVoter {
 
   async prepare(): Promise<void> {
     await this.#start(async ({ disk }) => {
-      disk.makeFolder('/data');
-      await disk.syncFolder('/');
+      disk.makeDir('/data');
+      await disk.syncDir('/');
     });
   }
 
@@ -84,7 +84,7 @@ class CrashingVoter {
   #open(platform: Platform, listener: TextListener): Promise<RaftClient<string>> {
     return RaftClient.open({
       platform,
-      folder: new LogFolder('/data', 'mABQqJbFRSGbaoaJnXTEKA'),
+      dir: new LogDir('/data', 'mABQqJbFRSGbaoaJnXTEKA'),
       clusterId: 'cluster',
       nodeId: 1,
       isController: true,

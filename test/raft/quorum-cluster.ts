@@ -21,7 +21,7 @@ import { vote } from '../../src/server/handlers/controller/vote';
 import { Registry } from '../../src/server/registry';
 import { Server } from '../../src/server/server';
 import type { QuorumAccess, Services } from '../../src/server/services';
-import { LogFolder } from '../../src/storage/log-dir/log-dir';
+import { LogDir } from '../../src/storage/log-dir/log-dir';
 import { FaultyDisk } from '../storage/faulty-disk';
 import { DEFAULT_QUORUM_SETTINGS, testSettings } from '../support/settings';
 import { type TestMachine, TestWorld } from '../support/world';
@@ -78,7 +78,7 @@ export class QuorumCluster {
     const cluster = new QuorumCluster(options);
     for (let id = 1; id <= options.nodes; id++) {
       const disk = new FaultyDisk();
-      disk.makeFolder('/data');
+      disk.makeDir('/data');
       cluster.disks.set(id, disk);
       if (options.isDynamic === true && id <= options.voters) await cluster.#format(disk);
     }
@@ -108,7 +108,7 @@ export class QuorumCluster {
     const client = await world.outcome(
       RaftClient.open({
         platform: machine,
-        folder: new LogFolder('/data', directoryOf(id)),
+        dir: new LogDir('/data', directoryOf(id)),
         clusterId: 'cluster',
         nodeId: id,
         isController,
@@ -213,10 +213,10 @@ export class QuorumCluster {
   }
 
   async #format(disk: Disk): Promise<void> {
-    const folder = '/data/__cluster_metadata-0';
-    disk.makeFolder(folder);
+    const dir = '/data/__cluster_metadata-0';
+    disk.makeDir(dir);
     const voters = Array.from({ length: this.#options.voters }, (_, index) => voterOf(index + 1));
-    const partial = new RawSnapshotWriter(disk, folder, { offset: 0, epoch: 0 }, 'new');
+    const partial = new RawSnapshotWriter(disk, dir, { offset: 0, epoch: 0 }, 'new');
     const content = { serde: textSerde, epoch: 0, kraftVersion: 1, voters: voterSet(voters) };
     const times = { lastContainedLogTimestampMs: 0 as never, nowMs: 0 as never };
     for (const part of encodeSnapshot({ ...content, ...times, records: [] })) partial.append(part);

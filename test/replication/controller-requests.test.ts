@@ -161,7 +161,7 @@ test('nothing is sent after stop', async () => {
   expect(asked).toHaveLength(1);
 });
 
-test('log folders are reported in one request, which is retried until it succeeds', async () => {
+test('log directories are reported in one request, which is retried until it succeeds', async () => {
   const { world, asked, options } = setUp();
   const directories = new AssignmentsManager(options);
   const [one, other] = ['R4mbT3ckSRyR4mbT3ckSRw', 'R4mbT3ckSRyR4mbT3ckSRg'] as const;

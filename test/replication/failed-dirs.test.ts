@@ -1,4 +1,4 @@
-/** Replicas on a broker with two log folders, one of which has failed. */
+/** Replicas on a broker with two log directories, one of which has failed. */
 import type { Uuid } from '../../src/base/ids';
 import { MetadataImage } from '../../src/metadata/image/image';
 import { ImageBuilder } from '../../src/metadata/image/image-builder';
@@ -13,21 +13,21 @@ import type { Partition } from '../../src/replication/partition/partition';
 import { partitionSettings } from '../../src/replication/partition/settings';
 import { Purgatory } from '../../src/replication/purgatory';
 import { ReplicaManager } from '../../src/replication/replica-manager';
-import type { LogFolder } from '../../src/storage/log-dir/log-dir';
+import type { LogDir } from '../../src/storage/log-dir/log-dir';
 import { writeMetaProperties } from '../../src/storage/log-dir/meta-properties';
 import { LogManager } from '../../src/storage/log-manager';
 import { topicSettings } from '../support/settings';
 import { type TestMachine, TestWorld } from '../support/world';
 
 const SELF = 1;
-const FOLDERS = ['/a', '/b'] as const;
+const DIRS = ['/a', '/b'] as const;
 const [A, B] = ['AAAAAAAAAAAAAAAAAAAAZA', 'AAAAAAAAAAAAAAAAAAAAZQ'] as const;
 const [OLD, NEW] = ['AAAAAAAAAAAAAAAAAAAABQ', 'AAAAAAAAAAAAAAAAAAAABg'] as const;
 const DAY_MS = 86_400_000;
 const LEADING = { leaderEpoch: -1, isLeaderRequired: true };
 
 /** A single broker that can restart on the same disk. The test creates the metadata images. */
-class TwoFolders {
+class TwoDirs {
   readonly world = new TestWorld();
   readonly machine: TestMachine;
   logs!: LogManager;
@@ -39,10 +39,10 @@ class TwoFolders {
     this.machine = this.world.machine('node', disk);
   }
 
-  static async start(disk?: Disk): Promise<TwoFolders> {
-    const broker = new TwoFolders(disk);
-    for (const [index, path] of FOLDERS.entries()) {
-      broker.machine.disk.makeFolder(path);
+  static async start(disk?: Disk): Promise<TwoDirs> {
+    const broker = new TwoDirs(disk);
+    for (const [index, path] of DIRS.entries()) {
+      broker.machine.disk.makeDir(path);
       const directoryId = index === 0 ? A : B;
       const properties = { clusterId: 'c', nodeId: SELF, directoryId };
       await broker.world.outcome(writeMetaProperties(broker.machine.disk, path, properties));
@@ -54,7 +54,7 @@ class TwoFolders {
   async open(): Promise<void> {
     const { clock, log: logger } = this.machine;
     this.logs = new LogManager(this.machine, {
-      folders: FOLDERS,
+      dirs: DIRS,
       settingsOf: () => partitionSettings(topicSettings()).log,
       producerIdExpirationMs: DAY_MS,
       retentionCheckIntervalMs: DAY_MS,
@@ -63,7 +63,7 @@ class TwoFolders {
       highWatermarkCheckpointIntervalMs: DAY_MS,
       producerIdExpirationCheckIntervalMs: DAY_MS,
     });
-    this.logs.onFolderOffline(({ path }) => this.replicas.folderFailed(path));
+    this.logs.onDirOffline(({ path }) => this.replicas.dirFailed(path));
     this.logs.lock();
     await this.world.outcome(this.logs.open());
     this.replicas = new ReplicaManager({
@@ -94,14 +94,14 @@ class TwoFolders {
     await this.world.settle();
   }
 
-  folder(path: string): LogFolder {
-    const folder = this.logs.folders.find((one) => one.path === path);
-    if (folder === undefined) throw new Error(`there is no ${path}`);
-    return folder;
+  dir(path: string): LogDir {
+    const dir = this.logs.dirs.find((one) => one.path === path);
+    if (dir === undefined) throw new Error(`there is no ${path}`);
+    return dir;
   }
 
   async fail(path: string): Promise<void> {
-    this.folder(path).fail('trying it out', new Error('EIO'));
+    this.dir(path).fail('trying it out', new Error('EIO'));
     await this.world.settle();
   }
 
@@ -145,9 +145,9 @@ const moved = (topicId: Uuid, replica: number) => [
   }),
 ];
 
-describe('when the log folder of a partition is offline', () => {
+describe('when the log directory of a partition is offline', () => {
   const setUp = async () => {
-    const broker = await TwoFolders.start();
+    const broker = await TwoDirs.start();
     await broker.publish(created(OLD, A));
     expect(broker.append()).toMatchObject({ kind: 'appended' });
     await broker.fail('/a');
@@ -155,7 +155,7 @@ describe('when the log folder of a partition is offline', () => {
     return broker;
   };
 
-  test('a topic that is created again with the same name uses the other folder', async () => {
+  test('a topic that is created again with the same name uses the other directory', async () => {
     const broker = await setUp();
     await broker.publish(deleted(OLD));
     await broker.publish(created(NEW, DIRECTORY_UNASSIGNED));
@@ -169,7 +169,7 @@ describe('when the log folder of a partition is offline', () => {
     ['works again', false],
     ['fails again before the first image', true],
   ])(
-    'the new topic is found in the other folder after a restart, even if the first %s',
+    'the new topic is found in the other directory after a restart, even if the first %s',
     async (_, isFailing) => {
       const broker = await setUp();
       await broker.publish([...deleted(OLD), ...created(NEW, B)]);
@@ -188,7 +188,7 @@ describe('when the log folder of a partition is offline', () => {
     expect(broker.append()).toMatchObject({ kind: 'appended', baseOffset: 0 });
   });
 
-  test('a replica that is removed and added again starts empty in the other folder', async () => {
+  test('a replica that is removed and added again starts empty in the other directory', async () => {
     const broker = await setUp();
     await broker.publish(moved(OLD, 2));
     expect(broker.replicas.get('t', 0)).toBeUndefined();
@@ -197,7 +197,7 @@ describe('when the log folder of a partition is offline', () => {
     expect(broker.partition.log?.path).toBe('/b/t-0');
   });
 
-  test('a new leader epoch does not create an empty log in the other folder', async () => {
+  test('a new leader epoch does not create an empty log in the other directory', async () => {
     const broker = await setUp();
     await broker.publish([
       metadataRecord('PartitionChangeRecord', 1, { topicId: OLD, partitionId: 0, leader: SELF }),
@@ -206,9 +206,9 @@ describe('when the log folder of a partition is offline', () => {
   });
 });
 
-describe('a log folder that fails before the first metadata image', () => {
+describe('a log directory that fails before the first metadata image', () => {
   const setUp = async () => {
-    const broker = await TwoFolders.start();
+    const broker = await TwoDirs.start();
     await broker.publish(created(OLD, A));
     await broker.restart();
     await broker.fail('/a');
@@ -229,9 +229,9 @@ describe('a log folder that fails before the first metadata image', () => {
   });
 });
 
-describe('a replica in an unreadable folder, before the controller has learned its folder,', () => {
+describe('a replica in an unreadable directory, before the controller has learned its directory,', () => {
   const setUp = async () => {
-    const broker = await TwoFolders.start();
+    const broker = await TwoDirs.start();
     await broker.publish(created(NEW, DIRECTORY_UNASSIGNED));
     expect(broker.append()).toMatchObject({ kind: 'appended' });
     expect(broker.partition.log?.path).toBe('/a/t-0');
@@ -245,13 +245,13 @@ describe('a replica in an unreadable folder, before the controller has learned i
     return broker;
   };
 
-  test('does not start empty in the other folder', async () => {
+  test('does not start empty in the other directory', async () => {
     const broker = await setUp();
     await broker.publish(created(NEW, DIRECTORY_UNASSIGNED));
     expect(broker.partition.checkLeaderEpoch(LEADING)).toBe(Errors.KAFKA_STORAGE_ERROR);
   });
 
-  test('uses the other folder if another broker has the records', async () => {
+  test('uses the other directory if another broker has the records', async () => {
     const broker = await setUp();
     const change = { topicId: NEW, partitionId: 0, replicas: [SELF, 2], isr: [2], leader: 2 };
     const directories = [DIRECTORY_UNASSIGNED, DIRECTORY_UNASSIGNED];
@@ -263,9 +263,9 @@ describe('a replica in an unreadable folder, before the controller has learned i
   });
 });
 
-test('if a stray log cannot be set aside, its folder goes offline and the node keeps running', async () => {
+test('if a stray log cannot be set aside, its directory goes offline and the node keeps running', async () => {
   const disk = memoryDisk();
-  const broker = await TwoFolders.start(disk);
+  const broker = await TwoDirs.start(disk);
   await broker.publish(created(OLD, A));
   await broker.restart();
   const { rename } = disk;
@@ -274,7 +274,7 @@ test('if a stray log cannot be set aside, its folder goes offline and the node k
     rename.call(disk, from, to);
   };
   await broker.publish(created(NEW, DIRECTORY_UNASSIGNED));
-  expect(broker.folder('/a').isOffline).toBe(true);
+  expect(broker.dir('/a').isOffline).toBe(true);
   expect(broker.append()).toMatchObject({ kind: 'appended', baseOffset: 0 });
   expect(broker.partition.log?.path).toBe('/b/t-0');
 });

@@ -47,17 +47,17 @@ class TestBroker {
   readonly world = new TestWorld();
   readonly machine = this.world.machine('node');
 
-  async format(...folders: string[]): Promise<this> {
+  async format(...dirs: string[]): Promise<this> {
     const ids = [DIRECTORY_ID, OTHER_ID];
-    for (const [at, folder] of folders.entries()) {
-      await format(this.machine.disk, folder, ids[at] as string);
+    for (const [at, dir] of dirs.entries()) {
+      await format(this.machine.disk, dir, ids[at] as string);
     }
     return this;
   }
 
-  async open(...folders: string[]): Promise<LogManager> {
+  async open(...dirs: string[]): Promise<LogManager> {
     const logs = new LogManager(this.machine, {
-      folders,
+      dirs,
       settingsOf: () => partitionSettings(topicSettings()).log,
       retentionCheckIntervalMs: 300_000,
       recoveryPointCheckpointIntervalMs: 60_000,
@@ -72,8 +72,8 @@ class TestBroker {
   }
 
   /** Writes five records that are eight days old, before the node restarts. */
-  async fill(folder: string, topics: Readonly<Record<string, string>>): Promise<void> {
-    const logs = await this.open(folder);
+  async fill(dir: string, topics: Readonly<Record<string, string>>): Promise<void> {
+    const logs = await this.open(dir);
     for (const [topic, id] of Object.entries(topics)) {
       const log = logs.create({ topic, partition: 0 }, id);
       log.appendAsLeader(batchOf(5, this.machine.clock.wallMs() - 8 * DAY_MS), 0, 'client');
@@ -121,7 +121,7 @@ test('retention deletes nothing before the first metadata image', async () => {
 });
 
 test.each([TOPIC_ID, OTHER_ID])(
-  'if two folders contain topics with the same name, the current one is served (%s)',
+  'if two directories contain topics with the same name, the current one is served (%s)',
   async (present) => {
     const broker = await new TestBroker().format('/d', '/e');
     await broker.fill('/d', { orders: TOPIC_ID });
@@ -132,7 +132,7 @@ test.each([TOPIC_ID, OTHER_ID])(
     const partition = replicas.get('orders', 0);
     expect(partition).toMatchObject({ isLeader: true, topicId: present, endOffset: 5 });
     expect(partition?.log?.topicId).toBe(present);
-    const aside = ['/d', '/e'].flatMap((folder) => namesIn(broker.machine.disk, folder));
+    const aside = ['/d', '/e'].flatMap((dir) => namesIn(broker.machine.disk, dir));
     expect(aside.filter((name) => name.endsWith('-stray'))).toHaveLength(1);
     replicas.close();
     await broker.world.outcome(logs.close(2));
@@ -140,13 +140,13 @@ test.each([TOPIC_ID, OTHER_ID])(
 );
 
 test.each([TOPIC_ID, OTHER_ID])(
-  'the current topic is offline if both folders have failed before (%s)',
+  'the current topic is offline if both directories have failed before (%s)',
   async (present) => {
     const broker = await new TestBroker().format('/d', '/e');
     await broker.fill('/d', { orders: TOPIC_ID });
     await broker.fill('/e', { orders: OTHER_ID });
     const logs = await broker.open('/d', '/e');
-    for (const folder of logs.folders) folder.fail('a test', new Error('broken'));
+    for (const dir of logs.dirs) dir.fail('a test', new Error('broken'));
     const replicas = broker.replicas(logs);
     publish(replicas, topicRecords('orders', present));
     expect(replicas.get('orders', 0)).toMatchObject({ isOffline: true, topicId: present });

@@ -120,7 +120,7 @@ export class ReplicaNode {
     const { world } = this.cluster;
     this.machine = world.machine(`node-${this.id}`, this.disk);
     if (!this.disk.exists('/data')) {
-      this.disk.makeFolder('/data');
+      this.disk.makeDir('/data');
       const properties = { clusterId: CLUSTER, nodeId: this.id, directoryId: idOf(100 + this.id) };
       await world.outcome(writeMetaProperties(this.disk, '/data', properties));
     }
@@ -139,7 +139,7 @@ export class ReplicaNode {
 
   async #openLogs(): Promise<void> {
     this.#logs = new LogManager(this.machine, {
-      folders: ['/data'],
+      dirs: ['/data'],
       settingsOf: (topic) => this.cluster.settingsOf(topic).log,
       producerIdExpirationMs: DAY_MS,
       retentionCheckIntervalMs: DAY_MS,

@@ -24,7 +24,7 @@ import { ReplicationQuotaManager } from '../../src/replication/quota-manager';
 import { StorageContext } from '../../src/storage/context';
 import type { Log } from '../../src/storage/log/log';
 import { createLog, openLogSync } from '../../src/storage/log/open';
-import { LogFolder } from '../../src/storage/log-dir/log-dir';
+import { LogDir } from '../../src/storage/log-dir/log-dir';
 import { topicSettings } from '../support/settings';
 import { TestWorld } from '../support/world';
 
@@ -100,11 +100,11 @@ class Replica {
     const { owner, id } = this;
     const machine = owner.world.machine(`node-${id}`, this.disk);
     const context = new StorageContext(machine, { producerIdExpirationMs: 86_400_000 });
-    const folder = new LogFolder('/data', 'AAAAAAAAAAAAAAAAAAAAZA');
+    const dir = new LogDir('/data', 'AAAAAAAAAAAAAAAAAAAAZA');
     const { settings } = owner;
     const at = { topic: 't', partition: 0 };
     this.#log = this.disk.exists(PATH)
-      ? openLogSync(context, folder, {
+      ? openLogSync(context, dir, {
           ...at,
           path: PATH,
           settings: settings.log,
@@ -113,7 +113,7 @@ class Replica {
           highWatermark: this.savedHighWatermark,
           isClean: false,
         })
-      : createLog(context, folder, at, PATH, TOPIC_ID, settings.log);
+      : createLog(context, dir, at, PATH, TOPIC_ID, settings.log);
     const clock = { monotonicMs: () => monotonicMs(owner.nowMs) };
     this.shown = { leaderEpoch: -1, highWatermark: 0 };
     this.partition = new Partition(

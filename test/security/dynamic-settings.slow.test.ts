@@ -1,4 +1,6 @@
-/** What a client with ALTER_CONFIGS cannot do, on either listener and by way of the metadata log. */
+/**
+ * What a client with ALTER_CONFIGS cannot do, on either listener and by way of the metadata log.
+ */
 // biome-ignore-all lint/suspicious/noTemplateCurlyInString: these are Kafka's placeholders
 
 import { resolve } from 'node:path';
@@ -174,7 +176,7 @@ describe.each(['keystore', 'truststore'])('the file of a %s', (store) => {
     expect(target.hasNewListener).toBe(false);
   });
 
-  test('can be next to a store in the properties, or in an allowed folder', async () => {
+  test('can be next to a store in the properties, or in an allowed directory', async () => {
     const target = await new Target().start({ 'ottla.dynamic.allowed.paths': '/more' });
     expect(await target.propose(withStore('/tls/next.pem'))).toMatch(/^NONE/);
     expect(await target.propose(withStore('/more/next.pem'))).toMatch(/^NONE/);

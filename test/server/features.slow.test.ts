@@ -1,4 +1,4 @@
-/** The features that share groups and streams groups need, in folders that lack them. */
+/** The features that share groups and streams groups need, in directories that lack them. */
 import { memoryDisk } from '../../src/platform/memory-disk';
 import {
   ApiVersions,

@@ -13,7 +13,7 @@ import { propertiesOf } from '../cli/properties';
 const place = new Workplace();
 const platform = nodePlatform({ keepsProcessAlive: false });
 beforeAll(() => {
-  for (const folder of ['allowed', 'allowed-not']) mkdirSync(place.path(folder));
+  for (const dir of ['allowed', 'allowed-not']) mkdirSync(place.path(dir));
   place.write('allowed/secrets.properties', 'admin=hunter2\nwith\\:colon=${env:PASSWORD}');
   place.write('allowed/admin', 'hunter2\n');
   place.write('allowed/notepad', '\ufeffadmin=hunter2\r\n');
@@ -45,9 +45,9 @@ const ALL = {
 const SECRET = 'delegation.token.secret.key';
 const variables = { PASSWORD: 'hunter2', MY_PASSWORD: 'hunter2' };
 
-/** `@` stands for the temporary folder. */
+/** `@` stands for the temporary directory. */
 function resolved(text: string, more: object = {}, name = SECRET): string | undefined {
-  const given = { ...ALL, ...more, [name]: text.replaceAll('@', place.folder) };
+  const given = { ...ALL, ...more, [name]: text.replaceAll('@', place.dir) };
   const sources = { files: nodeFiles, variables };
   return resolvePlaceholders(new Map(Object.entries(given)), sources).get(name);
 }

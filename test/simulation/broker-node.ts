@@ -1,7 +1,7 @@
 /** Runs the real broker as a node in the simulator. */
 
 import { METADATA_TOPIC } from '../../src/base/ids';
-import { type FormatOptions, formatFolders } from '../../src/broker/format/format';
+import { type FormatOptions, formatDirs } from '../../src/broker/format/format';
 import { MetadataQuorum } from '../../src/broker/metadata-quorum';
 import { startNode } from '../../src/broker/start-node';
 import { ELIGIBLE_LEADER_REPLICAS_VERSION } from '../../src/metadata/features';
@@ -16,7 +16,7 @@ import { type Scenario, shapeOf } from './world/scenario';
 import { OFFSETS_PARTITIONS, type Shape } from './world/shape';
 
 const CONTROLLER_PORT = 9093;
-const DATA_FOLDER = '/data';
+const DATA_DIR = '/data';
 const CLUSTER_ID = 'c2ltdWxhdGVkLXdvcmxkLQ';
 
 /** Look for expired transactions more often than every ten seconds. */
@@ -40,7 +40,7 @@ patch(MetadataQuorum, 'open', (open) => (options) => {
   const opened = ({ raftClient, metadata }: MetadataQuorum): void =>
     watchers.get(disk)?.({
       disk,
-      folder: `${DATA_FOLDER}/${METADATA_TOPIC}-0`,
+      dir: `${DATA_DIR}/${METADATA_TOPIC}-0`,
       startOffset: () => raftClient.startOffset,
       highWatermark: () => raftClient.highWatermark,
       image: () => metadata.image,
@@ -130,7 +130,7 @@ function clusterProperties(
       'controller.quorum.auto.join.enable',
       String(shape.voters === 'joining' && roles !== 'broker'),
     ],
-    ['log.dirs', DATA_FOLDER],
+    ['log.dirs', DATA_DIR],
     ['default.replication.factor', replicationFactor],
     ['min.insync.replicas', String(shape.minInsyncReplicas)],
     ['offsets.topic.num.partitions', String(OFFSETS_PARTITIONS)],
@@ -147,14 +147,14 @@ function clusterProperties(
   ];
 }
 
-/** Formats the folder before the first start, as an operator would. */
+/** Formats the directory before the first start, as an operator would. */
 async function format(platform: Platform, nodeId: number, scenario: Scenario): Promise<void> {
-  if (platform.disk.exists(`${DATA_FOLDER}/meta.properties`)) return;
+  if (platform.disk.exists(`${DATA_DIR}/meta.properties`)) return;
   const shape = shapeOf(scenario);
   const isController = shape.roles[nodeId - 1] !== 'broker';
-  await formatFolders(platform, {
-    folders: [DATA_FOLDER],
-    metadataFolder: DATA_FOLDER,
+  await formatDirs(platform, {
+    dirs: [DATA_DIR],
+    metadataDir: DATA_DIR,
     nodeId,
     clusterId: CLUSTER_ID,
     isController,

@@ -46,7 +46,7 @@ class Case {
 test('a process crash loses nothing that was written', () => {
   for (const seed of SEEDS) {
     const one = new Case(seed);
-    one.disk.makeFolder('/a/b');
+    one.disk.makeDir('/a/b');
     one.write('/a/b/c', 'written');
     one.disk.rename('/a/b/c', '/a/d');
     one.crash('process-crash');
@@ -60,7 +60,7 @@ test('a power loss never loses synced data or file names', async () => {
     const one = new Case(seed);
     one.write('/a', 'synced');
     await one.sync('/a');
-    await one.world.outcome(one.disk.syncFolder('/'));
+    await one.world.outcome(one.disk.syncDir('/'));
     one.write('/a', ' and more', 6);
     one.crash('power-loss');
     expect(one.read('/a')?.slice(0, 6)).toBe('synced');
@@ -89,7 +89,7 @@ test('a power loss can keep single sectors of a page', async () => {
     const one = new Case(seed);
     one.write('/a', 'o'.repeat(4096));
     await one.sync('/a');
-    await one.world.outcome(one.disk.syncFolder('/'));
+    await one.world.outcome(one.disk.syncDir('/'));
     one.write('/a', 'n'.repeat(4096));
     one.crash('power-loss');
     const text = one.read('/a') as string;
@@ -110,7 +110,7 @@ test('an fsync does not cover data that is written while it runs', async () => {
     const synced = file.sync();
     file.write([Buffer.from('during')], 5000);
     await one.world.outcome(synced);
-    await one.world.outcome(one.disk.syncFolder('/'));
+    await one.world.outcome(one.disk.syncDir('/'));
     one.crash('power-loss');
     expect(one.read('/a')?.startsWith('before')).toBe(true);
     if (one.read('/a')?.includes('during') === false) lost += 1;
@@ -126,7 +126,7 @@ test('a rename survives a power loss completely or not at all', async () => {
     one.write('/new', 'new');
     await one.sync('/old');
     await one.sync('/new');
-    await one.world.outcome(one.disk.syncFolder('/'));
+    await one.world.outcome(one.disk.syncDir('/'));
     one.disk.rename('/new', '/old');
     one.crash('power-loss');
     outcomes.add(`${one.read('/old')} ${one.read('/new')}`);

@@ -17,7 +17,7 @@ export interface LongRunSample {
   readonly day: number;
   /** The heap of the process after garbage collection. */
   readonly heapBytes: number;
-  /** The size of the largest metadata log folder of all nodes. */
+  /** The size of the largest metadata log directory of all nodes. */
   readonly metadataBytes: number;
   readonly checkpoints: number;
   /** The log start offset of the metadata log on the active controller. */
@@ -41,7 +41,7 @@ export function growth(first: LongRunSample, later: LongRunSample): string | und
 }
 
 const MINUTE_MS = 60_000;
-const METADATA_FOLDER = '/data/__cluster_metadata-0';
+const METADATA_DIR = '/data/__cluster_metadata-0';
 const RETENTION_BYTES = 32 * 1024;
 /**
  * Small values, so that old records are deleted. By default a segment has a gigabyte or a week of
@@ -117,13 +117,13 @@ async function createTopic(cluster: BrokerCluster, name: string, partitions: num
 }
 
 function metadataOf(cluster: BrokerCluster) {
-  const folders = cluster.ids.map((id) => cluster.filesOf(id, METADATA_FOLDER));
-  const sizes = folders.map((files) => files.reduce((sum, { bytes }) => sum + bytes, 0));
+  const dirs = cluster.ids.map((id) => cluster.filesOf(id, METADATA_DIR));
+  const sizes = dirs.map((files) => files.reduce((sum, { bytes }) => sum + bytes, 0));
   const { startOffset, endOffset } = cluster.activeController.quorum.raftClient;
   return {
     metadataBytes: Math.max(...sizes),
     checkpoints: Math.max(
-      ...folders.map((files) => files.filter(({ name }) => name.endsWith('.checkpoint')).length),
+      ...dirs.map((files) => files.filter(({ name }) => name.endsWith('.checkpoint')).length),
     ),
     startOffset,
     endOffset,

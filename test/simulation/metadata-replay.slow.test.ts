@@ -22,7 +22,7 @@ import { type MetadataLog, MetadataReplay } from './world/metadata-replay';
 import { drawScenario, USUAL_LIMITS } from './world/scenario';
 import { plainShape } from './world/shape';
 
-const FOLDER = '/metadata';
+const DIR = '/metadata';
 const EPOCH = 3;
 const AT = wallMs(1000);
 
@@ -61,18 +61,18 @@ function imageOf(records: readonly MetadataRecord[], offset: number): MetadataIm
 /** A node's metadata log that contains only the batches in [first, last). */
 class Node implements MetadataLog {
   readonly disk = memoryDisk();
-  readonly folder = FOLDER;
+  readonly dir = DIR;
   published = MetadataImage.empty;
   readonly #first: number;
 
   constructor(first = 0) {
     this.#first = first;
-    this.disk.makeFolder(FOLDER);
+    this.disk.makeDir(DIR);
     LOG.slice(first).forEach((records, index) => {
       const baseOffset = (first + index) * 2;
       const values = records.map(metadataRecordSerde.encode);
       const batch = dataBatch(values, { baseOffset, epoch: EPOCH, timestampMs: AT });
-      this.#write(segmentPath(FOLDER, baseOffset, '.log'), [batch]);
+      this.#write(segmentPath(DIR, baseOffset, '.log'), [batch]);
     });
   }
 
@@ -99,7 +99,7 @@ class Node implements MetadataLog {
       records: [records],
     });
     const name = snapshotName({ offset: endOffset, epoch: EPOCH });
-    this.#write(`${FOLDER}/${name}`, [...bytes]);
+    this.#write(`${DIR}/${name}`, [...bytes]);
   }
 
   #write(path: string, parts: readonly Buffer[]): void {

@@ -5,10 +5,10 @@ import { startBrokerNode } from './broker-node';
 import { runSeed } from './run-seed';
 import type { Story, WorldReport } from './world/world';
 
-const FOLDER = join(__dirname, 'stories');
+const DIR = join(__dirname, 'stories');
 
-const stories = readdirSync(FOLDER).map((name): Story & { readonly title: string } =>
-  JSON.parse(readFileSync(join(FOLDER, name), 'utf8')),
+const stories = readdirSync(DIR).map((name): Story & { readonly title: string } =>
+  JSON.parse(readFileSync(join(DIR, name), 'utf8')),
 );
 
 const run = (story: Story): Promise<WorldReport> =>

@@ -30,7 +30,7 @@ export type Flaw =
   /** Depends on the real time, so runs are not reproducible. */
   | 'is-not-deterministic';
 
-const FOLDER = '/toy';
+const DIR = '/toy';
 
 /** Starts the node with its platform's disk. */
 export async function startToyNode(
@@ -40,8 +40,8 @@ export async function startToyNode(
   flaw: Flaw,
 ): Promise<RunningNode> {
   const { disk, network } = platform;
-  disk.makeFolder(FOLDER);
-  await disk.syncFolder('/');
+  disk.makeDir(DIR);
+  await disk.syncDir('/');
   const node = new ToyNode(platform, nodeId, scenario, flaw);
   await node.open();
   const address = { host: nodeName(nodeId), port: CLIENT_PORT };
@@ -76,11 +76,11 @@ class ToyNode {
 
   async open(): Promise<void> {
     const { disk } = this.#platform;
-    for (const { name } of disk.list(FOLDER)) {
+    for (const { name } of disk.list(DIR)) {
       if (name.endsWith('.log')) await this.#openPartition(name.slice(0, -4));
     }
-    this.#offsetsFile = disk.open(`${FOLDER}/offsets`, 'create');
-    const lines = disk.readFile(`${FOLDER}/offsets`).toString().split('\n');
+    this.#offsetsFile = disk.open(`${DIR}/offsets`, 'create');
+    const lines = disk.readFile(`${DIR}/offsets`).toString().split('\n');
     let length = 0;
     for (const line of lines.slice(0, -1)) {
       const [key, offset, check] = line.split(' ');
@@ -91,7 +91,7 @@ class ToyNode {
     this.#offsetsFile.truncate(length);
     // Sync first, because consumers can read what a crash left in the page cache.
     await this.#offsetsFile.sync();
-    await disk.syncFolder(FOLDER);
+    await disk.syncDir(DIR);
   }
 
   async serve(request: ServedRequest): Promise<void> {
@@ -150,10 +150,10 @@ class ToyNode {
   }
 
   async #openPartition(key: string): Promise<ToyPartition> {
-    const file = this.#platform.disk.open(`${FOLDER}/${key}.log`, 'create');
+    const file = this.#platform.disk.open(`${DIR}/${key}.log`, 'create');
     const partition = new ToyPartition(file, this.#flaw === 'forgets-producers');
     await file.sync();
-    await this.#platform.disk.syncFolder(FOLDER);
+    await this.#platform.disk.syncDir(DIR);
     this.#partitions.set(key, partition);
     return partition;
   }

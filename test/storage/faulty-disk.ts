@@ -17,7 +17,7 @@ export class FaultyDisk implements Disk {
   openLimit = Number.POSITIVE_INFINITY;
   descriptorLimit = Number.POSITIVE_INFINITY;
   readonly #relievers = new Set<() => void>();
-  /** Synced paths, in order. Folders end with a slash. */
+  /** Synced paths, in order. Directories end with a slash. */
   readonly synced: string[] = [];
   /** The path and the new length for every truncation. */
   readonly truncated: (readonly [string, number])[] = [];
@@ -25,8 +25,8 @@ export class FaultyDisk implements Disk {
   writableBytes = Number.POSITIVE_INFINITY;
   /** All syncs fail. */
   isSyncFailing = false;
-  /** Syncs in this folder fail. */
-  failingFolder: string | undefined;
+  /** Syncs in this directory fail. */
+  failingDir: string | undefined;
   /** Syncs do not end before `releaseSyncs`. */
   isSyncHeld = false;
   #held: (() => void)[] = [];
@@ -68,8 +68,8 @@ export class FaultyDisk implements Disk {
     return this.#disk.list(path);
   }
 
-  makeFolder(path: string): void {
-    this.#disk.makeFolder(path);
+  makeDir(path: string): void {
+    this.#disk.makeDir(path);
   }
 
   rename(from: string, to: string): void {
@@ -80,11 +80,11 @@ export class FaultyDisk implements Disk {
     this.#disk.remove(path);
   }
 
-  removeFolder(path: string): void {
-    this.#disk.removeFolder(path);
+  removeDir(path: string): void {
+    this.#disk.removeDir(path);
   }
 
-  async syncFolder(path: string): Promise<void> {
+  async syncDir(path: string): Promise<void> {
     this.#needHandle(path);
     await this.sync(`${path}/`);
   }
@@ -105,7 +105,7 @@ export class FaultyDisk implements Disk {
 
   async sync(path: string): Promise<void> {
     this.synced.push(path);
-    const isBelow = this.failingFolder !== undefined && path.startsWith(`${this.failingFolder}/`);
+    const isBelow = this.failingDir !== undefined && path.startsWith(`${this.failingDir}/`);
     if (this.isSyncFailing || isBelow) throw diskError('EIO', 'fdatasync', path);
     if (this.isSyncHeld) await new Promise<void>((resolve) => this.#held.push(resolve));
   }

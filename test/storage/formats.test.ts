@@ -1,10 +1,10 @@
 /** File names and small files must be the same as in Kafka. */
 import { memoryDisk } from '../../src/platform/memory-disk';
 import {
-  deletedFolderName,
-  parsePartitionFolder,
+  deletedDirName,
+  parsePartitionDir,
   parseSegmentFile,
-  partitionFolderName,
+  partitionDirName,
   segmentPath,
 } from '../../src/storage/files/names';
 import { decodeEpochs, encodeEpochs } from '../../src/storage/log/leader-epochs';
@@ -92,40 +92,40 @@ describe('file names', () => {
     }
   });
 
-  test('of partition folders end with the partition number', () => {
+  test('of partition directories end with the partition number', () => {
     const partition = { topic: 'a-b', partition: 7 };
-    expect(partitionFolderName(partition, () => false)).toBe('a-b-7');
-    expect(parsePartitionFolder('a-b-7')).toEqual({ ...partition, state: 'current' });
-    const retired = deletedFolderName(partition, 'ab'.repeat(16), 'delete');
+    expect(partitionDirName(partition, () => false)).toBe('a-b-7');
+    expect(parsePartitionDir('a-b-7')).toEqual({ ...partition, state: 'current' });
+    const retired = deletedDirName(partition, 'ab'.repeat(16), 'delete');
     expect(retired).toBe(`a-b-7.${'ab'.repeat(16)}-delete`);
-    expect(parsePartitionFolder(retired)).toEqual({ ...partition, state: 'delete' });
-    expect(parsePartitionFolder('a-b-7.x-stray')).toMatchObject({ state: 'stray' });
-    expect(parsePartitionFolder('a.b-7')).toMatchObject({ topic: 'a.b' });
+    expect(parsePartitionDir(retired)).toEqual({ ...partition, state: 'delete' });
+    expect(parsePartitionDir('a-b-7.x-stray')).toMatchObject({ state: 'stray' });
+    expect(parsePartitionDir('a.b-7')).toMatchObject({ topic: 'a.b' });
     for (const name of ['lost+found', 'orders', 'orders-', '-3', 'orders-x', 'orders-delete']) {
-      expect(parsePartitionFolder(name)).toBeUndefined();
+      expect(parsePartitionDir(name)).toBeUndefined();
     }
   });
 
-  test('of deleted partition folders have at most 255 characters', () => {
+  test('of deleted partition directories have at most 255 characters', () => {
     const longest = { topic: 'x'.repeat(249), partition: 123456 };
-    const name = deletedFolderName(longest, 'ab'.repeat(16), 'stray');
+    const name = deletedDirName(longest, 'ab'.repeat(16), 'stray');
     expect(name).toHaveLength(255);
-    expect(parsePartitionFolder(name)).toMatchObject({ partition: 123456, state: 'stray' });
+    expect(parsePartitionDir(name)).toMatchObject({ partition: 123456, state: 'stray' });
   });
 });
 
 describe('meta.properties', () => {
   const properties = { clusterId: 'c', nodeId: 3, directoryId: 'vWQ2Zv5cSfyvN8x_sjnLPA' };
 
-  function folder(text?: string) {
+  function dir(text?: string) {
     const disk = memoryDisk();
-    disk.makeFolder('/d');
+    disk.makeDir('/d');
     if (text !== undefined) disk.open('/d/meta.properties', 'create').write([Buffer.from(text)], 0);
     return disk;
   }
 
   test('can be written and read', async () => {
-    const disk = folder();
+    const disk = dir();
     expect(readMetaProperties(disk, '/d')).toBeUndefined();
     await writeMetaProperties(disk, '/d', properties);
     expect(readMetaProperties(disk, '/d')).toEqual(properties);
@@ -135,8 +135,8 @@ describe('meta.properties', () => {
     const text =
       '#\n#Sun Nov 29 10:00:00 UTC 2026\ncluster.id=c\ndirectory.id=vWQ2Zv5cSfyvN8x_sjnLPA\n' +
       'node.id=3\nversion=1\n';
-    expect(readMetaProperties(folder(text), '/d')).toEqual(properties);
-    expect(readMetaProperties(folder('node.id = 3\r\ncluster.id : c\r\nversion=1'), '/d')).toEqual({
+    expect(readMetaProperties(dir(text), '/d')).toEqual(properties);
+    expect(readMetaProperties(dir('node.id = 3\r\ncluster.id : c\r\nversion=1'), '/d')).toEqual({
       ...properties,
       directoryId: undefined,
     });
@@ -148,7 +148,7 @@ describe('meta.properties', () => {
     'version=1\nnode.id=3',
     'version=1\ncluster.id=c\nnode.id=x',
   ])('with the text %j are rejected', (text) => {
-    expect(() => readMetaProperties(folder(text), '/d')).toThrow('/d/meta.properties');
+    expect(() => readMetaProperties(dir(text), '/d')).toThrow('/d/meta.properties');
   });
 });
 

@@ -1,6 +1,6 @@
-/** All logs of a broker: opening, creating, deleting, checkpoints, failed folders, shutdown. */
+/** All logs of a broker: opening, creating, deleting, checkpoints, failed directories, shutdown. */
 import type { Disk } from '../../src/platform/platform';
-import { FolderLockedError, StorageError } from '../../src/storage/errors';
+import { DirLockedError, StorageError } from '../../src/storage/errors';
 import type { Log } from '../../src/storage/log/log';
 import { LogManager, type LogManagerOptions } from '../../src/storage/log-manager';
 import type { LogSettings } from '../../src/storage/settings';
@@ -28,17 +28,17 @@ class Host {
   settings: LogSettings = withDefaults({ segmentBytes: 1000, retentionMs: -1 });
   readonly offline: string[] = [];
 
-  async format(...folders: string[]): Promise<this> {
+  async format(...dirs: string[]): Promise<this> {
     const ids = [DIRECTORY_ID, OTHER_ID];
-    for (const [at, folder] of folders.entries()) {
-      await format(this.disk, folder, ids[at] as string);
+    for (const [at, dir] of dirs.entries()) {
+      await format(this.disk, dir, ids[at] as string);
     }
     return this;
   }
 
-  logs(folders: readonly string[], options: Partial<LogManagerOptions> = {}): LogManager {
+  logs(dirs: readonly string[], options: Partial<LogManagerOptions> = {}): LogManager {
     const logs = new LogManager(this.machine, {
-      folders,
+      dirs,
       settingsOf: () => this.settings,
       retentionCheckIntervalMs: 300_000,
       recoveryPointCheckpointIntervalMs: 60_000,
@@ -48,12 +48,12 @@ class Host {
       producerIdExpirationCheckIntervalMs: 600_000,
       ...options,
     });
-    logs.onFolderOffline(({ path }) => this.offline.push(path));
+    logs.onDirOffline(({ path }) => this.offline.push(path));
     return logs;
   }
 
-  async open(...folders: string[]): Promise<LogManager> {
-    const logs = this.logs(folders);
+  async open(...dirs: string[]): Promise<LogManager> {
+    const logs = this.logs(dirs);
     logs.lock();
     await this.world.outcome(logs.open());
     return logs;
@@ -103,7 +103,7 @@ test('logs are opened without recovery after a clean shutdown', async () => {
   expect([found?.endOffset, found?.highWatermark, found?.topicId]).toEqual([30, 28, TOPIC_ID]);
 });
 
-describe('a folder with many logs', () => {
+describe('a directory with many logs', () => {
   async function written(syncFileSystem: () => Promise<boolean>) {
     const host = await new Host().format('/d');
     Object.assign(host.disk, { syncFileSystem });
@@ -161,10 +161,10 @@ test('repeated crashes do not make recovery longer', async () => {
   expect(Math.max(...scanned)).toBeLessThanOrEqual(2 * host.settings.segmentBytes);
 });
 
-test('only one log manager can lock a folder', async () => {
+test('only one log manager can lock a directory', async () => {
   const host = await new Host().format('/d');
   const logs = await host.open('/d');
-  expect(() => host.logs(['/d']).lock()).toThrow(FolderLockedError);
+  expect(() => host.logs(['/d']).lock()).toThrow(DirLockedError);
   await host.close(logs);
   const again = host.logs(['/d']);
   again.lock();
@@ -172,7 +172,7 @@ test('only one log manager can lock a folder', async () => {
   host.logs(['/d']).lock();
 });
 
-test('the broker warns and starts if the system cannot lock folders', async () => {
+test('the broker warns and starts if the system cannot lock directories', async () => {
   const host = await new Host().format('/d');
   host.disk.lock = () => ({ isEnforced: false, unlock: () => undefined });
   await host.close(await host.open('/d'));
@@ -181,24 +181,24 @@ test('the broker warns and starts if the system cannot lock folders', async () =
   ]);
 });
 
-test('an unformatted folder is offline', async () => {
+test('an unformatted directory is offline', async () => {
   const host = await new Host().format('/d');
-  host.disk.makeFolder('/e');
+  host.disk.makeDir('/e');
   const logs = await host.open('/d', '/e');
-  const failures = logs.folders.map(({ failure }) => failure?.message);
+  const failures = logs.dirs.map(({ failure }) => failure?.message);
   expect(failures).toEqual([undefined, expect.stringContaining('/e is not formatted')]);
 });
 
-test('a shutdown does not count as clean if the folder of a log has vanished since', async () => {
+test('a shutdown does not count as clean if the directory of a log has vanished since', async () => {
   const host = await new Host().format('/d');
   const logs = await host.open('/d');
   fill(logs.create(ORDERS, TOPIC_ID), 3);
   await host.close(logs, 17);
-  host.disk.removeFolder('/d/orders-0');
+  host.disk.removeDir('/d/orders-0');
   expect((await host.open('/d')).previousBrokerEpoch).toBeUndefined();
 });
 
-test('a shutdown does not count as clean if a folder is empty now, because it lost records', async () => {
+test('a shutdown does not count as clean if a directory is empty now, because it lost records', async () => {
   const host = await new Host().format('/d', '/e');
   await host.close(await host.open('/d', '/e'), 17);
   const logs = host.logs(['/d', '/e']);
@@ -207,10 +207,10 @@ test('a shutdown does not count as clean if a folder is empty now, because it lo
   expect(logs.previousBrokerEpoch).toBeUndefined();
 });
 
-test('if one folder is in use, no other stays locked', async () => {
+test('if one directory is in use, no other stays locked', async () => {
   const host = await new Host().format('/d', '/e');
   await host.open('/e');
-  expect(() => host.logs(['/d', '/e']).lock()).toThrow(FolderLockedError);
+  expect(() => host.logs(['/d', '/e']).lock()).toThrow(DirLockedError);
   host.logs(['/d']).lock();
 });
 
@@ -233,16 +233,16 @@ test('after a crash unflushed segments are recovered and progress is reported', 
   expect(offsetsOf(again.get('orders', 0) as Log)).toEqual(range(0, 30));
 });
 
-describe('several folders', () => {
-  test('get an equal number of new logs unless one folder is requested', async () => {
+describe('several directories', () => {
+  test('get an equal number of new logs unless one directory is requested', async () => {
     const host = await new Host().format('/d', '/e');
     const logs = await host.open('/d', '/e');
     const made = range(0, 4).map((partition) => logs.create({ topic: 'a', partition }, TOPIC_ID));
-    expect(made.map(({ folder }) => folder.path)).toEqual(['/d', '/e', '/d', '/e']);
+    expect(made.map(({ dir }) => dir.path)).toEqual(['/d', '/e', '/d', '/e']);
     const named = range(0, 3).map((partition) =>
       logs.create({ topic: 'b', partition }, TOPIC_ID, OTHER_ID),
     );
-    expect(new Set(named.map(({ folder }) => folder.path))).toEqual(new Set(['/e']));
+    expect(new Set(named.map(({ dir }) => dir.path))).toEqual(new Set(['/e']));
   });
 
   test('fail independently, and the next start recovers the logs of a failed one', async () => {
@@ -260,7 +260,7 @@ describe('several folders', () => {
     fill(sound, 2);
     expect([...logs.all()]).toEqual([sound]);
     expect(() => logs.get('a', 0)?.read(0, { maxBytes: 10 })).toThrow(StorageError);
-    expect(logs.create({ topic: 'b', partition: 0 }, TOPIC_ID).folder.path).toBe('/e');
+    expect(logs.create({ topic: 'b', partition: 0 }, TOPIC_ID).dir.path).toBe('/e');
     await host.close(logs);
     expect(namesIn(host.disk, '/d')).not.toContain('.kafka_cleanshutdown');
     const again = await host.open('/d', '/e');
@@ -272,7 +272,7 @@ describe('several folders', () => {
     const logs = await host.open('/d', '/e');
     logs.create(ORDERS, TOPIC_ID, DIRECTORY_ID);
     await host.close(logs);
-    host.disk.makeFolder('/e/orders-0');
+    host.disk.makeDir('/e/orders-0');
     host.disk.open('/e/orders-0/00000000000000000000.log', 'create').close();
     await host.disk.replace(
       '/e/orders-0/partition.metadata',
@@ -315,9 +315,7 @@ describe('several folders', () => {
         logs.moveToStray(wrong);
         const kept = logs.get('orders', 0);
         expect([kept?.topicId, kept?.endOffset]).toEqual([right, right === GONE_ID ? 3 : 2]);
-        expect(namesIn(host.disk, wrong.folder.path).join()).toMatch(
-          /orders-0\.[0-9a-f]{32}-stray/,
-        );
+        expect(namesIn(host.disk, wrong.dir.path).join()).toMatch(/orders-0\.[0-9a-f]{32}-stray/);
         await host.close(logs);
         const again = await host.open('/d', '/e');
         expect([...again.all()].map(({ topicId }) => topicId)).toEqual([right]);
@@ -336,9 +334,9 @@ describe('several folders', () => {
       const host = new Host();
       const logs = await returned(host);
       const first = logs.get('orders', 0) as Log;
-      first.folder.fail('a test', new Error('broken'));
+      first.dir.fail('a test', new Error('broken'));
       const other = logs.get('orders', 0) as Log;
-      expect([first.folder.path, other.folder.path]).toEqual(['/d', '/e']);
+      expect([first.dir.path, other.dir.path]).toEqual(['/d', '/e']);
       expect([...logs.all()]).toEqual([other]);
       logs.moveToStray(other);
       expect(logs.get('orders', 0)).toBe(first);
@@ -349,9 +347,9 @@ describe('several folders', () => {
     test('do not change roles when the second one fails, too', async () => {
       const host = new Host();
       const logs = await returned(host);
-      (logs.get('orders', 0) as Log).folder.fail('a test', new Error('broken'));
+      (logs.get('orders', 0) as Log).dir.fail('a test', new Error('broken'));
       const second = logs.get('orders', 0) as Log;
-      second.folder.fail('a test', new Error('broken'));
+      second.dir.fail('a test', new Error('broken'));
       expect(logs.get('orders', 0)).toBe(second);
     });
   });
@@ -366,7 +364,7 @@ describe('several folders', () => {
     );
     for (const log of failing) fill(log, 30);
     expect(host.disk.openHandles).toBeGreaterThan(openHandles);
-    failing[0]?.folder.fail('a test', new Error('broken'));
+    failing[0]?.dir.fail('a test', new Error('broken'));
     await host.world.settle();
     expect(host.disk.openHandles).toBe(openHandles);
   });
@@ -382,16 +380,16 @@ describe('several folders', () => {
   });
 });
 
-describe('a log folder that somebody removes while the broker is running', () => {
+describe('a log directory that somebody removes while the broker is running', () => {
   const REMOVALS: Readonly<Record<string, (disk: Disk) => unknown>> = {
-    completely: (disk) => disk.removeFolder('/d'),
+    completely: (disk) => disk.removeDir('/d'),
     'and creates again, empty': (disk) => {
-      disk.removeFolder('/d');
-      disk.makeFolder('/d');
+      disk.removeDir('/d');
+      disk.makeDir('/d');
     },
     'and another broker formats': (disk) => {
-      disk.removeFolder('/d');
-      disk.makeFolder('/d/orders-0');
+      disk.removeDir('/d');
+      disk.makeDir('/d/orders-0');
       return format(disk, '/d', 'cccccccccccccccccccccc');
     },
   };
@@ -400,8 +398,8 @@ describe('a log folder that somebody removes while the broker is running', () =>
     disk.exists(path)
       ? disk
           .list(path)
-          .flatMap(({ name, isFolder }) =>
-            isFolder
+          .flatMap(({ name, isDir }) =>
+            isDir
               ? [`${path}/${name}/`, ...contentsOf(disk, `${path}/${name}`)]
               : [`${path}/${name} ${disk.readFile(`${path}/${name}`).length}`],
           )
@@ -435,7 +433,7 @@ describe('a log folder that somebody removes while the broker is running', () =>
       const logs = await host.open('/d', '/e');
       logs.create({ topic: 'other', partition: 0 }, TOPIC_ID, OTHER_ID);
       await remove(host.disk);
-      expect(logs.create(ORDERS, TOPIC_ID).folder.path).toBe('/e');
+      expect(logs.create(ORDERS, TOPIC_ID).dir.path).toBe('/e');
       await host.world.settle();
       expect(host.offline).toEqual(['/d']);
     });
@@ -452,15 +450,15 @@ describe('a log folder that somebody removes while the broker is running', () =>
       await host.world.settle();
       expect(host.offline).toEqual(['/d']);
       expect(contentsOf(host.disk)).toEqual(contents);
-      // From now on new logs are created in the other folder.
-      expect(logs.create(ORDERS, TOPIC_ID, DIRECTORY_ID).folder.path).toBe('/e');
+      // From now on new logs are created in the other directory.
+      expect(logs.create(ORDERS, TOPIC_ID, DIRECTORY_ID).dir.path).toBe('/e');
     },
   );
 
   test('is not created again by new logs if it was the only one', async () => {
     const host = await new Host().format('/d');
     const logs = await host.open('/d');
-    host.disk.removeFolder('/d');
+    host.disk.removeDir('/d');
     for (const partition of [0, 1]) {
       expect(() => logs.create({ topic: 't', partition }, TOPIC_ID)).toThrow(StorageError);
     }
@@ -523,13 +521,13 @@ describe('a log whose partition.metadata is missing or damaged', () => {
 });
 
 describe('a deleted log', () => {
-  test('does not affect the others if somebody removed its folder before', async () => {
+  test('does not affect the others if somebody removed its directory before', async () => {
     const host = await new Host().format('/d');
     const logs = await host.open('/d');
     const [removed, other] = [0, 1].map((partition) =>
       logs.create({ topic: 'orders', partition }, TOPIC_ID),
     ) as [Log, Log];
-    host.disk.removeFolder(removed.path);
+    host.disk.removeDir(removed.path);
     logs.delete(removed);
     await host.world.advance(61_000);
     expect(host.offline).toEqual([]);
@@ -585,8 +583,8 @@ describe('a deleted log', () => {
   });
 });
 
-describe('the checkpoints of a folder lose the entries of its deleted logs', () => {
-  test('even if another folder fails', async () => {
+describe('the checkpoints of a directory lose the entries of its deleted logs', () => {
+  test('even if another directory fails', async () => {
     const host = await new Host().format('/d', '/e');
     const logs = await host.open('/d', '/e');
     const log = logs.create(ORDERS, TOPIC_ID, DIRECTORY_ID);
@@ -594,7 +592,7 @@ describe('the checkpoints of a folder lose the entries of its deleted logs', () 
     for (const each of [log, other]) fill(each, 3);
     await host.world.advance(61_000);
     other.setHighWatermark(3);
-    host.disk.failingFolder = '/e';
+    host.disk.failingDir = '/e';
     logs.delete(log);
     await host.world.settle();
     const again = logs.create(ORDERS, OTHER_ID, DIRECTORY_ID);
@@ -637,10 +635,10 @@ test('a stray log is renamed and kept', async () => {
   expect(namesIn(host.disk, '/d').some((name) => name.endsWith('-stray'))).toBe(true);
 });
 
-test('folders that are not partitions are ignored', async () => {
+test('directories that are not partitions are ignored', async () => {
   const host = await new Host().format('/d');
-  host.disk.makeFolder('/d/lost+found');
-  host.disk.makeFolder('/d/__cluster_metadata-0');
+  host.disk.makeDir('/d/lost+found');
+  host.disk.makeDir('/d/__cluster_metadata-0');
   const logs = await host.open('/d');
   expect([...logs.all()]).toEqual([]);
   expect(namesIn(host.disk, '/d')).toContain('lost+found');
@@ -649,7 +647,7 @@ test('folders that are not partitions are ignored', async () => {
 
 test('a log that was not created completely is removed', async () => {
   const host = await new Host().format('/d');
-  host.disk.makeFolder('/d/orders-0');
+  host.disk.makeDir('/d/orders-0');
   const logs = await host.open('/d');
   expect(logs.get('orders', 0)).toBeUndefined();
   expect(logs.create(ORDERS, TOPIC_ID).topicId).toBe(TOPIC_ID);
@@ -756,7 +754,7 @@ test('a clean shutdown leaves no open file and no lock', async () => {
   host.logs(['/d']).lock();
 });
 
-test('a folder that fails during shutdown is recovered at the next start', async () => {
+test('a directory that fails during shutdown is recovered at the next start', async () => {
   const host = await new Host().format('/d');
   const logs = await host.open('/d');
   fill(logs.create(ORDERS, TOPIC_ID), 5);
@@ -821,7 +819,7 @@ describe('when too many files are open', () => {
     expect(offsetsOf((await host.open('/d')).get('orders', 0) as Log)).toEqual(range(0, 5));
   });
 
-  test('a read closes unused files to open its own, and the folder stays online', async () => {
+  test('a read closes unused files to open its own, and the directory stays online', async () => {
     const host = await new Host().format('/d');
     const logs = await host.open('/d');
     const log = logs.create(ORDERS, TOPIC_ID);
@@ -835,10 +833,10 @@ describe('when too many files are open', () => {
   });
 });
 
-test('an existing folder with the name of a new log is renamed, not overwritten', async () => {
+test('an existing directory with the name of a new log is renamed, not overwritten', async () => {
   const host = await new Host().format('/d');
   const logs = await host.open('/d');
-  host.disk.makeFolder('/d/orders-0');
+  host.disk.makeDir('/d/orders-0');
   host.disk.open('/d/orders-0/00000000000000000000.log', 'create').write([Buffer.from('data')], 0);
   fill(logs.create(ORDERS, TOPIC_ID), 2);
   const stray = namesIn(host.disk, '/d').find((name) => name.endsWith('-stray'));
@@ -848,9 +846,9 @@ test('an existing folder with the name of a new log is renamed, not overwritten'
 test.each([
   ['without a flush', (logs: LogManager) => logs.closeWithoutFlush()],
   [
-    'after the folder has failed',
+    'after the directory has failed',
     (logs: LogManager) => {
-      logs.folders[0]?.fail('a test', new Error('EIO'));
+      logs.dirs[0]?.fail('a test', new Error('EIO'));
       return logs.close(1);
     },
   ],
@@ -864,7 +862,7 @@ test.each([
   const { simulation } = host.world;
   await simulation.run(simulation.nowMs + 1000);
   await new Promise(setImmediate);
-  expect(() => host.logs(['/d']).lock()).toThrow(FolderLockedError);
+  expect(() => host.logs(['/d']).lock()).toThrow(DirLockedError);
   host.disk.backgroundWrites.shift()?.();
   await host.world.outcome(stopped);
   expect(() => host.logs(['/d']).lock()).not.toThrow();

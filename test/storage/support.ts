@@ -10,31 +10,31 @@ import { readAllRecords } from '../../src/protocol/records/record';
 import { StorageContext } from '../../src/storage/context';
 import type { Log, LogOptions, LogRead } from '../../src/storage/log/log';
 import { createLog, openLogSync } from '../../src/storage/log/open';
-import { LogFolder } from '../../src/storage/log-dir/log-dir';
+import { LogDir } from '../../src/storage/log-dir/log-dir';
 import { writeMetaProperties } from '../../src/storage/log-dir/meta-properties';
 import { type LogSettings, logSettings } from '../../src/storage/settings';
 import { topicSettings } from '../support/settings';
 import { type TestMachine, TestWorld } from '../support/world';
 
-export const FOLDER = '/data';
+export const DIR = '/data';
 export const TOPIC_ID = 'vWQ2Zv5cSfyvN8x_sjnLPA';
 export const DIRECTORY_ID = 'R4mbT3ckSRyR4mbT3ckSRw';
 const PARTITION = { topic: 'orders', partition: 3 };
-export const PARTITION_PATH = `${FOLDER}/orders-3`;
+export const PARTITION_PATH = `${DIR}/orders-3`;
 
-/** A machine with a simulated clock and one log folder. */
+/** A machine with a simulated clock and one log directory. */
 export class StorageFixture {
   readonly world: TestWorld;
   readonly machine: TestMachine;
   context: StorageContext;
-  folder: LogFolder;
+  dir: LogDir;
 
   constructor(disk?: Disk) {
     this.world = new TestWorld();
     this.machine = this.world.machine('host', disk);
-    this.machine.disk.makeFolder(FOLDER);
+    this.machine.disk.makeDir(DIR);
     this.context = newContext(this.machine);
-    this.folder = new LogFolder(FOLDER, DIRECTORY_ID);
+    this.dir = new LogDir(DIR, DIRECTORY_ID);
   }
 
   get disk(): Disk {
@@ -44,7 +44,7 @@ export class StorageFixture {
   create(settings: Partial<LogSettings> = {}): Log {
     return createLog(
       this.context,
-      this.folder,
+      this.dir,
       PARTITION,
       PARTITION_PATH,
       TOPIC_ID,
@@ -55,8 +55,8 @@ export class StorageFixture {
   /** Opens the log again like a new process, after a crash or (`isClean`) a clean shutdown. */
   reopen(settings: Partial<LogSettings> = {}, options: Partial<LogOptions> = {}): Log {
     this.context = newContext(this.machine);
-    this.folder = new LogFolder(FOLDER, DIRECTORY_ID);
-    return openLogSync(this.context, this.folder, logOptions(settings, options));
+    this.dir = new LogDir(DIR, DIRECTORY_ID);
+    return openLogSync(this.context, this.dir, logOptions(settings, options));
   }
 
   done<Value>(promise: Promise<Value>): Promise<Value> {
@@ -155,14 +155,14 @@ export function headersOf(bytes: Buffer) {
   return batchPositions(bytes).map((at) => readBatchHeader(bytes, at));
 }
 
-/** The names of the files and folders in a folder. */
+/** The names of the files and directories in a directory. */
 export const namesIn = (disk: Disk, path: string): string[] =>
   disk.list(path).map(({ name }) => name);
 
-/** Creates a formatted log folder. */
-export async function format(disk: Disk, folder: string, directoryId: string): Promise<void> {
-  disk.makeFolder(folder);
-  await writeMetaProperties(disk, folder, { clusterId: METADATA_TOPIC_ID, nodeId: 1, directoryId });
+/** Creates a formatted log directory. */
+export async function format(disk: Disk, dir: string, directoryId: string): Promise<void> {
+  disk.makeDir(dir);
+  await writeMetaProperties(disk, dir, { clusterId: METADATA_TOPIC_ID, nodeId: 1, directoryId });
 }
 
 export const range = (from: number, to: number): number[] =>

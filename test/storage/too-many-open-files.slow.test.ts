@@ -129,7 +129,7 @@ test('appended records are flushed as soon as files can be opened again', async 
   log.appendAsLeader(batchOf(1), 3, 'client');
   await fixture.world.advance(1000);
   expect(log.flushedEndOffset).toBe(0);
-  expect(fixture.folder.isOffline).toBe(false);
+  expect(fixture.dir.isOffline).toBe(false);
   disk.synced.length = 0;
   disk.openLimit = Number.POSITIVE_INFINITY;
   await fixture.world.advance(1000);
@@ -151,7 +151,7 @@ test('closing a log fails instead of waiting if its last files cannot be written
   log.appendAsLeader(batchBy(9, 0, 0), 3, 'client');
   disk.openLimit = 0;
   await expect(fixture.done(log.close())).rejects.toThrow(TooManyOpenFilesError);
-  expect(fixture.folder.isOffline).toBe(false);
+  expect(fixture.dir.isOffline).toBe(false);
 });
 
 test('aborted transactions stay in memory until their index is written', async () => {
@@ -171,7 +171,7 @@ test('aborted transactions stay in memory until their index is written', async (
     disk.openLimit = Number.POSITIVE_INFINITY;
     expect(log.abortedTransactions(0, 2)).toEqual(aborted);
   }
-  expect(fixture.folder.isOffline).toBe(false);
+  expect(fixture.dir.isOffline).toBe(false);
 });
 
 test('if only part of a large fetch is appended, the leader epochs of that part are known', async () => {

@@ -2,7 +2,7 @@
  * A cluster of real nodes in a simulated environment. Faults happen only if the test causes them.
  */
 
-import { formatFolders, randomUuid } from '../../src/broker/format/format';
+import { formatDirs, randomUuid } from '../../src/broker/format/format';
 import type { KafkaNode } from '../../src/broker/node';
 import { startNode } from '../../src/broker/start-node';
 import { Channel, channelBuffers } from '../../src/client/channel';
@@ -18,7 +18,7 @@ import { Simulation } from '../simulation/engine/simulation';
 
 const CLIENT_PORT = 9092;
 export const CONTROLLER_PORT = 9093;
-const FOLDER = '/data';
+const DIR = '/data';
 
 export type Roles = 'broker,controller' | 'broker' | 'controller';
 
@@ -111,17 +111,14 @@ export class BrokerCluster {
 
   /** The directory id of a running node. */
   directoryId(id: number): string {
-    return readMetaProperties(this.diskOf(id), FOLDER)?.directoryId ?? '';
+    return readMetaProperties(this.diskOf(id), DIR)?.directoryId ?? '';
   }
 
-  /** The files in a folder of a running node, with their sizes. */
-  filesOf(
-    id: number,
-    folder: string,
-  ): readonly { readonly name: string; readonly bytes: number }[] {
+  /** The files in a directory of a running node, with their sizes. */
+  filesOf(id: number, dir: string): readonly { readonly name: string; readonly bytes: number }[] {
     const disk = this.diskOf(id);
-    return disk.list(folder).map(({ name }) => {
-      const file = disk.open(`${folder}/${name}`, 'read');
+    return disk.list(dir).map(({ name }) => {
+      const file = disk.open(`${dir}/${name}`, 'read');
       const bytes = file.length();
       file.close();
       return { name, bytes };
@@ -263,7 +260,7 @@ export class BrokerCluster {
   async #format({ id, roles }: Node, platform: Platform): Promise<void> {
     const { isDynamic = false, joining = [] } = this.#options;
     const isController = roles !== 'broker';
-    if (platform.disk.exists(`${FOLDER}/meta.properties`)) return;
+    if (platform.disk.exists(`${DIR}/meta.properties`)) return;
     const voters = this.#controllers.filter((node) => !joining.includes(node.id));
     const controllers = voters.map((node) => ({
       id: node.id,
@@ -272,9 +269,9 @@ export class BrokerCluster {
       directoryId: node.directoryId,
     }));
     const initial = { kind: 'initial', controllers } as const;
-    await formatFolders(platform, {
-      folders: [FOLDER],
-      metadataFolder: FOLDER,
+    await formatDirs(platform, {
+      dirs: [DIR],
+      metadataDir: DIR,
       nodeId: id,
       clusterId: CLUSTER_ID,
       isController,
@@ -315,7 +312,7 @@ export class BrokerCluster {
       isDynamic
         ? (['controller.quorum.bootstrap.servers', places.join(',')] as const)
         : (['controller.quorum.voters', voters.join(',')] as const),
-      ['log.dirs', FOLDER],
+      ['log.dirs', DIR],
       ['offsets.topic.num.partitions', '3'],
       ...Object.entries(settings).filter(isTold),
       ...Object.entries(this.#options.settingsOfNodes?.[id] ?? {}),

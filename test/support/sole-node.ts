@@ -7,7 +7,9 @@ import { singleNodeProperties } from './single-node-properties';
 import type { TestMachine, TestWorld } from './world';
 import { zeroCopy } from './zero-copy';
 
-/** The node uses host `one` with ports 9092 (clients) and 9093 (controllers), and folder /data. */
+/**
+ * The node uses host `one` with ports 9092 (clients) and 9093 (controllers), and directory /data.
+ */
 export function startSoleNode(
   world: TestWorld,
   machine: TestMachine,

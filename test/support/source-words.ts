@@ -2,7 +2,7 @@
 import ts from 'typescript';
 
 export interface SourceFile {
-  /** Relative to the project's folder. */
+  /** Relative to the project's directory. */
   readonly path: string;
   readonly text: string;
   readonly tree: ts.SourceFile;

@@ -9,12 +9,14 @@ import { basename, join } from 'node:path';
 /** Carries out one input and returns its results, one per line. */
 export type StoryRunner = (input: string) => Promise<readonly string[]>;
 
-/** Creates a test for each story in the folder. Its first line (`# …`) is the name of the test. */
-export function runStories(folder: string, begin: () => StoryRunner): void {
-  const names = readdirSync(folder).filter((name) => name.endsWith('.story'));
-  if (names.length === 0) throw new Error(`${folder} has no stories`);
+/**
+ * Creates a test for each story in the directory. Its first line (`# …`) is the name of the test.
+ */
+export function runStories(dir: string, begin: () => StoryRunner): void {
+  const names = readdirSync(dir).filter((name) => name.endsWith('.story'));
+  if (names.length === 0) throw new Error(`${dir} has no stories`);
   for (const name of names) {
-    const path = join(folder, name);
+    const path = join(dir, name);
     const written = readFileSync(path, 'utf8');
     for (const story of written.split(/^(?=# )/m)) {
       test(`${titleOf(story)} (${basename(path)})`, async () => {

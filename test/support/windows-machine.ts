@@ -1,7 +1,7 @@
 /**
  * A disk in memory with the paths and the strictest rules of Windows, as Node.js sees them:
  * - Upper and lower case are the same in names, and some characters are forbidden.
- * - An open file can be renamed, but not replaced. Its folder cannot be renamed or removed.
+ * - An open file can be renamed, but not replaced. Its directory cannot be renamed or removed.
  * - A removed file keeps its name until it is closed. A file is open until its fsync or load ends.
  * - A file that is open for reading cannot be synced.
  */
@@ -40,10 +40,10 @@ export class WindowsMachine {
     exists: (path) => this.#memory.exists(this.#place(path)),
     readFile: (path) => this.#memory.readFile(this.#place(path)),
     list: (path) => this.#memory.list(this.#place(path)),
-    makeFolder: (path) => {
+    makeDir: (path) => {
       const { root } = win32.parse(this.system.resolve(path));
       if (!this.system.exists(root)) throw failure('ENOENT', path);
-      this.#memory.makeFolder(this.#place(path));
+      this.#memory.makeDir(this.#place(path));
     },
     rename: (from, to) => this.#rename(this.#place(from), this.#place(to)),
     remove: (path) => {
@@ -52,13 +52,13 @@ export class WindowsMachine {
       if (this.#isOpen(place)) this.#removed.add(place);
       else this.#memory.remove(place);
     },
-    removeFolder: (path) => {
+    removeDir: (path) => {
       const place = this.#place(path);
       this.#scan(place);
       if (this.#hasOpenFiles(place)) throw failure('ENOTEMPTY', path);
-      this.#memory.removeFolder(place);
+      this.#memory.removeDir(place);
     },
-    syncFolder: (path) => this.#memory.syncFolder(this.#place(path)),
+    syncDir: (path) => this.#memory.syncDir(this.#place(path)),
     replace: (path, ...more) => this.#memory.replace(this.#place(path), ...more),
     space: (path) => this.#memory.space(this.#place(path)),
     lock: (path) => this.#memory.lock(this.#place(path)),
@@ -70,8 +70,8 @@ export class WindowsMachine {
   });
 
   constructor() {
-    this.#memory.makeFolder('/C:');
-    this.#memory.makeFolder('/server/share');
+    this.#memory.makeDir('/C:');
+    this.#memory.makeDir('/server/share');
   }
 
   #place(path: string): string {
@@ -88,7 +88,7 @@ export class WindowsMachine {
     try {
       return this.#memory.list(place).map(({ name }) => name);
     } catch {
-      // It is no folder. The operation itself reports that.
+      // It is no directory. The operation itself reports that.
       return [];
     }
   }
@@ -154,7 +154,7 @@ export class WindowsMachine {
     return [...this.#handles].some(({ place }) => place === path);
   }
 
-  #hasOpenFiles(folder: string): boolean {
-    return [...this.#handles].some(({ place }) => place.startsWith(`${folder}/`));
+  #hasOpenFiles(dir: string): boolean {
+    return [...this.#handles].some(({ place }) => place.startsWith(`${dir}/`));
   }
 }

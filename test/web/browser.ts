@@ -15,8 +15,8 @@ export const HOSTILE = `"'><script>alert(1)</script><img src=x onerror=alert(2)>
 
 export function findChromium(): string | undefined {
   const names = ['chromium', 'chromium-browser', 'google-chrome'];
-  const folders = process.env.PATH?.split(delimiter) ?? [];
-  const onPath = folders.flatMap((folder) => names.map((name) => join(folder, name)));
+  const dirs = process.env.PATH?.split(delimiter) ?? [];
+  const onPath = dirs.flatMap((dir) => names.map((name) => join(dir, name)));
   return process.env.CHROMIUM ?? [...onPath, chromium.executablePath()].find(existsSync);
 }
 
@@ -102,10 +102,13 @@ export async function expectAccessible(page: Page): Promise<void> {
   await page.emulateMedia({ colorScheme: 'light' });
 }
 
-/** Saves four pictures, light and dark, wide and narrow, if the variable SCREENSHOTS names a folder. */
+/**
+ * Saves four pictures, light and dark, wide and narrow, if the variable SCREENSHOTS names a
+ * directory.
+ */
 export async function screenshots(page: Page, name: string): Promise<void> {
-  const folder = process.env.SCREENSHOTS;
-  if (folder === undefined) return;
+  const dir = process.env.SCREENSHOTS;
+  if (dir === undefined) return;
   for (const [size, viewport] of Object.entries(SIZES)) {
     await page.setViewportSize(viewport);
     // Tables adapt to the new size in the next frame.
@@ -114,7 +117,7 @@ export async function screenshots(page: Page, name: string): Promise<void> {
     );
     for (const colorScheme of SCHEMES) {
       await page.emulateMedia({ colorScheme });
-      await page.screenshot({ path: resolve(ROOT, folder, `${name}-${colorScheme}-${size}.png`) });
+      await page.screenshot({ path: resolve(ROOT, dir, `${name}-${colorScheme}-${size}.png`) });
     }
   }
   await page.emulateMedia({ colorScheme: 'light' });

@@ -5,7 +5,7 @@ import { connect } from 'node:net';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { Kafka, type KafkaConfig, logLevel, Partitioners } from 'kafkajs';
-import { COMMAND, temporaryFolder } from '../../compat-tests/support/ottla';
+import { COMMAND, temporaryDir } from '../../compat-tests/support/ottla';
 import { startBroker } from '../../src';
 import {
   clipboardOf,
@@ -46,8 +46,8 @@ async function produce(kafka: Kafka, topic: string): Promise<void> {
 
 /** Runs the words after `ottla` as the super user. */
 async function ottla(words: readonly string[]): Promise<void> {
-  const folder = temporaryFolder();
-  const file = join(folder.path, 'admin.properties');
+  const dir = temporaryDir();
+  const file = join(dir.path, 'admin.properties');
   const lines = [
     'security.protocol=SASL_PLAINTEXT',
     'sasl.mechanism=PLAIN',
@@ -56,7 +56,7 @@ async function ottla(words: readonly string[]): Promise<void> {
   ];
   writeFileSync(file, lines.join('\n'));
   const args = [COMMAND, ...words, '--command-config', file];
-  await promisify(execFile)(process.execPath, args).finally(folder.end);
+  await promisify(execFile)(process.execPath, args).finally(dir.end);
 }
 
 describeInBrowser('the Clients view', () => {

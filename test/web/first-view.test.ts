@@ -3,9 +3,9 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 
-const FOLDER = join(__dirname, '../../dist/console');
-const names = readdirSync(FOLDER);
-const textOf = (name: string) => readFileSync(join(FOLDER, name), 'utf8');
+const DIR = join(__dirname, '../../dist/console');
+const names = readdirSync(DIR);
+const textOf = (name: string) => readFileSync(join(DIR, name), 'utf8');
 
 test('the first view needs at most 100 kB gzipped', () => {
   const messages = names.filter((name) => name.startsWith('messages-'));

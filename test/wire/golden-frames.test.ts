@@ -12,7 +12,7 @@ import {
   writeResponseFrame,
 } from '../../src/protocol/header';
 
-const FOLDER = join(__dirname, 'frames');
+const DIR = join(__dirname, 'frames');
 
 interface Golden {
   readonly side: string;
@@ -22,7 +22,7 @@ interface Golden {
 }
 
 function goldenFrames(file: string): readonly Golden[] {
-  return readFileSync(join(FOLDER, file), 'utf8')
+  return readFileSync(join(DIR, file), 'utf8')
     .split('\n')
     .filter((line) => line !== '' && !line.startsWith('#'))
     .map((line) => {
@@ -34,7 +34,7 @@ function goldenFrames(file: string): readonly Golden[] {
     });
 }
 
-describe.each(readdirSync(FOLDER))('frames between an Apache Kafka node and %s', (file) => {
+describe.each(readdirSync(DIR))('frames between an Apache Kafka node and %s', (file) => {
   const frames = goldenFrames(file);
   const rows = frames.map(
     (golden) => [golden.side, golden.api.name, golden.version, golden] as const,

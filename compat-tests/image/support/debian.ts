@@ -2,21 +2,21 @@
 import { cpSync, mkdirSync, readdirSync, rmSync, symlinkSync } from 'node:fs';
 import { machine } from 'node:os';
 import { join } from 'node:path';
-import { cacheFolder, installFromCondaForge, installOnce } from '../../support/cache';
+import { cacheDir, installFromCondaForge, installOnce } from '../../support/cache';
 import { isInstalled, runWell } from '../../support/process';
 
 const PACKAGES = ['docker.io', 'containerd', 'runc', 'tini', 'iptables', 'busybox', 'debootstrap'];
 const LONG = { timeoutMs: 900_000 };
 
 /**
- * Unpacks Docker and debootstrap into the cache folder, without installing them. Returns the
+ * Unpacks Docker and debootstrap into the cache directory, without installing them. Returns the
  * variables with which they run. Throws if that is not possible here.
  */
 export async function debianPrograms(): Promise<Record<string, string>> {
   if (process.getuid?.() !== 0 || !(await isInstalled('apt-get'))) {
     throw new Error('only root on Debian can set one up for the tests');
   }
-  const root = cacheFolder('docker-engine');
+  const root = cacheDir('docker-engine');
   const problem = await installOnce("Debian's Docker", root, async () => {
     const archives = join(root, 'archives');
     mkdirSync(join(archives, 'partial'), { recursive: true });
@@ -47,17 +47,17 @@ export async function debianPrograms(): Promise<Record<string, string>> {
  * (here in /opt/node) and the user `node`. Throws if it cannot be made here.
  */
 export async function baseArchive(nodeVersion: string): Promise<string> {
-  const folder = cacheFolder(`base-image-${nodeVersion}`);
-  const [root, archive] = [join(folder, 'root'), join(folder, 'base.tar')];
-  const problem = await installOnce('A base image', folder, async () => {
+  const dir = cacheDir(`base-image-${nodeVersion}`);
+  const [root, archive] = [join(dir, 'root'), join(dir, 'base.tar')];
+  const problem = await installOnce('A base image', dir, async () => {
     const env = await debianPrograms();
     const node = ['--relocate-prefix', '/opt/node', `nodejs=${nodeVersion}`];
-    const missing = await installFromCondaForge('Node.js', join(folder, 'node'), node);
+    const missing = await installFromCondaForge('Node.js', join(dir, 'node'), node);
     if (missing !== undefined) throw new Error(missing);
     // In a namespace, so that an interrupted run leaves no mounts.
     const debootstrap = ['debootstrap', '--variant=minbase', 'bookworm', root];
     await runWell('unshare', ['--mount', ...debootstrap], { ...LONG, env });
-    await runWell('mv', [join(folder, 'node'), join(root, 'opt/node')]);
+    await runWell('mv', [join(dir, 'node'), join(root, 'opt/node')]);
     await runWell('chroot', [root, '/usr/sbin/useradd', '--uid=1000', '--create-home', 'node']);
     const { NODE_EXTRA_CA_CERTS: certificates } = process.env;
     if (certificates) cpSync(certificates, join(root, 'etc/proxy.crt'), { dereference: true });

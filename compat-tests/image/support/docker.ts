@@ -3,8 +3,8 @@ import { randomUUID } from 'node:crypto';
 import { chmodSync, mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { cacheFolder, installFromCondaForge } from '../../support/cache';
-import { temporaryFolder } from '../../support/ottla';
+import { cacheDir, installFromCondaForge } from '../../support/cache';
+import { temporaryDir } from '../../support/ottla';
 import { type Finished, type RunOptions, run, wellFinished } from '../../support/process';
 import type { Engine } from './engine';
 
@@ -27,7 +27,7 @@ export interface Project {
   container(service: string): Promise<Container>;
 }
 
-const COMPOSE = cacheFolder('docker-compose');
+const COMPOSE = cacheDir('docker-compose');
 const WAIT_MS = 120_000;
 
 /** The `missing` of cases that call `compose`. */
@@ -40,7 +40,7 @@ export class Docker {
   readonly #composeLabel = `com.docker.compose.project=${this.#id}`;
   /** For containers that a case starts in another way, so that they are removed too. */
   readonly label = `ottla.case=${this.#id}`;
-  readonly #folder = temporaryFolder();
+  readonly #dir = temporaryDir();
   #count = 0;
 
   constructor(
@@ -92,23 +92,23 @@ export class Docker {
     return name;
   }
 
-  /** Creates a folder that a container can mount and read. Files named *.sh can be run. */
-  folder(files: Files = {}): string {
-    const folder = join(this.#folder.path, `${this.#count++}`);
-    mkdirSync(folder);
-    chmodSync(folder, 0o755);
+  /** Creates a directory that a container can mount and read. Files named *.sh can be run. */
+  dir(files: Files = {}): string {
+    const dir = join(this.#dir.path, `${this.#count++}`);
+    mkdirSync(dir);
+    chmodSync(dir, 0o755);
     for (const [name, content] of Object.entries(files)) {
-      const path = join(folder, name);
+      const path = join(dir, name);
       mkdirSync(dirname(path), { recursive: true });
       writeFileSync(path, content);
       chmodSync(path, name.endsWith('.sh') ? 0o755 : 0o644);
     }
-    return folder;
+    return dir;
   }
 
   /** Writes a compose file and the files next to it. In it, the image is `$IMAGE`. */
   compose(yaml: string, files: Files = {}): Project {
-    const cwd = this.folder({ ...files, 'compose.yml': yaml });
+    const cwd = this.dir({ ...files, 'compose.yml': yaml });
     const env = { IMAGE: this.image, COMPOSE_PROJECT_NAME: this.#id };
     const compose = async (...args: string[]): Promise<string> => {
       const options = { cwd, env, timeoutMs: 2 * WAIT_MS };
@@ -139,7 +139,7 @@ export class Docker {
       const names = await this.#created(kind);
       if (names.length > 0) await this.run(kind, 'rm', ...names);
     }
-    this.#folder.end();
+    this.#dir.end();
   }
 
   async #created(kind: string, ...options: string[]): Promise<string[]> {

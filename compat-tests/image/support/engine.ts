@@ -1,7 +1,7 @@
 /** Finds a Docker engine, or starts a private one. */
 import { existsSync, mkdirSync, readdirSync, rmdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { temporaryFolder } from '../../support/ottla';
+import { temporaryDir } from '../../support/ottla';
 import { isInstalled, run, Server } from '../../support/process';
 import { debianPrograms } from './debian';
 
@@ -37,14 +37,14 @@ export async function findEngine(): Promise<Engine> {
  * When it is killed, the kernel ends its containers and removes their mounts and networks.
  */
 class PrivateEngine implements Engine {
-  readonly #folder = temporaryFolder();
+  readonly #dir = temporaryDir();
   readonly #cgroup = `ottla-engine-${process.pid}`;
   #daemon: Server | undefined;
   readonly env: Engine['env'];
   network: string | undefined;
 
   constructor(programs: Engine['env']) {
-    this.env = { ...programs, DOCKER_HOST: `unix://${this.#folder.path}/docker.sock` };
+    this.env = { ...programs, DOCKER_HOST: `unix://${this.#dir.path}/docker.sock` };
   }
 
   /** A build needs the registries, so it gets the network of the machine and leaves it alone. */
@@ -60,8 +60,8 @@ class PrivateEngine implements Engine {
 
   async stop(): Promise<void> {
     await this.#daemon?.stop('SIGKILL');
-    this.#folder.end();
-    // Version 1 of cgroups has a folder for each controller.
+    this.#dir.end();
+    // Version 1 of cgroups has a directory for each controller.
     const root = '/sys/fs/cgroup';
     for (const controller of ['', ...readdirSync(root)]) {
       removeCgroup(join(root, controller, this.#cgroup));
@@ -69,8 +69,8 @@ class PrivateEngine implements Engine {
   }
 
   async #start(namespaces: readonly string[], prepare: string, options: object): Promise<Server> {
-    const dataRoot = join(this.#folder.path, 'data');
-    const config = join(this.#folder.path, 'daemon.json');
+    const dataRoot = join(this.#dir.path, 'data');
+    const config = join(this.#dir.path, 'daemon.json');
     const paths = { 'data-root': dataRoot, 'cgroup-parent': `/${this.#cgroup}` };
     mkdirSync(dataRoot, { recursive: true });
     writeFileSync(config, JSON.stringify({ ...paths, ...options, hosts: [this.env.DOCKER_HOST] }));

@@ -1,4 +1,4 @@
-/** `node node.cjs IMAGE FOLDER` uses @testcontainers/kafka. FOLDER has the certificates. */
+/** `node node.cjs IMAGE DIR` uses @testcontainers/kafka. DIR has the certificates. */
 const { deepEqual, equal, match, rejects } = require('node:assert');
 const { readFileSync } = require('node:fs');
 const { join } = require('node:path');
@@ -7,8 +7,8 @@ const { RedpandaContainer } = require('@testcontainers/redpanda');
 const { Kafka, logLevel } = require('kafkajs');
 const { GenericContainer, Network, Wait } = require('testcontainers');
 
-const [image, folder] = process.argv.slice(2);
-const file = (name) => readFileSync(join(folder, name));
+const [image, directory] = process.argv.slice(2);
+const file = (name) => readFileSync(join(directory, name));
 const user = { name: 'app-user', password: 'userPassword' };
 const secureListener = {
   port: 9096,

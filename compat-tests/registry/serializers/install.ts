@@ -1,10 +1,10 @@
-/** Installs the serializers into the cache folder, and says how their programs run. */
+/** Installs the serializers into the cache directory, and says how their programs run. */
 import { createHash } from 'node:crypto';
 import { mkdirSync, readFileSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
 import { NEW_NODE } from '../../embed/examples';
 import { missingNode, nodeProgram } from '../../embed/node-versions';
-import { cacheFolder, installOnce } from '../../support/cache';
+import { cacheDir, installOnce } from '../../support/cache';
 import { confluentPython, missingConfluentKafka } from '../../support/confluent-kafka';
 import { isInstalled, runWell } from '../../support/process';
 
@@ -17,18 +17,18 @@ const NODE_PACKAGES = [
 const GO_SOURCE = join(__dirname, 'go');
 const timeoutMs = 600_000;
 
-function folderFor(language: string, contents: readonly string[]): string {
+function dirFor(language: string, contents: readonly string[]): string {
   const hash = createHash('sha256').update(contents.join()).digest('hex').slice(0, 8);
-  return cacheFolder(`serializers-${language}-${hash}`);
+  return cacheDir(`serializers-${language}-${hash}`);
 }
-const python = folderFor('python', PYTHON_PACKAGES);
-const node = folderFor('node', NODE_PACKAGES);
-const go = folderFor(
+const python = dirFor('python', PYTHON_PACKAGES);
+const node = dirFor('node', NODE_PACKAGES);
+const go = dirFor(
   'go',
   ['main.go', 'go.sum'].map((name) => readFileSync(join(GO_SOURCE, name), 'utf8')),
 );
 
-export const SCHEMA_FOLDER = join(__dirname, 'schemas');
+export const SCHEMA_DIR = join(__dirname, 'schemas');
 
 export const missingPython = async () =>
   (await missingConfluentKafka()) ??
@@ -54,23 +54,23 @@ export const missingGo = () =>
     await runWell('go', ['build', ...quickly, '-o', join(go, 'program')], options);
   });
 
-/** Writes Python's classes and a file with descriptors into `folder`, and returns that file. */
-export async function compileProtobuf(folder: string): Promise<string> {
-  const file = join(folder, 'descriptors');
-  const outputs = [`--python_out=${folder}`, `--descriptor_set_out=${file}`, '--include_imports'];
-  const inputs = [`-I${SCHEMA_FOLDER}`, 'shop/customer.proto', 'shop/order.proto'];
+/** Writes Python's classes and a file with descriptors into `dir`, and returns that file. */
+export async function compileProtobuf(dir: string): Promise<string> {
+  const file = join(dir, 'descriptors');
+  const outputs = [`--python_out=${dir}`, `--descriptor_set_out=${file}`, '--include_imports'];
+  const inputs = [`-I${SCHEMA_DIR}`, 'shop/customer.proto', 'shop/order.proto'];
   const env = { PYTHONPATH: python };
   await runWell(confluentPython, ['-m', 'grpc_tools.protoc', ...outputs, ...inputs], { env });
   return file;
 }
 
-/** `folder` is that of `compileProtobuf`. */
-export const runPython = (job: string, folder: string) =>
+/** `dir` is that of `compileProtobuf`. */
+export const runPython = (job: string, dir: string) =>
   runWell(confluentPython, [join(__dirname, 'client.py'), job], {
-    env: { PYTHONPATH: [python, folder].join(delimiter) },
+    env: { PYTHONPATH: [python, dir].join(delimiter) },
   });
 
-/** The program runs in the cache folder, so that it finds only the packages that are there. */
+/** The program runs in the cache directory, so that it finds only the packages that are there. */
 export const runNode = (library: 'confluent' | 'kafkajs') => (job: string) =>
   runWell(nodeProgram(NEW_NODE), ['-', job, library], {
     cwd: node,

@@ -223,7 +223,7 @@ export class CoordinatorRuntime<
       const durationMs = clock.monotonicMs() - startedAtMs;
       logger.info('coordinator has read its log', { log: name, leaderEpoch, records, durationMs });
     };
-    // While it is read, the log can move to another folder.
+    // While it is read, the log can move to another directory.
     const { startOffset, endOffset, path } = log;
     const read: Log['read'] = (...args) => (partition.log ?? log).read(...args);
     const steps = loadSteps({ startOffset, endOffset, path, read }, this.#codec);

@@ -1,4 +1,6 @@
-/** Works out what a log folder needs that was written with other settings, or by Apache Kafka. */
+/**
+ * Works out what a log directory needs that was written with other settings, or by Apache Kafka.
+ */
 import { METADATA_PARTITION, type NodeId } from '../../base/ids';
 import { OperatorError } from '../../base/operator-error';
 import { unsupportedFeatures } from '../../metadata/features';
@@ -11,9 +13,9 @@ import type { Settings } from '../../settings/settings';
 import { readMetaProperties } from '../../storage/log-dir/meta-properties';
 import { staticVoters } from '../node-settings';
 
-/** The id of the node that a folder belongs to; 1 for a new folder. */
-export const nodeIdOf = (disk: Disk, folder: string): NodeId =>
-  readMetaProperties(disk, disk.resolve(folder))?.nodeId ?? 1;
+/** The id of the node that a directory belongs to; 1 for a new directory. */
+export const nodeIdOf = (disk: Disk, dir: string): NodeId =>
+  readMetaProperties(disk, disk.resolve(dir))?.nodeId ?? 1;
 
 const namesControllers = (settings: Settings): boolean =>
   settings.get('controller.quorum.voters').length > 0 ||
@@ -25,25 +27,25 @@ const namesControllers = (settings: Settings): boolean =>
  */
 export function staticVotersOf(
   disk: Disk,
-  folder: string,
+  dir: string,
   settings: Settings,
   own: Endpoint | undefined,
 ): readonly Destination[] {
   if (namesControllers(settings) || own === undefined) return staticVoters(settings);
-  const voters = readQuorumState(disk, `${folder}/${METADATA_PARTITION}`)?.voters ?? [];
-  if (voters.length > 0) checkVoters(folder, settings, voters);
+  const voters = readQuorumState(disk, `${dir}/${METADATA_PARTITION}`)?.voters ?? [];
+  if (voters.length > 0) checkVoters(dir, settings, voters);
   return voters.map((id) => ({ id, host: own.host, port: own.port }));
 }
 
 /** Throws OperatorError if the node would wait for controllers that its settings do not name. */
-export function checkVoters(folder: string, settings: Settings, voters: readonly NodeId[]): void {
+export function checkVoters(dir: string, settings: Settings, voters: readonly NodeId[]): void {
   const { nodeId } = settings;
   if (namesControllers(settings) || isOnly(nodeId, voters)) return;
   throw new OperatorError(
     voters.length === 0
-      ? `${folder} does not say who the controllers are. Set controller.quorum.voters, for a ` +
+      ? `${dir} does not say who the controllers are. Set controller.quorum.voters, for a ` +
           `single node to ${nodeId}@localhost:9093, or controller.quorum.bootstrap.servers.`
-      : `${folder} belongs to node ${nodeId} of a cluster with the controllers ` +
+      : `${dir} belongs to node ${nodeId} of a cluster with the controllers ` +
           `${voters.join(', ')}. Start them too, and use this node’s properties file: it ` +
           'needs controller.quorum.voters or controller.quorum.bootstrap.servers.',
   );

@@ -1,7 +1,7 @@
 /**
- * Formats log folders like Kafka's `kafka-storage format`: writes `meta.properties` to each folder,
- * and on a controller also the first snapshot of the metadata log, with the records that start a
- * cluster.
+ * Formats log directories like Kafka's `kafka-storage format`: writes `meta.properties` to each
+ * directory, and on a controller also the first snapshot of the metadata log, with the records that
+ * start a cluster.
  */
 import { METADATA_PARTITION, type NodeId, type Uuid } from '../../base/ids';
 import { OperatorError } from '../../base/operator-error';
@@ -28,9 +28,9 @@ export { storageInfo } from './storage-info';
 
 export interface FormatOptions {
   /** The absolute paths in `log.dirs` and `metadata.log.dir`. */
-  readonly folders: readonly string[];
-  /** The folder that contains `__cluster_metadata-0`. */
-  readonly metadataFolder: string;
+  readonly dirs: readonly string[];
+  /** The directory that contains `__cluster_metadata-0`. */
+  readonly metadataDir: string;
   readonly nodeId: NodeId;
   readonly clusterId: string;
   /** Whether `process.roles` contains `controller`. */
@@ -67,17 +67,17 @@ export interface FormatPlatform {
 export interface FormatReport {
   /** What to print. */
   readonly lines: readonly string[];
-  /** The folders that this call has formatted. */
+  /** The directories that this call has formatted. */
   readonly formatted: readonly string[];
   /** The features with which a new cluster starts. */
   readonly features: BootstrapFeatures;
 }
 
 /**
- * All files are durable when it resolves. `meta.properties` is written last, so a folder is
+ * All files are durable when it resolves. `meta.properties` is written last, so a directory is
  * formatted completely or not at all.
  */
-export async function formatFolders(
+export async function formatDirs(
   platform: FormatPlatform,
   options: FormatOptions,
 ): Promise<FormatReport> {
@@ -103,51 +103,47 @@ export async function formatFolders(
     };
   }
   const lines: string[] = [];
-  for (const folder of metadataFirst(empty, options)) {
-    const isMetadata = folder === options.metadataFolder;
+  for (const dir of metadataFirst(empty, options)) {
+    const isMetadata = dir === options.metadataDir;
     const voters = isMetadata ? chooseVoters(platform.random, options, taken) : undefined;
     const own = voters?.get(options.nodeId)?.key.directoryId;
     const directoryId = own ?? freshDirectoryId(platform.random, taken);
     taken.add(directoryId);
     const hasBootstrap = isMetadata && options.isController;
     // Everything is created before the first fsync starts, so that an error ends the work at once.
-    const changedFolders = makeFolder(disk, folder);
+    const changedDirs = makeDir(disk, dir);
     const files: string[] = [];
     if (hasBootstrap) {
-      const logFolder = `${folder}/${METADATA_PARTITION}`;
-      changedFolders.push(...makeFolder(disk, logFolder), logFolder);
-      files.push(writeBootstrap(platform, logFolder, records, features, voters));
+      const logDir = `${dir}/${METADATA_PARTITION}`;
+      changedDirs.push(...makeDir(disk, logDir), logDir);
+      files.push(writeBootstrap(platform, logDir, records, features, voters));
     }
     // The fsyncs need no order, but they must precede `meta.properties`.
     const syncs = [
-      ...changedFolders.map((path) => disk.syncFolder(path)),
+      ...changedDirs.map((path) => disk.syncDir(path)),
       ...files.map((path) => syncFile(disk, path)),
     ];
     const { clusterId, nodeId } = options;
-    await writeMetaProperties(disk, folder, { clusterId, nodeId, directoryId }, syncs);
+    await writeMetaProperties(disk, dir, { clusterId, nodeId, directoryId }, syncs);
     const kind = describe(options, isMetadata, own !== undefined);
-    lines.push(
-      `Formatting ${kind} ${folder} with metadata.version ${features.metadataVersion.name}.`,
-    );
+    lines.push(`Formatting ${kind} ${dir} with metadata.version ${features.metadataVersion.name}.`);
   }
   return { lines, formatted: empty, features };
 }
 
-/** If formatting is interrupted after the metadata folder, the next start formats the others. */
-const metadataFirst = (folders: readonly string[], { metadataFolder }: FormatOptions) => [
-  ...folders.filter((folder) => folder === metadataFolder),
-  ...folders.filter((folder) => folder !== metadataFolder),
+/** If formatting is interrupted after the metadata directory, the next start formats the others. */
+const metadataFirst = (dirs: readonly string[], { metadataDir }: FormatOptions) => [
+  ...dirs.filter((dir) => dir === metadataDir),
+  ...dirs.filter((dir) => dir !== metadataDir),
 ];
 
 function checkOptions(options: FormatOptions): void {
-  const { folders, initial, isController, hasStaticVoters, metadataFolder } = options;
-  if (folders.length === 0) throw new OperatorError('There is no log directory to format.');
+  const { dirs, initial, isController, hasStaticVoters, metadataDir } = options;
+  if (dirs.length === 0) throw new OperatorError('There is no log directory to format.');
   if (options.clusterId === '') throw new OperatorError('The cluster id must not be empty.');
   if (options.nodeId < 0) throw new OperatorError('node.id must be set, to 0 or more.');
-  if (!folders.includes(metadataFolder)) {
-    throw new OperatorError(
-      `metadata.log.dir ${metadataFolder} is not one of the log directories.`,
-    );
+  if (!dirs.includes(metadataDir)) {
+    throw new OperatorError(`metadata.log.dir ${metadataDir} is not one of the log directories.`);
   }
   const namesVoters = initial?.kind === 'standalone' || initial?.kind === 'initial';
   if (hasStaticVoters && namesVoters) {
@@ -173,25 +169,25 @@ interface Survey {
   readonly taken: Set<Uuid>;
 }
 
-function survey(disk: Disk, { folders, clusterId, nodeId }: FormatOptions): Survey {
+function survey(disk: Disk, { dirs, clusterId, nodeId }: FormatOptions): Survey {
   const empty: string[] = [];
   const formatted: string[] = [];
   const taken = new Set<Uuid>();
-  for (const folder of [...new Set(folders)].sort()) {
-    if (kindOf(disk, folder) === 'file') throw new OperatorError(`${folder} is not a directory.`);
-    const properties = readMetaProperties(disk, folder);
+  for (const dir of [...new Set(dirs)].sort()) {
+    if (kindOf(disk, dir) === 'file') throw new OperatorError(`${dir} is not a directory.`);
+    const properties = readMetaProperties(disk, dir);
     if (properties === undefined) {
-      empty.push(folder);
+      empty.push(dir);
       continue;
     }
-    formatted.push(folder);
+    formatted.push(dir);
     if (properties.directoryId !== undefined) taken.add(properties.directoryId);
     const named = { 'cluster.id': clusterId, 'node.id': nodeId };
     const read = { 'cluster.id': properties.clusterId, 'node.id': properties.nodeId };
     for (const name of ['cluster.id', 'node.id'] as const) {
       if (named[name] === read[name]) continue;
       throw new OperatorError(
-        `${folder} is already formatted with ${name} ${read[name]}, not ${named[name]}.`,
+        `${dir} is already formatted with ${name} ${read[name]}, not ${named[name]}.`,
       );
     }
   }
@@ -255,16 +251,18 @@ function writeBootstrap(
     voters,
     records: [records],
   });
-  // It needs no temporary name, because nobody reads it in a folder without `meta.properties`.
+  // It needs no temporary name, because nobody reads it in a directory without `meta.properties`.
   const file = `${path}/${snapshotName(BOOTSTRAP_SNAPSHOT_ID)}`;
   writeFile(disk, file, Buffer.concat([...parts]));
   return file;
 }
 
-/** Creates a folder and its parents. They are durable when the returned folders are synced. */
-function makeFolder(disk: Disk, path: string): string[] {
+/**
+ * Creates a directory and its parents. They are durable when the returned directories are synced.
+ */
+function makeDir(disk: Disk, path: string): string[] {
   const parents = changedParents(disk, path);
-  disk.makeFolder(path);
+  disk.makeDir(path);
   return parents;
 }
 

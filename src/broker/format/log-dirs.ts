@@ -1,4 +1,4 @@
-/** The log folders of a node. New folders are formatted automatically if this is safe. */
+/** The log directories of a node. New directories are formatted automatically if this is safe. */
 
 import { METADATA_PARTITION } from '../../base/ids';
 import { OperatorError } from '../../base/operator-error';
@@ -15,67 +15,69 @@ import {
   writeMetaProperties,
 } from '../../storage/log-dir/meta-properties';
 import { planOf } from '../plan/node-plan';
-import { type FormatOptions, formatFolders, parseScramUser, randomUuid } from './format';
+import { type FormatOptions, formatDirs, parseScramUser, randomUuid } from './format';
 
-export interface LogFolders {
+export interface LogDirs {
   /** The absolute paths in `log.dirs` or `log.dir`, and in `metadata.log.dir`. */
   readonly all: readonly string[];
-  /** The folder that contains `__cluster_metadata-0`. */
+  /** The directory that contains `__cluster_metadata-0`. */
   readonly metadata: string;
 }
 
-type FolderPlatform = Pick<Platform, 'disk' | 'files' | 'random' | 'clock' | 'log'>;
+type DirPlatform = Pick<Platform, 'disk' | 'files' | 'random' | 'clock' | 'log'>;
 
-/** `in-use`: it has files, but no meta.properties. `unusable`: it cannot be read as a folder. */
-type FolderState = 'formatted' | 'empty' | 'in-use' | 'unusable';
+/** `in-use`: it has files, but no meta.properties. `unusable`: it cannot be read as a directory. */
+type DirState = 'formatted' | 'empty' | 'in-use' | 'unusable';
 
-/** The absolute paths of the folders for replicas. A controller needs none besides its metadata. */
-function replicaFolders(disk: Disk, settings: Settings): readonly string[] {
+/**
+ * The absolute paths of the directories for replicas. A controller needs none besides its metadata.
+ */
+function replicaDirs(disk: Disk, settings: Settings): readonly string[] {
   const isNamed = settings.isSet('log.dirs') || settings.isSet('log.dir');
-  const hasMetadataFolder = settings.get('metadata.log.dir') !== null;
-  if (!settings.hasRole('broker') && hasMetadataFolder && !isNamed) return [];
+  const hasMetadataDir = settings.get('metadata.log.dir') !== null;
+  if (!settings.hasRole('broker') && hasMetadataDir && !isNamed) return [];
   return (settings.get('log.dirs') ?? settings.get('log.dir')).map((path) => disk.resolve(path));
 }
 
-/** `metadata.log.dir`, unless it is also a folder for replicas. */
-export function metadataOnlyFolder(disk: Disk, settings: Settings): string | undefined {
-  const { metadata } = logFolders(disk, settings);
-  return replicaFolders(disk, settings).includes(metadata) ? undefined : metadata;
+/** `metadata.log.dir`, unless it is also a directory for replicas. */
+export function metadataOnlyDir(disk: Disk, settings: Settings): string | undefined {
+  const { metadata } = logDirs(disk, settings);
+  return replicaDirs(disk, settings).includes(metadata) ? undefined : metadata;
 }
 
-export function logFolders(disk: Disk, settings: Settings): LogFolders {
-  const folders = replicaFolders(disk, settings);
-  const metadataFolder = settings.get('metadata.log.dir');
-  const metadata = metadataFolder === null ? folders[0] : disk.resolve(metadataFolder);
-  if (metadata === undefined || (folders.length === 0 && settings.hasRole('broker'))) {
-    throw new OperatorError('log.dirs is empty: set it to the folder for the logs.');
+export function logDirs(disk: Disk, settings: Settings): LogDirs {
+  const dirs = replicaDirs(disk, settings);
+  const metadataDir = settings.get('metadata.log.dir');
+  const metadata = metadataDir === null ? dirs[0] : disk.resolve(metadataDir);
+  if (metadata === undefined || (dirs.length === 0 && settings.hasRole('broker'))) {
+    throw new OperatorError('log.dirs is empty: set it to the directory for the logs.');
   }
-  return { all: [...new Set([...folders, metadata])], metadata };
+  return { all: [...new Set([...dirs, metadata])], metadata };
 }
 
 /**
- * Formats the folders of a new node that is a cluster of its own or has `ottla.format.cluster.id`.
- * Of any other node, only the user knows the cluster. Throws if the folders cannot be used as they
- * are. A folder with the rest of an interrupted format counts as empty.
+ * Formats the directories of a new node that is a cluster of its own or has
+ * `ottla.format.cluster.id`. Of any other node, only the user knows the cluster. Throws if the
+ * directories cannot be used as they are. A directory with the rest of an interrupted format counts
+ * as empty.
  *
- * Returns the empty folders of a broker that was formatted before. Each is a new disk, or a disk
- * that is not mounted. Call `formatAddedFolder` when it is clear that no replica is missing.
+ * Returns the empty directories of a broker that was formatted before. Each is a new disk, or a
+ * disk that is not mounted. Call `formatAddedDir` when it is clear that no replica is missing.
  */
-export async function formatNewFolders(
-  platform: FolderPlatform,
+export async function formatNewDirs(
+  platform: DirPlatform,
   settings: Settings,
-  folders: LogFolders,
+  dirs: LogDirs,
   controller: Endpoint | undefined,
 ): Promise<readonly string[]> {
-  const { all, metadata } = folders;
-  const states = new Map<string, FolderState>();
-  for (const folder of all)
-    states.set(folder, await examine(platform, folder, folder === metadata));
-  const those = (state: FolderState) => all.filter((folder) => states.get(folder) === state);
+  const { all, metadata } = dirs;
+  const states = new Map<string, DirState>();
+  for (const dir of all) states.set(dir, await examine(platform, dir, dir === metadata));
+  const those = (state: DirState) => all.filter((dir) => states.get(dir) === state);
   const [inUse] = those('in-use');
   if (inUse !== undefined) {
     throw new OperatorError(
-      `${inUse} is not formatted, but not empty either: use an empty folder, or run ` +
+      `${inUse} is not formatted, but not empty either: use an empty directory, or run ` +
         '`ottla storage format` if the files in it are harmless.',
     );
   }
@@ -86,7 +88,7 @@ export async function formatNewFolders(
   if (isNew && formatted !== undefined) {
     throw new OperatorError(
       `${metadata} is empty, but ${formatted} was used before. The metadata log belongs in ` +
-        `${metadata}: mount its disk, or set metadata.log.dir to the folder with ` +
+        `${metadata}: mount its disk, or set metadata.log.dir to the directory with ` +
         `${METADATA_PARTITION}. If the disk is lost for good and other nodes have the metadata, ` +
         'run `ottla storage format --ignore-formatted`.',
     );
@@ -97,32 +99,32 @@ export async function formatNewFolders(
     );
   }
   if (!isNew && settings.hasRole('broker')) return empty;
-  if (isNew) await formatMetadataFolder(platform, settings, metadata, controller);
-  for (const folder of empty) {
-    if (folder !== metadata) await formatAddedFolder(platform, settings, metadata, folder);
+  if (isNew) await formatMetadataDir(platform, settings, metadata, controller);
+  for (const dir of empty) {
+    if (dir !== metadata) await formatAddedDir(platform, settings, metadata, dir);
   }
   return [];
 }
 
-async function formatMetadataFolder(
-  platform: FolderPlatform,
+async function formatMetadataDir(
+  platform: DirPlatform,
   settings: Settings,
-  folder: string,
+  dir: string,
   controller: Endpoint | undefined,
 ): Promise<void> {
   const { random } = platform;
   const clusterId = settings.get('ottla.format.cluster.id');
-  const options = formatOptions(settings, folder, clusterId ?? randomUuid(random));
+  const options = formatOptions(settings, dir, clusterId ?? randomUuid(random));
   const { hasStaticVoters } = options;
   const isAlone = controller !== undefined && isSingleNodeCluster(settings);
   const knowsCluster = clusterId !== null && (hasStaticVoters || controller === undefined);
   if (!isAlone && !knowsCluster) {
     throw new OperatorError(
-      `${folder} is not formatted, and this node belongs to a cluster with other nodes: ` +
+      `${dir} is not formatted, and this node belongs to a cluster with other nodes: ` +
         'run `ottla storage format` with the id of that cluster first.',
     );
   }
-  await formatFolders(platform, {
+  await formatDirs(platform, {
     ...options,
     controllerListenerName: controller?.name ?? '',
     initial:
@@ -135,18 +137,18 @@ async function formatMetadataFolder(
 
 /**
  * Formats a new controller of a dynamic quorum, whose first voters its settings do not name. Does
- * nothing unless all folders are empty; the start then says what is wrong.
+ * nothing unless all directories are empty; the start then says what is wrong.
  */
 export async function formatController(
-  platform: FolderPlatform,
+  platform: DirPlatform,
   settings: Settings,
   initial: FormatOptions['initial'],
 ): Promise<void> {
-  const { all, metadata } = logFolders(platform.disk, settings);
+  const { all, metadata } = logDirs(platform.disk, settings);
   const clusterId = settings.get('ottla.format.cluster.id');
-  const isNew = all.every((folder) => isEmpty(platform.disk, folder));
+  const isNew = all.every((dir) => isEmpty(platform.disk, dir));
   if (!isNew || clusterId === null || !settings.get('ottla.format.enable')) return;
-  await formatFolders(platform, {
+  await formatDirs(platform, {
     ...formatOptions(settings, metadata, clusterId),
     controllerListenerName: settings.get('controller.listener.names')[0] ?? '',
     initial,
@@ -154,33 +156,33 @@ export async function formatController(
   });
 }
 
-const scramUsersOf = ({ random, files }: FolderPlatform, settings: Settings) =>
+const scramUsersOf = ({ random, files }: DirPlatform, settings: Settings) =>
   (settings.get('ottla.format.add.scram')?.split('\n') ?? []).map((text) =>
     parseScramUser(text, random, (path) => `${files.readFile(path)}`),
   );
 
-/** Formats an empty folder for the cluster of the metadata folder. A disk error is logged. */
-export async function formatAddedFolder(
-  platform: FolderPlatform,
+/** Formats an empty directory for the cluster of the metadata directory. A disk error is logged. */
+export async function formatAddedDir(
+  platform: DirPlatform,
   settings: Settings,
   metadata: string,
-  folder: string,
+  dir: string,
 ): Promise<void> {
   const clusterId = readMetaProperties(platform.disk, metadata)?.clusterId ?? '';
   const options = formatOptions(settings, metadata, clusterId);
   try {
-    await formatFolders(platform, { ...options, folders: [metadata, folder] });
+    await formatDirs(platform, { ...options, dirs: [metadata, dir] });
   } catch (error) {
     if (!isDiskError(error)) throw error;
-    platform.log.error('cannot format a log folder', { path: folder, error });
+    platform.log.error('cannot format a log directory', { path: dir, error });
   }
 }
 
 function formatOptions(settings: Settings, metadata: string, clusterId: string): FormatOptions {
   const hasStaticVoters = settings.get('controller.quorum.voters').length > 0;
   return {
-    folders: [metadata],
-    metadataFolder: metadata,
+    dirs: [metadata],
+    metadataDir: metadata,
     nodeId: settings.nodeId,
     clusterId,
     isController: settings.hasRole('controller'),
@@ -194,19 +196,19 @@ function formatOptions(settings: Settings, metadata: string, clusterId: string):
 }
 
 /**
- * Also gives a folder of an old release its `directory.id`, as Kafka does. A node can start without
- * any folder but that of the metadata log. The others go offline when they are locked.
+ * Also gives a directory of an old release its `directory.id`, as Kafka does. A node can start
+ * without any directory but that of the metadata log. The others go offline when they are locked.
  */
 async function examine(
-  { disk, random }: FolderPlatform,
-  folder: string,
+  { disk, random }: DirPlatform,
+  dir: string,
   isRequired: boolean,
-): Promise<FolderState> {
+): Promise<DirState> {
   try {
-    const properties = readMetaProperties(disk, folder);
-    if (properties === undefined) return isEmpty(disk, folder) ? 'empty' : 'in-use';
+    const properties = readMetaProperties(disk, dir);
+    if (properties === undefined) return isEmpty(disk, dir) ? 'empty' : 'in-use';
     if (properties.directoryId === undefined) {
-      await writeMetaProperties(disk, folder, { ...properties, directoryId: randomUuid(random) });
+      await writeMetaProperties(disk, dir, { ...properties, directoryId: randomUuid(random) });
     }
     return 'formatted';
   } catch (error) {
@@ -220,7 +222,7 @@ const isDiskError = (error: unknown): boolean =>
   systemErrorCode(error) !== undefined && !isOutOfDescriptors(error);
 
 /**
- * Returns the id of the cluster. Throws OperatorError if a folder belongs to another node or
+ * Returns the id of the cluster. Throws OperatorError if a directory belongs to another node or
  * cluster, is the copy of another one, or has a metadata log that this node would not use.
  */
 export function checkOwners(
@@ -231,32 +233,32 @@ export function checkOwners(
 ): string {
   const clusterId = readMetaProperties(disk, metadata)?.clusterId ?? '';
   const byId = new Map<string | undefined, string>();
-  for (const folder of online) {
-    const properties = readMetaProperties(disk, folder);
+  for (const dir of online) {
+    const properties = readMetaProperties(disk, dir);
     if (properties?.nodeId !== nodeId) {
       throw new OperatorError(
-        `${folder} belongs to node ${properties?.nodeId}, but node.id is ${nodeId}. ` +
-          'Change node.id, or set log.dirs to the folder of this node.',
+        `${dir} belongs to node ${properties?.nodeId}, but node.id is ${nodeId}. ` +
+          'Change node.id, or set log.dirs to the directory of this node.',
       );
     }
     if (properties.clusterId !== clusterId) {
       throw new OperatorError(
-        `${folder} belongs to the cluster ${properties.clusterId}, but ${metadata} to ` +
-          `${clusterId}. Mount the right disk, or remove the folder from log.dirs.`,
+        `${dir} belongs to the cluster ${properties.clusterId}, but ${metadata} to ` +
+          `${clusterId}. Mount the right disk, or remove the directory from log.dirs.`,
       );
     }
     const same = byId.get(properties.directoryId);
     if (same !== undefined) {
       throw new OperatorError(
-        `${folder} and ${same} have the same directory.id, so one is a copy of the other or a ` +
+        `${dir} and ${same} have the same directory.id, so one is a copy of the other or a ` +
           'link to it. Mount the right disk, or remove one of them from log.dirs.',
       );
     }
-    byId.set(properties.directoryId, folder);
-    if (folder === metadata || !disk.exists(`${folder}/${METADATA_PARTITION}`)) continue;
+    byId.set(properties.directoryId, dir);
+    if (dir === metadata || !disk.exists(`${dir}/${METADATA_PARTITION}`)) continue;
     throw new OperatorError(
-      `${folder} contains ${METADATA_PARTITION}, but the metadata log belongs in ${metadata}. ` +
-        `Set metadata.log.dir to ${folder}, or move ${METADATA_PARTITION} out of it.`,
+      `${dir} contains ${METADATA_PARTITION}, but the metadata log belongs in ${metadata}. ` +
+        `Set metadata.log.dir to ${dir}, or move ${METADATA_PARTITION} out of it.`,
     );
   }
   return clusterId;
@@ -269,7 +271,7 @@ export function checkOwners(
 export function checkMetadataExists(
   disk: Disk,
   settings: Settings,
-  { metadata }: LogFolders,
+  { metadata }: LogDirs,
   partitionCount: number,
 ): void {
   if (partitionCount === 0 || !settings.hasRole('controller') || !isSingleNodeCluster(settings))
@@ -277,9 +279,9 @@ export function checkMetadataExists(
   const path = `${metadata}/${METADATA_PARTITION}`;
   if (disk.exists(path) && hasMetadata(disk, path)) return;
   throw new OperatorError(
-    `The log folders contain ${partitionCount} partitions, but the metadata log in ${path} is ` +
-      'missing or empty: restore it from a backup, or use new log folders. If it is in another ' +
-      'folder, set metadata.log.dir to that one.',
+    `The log directories contain ${partitionCount} partitions, but the metadata log in ` +
+      `${path} is missing or empty: restore it from a backup, or use new log directories. ` +
+      'If it is in another directory, set metadata.log.dir to that one.',
   );
 }
 
@@ -308,7 +310,7 @@ export function isSingleNodeCluster(settings: Settings): boolean {
 
 /**
  * What an interrupted format leaves, what Linux, macOS and Windows put on a new disk, and what
- * keeps an empty folder in git.
+ * keeps an empty directory in git.
  */
 const NO_DATA: readonly string[] = [
   ...['.lock', `${META_PROPERTIES_FILE}.tmp`, 'lost+found'],
@@ -317,11 +319,11 @@ const NO_DATA: readonly string[] = [
   ...['desktop.ini', 'Thumbs.db', '$RECYCLE.BIN', 'System Volume Information'],
 ];
 
-function isEmpty(disk: Disk, folder: string): boolean {
-  if (!disk.exists(folder)) return true;
-  return disk.list(folder).every(({ name }) => {
+function isEmpty(disk: Disk, dir: string): boolean {
+  if (!disk.exists(dir)) return true;
+  return disk.list(dir).every(({ name }) => {
     if (name !== METADATA_PARTITION) return NO_DATA.includes(name);
-    const path = `${folder}/${METADATA_PARTITION}`;
+    const path = `${dir}/${METADATA_PARTITION}`;
     const bootstrap = listSnapshots(disk, path).filter(({ id }) => id.offset === 0);
     return bootstrap.length === disk.list(path).length;
   });

@@ -17,40 +17,43 @@ import { UNKNOWN_DIRECTORY_ID } from '../../storage/log-dir/log-dir';
 import type { LogManager } from '../../storage/log-manager';
 
 const SETTING = 'ottla.lost.log.dirs';
-/** In that setting: a missing folder may start empty if other brokers have all its records. */
+/** In that setting: a missing directory may start empty if other brokers have all its records. */
 const REPLICATED = 'replicated';
 
 interface Losses {
-  /** The names of the partitions in each missing log folder. `*` is a folder with an unknown id. */
-  readonly folders: Map<Uuid, string[]>;
+  /**
+   * The names of the partitions in each missing log directory. `*` is a directory with an unknown
+   * id.
+   */
+  readonly dirs: Map<Uuid, string[]>;
   /** Those of these partitions that no other broker is known to have completely. */
   readonly lastCopies: Set<string>;
-  /** The paths of partition folders that are gone, by partition name. */
+  /** The paths of partition directories that are gone, by partition name. */
   readonly partitions: Map<string, string>;
 }
 
 /**
  * Throws OperatorError if replicas are missing and `ottla.lost.log.dirs` does not name them.
- * `emptyFolders` are in `log.dirs` but not formatted: new disks, or disks that are not mounted.
+ * `emptyDirs` are in `log.dirs` but not formatted: new disks, or disks that are not mounted.
  */
 export function checkReplicas(
   image: MetadataImage,
   settings: Settings,
   logs: LogManager,
-  emptyFolders: readonly string[],
+  emptyDirs: readonly string[],
   log: Logger,
 ): void {
   const declared = settings.get(SETTING);
   const isDeclared = (name: string): boolean => declared.includes(name) || declared.includes('*');
-  const losses = findLosses(image, settings.nodeId, logs, emptyFolders.length > 0);
-  const { folders, lastCopies, partitions } = losses;
+  const losses = findLosses(image, settings.nodeId, logs, emptyDirs.length > 0);
+  const { dirs, lastCopies, partitions } = losses;
   const isNeeded = (name: string) => lastCopies.has(name) || !declared.includes(REPLICATED);
-  const missing = [...folders]
+  const missing = [...dirs]
     .map(([id, names]) => [id, names.filter(isNeeded)] as const)
     .filter(([id, names]) => names.length > 0 && !isDeclared(id));
-  // A folder that cannot be read may be the missing one. Its replicas stay offline.
-  const unreadable = logs.folders.filter(({ directoryId }) => directoryId === UNKNOWN_DIRECTORY_ID);
-  if (missing.length > unreadable.length) throw missingFolders(missing, emptyFolders);
+  // A directory that cannot be read may be the missing one. Its replicas stay offline.
+  const unreadable = logs.dirs.filter(({ directoryId }) => directoryId === UNKNOWN_DIRECTORY_ID);
+  if (missing.length > unreadable.length) throw missingDirs(missing, emptyDirs);
   const gone = [...partitions].filter(([name]) => !isDeclared(name));
   if (gone.length > 0) {
     throw new OperatorError(
@@ -59,7 +62,7 @@ export function checkReplicas(
         `${SETTING}=${gone.map(([name]) => name).join(',')} to continue without these records.`,
     );
   }
-  const lost = [...folders.keys(), ...partitions.keys()].filter(isDeclared);
+  const lost = [...dirs.keys(), ...partitions.keys()].filter(isDeclared);
   if (lost.length > 0) log.warn(`replicas start empty because of ${SETTING}`, { lost });
 }
 
@@ -67,15 +70,15 @@ function findLosses(
   image: MetadataImage,
   nodeId: NodeId,
   logs: LogManager,
-  hasEmptyFolder: boolean,
+  hasEmptyDir: boolean,
 ): Losses {
-  const losses: Losses = { folders: new Map(), lastCopies: new Set(), partitions: new Map() };
-  const isPresent = (id: Uuid): boolean => logs.folders.some((one) => one.directoryId === id);
-  // The controller learns the folder of a new replica a moment later, and never with an old
-  // metadata.version. Such a replica could be in any folder that this broker had.
+  const losses: Losses = { dirs: new Map(), lastCopies: new Set(), partitions: new Map() };
+  const isPresent = (id: Uuid): boolean => logs.dirs.some((one) => one.directoryId === id);
+  // The controller learns the directory of a new replica a moment later, and never with an old
+  // metadata.version. Such a replica could be in any directory that this broker had.
   const registered = image.broker(nodeId)?.directories ?? [];
   const suspect =
-    registered.length === 0 && hasEmptyFolder ? '*' : registered.find((id) => !isPresent(id));
+    registered.length === 0 && hasEmptyDir ? '*' : registered.find((id) => !isPresent(id));
   for (const { name: topic, id: topicId, partitions } of image.topics()) {
     for (const [partition, registration] of partitions.entries()) {
       if (!registration.replicas.includes(nodeId)) continue;
@@ -83,43 +86,44 @@ function findLosses(
       const assigned = directoryOf(registration, nodeId);
       const isAssigned = assigned !== undefined && !RESERVED_DIRECTORY_IDS.has(assigned);
       const found = logs.logsOf({ topic, partition }, topicId);
-      // A log in another folder can be outdated, so it does not make up for the assigned folder.
+      // A log in another directory can be outdated, so it does not make up for the assigned
+      // directory.
       const missing = isAssigned ? (isPresent(assigned) ? undefined : assigned) : suspect;
       if (missing !== undefined && (isAssigned || found.length === 0)) {
-        addTo(losses.folders, missing, name);
+        addTo(losses.dirs, missing, name);
         if (!isCompleteElsewhere(registration, nodeId)) losses.lastCopies.add(name);
       }
-      if (found.length > 1 && found.every(({ folder }) => folder.directoryId !== assigned)) {
+      if (found.length > 1 && found.every(({ dir }) => dir.directoryId !== assigned)) {
         throw new OperatorError(
-          `${name} exists in ${found.map(({ folder }) => folder.path).join(' and in ')}. Delete ` +
+          `${name} exists in ${found.map(({ dir }) => dir.path).join(' and in ')}. Delete ` +
             'one of them. If one of the disks has failed before, delete the one on that disk.',
         );
       }
       if (found.length > 0) continue;
-      const folder = logs.folderThatLost({ topic, partition }, assigned);
-      if (folder === undefined || (isAssigned && folder.directoryId !== assigned)) continue;
+      const dir = logs.dirThatLost({ topic, partition }, assigned);
+      if (dir === undefined || (isAssigned && dir.directoryId !== assigned)) continue;
       // Otherwise this broker fetches the records again.
       if (!isCompleteElsewhere(registration, nodeId))
-        losses.partitions.set(name, `${folder.path}/${name}`);
+        losses.partitions.set(name, `${dir.path}/${name}`);
     }
   }
   return losses;
 }
 
-function missingFolders(
+function missingDirs(
   missing: readonly (readonly [Uuid, readonly string[]])[],
-  emptyFolders: readonly string[],
+  emptyDirs: readonly string[],
 ): OperatorError {
   const places = missing.map(([id, names]) => {
-    const folder = id === '*' ? 'no folder' : `the one with directory.id=${id} in meta.properties`;
-    return `${some(names)} ${names.length === 1 ? 'is' : 'are'} in ${folder}`;
+    const dir = id === '*' ? 'no directory' : `the one with directory.id=${id} in meta.properties`;
+    return `${some(names)} ${names.length === 1 ? 'is' : 'are'} in ${dir}`;
   });
   const advice =
-    emptyFolders.length > 0
-      ? `Mount the disk: nothing is in ${emptyFolders.join(', ')}.`
+    emptyDirs.length > 0
+      ? `Mount the disk: nothing is in ${emptyDirs.join(', ')}.`
       : 'Mount its disk and name it in log.dirs (`--set log.dirs=A,B` instead of --data).';
   return new OperatorError(
-    `A log folder is missing: ${places.join('; ')}. ${advice} If the disk is lost for good, ` +
+    `A log directory is missing: ${places.join('; ')}. ${advice} If the disk is lost for good, ` +
       `start with ${SETTING}=${missing.map(([id]) => id).join(',')}. Its replicas then start ` +
       'empty, and get their records from other brokers if there are any. In a container, the ' +
       'variable KAFKA_OTTLA_LOST_LOG_DIRS has that setting.',

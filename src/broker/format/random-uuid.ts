@@ -1,4 +1,4 @@
-/** Random ids for clusters, log folders, topics, node starts and members of groups. */
+/** Random ids for clusters, log directories, topics, node starts and members of groups. */
 
 import type { Uuid } from '../../base/ids';
 import { uuidText } from '../../base/uuid-text';

@@ -1,4 +1,4 @@
-/** `ottla storage info`: describes log folders and finds problems. */
+/** `ottla storage info`: describes log directories and finds problems. */
 import type { Disk } from '../../platform/platform';
 import {
   META_PROPERTIES_FILE,
@@ -12,24 +12,24 @@ export interface StorageInfo {
   readonly hasProblems: boolean;
 }
 
-export function storageInfo(disk: Disk, folders: readonly string[]): StorageInfo {
-  if (folders.length === 0) return { lines: ['No directories specified.'], hasProblems: false };
+export function storageInfo(disk: Disk, dirs: readonly string[]): StorageInfo {
+  if (dirs.length === 0) return { lines: ['No directories specified.'], hasProblems: false };
   const found: string[] = [];
   const problems: string[] = [];
   let first: MetaProperties | undefined;
-  for (const folder of [...folders].sort()) {
-    const kind = kindOf(disk, folder);
-    if (kind === 'folder') found.push(folder);
-    else problems.push(`${folder} ${kind === 'missing' ? 'does not exist' : 'is not a directory'}`);
-    if (kind !== 'folder') continue;
+  for (const dir of [...dirs].sort()) {
+    const kind = kindOf(disk, dir);
+    if (kind === 'directory') found.push(dir);
+    else problems.push(`${dir} ${kind === 'missing' ? 'does not exist' : 'is not a directory'}`);
+    if (kind !== 'directory') continue;
     try {
-      const properties = readMetaProperties(disk, folder);
-      if (properties === undefined) problems.push(`${folder} is not formatted.`);
+      const properties = readMetaProperties(disk, dir);
+      if (properties === undefined) problems.push(`${dir} is not formatted.`);
       else problems.push(...mismatches(first, properties));
       first ??= properties;
     } catch (error) {
       const reason = (error as Error).message;
-      problems.push(`Error loading ${folder}/${META_PROPERTIES_FILE}: ${reason}`);
+      problems.push(`Error loading ${dir}/${META_PROPERTIES_FILE}: ${reason}`);
     }
   }
   return { lines: print(found, first, problems), hasProblems: problems.length > 0 };
@@ -64,11 +64,11 @@ function print(
   return lines;
 }
 
-export function kindOf(disk: Disk, path: string): 'folder' | 'file' | 'missing' {
+export function kindOf(disk: Disk, path: string): 'directory' | 'file' | 'missing' {
   if (!disk.exists(path)) return 'missing';
   try {
     disk.list(path);
-    return 'folder';
+    return 'directory';
   } catch (error) {
     if ((error as { code?: unknown }).code === 'ENOTDIR') return 'file';
     throw error;

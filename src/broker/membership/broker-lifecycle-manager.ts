@@ -36,7 +36,9 @@ export interface BrokerLifecycleOptions {
     readonly port: number;
     readonly protocol: SecurityProtocol;
   }[];
-  /** The ids of the log folders that are online, and of those that have failed since the start. */
+  /**
+   * The ids of the log directories that are online, and of those that have failed since the start.
+   */
   readonly directories: () => {
     readonly online: readonly Uuid[];
     readonly offline: readonly Uuid[];
@@ -57,7 +59,7 @@ export class BrokerLifecycleManager {
   #brokerEpoch: BrokerEpoch = -1;
   #wantsFence = true;
   #wantsShutDown = false;
-  /** Null until a log folder is cordoned for the first time. */
+  /** Null until a log directory is cordoned for the first time. */
   #cordoned: readonly Uuid[] | null = null;
   #timer: Timer | undefined;
   #heartbeat: Promise<void> | undefined;
@@ -124,13 +126,15 @@ export class BrokerLifecycleManager {
     await unfenced;
   }
 
-  /** The controller gives no new replicas to a broker whose log folders are all cordoned. */
+  /** The controller gives no new replicas to a broker whose log directories are all cordoned. */
   reportCordoned(directoryIds: readonly Uuid[]): void {
     this.#cordoned = directoryIds;
     this.sendHeartbeat();
   }
 
-  /** Sends a heartbeat now instead of at the next interval, for example after a folder failed. */
+  /**
+   * Sends a heartbeat now instead of at the next interval, for example after a directory failed.
+   */
   sendHeartbeat(): void {
     // Before the registration, the controller would take it for a stale one.
     if (this.#isStopped || this.#brokerEpoch < 0) return;
@@ -213,7 +217,7 @@ export class BrokerLifecycleManager {
   /** Sends one heartbeat and returns the time until the next one. */
   async #requestHeartbeat(): Promise<number> {
     const { controller, nodeId, metadata, directories, heartbeatIntervalMs } = this.#options;
-    const isFenceWanted = (): boolean => this.#wantsFence || this.#hasNoFolder;
+    const isFenceWanted = (): boolean => this.#wantsFence || this.#hasNoDir;
     const fence = isFenceWanted();
     const shutDown = this.#wantsShutDown;
     const request = {
@@ -255,7 +259,7 @@ export class BrokerLifecycleManager {
    */
   async #registerAgain(): Promise<number> {
     const { logger, heartbeatIntervalMs } = this.#options;
-    if (this.#hasNoFolder) return heartbeatIntervalMs;
+    if (this.#hasNoDir) return heartbeatIntervalMs;
     const { errorCode, brokerEpoch } = await this.#requestRegistration();
     const error = errorName(errorCode);
     const fields = { brokerEpoch: this.#brokerEpoch, error };
@@ -268,8 +272,8 @@ export class BrokerLifecycleManager {
     return 0;
   }
 
-  /** All log folders have failed: this broker asks to be fenced while its node stops. */
-  get #hasNoFolder(): boolean {
+  /** All log directories have failed: this broker asks to be fenced while its node stops. */
+  get #hasNoDir(): boolean {
     return this.#options.directories().online.length === 0;
   }
 

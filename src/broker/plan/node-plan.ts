@@ -38,7 +38,7 @@ export interface NodePlan {
   readonly voters: readonly ControllerAddress[];
   /** Controllers of a dynamic quorum (KIP-853). */
   readonly bootstrapServers: readonly ControllerAddress[];
-  readonly folders: readonly string[];
+  readonly dirs: readonly string[];
   readonly topics: readonly PlannedTopic[];
   /** All other settings. */
   readonly settings: Properties;
@@ -61,7 +61,7 @@ export function planOf(properties: Properties, topics: NodePlan['topics'] = []):
     controllerNames: take('controller.listener.names', (_, text) => text.toUpperCase()),
     voters: take('controller.quorum.voters', parseController),
     bootstrapServers: take('controller.quorum.bootstrap.servers', parseController),
-    folders: take('log.dirs', (_, text) => text),
+    dirs: take('log.dirs', (_, text) => text),
     topics,
     settings,
   };
@@ -80,7 +80,7 @@ export function toSettings(plan: NodePlan): Properties {
     'controller.listener.names': plan.controllerNames,
     'controller.quorum.voters': plan.voters.map(controller),
     'controller.quorum.bootstrap.servers': plan.bootstrapServers.map(controller),
-    'log.dirs': plan.folders,
+    'log.dirs': plan.dirs,
   });
   const properties = new Map(plan.settings);
   for (const [setting, items] of lists) if (items.length > 0) properties.set(setting, items.join());

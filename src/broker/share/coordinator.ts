@@ -111,7 +111,7 @@ export class ShareCoordinatorService
       const deleted = partition.deleteRecords(BigInt(offset));
       if (deleted.kind === 'rejected') throw new ApiError(deleted.errorCode as ErrorCode);
     } catch (error) {
-      // A disk that fails is reported by its folder.
+      // A disk that fails is reported by its directory.
       if (!(error instanceof ApiError)) return ignoreStorageError(error);
       logger.debug('share state is pruned next time', { partition: index, error });
     }

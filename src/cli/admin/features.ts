@@ -1,4 +1,4 @@
-/** `ottla features`: enables what an older data folder lacks, for example share groups. */
+/** `ottla features`: enables what an older data directory lacks, for example share groups. */
 import { checked } from '../../tools/admin/cluster-client';
 import { describeFeatures, updateFeatures } from '../../tools/admin/features';
 import { settingsOf, wholeNumber } from '../shared/values';

@@ -44,7 +44,7 @@ export const CLUSTER_OPTIONS = {
     type: 'string',
     describe: 'first port, each node needs two; 0 chooses free ports (9092)',
   },
-  data: { type: 'string', describe: 'folder for the data of all nodes (./ottla-cluster)' },
+  data: { type: 'string', describe: 'directory for the data of all nodes (./ottla-cluster)' },
   profile: { type: 'string', describe: 'properties file with settings for all nodes' },
   set: { type: 'string', array: true, describe: 'a setting, key=value; can be repeated' },
   strict: START_OPTIONS.strict,
@@ -64,12 +64,12 @@ export const CLUSTER_OPTIONS = {
 } as const;
 
 const MOST_NODES = 100;
-/** Describes the cluster in the folder, including the ports of its nodes. */
+/** Describes the cluster in the directory, including the ports of its nodes. */
 const CLUSTER_FILE = 'cluster.json';
 
 /** Starts the nodes and runs until a signal stops them. */
 export async function clusterCommand(options: ClusterOptions): Promise<void> {
-  const folder = resolve(options.data ?? 'ottla-cluster');
+  const dir = resolve(options.data ?? 'ottla-cluster');
   const settings = new Map([
     ...(options.profile === undefined ? [] : readProperties(options.profile)),
     ...settingsOf(options.set ?? []),
@@ -77,7 +77,7 @@ export async function clusterCommand(options: ClusterOptions): Promise<void> {
     ...httpFlags(options),
     ...registryFlags(options),
   ]);
-  const cluster = await clusterIn(folder, options);
+  const cluster = await clusterIn(dir, options);
   const platform = nodePlatform({ level: 'warn' });
   const taken = cluster.nodes.flatMap(({ port, controllerPort }) => [port, controllerPort]);
   const portsOf = (flag: string, first = '0') =>
@@ -98,7 +98,7 @@ export async function clusterCommand(options: ClusterOptions): Promise<void> {
     httpPorts.length === 0 ? settings : new Map([...settings, [HTTP_PORT, `${httpPorts[index]}`]]);
   const files: string[] = [];
   for (const [at, { plan, format }] of membersOf(cluster).entries()) {
-    const file = join(folder, `node-${idOf(plan)}.properties`);
+    const file = join(dir, `node-${idOf(plan)}.properties`);
     // The settings can have placeholders, which only the node replaces.
     const properties = new Map([...toSettings(plan), ...withHttpPort(at)]);
     if (registryPort !== undefined) properties.set(REGISTRY_PORT, `${registryPorts[at]}`);
@@ -147,16 +147,16 @@ async function portsFrom(
   return ports;
 }
 
-/** The existing cluster in the folder, or a new one. */
-async function clusterIn(folder: string, options: ClusterOptions): Promise<LocalCluster> {
-  const file = join(folder, CLUSTER_FILE);
-  const dataFolder = (nodeId: number) => join(folder, `node-${nodeId}`);
+/** The existing cluster in the directory, or a new one. */
+async function clusterIn(dir: string, options: ClusterOptions): Promise<LocalCluster> {
+  const file = join(dir, CLUSTER_FILE);
+  const dataDir = (nodeId: number) => join(dir, `node-${nodeId}`);
   if (existsSync(file)) {
     const held = JSON.parse(readFileSync(file, 'utf8')) as LocalCluster;
-    refuseOther(folder, held, options);
+    refuseOther(dir, held, options);
     return {
       ...held,
-      nodes: held.nodes.map((node) => ({ ...node, dataFolder: dataFolder(node.nodeId) })),
+      nodes: held.nodes.map((node) => ({ ...node, dataDir: dataDir(node.nodeId) })),
     };
   }
   const nodes = wholeNumber('--nodes', options.nodes ?? '3', MOST_NODES, 1);
@@ -168,18 +168,18 @@ async function clusterIn(folder: string, options: ClusterOptions): Promise<Local
     first === 0
       ? await freePorts(network, random, 2 * nodes)
       : Array.from({ length: 2 * nodes }, (_, index) => first + index);
-  const cluster = newLocalCluster(random, { controllers, ports, dataFolder });
-  mkdirSync(folder, { recursive: true });
-  writeFileSync(file, `${JSON.stringify(cluster, withoutFolders, 2)}\n`);
+  const cluster = newLocalCluster(random, { controllers, ports, dataDir });
+  mkdirSync(dir, { recursive: true });
+  writeFileSync(file, `${JSON.stringify(cluster, withoutDirs, 2)}\n`);
   return cluster;
 }
 
-/** The file contains no paths, so that the folder can be moved. */
-const withoutFolders = (key: string, value: unknown): unknown =>
-  key === 'dataFolder' ? undefined : value;
+/** The file contains no paths, so that the directory can be moved. */
+const withoutDirs = (key: string, value: unknown): unknown =>
+  key === 'dataDir' ? undefined : value;
 
 /** An existing cluster keeps its nodes and ports. */
-function refuseOther(folder: string, held: LocalCluster, options: ClusterOptions): void {
+function refuseOther(dir: string, held: LocalCluster, options: ClusterOptions): void {
   const holds = {
     nodes: held.nodes.length,
     controllers: held.nodes.filter(({ isController }) => isController).length,
@@ -190,8 +190,8 @@ function refuseOther(folder: string, held: LocalCluster, options: ClusterOptions
     if (asked === String(holds[flag]) || (flag === 'port' && asked === '0')) continue;
     throw new ExitError(
       USAGE,
-      `ottla: the cluster in ${folder} has --${flag} ${holds[flag]}: ` +
-        `remove --${flag}, or use another folder.`,
+      `ottla: the cluster in ${dir} has --${flag} ${holds[flag]}: ` +
+        `remove --${flag}, or use another directory.`,
     );
   }
 }
@@ -203,10 +203,10 @@ function readyLines(
   isJson: boolean,
 ): string {
   const bootstrapServers = addressesOf(cluster);
-  const nodes = cluster.nodes.map(({ nodeId, host, port, dataFolder, ...node }, index) => {
+  const nodes = cluster.nodes.map(({ nodeId, host, port, dataDir, ...node }, index) => {
     const { pid, httpUrl, registryUrl } = ready[index] as ReadyNode;
     const controllerPort = node.isController ? node.controllerPort : undefined;
-    return { nodeId, host, port, controllerPort, httpUrl, registryUrl, dataFolder, pid };
+    return { nodeId, host, port, controllerPort, httpUrl, registryUrl, dataDir, pid };
   });
   if (isJson) {
     const { clusterId } = cluster;

@@ -43,8 +43,8 @@ const COMMANDS: readonly Command[] = [
     (yargs) => yargs.options(CLUSTER_OPTIONS),
     (argv) => clusterCommand(argv as ClusterOptions),
   ],
-  ['log', 'show and check the files in log folders', logCommands],
-  ['storage', 'format and inspect log folders', storage],
+  ['log', 'show and check the files in log directories', logCommands],
+  ['storage', 'format and inspect log directories', storage],
 ];
 
 export type ImportYargs = () => Promise<{ readonly default: (args: readonly string[]) => Argv }>;
@@ -139,15 +139,15 @@ function execFlags(yargs: Argv): Argv {
 
 function storage(yargs: Argv): Argv {
   return yargs
-    .command('format', 'format the log folders of a node', formatFlags, async (argv) => {
+    .command('format', 'format the log directories of a node', formatFlags, async (argv) => {
       printLine((await storageFormat(argv as unknown as FormatFlags)).lines.join('\n'));
     })
-    .command('info', 'show information about the log folders of a node', configFlag, (argv) => {
+    .command('info', 'show information about the log directories of a node', configFlag, (argv) => {
       const { lines, hasProblems } = storageInfoOf(readProperties(String(argv.config)));
       printLine(lines.join('\n'));
       if (hasProblems) process.exitCode = FAILED;
     })
-    .command('random-uuid', 'print a new random id for a cluster or folder', {}, () =>
+    .command('random-uuid', 'print a new random id for a cluster or directory', {}, () =>
       printLine(newUuid()),
     )
     .demandCommand(1, 'ottla: the storage command is missing, for example `ottla storage info`.');

@@ -23,10 +23,10 @@ export function logCommands(yargs: Argv): Argv {
       (argv) => dumpCommand(argv.files, argv),
     )
     .command(
-      'verify <folder>',
-      "check a log folder or a partition's folder for damage",
-      (flags) => flags.positional('folder', { type: 'string', demandOption: true }),
-      (argv) => verifyCommand(argv.folder, argv.json === true),
+      'verify <dir>',
+      "check a log directory or a partition's directory for damage",
+      (flags) => flags.positional('dir', { type: 'string', demandOption: true }),
+      (argv) => verifyCommand(argv.dir, argv.json === true),
     )
     .demandCommand(1, 'ottla: the log command is missing, for example `ottla log verify DIR`.');
 }
@@ -47,10 +47,10 @@ async function dumpCommand(files: readonly string[], options: DumpOptions): Prom
   }
 }
 
-async function verifyCommand(folder: string, isJson: boolean): Promise<void> {
+async function verifyCommand(dir: string, isJson: boolean): Promise<void> {
   const { verify }: typeof import('../log/verify') = require('../log/verify');
   await prepare();
-  const { checked, problems } = verify(folder);
+  const { checked, problems } = verify(dir);
   if (problems.length > 0) process.exitCode = DAMAGED;
   if (isJson) {
     printLine(JSON.stringify({ ...checked, problems }));

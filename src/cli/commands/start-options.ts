@@ -33,7 +33,7 @@ export const START_OPTIONS = {
   port: { type: 'string', describe: 'port for clients; 0 chooses a free port (9092)' },
   host: { type: 'string', describe: 'host to listen on (localhost)' },
   'advertised-host': { type: 'string', describe: 'host that clients connect to' },
-  data: { type: 'string', describe: 'folder for the data (./ottla-data)' },
+  data: { type: 'string', describe: 'directory for the data (./ottla-data)' },
   memory: { type: 'boolean', describe: 'keep everything in memory' },
   topics: { type: 'string', multiple: true, describe: 'topics to create: orders:6,events' },
   env: { type: 'boolean', describe: 'read KAFKA_* variables as the Docker images of Kafka do' },
@@ -55,7 +55,8 @@ export const START_OPTIONS = {
   tls: { type: 'boolean', describe: 'clients must use TLS; generates a certificate' },
   'client-files': {
     type: 'string',
-    describe: 'folder for the files of --user and --tls (the data folder, or a temporary one)',
+    describe:
+      'directory for the files of --user and --tls (the data directory, or a temporary one)',
   },
   set: { type: 'string', multiple: true, describe: 'a setting, key=value; can be repeated' },
   strict: { type: 'boolean', describe: 'be no more forgiving than Apache Kafka' },

@@ -2,7 +2,7 @@
 
 import { existsSync } from 'node:fs';
 import { warnOfUnknownHosts } from '../../broker/advertised-hosts';
-import { logFolders } from '../../broker/format/log-dirs';
+import { logDirs } from '../../broker/format/log-dirs';
 import { toSettings } from '../../broker/plan/node-plan';
 import { workerFile } from '../../broker/worker-file';
 import { holdingProcess } from '../../platform/keep-alive';
@@ -48,9 +48,9 @@ export async function startCommand(options: StartOptions): Promise<void> {
     const http = httpLines(urlsOf(node));
     if (isForPerson(options)) {
       const settings = new Settings(toSettings(node.setup.plan));
-      const folders = options.memory === true ? [] : logFolders(platform.disk, settings).all;
+      const dirs = options.memory === true ? [] : logDirs(platform.disk, settings).all;
       const command = process.env.npm_command === undefined ? 'ottla' : 'npx ottla';
-      printLine(screens().firstScreen({ listeners, folders, files, command, http }));
+      printLine(screens().firstScreen({ listeners, dirs, files, command, http }));
     } else if (options.json !== true) {
       for (const line of http) printLine(line);
     }

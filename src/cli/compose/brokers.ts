@@ -22,7 +22,7 @@ import type { Variables } from './variables';
 export interface ComposeNode {
   readonly service: Service;
   readonly variables: Variables;
-  /** As it is in the container, but without its data folders. */
+  /** As it is in the container, but without its data directories. */
   readonly plan: NodePlan;
   /** The controllers, ZooKeeper servers or seeds that it names. */
   readonly peers: readonly string[];
@@ -42,7 +42,7 @@ export const START_PROGRAM =
   /^(run|launch|kafka-server-start|start-kafka|(.*[-_])?entrypoint|ottla)$/;
 const CLIENT_PROGRAM = /^(kafka-(?!storage)|rpk$|sleep$|tail$)/;
 /** These are paths in the container. On this machine, they could hold the data of a real Kafka. */
-const FOLDER_SETTINGS = ['log.dirs', 'log.dir', 'metadata.log.dir'];
+const DIR_SETTINGS = ['log.dirs', 'log.dir', 'metadata.log.dir'];
 
 export const isZookeeper = ({ name, image }: Service): boolean =>
   /zookeeper/i.test(`${name} ${image.replace(/:[^/]*$/, '')}`) || /^(zk|zoo)[-_]?\d*$/.test(name);
@@ -117,7 +117,7 @@ export function readNode(service: Service, overriding: Variables, log: Logger): 
 function kafkaNode(service: Service, overriding: Variables, log: Logger): ComposeNode {
   const notes = checkUnset(service);
   const locate = (path: string) =>
-    mountedPath(service.mounts, posix.resolve(service.workingFolder, path));
+    mountedPath(service.mounts, posix.resolve(service.workingDir, path));
   const calls = callsOf(service, service.command);
   const start = calls.filter(({ program }) => START_PROGRAM.test(program)).at(-1);
   const isKnown = ([name, value = '']: readonly [string, string | undefined]): boolean => {
@@ -155,7 +155,7 @@ function kafkaNode(service: Service, overriding: Variables, log: Logger): Compos
     log,
   );
   checkIdentity(toSettings(all));
-  const plan = withoutSettings(all, FOLDER_SETTINGS);
+  const plan = withoutSettings(all, DIR_SETTINGS);
   const [servers, root = ''] = zookeeper.split(/(?=\/.)/);
   const addresses =
     plan.roles.length > 0

@@ -26,7 +26,7 @@ export interface Service {
   /** The commands of `post_start`. */
   readonly hooks: readonly (readonly string[])[];
   readonly healthCheck: readonly string[];
-  readonly workingFolder: string;
+  readonly workingDir: string;
   readonly ports: readonly Published[];
   readonly mounts: readonly Mount[];
   readonly dependsOn: readonly string[];
@@ -90,7 +90,7 @@ function servicesIn({ top }: Source): Fields {
 function readService(name: string, source: Source, depth: number): Service {
   if (depth > MOST_DEPTH) throw new Error('it refers to itself.');
   const { top, outside } = source;
-  const folder = dirname(source.path);
+  const dir = dirname(source.path);
   const problems: string[] = [];
   const unset = new Map<string, string>();
   const expand = (value: string, field?: string): string =>
@@ -107,7 +107,7 @@ function readService(name: string, source: Source, depth: number): Service {
 
   const variables: Variables = {};
   for (const item of [fields.env_file ?? []].flat()) {
-    const path = resolve(folder, expand(textOf('env_file', isMap(item) ? item.path : item)));
+    const path = resolve(dir, expand(textOf('env_file', isMap(item) ? item.path : item)));
     if (existsSync(path)) Object.assign(variables, readVariables(path, outside));
     else if (!isMap(item) || item.required !== false) problems.push(`env_file ${path} is missing.`);
   }
@@ -145,12 +145,12 @@ function readService(name: string, source: Source, depth: number): Service {
       words('post_start', mapOf('post_start', hook).command),
     ),
     healthCheck: kind === 'CMD' ? check : ['sh', '-c', ...check],
-    workingFolder: posix.resolve('/', text('working_dir')),
+    workingDir: posix.resolve('/', text('working_dir')),
     ports:
       mode === 'host'
         ? [ALL_PORTS]
         : (owner?.ports ?? portsOf(fields.ports, expand(networks.address), expand, problems)),
-    mounts: readMounts(fields, { folder, top, outside, text: (value) => expand(value) }),
+    mounts: readMounts(fields, { dir, top, outside, text: (value) => expand(value) }),
     dependsOn: [...namesOf('depends_on', fields.depends_on), ...namesOf('links', fields.links)].map(
       (link) => link.replace(/:.*/, ''),
     ),
@@ -199,7 +199,7 @@ function fieldsOf(name: string, source: Source, depth: number): Fields {
   const other =
     path === '' ? source : readSource(resolve(dirname(source.path), path), source.outside);
   const base = fieldsOf(textOf('extends', service), other, depth + 1);
-  // The paths of the other file start in its own folder.
+  // The paths of the other file start in its own directory.
   const moved = (value: unknown, isPath = /^\./): unknown => {
     if (isMap(value))
       return { ...value, source: moved(value.source), path: moved(value.path, /^[^/$]/) };

@@ -14,7 +14,7 @@ export interface Mount {
 
 export interface MountSources {
   /** Relative paths start here. */
-  readonly folder: string;
+  readonly dir: string;
   /** The top level of the file, which defines the secrets and configs. */
   readonly top: Fields;
   readonly outside: Variables;
@@ -24,7 +24,7 @@ export interface MountSources {
 
 /** `source:target[:mode]`. On Windows, the source can start with a drive letter. */
 const SHORT_VOLUME = /^((?:[A-Za-z]:(?=[\\/].*:))?[^:]*):([^:]+)/;
-const DEFAULT_FOLDERS = { secrets: '/run/secrets', configs: '/' };
+const DEFAULT_DIRS = { secrets: '/run/secrets', configs: '/' };
 
 export function readMounts(service: Fields, sources: MountSources): Mount[] {
   return [
@@ -46,7 +46,7 @@ export function mountedPath(mounts: readonly Mount[], path: string): string | un
   return source && join(source, nearest?.rest ?? '');
 }
 
-function volumeOf(volume: unknown, { folder, text }: MountSources): Mount {
+function volumeOf(volume: unknown, { dir, text }: MountSources): Mount {
   const read = (value: unknown) => text(textOf('volumes', value));
   const [source = '', target = ''] = isMap(volume)
     ? [read(volume.source), read(volume.target)]
@@ -54,36 +54,36 @@ function volumeOf(volume: unknown, { folder, text }: MountSources): Mount {
   const isPath = (isMap(volume) && volume.type === 'bind') || /^[.~]|[\\/]/.test(source);
   return {
     target: posix.resolve('/', target),
-    source: () => (isPath ? resolve(folder, source.replace(/^~/, homedir())) : undefined),
+    source: () => (isPath ? resolve(dir, source.replace(/^~/, homedir())) : undefined),
   };
 }
 
 function secretOf(kind: 'secrets' | 'configs', item: unknown, sources: MountSources): Mount {
-  const { folder, top, outside, text } = sources;
+  const { dir, top, outside, text } = sources;
   const read = (value: unknown) => text(textOf(kind, value));
   const name = read(isMap(item) ? item.source : item);
   const { file, content, environment } = mapOf(name, mapOf(kind, top[kind])[name]);
   const target = (isMap(item) && read(item.target)) || name;
   return {
-    target: posix.resolve(DEFAULT_FOLDERS[kind], target),
+    target: posix.resolve(DEFAULT_DIRS[kind], target),
     source() {
-      if (file !== undefined) return resolve(folder, read(file));
+      if (file !== undefined) return resolve(dir, read(file));
       const value = content === undefined ? outside[read(environment)] : read(content);
       return value === undefined ? undefined : temporaryFile(value);
     },
   };
 }
 
-let temporaryFolder: string | undefined;
+let temporaryDir: string | undefined;
 
 /** Only this user can read the file, and it is deleted when the process ends. */
 function temporaryFile(content: string): string {
-  if (temporaryFolder === undefined) {
-    const folder = mkdtempSync(join(tmpdir(), 'ottla-compose-'));
-    process.once('exit', () => rmSync(folder, { recursive: true, force: true }));
-    temporaryFolder = folder;
+  if (temporaryDir === undefined) {
+    const dir = mkdtempSync(join(tmpdir(), 'ottla-compose-'));
+    process.once('exit', () => rmSync(dir, { recursive: true, force: true }));
+    temporaryDir = dir;
   }
-  const path = join(mkdtempSync(join(temporaryFolder, 'file-')), 'content');
+  const path = join(mkdtempSync(join(temporaryDir, 'file-')), 'content');
   writeFileSync(path, content);
   return path;
 }

@@ -12,7 +12,7 @@ import { expandWord, tokensOf, UNKNOWN } from './shell-words';
 import type { Variables } from './variables';
 
 export interface Call {
-  /** Without its folder and `.sh`. UNKNOWN for a broken script, whose text is then in `args`. */
+  /** Without its directory and `.sh`. UNKNOWN for a broken script, whose text is then in `args`. */
   readonly program: string;
   /** The program as the script writes it. */
   readonly path: string;
@@ -86,7 +86,7 @@ class ScriptReader {
   #steps = 0;
   #jumps: { readonly word: string; readonly conditions: readonly Condition[] }[] = [];
   /** After `cd`, a relative path could lead to the wrong file. */
-  #knowsFolder = true;
+  #knowsDir = true;
 
   constructor(readonly service: Service) {}
 
@@ -128,7 +128,7 @@ class ScriptReader {
     const program = posix.basename(path).replace(/\.sh$/, '');
     const conditions = [...scope.conditions, ...this.#jumps.flatMap((jump) => jump.conditions)];
     this.calls.push({ program, path, args, exported: exportedIn(scope), conditions });
-    if (program === 'cd' || program === 'pushd') this.#knowsFolder = false;
+    if (program === 'cd' || program === 'pushd') this.#knowsDir = false;
     const isFailure = /^(exit|return)$/.test(program) && /^-?[1-9]/.test(args[0] ?? '');
     if (JUMPS.has(program) && !isFailure) {
       // `break 2` leaves more than its own loop.
@@ -146,9 +146,9 @@ class ScriptReader {
   }
 
   #mountedScript(path: string): string | undefined {
-    const { mounts, workingFolder } = this.service;
-    if (path.includes(UNKNOWN) || !(this.#knowsFolder || path.startsWith('/'))) return undefined;
-    const file = mountedPath(mounts, posix.resolve(workingFolder, path));
+    const { mounts, workingDir } = this.service;
+    if (path.includes(UNKNOWN) || !(this.#knowsDir || path.startsWith('/'))) return undefined;
+    const file = mountedPath(mounts, posix.resolve(workingDir, path));
     if (file === undefined || !existsSync(file)) return undefined;
     const found = statSync(file);
     if (!found.isFile() || found.size > MAX_BYTES) return undefined;

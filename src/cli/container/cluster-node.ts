@@ -2,7 +2,7 @@
 import { once } from 'node:events';
 import { connect } from 'node:net';
 import { parseInitialControllers } from '../../broker/format/format';
-import { formatController, logFolders } from '../../broker/format/log-dirs';
+import { formatController, logDirs } from '../../broker/format/log-dirs';
 import { bootstrapServers } from '../../broker/node-settings';
 import { isThisMachine, sharedLookup } from '../../platform/host-names';
 import type { Platform } from '../../platform/platform';
@@ -22,8 +22,8 @@ export const CLUSTER_DEFAULTS: Properties = new Map([
 ]);
 
 /**
- * Formats the new folders of a controller that has `controller.quorum.bootstrap.servers` instead of
- * static voters (KIP-853), and returns the settings for any node of a cluster.
+ * Formats the new directories of a controller that has `controller.quorum.bootstrap.servers`
+ * instead of static voters (KIP-853), and returns the settings for any node of a cluster.
  *
  * `initialControllers` is Bitnami's `KAFKA_INITIAL_CONTROLLERS`. Without it, the first bootstrap
  * server founds the cluster, and the other controllers join it.
@@ -38,7 +38,7 @@ export async function prepareClusterNode(
   const settings = new Settings(properties);
   const isDynamic = settings.get('controller.quorum.voters').length === 0;
   if (!isDynamic || !settings.hasRole('controller')) return properties;
-  const { metadata } = logFolders(platform.disk, settings);
+  const { metadata } = logDirs(platform.disk, settings);
   if (readMetaProperties(platform.disk, metadata) === undefined) {
     const own = readListeners(settings, localHost).find((one) => one.isForControllers)?.advertised;
     const initial = initialControllers

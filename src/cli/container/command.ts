@@ -163,7 +163,7 @@ async function start(
   void createTopicsLater(node, waiting, platform);
   const wanted = properties.get('ottla.format.cluster.id') ?? node.clusterId;
   if (wanted !== node.clusterId) {
-    log.warn('the data folder keeps the cluster id that it has', { ignored: wanted });
+    log.warn('the data directory keeps the cluster id that it has', { ignored: wanted });
   }
   return node;
 }

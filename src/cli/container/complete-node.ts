@@ -21,13 +21,13 @@ import {
 import { nodeDisk } from '../../platform/node-disk';
 import type { Logger } from '../../platform/platform';
 import { readMetaProperties } from '../../storage/log-dir/meta-properties';
-import { dataFolder, prepareDataFolders } from './data-dir';
+import { dataDir, prepareDataDirs } from './data-dir';
 import { isOwnAddress } from './outside-container';
 import { readMounts } from './volumes';
 
 /**
- * Also creates the data folders. `hadZooKeeper` says that the plan is that of a broker with
- * ZooKeeper. Rejects with an OperatorError if the folders cannot be used.
+ * Also creates the data directories. `hadZooKeeper` says that the plan is that of a broker with
+ * ZooKeeper. Rejects with an OperatorError if the directories cannot be used.
  */
 export async function completeNode(
   given: NodePlan,
@@ -36,9 +36,9 @@ export async function completeNode(
 ): Promise<NodePlan> {
   const properties = new Map(toSettings(given));
   const mounts = readMounts();
-  if (!properties.has('log.dirs')) properties.set('log.dirs', dataFolder(properties, mounts));
+  if (!properties.has('log.dirs')) properties.set('log.dirs', dataDir(properties, mounts));
   properties.delete('log.dir');
-  prepareDataFolders(properties, mounts, log);
+  prepareDataDirs(properties, mounts, log);
   const plan = withAdvertised(planOf(properties, given.topics));
   return hasOtherNodes(plan) ? plan : singleNode(plan, hadZooKeeper, log);
 }
@@ -61,7 +61,7 @@ async function singleNode(given: NodePlan, hadZooKeeper: boolean, log: Logger): 
   const {
     voters: [voter],
     bootstrapServers: [server],
-    folders: [first = ''],
+    dirs: [first = ''],
     settings,
   } = given;
   const storedId = () =>

@@ -14,7 +14,7 @@ export interface Container {
   readonly overrides?: Properties | undefined;
 }
 
-/** The images copy the files of the second folder to the first, and settings name the copy. */
+/** The images copy the files of the second directory to the first, and settings name the copy. */
 const COPIED = [
   ['/opt/bitnami/kafka/config/', '/bitnami/kafka/config/'],
   ['/opt/bitnami/kafka/config/', '/opt/bitnami/kafka/conf/'],

@@ -83,7 +83,7 @@ export function readyLines(
     'Kafka broker started.',
   ];
   return [
-    `ottla is ready: node ${nodeId} of the cluster ${clusterId}, data in ${plan.folders}`,
+    `ottla is ready: node ${nodeId} of the cluster ${clusterId}, data in ${plan.dirs}`,
     ...addresses,
     ...(isBroker(plan) ? ofBroker : []),
     `[KafkaRaftServer nodeId=${nodeId}] Kafka Server started (kafka.server.KafkaRaftServer)`,

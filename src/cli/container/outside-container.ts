@@ -34,11 +34,11 @@ export async function outsideContainer(given: NodePlan, log: Logger): Promise<No
     bootstrapServers: isOwn ? [] : given.bootstrapServers,
   };
   for (const setting of ['log.dirs', 'log.dir', 'metadata.log.dir']) {
-    const folders = itemsOf(toSettings(given).get(setting));
-    if (folders.every((folder) => existsSync(folder) || canCreate(resolve(folder)))) continue;
-    log.warn('setting is ignored, because this user cannot create the folder', {
+    const dirs = itemsOf(toSettings(given).get(setting));
+    if (dirs.every((dir) => existsSync(dir) || canCreate(resolve(dir)))) continue;
+    log.warn('setting is ignored, because this user cannot create the directory', {
       setting,
-      folders,
+      dirs,
     });
     plan = withoutSettings(plan, [setting]);
   }
@@ -78,9 +78,9 @@ async function warnOfUnknownControllers(plan: NodePlan, log: Logger): Promise<vo
   log.warn('hosts of controllers do not resolve', { hosts: unknown, fix });
 }
 
-function canCreate(folder: string): boolean {
-  const parent = dirname(folder);
-  if (parent !== folder && !existsSync(parent)) return canCreate(parent);
+function canCreate(dir: string): boolean {
+  const parent = dirname(dir);
+  if (parent !== dir && !existsSync(parent)) return canCreate(parent);
   try {
     accessSync(parent, constants.W_OK);
     return true;

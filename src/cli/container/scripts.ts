@@ -49,12 +49,12 @@ export async function withResultsOfCommands(given: Variables, log: Logger): Prom
 }
 
 /**
- * Runs `CUSTOM_INIT_SCRIPT` before each start, and the scripts in `folder` unless `marker` shows
+ * Runs `CUSTOM_INIT_SCRIPT` before each start, and the scripts in `dir` unless `marker` shows
  * that they have run before. Rejects with ExitError if one fails.
  */
 export async function runInitScripts(
   variables: Variables,
-  folder = '/docker-entrypoint-initdb.d',
+  dir = '/docker-entrypoint-initdb.d',
   marker = '/bitnami/kafka/.user_scripts_initialized',
 ): Promise<void> {
   const runScript = async (name: string, args: readonly string[]): Promise<void> => {
@@ -64,9 +64,9 @@ export async function runInitScripts(
   };
   const { CUSTOM_INIT_SCRIPT: script } = variables;
   if (script) await runScript('CUSTOM_INIT_SCRIPT', ['-c', script]);
-  if (!existsSync(folder) || existsSync(marker)) return;
-  const names = readdirSync(folder).filter((name) => name.endsWith('.sh'));
-  for (const path of names.sort().map((name) => `${folder}/${name}`)) {
+  if (!existsSync(dir) || existsSync(marker)) return;
+  const names = readdirSync(dir).filter((name) => name.endsWith('.sh'));
+  for (const path of names.sort().map((name) => `${dir}/${name}`)) {
     await runScript(path, isExecutable(path) ? ['-c', '"$0"', path] : [path]);
   }
   if (names.length > 0) writeFileSync(marker, '');

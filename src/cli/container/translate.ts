@@ -99,8 +99,8 @@ export function translate(
 /** The variables override a mounted `server.properties`, except in the volume of bitnami/kafka. */
 function filesOf(container: Container): Record<'below' | 'above', Properties> {
   if (container.file !== undefined) return { below: container.file, above: new Map() };
-  const read = (folder: string, name = 'server.properties'): Properties => {
-    const path = findFile(container, `${folder}/${name}`);
+  const read = (dir: string, name = 'server.properties'): Properties => {
+    const path = findFile(container, `${dir}/${name}`);
     return path === undefined ? new Map() : readProperties(path);
   };
   const { KAFKA_MOUNTED_CONF_DIR: volume } = container.variables;

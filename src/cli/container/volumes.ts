@@ -37,15 +37,15 @@ export function readMounts(path?: string): Mounts {
   return mounts;
 }
 
-/** The innermost of the mount points that contain the folder. */
-export const mountOf = (folder: string, points: readonly string[]): string | undefined =>
+/** The innermost of the mount points that contain the directory. */
+export const mountOf = (dir: string, points: readonly string[]): string | undefined =>
   points
-    .filter((point) => `${folder}/`.startsWith(`${point}/`))
+    .filter((point) => `${dir}/`.startsWith(`${point}/`))
     .sort((first, second) => second.length - first.length)[0];
 
-/** Whether files in the folder go to something that the user has mounted. */
-export const isOfUser = (folder: string, { ofUser, ofImage }: Mounts): boolean =>
-  ofUser.includes(mountOf(folder, [...ofUser, ...ofImage]) ?? '');
+/** Whether files in the directory go to something that the user has mounted. */
+export const isOfUser = (dir: string, { ofUser, ofImage }: Mounts): boolean =>
+  ofUser.includes(mountOf(dir, [...ofUser, ...ofImage]) ?? '');
 
 /** Nobody expects old data in a container without a volume, so an error about it says more. */
 export function explainVolume(error: unknown, mounts = readMounts()): unknown {

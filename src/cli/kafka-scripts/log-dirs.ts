@@ -3,14 +3,14 @@
 import { readFileSync } from 'node:fs';
 import {
   type FormatReport,
-  formatFolders,
+  formatDirs,
   parseFeatures,
   parseInitialControllers,
   parseScramUser,
   randomUuid,
   storageInfo,
 } from '../../broker/format/format';
-import { logFolders } from '../../broker/format/log-dirs';
+import { logDirs } from '../../broker/format/log-dirs';
 import { nodePlatform } from '../../platform/node';
 import { findBrokerSetting } from '../../settings/broker-synonyms';
 import { ConfigProviders } from '../../settings/config-providers';
@@ -27,7 +27,7 @@ export const FORMAT_OPTIONS = {
     'a user: SCRAM-SHA-256=[name=alice,password=… or password-file=FILE]; can be repeated',
     'S',
   ),
-  'ignore-formatted': flag('skip folders that are already formatted', 'g'),
+  'ignore-formatted': flag('skip directories that are already formatted', 'g'),
   'release-version': text('use the features of this Kafka release', 'r'),
   feature: text('the level of a feature, name=level; can be repeated', 'f'),
   standalone: flag('start a new quorum with this controller only', 's'),
@@ -53,12 +53,12 @@ export async function storageFormat(
 ): Promise<FormatReport> {
   const platform = nodePlatform();
   const providers = new ConfigProviders(properties, platform);
-  const settings = folderSettings(properties, providers);
-  const folders = logFolders(platform.disk, settings);
+  const settings = dirSettings(properties, providers);
+  const dirs = logDirs(platform.disk, settings);
   const [controllerListenerName = ''] = settings.get('controller.listener.names');
-  return formatFolders(platform, {
-    folders: folders.all,
-    metadataFolder: folders.metadata,
+  return formatDirs(platform, {
+    dirs: dirs.all,
+    metadataDir: dirs.metadata,
     nodeId: settings.nodeId,
     clusterId: flags['cluster-id'],
     isController: settings.hasRole('controller'),
@@ -78,14 +78,14 @@ export function storageInfoOf(properties: Properties): ReturnType<typeof storage
   const platform = nodePlatform();
   const { disk } = platform;
   const providers = new ConfigProviders(properties, platform);
-  const { all } = logFolders(disk, folderSettings(properties, providers));
+  const { all } = logDirs(disk, dirSettings(properties, providers));
   return storageInfo(disk, all);
 }
 
 export const newUuid = (): string => randomUuid(nodePlatform().random);
 
 /** These commands use no password, so they also work where the secrets of the node are missing. */
-function folderSettings(properties: Properties, providers: ConfigProviders): Settings {
+function dirSettings(properties: Properties, providers: ConfigProviders): Settings {
   const needed = [...properties].filter(([name]) => findBrokerSetting(name)?.type !== 'password');
   return new Settings(providers.resolveAll(new Map(needed)));
 }

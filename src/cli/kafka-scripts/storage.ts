@@ -34,7 +34,7 @@ export const STORAGE: Tool = {
 
 /**
  * The `server.properties` of the image leaves all settings to the variables and to the defaults of
- * `kafka-server-start`. For such a file, the tool must find the same node and folder as that.
+ * `kafka-server-start`. For such a file, the tool must find the same node and directory as that.
  */
 async function settingsOf(args: Arguments, variables: Terminal['env']) {
   const given = readProperties(args.required('config'));

@@ -3,7 +3,7 @@ import { isUtf8 } from 'node:buffer';
 import { basename, dirname, resolve } from 'node:path';
 import { METADATA_TOPIC } from '../../base/ids';
 import * as batch from '../../protocol/records/batch';
-import { parsePartitionFolder } from '../../storage/files/names';
+import { parsePartitionDir } from '../../storage/files/names';
 import { decodeEpochs } from '../../storage/log/leader-epochs';
 import { decodePartitionMetadata } from '../../storage/log/partition-metadata';
 import { readMetaProperties } from '../../storage/log-dir/meta-properties';
@@ -26,7 +26,7 @@ export interface DumpOptions {
   readonly json?: boolean | undefined;
   /** Shows the headers of batches instead of their records. */
   readonly batches?: boolean | undefined;
-  /** By default, the name of the file's folder says which topic it is. */
+  /** By default, the name of the file's directory says which topic it is. */
   readonly topic?: string | undefined;
 }
 
@@ -60,7 +60,7 @@ export function* dumpFile(file: string, options: DumpOptions, report: Report): G
   const name = basename(file).replace(/\.(deleted|cleaned|swap|part|tmp)$/, '');
   const read = READERS.find(([pattern]) => pattern.test(name))?.[1];
   if (read === undefined) {
-    const advice = 'Name files of a log folder, for example ottla-data/orders-0/*.log.';
+    const advice = 'Name files of a log directory, for example ottla-data/orders-0/*.log.';
     throw new ExitError(
       USAGE,
       `ottla: ${file} is no segment, index, snapshot or checkpoint. ${advice}`,
@@ -91,10 +91,8 @@ function checkpointEntries(path: string): object[] {
 }
 
 function* segmentEntries(path: string, options: DumpOptions, report: Report): Generator<object> {
-  const ofFolder = parsePartitionFolder(basename(dirname(resolve(path))))?.topic ?? '';
-  const topic = basename(path).includes('.checkpoint')
-    ? METADATA_TOPIC
-    : (options.topic ?? ofFolder);
+  const ofDir = parsePartitionDir(basename(dirname(resolve(path))))?.topic ?? '';
+  const topic = basename(path).includes('.checkpoint') ? METADATA_TOPIC : (options.topic ?? ofDir);
   for (const { position, bytes } of readBatches(path)) {
     const { records, problem } = decodeBatch(bytes, topic);
     if (problem !== undefined) report(`the batch at position ${position} ${problem}`);

@@ -1,4 +1,4 @@
-/** Reads the files of a log folder without changing or trusting them. */
+/** Reads the files of a log directory without changing or trusting them. */
 import { basename } from 'node:path';
 import type { Offset } from '../../base/ids';
 import { OperatorError } from '../../base/operator-error';

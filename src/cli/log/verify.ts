@@ -1,8 +1,8 @@
-/** `ottla log verify`: finds the logs in a folder, and compares them with its checkpoints. */
+/** `ottla log verify`: finds the logs in a directory, and compares them with its checkpoints. */
 import { basename, dirname, join, resolve } from 'node:path';
 import { METADATA_PARTITION, METADATA_TOPIC } from '../../base/ids';
 import type { RecordValue } from '../../metadata/records/metadata-record';
-import { parsePartitionFolder, parseSegmentFile } from '../../storage/files/names';
+import { parsePartitionDir, parseSegmentFile } from '../../storage/files/names';
 import {
   decodePartitionMetadata,
   PARTITION_METADATA_FILE,
@@ -31,30 +31,36 @@ const CHECKPOINTS = [
   CLEANER_OFFSET_FILE,
 ];
 
-/** `path` is a partition's folder, a log folder, or contains log folders. Else throws ExitError. */
+/**
+ * `path` is a partition's directory, a log directory, or contains log directories. Else throws
+ * ExitError.
+ */
 export function verify(path: string): Findings {
   const findings = new Findings();
   if (disk.list(path).some(({ name }) => parseSegmentFile(name) !== undefined)) {
-    new FolderCheck(dirname(resolve(path)), findings).checkPartition(basename(resolve(path)));
+    new DirCheck(dirname(resolve(path)), findings).checkPartition(basename(resolve(path)));
     return findings;
   }
-  const folders = [path, ...subfolders(path).map((name) => join(path, name))].filter((folder) =>
-    [META_PROPERTIES_FILE, RECOVERY_POINT_FILE].some((name) => disk.exists(join(folder, name))),
+  const dirs = [path, ...subdirs(path).map((name) => join(path, name))].filter((dir) =>
+    [META_PROPERTIES_FILE, RECOVERY_POINT_FILE].some((name) => disk.exists(join(dir, name))),
   );
-  if (folders.length === 0) {
-    throw new ExitError(USAGE, `ottla: ${path} is neither a log folder nor a partition's folder.`);
+  if (dirs.length === 0) {
+    throw new ExitError(
+      USAGE,
+      `ottla: ${path} is neither a log directory nor a partition's directory.`,
+    );
   }
-  for (const folder of folders) new FolderCheck(folder, findings).checkAll();
+  for (const dir of dirs) new DirCheck(dir, findings).checkAll();
   return findings;
 }
 
-const subfolders = (path: string): string[] =>
-  disk.list(path).flatMap(({ name, isFolder }) => (isFolder ? [name] : []));
+const subdirs = (path: string): string[] =>
+  disk.list(path).flatMap(({ name, isDir }) => (isDir ? [name] : []));
 
-class FolderCheck {
+class DirCheck {
   readonly #isClean: boolean;
   readonly #checkpoints = new Map<string, OffsetCheckpoint | undefined>();
-  /** From the metadata log, if it is in this folder. */
+  /** From the metadata log, if it is in this directory. */
   readonly #topicIds = new Map<string, string>();
   readonly #compactedTopics = new Set<string>();
   #compactsByDefault = false;
@@ -82,24 +88,24 @@ class FolderCheck {
       if (readMetaProperties(disk, path) === undefined) findings.add(file, 'the file is missing');
     });
     const names = new Set(
-      subfolders(path).filter((name) => parsePartitionFolder(name)?.state === 'current'),
+      subdirs(path).filter((name) => parsePartitionDir(name)?.state === 'current'),
     );
     if (names.delete(METADATA_PARTITION)) this.checkPartition(METADATA_PARTITION);
     for (const name of names) this.checkPartition(name);
     if (!this.#isClean) return;
-    // A folder's name can have a suffix, as in `Orders-0+1`.
+    // A directory's name can have a suffix, as in `Orders-0+1`.
     const found = new Set(
-      [...names].flatMap((name) => parsePartitionFolder(name) ?? []).map(checkpointKey),
+      [...names].flatMap((name) => parsePartitionDir(name) ?? []).map(checkpointKey),
     );
     for (const key of this.#checkpoints.get(RECOVERY_POINT_FILE)?.keys() ?? []) {
       if (found.has(key)) continue;
-      findings.add(join(path, key.replace(' ', '-')), "the partition's folder is missing");
+      findings.add(join(path, key.replace(' ', '-')), "the partition's directory is missing");
     }
   }
 
   checkPartition(name: string): void {
     const path = join(this.path, name);
-    const { topic, partition } = parsePartitionFolder(name) ?? { topic: '', partition: 0 };
+    const { topic, partition } = parsePartitionDir(name) ?? { topic: '', partition: 0 };
     const offsetIn = (file: string) =>
       this.#checkpoints.get(file)?.get(checkpointKey({ topic, partition }));
     if (topic === METADATA_TOPIC) this.#checkQuorumFiles(path);

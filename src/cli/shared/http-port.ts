@@ -3,6 +3,7 @@ import { OperatorError } from '../../base/operator-error';
 import type { Logger } from '../../platform/platform';
 import { REGISTRY_PORT } from '../../settings/http-port';
 import type { HttpPort, HttpPortOptions } from '../../tools/endpoints/port';
+import type * as Registry from '../../tools/endpoints/registry';
 
 export interface HttpUrls {
   readonly httpUrl?: string | undefined;
@@ -22,7 +23,7 @@ export function openHttpPort(options: HttpPortOptions): Promise<HttpPort> {
 /** Undefined if the settings ask for no schema registry. Rejects with an OperatorError. */
 export async function openRegistryPort(options: HttpPortOptions) {
   if (!options.properties.has(REGISTRY_PORT)) return undefined;
-  const loaded: typeof import('../../tools/endpoints/registry') = require('../../tools/endpoints/registry');
+  const loaded: typeof Registry = require('../../tools/endpoints/registry');
   return loaded.openRegistryPort(options);
 }
 

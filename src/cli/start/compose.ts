@@ -30,9 +30,9 @@ import { outsideContainer } from '../container/outside-container';
 import { ExitError, printError, USAGE } from '../shared/output';
 import { settingsOf, wholeNumber } from '../shared/values';
 import {
-  DEFAULT_FOLDER,
+  DEFAULT_DIR,
   flagProperties,
-  MEMORY_FOLDER,
+  MEMORY_DIR,
   type NodeSetup,
   nodePlan,
   type Sources,
@@ -133,19 +133,19 @@ async function severalNodes(
         'Change the file instead.',
     );
   }
-  const folder = options.memory ? MEMORY_FOLDER : resolve(options.data ?? DEFAULT_FOLDER);
-  if (!options.memory && existsSync(join(folder, META_PROPERTIES_FILE))) {
+  const dir = options.memory ? MEMORY_DIR : resolve(options.data ?? DEFAULT_DIR);
+  if (!options.memory && existsSync(join(dir, META_PROPERTIES_FILE))) {
     throw new ExitError(
       USAGE,
-      `ottla: ${folder} has the data of a single node, but ${compose.file} has several. ` +
-        'Choose another folder with --data.',
+      `ottla: ${dir} has the data of a single node, but ${compose.file} has several. ` +
+        'Choose another directory with --data.',
     );
   }
   let moved = 0;
   const httpPorts = new Set<number>();
   const withFlags = (node: PlacedNode): PlacedNode => {
     const given = options.port === undefined ? node.plan : withPort(node, options.port, moved++);
-    const own = new Map([['log.dirs', join(folder, node.service.name)]]);
+    const own = new Map([['log.dirs', join(dir, node.service.name)]]);
     const plan = withSettings(
       given,
       merge(sourcesOf(node, options).set, flagProperties(options), own),

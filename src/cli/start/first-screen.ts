@@ -11,7 +11,7 @@ export interface FirstScreen {
   /** The listeners for clients. */
   readonly listeners: readonly ListenerConfig[];
   /** Empty if the data is in memory. */
-  readonly folders: readonly string[];
+  readonly dirs: readonly string[];
   readonly files: ClientFiles | undefined;
   /** How the user runs ottla, for example `npx ottla`. */
   readonly command: string;
@@ -20,8 +20,8 @@ export interface FirstScreen {
 }
 
 export function firstScreen(screen: FirstScreen): string {
-  const { listeners, folders, files, command, http = [] } = screen;
-  const data = folders.join(', ') || 'in memory, lost when the broker stops';
+  const { listeners, dirs, files, command, http = [] } = screen;
+  const data = dirs.join(', ') || 'in memory, lost when the broker stops';
   const lines = ['', ...http, `  Data     ${data}`, '  Stop     Ctrl-C', ''];
   const listener = listeners.find(({ advertised }) => isLoopback(advertised.host)) ?? listeners[0];
   if (listener === undefined) return lines.join('\n');

@@ -26,8 +26,8 @@ import { readProperties } from '../shared/properties-file';
 import { settingsOf, wholeNumber } from '../shared/values';
 
 /** The path of the data on the disk in memory. */
-export const MEMORY_FOLDER = '/ottla';
-export const DEFAULT_FOLDER = 'ottla-data';
+export const MEMORY_DIR = '/ottla';
+export const DEFAULT_DIR = 'ottla-data';
 const MOST_NODE_ID = 2 ** 31 - 1;
 
 export interface NodeSetup {
@@ -71,8 +71,8 @@ export function nodePlan(
   const given = withSettings(existing, merge(set, flagProperties(options)));
   // A complete file means the same as it does for Kafka.
   const isComplete = file?.has('process.roles') || hasOtherNodes(existing);
-  const folder = isComplete && file ? [] : [['log.dirs', resolve(DEFAULT_FOLDER)] as const];
-  let plan = withDefaults(given, folder);
+  const dir = isComplete && file ? [] : [['log.dirs', resolve(DEFAULT_DIR)] as const];
+  let plan = withDefaults(given, dir);
   const isDefault = !isComplete && given.listeners.length === 0;
   if (!isComplete) {
     const address = { host: host ?? 'localhost', port: portIn(port ?? defaults.port) };
@@ -161,7 +161,7 @@ export function flagProperties(options: StartOptions): Properties {
   }
   if (strict === true) properties.set('ottla.strict', 'true');
   if (durable === true) properties.set('log.flush.interval.messages', '1');
-  if (memory === true) properties.set('log.dirs', MEMORY_FOLDER);
+  if (memory === true) properties.set('log.dirs', MEMORY_DIR);
   if (data !== undefined) properties.set('log.dirs', resolve(data));
   return properties;
 }

@@ -21,8 +21,8 @@ export function linesToDelete(file: string): string {
   return [
     `ottla: ${file} is for a broker with ZooKeeper, which ottla does not need. Delete these lines:`,
     ...lines,
-    'Then the file runs a single node. Give it an empty folder (log.dirs or --data), because the',
-    'topics of the old folder are described in ZooKeeper. For several nodes see',
+    'Then the file runs a single node. Give it an empty directory (log.dirs or --data), because',
+    'the topics of the old directory are described in ZooKeeper. For several nodes see',
     'docs/guides/clusters.md.',
   ].join('\n');
 }

@@ -16,7 +16,7 @@ export interface ElectionInput {
   readonly targetReplicas: readonly NodeId[];
   readonly targetIsr: readonly NodeId[];
   readonly targetElr: readonly NodeId[];
-  /** Whether the broker is active and the replica's log folder online. */
+  /** Whether the broker is active and the replica's log directory online. */
   readonly isAcceptable: (node: NodeId) => boolean;
   readonly elrIsEnabled: boolean;
 }

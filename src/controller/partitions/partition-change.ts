@@ -36,9 +36,9 @@ export interface PartitionRules {
   readonly elrIsEnabled: boolean;
   /** min.insync.replicas, but at most the replication factor. */
   readonly minInsyncReplicas: number;
-  /** Whether the broker is active and the replica's log folder online. */
+  /** Whether the broker is active and the replica's log directory online. */
   readonly isAcceptable: (node: NodeId) => boolean;
-  /** The log folder of a new replica on that broker. */
+  /** The log directory of a new replica on that broker. */
   readonly defaultDirectory: (node: NodeId) => Uuid;
 }
 
@@ -53,10 +53,10 @@ export interface PartitionTarget {
   readonly isRecovering?: boolean;
   /**
    * Replicas that may have lost acknowledged records, because of an unclean shutdown or a new log
-   * folder.
+   * directory.
    */
   readonly mayHaveLostRecords?: readonly NodeId[];
-  /** New log folders, by broker. */
+  /** New log directories, by broker. */
   readonly directories?: ReadonlyMap<NodeId, Uuid>;
 }
 
@@ -87,7 +87,7 @@ export function partitionChangeRecord(
   return metadataRecord('PartitionChangeRecord', recordVersion.partition(metadataVersion), draft);
 }
 
-/** A replica whose folder was lost can lead as soon as it has a new one. */
+/** A replica whose directory was lost can lead as soon as it has a new one. */
 function isReplicaOnline(
   { image }: ControllerContext,
   partition: PartitionRegistration,

@@ -13,7 +13,9 @@ export interface RandomSource {
   below(bound: number): number;
 }
 
-/** A registered broker that is not shutting down and has a log folder that accepts new replicas. */
+/**
+ * A registered broker that is not shutting down and has a log directory that accepts new replicas.
+ */
 export interface UsableBroker {
   readonly id: NodeId;
   readonly rack: string | null;

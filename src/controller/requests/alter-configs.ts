@@ -25,7 +25,7 @@ import {
   CLIENT_METRICS_SETTINGS,
   validateClientMetricsSettings,
 } from '../../settings/client-metrics-settings';
-import { folderList } from '../../settings/cordoned-dirs';
+import { dirList } from '../../settings/cordoned-dirs';
 import type { SettingProblem, SettingsTable } from '../../settings/definition';
 import { GROUP_SETTINGS, validateGroupSettings } from '../../settings/group-settings';
 import { TOPIC_SETTINGS, validateTopicSettings } from '../../settings/topic-settings';
@@ -143,16 +143,21 @@ function alterEach<R extends RequestedResource>(
   return { records: request.validateOnly ? [] : records, response: { responses } };
 }
 
-/** Only a broker knows the paths of its log folders, so only it can check new ones (KIP-1066). */
+/**
+ * Only a broker knows the paths of its log directories, so only it can check new ones (KIP-1066).
+ */
 function rejectNewCordon(
   current: Overrides,
   records: readonly ConfigRecord[],
 ): Rejected | undefined {
   const name = 'cordoned.log.dirs';
-  const before = folderList(current.get(name) ?? '');
-  const after = folderList(records.find(({ value }) => value.name === name)?.value.value ?? '');
-  if (after.every((folder) => before.includes(folder))) return undefined;
-  return rejected('INVALID_CONFIG', `To add folders to ${name}, send the request to the broker.`);
+  const before = dirList(current.get(name) ?? '');
+  const after = dirList(records.find(({ value }) => value.name === name)?.value.value ?? '');
+  if (after.every((dir) => before.includes(dir))) return undefined;
+  return rejected(
+    'INVALID_CONFIG',
+    `To add directories to ${name}, send the request to the broker.`,
+  );
 }
 
 /**

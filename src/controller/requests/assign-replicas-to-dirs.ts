@@ -1,4 +1,4 @@
-/** AssignReplicasToDirs: a broker reports in which log folders its replicas are (KIP-858). */
+/** AssignReplicasToDirs: a broker reports in which log directories its replicas are (KIP-858). */
 import type { Uuid } from '../../base/ids';
 import { supports } from '../../metadata/features';
 import { type Broker, hasOnlineDirectory } from '../../metadata/image/brokers';
@@ -38,7 +38,7 @@ export function assignReplicasToDirectories(
           return { partitionIndex, errorCode: Errors[assigned] };
         }
         records.push(...assigned);
-        // A log folder that the broker did not register is offline, so the replicas in it cannot
+        // A log directory that the broker did not register is offline, so the replicas in it cannot
         // lead.
         if (!hasOnlineDirectory(broker, id)) offline.push({ topicId, index: partitionIndex });
         return { partitionIndex, errorCode: Errors.NONE };
@@ -63,7 +63,7 @@ function assign(
   if (previous === undefined) return 'NOT_LEADER_OR_FOLLOWER';
   const record = partitionChangeRecord(context, topic, index, {
     directories: new Map([[broker.id, directory]]),
-    // The records in a log folder that no longer exists are lost.
+    // The records in a log directory that no longer exists are lost.
     ...(hasOnlineDirectory(broker, previous) ? {} : { mayHaveLostRecords: [broker.id] }),
   });
   return record === undefined ? [] : [record];

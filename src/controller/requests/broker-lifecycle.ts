@@ -38,8 +38,10 @@ import { reject } from '../rejections';
 type Registration = RequestOf<typeof BrokerRegistration>;
 type Heartbeat = RequestOf<typeof BrokerHeartbeat>;
 
-/** A snapshot has one record for a broker with all its log folders. That record must stay small. */
-const MAX_LOG_FOLDERS = 1000;
+/**
+ * A snapshot has one record for a broker with all its log directories. That record must stay small.
+ */
+const MAX_LOG_DIRS = 1000;
 
 export function registerBroker(
   context: ControllerContext,
@@ -65,7 +67,7 @@ export function registerBroker(
   }
   const epoch = now.nextOffset;
   // The previous broker epoch shows whether the broker was shut down cleanly. Brokers send it since
-  // version 3. A broker that returns without one of its log folders may have lost records too.
+  // version 3. A broker that returns without one of its log directories may have lost records too.
   const wasClean =
     now.apiVersion >= 3 &&
     existing?.epoch === request.previousBrokerEpoch &&
@@ -89,9 +91,9 @@ export function heartbeat(
   const { brokerId: broker, brokerEpoch: epoch, currentMetadataOffset } = request;
   const registered = checkBrokerEpoch(context, broker, epoch);
   if (
-    Math.max(request.offlineLogDirs.length, request.cordonedLogDirs?.length ?? 0) > MAX_LOG_FOLDERS
+    Math.max(request.offlineLogDirs.length, request.cordonedLogDirs?.length ?? 0) > MAX_LOG_DIRS
   ) {
-    reject('INVALID_REQUEST', `A broker can have at most ${MAX_LOG_FOLDERS} log folders`);
+    reject('INVALID_REQUEST', `A broker can have at most ${MAX_LOG_DIRS} log directories`);
   }
   const registeredAt = context.registrationOffset(broker) ?? epoch;
   const current = stateOf(context, registered);
@@ -178,8 +180,8 @@ function nextState(
   switch (current) {
     case 'fenced':
       if (wantShutDown) return 'shutdown-now';
-      // Mark the failed log folders as offline first, so that the broker does not lead partitions
-      // in them.
+      // Mark the failed log directories as offline first, so that the broker does not lead
+      // partitions in them.
       if (wantFence || lost.length > 0) return 'fenced';
       return currentMetadataOffset >= registeredAt ? 'unfenced' : 'fenced';
     case 'unfenced':
@@ -221,7 +223,7 @@ function transition(
   }
 }
 
-/** The log folders that the broker registered and now reports as offline. */
+/** The log directories that the broker registered and now reports as offline. */
 function lostDirectories(
   context: ControllerContext,
   broker: Broker,
@@ -233,13 +235,13 @@ function lostDirectories(
 }
 
 /**
- * All log folders failed. A record cannot describe a broker without folders, so the broker is
- * fenced.
+ * All log directories failed. A record cannot describe a broker without directories, so the broker
+ * is fenced.
  */
 const isLast = (broker: Broker, lost: readonly Uuid[]): boolean =>
   lost.length > 0 && lost.length === broker.directories.length;
 
-/** Removes the broker from the leaders and ISRs of partitions in its failed log folders. */
+/** Removes the broker from the leaders and ISRs of partitions in its failed log directories. */
 function directoryRecords(
   context: ControllerContext,
   broker: Broker,
@@ -255,7 +257,7 @@ function directoryRecords(
   ];
 }
 
-/** Records which log folders accept no new replicas. */
+/** Records which log directories accept no new replicas. */
 function cordonRecords(
   context: ControllerContext,
   broker: Broker,
@@ -311,7 +313,7 @@ function checkIdentity(
 function checkDirectories(context: ControllerContext, { brokerId, logDirs }: Registration): void {
   const invalid = (message: string): never => reject('INVALID_REGISTRATION', message);
   if (logDirs.length === 0) invalid('No directories specified in request');
-  if (logDirs.length > MAX_LOG_FOLDERS) invalid(`More than ${MAX_LOG_FOLDERS} directories`);
+  if (logDirs.length > MAX_LOG_DIRS) invalid(`More than ${MAX_LOG_DIRS} directories`);
   if (logDirs.some(isReserved)) invalid('Reserved directory ID in request');
   if (new Set(logDirs).size < logDirs.length) invalid('Duplicate directory ID in request');
   for (const { id, directories } of context.image.brokers.values()) {

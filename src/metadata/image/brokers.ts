@@ -30,9 +30,11 @@ export interface Broker {
   readonly isFenced: boolean;
   readonly isInControlledShutdown: boolean;
   readonly isMigratingFromZooKeeper: boolean;
-  /** Log folders that are online. Empty if the broker did not report them (before KIP-858). */
+  /** Log directories that are online. Empty if the broker did not report them (before KIP-858). */
   readonly directories: readonly Uuid[];
-  /** Log folders that accept no new replicas (KIP-1066). Null if the broker did not report them. */
+  /**
+   * Log directories that accept no new replicas (KIP-1066). Null if the broker did not report them.
+   */
   readonly cordonedDirectories: readonly Uuid[] | null;
   /** Tagged fields of a newer release, written back unchanged. */
   readonly unknownTags?: readonly UnknownTag[];
@@ -59,8 +61,8 @@ export function endpointOf(node: Broker | Controller, listener: string): Endpoin
 }
 
 /**
- * Whether replicas in that log folder are available. A broker that did not report its folders
- * (before KIP-858) is assumed to have all of them online.
+ * Whether replicas in that log directory are available. A broker that did not report its
+ * directories (before KIP-858) is assumed to have all of them online.
  */
 export function hasOnlineDirectory(broker: Broker, directory: Uuid): boolean {
   if (directory === DIRECTORY_UNASSIGNED || directory === DIRECTORY_MIGRATING) return true;

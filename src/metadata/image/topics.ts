@@ -27,7 +27,7 @@ export interface Topic {
 export interface PartitionRegistration {
   /** The first replica is the preferred leader. */
   readonly replicas: readonly NodeId[];
-  /** The id of the log folder of each replica, in the order of `replicas`. */
+  /** The id of the log directory of each replica, in the order of `replicas`. */
   readonly directories: readonly Uuid[];
   readonly isr: readonly NodeId[];
   /** Replicas that the current reassignment removes or adds; empty if there is none. */
@@ -53,13 +53,13 @@ export function isReassigning(partition: PartitionRegistration): boolean {
   return partition.addingReplicas.length > 0 || partition.removingReplicas.length > 0;
 }
 
-/** The log folder of the replica on `node`; `undefined` if the node has no replica. */
+/** The log directory of the replica on `node`; `undefined` if the node has no replica. */
 export function directoryOf(partition: PartitionRegistration, node: NodeId): Uuid | undefined {
   const at = partition.replicas.indexOf(node);
   return at < 0 ? undefined : partition.directories[at];
 }
 
-/** Directory ids with a special meaning (KIP-858). They name no log folder. */
+/** Directory ids with a special meaning (KIP-858). They name no log directory. */
 export const RESERVED_DIRECTORY_IDS: ReadonlySet<Uuid> = new Set([
   DIRECTORY_LOST,
   DIRECTORY_MIGRATING,

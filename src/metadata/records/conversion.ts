@@ -76,7 +76,7 @@ export function partitionFromRecord(record: RecordValue<'PartitionRecord'>): Par
   invariant(
     directories.length === 0 || directories.length === replicas.length,
     `partition ${record.topicId}:${record.partitionId} has ${replicas.length} replicas ` +
-      `but ${directories.length} log folders`,
+      `but ${directories.length} log directories`,
   );
   return {
     replicas,
@@ -264,7 +264,7 @@ function directoriesFor(replicas: number, directories: readonly string[]): reado
   if (directories.some((directory) => directory !== DIRECTORY_MIGRATING)) {
     invariant(
       directories.length === replicas,
-      `a partition has ${replicas} replicas but ${directories.length} log folders`,
+      `a partition has ${replicas} replicas but ${directories.length} log directories`,
     );
     return directories;
   }

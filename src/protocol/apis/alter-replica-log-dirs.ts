@@ -1,7 +1,7 @@
 import { api } from '../api';
 import { array, int16, int32, string } from '../schema';
 
-/** Moves replicas between log folders of one broker (KIP-113). */
+/** Moves replicas between log directories of one broker (KIP-113). */
 export const AlterReplicaLogDirs = api({
   key: 34,
   name: 'AlterReplicaLogDirs',

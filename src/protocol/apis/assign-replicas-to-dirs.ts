@@ -1,7 +1,7 @@
 import { api } from '../api';
 import { array, int16, int32, int64, uuid } from '../schema';
 
-/** A broker reports in which log folder each of its replicas is (KIP-858). */
+/** A broker reports in which log directory each of its replicas is (KIP-858). */
 export const AssignReplicasToDirs = api({
   key: 73,
   name: 'AssignReplicasToDirs',

@@ -1,7 +1,7 @@
 import { api } from '../api';
 import { array, bool, int16, int32, int64, string } from '../schema';
 
-/** Describes the log folders of a broker and the replicas in them (KIP-113). */
+/** Describes the log directories of a broker and the replicas in them (KIP-113). */
 export const DescribeLogDirs = api({
   key: 35,
   name: 'DescribeLogDirs',

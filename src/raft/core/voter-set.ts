@@ -1,7 +1,7 @@
 /** The voters of a quorum with their endpoints and supported kraft.version levels (KIP-853). */
 import type { NodeId, Uuid } from '../../base/ids';
 
-/** A replica of the metadata log: a node and the id of the log folder it uses. */
+/** A replica of the metadata log: a node and the id of the log directory it uses. */
 export interface ReplicaKey {
   readonly id: NodeId;
   /** Undefined in static quorums, which know the voters by node id only. */

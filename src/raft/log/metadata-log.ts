@@ -1,4 +1,4 @@
-/** The folder `__cluster_metadata-0`: the log, its snapshots, and the file `quorum-state`. */
+/** The directory `__cluster_metadata-0`: the log, its snapshots, and the file `quorum-state`. */
 import { METADATA_PARTITION, METADATA_TOPIC, METADATA_TOPIC_ID, type Offset } from '../../base/ids';
 import { invariant } from '../../base/invariant';
 import type { Platform } from '../../platform/platform';
@@ -9,7 +9,7 @@ import { ignoreStorageError, isTooManyOpenFiles } from '../../storage/errors';
 import { retryWhileTooManyOpenFiles } from '../../storage/files/sync';
 import type { Log } from '../../storage/log/log';
 import { createLog, openLogSync } from '../../storage/log/open';
-import type { LogFolder } from '../../storage/log-dir/log-dir';
+import type { LogDir } from '../../storage/log-dir/log-dir';
 import { type LogSettings, logSettings } from '../../storage/settings';
 import type { ElectionState } from '../core/epoch-state';
 import {
@@ -41,18 +41,18 @@ export class MetadataLog {
   readonly log: Log;
   readonly #platform: MetadataPlatform;
   readonly #context: StorageContext;
-  readonly #folder: LogFolder;
+  readonly #dir: LogDir;
 
   private constructor(
     platform: MetadataPlatform,
     context: StorageContext,
-    folder: LogFolder,
+    dir: LogDir,
     path: string,
     log: Log,
   ) {
     this.#platform = platform;
     this.#context = context;
-    this.#folder = folder;
+    this.#dir = dir;
     this.path = path;
     this.log = log;
   }
@@ -62,15 +62,15 @@ export class MetadataLog {
    */
   static async open(
     platform: MetadataPlatform,
-    folder: LogFolder,
+    dir: LogDir,
     settings: QuorumSettings,
   ): Promise<MetadataLog> {
-    const path = `${folder.path}/${METADATA_PARTITION}`;
+    const path = `${dir.path}/${METADATA_PARTITION}`;
     const context = new StorageContext(platform, {
       producerIdExpirationMs: Number.POSITIVE_INFINITY,
     });
-    const log = openMetadataLog(platform, context, folder, path, metadataLogSettings(settings));
-    const opened = new MetadataLog(platform, context, folder, path, log);
+    const log = openMetadataLog(platform, context, dir, path, metadataLogSettings(settings));
+    const opened = new MetadataLog(platform, context, dir, path, log);
     opened.#makePrivate();
     opened.#settleSnapshots();
     await log.flush();
@@ -80,7 +80,7 @@ export class MetadataLog {
   /** The records contain SCRAM credentials, delegation tokens and dynamic passwords. */
   #makePrivate(): void {
     const { disk, log } = this.#platform;
-    for (const path of [this.path, `${this.#folder.path}/${LEGACY_BOOTSTRAP_FILE}`]) {
+    for (const path of [this.path, `${this.#dir.path}/${LEGACY_BOOTSTRAP_FILE}`]) {
       if (!disk.exists(path) || disk.makePrivate?.(path) !== false) continue;
       const fix = 'let the user of this process own it';
       log.warn('other users may be able to read the secrets in the metadata', { path, fix });
@@ -124,7 +124,7 @@ export class MetadataLog {
     try {
       await retryWhileTooManyOpenFiles(this.#platform, path, write);
     } catch (error) {
-      throw this.#folder.toStorageError(`writing ${path}`, error);
+      throw this.#dir.toStorageError(`writing ${path}`, error);
     }
   }
 
@@ -148,7 +148,7 @@ export class MetadataLog {
    */
   bootstrapRecords<R>(serde: RecordSerde<R>): readonly R[] | undefined {
     const checkpoint = `${this.path}/${snapshotName(BOOTSTRAP_SNAPSHOT_ID)}`;
-    for (const path of [checkpoint, `${this.log.folder.path}/${LEGACY_BOOTSTRAP_FILE}`]) {
+    for (const path of [checkpoint, `${this.log.dir.path}/${LEGACY_BOOTSTRAP_FILE}`]) {
       if (!this.#platform.disk.exists(path)) continue;
       const reader = new SnapshotReader(this.#platform.disk, path, BOOTSTRAP_SNAPSHOT_ID);
       try {
@@ -181,7 +181,7 @@ export class MetadataLog {
       this.log.truncateTo(endOffset);
     } catch {
       // The log still has a part of the batches.
-      throw this.#folder.fail(`appending to ${this.path}`, cause);
+      throw this.#dir.fail(`appending to ${this.path}`, cause);
     }
   }
 
@@ -265,7 +265,7 @@ export class MetadataLog {
 function openMetadataLog(
   platform: MetadataPlatform,
   context: StorageContext,
-  folder: LogFolder,
+  dir: LogDir,
   path: string,
   settings: LogSettings,
 ): Log {
@@ -273,8 +273,8 @@ function openMetadataLog(
   const hasLog =
     platform.disk.exists(path) &&
     platform.disk.list(path).some(({ name }) => name.endsWith('.log'));
-  if (!hasLog) return createLog(context, folder, partition, path, METADATA_TOPIC_ID, settings);
-  return openLogSync(context, folder, {
+  if (!hasLog) return createLog(context, dir, partition, path, METADATA_TOPIC_ID, settings);
+  return openLogSync(context, dir, {
     ...partition,
     path,
     settings,

@@ -12,9 +12,9 @@ export const QUORUM_STATE_FILE = 'quorum-state';
 const QUORUM_STATE_ADVICE =
   'Restore it from a backup. If this is the only controller of the cluster, you can delete it.';
 
-/** Undefined if the folder of the metadata log has no such file. Throws QuorumStateFileError. */
-export function readQuorumState(disk: Disk, folder: string): ElectionState | undefined {
-  const path = `${folder}/${QUORUM_STATE_FILE}`;
+/** Undefined if the directory of the metadata log has no such file. Throws QuorumStateFileError. */
+export function readQuorumState(disk: Disk, dir: string): ElectionState | undefined {
+  const path = `${dir}/${QUORUM_STATE_FILE}`;
   if (!disk.exists(path)) return undefined;
   try {
     return decodeQuorumState(disk.readFile(path));

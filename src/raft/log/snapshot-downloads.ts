@@ -48,9 +48,9 @@ export class SnapshotDownloads {
       await writer.freeze();
     } catch (error) {
       if (!isTooManyOpenFiles(error)) throw error;
-      // The snapshot is complete and renamed, except for the fsync of its folder.
+      // The snapshot is complete and renamed, except for the fsync of its directory.
       const { disk } = this.#platform;
-      await retryWhileTooManyOpenFiles(this.#platform, path, () => disk.syncFolder(path));
+      await retryWhileTooManyOpenFiles(this.#platform, path, () => disk.syncDir(path));
     }
   }
 

@@ -47,11 +47,11 @@ function parseSnapshotName(name: string): SnapshotFile | undefined {
   return { name, id: { offset: Number(match[1]), epoch: Number(match[2]) }, state };
 }
 
-/** All snapshot files of a folder, complete or not. */
-export function listSnapshots(disk: Disk, folder: string): SnapshotFile[] {
+/** All snapshot files of a directory, complete or not. */
+export function listSnapshots(disk: Disk, dir: string): SnapshotFile[] {
   const files: SnapshotFile[] = [];
-  for (const { name, isFolder } of disk.list(folder)) {
-    const file = isFolder ? undefined : parseSnapshotName(name);
+  for (const { name, isDir } of disk.list(dir)) {
+    const file = isDir ? undefined : parseSnapshotName(name);
     if (file !== undefined) files.push(file);
   }
   return files;
@@ -60,7 +60,7 @@ export function listSnapshots(disk: Disk, folder: string): SnapshotFile[] {
 /** Writes the bytes of a snapshot, which this node has generated or fetched from the leader. */
 export class RawSnapshotWriter {
   readonly #disk: Disk;
-  readonly #folder: string;
+  readonly #dir: string;
   readonly #path: string;
   readonly #file: DiskFile;
   #size = 0;
@@ -68,14 +68,14 @@ export class RawSnapshotWriter {
   /** `unique` distinguishes several attempts to write the same snapshot. */
   constructor(
     disk: Disk,
-    folder: string,
+    dir: string,
     readonly id: OffsetAndEpoch,
     unique: string,
   ) {
     this.#disk = disk;
-    this.#folder = folder;
+    this.#dir = dir;
     const name = snapshotName(id).replace('.checkpoint', `-${unique}.checkpoint.part`);
-    this.#path = `${folder}/${name}`;
+    this.#path = `${dir}/${name}`;
     this.#file = disk.open(this.#path, 'create');
     this.#file.truncate(0);
   }
@@ -96,8 +96,8 @@ export class RawSnapshotWriter {
     } finally {
       this.#file.close();
     }
-    this.#disk.rename(this.#path, `${this.#folder}/${snapshotName(this.id)}`);
-    await this.#disk.syncFolder(this.#folder);
+    this.#disk.rename(this.#path, `${this.#dir}/${snapshotName(this.id)}`);
+    await this.#disk.syncDir(this.#dir);
   }
 
   drop(): void {

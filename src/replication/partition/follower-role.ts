@@ -52,7 +52,7 @@ export type FetchOutcome =
   | { readonly kind: 'stale' }
   /** Try again after a pause. */
   | { readonly kind: 'failed'; readonly errorCode: number; readonly reason: string }
-  /** The log folder is offline. */
+  /** The log directory is offline. */
   | { readonly kind: 'offline' }
   /** The log is damaged, and this was logged. Do not fetch again in this leader epoch. */
   | { readonly kind: 'damaged' };
@@ -75,7 +75,7 @@ export class FollowerRole {
   readonly #logger: Logger;
   #hasEnded = false;
 
-  /** Throws StorageError if the log folder fails, CorruptLogError if the log is damaged. */
+  /** Throws StorageError if the log directory fails, CorruptLogError if the log is damaged. */
   constructor({ log, leaderId, leaderEpoch, watchers, logger }: FollowerRoleOptions) {
     this.leaderId = leaderId;
     this.leaderEpoch = leaderEpoch;

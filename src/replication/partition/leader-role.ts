@@ -49,7 +49,7 @@ export class LeaderRole {
   #registration: PartitionRegistration;
   #hasEnded = false;
 
-  /** Throws StorageError if the log folder fails. */
+  /** Throws StorageError if the log directory fails. */
   constructor(options: LeaderRoleOptions, registration: PartitionRegistration, nowMs: MonotonicMs) {
     this.#options = options;
     this.#registration = registration;
@@ -72,7 +72,7 @@ export class LeaderRole {
     this.#update(registration, nowMs);
   }
 
-  /** The log has moved to another folder. */
+  /** The log has moved to another directory. */
   replaceLog(log: Log): void {
     this.#options = { ...this.#options, log };
     // Without a record of this epoch, the copy does not contain it.

@@ -91,14 +91,14 @@ export class Partition {
     log.setListener({
       flushed: () => this.#flushed(),
       failed: () => {
-        // Another folder may have the log by now.
+        // Another directory may have the log by now.
         if (this.#log === log) this.goOffline();
       },
       startOffsetIncreased: () => this.watchers.changed(Change.logStart),
     });
   }
 
-  /** The log has moved to another folder. It has the same records. */
+  /** The log has moved to another directory. It has the same records. */
   replaceLog(log: Log, nowMs: MonotonicMs): void {
     this.#useLog(log);
     this.#leaderRole?.replaceLog(log);
@@ -110,7 +110,7 @@ export class Partition {
     this.applyRegistration(this.#registration, nowMs);
   }
 
-  /** Undefined if its log folder failed. All requests then get KAFKA_STORAGE_ERROR. */
+  /** Undefined if its log directory failed. All requests then get KAFKA_STORAGE_ERROR. */
   get log(): Log | undefined {
     return this.#log;
   }
@@ -190,7 +190,7 @@ export class Partition {
       if (registration.leader === this.context.nodeId) this.#lead(log, registration, nowMs);
       else this.#follow(log, registration, isNewEpoch);
     } catch (error) {
-      // A failed log folder reports itself after this turn.
+      // A failed log directory reports itself after this turn.
       if (error instanceof CorruptLogError)
         this.#logger.error('partition log is damaged', { error });
       else if (!(error instanceof StorageError)) throw error;
@@ -236,7 +236,9 @@ export class Partition {
     this.watchers.changed(Change.flushed);
   }
 
-  /** The log folder failed, or this broker no longer has a replica. Waiting requests complete. */
+  /**
+   * The log directory failed, or this broker no longer has a replica. Waiting requests complete.
+   */
   goOffline(): void {
     this.#log = undefined;
     this.#endRole();
@@ -306,7 +308,7 @@ export class Partition {
       const logAppendTimeMs = outcome === 'duplicate' || isLogAppendTime ? maxTimestamp : -1;
       return { kind: 'appended', baseOffset, lastOffset, logAppendTimeMs };
     } catch (error) {
-      return rejected(storageErrorCode(error), 'the log folder failed');
+      return rejected(storageErrorCode(error), 'the log directory failed');
     }
   }
 

@@ -89,8 +89,8 @@ export function readTrustStore(context: StoreContext): readonly X509Certificate[
 
 /** The same for all causes, so that a client learns nothing about the files of this machine. */
 const UNEXPLAINED =
-  'it is missing, invalid or has another password, or it is neither in the folder of a store in ' +
-  'the properties nor in ottla.dynamic.allowed.paths';
+  'it is missing, invalid or has another password, or it is neither in the directory of a ' +
+  'store in the properties nor in ottla.dynamic.allowed.paths';
 
 function refusal({ listener, files, isExplained }: StoreContext) {
   const owner = listener === undefined ? 'the client' : `the listener ${listener}`;

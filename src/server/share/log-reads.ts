@@ -71,7 +71,7 @@ export function readSpans(log: Log, request: SpanRequest): readonly LogSpan[] {
       next = lastOffset + 1;
     }
   } catch (error) {
-    throw log.folder.toStorageError(`reading ${log.path}`, error);
+    throw log.dir.toStorageError(`reading ${log.path}`, error);
   }
   return spans;
 }

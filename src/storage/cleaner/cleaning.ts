@@ -31,9 +31,11 @@ export interface CleaningTools {
   readonly map: SharedOffsetMap;
   /** How much to read at a time. A larger batch is read as a whole. */
   readonly readBytes: number;
-  /** Resolves when the current offsets of the log are durable in the checkpoints of its folder. */
+  /**
+   * Resolves when the current offsets of the log are durable in the checkpoints of its directory.
+   */
   readonly writeCheckpoints: (log: Log) => Promise<void>;
-  /** The broker is stopping, or the log has begun to move to another folder. */
+  /** The broker is stopping, or the log has begun to move to another directory. */
   readonly isStopped: () => boolean;
 }
 
@@ -106,7 +108,7 @@ export class Cleaning {
     // Kafka reports an error if a segment that starts below the recovery point has no index files.
     log.writeIndexes();
     await this.#step(log.flush());
-    await this.#step(this.#tools.context.disk.syncFolder(log.path));
+    await this.#step(this.#tools.context.disk.syncDir(log.path));
     log.segments.firstDirtyOffset = this.#plan.firstDirtyOffset;
     await this.#step(this.#tools.writeCheckpoints(log));
   }
@@ -171,7 +173,7 @@ export class Cleaning {
       const next = segments.at(segments.indexOf(baseOffset) + group.length);
       segments.snapshots.removeWhere((offset) => offset < next.baseOffset);
       await this.#step(cleaned.sync());
-      await this.#step(context.disk.syncFolder(path));
+      await this.#step(context.disk.syncDir(path));
       this.#throwIfAborted();
       this.#swap = segments.replace(group, cleaned, settings);
     } catch (error) {
@@ -184,9 +186,9 @@ export class Cleaning {
   /** Also finishes while the broker stops. If it fails, the next start does the rest. */
   async #finishSwap(steps: Generator<void, void>): Promise<void> {
     const { context, isStopped } = this.#tools;
-    const { path, folder } = this.#log;
+    const { path, dir } = this.#log;
     const sync = async (): Promise<void> => {
-      if (this.#hasFiles) await context.disk.syncFolder(path);
+      if (this.#hasFiles) await context.disk.syncDir(path);
     };
     try {
       while (this.#hasFiles && steps.next().done !== true) {
@@ -194,7 +196,7 @@ export class Cleaning {
       }
     } catch (error) {
       crashOnBug(context.clock, error);
-      if (this.#hasFiles) throw folder.fail(`replacing segments of ${path}`, error);
+      if (this.#hasFiles) throw dir.fail(`replacing segments of ${path}`, error);
     }
   }
 

@@ -224,10 +224,10 @@ export class LogCleaner {
   #failed(log: Log, cause: unknown): void {
     crashOnBug(this.#context.clock, cause);
     if (cause instanceof CleaningAbortedError || log.isClosed) return;
-    const { path, folder } = log;
-    const error = folder.toStorageError(`compacting ${path}`, cause);
-    // A folder that went offline has logged why.
-    if (folder.isOffline) return;
+    const { path, dir } = log;
+    const error = dir.toStorageError(`compacting ${path}`, cause);
+    // A directory that went offline has logged why.
+    if (dir.isOffline) return;
     if (error instanceof StorageError || this.#mayTryNewWorker(log, error)) {
       this.#context.log.recurring('warn', 'compaction is delayed', { path, error });
       return;

@@ -1,5 +1,6 @@
 /**
- * Deletes files and folders after a delay (`file.delete.delay.ms`), without blocking the broker.
+ * Deletes files and directories after a delay (`file.delete.delay.ms`), without blocking the
+ * broker.
  */
 import type { Clock, Disk, Logger, Timer } from '../../platform/platform';
 
@@ -33,14 +34,14 @@ export class DelayedDeletion {
    * use. If the broker stops first, the next start deletes it. A failure is only logged, because
    * nothing depends on the deletion. A client that still reads a large file loses its connection.
    */
-  schedule(path: string, kind: 'file' | 'folder', delayMs: number): void {
+  schedule(path: string, kind: 'file' | 'directory', delayMs: number): void {
     if (this.#isStopped) return;
     // Each compaction deletes a segment with the same name. The newest file gets its full delay.
     this.#timers.get(path)?.cancel();
     this.#due.delete(path);
     const begin = (): void => {
       this.#timers.delete(path);
-      this.#due.set(path, kind === 'file' ? this.#deleteFile(path) : this.#deleteFolder(path));
+      this.#due.set(path, kind === 'file' ? this.#deleteFile(path) : this.#deleteDir(path));
       if (this.#spentMs < TURN_MS) this.#deleteDue();
     };
     if (delayMs === 0) begin();
@@ -48,7 +49,7 @@ export class DelayedDeletion {
   }
 
   /** Renames the path to `trash`, so that its name can be used again at once. Deletes it soon. */
-  discard(path: string, kind: 'file' | 'folder', trash: string): void {
+  discard(path: string, kind: 'file' | 'directory', trash: string): void {
     this.#attempt(path, () => {
       if (!this.#disk.exists(path)) return;
       this.#disk.rename(path, trash);
@@ -79,13 +80,13 @@ export class DelayedDeletion {
     }
   }
 
-  *#deleteFolder(path: string): Generator<void> {
+  *#deleteDir(path: string): Generator<void> {
     if (!this.#disk.exists(path)) return;
-    for (const { name, isFolder } of this.#disk.list(path)) {
-      if (!isFolder) yield* this.#deleteFile(`${path}/${name}`);
+    for (const { name, isDir } of this.#disk.list(path)) {
+      if (!isDir) yield* this.#deleteFile(`${path}/${name}`);
       yield;
     }
-    this.#disk.removeFolder(path);
+    this.#disk.removeDir(path);
   }
 
   *#deleteFile(path: string): Generator<void> {

@@ -1,4 +1,4 @@
-/** Kafka's names for the files and folders in a log folder. */
+/** Kafka's names for the files and directories in a log directory. */
 import type { Offset, TopicPartition } from '../../base/ids';
 
 const OFFSET_DIGITS = 20;
@@ -18,8 +18,8 @@ export interface FileStates {
   readonly indexes: FileState;
 }
 
-export function segmentPath(folder: string, baseOffset: Offset, suffix: SegmentSuffix): string {
-  return `${folder}/${String(baseOffset).padStart(OFFSET_DIGITS, '0')}${suffix}`;
+export function segmentPath(dir: string, baseOffset: Offset, suffix: SegmentSuffix): string {
+  return `${dir}/${String(baseOffset).padStart(OFFSET_DIGITS, '0')}${suffix}`;
 }
 
 /** For example, `00000000000000000042.timeindex.deleted` has offset 42 and state `.deleted`. */
@@ -47,10 +47,10 @@ export const isTemporaryFile = (name: string): boolean =>
   /(-checkpoint|^partition\.metadata|^\.kafka_cleanshutdown)\.(tmp|new)$/.test(name);
 
 /**
- * Kafka's name for the folder of a partition. Where upper and lower case are the same, another
+ * Kafka's name for the directory of a partition. Where upper and lower case are the same, another
  * topic may have taken it: then it gets a suffix such as `+1`. Undefined if that is too long.
  */
-export function partitionFolderName(
+export function partitionDirName(
   { topic, partition }: TopicPartition,
   isTaken: (name: string) => boolean,
 ): string | undefined {
@@ -62,8 +62,11 @@ export function partitionFolderName(
   return name;
 }
 
-/** The folder of a replica that moves here from another log folder. Undefined if it is too long. */
-export function futureFolderName(
+/**
+ * The directory of a replica that moves here from another log directory. Undefined if it is too
+ * long.
+ */
+export function futureDirName(
   { topic, partition }: TopicPartition,
   uniqueHex: string,
 ): string | undefined {
@@ -71,8 +74,10 @@ export function futureFolderName(
   return name.length > MAX_NAME_LENGTH ? undefined : name;
 }
 
-/** The new name of a folder whose log was deleted or is stray. Shortens the topic if necessary. */
-export function deletedFolderName(
+/**
+ * The new name of a directory whose log was deleted or is stray. Shortens the topic if necessary.
+ */
+export function deletedDirName(
   { topic, partition }: TopicPartition,
   uniqueHex: string,
   kind: 'delete' | 'stray',
@@ -81,17 +86,17 @@ export function deletedFolderName(
   return topic.slice(0, MAX_NAME_LENGTH - suffix.length) + suffix;
 }
 
-export interface PartitionFolderName extends TopicPartition {
-  /** `future`: a replica that is being moved to this folder from another one. */
+export interface PartitionDirName extends TopicPartition {
+  /** `future`: a replica that is being moved to this directory from another one. */
   readonly state: 'current' | 'delete' | 'future' | 'stray';
 }
 
-const FOLDER_WITH_STATE = /^(.+)\.([^.\s]+)-(delete|future|stray)$/;
+const DIR_WITH_STATE = /^(.+)\.([^.\s]+)-(delete|future|stray)$/;
 
-/** Undefined if it is not the name of a partition's folder. */
-export function parsePartitionFolder(name: string): PartitionFolderName | undefined {
-  const match = FOLDER_WITH_STATE.exec(name);
-  const state = (match?.[3] ?? 'current') as PartitionFolderName['state'];
+/** Undefined if it is not the name of a partition's directory. */
+export function parsePartitionDir(name: string): PartitionDirName | undefined {
+  const match = DIR_WITH_STATE.exec(name);
+  const state = (match?.[3] ?? 'current') as PartitionDirName['state'];
   if (state === 'current' && /-(delete|future|stray)$/.test(name)) return undefined;
   const base = match?.[1] ?? name.replace(/\+\d+$/, '');
   const dash = base.lastIndexOf('-');

@@ -25,7 +25,7 @@ export async function syncFile(disk: Disk, path: string): Promise<void> {
   }
 }
 
-/** A crash can leave a part of the bytes. The file's name is durable after `syncFolder`. */
+/** A crash can leave a part of the bytes. The file's name is durable after `syncDir`. */
 export async function writeAndSync(disk: Disk, path: string, bytes: Buffer): Promise<void> {
   writeFile(disk, path, bytes);
   await syncFile(disk, path);

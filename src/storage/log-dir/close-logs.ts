@@ -4,7 +4,7 @@ import { nextTurn } from '../../base/next-turn';
 import type { StorageContext } from '../context';
 import { ignoreStorageError } from '../errors';
 import type { Log } from '../log/log';
-import type { LogFolder } from './log-dir';
+import type { LogDir } from './log-dir';
 
 /**
  * A changed log needs up to eight fsyncs. From this many logs on, one sync of the whole file system
@@ -14,21 +14,21 @@ const MANY_LOGS = 128;
 /** Closing a log writes up to four small files. */
 const LOGS_PER_TURN = 32;
 
-/** Returns the folders with logs that could not be closed properly. */
+/** Returns the directories with logs that could not be closed properly. */
 export async function closeAllLogs(
   context: StorageContext,
-  folders: readonly LogFolder[],
+  dirs: readonly LogDir[],
   openLogs: Iterable<Log>,
   progress: (closed: number, total: number) => void,
-): Promise<ReadonlySet<LogFolder>> {
-  const unclean = new Set<LogFolder>();
+): Promise<ReadonlySet<LogDir>> {
+  const unclean = new Set<LogDir>();
   const all = [...openLogs];
   let closed = 0;
   const onClosed = (): void => progress(++closed, all.length);
   await Promise.all(
-    folders.map(async (folder) => {
-      const logs = all.filter((log) => log.folder === folder);
-      if (!(await closeLogs(context, folder, logs, onClosed))) unclean.add(folder);
+    dirs.map(async (dir) => {
+      const logs = all.filter((log) => log.dir === dir);
+      if (!(await closeLogs(context, dir, logs, onClosed))) unclean.add(dir);
     }),
   );
   return unclean;
@@ -37,7 +37,7 @@ export async function closeAllLogs(
 /** Calls `onClosed` for each log. Resolves with false if the next start must recover one. */
 async function closeLogs(
   { clock, disk }: StorageContext,
-  folder: LogFolder,
+  dir: LogDir,
   logs: readonly Log[],
   onClosed: () => void,
 ): Promise<boolean> {
@@ -48,7 +48,7 @@ async function closeLogs(
   const syncAll = (): Promise<boolean> => {
     next ??= previous.then(() => {
       next = undefined;
-      return disk.syncFileSystem?.(folder.path) ?? false;
+      return disk.syncFileSystem?.(dir.path) ?? false;
     });
     previous = next;
     return next;

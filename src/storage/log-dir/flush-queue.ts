@@ -1,4 +1,4 @@
-/** Limits how many logs of a folder flush at the same time, because each flush opens files. */
+/** Limits how many logs of a directory flush at the same time, because each flush opens files. */
 
 /** More would not be faster: Node.js runs four fsyncs at a time. */
 const CONCURRENT_FLUSHES = 8;

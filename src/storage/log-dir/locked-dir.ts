@@ -1,12 +1,12 @@
-/** A log folder that this process has locked, with its checkpoints and the partitions in it. */
+/** A log directory that this process has locked, with its checkpoints and the partitions in it. */
 import { type BrokerEpoch, METADATA_TOPIC, type Uuid } from '../../base/ids';
 import type { Disk, DiskLock } from '../../platform/platform';
 import type { StorageContext } from '../context';
-import { FolderLockedError } from '../errors';
-import { isTemporaryFile, type PartitionFolderName, parsePartitionFolder } from '../files/names';
+import { DirLockedError } from '../errors';
+import { isTemporaryFile, type PartitionDirName, parsePartitionDir } from '../files/names';
 import type { LogOptions } from '../log/types';
 import type { LogSettings } from '../settings';
-import { LogFolder, UNKNOWN_DIRECTORY_ID } from './log-dir';
+import { LogDir, UNKNOWN_DIRECTORY_ID } from './log-dir';
 import { MetaPropertiesError, readMetaProperties } from './meta-properties';
 import {
   CLEANER_OFFSET_FILE,
@@ -20,42 +20,42 @@ import {
 /** Exists only while the broker is stopped, and only after a clean shutdown. */
 export const CLEAN_SHUTDOWN_FILE = '.kafka_cleanshutdown';
 
-export interface FoundLog extends PartitionFolderName {
+export interface FoundLog extends PartitionDirName {
   readonly path: string;
 }
 
-export class LockedFolder {
-  readonly folder: LogFolder;
+export class LockedDir {
+  readonly dir: LogDir;
   readonly checkpoints: OffsetCheckpoints;
   readonly #context: StorageContext;
   readonly #lock: DiskLock | undefined;
   #wasClean = false;
   #brokerEpoch: BrokerEpoch | undefined;
 
-  private constructor(context: StorageContext, folder: LogFolder, lock?: DiskLock) {
-    this.folder = folder;
-    this.checkpoints = new OffsetCheckpoints(context.disk, folder, context.log);
+  private constructor(context: StorageContext, dir: LogDir, lock?: DiskLock) {
+    this.dir = dir;
+    this.checkpoints = new OffsetCheckpoints(context.disk, dir, context.log);
     this.#context = context;
     this.#lock = lock;
   }
 
   /**
-   * A folder that is not formatted, damaged or cannot be written to is offline from the beginning.
-   * Throws FolderLockedError, and TooManyOpenFilesError.
+   * A directory that is not formatted, damaged or cannot be written to is offline from the
+   * beginning. Throws DirLockedError, and TooManyOpenFilesError.
    */
-  static lock(context: StorageContext, path: string): LockedFolder {
-    let folder = new LogFolder(path, UNKNOWN_DIRECTORY_ID);
+  static lock(context: StorageContext, path: string): LockedDir {
+    let dir = new LogDir(path, UNKNOWN_DIRECTORY_ID);
     try {
-      folder = new LogFolder(path, readDirectoryId(context.disk, path));
-      return new LockedFolder(context, folder, takeLock(context, path));
+      dir = new LogDir(path, readDirectoryId(context.disk, path));
+      return new LockedDir(context, dir, takeLock(context, path));
     } catch (error) {
       const action = `opening ${path}`;
       const failure =
         error instanceof MetaPropertiesError
-          ? folder.fail(action, error)
-          : folder.toStorageError(action, error);
-      if (!folder.isOffline) throw failure;
-      return new LockedFolder(context, folder);
+          ? dir.fail(action, error)
+          : dir.toStorageError(action, error);
+      if (!dir.isOffline) throw failure;
+      return new LockedDir(context, dir);
     }
   }
 
@@ -67,37 +67,37 @@ export class LockedFolder {
   /** Also removes the file, so that the next start recognizes a crash. */
   async readCleanShutdownFile(): Promise<void> {
     const { disk } = this.#context;
-    const path = `${this.folder.path}/${CLEAN_SHUTDOWN_FILE}`;
+    const path = `${this.dir.path}/${CLEAN_SHUTDOWN_FILE}`;
     if (!disk.exists(path)) return;
     this.#brokerEpoch = decodeCleanShutdown(disk.readFile(path));
     this.#wasClean = true;
     disk.remove(path);
-    await disk.syncFolder(this.folder.path);
+    await disk.syncDir(this.dir.path);
   }
 
-  /** Call it only when all logs in the folder are flushed and closed. */
+  /** Call it only when all logs in the directory are flushed and closed. */
   async writeCleanShutdownFile(brokerEpoch: BrokerEpoch): Promise<void> {
-    const path = `${this.folder.path}/${CLEAN_SHUTDOWN_FILE}`;
+    const path = `${this.dir.path}/${CLEAN_SHUTDOWN_FILE}`;
     await this.#context.disk.replace(path, encodeCleanShutdown(brokerEpoch));
   }
 
   /** Removes the files that a crash left behind while they were being written. */
   removeTemporaryFiles(): void {
     const { disk } = this.#context;
-    for (const { name, isFolder } of disk.list(this.folder.path)) {
-      if (!isFolder && isTemporaryFile(name)) disk.remove(`${this.folder.path}/${name}`);
+    for (const { name, isDir } of disk.list(this.dir.path)) {
+      if (!isDir && isTemporaryFile(name)) disk.remove(`${this.dir.path}/${name}`);
     }
   }
 
-  /** The folders of all partitions except the metadata log, which raft opens. */
+  /** The directories of all partitions except the metadata log, which raft opens. */
   findLogs(): FoundLog[] {
     const found: FoundLog[] = [];
-    for (const { name, isFolder } of this.#context.disk.list(this.folder.path)) {
-      if (!isFolder) continue;
-      const parsed = parsePartitionFolder(name);
-      const path = `${this.folder.path}/${name}`;
+    for (const { name, isDir } of this.#context.disk.list(this.dir.path)) {
+      if (!isDir) continue;
+      const parsed = parsePartitionDir(name);
+      const path = `${this.dir.path}/${name}`;
       if (parsed === undefined) {
-        this.#context.log.warn('folder is not a partition and is ignored', { path });
+        this.#context.log.warn('directory is not a partition and is ignored', { path });
       } else if (parsed.topic !== METADATA_TOPIC) {
         found.push({ path, ...parsed });
       }
@@ -139,14 +139,14 @@ export class LockedFolder {
 function takeLock({ disk, log }: StorageContext, path: string): DiskLock {
   const lock = disk.lock(`${path}/.lock`);
   if (lock === undefined) {
-    throw new FolderLockedError(
-      `The log folder ${path} is in use by another process. ` +
-        'Stop that process, or set log.dirs to another folder.',
+    throw new DirLockedError(
+      `The log directory ${path} is in use by another process. ` +
+        'Stop that process, or set log.dirs to another directory.',
     );
   }
   if (!lock.isEnforced) {
     log.warn(
-      'log folder cannot be locked on this system, make sure that no other process uses it',
+      'log directory cannot be locked on this system, make sure that no other process uses it',
       { path },
     );
   }
@@ -156,9 +156,9 @@ function takeLock({ disk, log }: StorageContext, path: string): DiskLock {
 function readDirectoryId(disk: Disk, path: string): Uuid {
   const directoryId = readMetaProperties(disk, path)?.directoryId;
   if (directoryId !== undefined) return directoryId;
-  // This throws the reason if the path is no folder or cannot be read.
+  // This throws the reason if the path is no directory or cannot be read.
   disk.list(path);
-  throw new MetaPropertiesError(`The log folder ${path} is not formatted.`);
+  throw new MetaPropertiesError(`The log directory ${path} is not formatted.`);
 }
 
 export function encodeCleanShutdown(brokerEpoch: BrokerEpoch): Buffer {

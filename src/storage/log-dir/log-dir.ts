@@ -1,4 +1,4 @@
-/** One of the folders in `log.dirs`. Starts online, and goes offline when its disk fails. */
+/** One of the directories in `log.dirs`. Starts online, and goes offline when its disk fails. */
 import { METADATA_PARTITION, type TopicPartition, type Uuid } from '../../base/ids';
 import { errorMessage, isOutOfDescriptors, systemErrorCode } from '../../base/system-error';
 import type { Disk } from '../../platform/platform';
@@ -8,18 +8,18 @@ import {
   StorageError,
   TooManyOpenFilesError,
 } from '../errors';
-import { partitionFolderName } from '../files/names';
+import { partitionDirName } from '../files/names';
 import { FlushQueue } from './flush-queue';
 import { META_PROPERTIES_FILE } from './meta-properties';
 
-export interface LogFolderListener {
-  folderFailed(error: StorageError): void;
+export interface LogDirListener {
+  dirFailed(error: StorageError): void;
 }
 
-/** The id of a folder whose meta.properties cannot be read. KIP-858 calls it LOST. */
+/** The id of a directory whose meta.properties cannot be read. KIP-858 calls it LOST. */
 export const UNKNOWN_DIRECTORY_ID: Uuid = 'AAAAAAAAAAAAAAAAAAAAAg';
 
-export class LogFolder {
+export class LogDir {
   /** Absolute. */
   readonly path: string;
   /** The `directory.id` in its meta.properties, or UNKNOWN_DIRECTORY_ID. */
@@ -27,7 +27,7 @@ export class LogFolder {
   /** It is in `cordoned.log.dirs`, and gets no new replicas (KIP-1066). */
   isCordoned = false;
   readonly flushes = new FlushQueue();
-  readonly #listeners = new Set<LogFolderListener>();
+  readonly #listeners = new Set<LogDirListener>();
   #failure: StorageError | undefined;
   #cleaning: Promise<void> = Promise.resolve();
   #moves: Promise<unknown> = Promise.resolve();
@@ -42,7 +42,7 @@ export class LogFolder {
     return this.#failure !== undefined;
   }
 
-  /** Why the folder is offline. */
+  /** Why the directory is offline. */
   get failure(): StorageError | undefined {
     return this.#failure;
   }
@@ -79,8 +79,8 @@ export class LogFolder {
   }
 
   /**
-   * A disk error during `work` takes the folder offline, and the broker continues without it. If
-   * too many files are open, it rejects, because that concerns all folders.
+   * A disk error during `work` takes the directory offline, and the broker continues without it. If
+   * too many files are open, it rejects, because that concerns all directories.
    */
   async whileOnline(work: () => Promise<void>): Promise<void> {
     if (this.isOffline) return;
@@ -95,9 +95,9 @@ export class LogFolder {
   }
 
   /**
-   * Throws StorageError unless the folder is online and still at its path. Somebody may delete it
-   * or unmount its disk while the broker runs, and another broker may then use the same path. Files
-   * that are open still work, but what is written to them is lost.
+   * Throws StorageError unless the directory is online and still at its path. Somebody may delete
+   * it or unmount its disk while the broker runs, and another broker may then use the same path.
+   * Files that are open still work, but what is written to them is lost.
    */
   assertAvailable(disk: Disk): void {
     if (this.#failure !== undefined) throw this.#failure;
@@ -125,7 +125,8 @@ export class LogFolder {
 
   /**
    * The path for a new log. Windows and macOS usually ignore upper and lower case in names, but the
-   * topics `a` and `A` must not share a folder. Throws StorageError if the name would be too long.
+   * topics `a` and `A` must not share a directory. Throws StorageError if the name would be too
+   * long.
    */
   pathFor(
     partition: TopicPartition,
@@ -135,7 +136,7 @@ export class LogFolder {
     const isTaken = (name: string): boolean =>
       (name.toLowerCase() === METADATA_PARTITION || logs.hasPathLike(`${this.path}/${name}`)) &&
       disk.exists(`${this.path}/${META_PROPERTIES_FILE.toUpperCase()}`);
-    const name = partitionFolderName(partition, isTaken);
+    const name = partitionDirName(partition, isTaken);
     if (name !== undefined) return `${this.path}/${name}`;
     throw new StorageError(
       `${this.path} cannot tell ${partition.topic} from a topic that differs only in upper and ` +
@@ -143,29 +144,30 @@ export class LogFolder {
     );
   }
 
-  addListener(listener: LogFolderListener): void {
+  addListener(listener: LogDirListener): void {
     this.#listeners.add(listener);
   }
 
-  removeListener(listener: LogFolderListener): void {
+  removeListener(listener: LogDirListener): void {
     this.#listeners.delete(listener);
   }
 
   /**
-   * Takes the folder offline until the next start and notifies the listeners. `action` says what
+   * Takes the directory offline until the next start and notifies the listeners. `action` says what
    * the broker was doing. Returns the error to throw, which is always the first failure.
    */
   fail(action: string, cause: unknown): StorageError {
     if (this.#failure !== undefined) return this.#failure;
     const failure = new StorageError(`${action} failed: ${errorMessage(cause)}`, { cause });
     this.#failure = failure;
-    for (const listener of [...this.#listeners]) listener.folderFailed(failure);
+    for (const listener of [...this.#listeners]) listener.dirFailed(failure);
     return failure;
   }
 
   /**
-   * Returns what to throw for `error`. A disk error takes the folder offline. If too many files are
-   * open, only the current call fails. Errors that are not from the system are returned unchanged.
+   * Returns what to throw for `error`. A disk error takes the directory offline. If too many files
+   * are open, only the current call fails. Errors that are not from the system are returned
+   * unchanged.
    */
   toStorageError(action: string, error: unknown): unknown {
     if (systemErrorCode(error) === undefined) return error;

@@ -1,4 +1,4 @@
-/** `meta.properties`: which node and cluster a log folder belongs to. Version 1, as in KRaft. */
+/** `meta.properties`: which node and cluster a log directory belongs to. Version 1, as in KRaft. */
 import type { Uuid } from '../../base/ids';
 import { OperatorError } from '../../base/operator-error';
 import type { Disk } from '../../platform/platform';
@@ -7,7 +7,7 @@ import { awaitSyncs, writeAndSync } from '../files/sync';
 export interface MetaProperties {
   readonly clusterId: string;
   readonly nodeId: number;
-  /** Undefined in folders that old releases formatted. */
+  /** Undefined in directories that old releases formatted. */
   readonly directoryId: Uuid | undefined;
 }
 
@@ -18,9 +18,9 @@ export class MetaPropertiesError extends OperatorError {
 
 export const META_PROPERTIES_FILE = 'meta.properties';
 
-/** Undefined if the folder is not formatted. */
-export function readMetaProperties(disk: Disk, folder: string): MetaProperties | undefined {
-  const path = `${folder}/${META_PROPERTIES_FILE}`;
+/** Undefined if the directory is not formatted. */
+export function readMetaProperties(disk: Disk, dir: string): MetaProperties | undefined {
+  const path = `${dir}/${META_PROPERTIES_FILE}`;
   if (!disk.exists(path)) return undefined;
   const properties = parseProperties(disk.readFile(path).toString('utf8'));
   const version = properties.get('version');
@@ -44,7 +44,7 @@ export function readMetaProperties(disk: Disk, folder: string): MetaProperties |
 /** The file appears only after `earlier` syncs, and survives a power loss when this resolves. */
 export async function writeMetaProperties(
   disk: Disk,
-  folder: string,
+  dir: string,
   properties: MetaProperties,
   earlier: readonly Promise<void>[] = [],
 ): Promise<void> {
@@ -55,12 +55,12 @@ export async function writeMetaProperties(
     `node.id=${properties.nodeId}`,
     'version=1',
   ];
-  const path = `${folder}/${META_PROPERTIES_FILE}`;
+  const path = `${dir}/${META_PROPERTIES_FILE}`;
   const bytes = Buffer.from(`${lines.join('\n')}\n`);
   // Unlike `Disk.replace`, this lets the file's own sync run together with the earlier ones.
   await awaitSyncs([...earlier, writeAndSync(disk, `${path}.tmp`, bytes)]);
   disk.rename(`${path}.tmp`, path);
-  await disk.syncFolder(folder);
+  await disk.syncDir(dir);
 }
 
 /** Parses the part of Java's properties format that this file uses: no escapes, no long lines. */

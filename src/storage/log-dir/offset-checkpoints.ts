@@ -1,6 +1,7 @@
 /**
- * The offset checkpoints of a log folder: recovery points, start offsets, high watermarks, and how
- * far logs are compacted. Each has one line for each partition, and is written only if it changes.
+ * The offset checkpoints of a log directory: recovery points, start offsets, high watermarks, and
+ * how far logs are compacted. Each has one line for each partition, and is written only if it
+ * changes.
  */
 import type { Offset, TopicPartition } from '../../base/ids';
 import type { Disk, Logger } from '../../platform/platform';
@@ -10,7 +11,7 @@ import {
   encodeCheckpoint,
   parseNumber,
 } from '../files/checkpoint-file';
-import type { LogFolder } from './log-dir';
+import type { LogDir } from './log-dir';
 
 export const RECOVERY_POINT_FILE = 'recovery-point-offset-checkpoint';
 export const START_OFFSET_FILE = 'log-start-offset-checkpoint';
@@ -35,7 +36,7 @@ export const checkpointKey = ({ topic, partition }: TopicPartition): string =>
 
 export class OffsetCheckpoints {
   readonly #disk: Disk;
-  readonly #folder: LogFolder;
+  readonly #dir: LogDir;
   readonly #log: Logger;
   /** The contents of each file, as read or last written. */
   readonly #written = new Map<CheckpointFile, Buffer>();
@@ -48,9 +49,9 @@ export class OffsetCheckpoints {
   readonly #vanished = new Map<string, Map<CheckpointFile, Offset>>();
   #isBlank = false;
 
-  constructor(disk: Disk, folder: LogFolder, log: Logger) {
+  constructor(disk: Disk, dir: LogDir, log: Logger) {
     this.#disk = disk;
-    this.#folder = folder;
+    this.#dir = dir;
     this.#log = log;
   }
 
@@ -96,8 +97,8 @@ export class OffsetCheckpoints {
   }
 
   /**
-   * Call it for a folder without logs. If it has no recovery points either, it is new or was wiped.
-   * It stays blank until `forgetVanished`, so that every start notices that.
+   * Call it for a directory without logs. If it has no recovery points either, it is new or was
+   * wiped. It stays blank until `forgetVanished`, so that every start notices that.
    */
   checkIfBlank(): void {
     this.#isBlank = !this.#disk.exists(this.#pathOf(RECOVERY_POINT_FILE));
@@ -122,13 +123,13 @@ export class OffsetCheckpoints {
     }
     const bytes = encodeOffsets(all);
     const written = this.#written.get(file);
-    // Recovery must be able to tell a new folder from one whose checkpoints were deleted.
+    // Recovery must be able to tell a new directory from one whose checkpoints were deleted.
     const marksUse = file === RECOVERY_POINT_FILE && !this.#isBlank;
     const isNeeded = marksUse || written !== undefined || all.length > 0;
-    if (this.#folder.isOffline || !isNeeded) return;
+    if (this.#dir.isOffline || !isNeeded) return;
     const isChanged = !written?.equals(bytes) || this.#unsynced.has(file);
     if (isChanged) {
-      this.#folder.assertAvailable(this.#disk);
+      this.#dir.assertAvailable(this.#disk);
       this.#written.set(file, bytes);
       this.#unsynced.delete(file);
     }
@@ -137,7 +138,7 @@ export class OffsetCheckpoints {
       await this.#writes.get(file);
     } catch (error) {
       this.#unsynced.add(file);
-      throw this.#folder.toStorageError(`writing ${this.#pathOf(file)}`, error);
+      throw this.#dir.toStorageError(`writing ${this.#pathOf(file)}`, error);
     }
   }
 
@@ -171,14 +172,14 @@ export class OffsetCheckpoints {
       }
       this.#disk.rename(`${path}.new`, path);
     } catch (error) {
-      throw this.#folder.toStorageError(`writing ${path}`, error);
+      throw this.#dir.toStorageError(`writing ${path}`, error);
     }
     this.#written.set(file, bytes);
     this.#unsynced.add(file);
   }
 
   #pathOf(file: CheckpointFile): string {
-    return `${this.#folder.path}/${file}`;
+    return `${this.#dir.path}/${file}`;
   }
 }
 

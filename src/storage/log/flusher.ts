@@ -9,15 +9,15 @@ import type { Timer } from '../../platform/platform';
 import type { StorageContext } from '../context';
 import { StorageError } from '../errors';
 import { awaitSyncs, retryWhileTooManyOpenFiles, syncFile, writeFile } from '../files/sync';
-import type { LogFolder } from '../log-dir/log-dir';
+import type { LogDir } from '../log-dir/log-dir';
 import type { LogSegments } from '../segment/segments';
 import type { LogSettings } from '../settings';
 import { EPOCH_FILE, encodeEpochs, type LeaderEpochCache } from './leader-epochs';
 
 export interface LogFlusherOptions {
   readonly context: StorageContext;
-  readonly folder: LogFolder;
-  /** The partition's folder. */
+  readonly dir: LogDir;
+  /** The partition's directory. */
   readonly path: string;
   readonly segments: LogSegments;
   readonly epochs: LeaderEpochCache;
@@ -47,7 +47,7 @@ export class LogFlusher {
   #flushedEndOffset: Offset;
   #running: Flush | undefined;
   #next: Flush | undefined;
-  #isFolderNew = false;
+  #isDirNew = false;
   #isClosing = false;
   #isStopped = false;
   #timer: Timer | undefined;
@@ -73,25 +73,25 @@ export class LogFlusher {
 
   /** The records from `baseOffset` on do not count until `write` has resolved. */
   waitForWrite(write: Promise<void>, baseOffset: Offset): void {
-    const { context, folder, path } = this.#options;
+    const { context, dir, path } = this.#options;
     this.#writes ??= new Map();
     if (this.#writes.has(write)) return;
     this.#writes.set(write, baseOffset);
     const onWritten = (): void => {
-      if (this.#isStopped || folder.failure !== undefined) return;
+      if (this.#isStopped || dir.failure !== undefined) return;
       this.#writes?.delete(write);
       if (this.#writes?.size === 0) this.#writes = undefined;
       this.#notify();
     };
     write.then(onWritten, (cause: unknown) => {
       crashOnBug(context.clock, cause);
-      if (!this.#isStopped) folder.fail(`appending to ${path}`, cause);
+      if (!this.#isStopped) dir.fail(`appending to ${path}`, cause);
     });
   }
 
-  /** The partition's folder itself was created. */
-  folderCreated(): void {
-    this.#isFolderNew = true;
+  /** The partition's directory itself was created. */
+  dirCreated(): void {
+    this.#isDirNew = true;
     this.#options.segments.hasUnsyncedNames = true;
   }
 
@@ -111,7 +111,7 @@ export class LogFlusher {
     return this.#flushNext(upTo);
   }
 
-  /** For callers that don't wait. The log folder goes offline if it fails. */
+  /** For callers that don't wait. The log directory goes offline if it fails. */
   flushInBackground(upTo: Offset): void {
     this.flush(upTo).catch(() => undefined);
   }
@@ -140,8 +140,8 @@ export class LogFlusher {
     if (this.#writes !== undefined) {
       // The next process may truncate the files, so no write may outlive this one's log.
       await Promise.allSettled(this.#writes.keys());
-      const { folder, path } = this.#options;
-      if (this.#writes !== undefined) throw folder.failure ?? new StorageError(`${path} is closed`);
+      const { dir, path } = this.#options;
+      if (this.#writes !== undefined) throw dir.failure ?? new StorageError(`${path} is closed`);
     }
     if (this.#running === undefined && this.#next === undefined) {
       // Each start begins a new epoch in every log. Without records, loading drops it anyway.
@@ -170,7 +170,9 @@ export class LogFlusher {
     this.#flushedEndOffset = Math.max(this.#flushedEndOffset, offset);
   }
 
-  /** The log was closed or deleted. A failure after this does not take the log folder offline. */
+  /**
+   * The log was closed or deleted. A failure after this does not take the log directory offline.
+   */
   stop(): void {
     this.#timer?.cancel();
     this.#isStopped = true;
@@ -212,7 +214,7 @@ export class LogFlusher {
   }
 
   #startNext(): void {
-    if (this.#next !== undefined) this.#options.folder.flushes.add(this.#runNext);
+    if (this.#next !== undefined) this.#options.dir.flushes.add(this.#runNext);
   }
 
   readonly #runNext = async (): Promise<void> => {
@@ -266,12 +268,12 @@ export class LogFlusher {
   }
 
   async #syncOnce(upTo: Offset): Promise<void> {
-    const { context, folder, path, segments, epochs } = this.#options;
-    if (folder.failure !== undefined) throw folder.failure;
+    const { context, dir, path, segments, epochs } = this.#options;
+    if (dir.failure !== undefined) throw dir.failure;
     // The log may have been closed while this flush waited for the previous one. Its files may
     // have new names, and their old names may belong to another log.
     if (this.#isStopped) throw new StorageError(`${path} is closed`);
-    if (this.#isFolderNew) this.#writeEpochsInPlace();
+    if (this.#isDirNew) this.#writeEpochsInPlace();
     const syncs: Promise<void>[] = [];
     for (const segment of segments.list) {
       const isWanted = segment.baseOffset < upTo || segment.size === 0;
@@ -279,25 +281,25 @@ export class LogFlusher {
     }
     const files = segments.unsyncedFiles.splice(0);
     const hadUnsyncedNames = segments.hasUnsyncedNames;
-    const wasFolderNew = this.#isFolderNew;
+    const wasDirNew = this.#isDirNew;
     const hadUnsavedEpochs = epochs.hasUnsavedChanges;
     segments.hasUnsyncedNames = false;
-    this.#isFolderNew = false;
+    this.#isDirNew = false;
     epochs.markSaved();
     for (const file of files) syncs.push(this.#syncFile(file));
     if (hadUnsavedEpochs) {
       syncs.push(context.disk.replace(`${path}/${EPOCH_FILE}`, encodeEpochs(epochs.entries)));
     }
-    if (hadUnsyncedNames) syncs.push(context.disk.syncFolder(path));
-    if (wasFolderNew) {
-      syncs.push(context.disk.syncFolder(folder.path), folder.checkpointsCleaned());
+    if (hadUnsyncedNames) syncs.push(context.disk.syncDir(path));
+    if (wasDirNew) {
+      syncs.push(context.disk.syncDir(dir.path), dir.checkpointsCleaned());
     }
     try {
       await awaitSyncs(syncs);
     } catch (error) {
       segments.unsyncedFiles.push(...files);
       segments.hasUnsyncedNames ||= hadUnsyncedNames;
-      this.#isFolderNew ||= wasFolderNew;
+      this.#isDirNew ||= wasDirNew;
       if (hadUnsavedEpochs) epochs.markUnsaved();
       throw error;
     }
@@ -309,13 +311,13 @@ export class LogFlusher {
     if (disk.exists(path)) await syncFile(disk, path);
   }
 
-  /** What callers of `flush` get. Unless the log is closed, the log folder goes offline. */
+  /** What callers of `flush` get. Unless the log is closed, the log directory goes offline. */
   #failureOf(cause: unknown): Error {
-    const { context, folder, path } = this.#options;
+    const { context, dir, path } = this.#options;
     crashOnBug(context.clock, cause);
     if (this.#isStopped) return new StorageError(`${path} is closed`, { cause });
-    const failure = folder.toStorageError(`fsync of ${path}`, cause);
-    return failure instanceof StorageError ? failure : folder.fail(`fsync of ${path}`, cause);
+    const failure = dir.toStorageError(`fsync of ${path}`, cause);
+    return failure instanceof StorageError ? failure : dir.fail(`fsync of ${path}`, cause);
   }
 }
 

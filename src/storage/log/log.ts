@@ -9,7 +9,7 @@ import type { WallMs } from '../../base/times';
 import * as batch from '../../protocol/records/batch';
 import type { StorageContext } from '../context';
 import { StorageError } from '../errors';
-import type { LogFolder, LogFolderListener } from '../log-dir/log-dir';
+import type { LogDir, LogDirListener } from '../log-dir/log-dir';
 import {
   type AppendRejection,
   beginVerification,
@@ -61,19 +61,19 @@ import type {
 export * from './types';
 
 /**
- * Every method that uses the disk throws StorageError once the log folder is offline. If the disk
- * fails during a call, the folder goes offline; a call that throws appends nothing. Reading a
- * damaged batch throws CorruptLogError, and the folder stays online. End offsets are exclusive.
- * Every method except `flush` and `close` is synchronous, but `appendAsLeader` can leave its write
- * to another thread. If that write fails, it stays in the file in part, and recovery removes it.
+ * Every method that uses the disk throws StorageError once the log directory is offline. If the
+ * disk fails during a call, the directory goes offline; a call that throws appends nothing. Reading
+ * a damaged batch throws CorruptLogError, and the directory stays online. End offsets are
+ * exclusive. All methods but `flush` and `close` are synchronous, but `appendAsLeader` can leave
+ * its write to another thread. If that write fails, recovery removes the part that is in the file.
  */
-export class Log implements LogFolderListener {
+export class Log implements LogDirListener {
   readonly topic: string;
   readonly partition: number;
   /** Undefined if partition.metadata is missing. */
   readonly topicId: Uuid | undefined;
-  readonly folder: LogFolder;
-  /** Absolute path of the partition's folder. */
+  readonly dir: LogDir;
+  /** Absolute path of the partition's directory. */
   readonly path: string;
   /** Outside this class, only the log cleaner and the reset of a test may use these two. */
   readonly segments: LogSegments;
@@ -91,7 +91,7 @@ export class Log implements LogFolderListener {
   /** Use `openLog` or `createLog`. */
   constructor(
     context: StorageContext,
-    folder: LogFolder,
+    dir: LogDir,
     options: LogOptions,
     topicId: Uuid | undefined,
     loaded: LoadedLog,
@@ -100,18 +100,18 @@ export class Log implements LogFolderListener {
     this.topic = options.topic;
     this.partition = options.partition;
     this.topicId = topicId;
-    this.folder = folder;
+    this.dir = dir;
     this.path = path;
     this.#context = context;
     this.#settings = settings;
-    this.segments = new LogSegments(context, folder, path, loaded);
+    this.segments = new LogSegments(context, dir, path, loaded);
     this.#epochs = loaded.epochs;
     this.producers = loaded.producers;
     this.#startOffset = loaded.startOffset;
     this.#endOffset = loaded.endOffset;
     this.#flusher = new LogFlusher({
       context,
-      folder,
+      dir,
       path,
       segments: this.segments,
       epochs: this.#epochs,
@@ -125,11 +125,11 @@ export class Log implements LogFolderListener {
     this.#highWatermark = this.#withinLog(options.highWatermark);
     this.producers.highWatermarkChanged(this.#highWatermark);
     if (loaded.isNew || !options.isClean || loaded.recoveryPoint < loaded.endOffset) {
-      // The process that created the folder may have ended before its first flush.
+      // The process that created the directory may have ended before its first flush.
       this.segments.fileWritten(`${path}/${PARTITION_METADATA_FILE}`);
-      this.#flusher.folderCreated();
+      this.#flusher.dirCreated();
     }
-    folder.addListener(this);
+    dir.addListener(this);
     if (!loaded.isNew) this.#flusher.logLoaded(this.#settings);
   }
 
@@ -184,9 +184,9 @@ export class Log implements LogFolderListener {
     return this.segments.first.baseOffset;
   }
 
-  /** Why the log folder is offline; undefined while it works. */
+  /** Why the log directory is offline; undefined while it works. */
   get failure(): Error | undefined {
-    return this.folder.failure;
+    return this.dir.failure;
   }
 
   /** True as soon as closing or deleting begins, because the last flush would miss an append. */
@@ -455,12 +455,12 @@ export class Log implements LogFolderListener {
   closeWithoutFlush(): void {
     if (this.#state === 'closed') return;
     this.#state = 'closed';
-    this.folder.removeListener(this);
+    this.dir.removeListener(this);
     this.#flusher.stop();
     this.segments.close();
   }
 
-  folderFailed(error: StorageError): void {
+  dirFailed(error: StorageError): void {
     // Not now: the call that found the failure may still use the files.
     this.#context.clock.nextTurn(() => {
       this.closeWithoutFlush();
@@ -489,9 +489,9 @@ export class Log implements LogFolderListener {
       this.producers.endOffset = this.#endOffset;
       for (const aborted of producers.commit()) segment.addAborted(aborted);
     } catch (error) {
-      // An invariant error ends the whole node, so the folder is not to blame.
+      // An invariant error ends the whole node, so the directory is not to blame.
       const isHalfDone = segment.size !== sizeBefore && !(error instanceof InvariantError);
-      if (isHalfDone) this.folder.fail(`appending to ${this.path}`, error);
+      if (isHalfDone) this.dir.fail(`appending to ${this.path}`, error);
       throw error;
     }
   }
@@ -556,12 +556,12 @@ export class Log implements LogFolderListener {
     });
   }
 
-  /** If `change` fails halfway, the files no longer match this object: the folder goes offline. */
+  /** If `change` fails halfway, the files no longer match this object. The log goes offline. */
   #changeCompletely(change: () => void): void {
     try {
       change();
     } catch (error) {
-      if (systemErrorCode(error) !== undefined) this.folder.fail(`truncating ${this.path}`, error);
+      if (systemErrorCode(error) !== undefined) this.dir.fail(`truncating ${this.path}`, error);
       throw error;
     }
   }
@@ -586,7 +586,7 @@ export class Log implements LogFolderListener {
   }
 
   #assertUsable(): void {
-    if (this.folder.failure !== undefined) throw this.folder.failure;
+    if (this.dir.failure !== undefined) throw this.dir.failure;
     if (this.isClosed) throw new StorageError(`${this.path} is closed`);
   }
 
@@ -594,7 +594,7 @@ export class Log implements LogFolderListener {
     try {
       return work();
     } catch (error) {
-      throw this.folder.toStorageError(`${action} ${this.path}`, error);
+      throw this.dir.toStorageError(`${action} ${this.path}`, error);
     }
   }
 }

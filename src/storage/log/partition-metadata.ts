@@ -1,4 +1,4 @@
-/** `partition.metadata`, the file in a partition's folder that contains the topic id. */
+/** `partition.metadata`, the file in a partition's directory that contains the topic id. */
 import type { Uuid } from '../../base/ids';
 import type { StorageContext } from '../context';
 import { CheckpointError } from '../files/checkpoint-file';

@@ -120,13 +120,13 @@ export interface LogListener {
   flushed?(): void;
   /** Retention has increased the start offset. */
   startOffsetIncreased?(): void;
-  /** The log folder went offline. Every further call throws StorageError. */
+  /** The log directory went offline. Every further call throws StorageError. */
   failed?(error: Error): void;
 }
 
 /** How to open an existing log. The offsets are from the checkpoints, or 0. */
 export interface LogOptions extends TopicPartition {
-  /** The partition's folder. */
+  /** The partition's directory. */
   readonly path: string;
   readonly settings: LogSettings;
   /** Everything below this offset is durable. With 0, recovery checks the whole log. */

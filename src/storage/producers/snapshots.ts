@@ -23,13 +23,13 @@ const ENTRY_BYTES = 46;
 
 export class ProducerSnapshots {
   readonly #disk: Disk;
-  readonly #folder: string;
+  readonly #dir: string;
   /** The offsets of the snapshots on disk, ascending. */
   #offsets: Offset[];
 
-  constructor(disk: Disk, folder: string, offsets: readonly Offset[]) {
+  constructor(disk: Disk, dir: string, offsets: readonly Offset[]) {
     this.#disk = disk;
-    this.#folder = folder;
+    this.#dir = dir;
     this.#offsets = [...offsets].sort((a, b) => a - b);
   }
 
@@ -42,7 +42,7 @@ export class ProducerSnapshots {
   }
 
   pathOf(offset: Offset): string {
-    return segmentPath(this.#folder, offset, '.snapshot');
+    return segmentPath(this.#dir, offset, '.snapshot');
   }
 
   /** Does not sync the file. If a power loss damages it, the CRC shows that. */

@@ -1,5 +1,5 @@
 /**
- * Finishes or undoes the deletions and compactions that were in progress in a partition's folder
+ * Finishes or undoes the deletions and compactions that were in progress in a partition's directory
  * when the previous process ended. Compaction writes new segments as `.cleaned`, renames them to
  * `.swap` when they are complete, then replaces the old segments.
  */
@@ -16,8 +16,8 @@ import { BatchIterator } from '../segment/batch-iterator';
 import { DataFile } from '../segment/data-file';
 import { type Swap, swapSteps } from '../segment/swap';
 
-/** What is left in the folder. All offsets are base offsets. */
-export interface FolderContents {
+/** What is left in the directory. All offsets are base offsets. */
+export interface DirContents {
   /** Ascending. */
   readonly segments: readonly Offset[];
   readonly segmentsWithoutIndex: ReadonlySet<Offset>;
@@ -33,14 +33,14 @@ interface FoundFile extends SegmentFileName {
 /**
  * Deletes `.deleted` and `.cleaned` files. Lets `.swap` segments replace the old ones. The
  * exception is a `.cleaned` segment at or below them: then not all new files were complete.
- * Deletes indexes without a segment. Other files stay. Yields when the folder must be synced.
+ * Deletes indexes without a segment. Other files stay. Yields when the directory must be synced.
  */
 export function* finishInterruptedChanges(
   context: StorageContext,
-  folder: string,
-): Generator<'sync', FolderContents> {
+  dir: string,
+): Generator<'sync', DirContents> {
   const { disk } = context;
-  const found = findFiles(disk, folder);
+  const found = findFiles(disk, dir);
   if (found.every(({ state }) => state === '')) return deleteOrphans(disk, found);
   const cleaned = found.filter(({ state }) => state === '.cleaned');
   const lowestCleaned = Math.min(...cleaned.map(({ offset }) => offset));
@@ -54,39 +54,39 @@ export function* finishInterruptedChanges(
   }
   for (const baseOffset of new Set(swaps.map(({ offset }) => offset))) {
     if (baseOffset >= lowestCleaned) continue;
-    for (const _ of swapSteps(disk, interruptedSwap(context, folder, baseOffset))) yield 'sync';
+    for (const _ of swapSteps(disk, interruptedSwap(context, dir, baseOffset))) yield 'sync';
   }
-  return deleteOrphans(disk, findFiles(disk, folder));
+  return deleteOrphans(disk, findFiles(disk, dir));
 }
 
 /** Also removes the temporary files that it comes across. */
-function findFiles(disk: Disk, folder: string): FoundFile[] {
+function findFiles(disk: Disk, dir: string): FoundFile[] {
   const found: FoundFile[] = [];
-  for (const { name, isFolder } of disk.list(folder)) {
-    if (isFolder) continue;
+  for (const { name, isDir } of disk.list(dir)) {
+    if (isDir) continue;
     const file = parseSegmentFile(name);
-    if (file !== undefined) found.push({ path: `${folder}/${name}`, ...file });
-    else if (isTemporaryFile(name)) disk.remove(`${folder}/${name}`);
+    if (file !== undefined) found.push({ path: `${dir}/${name}`, ...file });
+    else if (isTemporaryFile(name)) disk.remove(`${dir}/${name}`);
   }
   return found;
 }
 
 /** If only indexes are still `.swap`, the old segments are already gone. */
-function interruptedSwap(context: StorageContext, folder: string, baseOffset: Offset): Swap {
+function interruptedSwap(context: StorageContext, dir: string, baseOffset: Offset): Swap {
   const { disk } = context;
-  const data = `${segmentPath(folder, baseOffset, '.log')}.swap`;
+  const data = `${segmentPath(dir, baseOffset, '.log')}.swap`;
   const endOffset = disk.exists(data) ? endOffsetOf(context, data, baseOffset) : baseOffset;
-  const old = findFiles(disk, folder).filter(
+  const old = findFiles(disk, dir).filter(
     ({ offset, state }) => state === '' && offset >= baseOffset && offset < endOffset,
   );
   const deleteSegment = (deleted: Offset): void => {
     for (const { offset, path } of old) if (offset === deleted) disk.remove(path);
   };
   const replaced = [...new Set(old.map(({ offset }) => offset))];
-  return { folder, baseOffset, endOffset, replaced, deleteSegment };
+  return { dir, baseOffset, endOffset, replaced, deleteSegment };
 }
 
-function deleteOrphans(disk: Disk, found: readonly FoundFile[]): FolderContents {
+function deleteOrphans(disk: Disk, found: readonly FoundFile[]): DirContents {
   const names = new Set(found.map(({ offset, suffix }) => `${offset}${suffix}`));
   const segments: Offset[] = [];
   const segmentsWithoutIndex = new Set<Offset>();

@@ -1,5 +1,5 @@
 /**
- * Loads a log from its folder (Kafka's LogLoader). After a clean shutdown it trusts the files.
+ * Loads a log from its directory (Kafka's LogLoader). After a clean shutdown it trusts the files.
  * After a crash it checks every batch from the segment before the recovery point on, truncates the
  * log at the first invalid batch, and rebuilds indexes, producer state and leader epochs.
  */
@@ -13,7 +13,7 @@ import { ProducerSnapshots } from '../producers/snapshots';
 import { ProducerStateManager } from '../producers/state-manager';
 import { LogSegment } from '../segment/segment';
 import type { LogSettings } from '../settings';
-import { type FolderContents, finishInterruptedChanges } from './interrupted-changes';
+import { type DirContents, finishInterruptedChanges } from './interrupted-changes';
 import { rebuildProducerState } from './producer-recovery';
 import { SegmentRecovery } from './segment-recovery';
 
@@ -24,7 +24,7 @@ const CHUNK_BYTES = 1024 * 1024;
 const KAFKA_INDEX_BYTES = 1024;
 
 export interface RecoveryOptions {
-  /** The partition's folder, which exists. */
+  /** The partition's directory, which exists. */
   readonly path: string;
   readonly settings: LogSettings;
   /** From the checkpoint: everything below this offset was durable. */
@@ -33,7 +33,7 @@ export interface RecoveryOptions {
   readonly startOffset: Offset;
   /** From the checkpoint. Undefined if no compaction of the log has ever begun. */
   readonly firstDirtyOffset?: Offset | undefined;
-  /** The recovery points of the folder are lost, so any gap can be from compaction. */
+  /** The recovery points of the directory are lost, so any gap can be from compaction. */
   readonly isCheckpointMissing?: boolean;
   /** The broker was shut down cleanly. */
   readonly isClean: boolean;
@@ -51,11 +51,13 @@ export interface LoadedLog {
   readonly endOffset: Offset;
   readonly recoveryPoint: Offset;
   readonly firstDirtyOffset: Offset | undefined;
-  /** The partition's folder was just created or renamed, which is not durable yet. */
+  /** The partition's directory was just created or renamed, which is not durable yet. */
   readonly isNew: boolean;
 }
 
-/** The bytes that were read since the last step, or the request to sync the partition's folder. */
+/**
+ * The bytes that were read since the last step, or the request to sync the partition's directory.
+ */
 export type LoadStep = number | 'sync';
 
 /** Throws the disk's errors. */
@@ -67,7 +69,7 @@ export function* loadLog(
   return yield* new Recovery(context, options, contents).run();
 }
 
-/** The state of a log whose empty folder was just created. */
+/** The state of a log whose empty directory was just created. */
 export function newLogState(
   context: StorageContext,
   path: string,
@@ -89,7 +91,7 @@ export function newLogState(
 class Recovery {
   readonly #context: StorageContext;
   readonly #options: RecoveryOptions;
-  readonly #contents: FolderContents;
+  readonly #contents: DirContents;
   #segments: LogSegment[];
   #epochs = new LeaderEpochCache();
   readonly #producers = new ProducerStateManager();
@@ -103,7 +105,7 @@ class Recovery {
   /** Where the last of these gaps ends. */
   #lastGapEnd: Offset = 0;
 
-  constructor(context: StorageContext, options: RecoveryOptions, contents: FolderContents) {
+  constructor(context: StorageContext, options: RecoveryOptions, contents: DirContents) {
     const { path, settings, isClean, recoveryPoint } = options;
     this.#context = context;
     this.#options = options;

@@ -229,7 +229,8 @@ export class DataFile {
     try {
       this.#handle?.truncate(this.#size);
     } catch {
-      // The caller reports the failed write and takes the folder offline. Recovery truncates then.
+      // The caller reports the failed write and takes the directory offline. Recovery truncates
+      // then.
     }
   }
 }

@@ -82,15 +82,15 @@ export class LogSegment {
     this.#offsetOfMaxTimestamp = baseOffset;
   }
 
-  /** Creates an empty active segment. The caller syncs the folder. */
+  /** Creates an empty active segment. The caller syncs the directory. */
   static create(
     context: StorageContext,
-    folder: string,
+    dir: string,
     baseOffset: Offset,
     settings: LogSettings,
     state: FileState = '',
   ): LogSegment {
-    const path = segmentPath(folder, baseOffset, '.log') + state;
+    const path = segmentPath(dir, baseOffset, '.log') + state;
     const data = DataFile.create(path, context.openFiles);
     const segment = new LogSegment(context, data, baseOffset, settings);
     if (state !== '') segment.setFileStates({ data: state, indexes: state });
@@ -102,11 +102,11 @@ export class LogSegment {
   /** Opens an existing segment. Call `activate` before appending to it. */
   static open(
     context: StorageContext,
-    folder: string,
+    dir: string,
     baseOffset: Offset,
     settings: LogSettings,
   ): LogSegment {
-    const data = DataFile.open(segmentPath(folder, baseOffset, '.log'), context.openFiles);
+    const data = DataFile.open(segmentPath(dir, baseOffset, '.log'), context.openFiles);
     const segment = new LogSegment(context, data, baseOffset, settings);
     segment.#modifiedAt = segment.#createdAt;
     return segment;
@@ -450,7 +450,7 @@ export class LogSegment {
     this.#indexes.unload();
   }
 
-  /** Returns true if it created a file: then the folder must be synced, too. */
+  /** Returns true if it created a file: then the directory must be synced, too. */
   writeIndexes(): boolean {
     if (this.#indexes.areInMemory) {
       this.#indexes.write(this.maxTimestamp, this.offsetOfMaxTimestamp - this.baseOffset);

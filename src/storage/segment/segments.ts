@@ -6,7 +6,7 @@ import type { StorageContext } from '../context';
 import { SEGMENT_SUFFIXES, segmentPath } from '../files/names';
 import { retryWhileTooManyOpenFiles } from '../files/sync';
 import type { LogPosition } from '../log/types';
-import type { LogFolder } from '../log-dir/log-dir';
+import type { LogDir } from '../log-dir/log-dir';
 import type { ProducerSnapshots } from '../producers/snapshots';
 import type { ProducerStateManager } from '../producers/state-manager';
 import type { LogSettings } from '../settings';
@@ -22,8 +22,8 @@ export const FILES_TO_CHANGE_SEGMENTS = 4;
 /** Never empty while the log is open. */
 export class LogSegments {
   readonly #context: StorageContext;
-  readonly #folder: LogFolder;
-  /** The partition's folder. */
+  readonly #dir: LogDir;
+  /** The partition's directory. */
   readonly #path: string;
   readonly #list: LogSegment[];
   /** A snapshot belongs to the segment that starts at its offset, and is deleted with it. */
@@ -45,14 +45,14 @@ export class LogSegments {
 
   constructor(
     context: StorageContext,
-    folder: LogFolder,
+    dir: LogDir,
     path: string,
     loaded: Pick<LogSegments, 'snapshots' | 'firstDirtyOffset'> & {
       readonly segments: readonly LogSegment[];
     },
   ) {
     this.#context = context;
-    this.#folder = folder;
+    this.#dir = dir;
     this.#path = path;
     this.#list = [...loaded.segments];
     this.snapshots = loaded.snapshots;
@@ -136,7 +136,7 @@ export class LogSegments {
   }
 
   /**
-   * Deletes the oldest segments one after another, and syncs the folder each time. Otherwise a
+   * Deletes the oldest segments one after another, and syncs the directory each time. Otherwise a
    * power loss could bring back an older segment but not the one after it, and recovery would treat
    * that gap as a lost tail.
    */
@@ -149,7 +149,7 @@ export class LogSegments {
 
   /**
    * Readers get `cleaned` instead of the `old` segments from now on. Its files must be durable.
-   * Returns the steps that do the same on disk. Sync the folder after each of them.
+   * Returns the steps that do the same on disk. Sync the directory after each of them.
    */
   replace(
     old: readonly LogSegment[],
@@ -166,14 +166,14 @@ export class LogSegments {
     this.#remove(at, old.length);
     this.#list.splice(at, 0, cleaned);
     return swapSteps(this.#context.disk, {
-      ...{ folder: this.#path, baseOffset, endOffset },
+      ...{ dir: this.#path, baseOffset, endOffset },
       replaced: old.map((segment) => segment.baseOffset),
       deleteSegment: (offset) => this.#deleteFiles(offset, fileDeleteDelayMs),
       renamed: (states) => cleaned.setFileStates(states),
     });
   }
 
-  /** Resolves when `deleteOldest` is done. Never rejects: a failure takes the folder offline. */
+  /** Resolves when `deleteOldest` is done. Never rejects: a failure takes the directory offline. */
   async deletionsDone(): Promise<void> {
     await this.#deletion;
   }
@@ -224,19 +224,19 @@ export class LogSegments {
   async #deleteInOrder(): Promise<void> {
     try {
       for (let next = this.#toDelete.shift(); next !== undefined; next = this.#toDelete.shift()) {
-        // The folder of a closed log may have been renamed.
-        if (this.#isClosed || this.#folder.isOffline) return;
+        // The directory of a closed log may have been renamed.
+        if (this.#isClosed || this.#dir.isOffline) return;
         this.#deleteFiles(next.baseOffset, next.delayMs);
         await retryWhileTooManyOpenFiles(
           this.#context,
           this.#path,
-          () => this.#context.disk.syncFolder(this.#path),
+          () => this.#context.disk.syncDir(this.#path),
           () => this.#isClosed,
         );
       }
     } catch (error) {
       crashOnBug(this.#context.clock, error);
-      if (!this.#isClosed) this.#folder.fail(`deleting segments of ${this.#path}`, error);
+      if (!this.#isClosed) this.#dir.fail(`deleting segments of ${this.#path}`, error);
     } finally {
       this.#deletion = undefined;
     }

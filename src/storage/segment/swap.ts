@@ -14,8 +14,8 @@ import {
 } from '../files/names';
 
 export interface Swap {
-  /** The partition's folder. */
-  readonly folder: string;
+  /** The partition's directory. */
+  readonly dir: string;
   readonly baseOffset: Offset;
   /** The offset after the last batch of the new segment. */
   readonly endOffset: Offset;
@@ -27,12 +27,12 @@ export interface Swap {
 }
 
 /**
- * The caller must sync the folder after each step, because a power loss can keep any part of the
+ * The caller must sync the directory after each step, because a power loss can keep any part of the
  * changes since the last sync.
  */
 export function* swapSteps(disk: Disk, swap: Swap): Generator<void, void> {
   const rename = (suffix: SegmentSuffix, from: FileState, to: FileState): void => {
-    const path = segmentPath(swap.folder, swap.baseOffset, suffix);
+    const path = segmentPath(swap.dir, swap.baseOffset, suffix);
     if (disk.exists(path + from)) disk.rename(path + from, path + to);
   };
   for (const suffix of SEGMENT_SUFFIXES) rename(suffix, '.cleaned', '.swap');

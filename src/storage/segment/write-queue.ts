@@ -67,7 +67,7 @@ class Write {
   });
 
   constructor() {
-    // If an append fails after its bytes were added, the folder is offline and nobody waits.
+    // If an append fails after its bytes were added, the directory is offline and nobody waits.
     this.done.catch(() => undefined);
   }
 }

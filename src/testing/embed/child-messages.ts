@@ -1,4 +1,4 @@
-/** What `broker-in-child.ts` and its child, `testing/runners/broker-process.ts`, tell each other. */
+/** What `broker-in-child.ts` and its child, `runners/broker-process.ts`, tell each other. */
 
 export type ToChild =
   | { readonly type: 'start'; readonly options: object; readonly sendsLog: boolean }

@@ -204,7 +204,7 @@ export class EmbeddedCluster implements TestCluster {
     );
   }
 
-  /** The newest metadata, without the topics that were in the data folder before. */
+  /** The newest metadata, without the topics that were in the data directory before. */
   #metadataWith(topics: readonly (string | TopicOptions)[]): SavedMetadata {
     const image = this.runningQuorums
       .map((quorum) => quorum.controller?.machine?.state.image ?? quorum.metadata.image)

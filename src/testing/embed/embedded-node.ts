@@ -28,7 +28,7 @@ export interface EmbeddedSetup {
   /** The address to advertise for a listener that is bound to all interfaces. */
   readonly localHost: () => string;
   readonly disk: Disk;
-  /** Formats the log folders, if the node cannot do that itself. Runs before each start. */
+  /** Formats the log directories, if the node cannot do that itself. Runs before each start. */
   readonly format?: (platform: Platform) => Promise<void>;
 }
 

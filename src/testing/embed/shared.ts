@@ -10,8 +10,8 @@ import type { RegistryOption } from './topics';
 export interface SharedOptions extends SecurityOptions, HelperOptions {
   /** Topics to create before the start resolves. `orders:6` has six partitions. */
   readonly topics?: readonly (string | TopicOptions)[];
-  /** The folder for the data. By default, the data is in memory and lost after `stop()`. */
-  readonly dataFolder?: string;
+  /** The directory for the data. By default, the data is in memory and lost after `stop()`. */
+  readonly dataDir?: string;
   /** Kafka's broker settings, for all brokers: `{ 'num.partitions': 3 }`. */
   readonly settings?: Readonly<Record<string, string | number | boolean>>;
   /** Opens the web console on a free port of 127.0.0.1. The link is `consoleUrl`. */
@@ -29,7 +29,7 @@ export interface SharedOptions extends SecurityOptions, HelperOptions {
 
 export const SHARED_OPTIONS = {
   topics: rule("an array like ['orders:6']", Array.isArray),
-  dataFolder: rule('a path', (value) => NAME(value) === undefined),
+  dataDir: rule('a path', (value) => NAME(value) === undefined),
   settings: rule("an object like { 'num.partitions': 3 }", isObject),
   users: rule(
     "names like ['alice'], or passwords by name",

@@ -91,19 +91,18 @@ async function start(options: StartBrokerOptions): Promise<RunningBroker> {
     return (await startBrokerInChild(options)) as RunningBroker;
   }
   const platform = platformFor(options);
-  const disk = options.dataFolder === undefined ? memoryDisk() : platform.disk;
-  const { host = 'localhost', port = 0, dataFolder } = options;
-  const nodeId =
-    options.nodeId ?? (dataFolder === undefined ? 1 : nodeIdOf(platform.disk, dataFolder));
+  const disk = options.dataDir === undefined ? memoryDisk() : platform.disk;
+  const { host = 'localhost', port = 0, dataDir } = options;
+  const nodeId = options.nodeId ?? (dataDir === undefined ? 1 : nodeIdOf(platform.disk, dataDir));
   const settings = brokerSettings(platform, options);
   const access = clientAccess(options, host, settings, platform);
   const given = new Map([
     JOURNAL_SIZE,
     ['node.id', String(nodeId)],
-    ['log.dirs', dataFolder === undefined ? '/ottla' : resolve(dataFolder)],
+    ['log.dirs', dataDir === undefined ? '/ottla' : resolve(dataDir)],
     ...settings,
   ]);
-  const use = dataFolder === undefined ? 'tests with one broker in memory' : 'tests';
+  const use = dataDir === undefined ? 'tests with one broker in memory' : 'tests';
   const open = withDefaultListener(planOf(withFastDefaults(given, use)), { host, port });
   const plan = withClientAccess(completeAlone(open), access);
   const cluster = new EmbeddedCluster({ ...platform, disk }, [

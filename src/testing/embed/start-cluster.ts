@@ -83,15 +83,15 @@ export async function startNodes(
   const {
     brokers = 3,
     controllers = defaultControllerCount(brokers),
-    dataFolder,
+    dataDir,
     topics = [],
   } = options;
   const ports = await portsOf(base, brokers, options.port ?? 0);
-  const folder = dataFolder === undefined ? '/ottla' : resolve(dataFolder);
+  const dir = dataDir === undefined ? '/ottla' : resolve(dataDir);
   const local = newLocalCluster(base.random, {
     controllers,
     ports,
-    dataFolder: (nodeId) => (dataFolder === undefined ? folder : `${folder}/node-${nodeId}`),
+    dataDir: (nodeId) => (dataDir === undefined ? dir : `${dir}/node-${nodeId}`),
   });
   const httpPorts = new Set<number>();
   const cluster = new EmbeddedCluster(
@@ -102,7 +102,7 @@ export async function startNodes(
       return {
         plan: withNodesAsSuperUsers(planOf(all), access),
         localHost: () => 'localhost',
-        disk: dataFolder === undefined ? memoryDisk() : base.disk,
+        disk: dataDir === undefined ? memoryDisk() : base.disk,
         format,
       };
     }),

@@ -93,7 +93,7 @@ export type OptionNames<Options> = Readonly<Record<keyof Options, Rule | true>>;
 /** Words from other libraries, and the fields that they stand for here. */
 const SYNONYMS: readonly (readonly [RegExp, string])[] = [
   [/conf|propert|^set$|^env/i, 'settings'],
-  [/dir|folder|path|^data/i, 'dataFolder'],
+  [/dir|directory|path|^data/i, 'dataDir'],
   [/^(nodes|size|count)$/, 'brokers'],
   [/^(id|brokerId)$/, 'nodeId'],
   [/^(log|debug|verbose)/, 'logLevel'],

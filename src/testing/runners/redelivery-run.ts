@@ -1,7 +1,7 @@
 /**
  * Judges a run that delivers records twice once, however many processes and brokers it has. Each
- * broker leaves a report in the folder of the run, and the process that began the run adds them up.
- * `ottla exec` and `ottla start --test` use this too.
+ * broker leaves a report in the directory of the run, and the process that began the run adds them
+ * up. `ottla exec` and `ottla start --test` use this too.
  */
 import { mkdtempSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -12,7 +12,7 @@ import type { DeliveryHelpers, Redelivery } from '../delivery/types';
 
 /** It is plain JSON, so that other processes can join. */
 export interface RedeliveryRun {
-  readonly folder: string;
+  readonly dir: string;
   /** Missing if all groups get their records twice. */
   readonly groups?: readonly string[];
 }
@@ -50,10 +50,10 @@ export function beginRun(option: boolean | readonly string[] = false): Redeliver
   }
   const outer = outerRun();
   if (outer !== undefined || option === false) return outer;
-  const folder = mkdtempSync(join(tmpdir(), 'ottla-redelivery-'));
-  unjudged.add(folder);
+  const dir = mkdtempSync(join(tmpdir(), 'ottla-redelivery-'));
+  unjudged.add(dir);
   process.off('exit', onExit).on('exit', onExit);
-  return option === true ? { folder } : { folder, groups: option };
+  return option === true ? { dir } : { dir, groups: option };
 }
 
 export async function joinRun(run: RedeliveryRun | undefined, broker: Broker): Promise<void> {
@@ -88,9 +88,9 @@ export async function endRun(
   ...brokers: Broker[]
 ): Promise<boolean> {
   await Promise.all(brokers.map((broker) => report(run, broker)));
-  if (run === undefined || !unjudged.has(run.folder)) return true;
+  if (run === undefined || !unjudged.has(run.dir)) return true;
   const reports = await finalReports(run);
-  forget(run.folder);
+  forget(run.dir);
   const problems = reports.flatMap(({ problem }) => problem ?? []);
   const all = reports.flatMap(({ redeliveries = [] }) => redeliveries);
   // If a broker has no figures, the sum would be wrong.
@@ -106,7 +106,7 @@ export async function endRun(
 /** Test runners call `process.exit(0)`, so only this listener can have the last word. */
 function onExit(code: number): void {
   const isUnjudged = unjudged.size > 0;
-  for (const folder of unjudged) forget(folder);
+  for (const dir of unjudged) forget(dir);
   if (code !== 0) return;
   if (isUnjudged) {
     process.stderr.write(
@@ -117,17 +117,19 @@ function onExit(code: number): void {
   if (isUnjudged || hasFailed) process.exitCode = 1;
 }
 
-function forget(folder: string): void {
-  unjudged.delete(folder);
-  rmSync(folder, { recursive: true, force: true });
+function forget(dir: string): void {
+  unjudged.delete(dir);
+  rmSync(dir, { recursive: true, force: true });
 }
 
-/** Only the token is certain to differ between two brokers. Only its owner can read the folder. */
+/**
+ * Only the token is certain to differ between two brokers. Only its owner can read the directory.
+ */
 const nameOf = ({ env }: Broker): string => String(env.OTTLA_TOKEN);
 
-/** The process that judges may be reading the folder, and must not see half a report. */
-function write({ folder }: RedeliveryRun, name: string, content: Report): void {
-  const path = join(folder, name);
+/** The process that judges may be reading the directory, and must not see half a report. */
+function write({ dir }: RedeliveryRun, name: string, content: Report): void {
+  const path = join(dir, name);
   writeFileSync(`${path}.part`, JSON.stringify(content));
   renameSync(`${path}.part`, `${path}.json`);
 }
@@ -140,10 +142,10 @@ async function finalReports(run: RedeliveryRun): Promise<Report[]> {
   return readReports(run);
 }
 
-function readReports({ folder }: RedeliveryRun): Report[] {
-  return readdirSync(folder)
+function readReports({ dir }: RedeliveryRun): Report[] {
+  return readdirSync(dir)
     .filter((name) => name.endsWith('.json'))
-    .map((name) => JSON.parse(readFileSync(join(folder, name), 'utf8')));
+    .map((name) => JSON.parse(readFileSync(join(dir, name), 'utf8')));
 }
 
 function isRunning(pid: number): boolean {

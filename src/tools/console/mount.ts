@@ -20,7 +20,7 @@ import { ENDPOINTS } from './endpoints';
 import { failureOf, httpErrorOf } from './failures';
 
 /** The bundles are in dist/. Tests run the sources. */
-const PAGE_FOLDER = join(__dirname, __filename.endsWith('.js') ? '.' : '../../../dist', 'console');
+const PAGE_DIR = join(__dirname, __filename.endsWith('.js') ? '.' : '../../../dist', 'console');
 
 const HEADERS = {
   'content-security-policy':
@@ -82,7 +82,7 @@ export function guardedMounts(
   return [
     { prefix: '/api', guards: [...guards, hasToken], routes, headers: HEADERS },
     // The files need no token, because the page finds it in the link. They contain no data.
-    { prefix: '', guards, routes: fileRoutes(PAGE_FOLDER), headers: HEADERS },
+    { prefix: '', guards, routes: fileRoutes(PAGE_DIR), headers: HEADERS },
   ];
 }
 

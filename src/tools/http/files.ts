@@ -13,15 +13,15 @@ const CONTENT_TYPES: Readonly<Record<string, string>> = {
   '.svg': 'image/svg+xml',
 };
 
-/** One route for each file in `folder`, and `/` for index.html. None if the folder is missing. */
-export function fileRoutes(folder: string): Route[] {
-  return (existsSync(folder) ? readdirSync(folder) : []).flatMap((name) => {
+/** One route for each file in `dir`, and `/` for index.html. None if the directory is missing. */
+export function fileRoutes(dir: string): Route[] {
+  return (existsSync(dir) ? readdirSync(dir) : []).flatMap((name) => {
     const type = CONTENT_TYPES[extname(name)];
     if (type === undefined) return [];
     let content: Buffer | undefined;
     let gzipped: Promise<Buffer> | undefined;
     const handle: Route['handle'] = async (request) => {
-      content ??= readFileSync(join(folder, name));
+      content ??= readFileSync(join(dir, name));
       const headers = { 'content-type': type, vary: 'accept-encoding' };
       if (!/\bgzip\b(?!; *q=0(?![.\d]))/.test(String(request.headers['accept-encoding']))) {
         return { status: 200, headers, body: content };

@@ -42,7 +42,7 @@ const BROKER = {
     'Replicas of the partition. 0 on followers.', ...PARTITION),
   kafka_log_log_size: gauge('Bytes of this replica.', ...PARTITION),
   ottla_topic_size_bytes: gauge("Bytes of the topic's replicas on this broker.", 'topic'),
-  kafka_log_logmanager_offlinelogdirectorycount: gauge('Log folders that have failed.'),
+  kafka_log_logmanager_offlinelogdirectorycount: gauge('Log directories that have failed.'),
   kafka_server_brokertopicmetrics_bytesin_total: counter(
     'Bytes of records from producers. Without a topic, the total.', 'topic'),
   kafka_server_brokertopicmetrics_bytesout_total: counter(

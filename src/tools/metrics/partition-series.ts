@@ -46,7 +46,7 @@ export function* replicaSeries(
   out.add('kafka_server_replicamanager_leadercount', count.leaders);
   out.add('kafka_server_replicamanager_underreplicatedpartitions', count.underReplicated);
   out.add('kafka_server_replicamanager_underminisrpartitioncount', count.underMinIsr);
-  const offline = replicas.folders.filter(({ isOffline }) => isOffline);
+  const offline = replicas.dirs.filter(({ isOffline }) => isOffline);
   out.add('kafka_log_logmanager_offlinelogdirectorycount', offline.length);
 }
 

@@ -1,4 +1,6 @@
-/** Folders that were written with other settings. `npm run compat` uses those of a real Kafka. */
+/**
+ * Directories that were written with other settings. `npm run compat` uses those of a real Kafka.
+ */
 import { checkFeatures, nodeIdOf } from '../../../src/broker/format/existing-dir';
 import { type MetadataRecord, metadataRecord } from '../../../src/metadata/records/metadata-record';
 import { memoryDisk } from '../../../src/platform/memory-disk';
@@ -13,7 +15,7 @@ import { DIRECTORY_ID, namesIn } from '../../storage/support';
 const QUORUM_STATE = '/data/__cluster_metadata-0/quorum-state';
 const STATIC = { 'node.id': '7', 'controller.quorum.voters': '7@localhost:9093' };
 
-async function folderWith(settings: Record<string, string>, records: MetadataRecord[] = []) {
+async function dirWith(settings: Record<string, string>, records: MetadataRecord[] = []) {
   const disk = memoryDisk();
   const whole = await WholeNode.start({ ...settings, 'controlled.shutdown.enable': 'false' }, disk);
   for (const topic of ['a', 'b']) await whole.createTopic(topic);
@@ -26,12 +28,12 @@ async function folderWith(settings: Record<string, string>, records: MetadataRec
 }
 
 test('the only voter of a static quorum needs no settings', async () => {
-  const { node } = await (await folderWith(STATIC)).start();
+  const { node } = await (await dirWith(STATIC)).start();
   expect([node.nodeId, node.replicas.get('a', 0)?.isLeader]).toEqual([7, true]);
 });
 
 test('a node does not elect itself if its quorum has other voters, or unknown ones', async () => {
-  const { disk, start } = await folderWith(STATIC);
+  const { disk, start } = await dirWith(STATIC);
   const state = `${disk.readFile(QUORUM_STATE)}`.replace('[', '[{"voterId":6},');
   await disk.replace(QUORUM_STATE, Buffer.from(state));
   await expect(start()).rejects.toThrow('a cluster with the controllers 6, 7');
@@ -39,16 +41,16 @@ test('a node does not elect itself if its quorum has other voters, or unknown on
   await expect(start()).rejects.toThrow('controller.quorum.voters');
 });
 
-test('a node says which log folder is missing, and creates no empty replicas', async () => {
+test('a node says which log directory is missing, and creates no empty replicas', async () => {
   const both = { 'log.dirs': '/data,/other' };
-  const { disk, start } = await folderWith(both);
-  await expect(start()).rejects.toThrow('A log folder is missing: b-0');
+  const { disk, start } = await dirWith(both);
+  await expect(start()).rejects.toThrow('A log directory is missing: b-0');
   expect(namesIn(disk, '/data')).not.toContain('b-0');
   expect((await start(both)).node.replicas.get('b', 0)?.isLeader).toBe(true);
 });
 
 test('a start that replays many metadata records writes a snapshot for the next one', async () => {
-  const { disk, start } = await folderWith(
+  const { disk, start } = await dirWith(
     {},
     Array(20_001).fill(metadataRecord('NoOpRecord', 0, {})),
   );
@@ -64,7 +66,7 @@ describe('a finalized feature that ottla does not have', () => {
   const feature = metadataRecord('FeatureLevelRecord', 0, { name, featureLevel: 1 });
 
   test('is kept, logged once and not advertised', async () => {
-    const whole = await (await folderWith({}, [feature])).start();
+    const whole = await (await dirWith({}, [feature])).start();
     expect(await whole.createTopic('c')).toBe(Errors.NONE);
     expect(whole.node.quorum.metadata.image.featureLevel(name)).toBe(1);
     const warnings = whole.machine.lines.filter(({ level }) => level === 'warn');
@@ -75,7 +77,7 @@ describe('a finalized feature that ottla does not have', () => {
   });
 
   test('keeps other nodes from joining', async () => {
-    const whole = await (await folderWith({}, [feature])).start();
+    const whole = await (await dirWith({}, [feature])).start();
     const { image } = whole.node.quorum.metadata;
     expect(() => checkFeatures(image, 1, [1, 2])).toThrow(name);
     expect((await whole.ask(AddRaftVoter, 0, { voterId: 2 })).errorMessage).toContain(name);
@@ -97,7 +99,7 @@ describe('a finalized feature that ottla does not have', () => {
       endPoints: [],
       features: [],
     });
-    const { start } = await folderWith({}, [other, feature]);
+    const { start } = await dirWith({}, [other, feature]);
     await expect(start()).rejects.toThrow('the only controller and the only broker');
   });
 });

@@ -1,7 +1,7 @@
 import { OperatorError } from '../../../src/base/operator-error';
 import {
   type FormatOptions,
-  formatFolders,
+  formatDirs,
   parseFeatures,
   parseInitialControllers,
   randomUuid,
@@ -16,8 +16,8 @@ import { Machine } from '../../simulation/engine/machine';
 import { TestWorld } from '../../support/world';
 
 const OPTIONS: FormatOptions = {
-  folders: ['/data'],
-  metadataFolder: '/data',
+  dirs: ['/data'],
+  metadataDir: '/data',
   nodeId: 1,
   clusterId: 'UpcnC5bXRUuvqj4GcDvAow',
   isController: true,
@@ -34,7 +34,7 @@ function setUp() {
   const world = new TestWorld();
   const machine = world.machine('one');
   const format = (changes: Partial<FormatOptions> = {}) =>
-    world.outcome(formatFolders(machine, { ...OPTIONS, ...changes }));
+    world.outcome(formatDirs(machine, { ...OPTIONS, ...changes }));
   const refusal = async (changes: Partial<FormatOptions>): Promise<string> => {
     const error: unknown = await format(changes).then(
       () => undefined,
@@ -54,7 +54,7 @@ function setUp() {
   return { machine, format, refusal, checkpoint };
 }
 
-describe('a folder is formatted', () => {
+describe('a directory is formatted', () => {
   test('standalone: this node is the only voter, known by the id of its directory', async () => {
     const { machine, format, checkpoint } = setUp();
     const { lines, formatted } = await format();
@@ -109,13 +109,13 @@ describe('a folder is formatted', () => {
     expect(readMetaProperties(machine.disk, '/data')).toBeDefined();
   });
 
-  test('with other folders: each gets its own id, and only one gets metadata', async () => {
+  test('with other directories: each gets its own id, and only one gets metadata', async () => {
     const { machine, format } = setUp();
-    const folders = ['/b', '/a', '/data'];
-    const { lines } = await format({ folders });
+    const dirs = ['/b', '/a', '/data'];
+    const { lines } = await format({ dirs });
     expect(lines).toHaveLength(3);
     expect(machine.disk.exists('/a/__cluster_metadata-0')).toBe(false);
-    const ids = folders.map((folder) => readMetaProperties(machine.disk, folder)?.directoryId);
+    const ids = dirs.map((dir) => readMetaProperties(machine.disk, dir)?.directoryId);
     expect(new Set(ids).size).toBe(3);
   });
 
@@ -151,14 +151,14 @@ describe('a folder is formatted', () => {
 });
 
 describe('formatting is refused', () => {
-  test('for a formatted folder, unless formatted folders are ignored', async () => {
+  test('for a formatted directory, unless formatted directories are ignored', async () => {
     const { format, refusal } = setUp();
     await format();
     expect(await refusal({})).toContain('already formatted');
     expect(await refusal({ ignoreFormatted: true, clusterId: 'another' })).toContain('cluster.id');
     expect(await refusal({ ignoreFormatted: true, nodeId: 2 })).toContain('node.id');
     expect((await format({ ignoreFormatted: true })).formatted).toEqual([]);
-    const more = await format({ ignoreFormatted: true, folders: ['/data', '/more'] });
+    const more = await format({ ignoreFormatted: true, dirs: ['/data', '/more'] });
     expect(more.formatted).toEqual(['/more']);
   });
 
@@ -166,7 +166,7 @@ describe('formatting is refused', () => {
     ['static voters and standalone', { hasStaticVoters: true }, 'controller.quorum.voters'],
     ['no word on the voters', { initial: undefined }, '--standalone'],
     ['standalone on a broker', { isController: false }, 'process.roles'],
-    ['metadata elsewhere', { metadataFolder: '/other' }, 'metadata.log.dir'],
+    ['metadata elsewhere', { metadataDir: '/other' }, 'metadata.log.dir'],
     ['an unknown release', { releaseVersion: '9.9' }, '9.9'],
     ['an unknown feature', { features: new Map([['nonsense', 1]]) }, 'nonsense'],
     ['a level beyond', { features: new Map([['metadata.version', 99]]) }, '99'],
@@ -203,7 +203,7 @@ describe('formatting is refused', () => {
   });
 });
 
-test('a folder is formatted again if formatting ended before it wrote meta.properties', async () => {
+test('a directory is formatted again if formatting ended before it wrote meta.properties', async () => {
   const { machine, format, checkpoint } = setUp();
   await format();
   machine.disk.remove('/data/meta.properties');
@@ -212,11 +212,11 @@ test('a folder is formatted again if formatting ended before it wrote meta.prope
   expect(checkpoint().quorum.voters?.set.get(1)?.key.directoryId).toBe(id);
 });
 
-test('info lists folders that are formatted, missing, not log folders or inconsistent', async () => {
+test('info lists directories that are formatted, missing, not log directories or inconsistent', async () => {
   const { machine, format } = setUp();
   await format();
-  await format({ folders: ['/other'], metadataFolder: '/other', nodeId: 2 });
-  machine.disk.makeFolder('/empty');
+  await format({ dirs: ['/other'], metadataDir: '/other', nodeId: 2 });
+  machine.disk.makeDir('/empty');
   machine.disk.open('/file', 'create').close();
   const { lines, hasProblems } = storageInfo(machine.disk, [
     '/data',
@@ -253,19 +253,17 @@ test('random ids are UUIDs that do not look like a command-line flag', () => {
 });
 
 test.each([1, 2, 3, 4, 5, 6, 7, 8])(
-  'a formatted folder survives a power loss, with the parents made for it (chance %i)',
+  'a formatted directory survives a power loss, with the parents made for it (chance %i)',
   async (seed) => {
     const world = new TestWorld(seed);
     const machine = new Machine(world.simulation, world.networks, 'one', 1);
-    const folders = ['/var/lib/ottla/data'];
-    const options = { ...OPTIONS, folders, metadataFolder: '/var/lib/ottla/data' };
-    await world.outcome(formatFolders(machine.boot(silentLogger).platform, options));
+    const dirs = ['/var/lib/ottla/data'];
+    const options = { ...OPTIONS, dirs, metadataDir: '/var/lib/ottla/data' };
+    await world.outcome(formatDirs(machine.boot(silentLogger).platform, options));
     machine.crash('power-loss');
     const { disk } = machine.boot(silentLogger).platform;
-    const [folder = ''] = folders;
-    expect(disk.exists(`${folder}/__cluster_metadata-0/${CHECKPOINT.split('/').at(-1)}`)).toBe(
-      true,
-    );
-    expect(readMetaProperties(disk, folder)?.nodeId).toBe(1);
+    const [dir = ''] = dirs;
+    expect(disk.exists(`${dir}/__cluster_metadata-0/${CHECKPOINT.split('/').at(-1)}`)).toBe(true);
+    expect(readMetaProperties(disk, dir)?.nodeId).toBe(1);
   },
 );

@@ -1,9 +1,9 @@
 import { OperatorError } from '../../../src/base/operator-error';
 import {
-  formatAddedFolder,
-  formatNewFolders,
-  type LogFolders,
-  logFolders,
+  formatAddedDir,
+  formatNewDirs,
+  type LogDirs,
+  logDirs,
 } from '../../../src/broker/format/log-dirs';
 import { silentLogger } from '../../../src/platform/logger';
 import { memoryDisk } from '../../../src/platform/memory-disk';
@@ -23,9 +23,9 @@ function settingsWith(changes: Record<string, string> = {}): Settings {
 }
 
 /** What a start does if no replica is missing. */
-async function formatAll(platform: Platform, settings: Settings, folders: LogFolders) {
-  for (const folder of await formatNewFolders(platform, settings, folders, CONTROLLER)) {
-    await formatAddedFolder(platform, settings, folders.metadata, folder);
+async function formatAll(platform: Platform, settings: Settings, dirs: LogDirs) {
+  for (const dir of await formatNewDirs(platform, settings, dirs, CONTROLLER)) {
+    await formatAddedDir(platform, settings, dirs.metadata, dir);
   }
 }
 
@@ -34,7 +34,7 @@ function setUp() {
   const machine = world.machine('one');
   const start = (changes: Record<string, string> = {}) => {
     const settings = settingsWith(changes);
-    return world.outcome(formatAll(machine, settings, logFolders(machine.disk, settings)));
+    return world.outcome(formatAll(machine, settings, logDirs(machine.disk, settings)));
   };
   const refusal = async (changes: Record<string, string> = {}): Promise<string> => {
     const error: unknown = await start(changes).then(
@@ -53,24 +53,24 @@ const write = (disk: Disk, path: string): void => {
   file.close();
 };
 
-describe('which folders a node has', () => {
+describe('which directories a node has', () => {
   test('log.dirs wins over log.dir, and the first holds the metadata log', () => {
     const settings = settingsWith({ 'log.dir': '/old', 'log.dirs': '/a,/b' });
-    expect(logFolders(memoryDisk(), settings)).toEqual({ all: ['/a', '/b'], metadata: '/a' });
+    expect(logDirs(memoryDisk(), settings)).toEqual({ all: ['/a', '/b'], metadata: '/a' });
   });
 
   test('metadata.log.dir is included exactly once', () => {
     const elsewhere = settingsWith({ 'log.dirs': '/a,/b', 'metadata.log.dir': '/m' });
-    expect(logFolders(memoryDisk(), elsewhere)).toEqual({
+    expect(logDirs(memoryDisk(), elsewhere)).toEqual({
       all: ['/a', '/b', '/m'],
       metadata: '/m',
     });
     const among = settingsWith({ 'log.dirs': '/a,/b', 'metadata.log.dir': '/b' });
-    expect(logFolders(memoryDisk(), among)).toEqual({ all: ['/a', '/b'], metadata: '/b' });
+    expect(logDirs(memoryDisk(), among)).toEqual({ all: ['/a', '/b'], metadata: '/b' });
   });
 });
 
-test('with a cluster id, a static voter formats its folder, but a dynamic one does not', async () => {
+test('with a cluster id, a static voter formats its directory, but a dynamic one does not', async () => {
   const { disk, start, refusal } = setUp();
   const id = { 'ottla.format.cluster.id': 'shared' };
   const dynamic = { ...id, 'controller.quorum.bootstrap.servers': 'one:1,two:1' };
@@ -80,16 +80,16 @@ test('with a cluster id, a static voter formats its folder, but a dynamic one do
 });
 
 describe('a single node', () => {
-  test('formats its empty folders, all with one cluster id', async () => {
+  test('formats its empty directories, all with one cluster id', async () => {
     const { disk, start } = setUp();
     await start({ 'log.dirs': '/a,/b' });
-    const [a, b] = ['/a', '/b'].map((folder) => readMetaProperties(disk, folder));
+    const [a, b] = ['/a', '/b'].map((dir) => readMetaProperties(disk, dir));
     expect(a?.clusterId).toMatch(/^[\w-]{22}$/);
     expect(b?.clusterId).toBe(a?.clusterId);
     expect(b?.directoryId).not.toBe(a?.directoryId);
   });
 
-  test('leaves formatted folders as they are', async () => {
+  test('leaves formatted directories as they are', async () => {
     const { disk, start } = setUp();
     await start();
     const before = readMetaProperties(disk, '/data');
@@ -97,16 +97,16 @@ describe('a single node', () => {
     expect(readMetaProperties(disk, '/data')).toEqual(before);
   });
 
-  test('treats a folder that contains only lost+found as empty', async () => {
+  test('treats a directory that contains only lost+found as empty', async () => {
     const { disk, start } = setUp();
-    disk.makeFolder('/data/lost+found');
+    disk.makeDir('/data/lost+found');
     await start();
     expect(readMetaProperties(disk, '/data')?.nodeId).toBe(1);
   });
 
-  test('refuses a folder with something else in it', async () => {
+  test('refuses a directory with something else in it', async () => {
     const { disk, refusal } = setUp();
-    disk.makeFolder('/data');
+    disk.makeDir('/data');
     write(disk, '/data/thesis.txt');
     expect(await refusal()).toMatch(
       /^\/data is not formatted, but not empty either: .*ottla storage format/,
@@ -115,12 +115,12 @@ describe('a single node', () => {
 
   test('refuses a metadata log that has lost its meta.properties', async () => {
     const { disk, refusal } = setUp();
-    disk.makeFolder('/data/__cluster_metadata-0');
+    disk.makeDir('/data/__cluster_metadata-0');
     write(disk, '/data/__cluster_metadata-0/00000000000000000000.log');
     expect(await refusal()).toMatch(/not formatted, but not empty either/);
   });
 
-  test('formats a new empty folder with the cluster id of the other folders', async () => {
+  test('formats a new empty directory with the cluster id of the other directories', async () => {
     const { disk, start } = setUp();
     await start();
     await start({ 'log.dirs': '/data,/added' });
@@ -152,7 +152,7 @@ describe('a single node', () => {
 test.each([
   ['controller.quorum.voters', '1@localhost:9093,2@elsewhere:9093'],
   ['controller.quorum.bootstrap.servers', 'localhost:9093,elsewhere:9093'],
-])('a node of a larger cluster asks the user to format its folder (%s)', async (name, value) => {
+])('a node of a larger cluster asks the user to format its directory (%s)', async (name, value) => {
   const { disk, refusal } = setUp();
   expect(await refusal({ [name]: value })).toMatch(/other nodes: run `ottla storage format`/);
   expect(disk.exists('/data')).toBe(false);
@@ -170,9 +170,9 @@ class TwoStarts {
     if (crash !== undefined) {
       disk?.crashAt(crash.at, (doPart) => this.#machine.crash(crash.kind, doPart));
     }
-    const folders = { ...logFolders(platform.disk, this.#settings), metadata: '/data/metadata' };
+    const dirs = { ...logDirs(platform.disk, this.#settings), metadata: '/data/metadata' };
     let isDone = false;
-    const formatting = formatAll(platform, this.#settings, folders);
+    const formatting = formatAll(platform, this.#settings, dirs);
     formatting.then(
       () => {
         isDone = true;

@@ -78,7 +78,7 @@ const settled = async (): Promise<void> => {
 };
 
 describe('a broker', () => {
-  test('sends no heartbeat for a log folder that fails before the registration', () => {
+  test('sends no heartbeat for a log directory that fails before the registration', () => {
     const cluster = new Cluster(new ControllerHarness());
     cluster.registration.sendHeartbeat();
     expect(cluster.requests).toEqual([]);
@@ -141,7 +141,7 @@ describe('a broker', () => {
     return cluster;
   }
 
-  test('whose log folders are all offline is fenced and stays fenced', async () => {
+  test('whose log directories are all offline is fenced and stays fenced', async () => {
     const cluster = await serving(new ControllerHarness().withBrokers(2));
     cluster.story.createTopic('t', [1, 2]);
     cluster.directories = { online: [], offline: [uuid(2001)] };

@@ -133,7 +133,7 @@ test.each(['PLAINTEXT', 'SASL_PLAINTEXT'])(
   },
 );
 
-test('the folder of a single node is left alone', async () => {
+test('the directory of a single node is left alone', async () => {
   place.file('', 'single/meta.properties');
   await expect(
     plan({ a: broker('a', 1), b: broker('b', 2) }, { data: place.path('single') }),

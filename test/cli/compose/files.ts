@@ -1,4 +1,4 @@
-/** Writes compose files into a temporary folder, and reads them as the command does. */
+/** Writes compose files into a temporary directory, and reads them as the command does. */
 import { mkdirSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { toSettings } from '../../../src/broker/plan/node-plan';

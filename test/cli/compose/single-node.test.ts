@@ -28,7 +28,7 @@ services:
       KAFKA_LOG_DIRS: /tmp/logs-of-the-container
 `;
 
-test('the Kafka service gives the settings and topics, but not the data folder', async () => {
+test('the Kafka service gives the settings and topics, but not the data directory', async () => {
   const { properties, topics } = await place.singleNode(COMPOSE);
   expect(properties.get('log.retention.ms')).toBe('9223372036854775807');
   expect(properties.get('log.dirs')).toMatch(/ottla-data$/);
@@ -246,7 +246,7 @@ describe('mounted files', () => {
     expect([...properties.values()].join()).toContain('user_a="b"');
   });
 
-  test('key stores and their passwords are found in the folder of secrets', async () => {
+  test('key stores and their passwords are found in the directory of secrets', async () => {
     const store = place.file('', 'secrets/kafka.jks');
     place.file('secret\n', 'secrets/password');
     const environment = {
@@ -269,7 +269,7 @@ describe('mounted files', () => {
     ['/mnt/shared/config/server.properties', {}],
     ['/my.properties', { command: 'bin/kafka-server-start.sh /my.properties' }],
   ])(
-    '%s gives settings, but neither it nor a volume gives the data folder',
+    '%s gives settings, but neither it nor a volume gives the data directory',
     async (path, fields) => {
       place.file(
         `num.partitions=7\nlog.dirs=${place.path('real')}\nmetadata.log.dir=/data`,
@@ -296,7 +296,7 @@ test("what the broker's command exports and overrides counts, and nothing of it 
   expect(existsSync(place.path('ran'))).toBe(false);
 });
 
-test('extends and include bring the services of other files, with paths from their folders', async () => {
+test('extends and include bring the services of other files, with paths from their directories', async () => {
   place.file('KAFKA_BROKER_RACK=r', 'base/kafka.env');
   place.file(
     withKafka({

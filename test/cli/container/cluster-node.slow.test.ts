@@ -15,18 +15,18 @@ import { eventually } from '../../support/eventually';
 jest.setTimeout(300_000);
 
 const localHost = () => '127.0.0.1';
-let folder: string;
+let dir: string;
 let ports: number[];
 let nodes: KafkaNode[];
 
 beforeEach(async () => {
-  folder = mkdtempSync(join(tmpdir(), 'ottla-cluster-node-'));
+  dir = mkdtempSync(join(tmpdir(), 'ottla-cluster-node-'));
   [ports, nodes] = [await freePorts(3), []];
 });
 
 afterEach(async () => {
   await Promise.all(nodes.map((node) => node.close()));
-  rmSync(folder, { recursive: true });
+  rmSync(dir, { recursive: true });
 });
 
 async function start(id: number, initialControllers?: string, data = `${id}`) {
@@ -39,7 +39,7 @@ async function start(id: number, initialControllers?: string, data = `${id}`) {
     'controller.quorum.bootstrap.servers': ports.map((port) => `127.0.0.1:${port}`).join(),
     'ottla.format.cluster.id': 'cluster',
     'offsets.topic.num.partitions': '1',
-    'log.dirs': join(folder, data),
+    'log.dirs': join(dir, data),
   });
   const properties = await prepareClusterNode(
     new Map(given),

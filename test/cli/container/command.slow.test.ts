@@ -57,7 +57,7 @@ test('`ottla start` also tells the health check that it is ready', async () => {
   await eventually(() => existsSync(place.path('ready')));
 });
 
-test('a data folder keeps its cluster id, with a warning', async () => {
+test('a data directory keeps its cluster id, with a warning', async () => {
   await (await start({ CLUSTER_ID: 'any text' })).stop();
   const { stdout } = await start({ CLUSTER_ID: 'other' });
   expect(stdout).toMatch(/WARN .*ignored=other\n.*of the cluster any text,/);
@@ -130,7 +130,7 @@ test('--write accepts the placeholders of a container that only runs tools', asy
   });
 
   test('run in order until they have all succeeded once', async () => {
-    const runAll = () => runInitScripts({ ...process.env }, place.folder, place.path('marker'));
+    const runAll = () => runInitScripts({ ...process.env }, place.dir, place.path('marker'));
     place.write('1.sh', `printf 1 >> ${place.path('out')}`);
     place.write('2.sh', 'exit 1');
     await expect(runAll()).rejects.toThrow('2.sh has failed');

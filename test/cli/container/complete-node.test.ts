@@ -3,7 +3,7 @@ import { hostname } from 'node:os';
 import { OperatorError } from '../../../src/base/operator-error';
 import { planOf, toSettings } from '../../../src/broker/plan/node-plan';
 import { completeNode } from '../../../src/cli/container/complete-node';
-import { dataFolder, inVolumeOfUser } from '../../../src/cli/container/data-dir';
+import { dataDir, inVolumeOfUser } from '../../../src/cli/container/data-dir';
 import { explainVolume, readMounts } from '../../../src/cli/container/volumes';
 import { silentLogger } from '../../../src/platform/logger';
 import { readListeners } from '../../../src/settings/listeners';
@@ -61,7 +61,7 @@ test('a listener for clients may be named CONTROLLER if the broker had ZooKeeper
   expect(kinds).toEqual([false, true]);
 });
 
-test('a missing id is that of ZooKeeper, of the only voter, or of the data folder', async () => {
+test('a missing id is that of ZooKeeper, of the only voter, or of the data directory', async () => {
   expect((await complete({}, true)).nodeId).toBe(1001);
   expect((await complete({ ...KRAFT, 'controller.quorum.voters': '0@a:9093' })).nodeId).toBe(0);
   place.write('data/meta.properties', 'version=1\ncluster.id=a\nnode.id=7');
@@ -87,9 +87,9 @@ test.each<[string[], Texts, string]>([
   [['/tmp/kraft-combined-logs'], {}, '/tmp/kraft-combined-logs'],
   [['/data'], { 'log.dir': '/data/kafka' }, '/data/kafka'],
   [[], { 'log.dir': '/data' }, '/var/lib/kafka/data'],
-])('with volumes at %j and %j, the data is in %s', (ofUser, given, folder) => {
+])('with volumes at %j and %j, the data is in %s', (ofUser, given, dir) => {
   const mounts = { ofUser, ofImage: ['/var/lib/kafka/data'] };
-  expect(dataFolder(new Map(Object.entries(given)), mounts)).toBe(folder);
+  expect(dataDir(new Map(Object.entries(given)), mounts)).toBe(dir);
 });
 
 test.each([
@@ -123,14 +123,14 @@ test.each([
   ['/var/lib/kafka/data', []],
   ['/var/lib/kafka/data/a', ['/var/lib/kafka', '/var/lib/kafka/data/a']],
   ['/var/lib/kafka/database', ['/var/lib/kafka']],
-])('the folder %s stays where it is with volumes at %j', (folder, ofUser) => {
+])('the directory %s stays where it is with volumes at %j', (dir, ofUser) => {
   const mounts = { ofUser, ofImage: ['/var/lib/kafka/data'] };
-  expect(inVolumeOfUser(folder, mounts, silentLogger)).toBe(folder);
+  expect(inVolumeOfUser(dir, mounts, silentLogger)).toBe(dir);
 });
 
-test('a data folder that cannot be used is an error with the fix', async () => {
+test('a data directory that cannot be used is an error with the fix', async () => {
   place.write('data', 'a file');
-  await expect(complete({})).rejects.toThrow(/Cannot write to the data folder .*KAFKA_LOG_DIRS/);
+  await expect(complete({})).rejects.toThrow(/Cannot write to the data directory .*KAFKA_LOG_DIRS/);
 });
 
 test('the node starts beside the files of a broker with ZooKeeper', async () => {

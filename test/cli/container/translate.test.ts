@@ -161,9 +161,9 @@ test.each([
   ['/opt/kafka/config', '2'],
   ['/opt/bitnami/kafka/config', '2'],
   ['/bitnami/kafka/config', '1'],
-])('server.properties in %s counts, and num.partitions is %s', (folder, partitions) => {
+])('server.properties in %s counts, and num.partitions is %s', (dir, partitions) => {
   const text = 'num.partitions=1\nadvertised.host.name=kafka\nzookeeper.connect=zk:2181';
-  const settings = read({ KAFKA_NUM_PARTITIONS: '2' }, { [`${folder}/server.properties`]: text });
+  const settings = read({ KAFKA_NUM_PARTITIONS: '2' }, { [`${dir}/server.properties`]: text });
   expect(settings).toMatchObject({
     'num.partitions': partitions,
     'advertised.listeners': 'PLAINTEXT://kafka:9092',

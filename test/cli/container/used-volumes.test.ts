@@ -1,6 +1,6 @@
 /** Volumes that another image has written. The image suite runs the commands as other users. */
 import { existsSync, mkdirSync, readdirSync, rmSync } from 'node:fs';
-import { commandToOwn, usableFolders } from '../../../src/cli/container/used-volumes';
+import { commandToOwn, usableDirs } from '../../../src/cli/container/used-volumes';
 import { nodePlatform } from '../../../src/platform/node';
 import { Workplace } from '../command';
 
@@ -8,7 +8,7 @@ const ID = '0123456789ab';
 const mountsWith = (source: string) =>
   new Map([
     ['/etc/hostname', `/var/lib/docker/containers/${ID}cdef/hostname`],
-    [place.folder, source],
+    [place.dir, source],
   ]);
 const NOT_SERVED = 'the topics of a broker with ZooKeeper are not served';
 const user = process.getuid?.();
@@ -21,18 +21,18 @@ beforeEach(() => {
 afterEach(() => place.end());
 
 /** What Kafka 2.8.1 leaves. */
-function oldData(folder: string, ...partitions: string[]): void {
+function oldData(dir: string, ...partitions: string[]): void {
   for (const name of ['.', ...partitions]) {
-    mkdirSync(place.path(`${folder}/${name}`), { recursive: true });
+    mkdirSync(place.path(`${dir}/${name}`), { recursive: true });
   }
-  place.write(`${folder}/meta.properties`, '#\ncluster.id=a\nversion=0\nbroker.id=1\n');
-  place.write(`${folder}/replication-offset-checkpoint`, '0\n0\n');
+  place.write(`${dir}/meta.properties`, '#\ncluster.id=a\nversion=0\nbroker.id=1\n');
+  place.write(`${dir}/replication-offset-checkpoint`, '0\n0\n');
 }
 
-function usable(...folders: string[]): string[] {
+function usable(...dirs: string[]): string[] {
   const { log } = nodePlatform({ level: 'warn', write: (_, event) => events.push(event) });
-  return usableFolders(
-    folders.map((folder) => place.path(folder)),
+  return usableDirs(
+    dirs.map((dir) => place.path(dir)),
     log,
     mountsWith('/var/lib/docker/volumes/shop_data/_data'),
   );
@@ -52,7 +52,7 @@ function usable(...folders: string[]): string[] {
     ['kafka/kafka-logs-3f2a9c', 'kafka/kafka-logs-1', 'kafka/kafka-logs-1'],
   ])('with topics in %s, it starts only after the command, and warns', (old, given, own) => {
     oldData(old, 'orders-0');
-    const run = `docker run --rm -u 0 -v shop_data:${place.folder} debian`;
+    const run = `docker run --rm -u 0 -v shop_data:${place.dir} debian`;
     expect(() => usable(given)).toThrow(`\n  ${run} install -d -o ${user} ${place.path(own)}`);
     expect(existsSync(place.path(own))).toBe(false);
     mkdirSync(place.path(own));
@@ -61,22 +61,22 @@ function usable(...folders: string[]): string[] {
     expect(readdirSync(place.path(old))).toContain('orders-0');
   });
 
-  test('one command solves it for all folders', () => {
+  test('one command solves it for all directories', () => {
     oldData('a', 'orders-0');
     oldData('b', 'orders-1');
     expect(() => usable('a', 'b')).toThrow(`${place.path('a/ottla')} ${place.path('b/ottla')}`);
   });
 
-  test('the node keeps its folder when the old files are deleted', () => {
+  test('the node keeps its directory when the old files are deleted', () => {
     oldData('data', 'ottla');
     place.write('data/ottla/meta.properties', 'version=1');
     rmSync(place.path('data/meta.properties'));
     expect(usable('data')).toEqual([place.path('data/ottla')]);
   });
 
-  test('that is a folder of the host, the command finds it through the container', () => {
-    expect(commandToOwn([place.folder], mountsWith('/home/a/data'))).toBe(
-      `docker run --rm -u 0 --volumes-from ${ID} debian chown -R ${user} ${place.folder}`,
+  test('that is a directory of the host, the command finds it through the container', () => {
+    expect(commandToOwn([place.dir], mountsWith('/home/a/data'))).toBe(
+      `docker run --rm -u 0 --volumes-from ${ID} debian chown -R ${user} ${place.dir}`,
     );
     expect(commandToOwn(["/it's new"], new Map())).toBe(
       `sudo install -d -o ${user} '/it'\\''s new'`,

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { parseConnect } from '../../../src/cli/container/zookeeper/messages';
 import {
-  dataFolderOf,
+  dataDirOf,
   isZooKeeper,
   mayHaveLogins,
   readRole,
@@ -61,10 +61,10 @@ test.each([
 });
 
 test('a file can turn on SASL or TLS in ZooKeeper too', () => {
-  const folder = mkdtempSync(join(tmpdir(), 'ottla-zoo-'));
-  writeFileSync(`${folder}/zoo.cfg`, 'clientPort=1\nauthProvider.1=a.B\nsecureClientPort=2');
-  const { securedBy } = readRole({}, `${folder}/zoo.cfg`);
-  rmSync(folder, { recursive: true });
+  const dir = mkdtempSync(join(tmpdir(), 'ottla-zoo-'));
+  writeFileSync(`${dir}/zoo.cfg`, 'clientPort=1\nauthProvider.1=a.B\nsecureClientPort=2');
+  const { securedBy } = readRole({}, `${dir}/zoo.cfg`);
+  rmSync(dir, { recursive: true });
   expect(securedBy).toEqual(['authProvider.1', 'secureClientPort']);
 });
 
@@ -91,16 +91,16 @@ test.each([
   expect(parsed.chroot).toBe(chroot);
 });
 
-test('if its folder is unusable, the metadata goes where people mount no volume for ZooKeeper', () => {
+test('if its directory is unusable, the metadata goes where people mount no volume for ZooKeeper', () => {
   const role = { ...readRole({}, undefined), dataDir: `${__filename}/data` };
-  expect(dirname(dataFolderOf(role, silentLogger))).toBe(tmpdir());
+  expect(dirname(dataDirOf(role, silentLogger))).toBe(tmpdir());
 });
 
 test.each([
   ['/data', [], '/var/lib/zookeeper/data/ottla'],
   [__dirname, [__dirname], `${__dirname}/ottla`],
   [`${__filename}/data`, [__dirname], '/var/lib/zookeeper/data/ottla-zookeeper'],
-])('with dataDir %s, the metadata is always in a volume', (dataDir, ofUser, folder) => {
+])('with dataDir %s, the metadata is always in a volume', (dataDir, ofUser, dir) => {
   const mounts = { ofUser, ofImage: ['/kafka', '/var/lib/zookeeper/data'] };
-  expect(dataFolderOf({ ...readRole({}), dataDir }, silentLogger, mounts)).toBe(folder);
+  expect(dataDirOf({ ...readRole({}), dataDir }, silentLogger, mounts)).toBe(dir);
 });

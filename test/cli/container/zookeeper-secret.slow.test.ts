@@ -16,8 +16,8 @@ import {
   brokersOf,
   connect,
   createTopic,
+  dir,
   events,
-  folder,
   IMPATIENT,
   id,
   imageOf,
@@ -101,7 +101,7 @@ describe('the secret', () => {
   });
 
   test('can be one that only the processes of a container know', async () => {
-    next.variables = { OTTLA_READY_FILE: join(folder, 'ready') };
+    next.variables = { OTTLA_READY_FILE: join(dir, 'ready') };
     makeLocalSecret(next.variables);
     await standIn();
     expect(brokersOf(await broker('a', ACLS))).toBe('1001');

@@ -22,7 +22,7 @@ const NEVER = Number.POSITIVE_INFINITY;
 export const PATIENT = { missing: NEVER, silent: NEVER, needsOthers: NEVER, lost: NEVER };
 export const IMPATIENT: typeof PATIENCE = { missing: 0, silent: 0, needsOthers: 0, lost: NEVER };
 
-export let folder: string;
+export let dir: string;
 export let running: { stop(): unknown }[];
 export let events: string[];
 export let ports: number[];
@@ -36,7 +36,7 @@ export const platform = () => ({
 });
 
 beforeEach(async () => {
-  folder = mkdtempSync(join(tmpdir(), 'ottla-zookeeper-'));
+  dir = mkdtempSync(join(tmpdir(), 'ottla-zookeeper-'));
   [running, events, next.variables, next.securedBy] = [[], [], {}, []];
   ports = await freePorts(12);
   connect = `127.0.0.1:${ports[0]}`;
@@ -44,7 +44,7 @@ beforeEach(async () => {
 
 afterEach(async () => {
   await Promise.all(running.map((one) => one.stop()));
-  rmSync(folder, { recursive: true });
+  rmSync(dir, { recursive: true });
 });
 
 export async function stop(...some: { stop(): unknown }[]): Promise<void> {
@@ -68,12 +68,12 @@ export async function standIn(index = 0, count = 1, data = `zk${index}`): Promis
     ensemble,
     securedBy: next.securedBy,
   };
-  const started = await StandIn.start({ ...role, dataDir: join(folder, data) }, platform());
+  const started = await StandIn.start({ ...role, dataDir: join(dir, data) }, platform());
   running.push(started);
   return started;
 }
 
-/** Folders whose names start with `a` belong to one address, all others to a second one. */
+/** Directories whose names start with `a` belong to one address, all others to a second one. */
 export async function broker(
   data: string,
   settings: Texts = {},
@@ -86,7 +86,7 @@ export async function broker(
     listeners,
     'advertised.listeners': listeners,
     'controlled.shutdown.enable': 'false',
-    'log.dirs': join(folder, data),
+    'log.dirs': join(dir, data),
     ...settings,
   });
   const started = await ZooKeeperBroker.start({

@@ -1,4 +1,6 @@
-/** A broker that has started alone empties its folders to join others, but only if it is unused. */
+/**
+ * A broker that has started alone empties its directories to join others, but only if it is unused.
+ */
 
 import { join } from 'node:path';
 import { planOf } from '../../../src/broker/plan/node-plan';
@@ -8,7 +10,7 @@ import { ask, parseConnect } from '../../../src/cli/container/zookeeper/messages
 import { buildBatch } from '../../../src/protocol/records/builder';
 import { createTopics } from '../../../src/testing/embed/topics';
 import { eventually } from '../../support/eventually';
-import { connect, events, folder, IMPATIENT, platform, running, standIn } from './zookeeper-setup';
+import { connect, dir, events, IMPATIENT, platform, running, standIn } from './zookeeper-setup';
 
 test('a broker keeps its records, even if its metadata has not changed since its start', async () => {
   const own = platform();
@@ -19,7 +21,7 @@ test('a broker keeps its records, even if its metadata has not changed since its
       new Map([
         ['listeners', 'PLAINTEXT://127.0.0.1:0'],
         ['controlled.shutdown.enable', 'false'],
-        ['log.dirs', join(folder, 'data')],
+        ['log.dirs', join(dir, 'data')],
       ]),
     ),
     platform: own,

@@ -17,8 +17,8 @@ import {
   brokersOf,
   connect,
   createTopic,
+  dir,
   events,
-  folder,
   IMPATIENT,
   id,
   imageOf,
@@ -137,7 +137,7 @@ test.each(['the stand-in', 'the container of the broker'])(
   async (place) => {
     const isLocal = place !== 'the stand-in';
     if (isLocal)
-      next.variables = { OTTLA_READY_FILE: join(folder, 'ready'), KAFKA_LISTENERS: 'A://:1' };
+      next.variables = { OTTLA_READY_FILE: join(dir, 'ready'), KAFKA_LISTENERS: 'A://:1' };
     else await standIn();
     expect(await leavePasswords(connect, [ALICE], next.variables)).toBe(true);
     const one = await broker('a', {}, isLocal ? IMPATIENT : PATIENT);
@@ -209,7 +209,7 @@ test('a tool guesses the brokers only in the image, and not if it deletes someth
 
 test('a container with any setting does not replace ZooKeeper, even without listeners', async () => {
   next.variables = { ZOO_PORT: `${ports[0]}` };
-  const given = planOf(new Map([['log.dirs', folder]]));
+  const given = planOf(new Map([['log.dirs', dir]]));
   const start = async () => Promise.reject(new Error(await word('ruok')));
   await expect(
     startInTopology({ zookeeper: undefined, isBroker: false, given, platform: platform(), start }),

@@ -62,7 +62,7 @@ test('a consumer that cannot print leaves its group, and commits nothing', async
 ])('`%s` says why it waits, and handles Ctrl-C', async (line) => {
   place.write('input', 'tea\n');
   const command = ['-c', 'exec "$0" "$@" < input', process.execPath, COMMAND, ...line.split(' ')];
-  const tool = new Server('sh', command, ENV, place.folder);
+  const tool = new Server('sh', command, ENV, place.dir);
   try {
     await tool.until(/Trying again.*\n/);
     await tool.stop('SIGINT');
@@ -94,7 +94,7 @@ test('an address without a host means this machine', async () => {
   const file = `clientPort=0\nadmin.enableServer=false\ndataDir=${place.path('zookeeper')}\n`;
   place.write('zoo.cfg', file);
   const command = [COMMAND, 'zkServer', 'start-foreground', 'zoo.cfg'];
-  const server = new Server(process.execPath, command, ENV, place.folder);
+  const server = new Server(process.execPath, command, ENV, place.dir);
   try {
     await server.until(/binding to port/);
     await server.stop();

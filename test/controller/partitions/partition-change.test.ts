@@ -193,7 +193,7 @@ describe('the change of a partition', () => {
       { replicas: [2, 3], addingReplicas: [] },
     ],
     ['already gone', { replicas: [2, 3] }, {}],
-  ])('does not make a replica eligible whose folder is %s', (_why, place, target) => {
+  ])('does not make a replica eligible whose directory is %s', (_why, place, target) => {
     const before = partition({ ...place, isr: [2, 3], elr: [1], leader: 2 });
     const change = buildPartitionChange(
       before,
@@ -606,7 +606,7 @@ describe('AssignReplicasToDirs', () => {
       ],
     }).directories[0]?.topics[0]?.partitions[0]?.errorCode;
 
-  test('records the log folder; a replica in an offline folder does not lead', () => {
+  test('records the log directory; a replica in an offline directory does not lead', () => {
     const harness = new ControllerHarness().withBrokers(2, 3);
     harness.register(1, { logDirs: [uuid(2001), uuid(3001)] });
     harness.heartbeat(1);
@@ -626,7 +626,7 @@ describe('AssignReplicasToDirs', () => {
   test.each([
     ['is not eligible, because it starts empty', [uuid(3001)], []],
     ['stays eligible if it was moved', [uuid(2001), uuid(3001)], [1]],
-  ])('a replica that replaces one in a missing log folder %s', (_what, now, elr) => {
+  ])('a replica that replaces one in a missing log directory %s', (_what, now, elr) => {
     const feature = 'eligible.leader.replicas.version';
     const features = [
       { name: 'metadata.version', minSupportedVersion: 7, maxSupportedVersion: 33 },
@@ -649,7 +649,7 @@ describe('AssignReplicasToDirs', () => {
     const previousBrokerEpoch = harness.image.broker(1)?.epoch ?? -1;
     harness.heartbeat(1, { wantFence: true, wantShutDown: true });
     harness.register(1, { features, logDirs: now, incarnationId: uuid(77), previousBrokerEpoch });
-    // The broker can be elected before it has reported the new folder.
+    // The broker can be elected before it has reported the new directory.
     expect(harness.partition('t').elr).toEqual(elr);
     expect(assign(harness, uuid(3001))).toBe(0);
     expect(harness.partition('t')).toMatchObject({ isr: [2], elr, leader: 2 });

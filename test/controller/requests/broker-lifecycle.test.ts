@@ -42,10 +42,14 @@ describe('registration', () => {
   test.each([
     ['another cluster', { clusterId: 'other' }, 'INCONSISTENT_CLUSTER_ID'],
     ['ZooKeeper', { isMigratingZkBroker: true }, 'BROKER_ID_NOT_REGISTERED'],
-    ['no folder', { logDirs: [] }, 'INVALID_REGISTRATION'],
-    ['a reserved log folder id', { logDirs: ['AAAAAAAAAAAAAAAAAAAAAQ'] }, 'INVALID_REGISTRATION'],
-    ['a duplicate log folder id', { logDirs: [uuid(1), uuid(1)] }, 'INVALID_REGISTRATION'],
-    ['the log folder id of another broker', { logDirs: [uuid(2001)] }, 'INVALID_REGISTRATION'],
+    ['no directory', { logDirs: [] }, 'INVALID_REGISTRATION'],
+    [
+      'a reserved log directory id',
+      { logDirs: ['AAAAAAAAAAAAAAAAAAAAAQ'] },
+      'INVALID_REGISTRATION',
+    ],
+    ['a duplicate log directory id', { logDirs: [uuid(1), uuid(1)] }, 'INVALID_REGISTRATION'],
+    ['the log directory id of another broker', { logDirs: [uuid(2001)] }, 'INVALID_REGISTRATION'],
     ['no metadata.version', { features: features(0, 1, 'kraft.version') }, 'INVALID_REGISTRATION'],
     ['an unsupported metadata.version', { features: features(7, 30) }, 'UNSUPPORTED_VERSION'],
     ['no kraft.version', { features: features(7, 33) }, 'UNSUPPORTED_VERSION'],
@@ -216,7 +220,7 @@ describe('heartbeats', () => {
     expect(harness.warnings).toEqual(Array(3).fill('broker session expired'));
   });
 
-  test('a failed log folder moves the leadership of its partitions', () => {
+  test('a failed log directory moves the leadership of its partitions', () => {
     const harness = new ControllerHarness().withBrokers(2);
     harness.register(1, { logDirs: [uuid(2001), uuid(3001)] });
     harness.heartbeat(1);
@@ -232,7 +236,7 @@ describe('heartbeats', () => {
     expect(other.partition('t')).toMatchObject({ leader: 2, isr: [2] });
   });
 
-  test('a broker is fenced when its last log folder fails', () => {
+  test('a broker is fenced when its last log directory fails', () => {
     const harness = new ControllerHarness().withBrokers(1, 2);
     harness.createTopic('t', [1, 2]);
     for (const _ of ['first', 'second']) {
@@ -245,7 +249,7 @@ describe('heartbeats', () => {
     expect(harness.records).toHaveLength(written);
   });
 
-  test('a log folder that failed before the broker was unfenced leads nothing', () => {
+  test('a log directory that failed before the broker was unfenced leads nothing', () => {
     const harness = new ControllerHarness();
     harness.register(1, { logDirs: [uuid(2001), uuid(3001)] });
     harness.heartbeat(1);
@@ -273,7 +277,7 @@ describe('heartbeats', () => {
     expect(harness.partition('t').leader).toBe(-1);
   });
 
-  test('cordoned log folders are recorded once and get no new replicas', () => {
+  test('cordoned log directories are recorded once and get no new replicas', () => {
     const harness = new ControllerHarness().withBrokers(1, 2);
     harness.heartbeat(1, { cordonedLogDirs: [uuid(2001)] });
     expect(harness.image.broker(1)?.cordonedDirectories).toEqual([uuid(2001)]);

@@ -97,7 +97,7 @@ describe('an image', () => {
     expect(delta.topics.size + delta.deletedTopics.size).toBe(0);
   });
 
-  test('fences and unfences brokers and changes their log folders', () => {
+  test('fences and unfences brokers and changes their log directories', () => {
     const flags = (draft: object): MetadataRecord =>
       metadataRecord('BrokerRegistrationChangeRecord', 3, {
         brokerId: 1,
@@ -140,7 +140,7 @@ describe('an image', () => {
     ['a newer level of a supported feature', level('transaction.version', 3)],
     ['an unknown resource type', config(3, 'x', 'y', 'z')],
     ['an unknown ACL', metadataRecord('RemoveAccessControlEntryRecord', 0, { id: uuid(4) })],
-    ['fewer log folders than replicas', partition(1, 3, [1, 2], { directories: [uuid(1)] })],
+    ['fewer log directories than replicas', partition(1, 3, [1, 2], { directories: [uuid(1)] })],
     ['the end of a transaction', metadataRecord('EndTransactionRecord', 0, {})],
   ])('throws InvariantError for %s', (_, record) => {
     expect(() => change(record)).toThrow(InvariantError);

@@ -7,7 +7,7 @@ import { LogView, type OffsetAndEpoch } from '../../../src/raft/core/log-view';
 import { dataBatch } from '../../../src/raft/log/batches';
 import { MetadataLog } from '../../../src/raft/log/metadata-log';
 import { encodeSnapshot, RawSnapshotWriter } from '../../../src/raft/log/snapshots';
-import { LogFolder } from '../../../src/storage/log-dir/log-dir';
+import { LogDir } from '../../../src/storage/log-dir/log-dir';
 import { DEFAULT_QUORUM_SETTINGS } from '../../support/settings';
 import { textSerde } from '../text-listener';
 
@@ -16,26 +16,26 @@ const SETTINGS = { ...DEFAULT_QUORUM_SETTINGS, logSegmentBytes: 300 };
 /** A metadata log whose process is killed again and again, and the epoch that each record has. */
 class CrashingLog {
   readonly #platform = { ...nodePlatform(), disk: memoryDisk() };
-  #folder!: MetadataLog;
+  #dir!: MetadataLog;
   /** The epoch of each record. */
   readonly #epochs: number[] = [];
   #made = 0;
 
   async open(): Promise<void> {
-    this.#platform.disk.makeFolder('/data');
+    this.#platform.disk.makeDir('/data');
     await this.crash();
   }
 
   /** Opens the log again without closing it. */
   async crash(): Promise<void> {
-    const folder = new LogFolder('/data', 'mABQqJbFRSGbaoaJnXTEKA');
-    this.#folder = await MetadataLog.open(this.#platform, folder, SETTINGS);
+    const dir = new LogDir('/data', 'mABQqJbFRSGbaoaJnXTEKA');
+    this.#dir = await MetadataLog.open(this.#platform, dir, SETTINGS);
   }
 
   append(newerBy: number): void {
     const epoch = (this.#epochs.at(-1) ?? 1) + newerBy;
     const baseOffset = this.#epochs.length;
-    this.#folder.log.appendAsFollower(
+    this.#dir.log.appendAsFollower(
       dataBatch([Buffer.from('record')], { baseOffset, epoch, timestampMs: wallMs(0) }),
     );
     this.#epochs.push(epoch);
@@ -43,11 +43,11 @@ class CrashingLog {
 
   async checkpoint(back: number): Promise<void> {
     const offset = this.#epochs.length - back;
-    if (offset <= (this.#folder.view().latestSnapshot?.offset ?? 0)) return;
+    if (offset <= (this.#dir.view().latestSnapshot?.offset ?? 0)) return;
     const id = this.#endAt(offset);
     const partial = new RawSnapshotWriter(
       this.#platform.disk,
-      this.#folder.path,
+      this.#dir.path,
       id,
       `${this.#made++}`,
     );
@@ -62,27 +62,27 @@ class CrashingLog {
     });
     for (const part of parts) partial.append(part);
     await partial.freeze();
-    this.#folder.log.setHighWatermark(offset);
+    this.#dir.log.setHighWatermark(offset);
   }
 
   applyRetention(): void {
-    const next = this.#folder.view().snapshots[1];
+    const next = this.#dir.view().snapshots[1];
     if (next === undefined) return;
-    this.#folder.log.setHighWatermark(next.offset);
-    this.#folder.deleteBefore(next);
+    this.#dir.log.setHighWatermark(next.offset);
+    this.#dir.deleteBefore(next);
   }
 
   /** Removes uncommitted records, as when the leader has different ones. */
   truncate(by: number): void {
-    const least = this.#folder.view().latestSnapshot?.offset ?? 0;
+    const least = this.#dir.view().latestSnapshot?.offset ?? 0;
     const offset = Math.max(least, this.#epochs.length - by);
-    this.#folder.log.truncateTo(offset);
+    this.#dir.log.truncateTo(offset);
     this.#epochs.length = Math.min(offset, this.#epochs.length);
   }
 
   /** Wherever the log is truncated, the epoch of its last record is known. */
   check(): void {
-    const { startOffset, epochs, snapshots, latestSnapshot } = this.#folder.view();
+    const { startOffset, epochs, snapshots, latestSnapshot } = this.#dir.view();
     const least = Math.max(latestSnapshot?.offset ?? 0, startOffset);
     for (let offset = least; offset <= this.#epochs.length; offset++) {
       const endOffset = this.#epochs.length;

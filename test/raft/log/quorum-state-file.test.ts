@@ -1,7 +1,7 @@
 import { silentLogger } from '../../../src/platform/logger';
 import { MetadataLog } from '../../../src/raft/log/metadata-log';
 import { StorageError } from '../../../src/storage/errors';
-import { LogFolder } from '../../../src/storage/log-dir/log-dir';
+import { LogDir } from '../../../src/storage/log-dir/log-dir';
 import { Machine } from '../../simulation/engine/machine';
 import type { SimulatedDisk } from '../../simulation/engine/simulated-disk';
 import { DEFAULT_QUORUM_SETTINGS } from '../../support/settings';
@@ -14,17 +14,17 @@ async function setUp() {
   const world = new TestWorld();
   const machine = new Machine(world.simulation, world.networks, 'one', 1);
   const { platform } = machine.boot(silentLogger);
-  const folder = new LogFolder('/data', 'mABQqJbFRSGbaoaJnXTEKA');
-  const opened = await world.outcome(MetadataLog.open(platform, folder, DEFAULT_QUORUM_SETTINGS));
-  return { world, disk: machine.disk as SimulatedDisk, folder, opened };
+  const dir = new LogDir('/data', 'mABQqJbFRSGbaoaJnXTEKA');
+  const opened = await world.outcome(MetadataLog.open(platform, dir, DEFAULT_QUORUM_SETTINGS));
+  return { world, disk: machine.disk as SimulatedDisk, dir, opened };
 }
 
 test.each(['write', 'sync', 'name'] as const)(
-  'the log folder goes offline if a vote cannot be saved (%s fails)',
+  'the log directory goes offline if a vote cannot be saved (%s fails)',
   async (operation) => {
-    const { world, disk, folder, opened } = await setUp();
+    const { world, disk, dir, opened } = await setUp();
     await world.outcome(opened.writeElectionState(VOTE));
-    expect(folder.isOffline).toBe(false);
+    expect(dir.isOffline).toBe(false);
     disk.failAt(0, operation, 'EIO');
     const failure = await world.outcome(
       opened.writeElectionState({ ...VOTE, epoch: 2 }).then(
@@ -34,17 +34,17 @@ test.each(['write', 'sync', 'name'] as const)(
     );
     expect(failure).toBeInstanceOf(StorageError);
     expect(String(failure)).toContain('quorum-state');
-    expect(folder.isOffline).toBe(true);
+    expect(dir.isOffline).toBe(true);
     // A restart still finds the last vote that was saved.
     expect(opened.readElectionState()?.epoch).toBe(1);
   },
 );
 
 test('saving a vote is retried while no file can be opened', async () => {
-  const { world, disk, folder, opened } = await setUp();
+  const { world, disk, dir, opened } = await setUp();
   for (const after of [0, 1, 2]) disk.failAt(after, 'write', 'EMFILE');
   await world.outcome(opened.writeElectionState(VOTE));
   expect(disk.failuresLeft).toBe(0);
   expect(opened.readElectionState()?.epoch).toBe(1);
-  expect(folder.isOffline).toBe(false);
+  expect(dir.isOffline).toBe(false);
 });

@@ -175,10 +175,10 @@ test('a leader epoch without records is not reported to the next leader', () => 
   expect(role.fetchPosition()).toMatchObject({ fetchOffset: 5, lastFetchedEpoch: 3 });
 });
 
-test('if the log folder has failed, every response gives offline', () => {
+test('if the log directory has failed, every response gives offline', () => {
   const { fixture, role } = setUp();
   const position = role.fetchPosition();
   if (position === undefined) throw new Error('there is no fetch position');
-  fixture.folder.fail('writing', new Error('no space'));
+  fixture.dir.fail('writing', new Error('no space'));
   expect(role.applyFetch(position, fetched())).toEqual({ kind: 'offline' });
 });

@@ -13,7 +13,7 @@ import { Change, Purgatory } from '../../../src/replication/purgatory';
 import { ReplicationQuotaManager } from '../../../src/replication/quota-manager';
 import { StorageContext } from '../../../src/storage/context';
 import { createLog } from '../../../src/storage/log/open';
-import { LogFolder } from '../../../src/storage/log-dir/log-dir';
+import { LogDir } from '../../../src/storage/log-dir/log-dir';
 import { FaultyDisk } from '../../storage/faulty-disk';
 import { topicSettings } from '../../support/settings';
 import { TestWorld } from '../../support/world';
@@ -43,10 +43,10 @@ function setUp(texts: Readonly<Record<string, string>> = {}, disk: Disk = memory
   const machine = world.machine('node', disk);
   const waiting = new Purgatory(machine.clock);
   const context = new StorageContext(machine, { producerIdExpirationMs: 86_400_000 });
-  const folder = new LogFolder('/data', 'AAAAAAAAAAAAAAAAAAAAZA');
+  const dir = new LogDir('/data', 'AAAAAAAAAAAAAAAAAAAAZA');
   const settings = partitionSettings(topicSettings(texts));
   const at = { topic: 't', partition: 0 };
-  const log = createLog(context, folder, at, '/data/t-0', TOPIC_ID, settings.log);
+  const log = createLog(context, dir, at, '/data/t-0', TOPIC_ID, settings.log);
   const staleIds = new Set<number>();
   const isrChanges: AlterPartitionItem[] = [];
   const quota = { bytesPerSecond: Number.POSITIVE_INFINITY };
@@ -88,7 +88,7 @@ function setUp(texts: Readonly<Record<string, string>> = {}, disk: Disk = memory
     machine,
     partition,
     log,
-    folder,
+    dir,
     changes,
     applyRegistration,
     staleIds,
@@ -473,10 +473,10 @@ describe('deleting records', () => {
 
 describe('a failing disk', () => {
   test('gives KAFKA_STORAGE_ERROR for every request', async () => {
-    const { world, partition, folder, applyRegistration, changes } = setUp();
+    const { world, partition, dir, applyRegistration, changes } = setUp();
     applyRegistration();
     partition.appendAsLeader(batch(2), true);
-    folder.fail('trying it out', new Error('EIO'));
+    dir.fail('trying it out', new Error('EIO'));
     await world.settle();
     expect(partition.isOffline).toBe(true);
     expect(changes.at(-1) as number).toBeGreaterThanOrEqual(Change.role);

@@ -28,8 +28,8 @@ import { TestWorld } from '../../support/world';
 const HOST = '127.0.0.1';
 /** More than a socket holds. */
 const SOURCE = randomBytes(12_000_000);
-const folder = mkdtempSync(join(tmpdir(), 'ottla-sending-'));
-afterAll(() => rmSync(folder, { recursive: true }));
+const dir = mkdtempSync(join(tmpdir(), 'ottla-sending-'));
+afterAll(() => rmSync(dir, { recursive: true }));
 const disk = nodeDisk();
 const network = nodeNetwork({ log: silentLogger, keepsProcessAlive: true });
 let fileCount = 0;
@@ -39,7 +39,7 @@ class TestFile {
   bytes = Buffer.alloc(0);
 
   constructor(openFiles: OpenFiles) {
-    this.data = DataFile.create(join(folder, `${fileCount++}.log`), openFiles);
+    this.data = DataFile.create(join(dir, `${fileCount++}.log`), openFiles);
     this.append(fileCount % 1000, 6_000_000);
   }
 
@@ -192,7 +192,7 @@ test('bytes that wait in a socket stay as they are if their file is deleted in s
 test('nothing is sent to a file that has got the descriptor of a closed socket', async () => {
   const { link, readAll } = await connected(1);
   link.destroy();
-  const others = Array.from({ length: 20 }, (_, at) => openSync(join(folder, `other-${at}`), 'w'));
+  const others = Array.from({ length: 20 }, (_, at) => openSync(join(dir, `other-${at}`), 'w'));
   const file = new TestFile(new OpenFiles(disk, 1));
   expect(link.trySendFile?.(file.data, 0, 1000) ?? 0).toBe(0);
   expect(others.map((other) => fstatSync(other).size)).toEqual(others.map(() => 0));
@@ -203,7 +203,7 @@ test('nothing is sent to a file that has got the descriptor of a closed socket',
 
 type Libc = ReturnType<typeof systemLibc>;
 const TMPFS = 0x01021994;
-const hasUsualDisk = process.platform === 'linux' && statfsSync(folder).type !== TMPFS;
+const hasUsualDisk = process.platform === 'linux' && statfsSync(dir).type !== TMPFS;
 
 (hasUsualDisk ? test : test.skip)('Linux is told once that a file is replayed', async () => {
   const told = jest.spyOn(systemLibc() as NonNullable<Libc>, 'expectSequentialReads');
@@ -220,6 +220,6 @@ const hasUsualDisk = process.platform === 'linux' && statfsSync(folder).type !==
   'Linux sends without a copy, and leaves no file behind',
   async () => {
     expect(await canSendFiles()).toBe(true);
-    expect(disk.list(folder).filter(({ name }) => name.endsWith('.deleted'))).toEqual([]);
+    expect(disk.list(dir).filter(({ name }) => name.endsWith('.deleted'))).toEqual([]);
   },
 );

@@ -151,7 +151,7 @@ describe('dynamic settings of brokers', () => {
         'should not be greater than double the current value 8',
     ],
     [
-      'a folder that the broker does not have',
+      'a directory that the broker does not have',
       '1',
       ['cordoned.log.dirs', SET, '/nowhere'],
       'INVALID_REQUEST All entries in cordoned.log.dirs must be present in log.dirs or log.dir. ' +

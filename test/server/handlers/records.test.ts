@@ -625,7 +625,7 @@ test('a waiting DeleteRecords completes when the topic is deleted', async () => 
   });
 });
 
-test('DescribeLogDirs lists the log folders and the sizes of their partitions', async () => {
+test('DescribeLogDirs lists the log directories and the sizes of their partitions', async () => {
   const broker = await DataBroker.start([{ name: 't', partitions: 2 }, { name: 'u' }]);
   const client = await broker.connect();
   await produce(broker, client, 't', ['a', 'b']);
@@ -637,8 +637,8 @@ test('DescribeLogDirs lists the log folders and the sizes of their partitions', 
       logDir,
       topics.map(({ name, partitions }) => [name, partitions.map((one) => one.partitionSize)]),
     ]);
-  const [folder] = (await ask(null)).results;
-  expect([folder?.totalBytes, folder?.usableBytes]).toEqual([-1, -1]);
+  const [dir] = (await ask(null)).results;
+  expect([dir?.totalBytes, dir?.usableBytes]).toEqual([-1, -1]);
   broker.machine.disk.space = () => ({ totalBytes: 1000, usableBytes: 400 });
   const [bounded] = (await ask(null)).results;
   expect([bounded?.totalBytes, bounded?.usableBytes]).toEqual([1000, 400]);
@@ -659,10 +659,10 @@ test('DescribeLogDirs lists the log folders and the sizes of their partitions', 
   expect(sizes(await ask([]))).toEqual([[0, '/data', []]]);
 });
 
-test('an offline log folder is reported, and its partitions return KAFKA_STORAGE_ERROR', async () => {
+test('an offline log directory is reported, and its partitions return KAFKA_STORAGE_ERROR', async () => {
   const broker = await DataBroker.start([{ name: 't' }]);
   const client = await broker.connect();
-  broker.logs.folders[0]?.fail('test', new Error('EIO'));
+  broker.logs.dirs[0]?.fail('test', new Error('EIO'));
   await broker.world.settle();
   const response = await broker.ask(client, DescribeLogDirs, 4, { topics: null });
   expect(response.results).toMatchObject([

@@ -1,4 +1,4 @@
-/** Moving replicas between the log folders of a broker, while clients use them. */
+/** Moving replicas between the log directories of a broker, while clients use them. */
 
 import { diskError } from '../../../src/platform/disk-error';
 import { memoryDisk } from '../../../src/platform/memory-disk';
@@ -19,7 +19,7 @@ import { FaultyDisk } from '../../storage/faulty-disk';
 import { RawClient } from '../support/raw-client';
 import { WholeNode } from '../support/whole-node';
 
-const TWO_FOLDERS = { 'log.dirs': '/data,/other' };
+const TWO_DIRS = { 'log.dirs': '/data,/other' };
 
 async function produce(node: WholeNode, value: string, producer?: object): Promise<number> {
   const timestamp = node.machine.clock.wallMs();
@@ -38,8 +38,8 @@ async function move(node: WholeNode, path: string, topic = 't'): Promise<number 
   return results[0]?.partitions[0]?.errorCode;
 }
 
-/** The folder that the partition is in, and the one that it moves to. */
-async function foldersOf(node: WholeNode): Promise<{ current?: string; future?: string }> {
+/** The directory that the partition is in, and the one that it moves to. */
+async function dirsOf(node: WholeNode): Promise<{ current?: string; future?: string }> {
   const topics = [{ topic: 't', partitions: [0] }];
   const { results } = await node.ask(DescribeLogDirs, 5, { topics });
   const found = results.flatMap(({ logDir, topics: [topic] }) =>
@@ -66,12 +66,12 @@ async function read(node: WholeNode, from: number): Promise<string[]> {
   return [...all.map(({ offset, value }) => `${offset}:${value}`), ...(await read(node, next))];
 }
 
-const otherThan = (folder: string | undefined): string => (folder === '/data' ? '/other' : '/data');
+const otherThan = (dir: string | undefined): string => (dir === '/data' ? '/other' : '/data');
 
 async function startWithTopic(settings: object = {}, disk?: Disk) {
-  const node = await WholeNode.start({ ...TWO_FOLDERS, ...settings }, disk);
+  const node = await WholeNode.start({ ...TWO_DIRS, ...settings }, disk);
   await node.createTopic('t');
-  const { current = '' } = await foldersOf(node);
+  const { current = '' } = await dirsOf(node);
   return { node, from: current, to: otherThan(current) };
 }
 
@@ -87,7 +87,7 @@ test('a replica keeps its records, start offset and producers when it moves', as
     timeoutMs: 1000,
   });
   expect(await move(node, to)).toBe(Errors.NONE);
-  expect(await foldersOf(node)).toEqual({ current: to });
+  expect(await dirsOf(node)).toEqual({ current: to });
   expect(await read(node, 1)).toEqual(['1:v1', '2:v2']);
   // A repeated batch is not appended again, and one that comes too early is rejected.
   expect(await produce(node, 'v2', { ...producer, baseSequence: 2 })).toBe(Errors.NONE);
@@ -105,10 +105,10 @@ test('records that are written during the move are not lost', async () => {
   const { node, from, to } = await startWithTopic(slow);
   for (let at = 0; at < 5; at++) await produce(node, `v${at}`);
   await move(node, to);
-  expect(await foldersOf(node)).toEqual({ current: from, future: to });
+  expect(await dirsOf(node)).toEqual({ current: from, future: to });
   for (let at = 5; at < 8; at++) expect(await produce(node, `v${at}`)).toBe(Errors.NONE);
   await node.world.advance(60_000);
-  expect(await foldersOf(node)).toEqual({ current: to });
+  expect(await dirsOf(node)).toEqual({ current: to });
   expect(await read(node, 0)).toEqual(Array.from({ length: 8 }, (_, at) => `${at}:v${at}`));
 });
 
@@ -119,12 +119,12 @@ test('a move continues after a restart', async () => {
   for (let at = 0; at < 5; at++) await produce(node, `v${at}`);
   await move(node, to);
   await node.world.outcome(node.node.stop());
-  const again = await WholeNode.start(TWO_FOLDERS, disk);
+  const again = await WholeNode.start(TWO_DIRS, disk);
   await again.world.advance(100);
-  expect(await foldersOf(again)).toEqual({ current: to });
+  expect(await dirsOf(again)).toEqual({ current: to });
   expect(await read(again, 4)).toEqual(['4:v4']);
-  const copies = ['/data', '/other'].flatMap((folder) =>
-    disk.list(folder).filter(({ name }) => name.endsWith('-future')),
+  const copies = ['/data', '/other'].flatMap((dir) =>
+    disk.list(dir).filter(({ name }) => name.endsWith('-future')),
   );
   expect(copies).toEqual([]);
 });
@@ -135,7 +135,7 @@ test('a move can be cancelled', async () => {
   for (let at = 0; at < 5; at++) await produce(node, `v${at}`);
   await move(node, to);
   expect(await move(node, from)).toBe(Errors.NONE);
-  expect(await foldersOf(node)).toEqual({ current: from });
+  expect(await dirsOf(node)).toEqual({ current: from });
 });
 
 test('the coordinator of a group continues when its log moves', async () => {
@@ -157,17 +157,17 @@ test('the coordinator of a group continues when its log moves', async () => {
 });
 
 // Apache Kafka 4.4 returns the same errors.
-test('a replica cannot move to an unknown folder, and an unknown one cannot move', async () => {
+test('a replica cannot move to an unknown directory, and an unknown one cannot move', async () => {
   const { node, to } = await startWithTopic();
   expect(await move(node, '/nowhere')).toBe(Errors.LOG_DIR_NOT_FOUND);
   expect(await move(node, to, 'unknown')).toBe(Errors.UNKNOWN_TOPIC_OR_PARTITION);
 });
 
 test.each(['/data', '/other'])('%s can be chosen before the topic exists', async (path) => {
-  const node = await WholeNode.start(TWO_FOLDERS);
+  const node = await WholeNode.start(TWO_DIRS);
   expect(await move(node, path)).toBe(Errors.UNKNOWN_TOPIC_OR_PARTITION);
   await node.createTopic('t');
-  expect(await foldersOf(node)).toEqual({ current: path });
+  expect(await dirsOf(node)).toEqual({ current: path });
 });
 
 test('a move that ended between its two renames is completed at the next start', async () => {
@@ -183,18 +183,18 @@ test('a move that ended between its two renames is completed at the next start',
   expect(await produce(node, 'refused')).toBe(Errors.KAFKA_STORAGE_ERROR);
   await node.world.outcome(node.node.stop());
   failing.mockRestore();
-  const again = await WholeNode.start(TWO_FOLDERS, disk);
-  expect(await foldersOf(again)).toEqual({ current: to });
+  const again = await WholeNode.start(TWO_DIRS, disk);
+  expect(await dirsOf(again)).toEqual({ current: to });
   expect(await read(again, 0)).toEqual(['0:kept']);
 });
 
-test('a partition stays available if the new folder fails at the end of a move', async () => {
+test('a partition stays available if the new directory fails at the end of a move', async () => {
   const disk = new FaultyDisk();
   const { node, from, to } = await startWithTopic({}, disk);
   await produce(node, 'v0');
-  disk.failingFolder = to;
+  disk.failingDir = to;
   await move(node, to);
-  expect(await foldersOf(node)).toEqual({ current: from });
+  expect(await dirsOf(node)).toEqual({ current: from });
   expect(await produce(node, 'v1')).toBe(Errors.NONE);
 });
 
@@ -223,7 +223,7 @@ test('a log is not compacted while it moves', async () => {
   await node.world.advance(1000);
   expect(partition?.log?.sizeInBytes).toBe(144);
   await node.world.advance(300_000);
-  expect(await foldersOf(node)).toEqual({ current: to });
+  expect(await dirsOf(node)).toEqual({ current: to });
   expect(await read(node, 0)).toEqual(['1:new']);
 });
 
@@ -234,14 +234,14 @@ test('a separate metadata.log.dir gets no replicas', async () => {
   expect(await move(node, '/other')).toBe(Errors.LOG_DIR_NOT_FOUND);
 });
 
-test('a new replica goes to another folder if the disk of the emptiest one is full', async () => {
+test('a new replica goes to another directory if the disk of the emptiest one is full', async () => {
   const disk = memoryDisk();
   const { node, from, to } = await startWithTopic({}, disk);
-  jest.spyOn(disk, 'makeFolder').mockImplementationOnce((path) => {
+  jest.spyOn(disk, 'makeDir').mockImplementationOnce((path) => {
     throw diskError('ENOSPC', 'mkdir', path);
   });
   await node.createTopic('second');
-  expect(node.node.replicas.get('second', 0)?.log?.folder.path).toBe(from);
+  expect(node.node.replicas.get('second', 0)?.log?.dir.path).toBe(from);
   expect(await produce(node, 'v0')).toBe(Errors.NONE);
   expect(await move(node, to)).toBe(Errors.KAFKA_STORAGE_ERROR);
 });
@@ -255,7 +255,7 @@ describe('cordoned.log.dirs', () => {
     return client.response(IncrementalAlterConfigs, 1).responses[0]?.errorCode;
   }
 
-  test('keeps new and moving replicas out of a folder', async () => {
+  test('keeps new and moving replicas out of a directory', async () => {
     const { node, from } = await startWithTopic({ 'cordoned.log.dirs': '/data' });
     expect(from).toBe('/other');
     expect(await move(node, '/data')).toBe(Errors.INVALID_REPLICA_ASSIGNMENT);
@@ -265,7 +265,7 @@ describe('cordoned.log.dirs', () => {
     expect(await move(node, '/data')).toBe(Errors.NONE);
   });
 
-  test('with all folders, keeps new partitions away from the broker', async () => {
+  test('with all directories, keeps new partitions away from the broker', async () => {
     const { node } = await startWithTopic();
     expect(await cordon(node, '*')).toBe(Errors.NONE);
     expect(await node.createTopic('second')).toBe(Errors.INVALID_REPLICATION_FACTOR);

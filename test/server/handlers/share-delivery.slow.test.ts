@@ -178,24 +178,24 @@ test('a large request for offsets does not hold up acknowledgements', async () =
   expect(before.filter((one) => one === 'readSummary g').length).toBeLessThan(100);
 });
 
-describe('a log folder fails', () => {
-  /** The records and the state are in different folders. The member has accepted 0 to 2. */
-  async function startOnTwoFolders() {
+describe('a log directory fails', () => {
+  /** The records and the state are in different directories. The member has accepted 0 to 2. */
+  async function startOnTwoDirs() {
     const started = await start({ 'log.dirs': '/a,/b', 'metadata.log.dir': '/data' });
     const { cluster, fetch } = started;
-    const folderOf = (node: number, topic: string) =>
-      cluster.broker(node).replicas.get(topic, 0)?.log?.folder;
-    expect(folderOf(1, 't')).not.toBe(folderOf(1, SHARE_STATE_TOPIC));
-    // The controller must know the folder of each replica.
+    const dirOf = (node: number, topic: string) =>
+      cluster.broker(node).replicas.get(topic, 0)?.log?.dir;
+    expect(dirOf(1, 't')).not.toBe(dirOf(1, SHARE_STATE_TOPIC));
+    // The controller must know the directory of each replica.
     await cluster.advance(2000);
     expect(await fetch(1, 'a', 0, 6)).toBe('0-5:1');
     expect(await fetch(1, 'a', 1, 0, ['accept', 0, 2])).toBe('');
-    return { ...started, folderOf };
+    return { ...started, dirOf };
   }
 
   test('under the records: the next leader delivers what was not accepted', async () => {
-    const { cluster, fetch, isLeader, folderOf } = await startOnTwoFolders();
-    folderOf(1, 't')?.fail('reading', new Error('EIO'));
+    const { cluster, fetch, isLeader, dirOf } = await startOnTwoDirs();
+    dirOf(1, 't')?.fail('reading', new Error('EIO'));
     expect(await fetch(1, 'a', 2, 5, ['accept', 3, 3])).toBe(
       'UNKNOWN_TOPIC_OR_PARTITION KAFKA_STORAGE_ERROR',
     );
@@ -204,7 +204,7 @@ describe('a log folder fails', () => {
   });
 
   test('while an acknowledgement is written: the next coordinator stores it', async () => {
-    const { cluster, fetch, folderOf } = await startOnTwoFolders();
+    const { cluster, fetch, dirOf } = await startOnTwoDirs();
     const { log } = cluster.broker(3).replicas.get(SHARE_STATE_TOPIC, 0) as Partition;
     const append = (log as Log).appendAsLeader.bind(log);
     jest.spyOn(log as Log, 'appendAsLeader').mockImplementationOnce((...args) => {
@@ -212,16 +212,16 @@ describe('a log folder fails', () => {
       return append(...args);
     });
     expect(await fetch(1, 'a', 2, 0, ['accept', 3, 4])).toBe('');
-    expect(folderOf(3, SHARE_STATE_TOPIC)).toBeUndefined();
+    expect(dirOf(3, SHARE_STATE_TOPIC)).toBeUndefined();
     await fetch(1, 'a', -1, 0);
     await cluster.advance(100);
     expect(await fetch(1, 'b', 0, 10)).toBe('5-5:2 6-9:1');
   });
 
   test('under all replicas of the state: nothing is confirmed or delivered', async () => {
-    const { cluster, fetch, folderOf } = await startOnTwoFolders();
+    const { cluster, fetch, dirOf } = await startOnTwoDirs();
     for (const node of cluster.ids) {
-      folderOf(node, SHARE_STATE_TOPIC)?.fail('writing', new Error('EIO'));
+      dirOf(node, SHARE_STATE_TOPIC)?.fail('writing', new Error('EIO'));
     }
     expect(await fetch(1, 'a', 2, 5, ['accept', 3, 5])).toBe('COORDINATOR_NOT_AVAILABLE');
     expect(await fetch(1, 'b', 0, 5)).toBe('');

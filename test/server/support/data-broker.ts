@@ -159,11 +159,11 @@ export class DataBroker {
   static async start(topics: readonly TopicSpec[] = [], disk: Disk = memoryDisk()) {
     const world = new TestWorld();
     const machine = world.machine('node', disk);
-    disk.makeFolder('/data');
+    disk.makeDir('/data');
     const properties = { clusterId: 'test-cluster', nodeId: NODE_ID, directoryId: idOf(99) };
     await world.outcome(writeMetaProperties(disk, '/data', properties));
     const logs = new LogManager(machine, {
-      folders: ['/data'],
+      dirs: ['/data'],
       settingsOf: () => partitionSettings(topicSettings()).log,
       producerIdExpirationMs: DAY_MS,
       retentionCheckIntervalMs: DAY_MS,

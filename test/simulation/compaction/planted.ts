@@ -30,7 +30,7 @@ export const COMPACTION_PLANTS: readonly CompactionPlant[] = [
       ),
   },
   {
-    name: 'swaps-without-syncing-the-folder',
+    name: 'swaps-without-syncing-the-directory',
     failure: /lost|is back|follows|cleaning failed/,
     plant: () =>
       patch(

@@ -1,6 +1,6 @@
 /**
- * The contents of a simulated disk: for each file and folder, the state in the page cache and the
- * state that would survive a power loss.
+ * The contents of a simulated disk: for each file and directory, the state in the page cache and
+ * the state that would survive a power loss.
  */
 import { posix } from 'node:path';
 import { Chunks } from '../../../src/platform/chunks';
@@ -11,10 +11,10 @@ const PAGE_BYTES = 4096;
 /** A disk writes whole sectors. A power loss can leave some sectors of a page unwritten. */
 const SECTOR_BYTES = 512;
 
-export type Inode = ImageFile | ImageFolder;
+export type Inode = ImageFile | ImageDir;
 
-export class ImageFolder {
-  readonly kind = 'folder';
+export class ImageDir {
+  readonly kind = 'directory';
   readonly entries = new Map<string, Inode>();
   /** The entries that survive a power loss. */
   readonly durableEntries = new Map<string, Inode>();
@@ -103,9 +103,9 @@ export class ImageFile {
   }
 }
 
-/** A change of a name. A power loss can undo it until the folder is synced. */
+/** A change of a name. A power loss can undo it until the directory is synced. */
 interface NameChange {
-  readonly folder: ImageFolder;
+  readonly dir: ImageDir;
   readonly name: string;
   readonly inode: Inode | undefined;
 }
@@ -114,44 +114,45 @@ interface NameChange {
 type NameChanges = readonly NameChange[];
 
 export class DiskImage {
-  readonly #root: ImageFolder;
+  readonly #root: ImageDir;
   #unsynced: NameChanges[] = [];
 
-  constructor(root = new ImageFolder()) {
+  constructor(root = new ImageDir()) {
     this.#root = root;
   }
 
   find(path: string): Inode | undefined {
     let inode: Inode = this.#root;
     for (const name of segments(path)) {
-      const next: Inode | undefined = inode.kind === 'folder' ? inode.entries.get(name) : undefined;
+      const next: Inode | undefined =
+        inode.kind === 'directory' ? inode.entries.get(name) : undefined;
       if (next === undefined) return undefined;
       inode = next;
     }
     return inode;
   }
 
-  /** Returns the folder and the name of a path. */
-  place(path: string, syscall: string): { readonly folder: ImageFolder; readonly name: string } {
-    const folder = this.find(posix.dirname(path));
-    if (folder === undefined) throw diskError('ENOENT', syscall, path);
-    if (folder.kind === 'file') throw diskError('ENOTDIR', syscall, path);
-    return { folder, name: posix.basename(path) };
+  /** Returns the directory and the name of a path. */
+  place(path: string, syscall: string): { readonly dir: ImageDir; readonly name: string } {
+    const dir = this.find(posix.dirname(path));
+    if (dir === undefined) throw diskError('ENOENT', syscall, path);
+    if (dir.kind === 'file') throw diskError('ENOTDIR', syscall, path);
+    return { dir, name: posix.basename(path) };
   }
 
   change(changes: NameChanges): void {
-    for (const { folder, name, inode } of changes) {
-      if (inode === undefined) folder.entries.delete(name);
-      else folder.entries.set(name, inode);
+    for (const { dir, name, inode } of changes) {
+      if (inode === undefined) dir.entries.delete(name);
+      else dir.entries.set(name, inode);
     }
     this.#unsynced.push(changes);
   }
 
-  /** Remembers the current names when an fsync of the folder begins. */
-  beginSync(folder: ImageFolder): () => void {
-    const synced = this.#unsynced.filter((changes) => changes.some((one) => one.folder === folder));
+  /** Remembers the current names when an fsync of the directory begins. */
+  beginSync(dir: ImageDir): () => void {
+    const synced = this.#unsynced.filter((changes) => changes.some((one) => one.dir === dir));
     return () => {
-      // A later fsync of the same folder may have ended first and covered these changes.
+      // A later fsync of the same directory may have ended first and covered these changes.
       const isUnsynced = new Set(this.#unsynced);
       for (const changes of synced) if (isUnsynced.has(changes)) makeDurable(changes);
       const isSynced = new Set(synced);
@@ -162,10 +163,10 @@ export class DiskImage {
   /** Returns the disk after the end of the process. The page cache survives. */
   afterProcessCrash(): DiskImage {
     const copier = new Copier();
-    const image = new DiskImage(copier.folder(this.#root));
+    const image = new DiskImage(copier.dir(this.#root));
     image.#unsynced = this.#unsynced.map((changes) =>
-      changes.map(({ folder, name, inode }) => ({
-        folder: copier.folder(folder),
+      changes.map(({ dir, name, inode }) => ({
+        dir: copier.dir(dir),
         name,
         inode: inode === undefined ? undefined : copier.inode(inode),
       })),
@@ -180,14 +181,14 @@ export class DiskImage {
     this.#unsynced.forEach((changes, index) => {
       if (isInOrder ? index < keptInOrder : chance.chance(0.5)) makeDurable(changes);
     });
-    return new DiskImage(survivingFolder(this.#root, chance));
+    return new DiskImage(survivingDir(this.#root, chance));
   }
 }
 
 function makeDurable(changes: NameChanges): void {
-  for (const { folder, name, inode } of changes) {
-    if (inode === undefined) folder.durableEntries.delete(name);
-    else folder.durableEntries.set(name, inode);
+  for (const { dir, name, inode } of changes) {
+    if (inode === undefined) dir.durableEntries.delete(name);
+    else dir.durableEntries.set(name, inode);
   }
 }
 
@@ -196,31 +197,31 @@ class Copier {
   readonly #copies = new Map<Inode, Inode>();
 
   inode(inode: Inode): Inode {
-    if (inode.kind === 'folder') return this.folder(inode);
+    if (inode.kind === 'directory') return this.dir(inode);
     const copy = this.#copies.get(inode) ?? inode.copy();
     this.#copies.set(inode, copy);
     return copy;
   }
 
-  folder(folder: ImageFolder): ImageFolder {
-    const known = this.#copies.get(folder);
-    if (known?.kind === 'folder') return known;
-    const copy = new ImageFolder();
-    this.#copies.set(folder, copy);
-    for (const [name, inode] of folder.entries) copy.entries.set(name, this.inode(inode));
-    for (const [name, inode] of folder.durableEntries) {
+  dir(dir: ImageDir): ImageDir {
+    const known = this.#copies.get(dir);
+    if (known?.kind === 'directory') return known;
+    const copy = new ImageDir();
+    this.#copies.set(dir, copy);
+    for (const [name, inode] of dir.entries) copy.entries.set(name, this.inode(inode));
+    for (const [name, inode] of dir.durableEntries) {
       copy.durableEntries.set(name, this.inode(inode));
     }
     return copy;
   }
 }
 
-function survivingFolder(folder: ImageFolder, chance: Stream): ImageFolder {
-  const survivor = new ImageFolder();
-  for (const name of [...folder.durableEntries.keys()].sort()) {
-    const inode = folder.durableEntries.get(name) as Inode;
+function survivingDir(dir: ImageDir, chance: Stream): ImageDir {
+  const survivor = new ImageDir();
+  for (const name of [...dir.durableEntries.keys()].sort()) {
+    const inode = dir.durableEntries.get(name) as Inode;
     const surviving =
-      inode.kind === 'folder' ? survivingFolder(inode, chance) : inode.afterPowerLoss(chance);
+      inode.kind === 'directory' ? survivingDir(inode, chance) : inode.afterPowerLoss(chance);
     survivor.entries.set(name, surviving);
     survivor.durableEntries.set(name, surviving);
   }

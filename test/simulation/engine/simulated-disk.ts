@@ -13,7 +13,7 @@ import type {
   DiskSpace,
   OpenMode,
 } from '../../../src/platform/platform';
-import { DiskImage, ImageFile, ImageFolder } from './disk-image';
+import { DiskImage, ImageDir, ImageFile } from './disk-image';
 import type { Life } from './life';
 import type { Stream } from './seeds';
 import { SimulatedFile } from './simulated-file';
@@ -127,14 +127,14 @@ export class SimulatedDisk implements Disk {
   assertCanOpen(): void {}
 
   open(path: string, mode: OpenMode): DiskFile {
-    const { folder, name } = this.#image.place(path, 'open');
-    let inode = folder.entries.get(name);
+    const { dir, name } = this.#image.place(path, 'open');
+    let inode = dir.entries.get(name);
     if (inode === undefined) {
       if (mode !== 'create') throw diskError('ENOENT', 'open', path);
       inode = new ImageFile();
-      this.#changeNames('open', path, [{ folder, name, inode }]);
+      this.#changeNames('open', path, [{ dir, name, inode }]);
     }
-    if (inode.kind === 'folder') throw diskError('EISDIR', 'open', path);
+    if (inode.kind === 'directory') throw diskError('EISDIR', 'open', path);
     return new SimulatedFile(path, mode, inode, this);
   }
 
@@ -151,34 +151,34 @@ export class SimulatedDisk implements Disk {
   }
 
   list(path: string): readonly DiskEntry[] {
-    return [...this.#folder(path, 'scandir').entries]
-      .map(([name, inode]) => ({ name, isFolder: inode.kind === 'folder' }))
+    return [...this.#dir(path, 'scandir').entries]
+      .map(([name, inode]) => ({ name, isDir: inode.kind === 'directory' }))
       .sort((a, b) => (a.name < b.name ? -1 : 1));
   }
 
-  makeFolder(path: string): void {
+  makeDir(path: string): void {
     const existing = this.#image.find(path);
-    if (existing?.kind === 'folder') return;
+    if (existing?.kind === 'directory') return;
     if (existing !== undefined) throw diskError('EEXIST', 'mkdir', path);
     if (this.#image.find(posix.dirname(path))?.kind === 'file') {
       throw diskError('ENOTDIR', 'mkdir', path);
     }
-    this.makeFolder(posix.dirname(path));
-    const { folder, name } = this.#image.place(path, 'mkdir');
-    this.#changeNames('mkdir', path, [{ folder, name, inode: new ImageFolder() }]);
+    this.makeDir(posix.dirname(path));
+    const { dir, name } = this.#image.place(path, 'mkdir');
+    this.#changeNames('mkdir', path, [{ dir, name, inode: new ImageDir() }]);
   }
 
   rename(from: string, to: string): void {
     const source = this.#image.place(from, 'rename');
     const target = this.#image.place(to, 'rename');
-    const moved = source.folder.entries.get(source.name);
+    const moved = source.dir.entries.get(source.name);
     if (moved === undefined) throw diskError('ENOENT', 'rename', from);
-    const replaced = target.folder.entries.get(target.name);
+    const replaced = target.dir.entries.get(target.name);
     if (replaced === moved) return;
-    if (replaced?.kind === 'file' && moved.kind === 'folder') {
+    if (replaced?.kind === 'file' && moved.kind === 'directory') {
       throw diskError('ENOTDIR', 'rename', to);
     }
-    if (replaced?.kind === 'folder') {
+    if (replaced?.kind === 'directory') {
       if (moved.kind === 'file') throw diskError('EISDIR', 'rename', to);
       if (replaced.entries.size > 0) throw diskError('ENOTEMPTY', 'rename', to);
     }
@@ -189,27 +189,27 @@ export class SimulatedDisk implements Disk {
   }
 
   remove(path: string): void {
-    const { folder, name } = this.#image.place(path, 'unlink');
-    const inode = folder.entries.get(name);
+    const { dir, name } = this.#image.place(path, 'unlink');
+    const inode = dir.entries.get(name);
     if (inode === undefined) throw diskError('ENOENT', 'unlink', path);
-    if (inode.kind === 'folder') throw diskError('EISDIR', 'unlink', path);
-    this.#changeNames('unlink', path, [{ folder, name, inode: undefined }]);
+    if (inode.kind === 'directory') throw diskError('EISDIR', 'unlink', path);
+    this.#changeNames('unlink', path, [{ dir, name, inode: undefined }]);
   }
 
-  removeFolder(path: string): void {
+  removeDir(path: string): void {
     const inode = this.#image.find(path);
     if (inode === undefined) return;
-    if (inode.kind === 'folder') {
-      // Remove one name at a time, like the system. A crash can leave a part of the folder.
-      for (const { name } of this.list(path)) this.removeFolder(posix.join(path, name));
+    if (inode.kind === 'directory') {
+      // Remove one name at a time, like the system. A crash can leave a part of the directory.
+      for (const { name } of this.list(path)) this.removeDir(posix.join(path, name));
     }
-    const { folder, name } = this.#image.place(path, 'rm');
-    this.#changeNames('rm', path, [{ folder, name, inode: undefined }]);
+    const { dir, name } = this.#image.place(path, 'rm');
+    this.#changeNames('rm', path, [{ dir, name, inode: undefined }]);
   }
 
-  async syncFolder(path: string): Promise<void> {
-    const folder = this.#folder(path, 'open');
-    await this.runSync(path, () => this.#image.beginSync(folder));
+  async syncDir(path: string): Promise<void> {
+    const dir = this.#dir(path, 'open');
+    await this.runSync(path, () => this.#image.beginSync(dir));
   }
 
   replace(path: string, bytes: Uint8Array): Promise<void> {
@@ -335,7 +335,7 @@ export class SimulatedDisk implements Disk {
       file.close();
     }
     this.rename(temporary, path);
-    await this.syncFolder(posix.dirname(path));
+    await this.syncDir(posix.dirname(path));
   }
 
   #changeNames(syscall: string, path: string, changes: Parameters<DiskImage['change']>[0]): void {
@@ -346,7 +346,7 @@ export class SimulatedDisk implements Disk {
     });
   }
 
-  #folder(path: string, syscall: string): ImageFolder {
+  #dir(path: string, syscall: string): ImageDir {
     const inode = this.#image.find(path);
     if (inode === undefined) throw diskError('ENOENT', syscall, path);
     if (inode.kind === 'file') throw diskError('ENOTDIR', syscall, path);

@@ -21,7 +21,7 @@ import { Violation } from './history';
 /** The metadata log of one process, from when it is open. */
 export interface MetadataLog {
   readonly disk: Disk;
-  readonly folder: string;
+  readonly dir: string;
   startOffset(): number;
   highWatermark(): number;
   /** The current image of the node. */
@@ -76,7 +76,7 @@ export class MetadataReplay {
   holdAll(nodeId: number, log: MetadataLog): void {
     this.#expectRead(log.image().offset, `node ${nodeId} is`);
     this.hold(nodeId, log);
-    for (const { id, name, state } of listSnapshots(log.disk, log.folder)) {
+    for (const { id, name, state } of listSnapshots(log.disk, log.dir)) {
       // The checkpoint that formatting creates does not belong to the log.
       if (state !== 'complete' || id.offset === 0) continue;
       this.#expectRead(id.offset - 1, `a checkpoint of node ${nodeId} is`);
@@ -130,12 +130,12 @@ export class MetadataReplay {
 }
 
 /** Returns the segment that would contain this offset. */
-function segmentWith({ disk, folder }: MetadataLog, offset: number): string | undefined {
+function segmentWith({ disk, dir }: MetadataLog, offset: number): string | undefined {
   let found: string | undefined;
-  for (const { name } of disk.list(folder)) {
+  for (const { name } of disk.list(dir)) {
     const segment = parseSegmentFile(name);
     if (segment?.suffix !== '.log' || segment.state !== '' || segment.offset > offset) continue;
-    found = `${folder}/${name}`;
+    found = `${dir}/${name}`;
   }
   return found;
 }
@@ -150,11 +150,11 @@ function readFrom(disk: Disk, path: string, position: number): Buffer {
 
 /** Returns the image with which a node would start from this checkpoint. */
 function checkpointImage(
-  { disk, folder }: MetadataLog,
+  { disk, dir }: MetadataLog,
   name: string,
   id: { readonly offset: number; readonly epoch: number },
 ): MetadataImage {
-  const reader = new SnapshotReader(disk, `${folder}/${name}`, id);
+  const reader = new SnapshotReader(disk, `${dir}/${name}`, id);
   const loader = new MetadataLoader(() => undefined);
   const { lastContainedLogTimestampMs } = reader.head;
   const batches = reader.batches(metadataRecordSerde);

@@ -6,7 +6,7 @@ import { prepareZstd } from '../../../src/protocol/records/compression/zstd';
 import { segmentPath } from '../../../src/storage/files/names';
 import { logSettings } from '../../../src/storage/settings';
 import { topicSettings } from '../../support/settings';
-import { bytesOf, FOLDER, range, TOPIC_ID } from '../support';
+import { bytesOf, DIR, range, TOPIC_ID } from '../support';
 import {
   appendCommitted,
   batchesOf,
@@ -16,8 +16,8 @@ import {
 } from './support';
 
 const { start } = CleanerFixture;
-const CHECKPOINT = `${FOLDER}/cleaner-offset-checkpoint`;
-const RECOVERY_POINTS = `${FOLDER}/recovery-point-offset-checkpoint`;
+const CHECKPOINT = `${DIR}/cleaner-offset-checkpoint`;
+const RECOVERY_POINTS = `${DIR}/recovery-point-offset-checkpoint`;
 
 const by = (producerId: number, baseSequence = 0) => ({
   producerId,
@@ -306,7 +306,7 @@ describe('during a cleaning', () => {
     for (let steps = 0, isDone = false; !isDone; steps++) {
       const table = await start();
       table.writeSegments('a=1 b=1', 'a=2', 'c=1');
-      table.disk.syncFolder = () => table.machine.clock.sleep(1);
+      table.disk.syncDir = () => table.machine.clock.sleep(1);
       let hasEnded = false;
       void table.logs.compactNow().then(() => {
         hasEnded = true;

@@ -11,7 +11,7 @@ import type { LogSettings } from '../../../src/storage/settings';
 import { testSettings } from '../../support/settings';
 import { type TestMachine, TestWorld } from '../../support/world';
 import { openLogs } from '../recovery/crashing-host';
-import { DIRECTORY_ID, FOLDER, format, markerBy, TOPIC_ID, withDefaults } from '../support';
+import { DIR, DIRECTORY_ID, format, markerBy, TOPIC_ID, withDefaults } from '../support';
 
 export const COMPACTED = withDefaults({
   isCompacting: true,
@@ -44,7 +44,7 @@ export class CleanerFixture {
     topic = 'table',
   ): Promise<CleanerFixture> {
     const fixture = new CleanerFixture({ ...COMPACTED, ...logSettings }, settings, topic);
-    await format(fixture.disk, FOLDER, DIRECTORY_ID);
+    await format(fixture.disk, DIR, DIRECTORY_ID);
     await fixture.open();
     return fixture;
   }
@@ -131,9 +131,9 @@ export function batchesOf(log: Log, from = log.startOffset, maxBytes = 500): Rea
   }
 }
 
-export function temporaryFiles(disk: Disk, folder = FOLDER): string[] {
-  return disk.list(folder).flatMap(({ name, isFolder }) => {
-    if (isFolder) return temporaryFiles(disk, `${folder}/${name}`);
+export function temporaryFiles(disk: Disk, dir = DIR): string[] {
+  return disk.list(dir).flatMap(({ name, isDir }) => {
+    if (isDir) return temporaryFiles(disk, `${dir}/${name}`);
     return /\.(cleaned|swap|deleted|tmp|new)$/.test(name) ? [name] : [];
   });
 }

@@ -78,13 +78,15 @@ test('a flush that starts after the log was closed does not use its files', asyn
   expect(disk.exists(PARTITION_PATH)).toBe(false);
 });
 
-/** How many folders or files there are, how many files a folder has, and the size of a file. */
-const LOADS: readonly [string, 'file' | 'folder', number, number, number][] = [
-  ['many folders', 'folder', 20, 1, 0],
-  ['a folder with many files', 'folder', 1, 20, 0],
+/**
+ * How many directories or files there are, how many files a directory has, and the size of a file.
+ */
+const LOADS: readonly [string, 'file' | 'directory', number, number, number][] = [
+  ['many directories', 'directory', 20, 1, 0],
+  ['a directory with many files', 'directory', 1, 20, 0],
   ['many files', 'file', 20, 1, 0],
   ['large files', 'file', 5, 1, 2 ** 30],
-  ['a folder with large files', 'folder', 1, 5, 2 ** 30],
+  ['a directory with large files', 'directory', 1, 5, 2 ** 30],
 ];
 
 describe.each([0, 1000])('with a delay of %i ms', (delayMs) => {
@@ -110,9 +112,9 @@ describe.each([0, 1000])('with a delay of %i ms', (delayMs) => {
         resize(path, 0);
         real.remove(path);
       },
-      removeFolder: (path: string) => {
+      removeDir: (path: string) => {
         for (const name of namesIn(real, path)) resize(`${path}/${name}`, 0);
-        real.removeFolder(path);
+        real.removeDir(path);
       },
     });
     const turns: (() => void)[] = [];
@@ -125,7 +127,7 @@ describe.each([0, 1000])('with a delay of %i ms', (delayMs) => {
     const deletion = new DelayedDeletion(disk, slowClock, log);
     const paths = range(0, count).map((at) => (kind === 'file' ? `/${at}/0` : `/${at}`));
     for (const at of range(0, count)) {
-      real.makeFolder(`/${at}`);
+      real.makeDir(`/${at}`);
       for (const file of range(0, files)) {
         real.open(`/${at}/${file}`, 'create').close();
         sizes.set(`/${at}/${file}`, size);

@@ -89,7 +89,7 @@ test('only a limited number of bytes waits', async () => {
   expect(fixture.context.backgroundWrites.buffers.allocatedBytes).toBeLessThan(17 * 2 ** 20);
 });
 
-test('a failed write takes the folder offline, and nothing more is written or counts', async () => {
+test('a failed write takes the directory offline, and nothing more is written or counts', async () => {
   const { disk, fixture, log, finishWrite, fileSize } = await writing();
   disk.writableBytes = 10;
   await finishWrite();

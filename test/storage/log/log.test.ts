@@ -226,7 +226,7 @@ describe('reading', () => {
     read?.slice?.release();
   });
 
-  test('throws for a damaged batch and leaves the log folder online', () => {
+  test('throws for a damaged batch and leaves the log directory online', () => {
     const { fixture, log } = logOf(3);
     const file = fixture.disk.open(`${PARTITION_PATH}/00000000000000000000.log`, 'write');
     file.write([Buffer.alloc(20)], 0);
@@ -414,7 +414,7 @@ describe('flushing', () => {
     expect(disk.synced.filter((path) => path.endsWith('.log'))).toHaveLength(1);
   });
 
-  test('syncs the new folder and its small files the first time', async () => {
+  test('syncs the new directory and its small files the first time', async () => {
     const { disk, fixture, log } = watchedLog();
     log.appendAsLeader(batchOf(2), 0, 'client');
     await fixture.done(log.flush());
@@ -468,7 +468,7 @@ describe('flushing', () => {
 });
 
 describe('a failing disk', () => {
-  test('undoes a failed append and takes the log folder offline until the next start', async () => {
+  test('undoes a failed append and takes the log directory offline until the next start', async () => {
     const disk = new FaultyDisk();
     const fixture = new StorageFixture(disk);
     const log = fixture.create(SMALL);
@@ -479,8 +479,8 @@ describe('a failing disk', () => {
     expect(() => log.appendAsLeader(batchOf(2), 0, 'client')).toThrow(StorageError);
     expect(failures).toEqual([]);
     await fixture.world.settle();
-    expect(failures).toEqual([fixture.folder.failure]);
-    expect(fixture.folder.isOffline).toBe(true);
+    expect(failures).toEqual([fixture.dir.failure]);
+    expect(fixture.dir.isOffline).toBe(true);
     disk.writableBytes = Number.POSITIVE_INFINITY;
     expect(() => log.appendAsLeader(batchOf(2), 0, 'client')).toThrow(StorageError);
     expect(() => log.read(0, { maxBytes: 10 })).toThrow(StorageError);
@@ -490,7 +490,7 @@ describe('a failing disk', () => {
     expect(offsetsOf(fixture.reopen(SMALL))).toEqual([0, 1]);
   });
 
-  test('rejects waiting flushes and takes the log folder offline if an fsync fails', async () => {
+  test('rejects waiting flushes and takes the log directory offline if an fsync fails', async () => {
     const disk = new FaultyDisk();
     const fixture = new StorageFixture(disk);
     const log = fixture.create(SMALL);
@@ -498,7 +498,7 @@ describe('a failing disk', () => {
     disk.isSyncFailing = true;
     await expect(fixture.done(log.flush())).rejects.toThrow(StorageError);
     expect(log.flushedEndOffset).toBe(0);
-    expect(fixture.folder.isOffline).toBe(true);
+    expect(fixture.dir.isOffline).toBe(true);
     const { length } = disk.synced;
     await expect(log.flush()).rejects.toThrow(StorageError);
     expect(disk.synced).toHaveLength(length);

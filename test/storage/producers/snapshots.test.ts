@@ -24,7 +24,7 @@ const batchAt = (sequence: number): BatchMetadata => ({
 
 function snapshots(): { readonly snapshots: ProducerSnapshots; readonly bytes: () => Buffer } {
   const disk = memoryDisk();
-  disk.makeFolder('/log');
+  disk.makeDir('/log');
   const made = new ProducerSnapshots(disk, '/log', []);
   return { snapshots: made, bytes: () => disk.readFile(made.pathOf(50)) };
 }
@@ -49,7 +49,7 @@ test('the last entry of a producer is its newest batch, which is the one that Ka
 
 test('a damaged snapshot says nothing', () => {
   const disk = memoryDisk();
-  disk.makeFolder('/log');
+  disk.makeDir('/log');
   const made = new ProducerSnapshots(disk, '/log', []);
   made.write(50, [state(1, [batchAt(0)])]);
   const file = disk.open(made.pathOf(50), 'write');
@@ -79,7 +79,7 @@ test('a snapshot has the format of Kafka', () => {
 
 test('a damaged snapshot is recognized, wherever the damage is', () => {
   const disk = memoryDisk();
-  disk.makeFolder('/log');
+  disk.makeDir('/log');
   const written = new ProducerSnapshots(disk, '/log', []);
   written.write(50, [state(7, [batchAt(1)])]);
   const path = written.pathOf(50);
@@ -96,7 +96,7 @@ test('a damaged snapshot is recognized, wherever the damage is', () => {
 
 test('only the snapshots at the start of a segment and the newest one after them are kept', () => {
   const disk = memoryDisk();
-  disk.makeFolder('/log');
+  disk.makeDir('/log');
   const written = new ProducerSnapshots(disk, '/log', []);
   for (const offset of [5, 10, 12, 20, 25, 30]) written.write(offset, []);
   written.removeStray([0, 10, 20].map((baseOffset) => ({ baseOffset })));

@@ -8,7 +8,7 @@ import { Machine } from '../../simulation/engine/machine';
 import type { Stream } from '../../simulation/engine/seeds';
 import { SimulatedNetworks } from '../../simulation/engine/simulated-network';
 import { Simulation } from '../../simulation/engine/simulation';
-import { DIRECTORY_ID, FOLDER, format } from '../support';
+import { DIR, DIRECTORY_ID, format } from '../support';
 
 export class CrashingHost {
   readonly simulation: Simulation;
@@ -49,12 +49,12 @@ export class CrashingHost {
   }
 }
 
-/** Formats the log folder, in a process of its own. */
+/** Formats the log directory, in a process of its own. */
 export async function prepare(host: CrashingHost): Promise<void> {
   await host.run(async ({ disk }) => {
-    await format(disk, FOLDER, DIRECTORY_ID);
-    await disk.syncFolder('/');
-    await disk.syncFolder(FOLDER);
+    await format(disk, DIR, DIRECTORY_ID);
+    await disk.syncDir('/');
+    await disk.syncDir(DIR);
   });
 }
 
@@ -64,7 +64,7 @@ export async function openLogs(
   cleanerSettings?: Settings,
 ): Promise<LogManager> {
   const logs = new LogManager(platform, {
-    folders: [FOLDER],
+    dirs: [DIR],
     settingsOf,
     cleaner: cleanerSettings && { offload: platform.offload, settings: cleanerSettings },
     retentionCheckIntervalMs: 300_000,
@@ -76,8 +76,8 @@ export async function openLogs(
   });
   logs.lock();
   await logs.open();
-  // As a broker does before it writes records: a new folder gets its checkpoints only now.
+  // As a broker does before it writes records: a new directory gets its checkpoints only now.
   logs.forgetLosses();
-  for (const folder of logs.folders) await folder.checkpointsCleaned();
+  for (const dir of logs.dirs) await dir.checkpointsCleaned();
   return logs;
 }

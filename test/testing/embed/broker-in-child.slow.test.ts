@@ -29,13 +29,13 @@ test.each([false, true])(
 );
 
 test('it answers while this process is blocked, and keeps its data across kill and stop', async () => {
-  const dataFolder = mkdtempSync(join(tmpdir(), 'ottla-child-'));
+  const dataDir = mkdtempSync(join(tmpdir(), 'ottla-child-'));
   const lines: string[] = [];
   const onLog = (line: string) => void lines.push(line);
   const broker = await startBroker({
     process: true,
     control: true,
-    dataFolder,
+    dataDir,
     logLevel: 'info',
     onLog,
   });
@@ -48,10 +48,10 @@ test('it answers while this process is blocked, and keeps its data across kill a
   await broker.stop();
   expect(JSON.parse(lines[0] ?? '')).toHaveProperty('level');
 
-  const again = await startBroker({ process: true, dataFolder });
+  const again = await startBroker({ process: true, dataDir });
   expect(await again.messages('orders', PATIENT)).toMatchObject([{ value: Buffer.from('tea') }]);
   await again.stop();
-  rmSync(dataFolder, { recursive: true });
+  rmSync(dataDir, { recursive: true });
 });
 
 test('a start that fails has the same error as in the process, and leaves no child', async () => {

@@ -56,11 +56,11 @@ interface Loaded {
 
 let dist: string;
 beforeAll(() => {
-  const folder = realpathSync(mkdtempSync(join(tmpdir(), 'ottla-package-')));
-  dist = join(folder, 'dist');
+  const dir = realpathSync(mkdtempSync(join(tmpdir(), 'ottla-package-')));
+  dist = join(dir, 'dist');
   const filter = (path: string): boolean => !/\.(cache|map)$/.test(path);
   cpSync(join(ROOT, 'dist'), dist, { recursive: true, filter });
-  symlinkSync(join(ROOT, 'node_modules'), join(folder, 'node_modules'), 'junction');
+  symlinkSync(join(ROOT, 'node_modules'), join(dir, 'node_modules'), 'junction');
 });
 beforeEach(() => {
   for (const name of caches()) rmSync(join(dist, name));
@@ -148,7 +148,7 @@ describe('a start without any fsync', () => {
     expect(startCommand(line.split(' ')).syncs).toBe(0);
   });
 
-  test('is not that of a node with a folder', () => {
+  test('is not that of a node with a directory', () => {
     expect(startCommand().syncs).toBeGreaterThan(0);
   });
 });

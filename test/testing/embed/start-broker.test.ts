@@ -190,38 +190,38 @@ describe('a broker in this process', () => {
   });
 });
 
-describe('a data folder', () => {
-  let folder: string;
+describe('a data directory', () => {
+  let dir: string;
   beforeEach(() => {
-    folder = mkdtempSync(join(tmpdir(), 'ottla-embed-'));
+    dir = mkdtempSync(join(tmpdir(), 'ottla-embed-'));
   });
   afterEach(async () => {
     await stopAll();
-    rmSync(folder, { recursive: true, force: true });
+    rmSync(dir, { recursive: true, force: true });
   });
 
   test('keeps topics and records for the next broker', async () => {
-    const first = await start({ dataFolder: folder, topics: ['kept'] });
+    const first = await start({ dataDir: dir, topics: ['kept'] });
     await produce(first, 'kept', 'value');
     await first.stop();
-    const second = await start({ dataFolder: folder });
+    const second = await start({ dataDir: dir });
     expect(second.clusterId).toBe(first.clusterId);
     const offsets = await adminOf(second, (admin) => admin.fetchTopicOffsets('kept'));
     expect(offsets).toMatchObject([{ partition: 0, high: '1' }]);
   });
 
   test('can be removed before the broker stops, and is not created again', async () => {
-    const broker = await start({ dataFolder: folder, topics: ['old'] });
-    rmSync(folder, { recursive: true });
+    const broker = await start({ dataDir: dir, topics: ['old'] });
+    rmSync(dir, { recursive: true });
     await expect(broker.createTopics(['new'])).rejects.toThrow();
-    await expect(broker.failed).rejects.toThrow(`cannot work without ${folder}`);
+    await expect(broker.failed).rejects.toThrow(`cannot work without ${dir}`);
     await broker.stop();
-    expect(existsSync(folder)).toBe(false);
+    expect(existsSync(dir)).toBe(false);
   });
 
   test('can only be used by one broker at a time', async () => {
-    await start({ dataFolder: folder });
-    expect(await errorOf({ dataFolder: folder })).toMatch(/is in use by another/);
+    await start({ dataDir: dir });
+    expect(await errorOf({ dataDir: dir })).toMatch(/is in use by another/);
   });
 });
 

@@ -79,12 +79,12 @@ describe('a cluster in this process', () => {
   });
 
   test('rejects with the reason if one of its nodes cannot start', async () => {
-    const dataFolder = mkdtempSync(join(tmpdir(), 'ottla-embed-'));
-    writeFileSync(join(dataFolder, 'node-2'), 'no folder');
+    const dataDir = mkdtempSync(join(tmpdir(), 'ottla-embed-'));
+    writeFileSync(join(dataDir, 'node-2'), 'no directory');
     try {
-      await expect(startCluster({ dataFolder })).rejects.toThrow(/node-2/);
+      await expect(startCluster({ dataDir })).rejects.toThrow(/node-2/);
     } finally {
-      rmSync(dataFolder, { recursive: true });
+      rmSync(dataDir, { recursive: true });
     }
   });
 

@@ -57,7 +57,7 @@ const exec = (...options: string[]) => [NODE, COMMAND, 'exec', ...options, '--']
 /** `lines` are those that judge the run. */
 async function outcome([program = '', ...args]: readonly string[]) {
   const env = { ...ENV, NO_COLOR: '1', OTTLA_WAIT_TIMEOUT: '60000' };
-  const { exitCode, stdout, stderr } = await run(program, args, { cwd: place.folder, env });
+  const { exitCode, stdout, stderr } = await run(program, args, { cwd: place.dir, env });
   const output = stdout + stderr;
   const lines = output.match(/ottla: (delivered|the) .*/g) ?? [];
   return { exitCode, lines, output };

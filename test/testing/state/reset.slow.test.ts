@@ -27,7 +27,7 @@ import {
   TARGETS,
   threeBrokers,
   toT,
-  withFolder,
+  withDir,
 } from './support';
 
 const deleteBefore = (port: number, offset: bigint) =>
@@ -85,7 +85,7 @@ describe('after a reset', () => {
   });
 
   test('a crash brings back no old records of a topic whose offsets go on', async () => {
-    const broker = await oneBroker(withFolder());
+    const broker = await oneBroker(withDir());
     await consumerOf(broker);
     await broker.produce('t', messages(...'ab'));
     const snapshot = await broker.snapshot();
@@ -103,7 +103,7 @@ describe('after a reset', () => {
   });
 
   test('a crash brings back neither old records nor an old start offset', async () => {
-    const broker = await oneBroker(withFolder());
+    const broker = await oneBroker(withDir());
     await broker.produce('t', messages(...'abc'));
     await deleteBefore(broker.port, 2n);
     await broker.restart();
@@ -114,13 +114,13 @@ describe('after a reset', () => {
     expect(await contents(broker)).toEqual(['0:d', '1:e', '2:f']);
   });
 
-  test('the data folder has no files of earlier tests', async () => {
-    const options = withFolder();
+  test('the data directory has no files of earlier tests', async () => {
+    const options = withDir();
     const broker = await oneBroker(options);
     for (const topic of ['t', 'other']) await broker.produce(topic, messages('a'));
     await broker.reset({ deleteTopics: true });
     const names = () =>
-      readdirSync(options.dataFolder as string).filter((name) => /^(t|other)-/.test(name));
+      readdirSync(options.dataDir as string).filter((name) => /^(t|other)-/.test(name));
     // On a slow disk, the deletion takes several turns.
     await eventually(() => names().every((name) => !name.endsWith('-delete')));
     expect(names()).toEqual(['t-0']);
@@ -236,7 +236,7 @@ test("deleteTopics: 'new' keeps the topics from before startTest, also after ano
 
 describe('a snapshot', () => {
   test('keeps the start offset and the outcome of transactions, also after a crash', async () => {
-    const broker = await oneBroker(withFolder());
+    const broker = await oneBroker(withDir());
     const plain = await producerOf(broker);
     await plain.send(toT('deleted', 'kept'));
     await deleteBefore(broker.port, 1n);

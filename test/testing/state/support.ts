@@ -19,7 +19,7 @@ import {
 import '../../support/mend-kafkajs';
 
 export type Target = RunningBroker | RunningCluster;
-type Options = Pick<StartClusterOptions, 'topics' | 'settings' | 'dataFolder' | 'strict'>;
+type Options = Pick<StartClusterOptions, 'topics' | 'settings' | 'dataDir' | 'strict'>;
 
 /** For waits on a busy machine. */
 export const PATIENT = { timeout: 120_000 };
@@ -47,15 +47,15 @@ async function started<T extends Target>(
 export const oneBroker = (options: Options = {}) => started(startBroker, options);
 export const threeBrokers = (options: Options = {}) => started(startCluster, options);
 
-export function withFolder(options: Options = {}): Options {
-  const dataFolder = mkdtempSync(join(tmpdir(), 'ottla-state-'));
-  atEnd(() => rmSync(dataFolder, { recursive: true }));
-  return { ...options, dataFolder };
+export function withDir(options: Options = {}): Options {
+  const dataDir = mkdtempSync(join(tmpdir(), 'ottla-state-'));
+  atEnd(() => rmSync(dataDir, { recursive: true }));
+  return { ...options, dataDir };
 }
 
 export const TARGETS: [string, (options?: Options) => Promise<Target>][] = [
   ['a broker in memory', oneBroker],
-  ['a cluster with a data folder', (options) => threeBrokers(withFolder(options))],
+  ['a cluster with a data directory', (options) => threeBrokers(withDir(options))],
 ];
 
 /** `errors` gets the lines that the client logs as errors. */

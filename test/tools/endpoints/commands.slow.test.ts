@@ -30,7 +30,7 @@ afterEach(async () => {
 });
 
 async function launch(args: readonly string[], ready: RegExp, variables = {}): Promise<Server> {
-  const server = new Server(process.execPath, args, { ...ENV, ...variables }, place.folder);
+  const server = new Server(process.execPath, args, { ...ENV, ...variables }, place.dir);
   servers.push(server);
   await server.until(ready);
   return server;
@@ -104,7 +104,7 @@ describe('ottla start', () => {
   testOnLinux('leaves file descriptors for clients, whatever connects to its port', async () => {
     const command = [process.execPath, COMMAND, 'start', ...IN_MEMORY, '--http-port=0', '--json'];
     const args = ['-c', 'ulimit -n 200 && exec "$@"', 'sh', ...command];
-    const server = new Server('sh', args, ENV, place.folder);
+    const server = new Server('sh', args, ENV, place.dir);
     servers.push(server);
     await server.until(/httpUrl.*\n/);
     const { httpUrl, bootstrapServers } = JSON.parse(server.stdout);

@@ -68,7 +68,7 @@ describe('schemas and versions', () => {
   });
 
   test('a subject can be a long path, also over HTTP', async () => {
-    const subject = `${'folder/'.repeat(100)}ü.proto`;
+    const subject = `${'directory/'.repeat(100)}ü.proto`;
     await register(subject, A);
     const path = `/subjects/${encodeURIComponent(subject)}/versions/`;
     expect(await (await fetch(registry.url + path)).json()).toEqual([1]);

@@ -50,12 +50,12 @@ for (const [name, start, compression] of [
   });
 }
 
-test('a data folder keeps its records', async () => {
-  const dataFolder = mkdtempSync('data-');
-  const first = await startBroker({ topics, dataFolder });
+test('a data directory keeps its records', async () => {
+  const dataDir = mkdtempSync('data-');
+  const first = await startBroker({ topics, dataDir });
   await produce(first, 'one');
   await first.stop();
-  const second = await startBroker({ dataFolder });
+  const second = await startBroker({ dataDir });
   assert.strictEqual(String(await consume(second)), 'one');
   await second.stop();
 });

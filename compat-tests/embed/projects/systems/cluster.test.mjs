@@ -2,10 +2,10 @@ import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { eventually, isWindows, newFolder, ottla, receive, send } from './support.mjs';
+import { eventually, isWindows, newDir, ottla, receive, send } from './support.mjs';
 
 const stoppedCleanly = ({ nodes }) =>
-  nodes.every(({ dataFolder }) => existsSync(join(dataFolder, '.kafka_cleanshutdown')));
+  nodes.every(({ dataDir }) => existsSync(join(dataDir, '.kafka_cleanshutdown')));
 
 function isRunning(pid) {
   try {
@@ -17,7 +17,7 @@ function isRunning(pid) {
 
 test('the nodes of a cluster stop cleanly when it is interrupted or killed', async (t) => {
   const few = ['--set', 'offsets.topic.num.partitions=1'];
-  const args = ['cluster', '--data', newFolder(), '--port', '0', '--json', ...few];
+  const args = ['cluster', '--data', newDir(), '--port', '0', '--json', ...few];
   const interrupted = ottla(t, args);
   const before = await interrupted.ready();
   await send(before, 'orders', 'one');
@@ -30,6 +30,6 @@ test('the nodes of a cluster stop cleanly when it is interrupted or killed', asy
   assert.equal(await receive(after, 'orders'), 'one');
   killed.child.kill('SIGKILL');
   await eventually(() => stoppedCleanly(after));
-  // Windows cannot remove the folder before they have ended.
+  // Windows cannot remove the directory before they have ended.
   if (isWindows) await eventually(() => !after.nodes.some(({ pid }) => isRunning(pid)));
 });

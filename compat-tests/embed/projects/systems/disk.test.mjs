@@ -8,7 +8,7 @@ import {
   eventually,
   isWindows,
   kafkaOf,
-  newFolder,
+  newDir,
   ottla,
   receive,
   send,
@@ -17,10 +17,10 @@ import {
 const PATIENT = { as: 'string', timeout: 60_000 };
 
 /** Fails the test if the broker logs an error. */
-async function brokerOn(t, dataFolder, options = {}) {
+async function brokerOn(t, dataDir, options = {}) {
   const errors = [];
   const onLog = (line) => errors.push(line);
-  const broker = await startBroker({ dataFolder, logLevel: 'error', onLog, ...options });
+  const broker = await startBroker({ dataDir, logLevel: 'error', onLog, ...options });
   t.after(async () => {
     await broker.stop();
     assert.deepEqual(errors, []);
@@ -31,9 +31,9 @@ async function brokerOn(t, dataFolder, options = {}) {
 const valuesOf = async (broker, topic) =>
   (await broker.messages(topic, PATIENT)).map(({ value }) => value);
 
-test('records survive a crash and a clean stop, and the folder is locked', async (t) => {
-  const folder = newFolder();
-  const args = ['start', '--data', folder, '--port', '0', '--json', '--topics', 'orders'];
+test('records survive a crash and a clean stop, and the directory is locked', async (t) => {
+  const dir = newDir();
+  const args = ['start', '--data', dir, '--port', '0', '--json', '--topics', 'orders'];
   const crashing = ottla(t, args);
   await send(await crashing.ready(), 'orders', 'one');
   const refused = await ottla(t, args).ended;
@@ -45,9 +45,9 @@ test('records survive a crash and a clean stop, and the folder is locked', async
   await send(await restarted.ready(), 'orders', 'two');
   restarted.interrupt();
   assert.equal((await restarted.ended).exitCode, 0);
-  assert.ok(existsSync(join(folder, '.kafka_cleanshutdown')));
-  assert.equal((await ottla(t, ['log', 'verify', folder]).ended).exitCode, 0);
-  const broker = await brokerOn(t, folder);
+  assert.ok(existsSync(join(dir, '.kafka_cleanshutdown')));
+  assert.equal((await ottla(t, ['log', 'verify', dir]).ended).exitCode, 0);
+  const broker = await brokerOn(t, dir);
   assert.equal(await receive(broker, 'orders'), 'one');
   assert.deepEqual(await valuesOf(broker, 'orders'), ['one', 'two']);
 });
@@ -58,7 +58,7 @@ test('a topic is compacted again and again', async (t) => {
     'segment.ms': '1',
     'min.cleanable.dirty.ratio': '0.01',
   };
-  const broker = await brokerOn(t, newFolder(), {
+  const broker = await brokerOn(t, newDir(), {
     topics: [{ topic: 'prices', settings }],
     settings: { 'log.cleaner.backoff.ms': 20 },
   });
@@ -73,18 +73,18 @@ test('a topic is compacted again and again', async (t) => {
 });
 
 test('topics with awkward names are created, deleted and created again', async (t) => {
-  const folder = newFolder();
+  const dir = newDir();
   const topics = ['a', 'A', 'con', 'nul.x', 'dot.', '__CLUSTER_METADATA', 'x'.repeat(249)];
   const deleted = ['a', 'nul.x', topics.at(-1)];
   const settings = { 'log.segment.delete.delay.ms': 10 };
-  const broker = await brokerOn(t, folder, { topics, settings });
+  const broker = await brokerOn(t, dir, { topics, settings });
   for (const topic of topics) await send(broker, topic, `old ${topic}`);
   await connected(kafkaOf(broker).admin(), (admin) => admin.deleteTopics({ topics: deleted }));
-  await eventually(() => !readdirSync(folder).some((name) => /^a-0|-delete$/.test(name)));
+  await eventually(() => !readdirSync(dir).some((name) => /^a-0|-delete$/.test(name)));
   for (const topic of deleted) await send(broker, topic, `new ${topic}`);
   await broker.stop();
 
-  const restarted = await brokerOn(t, folder);
+  const restarted = await brokerOn(t, dir);
   for (const topic of topics) {
     const age = deleted.includes(topic) ? 'new' : 'old';
     assert.deepEqual(await valuesOf(restarted, topic), [`${age} ${topic}`]);
@@ -94,6 +94,6 @@ test('topics with awkward names are created, deleted and created again', async (
 if (isWindows) {
   test('a drive that does not exist is an error', async () => {
     const drive = [...'QRSTUVW'].find((letter) => !existsSync(`${letter}:\\`));
-    await assert.rejects(startBroker({ dataFolder: `${drive}:\\kafka\\data` }), /[Q-W]:\\/);
+    await assert.rejects(startBroker({ dataDir: `${drive}:\\kafka\\data` }), /[Q-W]:\\/);
   });
 }

@@ -2,11 +2,11 @@ import assert from 'node:assert/strict';
 import { existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { eventually, isWindows, newFolder, ottla } from './support.mjs';
+import { eventually, isWindows, newDir, ottla } from './support.mjs';
 
 /** A project whose `npm test` runs `script`. */
 function projectWith(script) {
-  const cwd = newFolder();
+  const cwd = newDir();
   writeFileSync(join(cwd, 'package.json'), JSON.stringify({ scripts: { test: 'node run.js' } }));
   writeFileSync(join(cwd, 'run.js'), script);
   return { cwd };

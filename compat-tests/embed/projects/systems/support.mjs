@@ -10,11 +10,11 @@ import { Kafka, logLevel } from 'kafkajs';
 
 export const isWindows = process.platform === 'win32';
 
-/** A new folder with an awkward name. It is removed when the process ends. */
-export function newFolder() {
-  const folder = mkdtempSync(join(tmpdir(), 'ottla (tëst) '));
-  process.on('exit', () => rmSync(folder, { recursive: true, force: true, maxRetries: 10 }));
-  return folder;
+/** A new directory with an awkward name. It is removed when the process ends. */
+export function newDir() {
+  const dir = mkdtempSync(join(tmpdir(), 'ottla (tëst) '));
+  process.on('exit', () => rmSync(dir, { recursive: true, force: true, maxRetries: 10 }));
+  return dir;
 }
 
 /** Waits until `check` returns something truthy, and resolves with it. */

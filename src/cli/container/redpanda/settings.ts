@@ -34,7 +34,7 @@ type Listener = Endpoint & { readonly authentication: string };
 const KAFKA_PORT = 9092;
 const ADMIN_PORT = 9644;
 const RPC_PORT = 33_145;
-const CONFIG_FOLDER = '/etc/redpanda';
+const CONFIG_DIR = '/etc/redpanda';
 
 /** Redpanda's properties that mean the same as a setting of Kafka. */
 const SETTINGS: Readonly<Record<string, string>> = {
@@ -158,7 +158,7 @@ function configOf(flags: readonly string[], locate: Container['locate']): Config
       ? Object(parseYaml(path, readFileSync(file, 'utf8')))
       : {};
   };
-  const [file = `${CONFIG_FOLDER}/redpanda.yaml`] = valuesOf(flags, 'config');
+  const [file = `${CONFIG_DIR}/redpanda.yaml`] = valuesOf(flags, 'config');
   const set = valuesOf(flags, 'set').flatMap((pair) => {
     const [, name, value = ''] =
       /^["']?(?:redpanda|schema_registry)\.([^=]+)=(.*?)["']?$/.exec(pair) ?? [];
@@ -175,7 +175,7 @@ function configOf(flags: readonly string[], locate: Container['locate']): Config
   const hasRegistry = redpanda === undefined || registry !== undefined;
   return {
     ...(hasRegistry && { schema_registry_api: { address: '0.0.0.0' }, ...Object(registry) }),
-    ...read(`${CONFIG_FOLDER}/.bootstrap.yaml`),
+    ...read(`${CONFIG_DIR}/.bootstrap.yaml`),
     ...Object(redpanda),
     ...Object.fromEntries([...set, ...ids]),
   };

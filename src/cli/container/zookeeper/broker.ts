@@ -7,7 +7,7 @@ import { hostname } from 'node:os';
 import { isLoopback } from '../../../base/addresses';
 import { OperatorError } from '../../../base/operator-error';
 import { errorMessage } from '../../../base/system-error';
-import { type LogFolders, logFolders } from '../../../broker/format/log-dirs';
+import { type LogDirs, logDirs } from '../../../broker/format/log-dirs';
 import { takeOverMetadata } from '../../../broker/format/metadata-copy';
 import type { KafkaNode, StopProgress } from '../../../broker/node';
 import { idOf, type NodePlan, toSettings } from '../../../broker/plan/node-plan';
@@ -58,7 +58,7 @@ export class ZooKeeperBroker {
   readonly #chroot: string;
   readonly #single: NodePlan;
   readonly #settings: Settings;
-  readonly #folders: LogFolders;
+  readonly #dirs: LogDirs;
   readonly #address: string;
   /** The servers that are known to be a real ZooKeeper. */
   readonly #real = new Set<Address>();
@@ -66,7 +66,7 @@ export class ZooKeeperBroker {
   #node!: KafkaNode;
   #properties: Properties = new Map();
   #isAlone = false;
-  /** If it has started alone with new folders: the end of its metadata at that time. */
+  /** If it has started alone with new directories: the end of its metadata at that time. */
   #unusedOffset: number | undefined;
   #restarted: Promise<void> = Promise.resolve();
   #isStopped = false;
@@ -80,7 +80,7 @@ export class ZooKeeperBroker {
     ({ servers: this.#servers, chroot: this.#chroot } = parseConnect(connect));
     this.#single = single;
     this.#settings = new Settings(toSettings(single));
-    this.#folders = logFolders(platform.disk, this.#settings);
+    this.#dirs = logDirs(platform.disk, this.#settings);
     const advertised = this.#settings.get('advertised.listeners')?.join();
     this.#address = advertised ?? `${hostname()} ${this.#settings.get('listeners')}`;
   }
@@ -112,7 +112,7 @@ export class ZooKeeperBroker {
   async #start(): Promise<void> {
     const { given, start, platform, connect } = this.#options;
     const { disk, log } = platform;
-    const stored = readStoredData(disk, this.#folders);
+    const stored = readStoredData(disk, this.#dirs);
     const id = idOf(given) === undefined ? stored?.nodeId : this.#settings.nodeId;
     const admission = stored?.was === 'alone' ? undefined : await this.#join(id, stored);
     if (admission !== undefined) {
@@ -124,8 +124,7 @@ export class ZooKeeperBroker {
         ...brokerProperties(this.#single, given, admission),
       ]);
     } else {
-      if (stored?.was === 'only')
-        await takeOverMetadata(disk, this.#folders.metadata, stored.nodeId);
+      if (stored?.was === 'only') await takeOverMetadata(disk, this.#dirs.metadata, stored.nodeId);
       const event = 'this broker runs without ZooKeeper, as a cluster of its own';
       const fix = this.#lacksSecret() ? `${FIX}. ${SET_SECRET}` : FIX;
       log.log(this.#needsOthers ? 'error' : 'warn', event, { zookeeper: connect, fix });
@@ -212,7 +211,7 @@ export class ZooKeeperBroker {
 
   #withoutController(problem: string): OperatorError {
     return new OperatorError(
-      `${this.#folders.metadata} belongs to a cluster of several brokers, but ` +
+      `${this.#dirs.metadata} belongs to a cluster of several brokers, but ` +
         `${this.#options.connect} ${problem}. Start that service with ottla's image and its old ` +
         'volume. Or delete the volumes of all brokers, and give that service a volume too.',
     );
@@ -293,10 +292,10 @@ export class ZooKeeperBroker {
     return { id: this.#node.nodeId, address: this.#address, isAlone: this.#isAlone, listeners };
   }
 
-  /** Whether no client has stored anything since this broker started alone with new folders. */
+  /** Whether no client has stored anything since this broker started alone with new directories. */
   get #isUnused(): boolean {
     const { endOffset } = this.#node.quorum.raftClient;
-    return endOffset === this.#unusedOffset && !hasRecords(this.#folders);
+    return endOffset === this.#unusedOffset && !hasRecords(this.#dirs);
   }
 
   #restart(): Promise<void> {
@@ -310,7 +309,7 @@ export class ZooKeeperBroker {
       const offset = this.#node.quorum.raftClient.endOffset;
       await this.#node.close();
       // A client may have been faster than the close.
-      if (offset === this.#unusedOffset && this.#isUnused) discardData(this.#folders);
+      if (offset === this.#unusedOffset && this.#isUnused) discardData(this.#dirs);
       await this.#start();
     })();
     return this.#restarted;

@@ -52,7 +52,7 @@ export class Clusters {
 
   constructor(
     private readonly role: Role,
-    private readonly folder: string,
+    private readonly dir: string,
     private readonly secret: string | undefined,
     private readonly platform: Platform,
     private readonly failed: (error: unknown) => void,
@@ -66,7 +66,7 @@ export class Clusters {
       if (!existsSync(this.#file)) return;
       const stored: Cluster[] = JSON.parse(readFileSync(this.#file, 'utf8'));
       if (this.secret === undefined && stored.some(({ certificate }) => certificate)) {
-        throw new OperatorError(`The cluster in ${this.folder} had a secret. ${SET_SECRET}`);
+        throw new OperatorError(`The cluster in ${this.dir} had a secret. ${SET_SECRET}`);
       }
       for (const cluster of stored) this.#clusters.set(cluster.chroot, cluster);
       for (const cluster of stored) await this.#startController(cluster);
@@ -188,7 +188,7 @@ export class Clusters {
   }
 
   get #file(): string {
-    return `${this.folder}/clusters.json`;
+    return `${this.dir}/clusters.json`;
   }
 
   /** Whether the cluster is from before this server had a secret. Its controller does not run. */
@@ -262,14 +262,14 @@ export class Clusters {
     if (!/^[\w-]+$/.test(cluster.id)) throw new OperatorError('The cluster id is not valid.');
     if (this.#awaitsSecret(cluster)) return;
     // The records contain passwords and keys.
-    mkdirSync(this.folder, { recursive: true });
-    this.platform.disk.makePrivate?.(this.folder);
+    mkdirSync(this.dir, { recursive: true });
+    this.platform.disk.makePrivate?.(this.dir);
     const properties = controllerProperties(
       cluster,
       this.#passwordOf(cluster),
       voterOf(self, cluster),
       ensemble.map((server) => voterOf(server, cluster)),
-      `${this.folder}/${cluster.id}`,
+      `${this.dir}/${cluster.id}`,
     );
     const node = await startNode({ platform: this.platform, properties, localHost: hostname });
     node.failed.catch(this.failed);

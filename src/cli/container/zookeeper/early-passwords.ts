@@ -11,7 +11,7 @@ import { secretOf } from './secret';
 
 type Variables = Platform['variables'];
 
-/** Only the image names a ready file. Its folder is in memory and belongs to one container. */
+/** Only the image names a ready file. Its directory is in memory and belongs to one container. */
 const fileOf = ({ OTTLA_READY_FILE: ready }: Variables) => ready && `${ready}.passwords`;
 
 /** Resolves with false if the caller must send the passwords to a broker instead. */

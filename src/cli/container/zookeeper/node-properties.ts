@@ -74,7 +74,7 @@ export function controllerProperties(
   password: string,
   self: Voter,
   voters: readonly Voter[],
-  folder: string,
+  dir: string,
 ): Properties {
   const { id: clusterId, certificate } = cluster;
   // Without a secret, anybody can send settings, so filter them here too.
@@ -86,7 +86,7 @@ export function controllerProperties(
     ...settings,
     'process.roles': 'controller',
     'node.id': String(self.id),
-    'log.dirs': folder,
+    'log.dirs': dir,
     'sasl.enabled.mechanisms': 'PLAIN',
     'super.users': `${settings['super.users'] ?? ''};User:${USER}`,
     ...(certificate && {

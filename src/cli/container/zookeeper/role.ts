@@ -155,26 +155,26 @@ function serversOf(variables: Variables, file: Properties) {
     .sort((one, other) => one.id - other.id);
 }
 
-/** A folder of ottla's own inside ZooKeeper's, on a volume if there is one. */
-export function dataFolderOf({ dataDir }: Role, log: Logger, mounts = readMounts()): string {
+/** A directory of ottla's own inside ZooKeeper's, on a volume if there is one. */
+export function dataDirOf({ dataDir }: Role, log: Logger, mounts = readMounts()): string {
   // Brokers keep their data when Compose recreates them, and cannot start without this metadata.
   const isKept =
     dataDir !== undefined && (mounts.ofImage.length === 0 || isOfUser(dataDir, mounts));
-  const folder = isKept ? dataDir : mounts.ofUser.find((path) => DATA_MOUNT.test(path));
-  if (folder === undefined) return `${ZOOKEEPER_VOLUME}/ottla`;
-  const own = `${folder}/ottla`;
-  // The user's volume can be at the default folder itself.
+  const dir = isKept ? dataDir : mounts.ofUser.find((path) => DATA_MOUNT.test(path));
+  if (dir === undefined) return `${ZOOKEEPER_VOLUME}/ottla`;
+  const own = `${dir}/ottla`;
+  // The user's volume can be at the default directory itself.
   const volume = [ZOOKEEPER_VOLUME, WURSTMEISTER_VOLUME].find((path) =>
     mounts.ofImage.includes(path),
   );
   const spare = join(volume ?? tmpdir(), 'ottla-zookeeper');
   try {
-    mkdirSync(folder, { recursive: true });
-    accessSync(existsSync(own) ? own : folder, constants.W_OK);
+    mkdirSync(dir, { recursive: true });
+    accessSync(existsSync(own) ? own : dir, constants.W_OK);
   } catch (error) {
     // Most images of ZooKeeper run as root. Brokers notice if the controller loses its data.
     const fix = `restart this container after: ${commandToOwn([own])}`;
-    log.warn('the metadata stays in this container, not in its volume', { folder, error, fix });
+    log.warn('the metadata stays in this container, not in its volume', { dir, error, fix });
     return spare;
   }
   // The brokers still need the metadata from before that command.

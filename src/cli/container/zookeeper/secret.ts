@@ -17,7 +17,7 @@ export const SET_SECRET =
   `Set the variable ${VARIABLE} to the same random text of at least ${MIN_LENGTH} characters on ` +
   'the ZooKeeper services, on all brokers, and on services that run `kafka-configs --zookeeper`.';
 
-/** Only the image names a ready file. Its folder is in memory and belongs to one container. */
+/** Only the image names a ready file. Its directory is in memory and belongs to one container. */
 const fileOf = ({ OTTLA_READY_FILE: ready }: Variables) => ready && `${ready}.secret`;
 
 /** Undefined if this container has none. Throws an OperatorError if it is too short. */

@@ -18,7 +18,7 @@ import {
   VERSION_LINE,
 } from './messages';
 import { newPort } from './port';
-import { dataFolderOf, type Role } from './role';
+import { dataDirOf, type Role } from './role';
 import { SET_SECRET, secretOf } from './secret';
 
 const FOR_CLIENTS = { maxConnections: 256, maxRequestBytes: MAX_REQUEST_BYTES };
@@ -55,8 +55,8 @@ export class StandIn {
     this.failed = new Promise((_resolve, reject) => {
       this.#fail = reject;
     });
-    const folder = dataFolderOf(role, platform.log);
-    this.#clusters = new Clusters(role, folder, secret, platform, this.#fail);
+    const dir = dataDirOf(role, platform.log);
+    this.#clusters = new Clusters(role, dir, secret, platform, this.#fail);
   }
 
   /** Rejects with an OperatorError without a needed secret, or if a part cannot start. */

@@ -1,7 +1,7 @@
-/** What the log folders of a broker say about its past, before the broker starts. */
+/** What the log directories of a broker say about its past, before the broker starts. */
 import { readdirSync, rmSync, statSync } from 'node:fs';
 import { METADATA_PARTITION } from '../../../base/ids';
-import type { LogFolders } from '../../../broker/format/log-dirs';
+import type { LogDirs } from '../../../broker/format/log-dirs';
 import { lastStaticVoters, registeredBrokers } from '../../../broker/format/metadata-copy';
 import type { Disk } from '../../../platform/platform';
 import { META_PROPERTIES_FILE, readMetaProperties } from '../../../storage/log-dir/meta-properties';
@@ -14,8 +14,8 @@ export interface StoredData {
   readonly was: 'alone' | 'only' | 'one-of-several';
 }
 
-/** Undefined if the folder is new. */
-export function readStoredData(disk: Disk, { metadata }: LogFolders): StoredData | undefined {
+/** Undefined if the directory is new. */
+export function readStoredData(disk: Disk, { metadata }: LogDirs): StoredData | undefined {
   const properties = readMetaProperties(disk, metadata);
   if (properties === undefined) return undefined;
   const wasAlone = lastStaticVoters(disk, metadata)?.every((id) => id < CONTROLLER_IDS);
@@ -25,21 +25,21 @@ export function readStoredData(disk: Disk, { metadata }: LogFolders): StoredData
 }
 
 /** Whether any partition contains a record. */
-export const hasRecords = ({ all }: LogFolders): boolean =>
-  all.some((folder) =>
-    readdirSync(folder)
+export const hasRecords = ({ all }: LogDirs): boolean =>
+  all.some((dir) =>
+    readdirSync(dir)
       .filter((name) => /-\d+$/.test(name) && name !== METADATA_PARTITION)
-      .flatMap((name) => readdirSync(`${folder}/${name}`).map((file) => `${name}/${file}`))
-      .some((path) => path.endsWith('.log') && statSync(`${folder}/${path}`).size > 0),
+      .flatMap((name) => readdirSync(`${dir}/${name}`).map((file) => `${name}/${file}`))
+      .some((path) => path.endsWith('.log') && statSync(`${dir}/${path}`).size > 0),
   );
 
-/** Empties folders that were empty before this process formatted them. */
-export function discardData({ all }: LogFolders): void {
-  for (const folder of all) {
-    const names = readdirSync(folder).filter((name) => name !== 'lost+found');
-    // After a crash in between, the folder is still formatted, and not just "not empty".
+/** Empties directories that were empty before this process formatted them. */
+export function discardData({ all }: LogDirs): void {
+  for (const dir of all) {
+    const names = readdirSync(dir).filter((name) => name !== 'lost+found');
+    // After a crash in between, the directory is still formatted, and not just "not empty".
     for (const name of [...names.filter((one) => one !== META_PROPERTIES_FILE), ...names]) {
-      rmSync(`${folder}/${name}`, { recursive: true, force: true });
+      rmSync(`${dir}/${name}`, { recursive: true, force: true });
     }
   }
 }

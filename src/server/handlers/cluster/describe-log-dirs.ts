@@ -1,5 +1,5 @@
 /**
- * DescribeLogDirs 0–5 (KIP-113, KIP-827): the log folders of this broker, the replicas in them,
+ * DescribeLogDirs 0–5 (KIP-113, KIP-827): the log directories of this broker, the replicas in them,
  * also those that are moving there, the space on their disks, and which are cordoned (KIP-1066).
  */
 import { addTo } from '../../../base/group-by';
@@ -8,7 +8,7 @@ import type { DiskSpace } from '../../../platform/platform';
 import type { RequestOf, ResponseDraft } from '../../../protocol/api';
 import { DescribeLogDirs } from '../../../protocol/apis/describe-log-dirs';
 import { Errors } from '../../../protocol/errors';
-import type { LogFolder } from '../../../storage/log-dir/log-dir';
+import type { LogDir } from '../../../storage/log-dir/log-dir';
 import { serve } from '../../handler';
 import type { Services } from '../../services';
 
@@ -22,10 +22,10 @@ export const describeLogDirs = serve({
   requires: { cluster: 'describe' },
   handle(request, _context, services) {
     const isRequested = filterOf(request);
-    const { folders } = services.replicas;
+    const { dirs } = services.replicas;
     return {
       errorCode: Errors.NONE,
-      results: folders.map((folder) => describe(folder, isRequested, services)),
+      results: dirs.map((dir) => describe(dir, isRequested, services)),
     };
   },
 });
@@ -41,17 +41,17 @@ function filterOf({ topics }: Request): Filter {
   return (topic, partition) => requested.get(topic)?.has(partition) === true;
 }
 
-function describe(folder: LogFolder, isRequested: Filter, services: Services): Result {
-  const { path: logDir } = folder;
-  const space = folder.isOffline ? undefined : spaceOf(logDir, services);
+function describe(dir: LogDir, isRequested: Filter, services: Services): Result {
+  const { path: logDir } = dir;
+  const space = dir.isOffline ? undefined : spaceOf(logDir, services);
   if (space === undefined) return { errorCode: Errors.KAFKA_STORAGE_ERROR, logDir, topics: [] };
   const topics = new Map<string, Partition[]>();
   for (const partition of services.replicas.all()) {
     const { topic, index, log } = partition;
     if (log === undefined || !isRequested(topic, index)) continue;
     const future = services.replicas.futureLogOf(partition);
-    const isFutureKey = future?.folder === folder;
-    if (!isFutureKey && log.folder !== folder) continue;
+    const isFutureKey = future?.dir === dir;
+    if (!isFutureKey && log.dir !== dir) continue;
     const { sizeInBytes: partitionSize, endOffset } = isFutureKey ? future : log;
     // A copy follows the log, a log follows the high watermark.
     const offsetLag = Math.max((isFutureKey ? log.endOffset : log.highWatermark) - endOffset, 0);
@@ -61,13 +61,13 @@ function describe(folder: LogFolder, isRequested: Filter, services: Services): R
     errorCode: Errors.NONE,
     logDir,
     topics: [...topics].map(([name, partitions]) => ({ name, partitions })),
-    isCordoned: folder.isCordoned,
+    isCordoned: dir.isCordoned,
     totalBytes: knownSize(space.totalBytes),
     usableBytes: knownSize(space.usableBytes),
   };
 }
 
-/** Undefined if the system cannot tell, for example because the folder was deleted. */
+/** Undefined if the system cannot tell, for example because the directory was deleted. */
 function spaceOf(path: string, { disk, logger }: Services): DiskSpace | undefined {
   try {
     return disk.space(path);

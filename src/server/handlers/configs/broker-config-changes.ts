@@ -7,7 +7,7 @@ import { changedList } from '../../../controller/requests/alter-configs';
 import { Errors } from '../../../protocol/errors';
 import { BROKER_SETTINGS } from '../../../settings/broker-settings';
 import { findBrokerSetting } from '../../../settings/broker-synonyms';
-import { cordonProblem, folderList } from '../../../settings/cordoned-dirs';
+import { cordonProblem, dirList } from '../../../settings/cordoned-dirs';
 import { isSettingProblem, parseSetting } from '../../../settings/definition';
 import { unsafeDynamicProblem } from '../../../settings/dynamic-limits';
 import { listenerPrefix, settingOfListener } from '../../../settings/listener-settings';
@@ -226,8 +226,8 @@ function workingProblem(
     );
   }
   return cordonProblem(
-    folderList(after('cordoned.log.dirs')),
-    folderList(after('log.dirs') || after('log.dir')),
+    dirList(after('cordoned.log.dirs')),
+    dirList(after('log.dirs') || after('log.dir')),
   );
 }
 

@@ -102,8 +102,8 @@ export const logsPart = (nodes: RunningNodes, cluster: TestCluster): StatePart<S
     }
     if ([...saved.values()].some(({ startOffset }) => startOffset > 0)) {
       // A node that is killed forgets its start offsets unless it has written a checkpoint.
-      const folders = nodes.all.flatMap(({ logs }) => logs.folders);
-      await nodes.finish(folders.map((folder) => folder.checkpointsCleaned()));
+      const dirs = nodes.all.flatMap(({ logs }) => logs.dirs);
+      await nodes.finish(dirs.map((dir) => dir.checkpointsCleaned()));
     }
     // A follower may just have sent a Fetch with an offset of the old log. If new records arrived
     // first, the leader would think that the follower has them. So wait for that Fetch: Node.js

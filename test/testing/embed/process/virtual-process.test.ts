@@ -145,9 +145,9 @@ describe('a killed process', () => {
     expect(due).not.toHaveBeenCalled();
   });
 
-  test('writes nothing more, and the next process can lock its folder', async () => {
+  test('writes nothing more, and the next process can lock its directory', async () => {
     const { world, one, other, lives } = new Nodes();
-    one.disk.makeFolder('/data');
+    one.disk.makeDir('/data');
     const lock = one.disk.lock('/data/.lock');
     expect(lock).toBeDefined();
     expect(other.disk.lock('/data/.lock')).toBeUndefined();

@@ -34,7 +34,7 @@ const enumOf = (name: string, values: string): string =>
     .map((value, index) => `${value} = ${index};`)
     .join('')} }`;
 
-/** By their paths without `.proto`. The folder gives the package. */
+/** By their paths without `.proto`. The directory gives the package. */
 const OTHERS = {
   'confluent/meta': `message Meta { string doc = 1; map<string, string> params = 2;
       repeated string tags = 3; repeated Rule rules = 4; }
@@ -94,11 +94,8 @@ export function builtInNames(): Names {
     WELL_KNOWN.map(({ proto }) => [proto.name, parseText(textOfDescriptor(proto))]),
   );
   for (const [path, text] of Object.entries(OTHERS)) {
-    const folders = path.split('/').slice(0, -1);
-    files.set(
-      `${path}.proto`,
-      parseText(`syntax = "proto3"; package ${folders.join('.')}; ${text}`),
-    );
+    const dirs = path.split('/').slice(0, -1);
+    files.set(`${path}.proto`, parseText(`syntax = "proto3"; package ${dirs.join('.')}; ${text}`));
   }
   names = new Names(files);
   return names;

@@ -21,12 +21,12 @@ import java.util.zip.ZipEntry;
 import java.util.zip.ZipInputStream;
 
 /**
- * Folders that are filled once, and then shared by all builds of a user. A checksum finds what a
+ * Directories that are filled once, and then shared by all builds of a user. A checksum finds what a
  * power loss, a killed build or a cleanup tool has damaged, so nothing needs a lock or an fsync.
  */
 final class Cache {
     interface Filler {
-        void fill(Path folder) throws IOException;
+        void fill(Path directory) throws IOException;
     }
 
     private static final String CHECKSUM = "checksum";
@@ -53,23 +53,23 @@ final class Cache {
         if (!NodeJs.IS_WINDOWS) roots.add(Path.of(settings.apply("java.io.tmpdir"), "ottla-cache-" + trust.userId));
     }
 
-    /** The folder with ottla's files from this jar. */
+    /** The directory with ottla's files from this jar. */
     Path ottla() throws IOException {
         try (var hash = Cache.class.getResourceAsStream("ottla.zip.sha256")) {
-            return folder("ottla-" + new String(hash.readNBytes(16), UTF_8), Cache::unzip);
+            return directory("ottla-" + new String(hash.readNBytes(16), UTF_8), Cache::unzip);
         }
     }
 
-    /** Returns an intact folder that no other user can change. The filler must always write the same files. */
-    Path folder(String name, Filler filler) throws IOException {
+    /** Returns an intact directory that no other user can change. The filler must always write the same files. */
+    Path directory(String name, Filler filler) throws IOException {
         var problems = new StringBuilder();
         for (Path root : roots) {
-            Path folder;
+            Path directory;
             Path fresh;
             try {
-                folder = trust.createDirectories(root).resolve(name);
-                if (isIntact(folder)) return folder;
-                fresh = Files.createTempDirectory(folder.getParent(), "unfinished-");
+                directory = trust.createDirectories(root).resolve(name);
+                if (isIntact(directory)) return directory;
+                fresh = Files.createTempDirectory(directory.getParent(), "unfinished-");
             } catch (UntrustedException error) {
                 if (roots.size() > 1) System.err.println("[ottla] Skipping the cache " + root + ": " + error.getMessage());
                 problems.append("- " + root + ": " + error.getMessage() + "\n");
@@ -80,32 +80,32 @@ final class Cache {
             }
             try {
                 filler.fill(fresh);
-                publish(fresh, folder);
+                publish(fresh, directory);
             } catch (IOException error) {
                 // Otherwise another build was faster.
-                if (!isIntact(folder)) throw error;
+                if (!isIntact(directory)) throw error;
             } finally {
                 delete(fresh);
             }
-            return folder;
+            return directory;
         }
         throw new IOException("It has no usable cache.\n" + problems + REMEDY);
     }
 
-    private void publish(Path fresh, Path folder) throws IOException {
+    private void publish(Path fresh, Path directory) throws IOException {
         try {
             Path checksum = Files.createFile(fresh.resolve(CHECKSUM));
             restrict(fresh);
             Files.writeString(checksum, checksum(fresh));
-            install(fresh, folder);
+            install(fresh, directory);
         } catch (IOException error) {
-            throw new IOException("It cannot write " + folder + ": " + error + "\nDelete that directory. " + REMEDY, error);
+            throw new IOException("It cannot write " + directory + ": " + error + "\nDelete that directory. " + REMEDY, error);
         }
     }
 
-    private boolean isIntact(Path folder) throws UntrustedException {
+    private boolean isIntact(Path directory) throws UntrustedException {
         try {
-            return checksum(folder).equals(Files.readString(folder.resolve(CHECKSUM), ISO_8859_1));
+            return checksum(directory).equals(Files.readString(directory.resolve(CHECKSUM), ISO_8859_1));
         } catch (UntrustedException error) {
             throw error;
         } catch (IOException missingOrUnreadable) {
@@ -113,8 +113,8 @@ final class Cache {
         }
     }
 
-    private String checksum(Path folder) throws IOException {
-        return Long.toHexString(checksum(folder, "", new byte[1 << 16]));
+    private String checksum(Path directory) throws IOException {
+        return Long.toHexString(checksum(directory, "", new byte[1 << 16]));
     }
 
     /** Covers the names, the contents and whether files are executable, in any order. Also checks who can change them. */
@@ -174,10 +174,10 @@ final class Cache {
                 && Files.isReadable(target) && Files.mismatch(fresh, target) == -1;
     }
 
-    private static void unzip(Path folder) throws IOException {
+    private static void unzip(Path directory) throws IOException {
         try (var zip = new ZipInputStream(new BufferedInputStream(Cache.class.getResourceAsStream("ottla.zip")))) {
             for (ZipEntry entry; (entry = zip.getNextEntry()) != null; ) {
-                Path file = folder.resolve(entry.getName());
+                Path file = directory.resolve(entry.getName());
                 Files.createDirectories(file.getParent());
                 Files.copy(zip, file);
             }

@@ -17,14 +17,14 @@ import org.junit.jupiter.params.provider.ValueSource;
 @DisabledOnOs(OS.WINDOWS)
 class CacheTest {
     @TempDir
-    Path folder;
+    Path directory;
     final Map<String, String> settings = new HashMap<>();
     final AtomicInteger fills = new AtomicInteger();
 
     @BeforeEach
     void chooseCache() throws IOException {
-        folder = folder.toRealPath();
-        settings.put("ottla.cache", folder + "/parent/cache");
+        directory = directory.toRealPath();
+        settings.put("ottla.cache", directory + "/parent/cache");
     }
 
     private void fill(Path fresh) throws IOException {
@@ -34,7 +34,7 @@ class CacheTest {
     }
 
     private Path entry() throws IOException {
-        return new Cache(settings::get).folder("entry", this::fill);
+        return new Cache(settings::get).directory("entry", this::fill);
     }
 
     private static String shell(Path directory, String script) throws Exception {
@@ -79,7 +79,7 @@ class CacheTest {
         String before = shell(entry, ": > node; ls -id . dist dist/main.js");
         var together = new CyclicBarrier(4);
         var threads = Executors.newCachedThreadPool();
-        var results = threads.invokeAll(Collections.<Callable<Path>>nCopies(4, () -> new Cache(settings::get).folder("entry", fresh -> {
+        var results = threads.invokeAll(Collections.<Callable<Path>>nCopies(4, () -> new Cache(settings::get).directory("entry", fresh -> {
             fill(fresh);
             assertDoesNotThrow(() -> together.await(60, TimeUnit.SECONDS));
         })));
@@ -100,21 +100,21 @@ class CacheTest {
     @ValueSource(strings = {"parent", "parent/cache", "parent/cache/entry", "parent/cache/entry/dist", "parent/cache/entry/node"})
     void aCacheThatOthersCanWriteIsRefused(String path) throws Exception {
         entry();
-        shell(folder, "chmod o+w " + path);
-        assertSays(IOException.class, this::entry, "can write to " + folder.resolve(path), "OTTLA_CACHE");
+        shell(directory, "chmod o+w " + path);
+        assertSays(IOException.class, this::entry, "can write to " + directory.resolve(path), "OTTLA_CACHE");
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"link", "parent", "parent/cache", "parent/cache/entry", "parent/cache/entry/dist/main.js"})
     void aCacheThatAnotherUserOwnsIsRefused(String path) throws Exception {
         entry();
-        Files.createSymbolicLink(folder.resolve("link"), folder.resolve("parent/cache"));
-        settings.put("ottla.cache", folder + "/link");
+        Files.createSymbolicLink(directory.resolve("link"), directory.resolve("parent/cache"));
+        settings.put("ottla.cache", directory + "/link");
         var cache = new Cache(settings::get);
         // Only root can give a file away. Other users pretend to be somebody else.
-        if (cache.trust.userId == 0) shell(folder, "chown -h 4711 " + path);
+        if (cache.trust.userId == 0) shell(directory, "chown -h 4711 " + path);
         else cache.trust.userId++;
-        assertSays(IOException.class, () -> cache.folder("entry", this::fill), "belongs to another user", "OTTLA_CACHE");
+        assertSays(IOException.class, () -> cache.directory("entry", this::fill), "belongs to another user", "OTTLA_CACHE");
         assertEquals(1, fills.get());
     }
 
@@ -127,7 +127,7 @@ class CacheTest {
 
     @Test
     void aGenerousUmaskDoesNotOpenTheCacheToOthers() throws Exception {
-        new Cache(settings::get).folder("entry", fresh -> {
+        new Cache(settings::get).directory("entry", fresh -> {
             fill(fresh);
             assertDoesNotThrow(() -> shell(fresh, "chmod -R a+w ./*"));
         });
@@ -137,11 +137,11 @@ class CacheTest {
     @Test
     void anUnsafeDefaultIsSkipped() throws Exception {
         settings.remove("ottla.cache");
-        settings.putAll(Map.of("user.home", folder + "/home", "user.dir", folder + "/project", "java.io.tmpdir", folder + "/tmp"));
-        assertEquals(folder.resolve("home/.cache/ottla/entry"), entry());
-        shell(folder, "chmod 777 home");
-        assertEquals(folder.resolve("project/build/ottla-cache/entry"), entry());
-        shell(folder, "chmod 777 project");
-        assertTrue(entry().startsWith(folder.resolve("tmp")));
+        settings.putAll(Map.of("user.home", directory + "/home", "user.dir", directory + "/project", "java.io.tmpdir", directory + "/tmp"));
+        assertEquals(directory.resolve("home/.cache/ottla/entry"), entry());
+        shell(directory, "chmod 777 home");
+        assertEquals(directory.resolve("project/build/ottla-cache/entry"), entry());
+        shell(directory, "chmod 777 project");
+        assertTrue(entry().startsWith(directory.resolve("tmp")));
     }
 }

@@ -45,7 +45,7 @@ public @interface EmbeddedOttla {
 
     /**
      * Settings of the broker like {@code "auto.create.topics.enable=false"}, which can contain placeholders. An unknown
-     * name causes a warning. Settings for folders, ZooKeeper and the controller have no effect: the data is in memory,
+     * name causes a warning. Settings for directories, ZooKeeper and the controller have no effect: the data is in memory,
      * and ottla lays out its own controller.
      */
     String[] brokerProperties() default {};

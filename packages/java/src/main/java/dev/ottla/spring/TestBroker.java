@@ -29,7 +29,7 @@ import org.springframework.util.ClassUtils;
 final class TestBroker {
     private static final String KAFKA_TEST = "org.springframework.kafka.test.";
     private static final String EMBEDDED_BROKERS = "spring.embedded.kafka.brokers";
-    /** The settings for folders, ZooKeeper and the controller, and the old `port`, which Kafka ignores too. */
+    /** The settings for directories, ZooKeeper and the controller, and the old `port`, which Kafka ignores too. */
     private static final String WITHOUT_EFFECT =
             "port|(broker|node)\\.id|process\\.roles|(metadata\\.)?log\\.dirs?|(zookeeper|controller)\\..*";
     private static final String CONTROLLER_LISTENER = ",\\s*CONTROLLER:[^,]*|^CONTROLLER:[^,]*,";
