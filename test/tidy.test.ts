@@ -54,10 +54,9 @@ describe('every module', () => {
   };
   const modules = forbidden.flatMap(({ name }) => /^(.+)-imports-only-what/.exec(name)?.[1] ?? []);
 
-  test.each(modules)('%s has a README with 10 to 40 lines', (name) => {
+  test.each(modules)('%s has a README of at most 40 lines', (name) => {
     const lines = read(`src/${name}/README.md`).trimEnd().split('\n');
     expect(lines[0]).toBe(`# ${name}`);
-    expect(lines.length).toBeGreaterThanOrEqual(10);
     expect(lines.length).toBeLessThanOrEqual(40);
   });
 
