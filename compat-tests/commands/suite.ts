@@ -6,7 +6,7 @@ import { ConsumerGroupHeartbeat } from '../../src/protocol/apis';
 import { checked } from '../../src/tools/admin/cluster-client';
 import { offsetsOfGroup } from '../../src/tools/admin/group-offsets';
 import { describeGroup } from '../../src/tools/admin/groups';
-import { unreadOf } from '../../src/tools/admin/unread';
+import { unreadOf } from '../../src/tools/admin/unread-messages';
 import { missingKafka, withNewKafka } from '../support/apache-kafka';
 import { COMMAND } from '../support/ottla';
 import { runWell } from '../support/process';

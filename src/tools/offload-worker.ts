@@ -14,7 +14,7 @@ import { collectKeysTask, filterRecordsTask } from '../storage/cleaner/record-fi
 import { findRecordTask } from '../storage/log/read';
 import { exportTask, scanTask } from './admin/browse/scan';
 import { parseLinesTask } from './admin/message-json';
-import type * as Schemas from './schemas/schema-work';
+import type * as Schemas from './schemas/schema-worker';
 
 const tasks: readonly OffloadTask<never, unknown>[] = [
   computeTargetsTask,
@@ -31,7 +31,7 @@ const tasks: readonly OffloadTask<never, unknown>[] = [
 
 /** The code of share groups, streams groups and schemas loads with the first task of theirs. */
 function rareTasks(name: string): OffloadTask<never, unknown>[] {
-  if (name === 'schema') return [(require('./schemas/schema-work') as typeof Schemas).schemaTask];
+  if (name === 'schema') return [(require('./schemas/schema-worker') as typeof Schemas).schemaTask];
   const { assignSharesTask }: typeof Shares = require('../group/share/assignor');
   const { assignTasksTask }: typeof Tasks = require('../group/streams/sticky');
   const { buildLettersTask }: typeof Letters = require('../share/dead-letters');

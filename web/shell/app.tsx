@@ -9,8 +9,8 @@ import { href, route } from '../lib/route';
 import { hasUsableToken, token } from '../lib/token';
 import { Announcements, Badge, Button, CopyButton, Empty, ErrorBox, Loading } from '../ui';
 import { Name, Time } from '../ui/values';
+import { Troubles } from './problems';
 import { TokenPage } from './token-page';
-import { Troubles } from './troubles';
 import { VIEWS, type View } from './views';
 
 export const App = () => (hasUsableToken() ? <Console key={token.value} /> : <TokenPage />);

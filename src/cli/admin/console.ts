@@ -32,8 +32,8 @@ export const CONSOLE: AdminCommand<Args> = {
     await client.metadata([]);
     await prepareZstd();
     const given = clientProperties(args);
-    const { openOutsideConsole }: typeof import('../../tools/endpoints/outside') =
-      require('../../tools/endpoints/outside');
+    const { openOutsideConsole }: typeof import('../../tools/endpoints/standalone-console') =
+      require('../../tools/endpoints/standalone-console');
     const platform = nodePlatform({ level: 'warn', keepsProcessAlive: false, workerFile });
     const { consoleUrl, close } = await openOutsideConsole(platform, properties, {
       client,

@@ -7,12 +7,12 @@ import {
   isRequestError,
   orError,
 } from '../../tools/admin/cluster-client';
+import { isWorthWaiting, reasonToWait } from '../../tools/admin/connect-errors';
 import {
   type Acknowledgement,
   type Delivery,
   ShareConsumer,
 } from '../../tools/admin/share-consumer';
-import { isWorthWaiting, reasonToWait } from '../../tools/admin/waiting';
 import { flag, text, UsageError } from './arguments';
 import { isTrue } from './console-options';
 import {

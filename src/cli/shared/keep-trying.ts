@@ -1,6 +1,6 @@
 /** For commands that wait for a broker or another service which may not have started yet. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { isWorthWaiting, reasonToWait } from '../../tools/admin/waiting';
+import { isWorthWaiting, reasonToWait } from '../../tools/admin/connect-errors';
 
 const PAUSE_MS = 100;
 

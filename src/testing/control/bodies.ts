@@ -4,7 +4,7 @@ import { ArgumentError } from '../../base/argument-error';
 import { jsonAt } from '../../base/json-tokens';
 import { mapping, type Steps } from '../../base/steps';
 import { errorMessage } from '../../base/system-error';
-import type { Decoded } from '../../tools/schemas/formats/work';
+import type { Decoded } from '../../tools/schemas/formats/jobs';
 import { jsonIn } from '../../tools/schemas/messages';
 import { BOOLEAN, check, isObject, OBJECT, oneOf, rule } from '../helpers/arguments';
 import type { ReadMessage } from '../helpers/decoded';

@@ -16,7 +16,7 @@ import type { MemberIds } from '../../server/activity/consumer-traces';
 import { topicName } from '../../server/activity/request-names';
 import { partitionName } from '../../tools/admin/cluster-client';
 import { partitionsOf } from '../../tools/admin/partitions';
-import { countMessages } from '../../tools/admin/unread';
+import { countMessages } from '../../tools/admin/unread-messages';
 import type { TestCluster } from '../cluster';
 import { Nodes } from '../helpers/nodes';
 import { NotYet } from '../helpers/wait';

@@ -7,7 +7,7 @@ import { offsetsOfGroup } from '../../tools/admin/group-offsets';
 import { describeAnyGroup, listGroups, type Member } from '../../tools/admin/groups';
 import { inspectAll } from '../../tools/admin/inspect';
 import { byPartition } from '../../tools/admin/partitions';
-import { unreadOf } from '../../tools/admin/unread';
+import { unreadOf } from '../../tools/admin/unread-messages';
 import type { Nodes } from './nodes';
 import { waitForMarkers } from './settling';
 import type { Group, GroupMember } from './types';

@@ -6,8 +6,8 @@ import { compactJson, jsonAt } from '../../base/json-tokens';
 import { errorMessage } from '../../base/system-error';
 import type { OffloadTask } from '../../platform/platform';
 import type { BatchRecord } from '../../protocol/records/record';
+import { someChunk } from './chunked-search';
 import type { Header, NewMessage } from './messages';
-import { someChunk } from './some-chunk';
 
 type TextOf = (bytes: Buffer | null) => string | null;
 

@@ -4,11 +4,11 @@ import type { Offset, TopicPartition } from '../../base/ids';
 import { ApiError, Errors } from '../../protocol/errors';
 import type { BatchRecord } from '../../protocol/records/record';
 import { type ClusterClient, checked, NotFoundError, partitionName } from './cluster-client';
+import { isWorthWaiting, reasonToWait } from './connect-errors';
 import { type Fetched, Fetcher } from './fetcher';
 import { GroupMember } from './group-member';
 import { committedOffsets } from './offsets';
 import { offsetRanges, type PartitionState, partitionsOfAll } from './partitions';
-import { isWorthWaiting, reasonToWait } from './waiting';
 
 export interface SubscriberOptions {
   /** A pattern never matches the topics of Kafka itself. */

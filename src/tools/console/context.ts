@@ -2,7 +2,7 @@
 import type { Platform } from '../../platform/platform';
 import type { ClusterClient } from '../admin/cluster-client';
 import type { Send } from '../schemas/client';
-import type { LagHistory } from './groups/history';
+import type { LagHistory } from './groups/lag-history';
 
 export interface ConsoleContext {
   /** For short requests. All endpoints share it. */

@@ -1,7 +1,7 @@
 /** Gives the console a client that reaches the cluster from inside a node. */
 import type { KafkaNode } from '../../broker/node';
 import { advertisedAddresses } from '../../settings/listeners';
-import { LagHistory } from '../console/groups/history';
+import { LagHistory } from '../console/groups/lag-history';
 import { consoleMounts } from '../console/mount';
 import { insideClients } from './clients';
 import { externalRegistry, type HttpPortOptions, type PortSettings, startedNode } from './options';

@@ -22,7 +22,7 @@ import { currentOffsets } from '../admin/group-offsets';
 import type { GroupDescription, Member } from '../admin/groups';
 import { inspect, inspectAll } from '../admin/inspect';
 import * as partitions from '../admin/partitions';
-import { countMessages } from '../admin/unread';
+import { countMessages } from '../admin/unread-messages';
 import { Connections, isOpen, type Read } from './connections';
 
 /** These limits keep one explanation cheap. The facts say when they have left something out. */

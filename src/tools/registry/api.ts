@@ -8,7 +8,7 @@ import { WorkerLostError } from '../../platform/worker-lost-error';
 import type { ClusterClient } from '../admin/cluster-client';
 import { HttpError } from '../http/types';
 import { SchemaError } from '../schemas/formats/format';
-import { SchemaWork } from '../schemas/schema-work';
+import { SchemaWork } from '../schemas/schema-worker';
 import { refusal, withoutDetails } from './errors';
 import { memoryOf } from './memory';
 import { Registrations } from './registrations';

@@ -10,7 +10,7 @@ import {
   type SchemaSource,
 } from '../schemas/formats/format';
 import { type Reference, sourceOf } from '../schemas/references';
-import type { SchemaWork } from '../schemas/schema-work';
+import type { SchemaWork } from '../schemas/schema-worker';
 import { refusal } from './errors';
 import {
   comparisonKeyOf,

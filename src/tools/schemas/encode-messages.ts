@@ -6,7 +6,7 @@ import { SchemaError } from './formats/format';
 import { PARTS, type Part } from './frame';
 import type { SchemaChoices } from './messages';
 import type { RecordCodec } from './records';
-import { MisfitValueError } from './schema-work';
+import { MisfitValueError } from './schema-worker';
 
 /**
  * Encodes the parts that have a choice, and are JSON so far. Null stays null. Rejects with an

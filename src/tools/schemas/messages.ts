@@ -4,7 +4,7 @@
  */
 import { eachInTurns, flatMapping, inTurns, type StepClock } from '../../base/steps';
 import type { NewMessage } from '../admin/messages';
-import type { Decoded } from './formats/work';
+import type { Decoded } from './formats/jobs';
 import { framed, type Part } from './frame';
 import type { RecordCodec, SchemaChoice } from './records';
 

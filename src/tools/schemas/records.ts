@@ -6,9 +6,9 @@ import { maxRecordMemoryBytes } from '../../platform/memory-limit';
 import type { Offload } from '../../platform/platform';
 import { type RegistryClient, RegistryError } from './client';
 import { SchemaError, type SchemaSource, sourceLength } from './formats/format';
-import type { Decoded } from './formats/work';
+import type { Decoded } from './formats/jobs';
 import { type Frame, withSchemaId } from './frame';
-import { SchemaWork } from './schema-work';
+import { SchemaWork } from './schema-worker';
 
 /** Binary keys that only look as if they had an id can name any number of unknown schemas. */
 const MAX_UNKNOWN_IDS = 100;

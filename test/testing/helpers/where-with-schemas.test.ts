@@ -3,7 +3,7 @@ import type { MessagePattern, MessagesOptions } from '../../../src';
 import type { ReadMessage } from '../../../src/testing/helpers/decoded';
 import { checkMessagesOptions, selectMessages } from '../../../src/testing/helpers/messages';
 import type { SchemaType } from '../../../src/tools/schemas/formats/format';
-import { decoderOf, JOBS } from '../../../src/tools/schemas/formats/work';
+import { decoderOf, JOBS } from '../../../src/tools/schemas/formats/jobs';
 
 const PLAIN = { key: null, headers: {}, partition: 0, offset: 0, timestamp: 0 };
 

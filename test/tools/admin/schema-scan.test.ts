@@ -12,11 +12,11 @@ import { SchemaLookup } from '../../../src/tools/admin/browse/schema-lookup';
 import { messageFromJson } from '../../../src/tools/admin/message-json';
 import { RegistryClient } from '../../../src/tools/schemas/client';
 import { SchemaError } from '../../../src/tools/schemas/formats/format';
-import * as work from '../../../src/tools/schemas/formats/work';
+import * as work from '../../../src/tools/schemas/formats/jobs';
 import { withSchemaId } from '../../../src/tools/schemas/frame';
 
-jest.mock('../../../src/tools/schemas/formats/work', () => {
-  const actual = jest.requireActual('../../../src/tools/schemas/formats/work');
+jest.mock('../../../src/tools/schemas/formats/jobs', () => {
+  const actual = jest.requireActual('../../../src/tools/schemas/formats/jobs');
   return { ...actual, withinTime: jest.fn(actual.withinTime) };
 });
 

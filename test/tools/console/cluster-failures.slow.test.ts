@@ -1,6 +1,6 @@
 import { ClusterClient } from '../../../src/tools/admin/cluster-client';
 import { createTopics } from '../../../src/tools/admin/topics';
-import { type Picture, picture } from '../../../src/tools/console/cluster/picture';
+import { type Picture, picture } from '../../../src/tools/console/cluster/overview';
 import type { ConsoleContext } from '../../../src/tools/console/context';
 import type { HttpRequest } from '../../../src/tools/http/types';
 import { nodeTransport } from '../../../src/tools/node-transport';

@@ -1,5 +1,5 @@
 import { startBroker } from '../../../src';
-import type { Picture } from '../../../src/tools/console/cluster/picture';
+import type { Picture } from '../../../src/tools/console/cluster/overview';
 import { call, openTransaction, send, WITH_ACLS } from './cluster-support';
 
 const ACL = {

@@ -2,7 +2,7 @@
 import { startBroker, startCluster } from '../../../src';
 import { inspect } from '../../../src/tools/admin/inspect';
 import { partitionsOf } from '../../../src/tools/admin/partitions';
-import { LagHistory } from '../../../src/tools/console/groups/history';
+import { LagHistory } from '../../../src/tools/console/groups/lag-history';
 import { eventually } from '../../support/eventually';
 import { consume } from '../../testing/helpers/support';
 import { GroupClient, records } from './groups-support';

@@ -11,7 +11,7 @@ import { ClusterClient } from '../../../src/tools/admin/cluster-client';
 import { describeConfigs } from '../../../src/tools/admin/configs';
 import { emptyTopic } from '../../../src/tools/admin/empty-topic';
 import { CHEAP, RecordCounter } from '../../../src/tools/admin/record-counter';
-import { LagHistory } from '../../../src/tools/console/groups/history';
+import { LagHistory } from '../../../src/tools/console/groups/lag-history';
 import { eventually } from '../../support/eventually';
 import { producerOf } from '../../testing/helpers/support';
 import { scrape, valuesOf } from '../metrics/scrape';

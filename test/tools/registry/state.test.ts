@@ -2,7 +2,7 @@
 import { nodeClock } from '../../../src/platform/node-clock';
 import { Schemas } from '../../../src/tools/registry/schemas';
 import { State, type Version } from '../../../src/tools/registry/state';
-import type { SchemaWork } from '../../../src/tools/schemas/schema-work';
+import type { SchemaWork } from '../../../src/tools/schemas/schema-worker';
 
 test.each(['DELETE_SUBJECT', 'CLEAR_SUBJECT'])('a repeated %s visits few versions', (keytype) => {
   const state = new State(0);

@@ -4,10 +4,10 @@ import { nodeClock } from '../../../src/platform/node-clock';
 import { WorkerCrashError } from '../../../src/platform/worker-lost-error';
 import { RegistryClient } from '../../../src/tools/schemas/client';
 import type { SchemaType } from '../../../src/tools/schemas/formats/format';
-import { withinTime } from '../../../src/tools/schemas/formats/work';
+import { withinTime } from '../../../src/tools/schemas/formats/jobs';
 import { RecordCodec } from '../../../src/tools/schemas/records';
 import { MAX_REFERENCES, sourceOf } from '../../../src/tools/schemas/references';
-import { SchemaWork } from '../../../src/tools/schemas/schema-work';
+import { SchemaWork } from '../../../src/tools/schemas/schema-worker';
 
 const offload = inlineOffload(nodeClock());
 const work = new SchemaWork(offload);

@@ -1,5 +1,5 @@
 /** The picture of the nodes. Rings show the replicas of brokers, and lines show replication. */
-import type { ClusterNode, Picture } from '../../../src/tools/console/cluster/picture';
+import type { ClusterNode, Picture } from '../../../src/tools/console/cluster/overview';
 import { formatNumber } from '../../lib/format';
 import { hrefWith } from '../../lib/route';
 import { activeControllerOf, rolesOf, STATES } from './nodes';

@@ -1,5 +1,5 @@
 /** One node: its facts, its test controls and its settings. */
-import type { ClusterNode, Picture } from '../../../src/tools/console/cluster/picture';
+import type { ClusterNode, Picture } from '../../../src/tools/console/cluster/overview';
 import type { brokerSettings } from '../../../src/tools/console/cluster/settings';
 import type { Answer } from '../../lib/api';
 import { plural } from '../../lib/format';

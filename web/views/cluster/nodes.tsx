@@ -1,5 +1,5 @@
 /** Words for the states and roles of nodes, and the table of nodes. */
-import type { ClusterNode, Picture } from '../../../src/tools/console/cluster/picture';
+import type { ClusterNode, Picture } from '../../../src/tools/console/cluster/overview';
 import { Badge, type Column, Name, None, Num, Table, type Tone, Unknown } from '../../ui';
 
 export const STATES: Record<ClusterNode['state'], { word: string; tone: Tone; hint: string }> = {

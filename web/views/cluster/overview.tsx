@@ -1,6 +1,6 @@
 /** The first tab: how the cluster is, its picture, its nodes and its partitions. */
 import { useRef } from 'preact/hooks';
-import type { Picture } from '../../../src/tools/console/cluster/picture';
+import type { Picture } from '../../../src/tools/console/cluster/overview';
 import { formatNumber, plural, visible } from '../../lib/format';
 import { type Read, useRead } from '../../lib/hooks';
 import { info } from '../../lib/info';

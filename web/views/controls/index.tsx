@@ -1,6 +1,6 @@
 /** The Controls view: faults, leaders, nodes, time and reset. It needs the test controls. */
 import { useState } from 'preact/hooks';
-import type { onePartition, Picture } from '../../../src/tools/console/cluster/picture';
+import type { onePartition, Picture } from '../../../src/tools/console/cluster/overview';
 import type { controls } from '../../../src/tools/console/controls';
 import type { Answer } from '../../lib/api';
 import { formatDuration, visible } from '../../lib/format';

@@ -1,6 +1,6 @@
 /** Kills, restarts, pauses and resumes a node, after it has shown what that will do. */
 import { useState } from 'preact/hooks';
-import type { ClusterNode, Picture } from '../../../src/tools/console/cluster/picture';
+import type { ClusterNode, Picture } from '../../../src/tools/console/cluster/overview';
 import { plural } from '../../lib/format';
 import { Button, IfWritable } from '../../ui';
 import { activeControllerOf } from '../cluster/nodes';

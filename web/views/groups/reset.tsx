@@ -1,6 +1,6 @@
 /** Resets the offsets of a group. It commits exactly the offsets that its preview shows. */
 import { useId, useState } from 'preact/hooks';
-import type { ResetPreview } from '../../../src/tools/console/groups/changes';
+import type { ResetPreview } from '../../../src/tools/console/groups/actions';
 import { type Json, post } from '../../lib/api';
 import { formatNumber, plural, timeParts, zoneAt } from '../../lib/format';
 import { useRead } from '../../lib/hooks';

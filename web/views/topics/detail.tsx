@@ -24,9 +24,9 @@ import {
   Tabs,
 } from '../../ui';
 import { behind, type Reader, type Readers, type Topic, useReaders } from './data';
-import { Health, Messages, Rate } from './figures';
 import { AddPartitions, DeleteTopic, EmptyTopic } from './forms';
 import { Settings } from './settings';
+import { Health, Messages, Rate } from './stats';
 
 type Data = Answer<typeof topicDetail>;
 type Partition = Data['partitions'][number];

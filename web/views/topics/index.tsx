@@ -29,8 +29,8 @@ import {
 } from '../../ui';
 import { behind, type Readers, type Topic, useReaders, useTopics } from './data';
 import { TopicDetail } from './detail';
-import { Health, Messages, Rate } from './figures';
 import { CreateTopic } from './forms';
+import { Health, Messages, Rate } from './stats';
 
 /** The parameters that open a topic, and close what belonged to the one before. */
 const opening = (topic: string | undefined) => ({ topic, do: undefined, setting: undefined });

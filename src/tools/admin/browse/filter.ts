@@ -12,7 +12,7 @@ import {
 import type { Condition, Field } from '../../../base/record-filter';
 import { kindOfStrings, numberOf, typesAtPath } from '../../../base/value-types';
 import type { BatchRecord } from '../../../protocol/records/record';
-import { someChunk } from '../some-chunk';
+import { someChunk } from '../chunked-search';
 import { type Content, MAX_DECODED_BYTES, type Place, type TopicFormats } from './formats/formats';
 
 /** A record must match all of it. */

@@ -1,6 +1,6 @@
 /** The endpoints of the Cluster view. */
 import { acls, createAcl, deleteAcl, quotas, setQuota } from './access';
-import { onePartition, picture } from './picture';
+import { onePartition, picture } from './overview';
 import { brokerSettings } from './settings';
 import { abort, transactions } from './transactions';
 

@@ -16,7 +16,7 @@ import { inspect, inspectAll } from '../../admin/inspect';
 import { text } from '../arguments';
 import { read } from '../endpoint';
 import { failureOf } from '../failures';
-import type { Point } from './history';
+import type { Point } from './lag-history';
 import { byUnread, isHeldBack, summaryOf } from './summary';
 
 const MAX_PARTITIONS = 1_000;

@@ -1,5 +1,5 @@
 /** The endpoints of the view Groups. */
-import { remove, reset, resetPreview } from './changes';
+import { remove, reset, resetPreview } from './actions';
 import { groupDetail } from './detail';
 import { groupList } from './list';
 

@@ -6,8 +6,8 @@ import { flag, oneOf, optional, text } from '../arguments';
 import { read } from '../endpoint';
 import { troubleLabelsOf } from '../explain';
 import { type Failure, failureOf } from '../failures';
-import { examineGroups, listAllGroups } from './examine';
-import type { Point } from './history';
+import type { Point } from './lag-history';
+import { examineGroups, listAllGroups } from './progress';
 import { byUnread, type Summary, summaryOf } from './summary';
 
 export interface GroupRow {

@@ -1,5 +1,5 @@
 /** The endpoints of the view Topics. */
-import { changeSetting, create, empty, grow, remove } from './changes';
+import { changeSetting, create, empty, grow, remove } from './actions';
 import { topicDetail, topicSettings } from './detail';
 import { topicList } from './list';
 import { topicReaders } from './readers';

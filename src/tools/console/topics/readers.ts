@@ -3,7 +3,7 @@ import { groupBy } from '../../../base/group-by';
 import { isRequestError } from '../../admin/cluster-client';
 import { optional, text } from '../arguments';
 import { stream } from '../endpoint';
-import { examineGroups, listAllGroups } from '../groups/examine';
+import { examineGroups, listAllGroups } from '../groups/progress';
 import { unreadOfAll } from '../groups/summary';
 
 const MAX_CHARACTERS = 2_000_000;

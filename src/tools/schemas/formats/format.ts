@@ -1,4 +1,4 @@
-/** The one interface of Avro, Protobuf and JSON Schema. `work.ts` is its only caller. */
+/** The one interface of Avro, Protobuf and JSON Schema. `jobs.ts` is its only caller. */
 import type { ValueType } from '../../../base/value-types';
 import type { Json } from './json';
 

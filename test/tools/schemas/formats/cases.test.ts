@@ -1,6 +1,6 @@
 /** The verdicts and texts of Confluent's registry 8.3.1, for all three formats. */
 import { SchemaError, type SchemaType } from '../../../../src/tools/schemas/formats/format';
-import { JOBS } from '../../../../src/tools/schemas/formats/work';
+import { JOBS } from '../../../../src/tools/schemas/formats/jobs';
 
 type Case = { type: SchemaType; name: string };
 interface Cases {

@@ -1,6 +1,6 @@
 /** The values with which the console's form starts. */
 import type { SchemaSource, SchemaType } from '../../../../src/tools/schemas/formats/format';
-import { JOBS } from '../../../../src/tools/schemas/formats/work';
+import { JOBS } from '../../../../src/tools/schemas/formats/jobs';
 
 const sourceOf = (type: SchemaType, schema: unknown, references = {}): SchemaSource => ({
   type,

@@ -4,7 +4,7 @@
  */
 import type { BatchRecord } from '../../../../protocol/records/record';
 import { SchemaError, type SchemaType } from '../../../schemas/formats/format';
-import type * as Work from '../../../schemas/formats/work';
+import type * as Work from '../../../schemas/formats/jobs';
 import { type Frame, framed, type Part, schemaHeaderOf } from '../../../schemas/frame';
 import type { KnownSchema, NoSchema } from '../../../schemas/records';
 
@@ -34,7 +34,7 @@ const GAVE_UP = {
 };
 const TOO_SLOW = { problem: 'Decoding this record and those beside it took too long.' };
 
-const work = (): typeof Work => require('../../../schemas/formats/work');
+const work = (): typeof Work => require('../../../schemas/formats/jobs');
 
 /** For one scan. */
 export class SchemaDecoder {

@@ -6,8 +6,8 @@ import {
   type Schema,
   SchemaError,
 } from '../../../../../src/tools/schemas/formats/format';
+import { JOBS } from '../../../../../src/tools/schemas/formats/jobs';
 import { parseProtobuf } from '../../../../../src/tools/schemas/formats/protobuf';
-import { JOBS } from '../../../../../src/tools/schemas/formats/work';
 
 const PROTO3 = 'syntax = "proto3"; package p;';
 const ROLES = { reader: 'the new schema', writer: 'the old schema' };

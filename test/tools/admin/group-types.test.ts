@@ -12,7 +12,9 @@ const NOT_FOUND = { groups: [{ errorCode: Errors.GROUP_ID_NOT_FOUND, members: []
 const GROUP = { errorCode: 0, groupId: 'g', groupState: 'Stable', groupEpoch: 2 };
 const MEMBER = { memberId: 'm', clientId: 'c', clientHost: '/127.0.0.1' };
 
-/** A client whose broker has these responses, by the name of the API, and none newer than `version`. */
+/**
+ * A client whose broker has these responses, by the name of the API, and none newer than `version`.
+ */
 async function clientOf(
   responses: Record<string, (request: { groupId?: string }) => object>,
   version = 99,

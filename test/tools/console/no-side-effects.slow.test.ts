@@ -5,7 +5,7 @@ import { nodePlatform } from '../../../src/platform/node';
 import type { EmbeddedNode } from '../../../src/testing/embed/embedded-node';
 import { ClusterClient } from '../../../src/tools/admin/cluster-client';
 import { ENDPOINTS } from '../../../src/tools/console/endpoints';
-import { LagHistory } from '../../../src/tools/console/groups/history';
+import { LagHistory } from '../../../src/tools/console/groups/lag-history';
 import { consoleLink } from '../../../src/tools/console/link';
 import { consoleMounts } from '../../../src/tools/console/mount';
 import { startHttpServer } from '../../../src/tools/http/server';

@@ -3,7 +3,7 @@ import type { Platform, Timer } from '../../../platform/platform';
 import { type ClusterClient, isRequestError, orError } from '../../admin/cluster-client';
 import type { Count } from '../../admin/lag';
 import { CHEAP } from '../../admin/record-counter';
-import { examineGroups, listAllGroups } from './examine';
+import { examineGroups, listAllGroups } from './progress';
 import { unreadOfAll } from './summary';
 
 /** A time in milliseconds since 1970, and the number of unread records then, if it is known. */

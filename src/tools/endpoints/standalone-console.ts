@@ -2,7 +2,7 @@
 import type { Platform } from '../../platform/platform';
 import type { Properties } from '../../settings/settings';
 import type { ClusterClient } from '../admin/cluster-client';
-import { LagHistory } from '../console/groups/history';
+import { LagHistory } from '../console/groups/lag-history';
 import { consoleLink } from '../console/link';
 import { consoleMounts } from '../console/mount';
 import { externalRegistry, portSettings } from './options';

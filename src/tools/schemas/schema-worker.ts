@@ -9,7 +9,7 @@ import {
   type SchemaSource,
   sourceLength,
 } from './formats/format';
-import type * as Work from './formats/work';
+import type * as Work from './formats/jobs';
 
 type Jobs = typeof Work.JOBS;
 
@@ -30,7 +30,7 @@ export const schemaTask: OffloadTask<
     return sourceLength(input[0] as SchemaSource) > MAX_SMALL_LENGTH;
   },
   work({ job, input }) {
-    const { JOBS, withinTime }: typeof Work = require('./formats/work');
+    const { JOBS, withinTime }: typeof Work = require('./formats/jobs');
     try {
       return { output: withinTime(() => Reflect.apply(JOBS[job], undefined, input)) };
     } catch (error) {
