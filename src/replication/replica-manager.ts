@@ -3,6 +3,7 @@
  * follower as the metadata image says. The work is proportional to what changed in the image.
  */
 
+import { BoundedMap } from '../base/bounded-map';
 import { type BrokerEpoch, type NodeId, SHARE_STATE_TOPIC } from '../base/ids';
 import { invariant } from '../base/invariant';
 import { isActive } from '../metadata/image/brokers';
@@ -87,7 +88,7 @@ export class ReplicaManager {
   readonly #assignmentsManager: AssignmentsManager;
   readonly #moves: ReplicaMoves;
   /** Where AlterReplicaLogDirs wants future replicas, by topic and partition. */
-  readonly #preferredDirs = new Map<string, LogDir>();
+  readonly #preferredDirs = new BoundedMap<string, LogDir>(MAX_PREFERRED_DIRS);
   #image: MetadataImage | undefined;
   #isFirstImage = true;
   #isrTimer: Timer | undefined;
@@ -189,7 +190,7 @@ export class ReplicaManager {
     if (partition === undefined) {
       // If this broker gets a replica later, it will be in this directory. The topic need not
       // exist.
-      this.#prefer(`${topic}-${index}`, dir);
+      this.#preferredDirs.setNewest(`${topic}-${index}`, dir);
       const errorCode = this.missingPartitionError(topic, index);
       return errorCode === Errors.NOT_LEADER_OR_FOLLOWER ? Errors.REPLICA_NOT_AVAILABLE : errorCode;
     }
@@ -264,14 +265,6 @@ export class ReplicaManager {
     if (created === undefined) throw new StorageError(`cannot create ${topic.name}-${index}`);
     fill(created);
     this.#applyRegistration(topic, index, registration);
-  }
-
-  #prefer(partitionName: string, dir: LogDir): void {
-    const preferred = this.#preferredDirs;
-    preferred.delete(partitionName);
-    preferred.set(partitionName, dir);
-    const [oldest = partitionName] = preferred.keys();
-    if (preferred.size > MAX_PREFERRED_DIRS) preferred.delete(oldest);
   }
 
   /** Starts the moves again that were not complete when the broker stopped. */

@@ -4,6 +4,7 @@
  * this file also recognizes such clients and logs the fix.
  */
 import { isLoopback } from '../base/addresses';
+import { BoundedMap } from '../base/bounded-map';
 import type { MonotonicMs } from '../base/times';
 import { ContainerNetwork } from '../platform/container-network';
 import type { Platform, Timer } from '../platform/platform';
@@ -69,7 +70,9 @@ export class ClientAddresses {
   /** By the port in the container. */
   readonly #published: ReadonlyMap<number, number>;
   /** By IP address and client id, oldest first. */
-  readonly #clients = new Map<string, Bootstrapping>();
+  readonly #clients = new BoundedMap<string, Bootstrapping>(MAX_CLIENTS, (old) =>
+    old.timer?.cancel(),
+  );
 
   /** Throws an OperatorError if `ottla.published.ports` is wrong. */
   constructor(
@@ -163,11 +166,6 @@ export class ClientAddresses {
     const key = `${clientHost} ${clientId?.slice(0, 100)}`;
     const known = this.#clients.get(key);
     if (known !== undefined) return known;
-    if (this.#clients.size >= MAX_CLIENTS) {
-      const [oldest = ''] = this.#clients.keys();
-      this.#clients.get(oldest)?.timer?.cancel();
-      this.#clients.delete(oldest);
-    }
     const client = { questions: 0, sinceMs: this.platform.clock.monotonicMs(), isSettled: false };
     this.#clients.set(key, client);
     return client;

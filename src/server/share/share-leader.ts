@@ -1,4 +1,5 @@
 /** What this broker does for share groups as the leader of partitions (KIP-932). */
+import { BoundedMap } from '../../base/bounded-map';
 import type { Offset } from '../../base/ids';
 import { SHARE_VERSION } from '../../metadata/features';
 import type { MetadataDelta } from '../../metadata/image/delta';
@@ -23,7 +24,10 @@ const MAX_GIVING_UP = 10_000;
 export class ShareLeader {
   readonly sessions: ShareSessions;
   /** How many records were rejected or out of attempts. The stored state does not tell. */
-  readonly givenUp = new Map<string, SharePartitionKey & { count: number; lastOffset: Offset }>();
+  readonly givenUp = new BoundedMap<
+    string,
+    SharePartitionKey & { count: number; lastOffset: Offset }
+  >(MAX_GIVING_UP);
   /** Only partitions that a session uses, or whose last changes are being stored. */
   readonly #partitions = new Map<string, LedPartition>();
   readonly #context: LeaderContext;
@@ -90,8 +94,6 @@ export class ShareLeader {
     const id = coordinatorKey(key);
     const count = (this.givenUp.get(id)?.count ?? 0) + sizeOf(records);
     this.givenUp.set(id, { ...key, count, lastOffset: records.lastOffset });
-    const [oldest = ''] = this.givenUp.keys();
-    if (this.givenUp.size > MAX_GIVING_UP) this.givenUp.delete(oldest);
   }
 
   /** Makes all locks older. Resolves when those that have now expired are stored. */

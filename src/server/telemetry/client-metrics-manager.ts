@@ -3,6 +3,7 @@
  * resources in the metadata. ottla has no plug-ins that could receive the metrics. As in Kafka
  * without such a plug-in, the two APIs work, but ApiVersions does not report them.
  */
+import { BoundedMap } from '../../base/bounded-map';
 import { type Uuid, ZERO_UUID } from '../../base/ids';
 import { inHashMapOrder, javaHash, tableSize } from '../../base/java-hash-map';
 import { type Overrides, resourceOfKey } from '../../metadata/image/config-resources';
@@ -68,7 +69,7 @@ export class ClientMetricsManager {
   readonly #options: ClientMetricsOptions;
   readonly #subscriptions = new Map<string, Subscription>();
   /** Least recently used first. */
-  readonly #clients = new Map<Uuid, ClientInstance>();
+  readonly #clients = new BoundedMap<Uuid, ClientInstance>(MAX_CLIENTS);
   /** The last client instance of each connection. */
   readonly #idByConnection = new Map<number, Uuid>();
   /** Increases with each change of a subscription. */
@@ -154,10 +155,7 @@ export class ClientMetricsManager {
     const client = isCurrent ? known : this.#subscribe(id, context);
     this.#removeWhenClosed(id, context);
     client.expiresMs = nowMs + Math.max(MIN_EXPIRY_MS, 3 * client.intervalMs);
-    this.#clients.delete(id);
-    this.#clients.set(id, client);
-    const [oldest] = this.#clients.keys();
-    if (this.#clients.size > MAX_CLIENTS && oldest !== undefined) this.#clients.delete(oldest);
+    this.#clients.setNewest(id, client);
     return client;
   }
 

@@ -2,6 +2,7 @@
  * The little that a reset does to the requests of clients that keep running, and which
  * transactional producers these are. docs/decisions/reset-and-time.md has the reasons.
  */
+import { BoundedMap } from '../../base/bounded-map';
 import { deferred } from '../../base/deferred';
 import type { Offset } from '../../base/ids';
 import { whenReady } from '../../base/when-ready';
@@ -27,7 +28,7 @@ export class LiveClients {
   /** While members are recalled, this handles their requests. */
   handleMember: ((call: ClientRequest) => unknown) | undefined;
   /** The latest connection of each transactional id to its coordinator. */
-  readonly #producers = new Map<string, ClientConnection>();
+  readonly #producers = new BoundedMap<string, ClientConnection>(MAX_PRODUCERS);
   readonly #shareFetches = new Set<Promise<unknown>>();
 
   constructor(
@@ -101,8 +102,6 @@ export class LiveClients {
   #noteProducer({ request, connection }: ClientRequest): void {
     const body = request.body as { transactionalId?: string; v3AndBelowTransactionalId?: string };
     const transactionalId = body.transactionalId ?? body.v3AndBelowTransactionalId;
-    if (!transactionalId) return;
-    const [oldest = ''] = this.#producers.set(transactionalId, connection).keys();
-    if (this.#producers.size > MAX_PRODUCERS) this.#producers.delete(oldest);
+    if (transactionalId) this.#producers.set(transactionalId, connection);
   }
 }

@@ -1,4 +1,5 @@
 /** Creates the changelog and repartition topics of streams groups, with the client's rights. */
+import { BoundedMap } from '../../../base/bounded-map';
 import { firstFew } from '../../../group/streams/status';
 import type { InternalTopic } from '../../../group/streams/topology';
 import { CreateTopics } from '../../../protocol/apis/create-topics';
@@ -15,6 +16,8 @@ export interface Creation {
   problem?: string;
 }
 
+type Attempt = Creation & { retryMs: number };
+
 /** A join may wait this long. Clients give a request 30 s. */
 const TIMEOUT_MS = 5_000;
 /** Beyond this number, the oldest attempt is forgotten, and its group may try again sooner. */
@@ -24,7 +27,7 @@ const MAX_REASON_LENGTH = 1_000;
 const MAX_TOPICS_PER_ATTEMPT = 500;
 
 /** For each broker and group, the attempt that runs or has failed, and when the next may start. */
-const attemptsOf = new WeakMap<Services['groups'], Map<string, Creation & { retryMs: number }>>();
+const attemptsOf = new WeakMap<Services['groups'], BoundedMap<string, Attempt>>();
 
 /**
  * Starts to create the topics, unless an attempt for the group is running, or has failed within two
@@ -43,17 +46,14 @@ export function createInternalTopics(
     return { done: undefined, problem };
   }
   const { clock, groups, logger, settings } = services;
-  const attempts = attemptsOf.get(groups) ?? new Map<string, Creation & { retryMs: number }>();
+  const attempts = attemptsOf.get(groups) ?? new BoundedMap<string, Attempt>(MAX_ATTEMPTS);
   attemptsOf.set(groups, attempts);
   const previous = attempts.get(groupId);
   if (previous !== undefined && clock.monotonicMs() < previous.retryMs) return previous;
 
   // The status keeps the last reason while the next attempt runs.
   const attempt = { ...previous, done: undefined as Creation['done'], retryMs: Infinity };
-  attempts.delete(groupId);
-  attempts.set(groupId, attempt);
-  const [oldest = ''] = attempts.keys();
-  if (attempts.size > MAX_ATTEMPTS) attempts.delete(oldest);
+  attempts.setNewest(groupId, attempt);
   attempt.done = failuresOf(topics, context, services).then((failures) => {
     if (failures.length === 0) return void attempts.delete(groupId);
     const own = services.image().configOf({ type: 'group', name: groupId });

@@ -2,6 +2,7 @@
  * Follows the ends of partitions. It asks for their offsets instead of fetching all of them, so an
  * idle partition costs little, and a flood can be skipped without being read.
  */
+import { BoundedMap } from '../../../base/bounded-map';
 import { eachInTurns } from '../../../base/steps';
 import * as batch from '../../../protocol/records/batch';
 import { partitionName } from '../cluster-client';
@@ -73,11 +74,13 @@ export class LiveTail {
     for (const row of [...rows].reverse()) {
       const name = partitionName(row);
       const { offset, crc, transaction } = row;
-      const shown: Shown = this.#shown.get(name) ?? { newest: { offset, crc }, pending: new Map() };
+      const shown: Shown = this.#shown.get(name) ?? {
+        newest: { offset, crc },
+        pending: new BoundedMap(MAX_PENDING_BATCHES),
+      };
       const { pending } = shown;
       if (offset > shown.newest.offset) shown.newest = { offset, crc };
       if (isPending(transaction?.outcome)) pending.set(crc, { offset, transaction });
-      if (pending.size > MAX_PENDING_BATCHES) pending.delete(pending.keys().next().value ?? crc);
       this.#shown.delete(name);
       this.#shown.set(name, shown);
     }
