@@ -25,26 +25,28 @@ const broker = [...allowed.broker, 'broker'];
 const kafkaClient = ['base', 'settings', 'platform', 'protocol', 'security', 'client'];
 allowed['tools/http'] = ['base', 'platform'];
 allowed['tools/schemas'] = ['base', 'settings', 'platform', 'protocol', 'client'];
-allowed['tools/admin'] = [...kafkaClient, 'tools/schemas'];
+allowed['tools/observer/reports'] = ['base', 'protocol'];
+allowed['tools/observer'] = [...core, 'server', 'tools/observer/reports'];
+allowed['tools/admin'] = [...kafkaClient, 'tools/schemas', 'tools/observer/reports'];
 const admin = [...allowed['tools/admin'], 'tools/admin'];
 allowed['tools/explain'] = admin;
 allowed['tools/registry'] = [...admin, 'tools/http'];
 allowed['tools/console'] = [...admin, 'tools/http', 'tools/explain'];
-allowed['tools/metrics'] = [...broker, 'tools', 'tools/admin', 'tools/http'];
+allowed['tools/metrics'] = [...broker, ...admin, 'tools', 'tools/http'];
 allowed['tools/endpoints'] = [
   ...[...admin, 'broker', 'tools'],
-  ...['tools/http', 'tools/console', 'tools/metrics', 'tools/registry'],
+  ...['tools/http', 'tools/console', 'tools/metrics', 'tools/observer', 'tools/registry'],
 ];
 // The two files directly in tools/ connect the tools to a node.
 allowed.tools = [...broker, 'tools/admin', 'tools/schemas'];
 
 allowed.testing = [
   ...broker.filter((module) => !['raft', 'security', 'broker/plan'].includes(module)),
-  ...['tools/admin', 'tools/explain', 'tools/http', 'tools/schemas'],
+  ...['tools/admin', 'tools/explain', 'tools/http', 'tools/observer', 'tools/schemas'],
 ];
 allowed['testing/embed'] = [
   ...['base', 'settings', 'platform', 'broker', 'broker/plan', 'testing'],
-  ...['tools/admin', 'tools/endpoints', 'tools/schemas'],
+  ...['tools/admin', 'tools/endpoints', 'tools/observer', 'tools/schemas'],
 ];
 allowed['testing/runners'] = [];
 
@@ -52,13 +54,13 @@ allowed['cli/shared'] = admin.filter((module) => module !== 'security');
 const command = ['base', 'settings', 'platform', 'broker/plan', 'cli/shared'];
 allowed['cli/container'] = [
   ...[...command, 'protocol', 'broker'],
-  ...['tools/admin', 'tools/http', 'tools/endpoints', 'tools/schemas'],
+  ...['tools/admin', 'tools/http', 'tools/endpoints', 'tools/observer', 'tools/schemas'],
 ];
 allowed['cli/compose'] = [...command, 'cli/container'];
 allowed['cli/kafka-scripts'] = [...command, 'protocol', 'client', 'tools/admin', 'cli/container'];
 allowed.cli = [
   ...[...command, 'protocol', 'storage', 'metadata', 'state-machine', 'broker'],
-  ...['tools/admin', 'tools/explain', 'tools/endpoints', 'tools/schemas'],
+  ...['tools/admin', 'tools/explain', 'tools/endpoints', 'tools/observer', 'tools/schemas'],
   ...['testing', 'testing/embed', 'cli/container', 'cli/compose', 'cli/kafka-scripts'],
 ];
 

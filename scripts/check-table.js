@@ -31,6 +31,7 @@ module.exports = {
   'src/state-machine/': 'test/group test/transaction test/broker simulation',
   'src/metadata/': 'test/broker test/simulation simulation cluster mixed',
   'src/tools/metrics/': 'test/tools/metrics test/tools/endpoints prometheus',
+  'src/tools/observer/': 'test/tools test/server test/testing simulation fuzzer diagnoses',
   'src/broker/plan/': 'test/broker/plan test/cli test/testing/embed image',
   'src/platform/': 'slow crash disks node',
   'src/protocol/': 'test/protocol test/server fuzzer kcat old-clients java',

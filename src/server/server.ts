@@ -11,7 +11,7 @@ import type { Authorizer } from '../security/authorizer/authorizer';
 import type { SaslListener } from '../security/sasl/sasl-listener';
 import type { ListenerTls } from '../security/tls/listener-tls';
 import type { SecurityProtocol } from '../settings/listeners';
-import type { Activity } from './activity/activity';
+import type { Activity } from '../tools/observer/observer';
 import type { ClientAddresses } from './client-addresses';
 import { Connection, type ConnectionDependencies } from './connection/connection';
 import { RequestMemoryPool } from './connection/memory-pool';

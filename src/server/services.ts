@@ -19,7 +19,7 @@ import type { ReplicaManager } from '../replication/replica-manager';
 import type { Authorizer } from '../security/authorizer/authorizer';
 import type { Settings } from '../settings/settings';
 import type { DeadLetters, Persister, SummaryReader } from '../share/persister';
-import type { Activity } from './activity/activity';
+import type { Activity } from '../tools/observer/observer';
 import type { RequestContext } from './context';
 import type { GroupCoordinator, ShareCoordinators, TransactionCoordinator } from './coordinators';
 import type { EncodedResponse } from './forwarding/encoded-response';

@@ -85,7 +85,7 @@ export class Session implements AclClient {
   isReadingPaused = false;
   /** Only in brokers for tests: the offset up to which a reset has removed the records of a log. */
   removedUpTo: ((log: LogId) => Offset) | undefined;
-  /** Only `activity/request-log.ts` uses this. It is here to save a lookup per request. */
+  /** Only `observer/request-log.ts` uses this. It is here to save a lookup per request. */
   requestLog: unknown;
   /** Clients report their software with ApiVersions, from version 3 on. */
   clientSoftwareName = 'unknown';

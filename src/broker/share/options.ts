@@ -1,9 +1,9 @@
 /** What the parts of share groups need from the rest of the broker. */
 import type { Platform } from '../../platform/platform';
 import type { Purgatory } from '../../replication/purgatory';
-import type { Activity } from '../../server/activity/activity';
 import type { GroupCoordinator } from '../../server/coordinators';
 import type { Settings } from '../../settings/settings';
+import type { Activity } from '../../tools/observer/observer';
 import type { ClientFactory } from '../connections/client-factory';
 import type { ControllerClient } from '../connections/controller-client';
 import type { CoordinatorContext } from '../coordination/runtime';

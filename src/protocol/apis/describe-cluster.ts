@@ -1,5 +1,5 @@
+import { inspection } from '../../tools/observer/reports/inspection';
 import { api } from '../api';
-import { inspection } from '../inspection';
 import { array, bool, int8, int16, int32, string, truncatedString } from '../schema';
 
 /** Describes brokers or controllers of the cluster (KIP-700, KIP-919). */

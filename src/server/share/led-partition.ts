@@ -19,7 +19,7 @@ import {
 } from '../../share/share-partition';
 import { loadForRead } from '../../storage/log/load';
 import type { FileSlice } from '../../storage/log/log';
-import type { Activity } from '../activity/activity';
+import type { Activity } from '../../tools/observer/observer';
 import { readSpans } from './log-reads';
 import { type Failure, type RecordChanges, StateStore, type StoreContext } from './state-store';
 import { WaitingFetches } from './waiting-fetches';

@@ -8,7 +8,7 @@ import type { Offset } from '../../base/ids';
 import { whenReady } from '../../base/when-ready';
 import type { Clock, LogId } from '../../platform/platform';
 import { Errors } from '../../protocol/errors';
-import type { MemberIds } from '../../server/activity/consumer-traces';
+import type { MemberIds } from '../../tools/observer/consumer-tracker';
 import { partitionKey } from '../state/broker-time';
 import type { ClientConnection } from '../traffic/client-connection';
 import { type ClientRequest, runHandler, type Traffic } from '../traffic/traffic';

@@ -2,8 +2,8 @@
 import type { Offset, TopicPartition } from '../../base/ids';
 import type { RequestOf } from '../../protocol/api';
 import type { OffsetCommit } from '../../protocol/apis/offset-commit';
-import { topicName } from '../../server/activity/request-names';
-import { findErrors } from '../../server/activity/response-errors';
+import { findErrors } from '../../server/response-errors';
+import { topicName } from '../../tools/observer/request-names';
 import type { ClientRequest } from '../traffic/traffic';
 
 export interface Position extends TopicPartition {

@@ -1,13 +1,13 @@
 /** Describes groups for the helpers: their members, their lag, and what they have not read. */
 import { OFFSETS_TOPIC } from '../../base/ids';
 import { ApiError, Errors } from '../../protocol/errors';
-import type { GroupReads } from '../../server/activity/group-reads';
 import { byTopic, type ClusterClient } from '../../tools/admin/cluster-client';
 import { offsetsOfGroup } from '../../tools/admin/group-offsets';
 import { describeAnyGroup, listGroups, type Member } from '../../tools/admin/groups';
 import { inspectAll } from '../../tools/admin/inspect';
 import { byPartition } from '../../tools/admin/partitions';
 import { unreadOf } from '../../tools/admin/unread-messages';
+import type { GroupReads } from '../../tools/observer/group-reads';
 import type { Nodes } from './nodes';
 import { waitForMarkers } from './settling';
 import type { Group, GroupMember } from './types';

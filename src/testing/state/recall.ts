@@ -6,8 +6,8 @@ import { deferred } from '../../base/deferred';
 import { printWarning } from '../../platform/host-process';
 import type { Clock } from '../../platform/platform';
 import { Errors } from '../../protocol/errors';
-import { type MemberIds, memberKey } from '../../server/activity/consumer-traces';
-import type { GroupReads } from '../../server/activity/group-reads';
+import { type MemberIds, memberKey } from '../../tools/observer/consumer-tracker';
+import type { GroupReads } from '../../tools/observer/group-reads';
 import { type ClientRequest, runHandler } from '../traffic/traffic';
 import { type CoordinatedGroup, removeMember } from './coordinated-groups';
 

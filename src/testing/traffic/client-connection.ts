@@ -3,8 +3,8 @@ import type { Uuid } from '../../base/ids';
 import type { MetadataImage } from '../../metadata/image/image';
 import type { RequestOf } from '../../protocol/api';
 import type { ShareFetch } from '../../protocol/apis/share-fetch';
-import type { ConnectionNotes, ConsumerTraces } from '../../server/activity/consumer-traces';
 import type { Session } from '../../server/session';
+import type { ConnectionNotes, ConsumerTraces } from '../../tools/observer/consumer-tracker';
 import { partitionKey } from '../state/broker-time';
 
 interface SharePartition {

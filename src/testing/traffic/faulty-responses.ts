@@ -10,9 +10,9 @@ import { Writer } from '../../protocol/codec/writer';
 import { Errors } from '../../protocol/errors';
 import { writeResponseFrame } from '../../protocol/header';
 import { NO_BYTES, type Part } from '../../protocol/schema';
-import { type NamedTopic, topicName } from '../../server/activity/request-names';
 import { EncodedResponse } from '../../server/forwarding/encoded-response';
 import { type FileSlice, takeBytes } from '../../storage/segment/data-file';
+import { type NamedTopic, topicName } from '../../tools/observer/request-names';
 import type * as ShareMessages from './share-messages';
 import type { ClientRequest } from './traffic';
 

@@ -2,15 +2,15 @@
  * The latest requests of clients. An entry has only names and numbers, never the body of the
  * request, so it cannot contain credentials.
  */
+import type { InFlightRequest } from '../../server/connection/in-flight-request';
+import type { Services } from '../../server/services';
 import {
   groupsOf,
   type Names,
   topicName,
   topicsOf,
   transactionalIdOf,
-} from '../../server/activity/request-names';
-import type { InFlightRequest } from '../../server/connection/in-flight-request';
-import type { Services } from '../../server/services';
+} from '../../tools/observer/request-names';
 import type { JournalEntry, RequestFilter } from '../helpers/types';
 
 /** An entry counts once more for each of these many characters in its names. */

@@ -2,9 +2,9 @@
  * Which members are running, and which topics running clients have a position in. A client runs
  * until it closes its connection. If a test has cut the connection, the client will come back.
  */
-import { memberKey, type PartitionNotes } from '../../server/activity/consumer-traces';
-import type { GroupReads } from '../../server/activity/group-reads';
 import type { Session } from '../../server/session';
+import { memberKey, type PartitionNotes } from '../../tools/observer/consumer-tracker';
+import type { GroupReads } from '../../tools/observer/group-reads';
 import type { ClientConnection } from './client-connection';
 
 export class Readers {

@@ -4,7 +4,7 @@ import type { RequestOf, ResponseDraft } from '../../protocol/api';
 import type { ShareFetch } from '../../protocol/apis/share-fetch';
 import { Errors } from '../../protocol/errors';
 import { NO_BYTES } from '../../protocol/schema';
-import type { NamedTopic } from '../../server/activity/request-names';
+import type { NamedTopic } from '../../tools/observer/request-names';
 import type { ClientRequest } from './traffic';
 
 /** The messages of ShareAcknowledge have some of the same fields, and ignore the others. */

@@ -8,7 +8,7 @@ import type {
   LoggedRequest,
   Refusal,
   Repeated,
-} from '../../protocol/client-activity';
+} from '../observer/reports/client-activity';
 import type { ClusterClient } from './cluster-client';
 import { type Inspected, inspectAll } from './inspect';
 

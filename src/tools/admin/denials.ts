@@ -1,7 +1,7 @@
 /** What to do about an operation that the ACLs have denied. */
 import { shellCommand } from '../../base/shell-command';
 import { WILDCARD } from '../../protocol/acl-codes';
-import type { Denial } from '../../protocol/client-activity';
+import type { Denial } from '../observer/reports/client-activity';
 import type { Acl } from './acls';
 
 export interface Remedy {

@@ -1,8 +1,10 @@
-/** Asks an ottla broker what Kafka's protocol cannot tell (`protocol/inspection.ts`). */
+/**
+ * Asks an ottla broker what Kafka's protocol cannot tell (`tools/observer/reports/inspection.ts`).
+ */
 import type { NodeId } from '../../base/ids';
 import { ChannelError } from '../../client/channel';
 import { DescribeCluster } from '../../protocol/apis/describe-cluster';
-import type { Answer, InspectionKind, Query } from '../../protocol/inspection';
+import type { Answer, InspectionKind, Query } from '../observer/reports/inspection';
 import { type ClusterClient, checked, isRequestError, orError } from './cluster-client';
 
 /**

@@ -1,7 +1,7 @@
 /** Groups that have no members, or do not exist. */
 import { isTypo } from '../../base/closest';
-import type { Trace } from '../../protocol/consumer-traces';
 import { listGroupsUnsorted } from '../admin/groups';
+import type { Trace } from '../observer/reports/consumer-traces';
 import { isOpen } from './connections';
 import { doneUpTo, type Facts, firstWithMessages } from './facts';
 import { memberGone, sessionTimeout } from './members';

@@ -1,17 +1,17 @@
 /** The traces of all brokers, and which of them belong to a member. */
 import type { TopicPartition } from '../../base/ids';
+import { type ClusterClient, partitionName } from '../admin/cluster-client';
+import type { Member } from '../admin/groups';
+import { inspectAll } from '../admin/inspect';
 import {
   type FetchTrace,
   MAX_TRACED_ID,
   type PartitionTrace,
   type Trace,
   type TracesQuery,
-} from '../../protocol/consumer-traces';
-import type { ClientName } from '../../protocol/evidence';
-import { groupsOfSender, hasSender, type Sender } from '../../protocol/fetch-senders';
-import { type ClusterClient, partitionName } from '../admin/cluster-client';
-import type { Member } from '../admin/groups';
-import { inspectAll } from '../admin/inspect';
+} from '../observer/reports/consumer-traces';
+import type { ClientName } from '../observer/reports/evidence';
+import { groupsOfSender, hasSender, type Sender } from '../observer/reports/fetch-senders';
 
 /** How a member reads one partition. */
 export interface Read extends FetchTrace {
@@ -121,7 +121,10 @@ export class Connections {
     return byName.get(partitionName(wanted));
   }
 
-  /** `around` is `this.around(own)`. `protocol/fetch-senders.ts` says which of them may fetch. */
+  /**
+   * `around` is `this.around(own)`. `tools/observer/reports/fetch-senders.ts` says which of them
+   * may fetch.
+   */
   readOf(
     around: readonly Trace[],
     wanted: TopicPartition,

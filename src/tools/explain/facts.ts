@@ -2,15 +2,7 @@
 import { groupBy } from '../../base/group-by';
 import type { NodeId, Offset } from '../../base/ids';
 import { nextTurn } from '../../base/next-turn';
-import type { Trace } from '../../protocol/consumer-traces';
 import { Errors } from '../../protocol/errors';
-import type {
-  Commits,
-  Evidence,
-  EvidenceQuery,
-  PartitionCommit,
-  Writes,
-} from '../../protocol/evidence';
 import type { RebalanceTimeline } from '../../protocol/rebalances';
 import {
   type ClusterClient,
@@ -23,6 +15,14 @@ import type { GroupDescription, Member } from '../admin/groups';
 import { inspect, inspectAll } from '../admin/inspect';
 import * as partitions from '../admin/partitions';
 import { countMessages } from '../admin/unread-messages';
+import type { Trace } from '../observer/reports/consumer-traces';
+import type {
+  Commits,
+  Evidence,
+  EvidenceQuery,
+  PartitionCommit,
+  Writes,
+} from '../observer/reports/evidence';
 import { Connections, isOpen, type Read } from './connections';
 
 /** These limits keep one explanation cheap. The facts say when they have left something out. */

@@ -1,10 +1,10 @@
 /** The reasons that lie in the members of a group, their subscriptions and their assignment. */
 import { groupBy } from '../../base/group-by';
-import type { Trace } from '../../protocol/consumer-traces';
 import { Errors } from '../../protocol/errors';
-import type { Failure } from '../../protocol/evidence';
 import type { Rebalance } from '../../protocol/rebalances';
 import type { GroupDescription, Member } from '../admin/groups';
+import type { Trace } from '../observer/reports/consumer-traces';
+import type { Failure } from '../observer/reports/evidence';
 import { isOpen, isSameClient } from './connections';
 import { doneUpTo, type Facts, firstWithMessages, isBehind } from './facts';
 import { errorOf, injectedFault, lasts, missingTopic, refusal, wasRefused } from './refusals';

@@ -1,9 +1,9 @@
 /** The reasons why records do not get into the topics of a group, or cannot be read there. */
 import { isTypo } from '../../base/closest';
 import { Errors } from '../../protocol/errors';
-import type { Failure } from '../../protocol/evidence';
 import { isRequestError, orError } from '../admin/cluster-client';
 import { describeConfigs } from '../admin/configs';
+import type { Failure } from '../observer/reports/evidence';
 import { isOpen } from './connections';
 import { type ClientFacts, type Facts, firstWithMessages } from './facts';
 import { groupOf } from './members';

@@ -1,7 +1,6 @@
 /** Groups that move too slowly, or not at all. */
 import type { Offset } from '../../base/ids';
 import { Fetch } from '../../protocol/apis/fetch';
-import type { Trace } from '../../protocol/consumer-traces';
 import * as batch from '../../protocol/records/batch';
 import { batchPositions } from '../../protocol/records/batches';
 import { CorruptRecordError } from '../../protocol/records/corrupt-record-error';
@@ -9,6 +8,7 @@ import { readRecords } from '../../protocol/records/record';
 import { NO_BYTES } from '../../protocol/schema';
 import { isRequestError, orError } from '../admin/cluster-client';
 import { unreadIn } from '../admin/lag';
+import type { Trace } from '../observer/reports/consumer-traces';
 import { isOpen } from './connections';
 import {
   doneUpTo,

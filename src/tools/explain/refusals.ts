@@ -2,13 +2,13 @@
 import { isTypo } from '../../base/closest';
 import { groupBy } from '../../base/group-by';
 import { nextTurn } from '../../base/next-turn';
-import { type Denial, RECENT_MS, type Trace } from '../../protocol/consumer-traces';
 import { Errors, errorName, isRetriable } from '../../protocol/errors';
-import type { Direction, Failure, Repeats } from '../../protocol/evidence';
 import { listAcls } from '../admin/acls';
 import type { ClusterClient } from '../admin/cluster-client';
 import { remedyOf } from '../admin/denials';
 import { offsetRanges, partitionsOfAll } from '../admin/partitions';
+import { type Denial, RECENT_MS, type Trace } from '../observer/reports/consumer-traces';
+import type { Direction, Failure, Repeats } from '../observer/reports/evidence';
 import type { ClientFacts, Facts } from './facts';
 import * as the from './sentence';
 import { type Finding, found, type Phrase, say } from './sentence';

@@ -1,8 +1,8 @@
 /** The reasons that lie in the records of a share group: where it began, and what is locked. */
-import { type GivenUp, lockedIn, type ShareLock } from '../../protocol/inspection';
 import { isRequestError, orError } from '../admin/cluster-client';
 import { describeConfigs } from '../admin/configs';
 import { inspectAll } from '../admin/inspect';
+import { type GivenUp, lockedIn, type ShareLock } from '../observer/reports/inspection';
 import type { Facts, PartitionFacts } from './facts';
 import { groupOf, memberName } from './members';
 import { heldBack, rewind } from './positions';

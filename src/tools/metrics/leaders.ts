@@ -3,11 +3,11 @@ import type { LeaderEpoch, NodeId, Offset, TopicPartition } from '../../base/ids
 import { nextTurn } from '../../base/next-turn';
 import type { Timer } from '../../platform/platform';
 import { Errors } from '../../protocol/errors';
-import { MAX_AGE_POSITIONS } from '../../protocol/inspection';
 import { type ClusterClient, isRequestError } from '../admin/cluster-client';
 import { type GroupOffsets, offsetsOfGroups } from '../admin/group-offsets';
 import { inspect } from '../admin/inspect';
 import { EARLIEST, LATEST, offsetsOnLeader } from '../admin/partitions';
+import { MAX_AGE_POSITIONS } from '../observer/reports/inspection';
 
 /** A partition that groups read. `Leaders.ask` fills in what it can find out. */
 export interface ReadPartition extends TopicPartition {

@@ -6,7 +6,7 @@ import type { MetadataImage } from '../../metadata/image/image';
 import type { ProcessUsage } from '../../platform/process-usage';
 import { SYNC_BOUNDS_MS, SyncDurations } from '../../platform/sync-durations';
 import { type ErrorName, errorName } from '../../protocol/errors';
-import { ApiCounters, DURATION_BOUNDS_MS, TopicCounters } from '../../server/activity/counters';
+import { ApiCounters, DURATION_BOUNDS_MS, TopicCounters } from '../../server/counters';
 import type { Exposition } from './exposition';
 import type { RecentTotals } from './recent-totals';
 

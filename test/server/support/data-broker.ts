@@ -16,7 +16,6 @@ import { FetchSessionCache } from '../../../src/replication/fetch-session-cache'
 import { partitionSettings } from '../../../src/replication/partition/settings';
 import { Purgatory } from '../../../src/replication/purgatory';
 import { ReplicaManager } from '../../../src/replication/replica-manager';
-import { Activity } from '../../../src/server/activity/activity';
 import { handlers } from '../../../src/server/handlers';
 import { ClientQuotas } from '../../../src/server/quotas/client-quotas';
 import { Registry } from '../../../src/server/registry';
@@ -28,6 +27,7 @@ import type {
 } from '../../../src/server/services';
 import { writeMetaProperties } from '../../../src/storage/log-dir/meta-properties';
 import { LogManager } from '../../../src/storage/log-manager';
+import { Activity } from '../../../src/tools/observer/observer';
 import { testSettings, topicSettings } from '../../support/settings';
 import { type TestMachine, TestWorld } from '../../support/world';
 import { zeroCopy } from '../../support/zero-copy';

@@ -8,9 +8,9 @@ import type { ResponseDraft } from '../../../protocol/api';
 import { DescribeCluster } from '../../../protocol/apis/describe-cluster';
 import { ApiError, type ErrorName, Errors } from '../../../protocol/errors';
 import { CLUSTER } from '../../../security/authorizer/operations';
+import type * as Queries from '../../../tools/observer/queries/run-query';
 import type { RequestContext } from '../../context';
 import { serve } from '../../handler';
-import type * as Queries from '../../inspection/queries';
 import type { Services } from '../../services';
 import { clusterOperations } from './cluster-operations';
 import { controllerFor } from './partition-metadata';
@@ -78,7 +78,7 @@ async function inspected(
   context: RequestContext,
   services: Services,
 ): Promise<Response> {
-  const { answer }: typeof Queries = require('../../inspection/queries');
+  const { answer }: typeof Queries = require('../../../tools/observer/queries/run-query');
   const inspection = await answer(query, context, services);
   return { errorCode: Errors.NONE, clusterId: services.clusterId, brokers: [], inspection };
 }

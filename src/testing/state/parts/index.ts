@@ -1,7 +1,7 @@
 /** The list of all parts with state, and the check that none is missing. */
 import type { ImageParts } from '../../../metadata/image/image';
-import type { SavedReads } from '../../../server/activity/group-reads';
 import type { Services } from '../../../server/services';
+import type { SavedReads } from '../../../tools/observer/group-reads';
 import type { TestCluster } from '../../cluster';
 import type { StatePart } from '../part';
 import type { RunningNodes } from '../running-nodes';

@@ -2,7 +2,6 @@
 import { groupBy } from '../../../base/group-by';
 import type { TopicPartition } from '../../../base/ids';
 import { sortInTurns } from '../../../base/steps';
-import { lockedIn, MAX_LOCKS } from '../../../protocol/inspection';
 import {
   type ClusterClient,
   isRequestError,
@@ -13,6 +12,7 @@ import {
 import { progressOf } from '../../admin/group-progress';
 import { findGroup, type GroupDescription, type Member, type Tasks } from '../../admin/groups';
 import { inspect, inspectAll } from '../../admin/inspect';
+import { lockedIn, MAX_LOCKS } from '../../observer/reports/inspection';
 import { text } from '../arguments';
 import { read } from '../endpoint';
 import { failureOf } from '../failures';

@@ -1,13 +1,13 @@
 /** The query `recordAges`: how long the next records after some offsets have waited. */
-import type { Offset } from '../../base/ids';
-import { eachInTurns } from '../../base/steps';
-import { systemErrorCode } from '../../base/system-error';
-import type { Clock } from '../../platform/platform';
-import { ApiError, Errors } from '../../protocol/errors';
-import { MAX_AGE_POSITIONS, type Query } from '../../protocol/inspection';
-import { BATCH_OVERHEAD } from '../../protocol/records/batch';
-import type { Partition } from '../../replication/partition/partition';
-import { isControl, lastOffset, maxTimestamp } from '../../storage/segment/batch-header';
+import type { Offset } from '../../../base/ids';
+import { eachInTurns } from '../../../base/steps';
+import { systemErrorCode } from '../../../base/system-error';
+import type { Clock } from '../../../platform/platform';
+import { ApiError, Errors } from '../../../protocol/errors';
+import { BATCH_OVERHEAD } from '../../../protocol/records/batch';
+import type { Partition } from '../../../replication/partition/partition';
+import { isControl, lastOffset, maxTimestamp } from '../../../storage/segment/batch-header';
+import { MAX_AGE_POSITIONS, type Query } from '../reports/inspection';
 import type { Inspector } from './query';
 
 type Position = Query<'recordAges'>['positions'][number];

@@ -8,16 +8,16 @@ import { hasProducerId, recordCount } from '../../protocol/records/batch';
 import { truncate } from '../../protocol/truncate';
 import type { AclOperation, Resource } from '../../security/authorizer/operations';
 import { principalText } from '../../security/principal';
-import type { RequestContext } from '../context';
-import type { Refused, Session, SessionObserver } from '../session';
-import { CommitHistory } from './commits';
-import { ConsumerTraces } from './consumer-traces';
-import { Counters, RecentWrites } from './counters';
-import { Directions } from './directions';
-import { Failures } from './failures';
-import { type DeniedOperation, Incidents, type RefusedClient, shortened } from './incidents';
+import type { RequestContext } from '../../server/context';
+import { Counters, RecentWrites } from '../../server/counters';
+import { findErrors } from '../../server/response-errors';
+import type { Refused, Session, SessionObserver } from '../../server/session';
+import { Directions } from './advertised-address-log';
+import { CommitHistory } from './commit-history';
+import { ConsumerTraces } from './consumer-tracker';
+import { Failures } from './failure-log';
+import { type DeniedOperation, Incidents, type RefusedClient, shortened } from './incident-log';
 import type { FinishedRequest, RequestLog } from './request-log';
-import { findErrors } from './response-errors';
 
 /** Clients choose the name of their software, and each name becomes a series of a metric. */
 const MAX_SOFTWARE_KINDS = 100;

@@ -1,5 +1,5 @@
 /** The query `rates`: how much went into and out of each topic that the client may describe. */
-import type { TopicTotals } from '../../protocol/inspection';
+import type { TopicTotals } from '../reports/inspection';
 import type { Inspector } from './query';
 
 const MAX_TOPICS = 10_000;

@@ -1,8 +1,8 @@
 /** What a node counts for its metrics, in plain numbers. It counts from its start or `reset`. */
-import type { MetadataDelta } from '../../metadata/image/delta';
-import type { MetadataImage } from '../../metadata/image/image';
-import type { AnyApi } from '../../protocol/api';
-import { WRITE_HISTORY_SECONDS } from '../../protocol/evidence';
+import type { MetadataDelta } from '../metadata/image/delta';
+import type { MetadataImage } from '../metadata/image/image';
+import type { AnyApi } from '../protocol/api';
+import { WRITE_HISTORY_SECONDS } from '../tools/observer/reports/evidence';
 
 /** When a topic got records, and from whom it got the last one. Times are monotonic. */
 export class RecentWrites {

@@ -2,7 +2,7 @@
  * The inside query `evidence`: what one broker has refused, and what was written and committed. As
  * in `consumer-traces.ts`, times are ages in milliseconds.
  */
-import type { NodeId, Offset, TopicPartition } from '../base/ids';
+import type { NodeId, Offset, TopicPartition } from '../../../base/ids';
 import type { Refusal } from './client-activity';
 
 /** For how many seconds a broker knows how much was written to a topic. */

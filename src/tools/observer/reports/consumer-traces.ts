@@ -2,7 +2,7 @@
  * The inside query `consumers`: what the connections of consumers have done on one broker. Times
  * are ages in milliseconds, so that the answers of brokers with different clocks fit together.
  */
-import type { Offset, TopicPartition } from '../base/ids';
+import type { Offset, TopicPartition } from '../../../base/ids';
 
 /** Client ids and member ids are cut to this many characters, in queries and in answers. */
 export const MAX_TRACED_ID = 200;

@@ -7,13 +7,13 @@ import { EndTxn } from '../../../src/protocol/apis/end-txn';
 import { Heartbeat } from '../../../src/protocol/apis/heartbeat';
 import { Metadata } from '../../../src/protocol/apis/metadata';
 import { Produce } from '../../../src/protocol/apis/produce';
-import type { Denial } from '../../../src/protocol/client-activity';
 import { Errors } from '../../../src/protocol/errors';
 import { ANONYMOUS } from '../../../src/security/principal';
-import { Incidents } from '../../../src/server/activity/incidents';
-import { RequestLog } from '../../../src/server/activity/request-log';
 import type { Session } from '../../../src/server/session';
 import { remedyOf } from '../../../src/tools/admin/denials';
+import { Incidents } from '../../../src/tools/observer/incident-log';
+import type { Denial } from '../../../src/tools/observer/reports/client-activity';
+import { RequestLog } from '../../../src/tools/observer/request-log';
 import { batchOf, startWatchedNode } from './support';
 
 const CLUSTER = { resourceType: 'cluster', name: 'kafka-cluster' } as const;

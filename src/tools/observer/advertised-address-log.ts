@@ -5,12 +5,12 @@
 import type { ResponseDraft } from '../../protocol/api';
 import type { FindCoordinator } from '../../protocol/apis/find-coordinator';
 import type { Metadata } from '../../protocol/apis/metadata';
-import type { Direction, Repeats } from '../../protocol/evidence';
+import { EncodedResponse } from '../../server/forwarding/encoded-response';
+import type { Session } from '../../server/session';
 import { hostAndPort, isSameAddress } from '../../settings/listeners';
-import { EncodedResponse } from '../forwarding/encoded-response';
-import type { Session } from '../session';
-import { nameOf } from './failures';
-import { Incidents, shortened } from './incidents';
+import { nameOf } from './failure-log';
+import { Incidents, shortened } from './incident-log';
+import type { Direction, Repeats } from './reports/evidence';
 import type { FinishedRequest } from './request-log';
 import { groupsOf, type Names } from './request-names';
 

@@ -1,6 +1,6 @@
 /** Which members of a share group hold which records, and which ones the group has given up. */
-import { ApiError, Errors } from '../../protocol/errors';
-import { MAX_LOCKS, type ShareLock } from '../../protocol/inspection';
+import { ApiError, Errors } from '../../../protocol/errors';
+import { MAX_LOCKS, type ShareLock } from '../reports/inspection';
 import { type Inspector, textOf } from './query';
 
 export const recordLocks: Inspector<'recordLocks'> = (query, { session }, services) => {

@@ -1,12 +1,12 @@
 /** The queries `clients` and `requests`: what clients do, and who was turned away. */
-import { OPERATIONS, PATTERN_TYPES } from '../../protocol/acl-codes';
-import type { ConnectionSummary, Denial, LoggedRequest } from '../../protocol/client-activity';
-import { ApiError, Errors } from '../../protocol/errors';
-import type { AclOperation } from '../../security/authorizer/operations';
-import { principalText } from '../../security/principal';
-import type { LoggedConnection } from '../activity/request-log';
-import type { Services } from '../services';
-import type { Session } from '../session';
+import { OPERATIONS, PATTERN_TYPES } from '../../../protocol/acl-codes';
+import { ApiError, Errors } from '../../../protocol/errors';
+import type { AclOperation } from '../../../security/authorizer/operations';
+import { principalText } from '../../../security/principal';
+import type { Services } from '../../../server/services';
+import type { Session } from '../../../server/session';
+import type { ConnectionSummary, Denial, LoggedRequest } from '../reports/client-activity';
+import type { LoggedConnection } from '../request-log';
 import { type Inspector, maySeeAll, textOf } from './query';
 
 const MAX_CONNECTIONS = 1_200;

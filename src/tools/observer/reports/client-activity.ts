@@ -2,7 +2,7 @@
  * What a broker tells about its clients (`inspection.ts`). All times are milliseconds since 1970,
  * by the broker's clock. Clients choose most of these texts; one that was too long ends with `…`.
  */
-import type { OPERATIONS, RESOURCES } from './acl-codes';
+import type { OPERATIONS, RESOURCES } from '../../../protocol/acl-codes';
 
 /** How often the same thing has happened, and when. */
 export interface Repeated {

@@ -1,10 +1,10 @@
 /** The query `evidence`: refusals, writes and commits that can explain why a group gets nothing. */
-import type { Repeated } from '../../protocol/client-activity';
-import { RECENT_MS } from '../../protocol/consumer-traces';
-import { Errors } from '../../protocol/errors';
-import type { Commits, Evidence, Failure, Sequel } from '../../protocol/evidence';
-import { shortened } from '../activity/incidents';
-import type { Services } from '../services';
+import { Errors } from '../../../protocol/errors';
+import type { Services } from '../../../server/services';
+import { shortened } from '../incident-log';
+import type { Repeated } from '../reports/client-activity';
+import { RECENT_MS } from '../reports/consumer-traces';
+import type { Commits, Evidence, Failure, Sequel } from '../reports/evidence';
 import { type Inspector, visibilityFor } from './query';
 
 const MAX_ENTRIES = 50;

@@ -9,14 +9,14 @@ import type { Fetch } from '../../protocol/apis/fetch';
 import type { Metadata } from '../../protocol/apis/metadata';
 import type { Produce } from '../../protocol/apis/produce';
 import type { ShareFetch } from '../../protocol/apis/share-fetch';
-import type { ConnectionSummary, LoggedRequest } from '../../protocol/client-activity';
 import { Errors, errorName } from '../../protocol/errors';
 import { principalText } from '../../security/principal';
-import type { Session } from '../session';
-import * as incidents from './incidents';
+import type { FirstError } from '../../server/response-errors';
+import type { Session } from '../../server/session';
+import * as incidents from './incident-log';
+import type { ConnectionSummary, LoggedRequest } from './reports/client-activity';
 import type { NamedTopic, Names } from './request-names';
 import * as requestNames from './request-names';
-import type { FirstError } from './response-errors';
 
 // In the lazy half of the bundle, each use of an import would call a getter.
 const { shortened } = incidents;

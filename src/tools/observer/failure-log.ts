@@ -6,13 +6,13 @@ import type { MetadataImage } from '../../metadata/image/image';
 import type { RequestOf } from '../../protocol/api';
 import type { Fetch } from '../../protocol/apis/fetch';
 import { Errors } from '../../protocol/errors';
-import type { ClientName, Departure, Failure, Repeats, Sequel } from '../../protocol/evidence';
 import { principalText } from '../../security/principal';
-import type { Session } from '../session';
-import { Incidents, shortened } from './incidents';
+import type { FirstError } from '../../server/response-errors';
+import type { Session } from '../../server/session';
+import { Incidents, shortened } from './incident-log';
+import type { ClientName, Departure, Failure, Repeats, Sequel } from './reports/evidence';
 import type { FinishedRequest } from './request-log';
 import { groupsOf, isFromFollower, type NamedTopic, type Names, topicName } from './request-names';
-import type { FirstError } from './response-errors';
 
 /** The requests of producers and consumers. `consumer-traces.ts` watches Metadata. */
 const WATCHED = /^Produce|ProducerId$|Txn$|(Fetch|Acknowledge|Commit|Coordinator|Group|Heartbeat)$/;

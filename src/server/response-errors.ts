@@ -1,15 +1,15 @@
 /** Finds the error codes of a response, wherever its API has them. */
-import type { AnyApi, ResponseDraft } from '../../protocol/api';
-import type { Fetch } from '../../protocol/apis/fetch';
-import type { Heartbeat } from '../../protocol/apis/heartbeat';
-import type { OffsetCommit } from '../../protocol/apis/offset-commit';
-import type { Produce } from '../../protocol/apis/produce';
-import { decodeResponse } from '../../protocol/codec/codec';
-import { Reader } from '../../protocol/codec/reader';
-import { Errors } from '../../protocol/errors';
-import { readResponseHeader } from '../../protocol/header';
-import { isPresent, type Shape } from '../../protocol/schema';
-import { EncodedResponse } from '../forwarding/encoded-response';
+import type { AnyApi, ResponseDraft } from '../protocol/api';
+import type { Fetch } from '../protocol/apis/fetch';
+import type { Heartbeat } from '../protocol/apis/heartbeat';
+import type { OffsetCommit } from '../protocol/apis/offset-commit';
+import type { Produce } from '../protocol/apis/produce';
+import { decodeResponse } from '../protocol/codec/codec';
+import { Reader } from '../protocol/codec/reader';
+import { Errors } from '../protocol/errors';
+import { readResponseHeader } from '../protocol/header';
+import { isPresent, type Shape } from '../protocol/schema';
+import { EncodedResponse } from './forwarding/encoded-response';
 
 type Struct = Readonly<Record<string, unknown>>;
 

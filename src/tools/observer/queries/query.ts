@@ -1,11 +1,11 @@
 /** What the function for a kind of query gets. Anyone who can connect can send any JSON. */
-import { ApiError, Errors } from '../../protocol/errors';
-import type { Answer, InspectionKind } from '../../protocol/inspection';
-import { CLUSTER } from '../../security/authorizer/operations';
-import { principalText } from '../../security/principal';
-import type { RequestContext } from '../context';
-import type { Services } from '../services';
-import type { Session } from '../session';
+import { ApiError, Errors } from '../../../protocol/errors';
+import { CLUSTER } from '../../../security/authorizer/operations';
+import { principalText } from '../../../security/principal';
+import type { RequestContext } from '../../../server/context';
+import type { Services } from '../../../server/services';
+import type { Session } from '../../../server/session';
+import type { Answer, InspectionKind } from '../reports/inspection';
 
 /** The fields of a query. Nothing has checked them. */
 export type Arguments = Readonly<Record<string, unknown>>;

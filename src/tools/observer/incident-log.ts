@@ -1,6 +1,6 @@
 /** Remembers whom the node has turned away. An incident that repeats takes no more room. */
-import type { Denial, Refusal, Repeated } from '../../protocol/client-activity';
 import { truncate } from '../../protocol/truncate';
+import type { Denial, Refusal, Repeated } from './reports/client-activity';
 
 export type DeniedOperation = Omit<Denial, keyof Repeated | 'isAllowedNow' | 'deniedBy'>;
 export type RefusedClient = Omit<Refusal, keyof Repeated>;

@@ -15,12 +15,12 @@ import type { StreamsGroupHeartbeat } from '../../protocol/apis/streams-group-he
 import type { SyncGroup } from '../../protocol/apis/sync-group';
 import { decodeAssignment } from '../../protocol/consumer-protocol';
 import { MalformedFrameError } from '../../protocol/errors';
-import { groupsOfSender, hasSender, type Owner, type Sender } from '../../protocol/fetch-senders';
+import type { InFlightRequest } from '../../server/connection/in-flight-request';
+import { handleRequest } from '../../server/dispatch';
+import type { Services } from '../../server/services';
 import type { Log } from '../../storage/log/log';
-import type { InFlightRequest } from '../connection/in-flight-request';
-import { handleRequest } from '../dispatch';
-import type { Services } from '../services';
-import type { ConnectionNotes, MemberIds, PartitionNotes } from './consumer-traces';
+import type { ConnectionNotes, MemberIds, PartitionNotes } from './consumer-tracker';
+import { groupsOfSender, hasSender, type Owner, type Sender } from './reports/fetch-senders';
 import { type NamedTopic, topicName } from './request-names';
 
 /** Beyond this number, the group that began first is forgotten. */

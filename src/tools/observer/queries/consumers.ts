@@ -1,10 +1,10 @@
 /** The query `consumers`: the notes about the connections that may belong to a group. */
-import { nextTurn } from '../../base/next-turn';
-import type { Denial, PartitionTrace, Trace } from '../../protocol/consumer-traces';
-import { Errors } from '../../protocol/errors';
-import { principalText } from '../../security/principal';
-import { type ConnectionNotes, deniedTopics } from '../activity/consumer-traces';
-import type { Services } from '../services';
+import { nextTurn } from '../../../base/next-turn';
+import { Errors } from '../../../protocol/errors';
+import { principalText } from '../../../security/principal';
+import type { Services } from '../../../server/services';
+import { type ConnectionNotes, deniedTopics } from '../consumer-tracker';
+import type { Denial, PartitionTrace, Trace } from '../reports/consumer-traces';
 import { type Inspector, visibilityFor } from './query';
 
 const MAX_TRACES = 1000;

@@ -4,7 +4,7 @@ import type { MetadataImage } from '../../metadata/image/image';
 import type { ResponseDraft } from '../../protocol/api';
 import type { OffsetFetch } from '../../protocol/apis/offset-fetch';
 import type { AcknowledgementBatch } from '../../share/acknowledgements';
-import { shortened } from './incidents';
+import { shortened } from './incident-log';
 import type { FinishedRequest } from './request-log';
 import { groupsOf, type NamedTopic, type Names, topicName } from './request-names';
 

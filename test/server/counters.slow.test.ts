@@ -1,10 +1,10 @@
-import { ApiVersions } from '../../../src/protocol/apis/api-versions';
-import { DeleteTopics } from '../../../src/protocol/apis/delete-topics';
-import { Metadata } from '../../../src/protocol/apis/metadata';
-import { Errors } from '../../../src/protocol/errors';
-import type { Activity } from '../../../src/server/activity/activity';
-import { ApiCounters, DURATION_BOUNDS_MS } from '../../../src/server/activity/counters';
-import { batchOf, startWatchedNode } from './support';
+import { ApiVersions } from '../../src/protocol/apis/api-versions';
+import { DeleteTopics } from '../../src/protocol/apis/delete-topics';
+import { Metadata } from '../../src/protocol/apis/metadata';
+import { Errors } from '../../src/protocol/errors';
+import { ApiCounters, DURATION_BOUNDS_MS } from '../../src/server/counters';
+import type { Activity } from '../../src/tools/observer/observer';
+import { batchOf, startWatchedNode } from '../tools/observer/support';
 
 const apiOf = ({ counters }: Activity, api: string) =>
   counters.apis.find(({ name }) => name === api);

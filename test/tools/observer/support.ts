@@ -9,10 +9,10 @@ import { Fetch } from '../../../src/protocol/apis/fetch';
 import { Produce } from '../../../src/protocol/apis/produce';
 import { withDefaults } from '../../../src/protocol/codec/codec';
 import { errorName } from '../../../src/protocol/errors';
-import type { Answer, InspectionKind, Query } from '../../../src/protocol/inspection';
 import { buildBatch } from '../../../src/protocol/records/builder';
 import type { Acl } from '../../../src/tools/admin/acls';
-import { startSaslNode } from '../support/sasl-node';
+import type { Answer, InspectionKind, Query } from '../../../src/tools/observer/reports/inspection';
+import { startSaslNode } from '../../server/support/sasl-node';
 
 export const batchOf = (...values: string[]): Buffer =>
   buildBatch(

@@ -1,6 +1,6 @@
 /** The timeline of a group's rebalances. Only its coordinator answers. */
-import { ApiError, Errors } from '../../protocol/errors';
-import { respond } from '../../state-machine/machine';
+import { ApiError, Errors } from '../../../protocol/errors';
+import { respond } from '../../../state-machine/machine';
 import { type Inspector, textOf } from './query';
 
 export const rebalances: Inspector<'rebalances'> = (query, { session }, { groups }) => {

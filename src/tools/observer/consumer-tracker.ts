@@ -1,7 +1,7 @@
 /**
  * Notes what the connections of consumers ask for and get, so that `tools/explain/` can say why one
  * gets nothing. This is always on: a Fetch costs at most two lookups for each partition, and
- * allocates nothing. `inspection/consumers.ts` reports the notes, and `group-reads.ts` uses them
+ * allocates nothing. `queries/consumers.ts` reports the notes, and `group-reads.ts` uses them
  * for the test helpers.
  */
 import { MAX_TOPIC_LENGTH, type Offset, type TopicPartition } from '../../base/ids';
@@ -17,11 +17,11 @@ import type { Metadata } from '../../protocol/apis/metadata';
 import type { OffsetFetch } from '../../protocol/apis/offset-fetch';
 import type { ShareFetch } from '../../protocol/apis/share-fetch';
 import type { StreamsGroupHeartbeat } from '../../protocol/apis/streams-group-heartbeat';
-import { type FetchTrace, MAX_TRACED_ID, type Trace } from '../../protocol/consumer-traces';
 import { Errors } from '../../protocol/errors';
 import type { AclClient } from '../../security/authorizer/authorizer';
-import { EncodedResponse } from '../forwarding/encoded-response';
-import type { Session } from '../session';
+import { EncodedResponse } from '../../server/forwarding/encoded-response';
+import type { Session } from '../../server/session';
+import { type FetchTrace, MAX_TRACED_ID, type Trace } from './reports/consumer-traces';
 import { groupsOf, isFromFollower, type Names, topicName } from './request-names';
 
 /** For all connections together, about 30 MB. */

@@ -1,8 +1,11 @@
-/** Answers the queries of `protocol/inspection.ts`. A broker loads this with the first one. */
-import { ApiError, Errors } from '../../protocol/errors';
-import type { InspectionKind } from '../../protocol/inspection';
-import type { RequestContext } from '../context';
-import type { Services } from '../services';
+/**
+ * Answers the queries of `tools/observer/reports/inspection.ts`. A broker loads this with the first
+ * one.
+ */
+import { ApiError, Errors } from '../../../protocol/errors';
+import type { RequestContext } from '../../../server/context';
+import type { Services } from '../../../server/services';
+import type { InspectionKind } from '../reports/inspection';
 import { clients, requests } from './clients';
 import { consumers } from './consumers';
 import { evidence } from './evidence';

@@ -6,7 +6,7 @@
  * A group is ruled out only if something speaks against it. So a group's real connection is among
  * its senders, and what is true for all of them is true for the group.
  */
-import type { Offset } from '../base/ids';
+import type { Offset } from '../../../base/ids';
 
 /** A connection that fetches the partition. */
 export interface Sender {
