@@ -15,6 +15,7 @@ import {
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { ROOT } from '../../support/root';
+import { sourceMatcher } from '../../support/source-patterns';
 
 /** Prints what the process has loaded when it ends. */
 const SPY = `
@@ -116,16 +117,27 @@ describe('a plain start', () => {
         (path) => path.match(/^\.\.\/src\/(.*)/)?.[1] ?? [],
       );
       expect(paths).toContain('broker/node.ts');
-      const unwanted = [
-        /^group\/(classic|consumer|groups)/,
-        /^transaction\/(state|transactions)/,
-        /^broker\/coordination\/runtime/,
-        /^security\/(authorizer\/authorizer|tls\/listener-tls|sasl\/(sasl-client|oauthbearer))/,
-        /^storage\/cleaner\/(cleaning|record-filter)/,
-        /^testing\/(control|state\/parts|helpers\/local-helpers)/,
-        /^cli\/(container|compose|admin)\//,
-      ];
-      expect(paths.filter((path) => unwanted.some((pattern) => pattern.test(path)))).toEqual([]);
+      const isLazy = sourceMatcher(
+        'group/classic/',
+        'group/consumer/',
+        'group/groups.ts',
+        'transaction/state.ts',
+        'transaction/transactions.ts',
+        'broker/coordination/runtime.ts',
+        'security/authorizer/authorizer.ts',
+        'security/tls/listener-tls.ts',
+        'security/sasl/sasl-client.ts',
+        'security/sasl/oauthbearer/',
+        'storage/cleaner/cleaning.ts',
+        'storage/cleaner/record-filter.ts',
+        'testing/control/',
+        'testing/state/parts/',
+        'testing/helpers/local-helpers.ts',
+        'cli/container/',
+        'cli/compose/',
+        'cli/admin/',
+      );
+      expect(paths.filter(isLazy)).toEqual([]);
     },
   );
 });

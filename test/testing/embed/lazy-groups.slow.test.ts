@@ -15,27 +15,28 @@ import {
   ShareGroupHeartbeat,
   StreamsGroupHeartbeat,
 } from '../../../src/protocol/apis';
+import { sourceMatcher } from '../../support/source-patterns';
 import { consume, PATIENT, producerOf, withValues } from '../helpers/support';
 import { ask } from './cluster-requests';
 
 /** Every broker needs these to answer ApiVersions: the layouts, and the lists of handlers. */
-const DECLARATIONS = /^protocol\/apis\/|^server\/handlers\/.*apis\.ts$/;
+const isDeclaration = sourceMatcher('protocol/apis/', /^server\/handlers\/.*apis\.ts$/);
 
 const DIST = resolve(__dirname, '../../../dist');
 
-const loaded = (kind: RegExp): string[] =>
+const loaded = (isOfType: (path: string) => boolean): string[] =>
   Object.keys(require.cache)
     .map((path) => relative(resolve(__dirname, '../../../src'), path).replaceAll(sep, '/'))
-    .filter((path) => !path.startsWith('..') && kind.test(path) && !DECLARATIONS.test(path));
-const SHARE = /(?<!un)share(?!d)/;
-const STREAMS = /streams/;
+    .filter((path) => !path.startsWith('..') && isOfType(path) && !isDeclaration(path));
+const isShare = sourceMatcher(/(?<!un)share(?!d)/);
+const isStreams = sourceMatcher(/streams/);
 
 test.each(['library', 'command', 'offload-worker'])('dist/%s.js has none of this code', (name) => {
   const { sources } = JSON.parse(readFileSync(join(DIST, `${name}.js.map`), 'utf8'));
   const paths = (sources as string[]).flatMap((path) => path.match(/^\.\.\/src\/(.*)/)?.[1] ?? []);
   expect(paths).toContain('protocol/records/validate.ts');
-  const ofGroups = paths.filter((path) => SHARE.test(path) || STREAMS.test(path));
-  expect(ofGroups.filter((path) => !DECLARATIONS.test(path))).toEqual([]);
+  const ofGroups = paths.filter((path) => isShare(path) || isStreams(path));
+  expect(ofGroups.filter((path) => !isDeclaration(path))).toEqual([]);
 });
 
 test('the worker thread loads the tasks of these groups when it gets the first one', async () => {
@@ -82,13 +83,13 @@ test('a broker loads no code of a kind of group before a client uses that kind',
     await broker.advanceTime('8d', { sessions: true });
     await broker.restart();
     await broker.reset();
-    expect([...loaded(SHARE), ...loaded(STREAMS)]).toEqual([]);
+    expect([...loaded(isShare), ...loaded(isStreams)]).toEqual([]);
 
     // This part proves that the test would see the files.
     await broker.moveCoordinator({ group: 'share', ...PATIENT });
     await ask(port, ShareGroupHeartbeat, { groupId: 'share', ...join, ...subscription });
-    expect(loaded(SHARE)).toContain('group/share/group.ts');
-    expect(loaded(STREAMS)).toEqual([]);
+    expect(loaded(isShare)).toContain('group/share/group.ts');
+    expect(loaded(isStreams)).toEqual([]);
     const tasks = {
       activeTasks: [],
       standbyTasks: [],
@@ -97,7 +98,7 @@ test('a broker loads no code of a kind of group before a client uses that kind',
     };
     const topology = { epoch: 0, subtopologies: [] };
     await ask(port, StreamsGroupHeartbeat, { groupId: 'streams', ...join, ...tasks, topology });
-    expect(loaded(STREAMS)).toContain('group/streams/group.ts');
+    expect(loaded(isStreams)).toContain('group/streams/group.ts');
   } finally {
     await broker.stop();
   }
