@@ -3,7 +3,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { membersOf, newLocalCluster } from '../../src/broker/local-cluster';
-import { defaultControllerCount } from '../../src/broker/plan/complete';
+import { defaultControllerCount } from '../../src/broker/plan/complete-plans';
 import { idOf, toSettings } from '../../src/broker/plan/node-plan';
 import { Channel, channelBuffers } from '../../src/client/channel';
 import { nodePlatform } from '../../src/platform/node';

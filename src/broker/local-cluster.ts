@@ -4,7 +4,7 @@ import type { NodeId, Uuid } from '../base/ids';
 import type { Platform } from '../platform/platform';
 import { formatDirs } from './format/format';
 import { randomUuid } from './format/random-uuid';
-import { complete, replicationFor, withDefaultListener } from './plan/complete';
+import { complete, replicationFor, withDefaultListener } from './plan/complete-plans';
 import { planOf } from './plan/node-plan';
 
 interface LocalClusterNode {

@@ -15,7 +15,7 @@ import {
 } from '../state-machine/machine';
 import type { CommittedOffset, CommittedOffsets } from './committed-offsets';
 import type { Group, GroupChange, GroupDecision } from './group';
-import type { GroupKind } from './kind';
+import type { GroupKind } from './group-type-handler';
 import { offsetTombstone } from './offset-record';
 import { isForOtherTopic, isSubscribedTo } from './offsets';
 import type { GroupRecord } from './records';

@@ -31,7 +31,7 @@ import {
   setExpirationTimer,
 } from './expiration';
 import type { Caller, GroupChange, GroupDecision, GroupNow } from './group';
-import type { ClassicProtocol, GroupKind } from './kind';
+import type { ClassicProtocol, GroupKind } from './group-type-handler';
 import * as offsets from './offsets';
 import type { GroupRecord } from './records';
 import type { ShareGroups } from './share/groups';

@@ -1,7 +1,9 @@
-/** A bug in a consumer group must fail an invariant before it loses records. Each test plants one. */
+/**
+ * A bug in a consumer group must fail an invariant before it loses records. Each test plants one.
+ */
 import { assignUniformly } from '../../src/group/consumer/assignors/uniform';
 import { ConsumerGroup } from '../../src/group/consumer/group';
-import { Counts } from '../../src/group/epochs/table';
+import { Counts } from '../../src/group/epochs/overlay-map';
 import { ConsumerStory } from '../support/consumer-story';
 
 jest.mock('../../src/group/consumer/assignors/uniform', () => ({

@@ -1,5 +1,5 @@
 /** The settings of a node that is its own controller. */
-import { completeAlone, withDefaultListener } from '../../src/broker/plan/complete';
+import { completeAlone, withDefaultListener } from '../../src/broker/plan/complete-plans';
 import { planOf, toSettings } from '../../src/broker/plan/node-plan';
 
 /** It listens on 9092 and has its data in /data. `settings` come before the defaults are added. */

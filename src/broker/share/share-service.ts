@@ -3,7 +3,7 @@ import type { MetadataDelta } from '../../metadata/image/delta';
 import type { MetadataImage } from '../../metadata/image/image';
 import type { ShareServices } from '../../server/services';
 import { type EndOffsets, GroupStates } from '../../server/share/group-states';
-import { ShareLeader } from '../../server/share/share-leader';
+import { ShareLeader } from '../../server/share/share-partition-manager';
 import type { InterBrokerClient } from '../connections/inter-broker-client';
 import { ShareCoordinatorService } from './coordinator';
 import { DeadLetterWriter, PRODUCE_TIMEOUT_MS } from './dead-letters';

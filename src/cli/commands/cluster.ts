@@ -3,7 +3,7 @@
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { type LocalCluster, membersOf, newLocalCluster } from '../../broker/local-cluster';
-import { defaultControllerCount } from '../../broker/plan/complete';
+import { defaultControllerCount } from '../../broker/plan/complete-plans';
 import { idOf, toSettings } from '../../broker/plan/node-plan';
 import { nodePlatform } from '../../platform/node';
 import type { Platform } from '../../platform/platform';

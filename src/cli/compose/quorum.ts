@@ -1,5 +1,5 @@
 /** Makes a cluster on this machine of the nodes of a compose file. */
-import { complete, FIRST_GENERATED_ID } from '../../broker/plan/complete';
+import { complete, FIRST_GENERATED_ID } from '../../broker/plan/complete-plans';
 import {
   hasTlsListener,
   idOf,

@@ -7,7 +7,7 @@ import {
   FIRST_GENERATED_ID,
   OF_INTERNAL_TOPICS,
   withDefaultListener,
-} from '../../broker/plan/complete';
+} from '../../broker/plan/complete-plans';
 import {
   hasOtherNodes,
   type NodePlan,

@@ -4,7 +4,7 @@
  */
 import { resolve } from 'node:path';
 import { nodeIdOf } from '../../broker/format/existing-dir';
-import { completeAlone, withDefaultListener } from '../../broker/plan/complete';
+import { completeAlone, withDefaultListener } from '../../broker/plan/complete-plans';
 import {
   clientListeners,
   hasOtherNodes,

@@ -8,7 +8,7 @@ import { type ErrorCode, Errors } from '../../protocol/errors';
 import type { Settings } from '../../settings/settings';
 import { type Effect, emptyDecision, respond, type Ticket } from '../../state-machine/machine';
 import type { Caller, GroupDecision, GroupNow } from '../group';
-import type { ClassicProtocol, GroupKind } from '../kind';
+import type { ClassicProtocol, GroupKind } from '../group-type-handler';
 import type { CommitRequest } from '../offsets';
 import type { Awaited } from '../rebalance-history';
 import type { GroupState, LiveGroups } from '../state';

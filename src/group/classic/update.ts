@@ -6,9 +6,9 @@ import type { Settings } from '../../settings/settings';
 import type { Ticket } from '../../state-machine/machine';
 import type { GroupDecision, GroupNow } from '../group';
 import { GroupUpdate } from '../update';
+import { QuickCopyMap } from './copy-on-write-map';
 import type { ClassicGroup, ClassicMember, ClassicState } from './group';
 import type { JoinResponse, SyncResponse } from './messages';
-import { QuickCopyMap } from './quick-copy-map';
 import { progressBetween } from './timeline';
 
 /** Copies the map of members at most once, so that a change to all members stays linear. */

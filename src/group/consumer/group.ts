@@ -2,11 +2,11 @@
 
 import { CONSUMER_PROTOCOL_TYPE } from '../../protocol/consumer-protocol';
 import type { Committer } from '../epochs/offset-fencing';
+import { Counts, Table } from '../epochs/overlay-map';
 import { keysOf, type PartitionList } from '../epochs/partitions';
 import { RevokingGroup } from '../epochs/revoking-group';
-import { Counts, Table } from '../epochs/table';
 import { type Assignment, FIRST_ASSIGNMENT, type Member, MemberState } from './member';
-import { epochOf, type OwnedPartitions, without } from './owned';
+import { epochOf, type OwnedPartitions, without } from './owned-partitions';
 import { assignmentFromRecord, type ConsumerRecord } from './record';
 
 /** Targets that were removed, the newest first. */

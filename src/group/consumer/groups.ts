@@ -12,10 +12,10 @@ import {
   syncError,
 } from '../classic/messages';
 import { describeError } from '../epochs/describe-error';
-import { RevokingGroups } from '../epochs/revoking';
+import { RevokingGroups } from '../epochs/revocation';
 import { JOIN_EPOCH, TIMEOUT_CAUSES } from '../epochs/sessions';
 import type { Caller, GroupDecision, GroupNow } from '../group';
-import type { ClassicProtocol } from '../kind';
+import type { ClassicProtocol } from '../group-type-handler';
 import * as classicMembers from '../migration/classic-members';
 import { downgrade, shouldDowngrade } from '../migration/downgrade';
 import { upgrade } from '../migration/upgrade';

@@ -13,7 +13,7 @@ import { updateEpoch, updateTargets } from '../epochs/target-assignment';
 import type { Caller } from '../group';
 import type { Member } from './member';
 import { admit, checkReleased, extendSession, leaveTemporarily, removeMember } from './membership';
-import { epochOf } from './owned';
+import { epochOf } from './owned-partitions';
 import { reconcile } from './reconciliation';
 import { resolveRegex } from './regex';
 import { updateMember } from './subscription';

@@ -3,7 +3,7 @@
 import type { MessageOf } from '../../protocol/api';
 import { JOIN_EPOCH } from '../epochs/sessions';
 import type { GROUP_RECORDS } from '../records';
-import { NO_PARTITIONS, type OwnedPartitions, union } from './owned';
+import { NO_PARTITIONS, type OwnedPartitions, union } from './owned-partitions';
 
 /** `classicMemberMetadata` is null unless the member still uses the classic protocol. */
 export type Member = MessageOf<(typeof GROUP_RECORDS)['ConsumerGroupMemberMetadata']['value']> & {

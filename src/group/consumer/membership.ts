@@ -6,7 +6,7 @@ import { replaceMember } from '../epochs/static-members';
 import type { RebalanceCause } from '../rebalance-history';
 import { rebalanceTimer } from '../timers';
 import { type Assignment, type Member, newMember } from './member';
-import { NO_PARTITIONS, withEpoch } from './owned';
+import { NO_PARTITIONS, withEpoch } from './owned-partitions';
 import { assignmentRecord, memberRecord, memberTombstones } from './record';
 import { forgetRegexIfUnused } from './regex';
 import type { ConsumerGroupUpdate } from './update';

@@ -15,7 +15,7 @@ import {
   union,
   withEpoch,
   without,
-} from './owned';
+} from './owned-partitions';
 import { assignmentRecord } from './record';
 import type { ConsumerGroupUpdate } from './update';
 

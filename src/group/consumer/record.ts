@@ -3,7 +3,7 @@
 import type { PartitionList } from '../epochs/partitions';
 import type { GroupRecord } from '../records';
 import type { Assignment, Member } from './member';
-import type { OwnedPartitions } from './owned';
+import type { OwnedPartitions } from './owned-partitions';
 
 export type ConsumerRecord = Extract<GroupRecord, { readonly type: `ConsumerGroup${string}` }>;
 type ValueOf<Type> = Extract<ConsumerRecord, { readonly type: Type }>['value'];

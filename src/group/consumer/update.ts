@@ -1,6 +1,6 @@
 /** Collects what one input changes in a consumer group. */
 import type { PartitionList } from '../epochs/partitions';
-import { RevokingGroupUpdate } from '../epochs/revoking';
+import { RevokingGroupUpdate } from '../epochs/revocation';
 import type { NewTargets } from '../epochs/soft-state';
 import type { AssignorRun } from '../epochs/update';
 import { assignorInput, metadataHashOf } from './assignment-input';

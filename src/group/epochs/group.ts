@@ -4,7 +4,7 @@
  * does not matter, and a compacted log gives the same group.
  */
 import type { GroupRecord } from '../records';
-import { Counts, Table } from './table';
+import { Counts, Table } from './overlay-map';
 
 export type EpochRecord = Extract<GroupRecord, { readonly key: { readonly groupId: string } }>;
 

@@ -2,7 +2,7 @@
 import type { MemberName } from '../../protocol/rebalances';
 import { EpochGroup, type EpochMember } from './group';
 import type { Committer } from './offset-fencing';
-import { Counts, Table } from './table';
+import { Counts, Table } from './overlay-map';
 
 export interface EpochAssignment {
   readonly memberEpoch: number;

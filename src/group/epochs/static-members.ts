@@ -2,7 +2,7 @@
 import { ApiError, Errors } from '../../protocol/errors';
 import type { MemberName } from '../../protocol/rebalances';
 import type { EpochMember, EpochRecord } from './group';
-import type { RevokingGroupUpdate } from './revoking';
+import type { RevokingGroupUpdate } from './revocation';
 import type { EpochAssignment, RevokingGroup } from './revoking-group';
 import { JOIN_EPOCH } from './sessions';
 

@@ -7,7 +7,7 @@ import { joinError, syncError } from '../classic/messages';
 import { topicsToAssign } from '../consumer/assignment-input';
 import { FIRST_ASSIGNMENT } from '../consumer/member';
 import { extendSession } from '../consumer/membership';
-import { withEpoch } from '../consumer/owned';
+import { withEpoch } from '../consumer/owned-partitions';
 import { assignmentRecord, memberRecord, targetRecord } from '../consumer/record';
 import type { ConsumerGroupUpdate } from '../consumer/update';
 import { FIRST_EPOCH } from '../epochs/group';

@@ -1,8 +1,8 @@
 /** A share group (KIP-932) as its records describe it. */
 import { EpochGroup } from '../epochs/group';
+import { Table } from '../epochs/overlay-map';
 import type { PartitionList } from '../epochs/partitions';
 import { JOIN_EPOCH } from '../epochs/sessions';
-import { Table } from '../epochs/table';
 import {
   type Assignment,
   type KnownTopics,

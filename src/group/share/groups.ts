@@ -11,7 +11,7 @@ import { EpochGroups } from '../epochs/groups';
 import { withNames } from '../epochs/partitions';
 import { JOIN_EPOCH, restartSession, TIMEOUT_CAUSES } from '../epochs/sessions';
 import type { Caller, GroupDecision, GroupNow } from '../group';
-import type { GroupKind } from '../kind';
+import type { GroupKind } from '../group-type-handler';
 import type { GroupTimer } from '../timers';
 import { ASSIGNOR_NAME } from './assignor';
 import { ShareGroup } from './group';

@@ -2,11 +2,11 @@
 import { StreamsGroupHeartbeat } from '../../protocol/apis/streams-group-heartbeat';
 import { ApiError, Errors } from '../../protocol/errors';
 import { respond, type Ticket } from '../../state-machine/machine';
-import { RevokingGroups } from '../epochs/revoking';
+import { RevokingGroups } from '../epochs/revocation';
 import { JOIN_EPOCH, restartSession, TIMEOUT_CAUSES } from '../epochs/sessions';
 import { updateEpoch, updateTargets } from '../epochs/target-assignment';
 import type { Caller, GroupDecision, GroupNow } from '../group';
-import type { GroupKind } from '../kind';
+import type { GroupKind } from '../group-type-handler';
 import type { GroupTimer } from '../timers';
 import { describeError, describeGroup } from './description';
 import { StreamsGroup } from './group';

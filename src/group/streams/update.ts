@@ -1,7 +1,7 @@
 /** Collects what one input changes in a streams group. */
 import { readList } from '../../settings/definition';
 import { groupNumber } from '../../settings/group-values';
-import { RevokingGroupUpdate } from '../epochs/revoking';
+import { RevokingGroupUpdate } from '../epochs/revocation';
 import { hashOf } from '../epochs/target-assignment';
 import type { AssignorRun } from '../epochs/update';
 import type { StreamsGroup } from './group';

@@ -9,7 +9,7 @@ import type { Logger } from '../../platform/platform';
 import { ApiError, Errors } from '../../protocol/errors';
 import { principalText } from '../../security/principal';
 import type { RequestContext } from '../context';
-import type { LedPartition } from './led-partition';
+import type { LedPartition } from './leader-share-partition';
 
 export const OPENING_EPOCH = 0;
 export const CLOSING_EPOCH = -1;

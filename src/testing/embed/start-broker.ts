@@ -6,7 +6,7 @@ import { resolve } from 'node:path';
 import { warnOfUnknownHosts } from '../../broker/advertised-hosts';
 import { nodeIdOf } from '../../broker/format/existing-dir';
 import { withClientAccess } from '../../broker/plan/client-access';
-import { completeAlone, withDefaultListener } from '../../broker/plan/complete';
+import { completeAlone, withDefaultListener } from '../../broker/plan/complete-plans';
 import { planOf } from '../../broker/plan/node-plan';
 import { keepProcessAlive } from '../../platform/keep-alive';
 import { memoryDisk } from '../../platform/memory-disk';

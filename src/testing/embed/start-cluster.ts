@@ -11,7 +11,7 @@ import {
   withClientAccess,
   withNodesAsSuperUsers,
 } from '../../broker/plan/client-access';
-import { defaultControllerCount } from '../../broker/plan/complete';
+import { defaultControllerCount } from '../../broker/plan/complete-plans';
 import { planOf, toSettings } from '../../broker/plan/node-plan';
 import { keepProcessAlive } from '../../platform/keep-alive';
 import { memoryDisk } from '../../platform/memory-disk';

@@ -14,7 +14,7 @@ import { Errors } from '../../../src/protocol/errors';
 import { buildBatch } from '../../../src/protocol/records/builder';
 import { CorruptRecordError } from '../../../src/protocol/records/corrupt-record-error';
 import { appendTransactionMarker } from '../../../src/replication/partition/transaction-marker';
-import { LedPartition } from '../../../src/server/share/led-partition';
+import { LedPartition } from '../../../src/server/share/leader-share-partition';
 import type { StateBatch } from '../../../src/share/persister';
 import { RawClient } from '../support/raw-client';
 import { nameOf, ShareGroupNode } from '../support/share-group-node';
@@ -528,7 +528,8 @@ describe('trouble while the state loads', () => {
     deliveryCount,
   });
 
-  // A power failure or an unclean election leaves such state, and WriteShareGroupState can store any.
+  // A power failure or an unclean election leaves such state, and WriteShareGroupState can store
+  // any.
   test.each([
     ['the start offset', 9, [], ''],
     ['accepted records', 0, [batch(1, 1), batch(3, 5), batch(7, 7)], '0-0:1 2-2:1'],

@@ -1,6 +1,6 @@
 /** Bugs in share groups. Each rule of the simulator has at least one that only this rule finds. */
 import { StatePersister } from '../../../src/broker/share/persister';
-import { LedPartition } from '../../../src/server/share/led-partition';
+import { LedPartition } from '../../../src/server/share/leader-share-partition';
 import { ShareState } from '../../../src/share/coordinator/state';
 import { mergeBatches } from '../../../src/share/coordinator/state-batches';
 import { RecordState } from '../../../src/share/record-state';

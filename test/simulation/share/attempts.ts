@@ -1,8 +1,8 @@
 /**
- * Counts how often leaders acquire each record. Consumers cannot do that, because a record also uses
- * an attempt if the response is lost.
+ * Counts how often leaders acquire each record. Consumers cannot do that, because a record also
+ * uses an attempt if the response is lost.
  */
-import { LedPartition } from '../../../src/server/share/led-partition';
+import { LedPartition } from '../../../src/server/share/leader-share-partition';
 import { patch } from '../planted/plant';
 import type { RecordLedger } from './record-ledger';
 

@@ -1,5 +1,5 @@
 /** On a broker for tests, the default retention counts from the append. */
-import { completeAlone, withDefaultListener } from '../../../src/broker/plan/complete';
+import { completeAlone, withDefaultListener } from '../../../src/broker/plan/complete-plans';
 import { planOf } from '../../../src/broker/plan/node-plan';
 import { runEmbedded } from '../../../src/cli/start/run-embedded';
 import { nodePlatform } from '../../../src/platform/node';

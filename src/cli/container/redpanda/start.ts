@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { invariant } from '../../../base/invariant';
 import { OperatorError } from '../../../base/operator-error';
 import { errorMessage } from '../../../base/system-error';
-import { completeAlone } from '../../../broker/plan/complete';
+import { completeAlone } from '../../../broker/plan/complete-plans';
 import {
   type NodePlan,
   protocolOf,

@@ -12,7 +12,7 @@ import { OperatorError } from '../../../base/operator-error';
 import { errorMessage } from '../../../base/system-error';
 import { randomUuid } from '../../../broker/format/random-uuid';
 import type { KafkaNode } from '../../../broker/node';
-import { FIRST_GENERATED_ID } from '../../../broker/plan/complete';
+import { FIRST_GENERATED_ID } from '../../../broker/plan/complete-plans';
 import { startNode } from '../../../broker/start-node';
 import { generateCertificate } from '../../../platform/generate-certificate';
 import type { Platform } from '../../../platform/platform';

@@ -1,7 +1,7 @@
 /** The settings that make a controller of a stand-in, and a KRaft broker of a ZooKeeper broker. */
 
 import { loginOfNodes } from '../../../broker/plan/client-access';
-import { completeAlone, OF_INTERNAL_TOPICS } from '../../../broker/plan/complete';
+import { completeAlone, OF_INTERNAL_TOPICS } from '../../../broker/plan/complete-plans';
 import {
   clientListeners,
   type NodePlan,

@@ -5,7 +5,7 @@ import { invariant } from '../../../base/invariant';
 import type { PartitionList } from '../../epochs/partitions';
 import type { NewTargets } from '../../epochs/soft-state';
 import type { AssignorInput, AssignorMember, Previous, Spend, Targets } from './input';
-import { previousOf } from './previous';
+import { previousOf } from './previous-targets';
 import { assignRanges } from './range';
 import { assignUniformly } from './uniform';
 

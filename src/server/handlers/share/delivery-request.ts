@@ -12,7 +12,7 @@ import type { ShareRules } from '../../../share/rules';
 import { ACL_ERRORS } from '../../acl-errors';
 import type { RequestContext } from '../../context';
 import type { Services } from '../../services';
-import { MAX_BATCHES_IN_SAME_TURN } from '../../share/led-partition';
+import { MAX_BATCHES_IN_SAME_TURN } from '../../share/leader-share-partition';
 import type { TopicIdPartition } from '../../share/sessions';
 import { afterOtherClients, mapInTurns } from '../../turns';
 import { currentLeader, NodeEndpoints } from '../records/current-leader';

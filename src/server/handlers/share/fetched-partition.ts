@@ -3,7 +3,12 @@ import { Errors } from '../../../protocol/errors';
 import { storageErrorCode } from '../../../replication/partition/reads';
 import type { ShareRules } from '../../../share/rules';
 import type { AcquireRequest } from '../../../share/share-partition';
-import type { AcquireLimit, ByteLimits, Delivery, LedPartition } from '../../share/led-partition';
+import type {
+  AcquireLimit,
+  ByteLimits,
+  Delivery,
+  LedPartition,
+} from '../../share/leader-share-partition';
 import type { SessionPartition, ShareSession } from '../../share/sessions';
 import type { DeliveryRequest } from './delivery-request';
 

@@ -16,9 +16,9 @@ import {
   type TopicIdPartition,
 } from '../../share/sessions';
 import { mapInTurns } from '../../turns';
+import { ACQUIRE_MODES, RecordSearch } from './delayed-share-fetch';
 import { type AcknowledgeResult, byTopic, DeliveryRequest } from './delivery-request';
 import type { FetchedPartition } from './fetched-partition';
-import { ACQUIRE_MODES, RecordSearch } from './record-search';
 
 type Request = RequestOf<typeof ShareFetch>;
 type Response = ResponseDraft<typeof ShareFetch>;

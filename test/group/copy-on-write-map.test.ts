@@ -1,5 +1,5 @@
 import fc from 'fast-check';
-import { QuickCopyMap } from '../../src/group/classic/quick-copy-map';
+import { QuickCopyMap } from '../../src/group/classic/copy-on-write-map';
 
 const step = fc.record({
   action: fc.constantFrom('copy', 'set', 'set', 'delete'),

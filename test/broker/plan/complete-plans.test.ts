@@ -1,4 +1,4 @@
-import { complete, type Layout } from '../../../src/broker/plan/complete';
+import { complete, type Layout } from '../../../src/broker/plan/complete-plans';
 import { planOf, toSettings } from '../../../src/broker/plan/node-plan';
 
 type Texts = Record<string, string>;

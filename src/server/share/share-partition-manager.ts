@@ -10,7 +10,7 @@ import type { Settings } from '../../settings/settings';
 import { type OffsetRange, sizeOf } from '../../share/acknowledgements';
 import { coordinatorKey, type SharePartitionKey } from '../../share/persister';
 import { type ShareRules, shareRules } from '../../share/rules';
-import { type LeaderContext, LedPartition } from './led-partition';
+import { type LeaderContext, LedPartition } from './leader-share-partition';
 import { partitionKey, type ShareSession, ShareSessions } from './sessions';
 
 export type ShareLeaderOptions = Omit<

@@ -11,7 +11,7 @@ import type { ShareFetch } from '../../../protocol/apis/share-fetch';
 import { Errors } from '../../../protocol/errors';
 import { sizeOf } from '../../../share/acknowledgements';
 import type { ShareRules } from '../../../share/rules';
-import type { ByteLimits } from '../../share/led-partition';
+import type { ByteLimits } from '../../share/leader-share-partition';
 import type { ShareSession } from '../../share/sessions';
 import { CONFIRMED_FOR_MS } from '../../share/state-store';
 import { mapInTurns } from '../../turns';

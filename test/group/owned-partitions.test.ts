@@ -7,7 +7,7 @@ import {
   union,
   withEpoch,
   without,
-} from '../../src/group/consumer/owned';
+} from '../../src/group/consumer/owned-partitions';
 import { assignmentFromRecord, assignmentRecord } from '../../src/group/consumer/record';
 import { keysOf, listOf } from '../../src/group/epochs/partitions';
 import { GROUP_RECORDS } from '../../src/group/records';

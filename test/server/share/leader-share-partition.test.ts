@@ -4,7 +4,7 @@ import { invariant } from '../../../src/base/invariant';
 import { Produce } from '../../../src/protocol/apis/produce';
 import { Errors } from '../../../src/protocol/errors';
 import { buildBatch } from '../../../src/protocol/records/builder';
-import { type LeaderContext, LedPartition } from '../../../src/server/share/led-partition';
+import { type LeaderContext, LedPartition } from '../../../src/server/share/leader-share-partition';
 import type { Persisted } from '../../../src/share/persister';
 import type { ShareRules } from '../../../src/share/rules';
 import { DataBroker } from '../support/data-broker';
