@@ -1,5 +1,5 @@
 /** The rows for the tools of share groups and streams groups, and for `kafka-features`. */
-import { GroupClient, PATIENT_GROUPS } from '../../test/tools/console/groups-support';
+import { GroupClient, LONG_SESSIONS } from '../../test/tools/console/groups-support';
 import type { LocalCluster } from '../support/local-cluster';
 import { exitsLate, fails, given, type Scenario } from './compare';
 
@@ -81,7 +81,7 @@ const STREAMS_GROUPS = [
 /** One scenario, because each one starts Java. */
 export const SHARE_AND_STREAMS: Scenario = {
   name: 'the tools for share groups, streams groups and features do what the originals do',
-  settings: Object.fromEntries(Object.entries(PATIENT_GROUPS).map(([name, ms]) => [name, `${ms}`])),
+  settings: Object.fromEntries(Object.entries(LONG_SESSIONS).map(([name, ms]) => [name, `${ms}`])),
   files: { 'jobs.csv': 'jobs,0,1\n' },
   steps: [
     given('kafka-topics $B --create --topic jobs'),

@@ -32,7 +32,7 @@ test('ottla console serves a cluster on loopback, only with its token, until a s
   expect(consoleUrl).toMatch(/^http:\/\/127\.0\.0\.1:\d+\/#token=\w{32,}$/);
   expect(await (await fetch(consoleUrl)).text()).toContain('<html');
   expect(await (await ask('/info')).json()).toMatchObject({
-    isInside: false,
+    isInBroker: false,
     hasControls: false,
     bootstrapServers: broker.bootstrapServers,
   });

@@ -14,7 +14,7 @@ import { UpdateFeatures } from '../../src/protocol/apis';
 import { ShareGroupHeartbeat } from '../../src/protocol/apis/share-group-heartbeat';
 import { checked } from '../../src/tools/admin/cluster-client';
 import { eventually } from '../support/eventually';
-import { GroupClient, PATIENT_GROUPS } from '../tools/console/groups-support';
+import { GroupClient, LONG_SESSIONS } from '../tools/console/groups-support';
 import { COMMAND, ENV, Workplace } from './command';
 
 const place = new Workplace();
@@ -22,7 +22,7 @@ let cluster: RunningCluster;
 
 beforeAll(async () => {
   const settings = {
-    ...PATIENT_GROUPS,
+    ...LONG_SESSIONS,
     'offsets.topic.num.partitions': 3,
     'transaction.state.log.num.partitions': 1,
     'share.coordinator.state.topic.num.partitions': 3,

@@ -6,7 +6,7 @@ const button = (page: Page, name: string) => page.getByRole('button', { name, ex
 const health = (page: Page, text: string) =>
   page.getByRole('status', { name: 'Health' }).getByText(text).waitFor();
 const nodeIn = (page: Page, name: string | RegExp) =>
-  page.getByRole('group', { name: 'Picture of the nodes' }).getByRole('link', { name });
+  page.getByRole('group', { name: 'Diagram of the nodes' }).getByRole('link', { name });
 
 async function check(page: Page, name: string): Promise<void> {
   await expectAccessible(page);
@@ -21,7 +21,7 @@ async function confirm(page: Page, action: string): Promise<void> {
 }
 
 describeInBrowser('the views Cluster and Controls', () => {
-  test('the picture follows nodes that fail and return, also without a quorum', async () => {
+  test('the overview follows nodes that fail and return, also without a quorum', async () => {
     const topics = ['orders:6', 'payments:3'];
     await using cluster = await startCluster({ console: true, control: true, topics });
     const page = await openPage(cluster.consoleUrl, '#/cluster');

@@ -51,10 +51,10 @@ describeInBrowser('why a consumer gets nothing', () => {
     const page = await openPage(scene.broker.consoleUrl, '');
     const notice = page.getByRole('region', NOTICE);
     await notice.getByText('5 consumers may have a problem').waitFor();
-    await screenshots(page, 'troubles');
+    await screenshots(page, 'problems');
     await notice.getByRole('button', { name: 'Show all' }).press('Enter');
     await expectAccessible(page);
-    await screenshots(page, 'troubles-open');
+    await screenshots(page, 'problems-open');
     const explanation = page.getByRole('region', { name: 'Explanation' });
     for (const [group, [, text]] of Object.entries(BROKEN)) {
       const item = notice.getByRole('listitem').filter({ hasText: text });

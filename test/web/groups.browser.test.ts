@@ -1,6 +1,6 @@
 import type { Page } from 'playwright-core';
 import { startBroker } from '../../src';
-import { GroupClient, PATIENT_GROUPS, records } from '../tools/console/groups-support';
+import { GroupClient, LONG_SESSIONS, records } from '../tools/console/groups-support';
 import {
   clipboardOf,
   describeInBrowser,
@@ -15,7 +15,7 @@ async function brokerWithOrders(settings = {}) {
   const broker = await startBroker({
     console: true,
     topics,
-    settings: { ...PATIENT_GROUPS, ...settings },
+    settings: { ...LONG_SESSIONS, ...settings },
   });
   const timestamp = Date.now() - 2 * 3_600_000;
   await broker.produce(
@@ -80,7 +80,7 @@ describeInBrowser('the view Groups', () => {
     await screenshots(page, 'group-streams-topology');
   });
 
-  test('says how to get a group, then shows each kind with its lag and its trouble', async () => {
+  test('says how to get a group, then shows each type with its lag and its problems', async () => {
     await using broker = await brokerWithOrders();
     const page = await openPage(broker.consoleUrl, '#/groups');
     await page.getByRole('heading', { name: 'No groups yet' }).waitFor();
@@ -102,7 +102,7 @@ describeInBrowser('the view Groups', () => {
     await expectAccessible(page);
     await screenshots(page, 'groups');
 
-    await page.getByLabel('Only with trouble').check();
+    await page.getByLabel('Only with problems').check();
     await rowOf(page, 'Groups', 'archive').waitFor({ state: 'detached' });
     await rowOf(page, 'Groups', /shipping.*unknown topic/).waitFor();
     await page.goBack();

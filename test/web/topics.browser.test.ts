@@ -129,10 +129,10 @@ describeInBrowser('the view Topics', () => {
     await page.getByText('lacks node 2').nth(2).waitFor();
     await call.post('/topics/create', { topic: 'healthy', replicas: 2 });
     await rowOf(page, 'healthy').waitFor();
-    await page.getByLabel('Only with trouble (2)').check();
+    await page.getByLabel('Only with problems (2)').check();
     await rowOf(page, 'healthy').waitFor({ state: 'detached' });
     await expectAccessible(page);
-    await screenshots(page, 'topics-trouble');
+    await screenshots(page, 'topics-problems');
   });
 
   test('offers no change in read-only mode, also not through the URL', async () => {

@@ -3,7 +3,7 @@ import { signal } from '@preact/signals';
 import type { Action, Read, Stream } from '../../src/tools/console/endpoint';
 import type { Failure } from '../../src/tools/console/failures';
 import { type Params, queryOf } from './route';
-import { isRefused, token } from './token';
+import { isRejected, token } from './token';
 
 /** What a value of the server looks like after its trip as JSON. */
 export type Json<T> = T extends bigint
@@ -14,8 +14,8 @@ export type Json<T> = T extends bigint
       ? { readonly [Key in keyof T]: Json<T[Key]> }
       : T;
 
-/** What an endpoint answers: `Answer<typeof listTopics>`. For a stream, this is one line. */
-export type Answer<Endpoint> =
+/** What an endpoint answers: `ResponseOf<typeof listTopics>`. For a stream, this is one line. */
+export type ResponseOf<Endpoint> =
   Endpoint extends Stream<infer Line>
     ? Json<Line>
     : Endpoint extends Read<infer Data> | Action<infer Data>
@@ -57,7 +57,7 @@ async function request(path: string, query: Params, init: RequestInit): Promise<
   const response = await overNetwork(fetch(url, { ...init, headers }), init.signal);
   isOffline.value = false;
   if (response.ok) return response;
-  if (response.status === 401 && sent === token.value) isRefused.value = true;
+  if (response.status === 401 && sent === token.value) isRejected.value = true;
   // A proxy may answer in another format.
   const { error, kafkaError }: Failure = response.headers.get('content-type')?.includes('json')
     ? await overNetwork(response.json(), init.signal)

@@ -58,7 +58,7 @@ export function useRead<T>(path: string | undefined, query: Params = {}, everyMs
           const data = old?.key === key && !isGone ? old.data : undefined;
           return { key, data, error: error as Error };
         });
-        if (isUnanswered(error)) waitMs = RETRY_MS;
+        if (isNetworkError(error)) waitMs = RETRY_MS;
       }
       if (waitMs > 0 && !stop.signal.aborted) timer = window.setTimeout(read, waitMs);
     };
@@ -101,7 +101,7 @@ export function useStream<T>(path: string | undefined, query: Params, handlers: 
         setState({ key, isDone: true });
       } catch (error) {
         if (stop.signal.aborted) return;
-        const mayPass = isUnanswered(error) || (error as RequestError).status >= 500;
+        const mayPass = isNetworkError(error) || (error as RequestError).status >= 500;
         setState({ key, isDone: !mayPass, error: error as Error });
         if (mayPass) timer = window.setTimeout(connect, RETRY_MS);
       }
@@ -117,7 +117,7 @@ export function useStream<T>(path: string | undefined, query: Params, handlers: 
   return { isDone, error, restart: () => setState(undefined) };
 }
 
-export const isUnanswered = (error: unknown): boolean =>
+export const isNetworkError = (error: unknown): boolean =>
   error instanceof RequestError && error.status === 0;
 
 /** Gives a function that changes something the state that a button needs. `run` never rejects. */

@@ -9,7 +9,7 @@ import { href, type Params } from './route';
 
 export type { Version };
 
-interface Answers extends Record<Resource, unknown> {
+interface Responses extends Record<Resource, unknown> {
   subjects: string[];
   versions: number[];
   version: Version;
@@ -25,7 +25,7 @@ export const REGISTRY_MS = 10_000;
 
 /** Reads nothing without a registry, or while `query` is false. */
 export const useRegistry = <Name extends Resource>(resource: Name, query: Params | false = {}) =>
-  useRead<Answers[Name]>(
+  useRead<Responses[Name]>(
     query && info().hasRegistry ? '/schemas/read' : undefined,
     { resource, ...query },
     REGISTRY_MS,
@@ -35,7 +35,7 @@ export const getRegistry = <Name extends Resource>(
   resource: Name,
   query: Params,
   abort?: AbortSignal,
-) => get<Answers[Name]>('/schemas/read', { resource, ...query }, abort);
+) => get<Responses[Name]>('/schemas/read', { resource, ...query }, abort);
 
 export const schemaHref = (subject: string, version?: number): string =>
   href('schemas', { subject, version });

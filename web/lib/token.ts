@@ -7,12 +7,12 @@ const SENDABLE = /^[\x20-\x7e]+$/;
 
 export const token = signal(sessionStorage.getItem(KEY) ?? undefined);
 /** Whether the server has refused `token`. */
-export const isRefused = signal(false);
+export const isRejected = signal(false);
 
 export function setToken(value: string): void {
   sessionStorage.setItem(KEY, value);
   token.value = value;
-  isRefused.value = false;
+  isRejected.value = false;
 }
 
 /** The token in a link such as `http://host/#token=abc`. */
@@ -22,7 +22,7 @@ export function tokenIn(link: string): string | undefined {
   return new URLSearchParams(fragment?.replaceAll('+', '%2B')).get('token') ?? undefined;
 }
 
-export const hasUsableToken = (): boolean => SENDABLE.test(token.value ?? '') && !isRefused.value;
+export const hasUsableToken = (): boolean => SENDABLE.test(token.value ?? '') && !isRejected.value;
 
 /**
  * A link that opens in a new tab starts with empty storage, so the tab asks the others. Only pages

@@ -9,7 +9,7 @@ import { href, route } from '../lib/route';
 import { hasUsableToken, token } from '../lib/token';
 import { Announcements, Badge, Button, CopyButton, Empty, ErrorBox, Loading } from '../ui';
 import { Name, Time } from '../ui/values';
-import { Troubles } from './problems';
+import { Problems } from './problems';
 import { TokenPage } from './token-page';
 import { VIEWS, type View } from './views';
 
@@ -53,7 +53,7 @@ function Console() {
         {!info && (error ? <ErrorBox error={error} /> : <Loading />)}
         {info && (view ? <LazyView key={view.name} view={view} /> : <NoSuchView />)}
         {/* Notices come and go by themselves. Above the view, they would move its rows. */}
-        {info && <Troubles />}
+        {info && <Problems />}
         {isOffline.value && info && (
           <p class="offline" role="alert">
             <strong>Disconnected.</strong> This data is old: it is from{' '}

@@ -1,25 +1,25 @@
 /** A notice below every view that leads to the consumers that have a problem. */
 import { useState } from 'preact/hooks';
-import type { troubles } from '../../src/tools/console/explain';
-import type { Answer } from '../lib/api';
+import type { problems } from '../../src/tools/console/explain';
+import type { ResponseOf } from '../lib/api';
 import { plural } from '../lib/format';
 import { useRead } from '../lib/hooks';
 import { info } from '../lib/info';
 import { param, route } from '../lib/route';
 import { Button, GroupLink, Sentence } from '../ui';
 
-export function Troubles() {
+export function Problems() {
   // A search sends many requests, which another cluster has to answer over the network.
-  const everyMs = info().isInside ? 3000 : 30_000;
-  const { data, error } = useRead<Answer<typeof troubles>>('/groups/troubles', {}, everyMs);
+  const everyMs = info().isInBroker ? 3000 : 30_000;
+  const { data, error } = useRead<ResponseOf<typeof problems>>('/groups/problems', {}, everyMs);
   const [isOpen, setOpen] = useState(false);
   const [dismissed, setDismissed] = useState<readonly string[]>([]);
   // The views show why the cluster does not answer, and the open group has its own explanation.
   if (data === undefined || error !== undefined) return null;
   const openGroup = route.value.view === 'groups' ? param('group') : undefined;
-  const keyOf = (one: (typeof data.troubles)[number]) =>
+  const keyOf = (one: (typeof data.problems)[number]) =>
     `${one.cause} ${one.group ?? one.sentence}`;
-  const all = data.troubles.filter(
+  const all = data.problems.filter(
     (one) => one.group !== openGroup && !dismissed.includes(keyOf(one)),
   );
   if (all.length === 0) return null;
@@ -29,7 +29,7 @@ export function Troubles() {
   // A client that has named no group can also be a producer or a tool.
   const who = all.some(({ group }) => group === null) ? 'client' : 'consumer';
   return (
-    <section class="troubles" aria-label="Clients with a problem">
+    <section class="problems" aria-label="Clients with a problem">
       <div class="row">
         <strong>{`${plural(all.length, other + who)} may have a problem`}</strong>
         {(isOpen || all.length > shown.length) && (
@@ -43,7 +43,7 @@ export function Troubles() {
           icon="close"
           aria-label="Hide this notice"
           title="Hide this notice"
-          onClick={() => setDismissed(data.troubles.map(keyOf))}
+          onClick={() => setDismissed(data.problems.map(keyOf))}
         />
       </div>
       {shown.length > 0 && (

@@ -19,7 +19,7 @@ export const VIEWS: readonly View[] = [
     name: 'clients',
     title: 'Clients',
     load: () => import('../views/clients'),
-    isOffered: (info) => info.isInside,
+    isOffered: (info) => info.isInBroker,
   },
   { name: 'cluster', title: 'Cluster', load: () => import('../views/cluster') },
   {

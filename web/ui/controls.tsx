@@ -87,12 +87,12 @@ export function CopyButton({ text, label, hasText, icon = 'copy' }: CopyProps) {
 }
 
 /** Without an address, a command of ottla would act on whatever runs on localhost:9092. */
-export const atThisCluster = (command: string): string =>
+export const withBootstrapServers = (command: string): string =>
   `${command} ${shellCommand(['-b', info().bootstrapServers])}`;
 
-/** The command line for the words after `ottla`, with the address of this cluster. */
-export const ottlaCommand = (words: readonly (string | number)[]): string =>
-  atThisCluster(shellCommand(['ottla', ...words]));
+/** The command line for the args after `ottla`, with the address of this cluster. */
+export const ottlaCommand = (args: readonly (string | number)[]): string =>
+  withBootstrapServers(shellCommand(['ottla', ...args]));
 
 export const CopyCommand = ({ command }: { command: string }) => (
   <CopyButton text={command} label="Copy as command" icon="terminal" hasText />

@@ -3,7 +3,7 @@ import { signal } from '@preact/signals';
 import type { ComponentChildren } from 'preact';
 import { RequestError } from '../lib/api';
 import { visible } from '../lib/format';
-import { isUnanswered, type Read } from '../lib/hooks';
+import { isNetworkError, type Read } from '../lib/hooks';
 import type { Tone } from './values';
 
 export const Notice = ({ tone, children }: { tone?: Tone; children: ComponentChildren }) => (
@@ -45,7 +45,7 @@ export function Loaded<T>(props: { read: Read<T>; children: (data: T) => Compone
   return (
     <>
       {/* The shell has one banner for a server that does not answer. */}
-      {error && !isUnanswered(error) && (
+      {error && !isNetworkError(error) && (
         <Notice tone="warning">
           <strong>This data is old.</strong> {visible(error.message)}
         </Notice>

@@ -13,7 +13,7 @@ export const SubjectLink = ({
 }) => <NameLink text={subject} to={schemaHref(subject, version)} />;
 
 export const HowToConnect = () =>
-  info().isInside ? (
+  info().isInBroker ? (
     <>
       <p>Start ottla with its own registry:</p>
       <Code text="npx ottla start --registry-port 8081" label="Copy the command" />

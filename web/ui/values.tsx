@@ -46,7 +46,7 @@ export const GroupLink = ({ group }: { group: string }) => (
 
 /** Only ottla has a page for clients. */
 export const ClientLink = ({ clientId }: { clientId: string }) =>
-  info().isInside ? (
+  info().isInBroker ? (
     <NameLink text={clientId} to={href('clients', { clientId })} />
   ) : (
     <Name text={clientId} />
@@ -124,7 +124,7 @@ export function Age({ ms }: { ms: number }) {
   );
 }
 
-/** `warning` and `danger` only mean trouble. */
+/** `warning` and `danger` only indicate problems. */
 export type Tone = 'neutral' | 'accent' | 'warning' | 'danger';
 
 export function Badge(props: { tone?: Tone; title?: string; children: ComponentChildren }) {

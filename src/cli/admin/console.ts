@@ -32,10 +32,10 @@ export const CONSOLE: AdminCommand<Args> = {
     await client.metadata([]);
     await prepareZstd();
     const given = clientProperties(args);
-    const { openOutsideConsole }: typeof import('../../tools/endpoints/standalone-console') =
+    const { openStandaloneConsole }: typeof import('../../tools/endpoints/standalone-console') =
       require('../../tools/endpoints/standalone-console');
     const platform = nodePlatform({ level: 'warn', keepsProcessAlive: false, workerFile });
-    const { consoleUrl, close } = await openOutsideConsole(platform, properties, {
+    const { consoleUrl, close } = await openStandaloneConsole(platform, properties, {
       client,
       newClient: () => clientOf(args, given),
       bootstrapServers: () => bootstrapServersOf(args, given),

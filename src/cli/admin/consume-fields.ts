@@ -17,7 +17,12 @@ import { type Content, type Place, TopicFormats } from '../../tools/admin/browse
 import { isText } from '../../tools/admin/message-json';
 import type { Message } from '../../tools/admin/messages';
 import { PARTS, type Part } from '../../tools/schemas/frame';
-import { type DecodedParts, jsonIn, problemIn, withDecoded } from '../../tools/schemas/messages';
+import {
+  type DecodedParts,
+  decodeWithSchemas,
+  jsonIn,
+  problemIn,
+} from '../../tools/schemas/messages';
 import { ExitError, FAILED, printError, USAGE } from '../shared/output';
 import { cell } from './command';
 import { ASK_FOR_REGISTRY, type RegistryArgs, registryOf } from './registry';
@@ -63,7 +68,7 @@ export class FieldReader {
     const filter = { text: search, conditions: this.#conditions };
     const isFiltering = Boolean(search) || filter.conditions.length > 0;
     if (encoding !== undefined && !isFiltering) return given;
-    const all = await withDecoded(this.clock, this.#codec, given);
+    const all = await decodeWithSchemas(this.clock, this.#codec, given);
     for (const message of all) this.#noteProblems(message);
     if (!isFiltering) return all;
     const found = all.filter((message) => {

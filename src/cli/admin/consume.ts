@@ -86,7 +86,7 @@ export const CONSUME: AdminCommand<ConsumeArgs> = {
       partition,
       from,
       follows: args.follow === true,
-      isCommitted: args.uncommitted !== true,
+      isReadCommitted: args.uncommitted !== true,
       lostPosition: (partition, offset) =>
         printError(`ottla: ${topic}-${partition} has no offset ${offset}: reading from its start.`),
     });

@@ -6,7 +6,7 @@ import { errorMessage } from '../../base/system-error';
 import { messageFromJson } from '../../tools/admin/message-json';
 import type { NewMessage } from '../../tools/admin/messages';
 import { Producer } from '../../tools/admin/producer';
-import { withEncoded } from '../../tools/schemas/encode-messages';
+import { encodeWithSchemas } from '../../tools/schemas/encode-messages';
 import { PARTS, schemaHeaderOf } from '../../tools/schemas/frame';
 import type { SchemaChoices } from '../../tools/schemas/messages';
 import { linesOf } from '../shared/input';
@@ -98,11 +98,13 @@ function encoder(args: ProduceArgs, choices: SchemaChoices) {
   let lineCount = 0;
   return async (messages: NewMessage[]) => {
     const nameOf = (index: number, part: string) => `the ${part} of line ${lineCount + index + 1}`;
-    const encoded = await withEncoded(codec, choices, messages, nameOf).catch((error: unknown) => {
-      throw error instanceof ArgumentError
-        ? new ExitError(USAGE, `ottla: ${error.message}`)
-        : error;
-    });
+    const encoded = await encodeWithSchemas(codec, choices, messages, nameOf).catch(
+      (error: unknown) => {
+        throw error instanceof ArgumentError
+          ? new ExitError(USAGE, `ottla: ${error.message}`)
+          : error;
+      },
+    );
     lineCount += messages.length;
     return encoded;
   };

@@ -1,6 +1,6 @@
 /** How a command reaches a schema registry. */
 import { nodePlatform } from '../../platform/node';
-import { answeringWithin, httpSend, RegistryClient } from '../../tools/schemas/client';
+import { httpSend, RegistryClient, withSendTimeout } from '../../tools/schemas/client';
 import { RecordCodec } from '../../tools/schemas/records';
 import type { CommonArgs } from '../shared/connect';
 import { ExitError, USAGE } from '../shared/output';
@@ -24,7 +24,7 @@ export function registryOf(args: RegistryArgs) {
   const { network, clock, offload } = nodePlatform({ keepsProcessAlive: false });
   const timeoutMs = 1000 * wholeNumber('--timeout', args.timeout ?? '15', 86_400, 1);
   const send = httpSend(network, withLoginOfExec(url));
-  const client = new RegistryClient(answeringWithin(send, clock, timeoutMs));
+  const client = new RegistryClient(withSendTimeout(send, clock, timeoutMs));
   return { client, codec: new RecordCodec(client, offload) };
 }
 

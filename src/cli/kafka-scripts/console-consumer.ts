@@ -58,7 +58,7 @@ function subscriptionOf(args: Arguments, properties: Properties): Omit<Subscribe
     mayCreate: isTrue(properties, 'allow.auto.create.topics', true),
     source: sourceOf(args, properties, start),
     reset: oneOf('auto.offset.reset', given ?? start, 'latest', 'earliest', 'none'),
-    isCommitted: level === 'read_committed',
+    isReadCommitted: level === 'read_committed',
   };
 }
 

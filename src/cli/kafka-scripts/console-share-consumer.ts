@@ -7,7 +7,7 @@ import {
   isRequestError,
   orError,
 } from '../../tools/admin/cluster-client';
-import { isWorthWaiting, reasonToWait } from '../../tools/admin/connect-errors';
+import { describeConnectError, isRetriableConnectError } from '../../tools/admin/connect-errors';
 import {
   type Acknowledgement,
   type Delivery,
@@ -133,8 +133,8 @@ class ShareReader implements Reader<Delivery> {
       }
       return await this.#consumer.fetch(Math.min(max, MAX_MESSAGES_PER_FETCH));
     } catch (error) {
-      if (!isWorthWaiting(error)) throw error;
-      this.warn(reasonToWait(error));
+      if (!isRetriableConnectError(error)) throw error;
+      this.warn(describeConnectError(error));
       await this.client.platform.clock.sleep(PAUSE_MS);
       return [];
     }

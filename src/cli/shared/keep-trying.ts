@@ -1,6 +1,6 @@
 /** For commands that wait for a broker or another service which may not have started yet. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { isWorthWaiting, reasonToWait } from '../../tools/admin/connect-errors';
+import { describeConnectError, isRetriableConnectError } from '../../tools/admin/connect-errors';
 
 const PAUSE_MS = 100;
 
@@ -9,7 +9,7 @@ export async function keepTrying<T>(
   timeoutMs: number,
   warn: (line: string) => void,
   attempt: () => Promise<T>,
-  isWorthIt: (error: unknown) => boolean = isWorthWaiting,
+  isWorthIt: (error: unknown) => boolean = isRetriableConnectError,
 ): Promise<T> {
   const deadlineMs = performance.now() + timeoutMs;
   const told = new Set<string>();
@@ -18,7 +18,7 @@ export async function keepTrying<T>(
       return await attempt();
     } catch (error) {
       if (!isWorthIt(error) || performance.now() >= deadlineMs) throw error;
-      const message = reasonToWait(error);
+      const message = describeConnectError(error);
       if (!told.has(message)) warn(`Trying again: ${message}`);
       told.add(message);
     }

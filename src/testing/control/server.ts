@@ -2,7 +2,7 @@
 import { ArgumentError } from '../../base/argument-error';
 import { inTurns } from '../../base/steps';
 import { errorMessage } from '../../base/system-error';
-import { refuseOrigins, refuseWebPages, requireToken } from '../../tools/http/guards';
+import { rejectOrigins, rejectWebPages, requireToken } from '../../tools/http/guards';
 import { startHttpServer } from '../../tools/http/server';
 import { HttpError, jsonResponse, type Route } from '../../tools/http/types';
 import type { TestCluster } from '../cluster';
@@ -49,8 +49,8 @@ export async function openControlPort(
   const { host = '127.0.0.1', port = 0, token = random.bytes(24).toString('hex') } = address ?? {};
   // A container has names that we do not know. A page that rebinds one still lacks the token.
   const guards = address
-    ? [refuseOrigins, requireToken(token, 'OTTLA_CONTROL_TOKEN')]
-    : [refuseWebPages, requireToken(token, 'OTTLA_TOKEN or broker.controlToken')];
+    ? [rejectOrigins, requireToken(token, 'OTTLA_CONTROL_TOKEN')]
+    : [rejectWebPages, requireToken(token, 'OTTLA_TOKEN or broker.controlToken')];
   const answer = async (name: MethodName, body: Buffer): Promise<string> => {
     try {
       const fields = fieldsOf(name, body);

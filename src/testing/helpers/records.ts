@@ -12,7 +12,7 @@ import type { Message } from '../../tools/admin/messages';
 import { partitionsOf } from '../../tools/admin/partitions';
 import { Producer } from '../../tools/admin/producer';
 import { createTopics } from '../../tools/admin/topics';
-import { withDecoded } from '../../tools/schemas/messages';
+import { decodeWithSchemas } from '../../tools/schemas/messages';
 import type { RecordCodec } from '../../tools/schemas/records';
 import type { ReadMessage } from './decoded';
 import { isClusterFailure } from './failures';
@@ -74,7 +74,7 @@ export function readMessages(
       partition: undefined,
       from: { kind: 'offsets', values: from },
       follows: false,
-      isCommitted: isolation !== 'read_uncommitted',
+      isReadCommitted: isolation !== 'read_uncommitted',
       check: budget.check,
       lostPosition: (partition, offset) => {
         throw new NotYet(`${topic}-${partition} no longer has the offset ${offset}`);
@@ -87,7 +87,7 @@ export function readMessages(
       await nextTurn(clock);
     }
     messages.sort((one, other) => one.partition - other.partition);
-    const all = await withDecoded(clock, codec, messages);
+    const all = await decodeWithSchemas(clock, codec, messages);
     return eachInTurns(clock, all, (one) => ({ ...one, headers: headersByName(one.headers) }));
   });
   return reading.finally(budget.release);

@@ -3,12 +3,12 @@ import { ArgumentError } from '../../base/argument-error';
 import { OperatorError } from '../../base/operator-error';
 import type { Platform } from '../../platform/platform';
 import {
-  answeringWithin,
   RegistryClient,
   RegistryError,
   type Send,
+  withSendTimeout,
 } from '../../tools/schemas/client';
-import { withEncoded } from '../../tools/schemas/encode-messages';
+import { encodeWithSchemas } from '../../tools/schemas/encode-messages';
 import { SCHEMA_TYPES } from '../../tools/schemas/formats/format';
 import type { SchemaChoices } from '../../tools/schemas/messages';
 import { RecordCodec } from '../../tools/schemas/records';
@@ -40,13 +40,13 @@ export class Schemas {
 
   #client(timeoutMs: number): RegistryClient {
     const limitMs = Math.max(timeoutMs, MIN_TIMEOUT_MS);
-    return new RegistryClient(answeringWithin(this.send, this.platform.clock, limitMs));
+    return new RegistryClient(withSendTimeout(this.send, this.platform.clock, limitMs));
   }
 
   async encode(choices: SchemaChoices, messages: EncodedMessage[], timeoutMs: number) {
     const codec = new RecordCodec(this.#client(timeoutMs), this.platform.offload);
     const nameOf = (index: number, part: string) => `produce: messages[${index}].${part}`;
-    return await withEncoded(codec, choices, messages, nameOf);
+    return await encodeWithSchemas(codec, choices, messages, nameOf);
   }
 
   async register(subject: string, given: string | object, options: SchemaOptions) {

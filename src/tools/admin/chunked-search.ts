@@ -3,7 +3,7 @@
 const CHUNK_BYTES = 64 * 1024;
 
 /** Whether `test` accepts a chunk. Chunks overlap, so a match of up to `overlapBytes` is found. */
-export function someChunk(
+export function searchInChunks(
   bytes: Buffer,
   overlapBytes: number,
   test: (chunk: string) => boolean,

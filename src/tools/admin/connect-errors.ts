@@ -7,11 +7,11 @@ const codeOf = (error: unknown): string =>
   (error instanceof ChannelError && systemErrorCode(error.cause)) || '';
 
 /** A broker can still start, but a certificate that is not trusted stays so. */
-export const isWorthWaiting = (error: unknown): boolean =>
+export const isRetriableConnectError = (error: unknown): boolean =>
   isTemporary(error) && !/CERT|SIGNATURE/.test(codeOf(error));
 
 /** A line for the user, so that a mistake shows long before the timeout. */
-export function reasonToWait(error: unknown): string {
+export function describeConnectError(error: unknown): string {
   const code = codeOf(error);
   const reason = code === '' ? errorMessage(error) : `${errorMessage(error)} (${code})`;
   const isClosed = error instanceof ChannelError && error.failure === 'closed';

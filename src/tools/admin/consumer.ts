@@ -15,7 +15,7 @@ export interface ConsumeOptions {
   /** Waits for new records and partitions. Otherwise stops at the end that the topic had first. */
   readonly follows: boolean;
   /** Leaves out records of open and aborted transactions. */
-  readonly isCommitted: boolean;
+  readonly isReadCommitted: boolean;
   /** Called if the next offset no longer exists. Reading continues at the partition's start. */
   readonly lostPosition: (partition: number, offset: Offset) => void;
   /** Called before a record becomes a message. It can throw to stop the reading. */
@@ -33,15 +33,15 @@ export async function* consume(
   client: ClusterClient,
   options: ConsumeOptions,
 ): AsyncGenerator<Message[]> {
-  const { follows, isCommitted } = options;
+  const { follows, isReadCommitted } = options;
   let { from } = options;
   const fetcher = new Fetcher(client, {
     follows,
-    isCommitted,
+    isReadCommitted,
     partitions: () => partitionsOf(client, options.topic, options.partition),
     async starts(added) {
       const relativeTo = ({ end }: OffsetRange): Offset => end;
-      const starts = await offsetsAt(client, added, from, { relativeTo, isCommitted });
+      const starts = await offsetsAt(client, added, from, { relativeTo, isReadCommitted });
       from = { kind: 'earliest' };
       return starts;
     },

@@ -7,8 +7,8 @@ import type { Acl } from './acls';
 export interface Remedy {
   /** The ACL to add. If its permission is `deny`, it exists and must be deleted. */
   readonly acl: Acl;
-  /** The command for that, as words. Null if no command would do exactly this. */
-  readonly words: readonly string[] | null;
+  /** The command for that, as args. Null if no command would do exactly this. */
+  readonly args: readonly string[] | null;
   /** The same for a POSIX shell, for example `ottla acls allow User:alice read --topic orders`. */
   readonly command: string | null;
 }
@@ -29,8 +29,8 @@ export function remedyOf(
           permission: 'allow',
         }
       : { resourceType, ...deniedBy, permission: 'deny' };
-  const words = isExpressible(acl) ? wordsOf(acl) : null;
-  return { acl, words, command: words && shellCommand(words) };
+  const args = isExpressible(acl) ? argumentsFor(acl) : null;
+  return { acl, args, command: args && shellCommand(args) };
 }
 
 /**
@@ -43,7 +43,7 @@ function isExpressible({ resourceType, name, principal, permission }: Acl): bool
   return !isHarmful.test(name) && !isHarmful.test(principal);
 }
 
-function wordsOf(acl: Acl): string[] {
+function argumentsFor(acl: Acl): string[] {
   const name = acl.patternType === 'prefixed' ? `${acl.name}*` : acl.name;
   const option = `--${dashed(acl.resourceType)}`;
   const named = name.startsWith('-') ? [`${option}=${name}`] : [option, name];

@@ -28,7 +28,7 @@ export interface FetcherOptions {
   /** Does not stop at the `end` of a cursor. */
   readonly follows: boolean;
   /** Leaves out records of open and aborted transactions. */
-  readonly isCommitted: boolean;
+  readonly isReadCommitted: boolean;
 }
 
 export type Fetched = TopicPartition &
@@ -60,7 +60,10 @@ export class Fetcher {
   }
 
   /** Fetches once from all leaders. Moves no cursor, so a failure loses no record. */
-  async fetch(mayWait: boolean, isCommitted = this.options.isCommitted): Promise<Fetched[]> {
+  async fetch(
+    mayWait: boolean,
+    isReadCommitted = this.options.isReadCommitted,
+  ): Promise<Fetched[]> {
     const maxWaitMs = mayWait ? Math.min(MAX_WAIT_MS, this.client.timeoutMs >> 1) : 0;
     try {
       if (this.client.platform.clock.monotonicMs() >= this.#refreshAtMs) await this.#refresh();
@@ -68,7 +71,7 @@ export class Fetcher {
       this.#partitions.push(...this.#partitions.splice(0, 1));
       const byLeader = groupBy(this.#unfinished, ({ leader }) => leader);
       const fetches = Array.from(byLeader, ([leader, led]) =>
-        this.#fetchFrom(leader, led, maxWaitMs, isCommitted),
+        this.#fetchFrom(leader, led, maxWaitMs, isReadCommitted),
       );
       return (await Promise.all(fetches)).flat();
     } catch (error) {
@@ -140,7 +143,7 @@ export class Fetcher {
     leader: number,
     led: readonly PartitionState[],
     maxWaitMs: number,
-    isCommitted: boolean,
+    isReadCommitted: boolean,
   ): Promise<Fetched[]> {
     const topics = byTopic(led, (one) => ({
       partition: one.partition,
@@ -151,7 +154,7 @@ export class Fetcher {
       maxWaitMs,
       minBytes: 1,
       maxBytes: MAX_RESPONSE_BYTES,
-      isolationLevel: Number(isCommitted),
+      isolationLevel: Number(isReadCommitted),
       topics,
     });
     const { responses } = checked(response, `topic ${topics.map(({ topic }) => topic)}`);
@@ -164,7 +167,7 @@ export class Fetcher {
       const { highWatermark, lastStableOffset } = checked(result, name);
       const end = this.#cursors.get(partitionName(result))?.end ?? 0;
       // Without this check, the reader would wait forever for an end that no longer exists.
-      if (!this.options.follows && (isCommitted ? lastStableOffset : highWatermark) < end) {
+      if (!this.options.follows && (isReadCommitted ? lastStableOffset : highWatermark) < end) {
         throw new ApiError(Errors.OFFSET_NOT_AVAILABLE, `${name} has become shorter`);
       }
     }

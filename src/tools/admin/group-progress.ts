@@ -29,9 +29,9 @@ import {
   type PartitionState,
   partitionsInTopic,
 } from './partitions';
-import { CHEAP, type Counted, RecordCounter } from './record-counter';
+import { type Counted, POLLING_BUDGET, RecordCounter } from './record-counter';
 
-export interface PartitionFigures extends TopicPartition, Place {
+export interface PartitionLag extends TopicPartition, Place {
   readonly committed: bigint | null;
   /** -1 if there is none. Null if the partition does not exist. */
   readonly leader: NodeId | null;
@@ -45,7 +45,7 @@ export interface PartitionFigures extends TopicPartition, Place {
 export interface GroupProgress {
   readonly description: GroupDescription;
   /** All partitions of the topics that have a subscriber or an offset in the group. */
-  readonly partitions: readonly PartitionFigures[];
+  readonly partitions: readonly PartitionLag[];
   /** Members subscribe to them, but they do not exist. */
   readonly missingTopics: readonly string[];
 }
@@ -62,7 +62,7 @@ export async function progressOf(
   const offsets = (await offsetsOfGroup(client, description)).values();
   const reader = new ProgressReader(
     client,
-    readsLogs ? new RecordCounter(client, CHEAP) : undefined,
+    readsLogs ? new RecordCounter(client, POLLING_BUDGET) : undefined,
   );
   const [progress] = await reader.of([{ description, offsets }]);
   return { ...(progress as GroupProgress), failure: reader.failure };
@@ -252,7 +252,7 @@ export class ProgressReader {
 }
 
 function figuresOf(
-  known: Pick<PartitionFigures, 'topic' | 'partition' | 'leader' | 'start' | 'end'>,
+  known: Pick<PartitionLag, 'topic' | 'partition' | 'leader' | 'start' | 'end'>,
   type: GroupType,
   commit: GroupOffset | undefined,
 ) {

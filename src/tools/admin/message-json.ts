@@ -6,7 +6,7 @@ import { compactJson, jsonAt } from '../../base/json-tokens';
 import { errorMessage } from '../../base/system-error';
 import type { OffloadTask } from '../../platform/platform';
 import type { BatchRecord } from '../../protocol/records/record';
-import { someChunk } from './chunked-search';
+import { searchInChunks } from './chunked-search';
 import type { Header, NewMessage } from './messages';
 
 type TextOf = (bytes: Buffer | null) => string | null;
@@ -18,7 +18,7 @@ const CONTROL_CHARACTER = /[\x00-\x08\x0b\x0c\x0e-\x1f]/;
 
 /** Whether the bytes are UTF-8 without control characters other than tabs and line ends. */
 export const isText = (bytes: Buffer): boolean =>
-  isUtf8(bytes) && !someChunk(bytes, 0, (chunk) => CONTROL_CHARACTER.test(chunk));
+  isUtf8(bytes) && !searchInChunks(bytes, 0, (chunk) => CONTROL_CHARACTER.test(chunk));
 
 /** A name that occurs several times has a list of values. */
 export function headersByName(headers: readonly Header[], textOf: TextOf) {

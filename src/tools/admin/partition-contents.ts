@@ -16,7 +16,7 @@ import {
 } from './cluster-client';
 import type { Contents } from './lag';
 import { EARLIEST, LATEST, offsetsOnLeader, type PartitionState } from './partitions';
-import { CHEAP, RecordCounter } from './record-counter';
+import { POLLING_BUDGET, RecordCounter } from './record-counter';
 
 /** A figure is null if the leader did not tell it, for example because an ACL is missing. */
 export interface PartitionContents extends PartitionState {
@@ -68,7 +68,7 @@ export class ContentsReader {
   readonly #counter: RecordCounter;
 
   constructor(private readonly client: ClusterClient) {
-    this.#counter = new RecordCounter(client, CHEAP);
+    this.#counter = new RecordCounter(client, POLLING_BUDGET);
   }
 
   /** In the same order. */
@@ -99,7 +99,7 @@ export class ContentsReader {
     const ranges = all.flatMap((contents) => {
       const { start, end, bytes } = contents;
       if (start === null || end === null) return [];
-      const isSmall = bytes !== null && bytes <= CHEAP.rangeBytes;
+      const isSmall = bytes !== null && bytes <= POLLING_BUDGET.rangeBytes;
       const state = `${start} ${end} ${bytes}`;
       const earlier = known.get(partitionName(contents));
       if (earlier?.state === state && bytes !== null) contents.counted = earlier.counted;

@@ -107,13 +107,13 @@ export async function electLeader(
   checked(checked(elected, subject).replicaElectionResults[0]?.partitionResult[0], subject);
 }
 
-/** By `partitionName`. With `isCommitted`, a range ends before the first open transaction. */
+/** By `partitionName`. With `isReadCommitted`, a range ends before the first open transaction. */
 export async function offsetRanges(
   client: ClusterClient,
   partitions: readonly LedPartition[],
-  isCommitted = false,
+  isReadCommitted = false,
 ): Promise<Map<string, OffsetRange>> {
-  const reader = isCommitted ? 'committed' : 'uncommitted';
+  const reader = isReadCommitted ? 'committed' : 'uncommitted';
   const starts = await listOffsets(client, partitions, EARLIEST, reader);
   const ends = await listOffsets(client, partitions, LATEST, reader);
   return new Map(
@@ -133,11 +133,14 @@ export async function offsetsAt(
   client: ClusterClient,
   partitions: readonly PartitionState[],
   position: Position,
-  options: { readonly relativeTo: (range: OffsetRange) => Offset; readonly isCommitted?: boolean },
+  options: {
+    readonly relativeTo: (range: OffsetRange) => Offset;
+    readonly isReadCommitted?: boolean;
+  },
 ): Promise<(OffsetRange & { readonly offset: Offset })[]> {
-  const { relativeTo, isCommitted = false } = options;
-  const ranges = await offsetRanges(client, partitions, isCommitted);
-  const reader = isCommitted ? 'committed' : 'uncommitted';
+  const { relativeTo, isReadCommitted = false } = options;
+  const ranges = await offsetRanges(client, partitions, isReadCommitted);
+  const reader = isReadCommitted ? 'committed' : 'uncommitted';
   const atTime =
     position.kind === 'timestampMs'
       ? await listOffsets(client, partitions, position.value, reader)

@@ -57,9 +57,9 @@ export interface Budget {
 
 const MIB = 1024 * 1024;
 /** For a page that asks every few seconds. */
-export const CHEAP: Budget = { bytes: 8 * MIB, requests: 256, rangeBytes: MIB };
+export const POLLING_BUDGET: Budget = { bytes: 8 * MIB, requests: 256, rangeBytes: MIB };
 /** A range without records is always found to be empty. */
-export const UNTIL_CERTAIN: Budget = { bytes: Infinity, requests: Infinity, rangeBytes: MIB };
+export const EXACT_ZERO_BUDGET: Budget = { bytes: Infinity, requests: Infinity, rangeBytes: MIB };
 
 /** Most ranges are short, or so long that their first bytes are all that is worth reading. */
 const FIRST_BYTES = 16 * 1024;

@@ -4,7 +4,7 @@ import type { Offset, TopicPartition } from '../../base/ids';
 import { ApiError, Errors } from '../../protocol/errors';
 import type { BatchRecord } from '../../protocol/records/record';
 import { type ClusterClient, checked, NotFoundError, partitionName } from './cluster-client';
-import { isWorthWaiting, reasonToWait } from './connect-errors';
+import { describeConnectError, isRetriableConnectError } from './connect-errors';
 import { type Fetched, Fetcher } from './fetcher';
 import { GroupMember } from './group-member';
 import { committedOffsets } from './offsets';
@@ -18,7 +18,7 @@ export interface SubscriberOptions {
   readonly source: GroupSource | { readonly partition: number; readonly offset: Start };
   /** Where to start without a valid offset. With `none`, that is a NotFoundError. */
   readonly reset: 'earliest' | 'latest' | 'none';
-  readonly isCommitted: boolean;
+  readonly isReadCommitted: boolean;
   /** Called for each failure after which the subscriber goes on. */
   warn(message: string): void;
 }
@@ -71,8 +71,8 @@ export class Subscriber {
       this.#interrupt = () => turn.resolve([]);
       this.#fetch()
         .catch((error: Error) => {
-          if (!isWorthWaiting(error)) throw error;
-          if (!this.#isStopped) this.options.warn(reasonToWait(error));
+          if (!isRetriableConnectError(error)) throw error;
+          if (!this.#isStopped) this.options.warn(describeConnectError(error));
           return this.#pause();
         })
         .then(turn.resolve, turn.reject);
@@ -161,7 +161,7 @@ export class Subscriber {
     const topics = assigned.map(({ topic }) => topic);
     return new Fetcher(this.client, {
       follows: true,
-      isCommitted: this.options.isCommitted,
+      isReadCommitted: this.options.isReadCommitted,
       partitions: async () => {
         const all = await partitionsOfAll(this.client, topics);
         const found = all.filter((one) => names.has(partitionName(one)));
@@ -175,8 +175,8 @@ export class Subscriber {
   }
 
   async #startsIn(added: readonly PartitionState[]) {
-    const { reset, isCommitted } = this.options;
-    const ranges = await offsetRanges(this.client, added, isCommitted);
+    const { reset, isReadCommitted } = this.options;
+    const ranges = await offsetRanges(this.client, added, isReadCommitted);
     return Array.from(ranges, ([name, range]) => {
       const start = this.#starts.get(name) ?? reset;
       if (start === 'none') throw new NotFoundError(`there is no valid offset for ${name}`);

@@ -13,7 +13,7 @@ import { type GroupDescription, type Member, SETTLED_STATES, subscriptionOf } fr
 import { lagOfAll, type Range, unreadIn, unreadRange } from './lag';
 import { pendingOffsets } from './offsets';
 import { byPartition, type LedPartition, logEndOffsets } from './partitions';
-import { RecordCounter, UNTIL_CERTAIN } from './record-counter';
+import { EXACT_ZERO_BUDGET, RecordCounter } from './record-counter';
 import { listTopics } from './topics';
 
 export interface PartitionProgress extends TopicPartition {
@@ -144,7 +144,7 @@ export async function countMessages(
 }
 
 async function contentsOf(client: ClusterClient, led: LedPartition, range: Range, logEnd: Offset) {
-  const counter = new RecordCounter(client, UNTIL_CERTAIN);
+  const counter = new RecordCounter(client, EXACT_ZERO_BUDGET);
   const [contents] = await counter.count([{ ...led, ...range, logEnd }]);
   if (counter.failure !== undefined) throw counter.failure;
   return contents;

@@ -15,7 +15,7 @@ function rawValue(source: Source, name: string): unknown {
 }
 
 /** Returns the error to throw. It does not repeat the value, which can be a password. */
-export const wrongArgument = (name: string, expected: string): HttpError =>
+export const invalidArgument = (name: string, expected: string): HttpError =>
   new HttpError(400, `The argument '${name}' must be ${expected}.`);
 
 /** Undefined if the argument is missing: `optional(query, 'limit', integer, 1, 500) ?? 100`. */
@@ -29,19 +29,21 @@ export function optional<Rest extends unknown[], Value>(
 }
 
 /** It can be empty. By default, it can be as long as a string in Kafka's protocol. */
-export function text(source: Source, name: string, maxLength = 32_767): string {
+export function string(source: Source, name: string, maxLength = 32_767): string {
   const value = rawValue(source, name);
   if (typeof value === 'string' && value.length <= maxLength) return value;
-  throw wrongArgument(name, `a text of at most ${maxLength} characters`);
+  throw invalidArgument(name, `a string of at most ${maxLength} characters`);
 }
 
-/** Also accepts the number as a text. By default, it must fit Kafka's int32 and not be negative. */
-export function integer(source: Source, name: string, least = 0, most = 2 ** 31 - 1): number {
+/**
+ * Also accepts the number as a string. By default, it must fit Kafka's int32 and not be negative.
+ */
+export function integer(source: Source, name: string, min = 0, max = 2 ** 31 - 1): number {
   const given = rawValue(source, name);
   const value = typeof given === 'string' && /^-?\d+$/.test(given) ? Number(given) : given;
   const isInteger = typeof value === 'number' && Number.isSafeInteger(value);
-  if (isInteger && value >= least && value <= most) return value;
-  throw wrongArgument(name, `a whole number from ${least} to ${most}`);
+  if (isInteger && value >= min && value <= max) return value;
+  throw invalidArgument(name, `an integer from ${min} to ${max}`);
 }
 
 /** False if the argument is missing. */
@@ -49,7 +51,7 @@ export function flag(source: Source, name: string): boolean {
   const value = rawValue(source, name) ?? false;
   if (value === true || value === 'true') return true;
   if (value === false || value === 'false') return false;
-  throw wrongArgument(name, 'true or false');
+  throw invalidArgument(name, 'true or false');
 }
 
 export function oneOf<const Value extends string>(
@@ -59,16 +61,16 @@ export function oneOf<const Value extends string>(
 ): Value {
   const value = rawValue(source, name) as Value;
   if (values.includes(value)) return value;
-  throw wrongArgument(name, `one of ${values.join(', ')}`);
+  throw invalidArgument(name, `one of ${values.join(', ')}`);
 }
 
 export function object(source: Source, name: string): Body {
   const value = rawValue(source, name);
   if (isBody(value)) return value;
-  throw wrongArgument(name, 'an object');
+  throw invalidArgument(name, 'an object');
 }
 
-/** An array, or a name that the query repeats: `list(body, 'topics', text)`. Empty if missing. */
+/** An array, or a name that the query repeats: `list(body, 'topics', string)`. Empty if missing. */
 export function list<Item>(
   source: Source,
   name: string,
@@ -77,7 +79,7 @@ export function list<Item>(
 ): Item[] {
   const values = isBody(source) ? (rawValue(source, name) ?? []) : source.getAll(name);
   if (!Array.isArray(values) || values.length > maxCount) {
-    throw wrongArgument(name, `a list of at most ${maxCount} items`);
+    throw invalidArgument(name, `a list of at most ${maxCount} items`);
   }
   return values.map((value) => item({ [name]: value }, name));
 }

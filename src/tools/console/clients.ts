@@ -1,7 +1,7 @@
 /** The endpoints of the view Clients. */
 import { listClients, requestsOf } from '../admin/clients';
 import { remedyOf } from '../admin/denials';
-import { integer, optional, text } from './arguments';
+import { integer, optional, string } from './arguments';
 import { read } from './endpoint';
 
 /** Each broker limits its own answer. These limits hold for any number of brokers. */
@@ -30,7 +30,7 @@ export const clientRequests = read('/clients/requests', async ({ client }, { que
     connectionId === undefined ? undefined : { nodeId: integer(query, 'node'), connectionId };
   const { connections, requests, failures } = await requestsOf(
     client,
-    text(query, 'clientId'),
+    string(query, 'clientId'),
     only,
   );
   // Good requests must not push out the failed ones.

@@ -13,7 +13,7 @@ export interface ConsoleContext {
   /** The broker's time in milliseconds since 1970, which `advanceTime` moves. */
   now(): number;
   /** False for `ottla console -b`, which is a client like any other. */
-  readonly isInside: boolean;
+  readonly isInBroker: boolean;
   readonly isReadOnly: boolean;
   /** Whoever opens the console's port starts and stops it. */
   readonly lagHistory: LagHistory;

@@ -1,23 +1,23 @@
 /** The endpoints for "Why does this consumer get nothing?". */
 import { type Explanation, explainAll, explainGroup } from '../explain/explain';
-import { text } from './arguments';
+import { string } from './arguments';
 import type { ConsoleContext } from './context';
 import { read } from './endpoint';
 
-export interface Troubles {
-  readonly troubles: readonly Explanation[];
+export interface Problems {
+  readonly problems: readonly Explanation[];
   /** How many groups were left out, because there are too many or a broker has failed. */
   readonly unchecked: number;
 }
 
 interface Search {
-  readonly result: Promise<Troubles>;
+  readonly result: Promise<Problems>;
   untilMs: number;
   /** The result of the latest search that has ended. */
   found: readonly Explanation[];
 }
 
-/** All open tabs share one search for troubles. After a slow one, they wait longer. */
+/** All open tabs share one search for problems. After a slow one, they wait longer. */
 const LEAST_REUSE_MS = 2000;
 const MOST_REUSE_MS = 30_000;
 const REUSE_FACTOR = 4;
@@ -43,16 +43,16 @@ const LABELS: Partial<Record<Explanation['cause'], string>> = {
 };
 
 /** A word or two about a group, if the latest search has found a problem. Starts no search. */
-export function troubleLabelsOf(context: ConsoleContext, group: string): string[] {
+export function problemLabelsOf(context: ConsoleContext, group: string): string[] {
   const cause = searches.get(context)?.found.find((one) => one.group === group)?.cause;
   return [cause && LABELS[cause]].filter((label) => label !== undefined);
 }
 
 export const explanation = read('/groups/explanation', ({ client }, { query }) =>
-  explainGroup(client, text(query, 'group')),
+  explainGroup(client, string(query, 'group')),
 );
 
-export const troubles = read('/groups/troubles', (context): Promise<Troubles> => {
+export const problems = read('/groups/problems', (context): Promise<Problems> => {
   const { clock } = context.platform;
   const last = searches.get(context);
   const startMs = clock.monotonicMs();
@@ -60,7 +60,7 @@ export const troubles = read('/groups/troubles', (context): Promise<Troubles> =>
   const result = explainAll(context.client)
     .then(({ explanations, unchecked }) => {
       search.found = explanations.filter(({ isProblem }) => isProblem);
-      return { troubles: search.found, unchecked };
+      return { problems: search.found, unchecked };
     })
     .finally(() => {
       const nowMs = clock.monotonicMs();
@@ -72,4 +72,4 @@ export const troubles = read('/groups/troubles', (context): Promise<Troubles> =>
   return result;
 });
 
-export const EXPLAIN = [explanation, troubles];
+export const EXPLAIN = [explanation, problems];

@@ -2,7 +2,7 @@
 import { read } from './endpoint';
 
 export interface Info {
-  readonly isInside: boolean;
+  readonly isInBroker: boolean;
   readonly isReadOnly: boolean;
   readonly hasControls: boolean;
   readonly hasRegistry: boolean;
@@ -14,7 +14,7 @@ export interface Info {
 export const info = read(
   '/info',
   (context): Info => ({
-    isInside: context.isInside,
+    isInBroker: context.isInBroker,
     isReadOnly: context.isReadOnly,
     hasControls: context.controls !== undefined,
     hasRegistry: context.registry() !== undefined,

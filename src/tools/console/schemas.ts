@@ -8,13 +8,13 @@ import type * as Records from '../schemas/records';
 import {
   flag,
   integer,
+  invalidArgument,
   list,
   object,
   oneOf,
   optional,
   type Source,
-  text,
-  wrongArgument,
+  string,
 } from './arguments';
 import type { ConsoleContext } from './context';
 import { action, type Endpoint, read } from './endpoint';
@@ -53,9 +53,9 @@ async function withRegistry<Result>(
 }
 
 function nameIn(source: Source): string {
-  const subject = text(source, 'subject');
+  const subject = string(source, 'subject');
   // In a URL, these would lead to another path. Half of a surrogate pair cannot be escaped.
-  if (/^\.{0,2}$|\p{Surrogate}/u.test(subject)) throw wrongArgument('subject', 'a valid name');
+  if (/^\.{0,2}$|\p{Surrogate}/u.test(subject)) throw invalidArgument('subject', 'a valid name');
   return subject;
 }
 
@@ -89,11 +89,11 @@ export const checkSchema = action(
   (context, body) => {
     const path = `/compatibility${versionsIn(body)}?verbose=true`;
     const schema = {
-      schema: text(body, 'schema', MAX_BODY_BYTES),
-      schemaType: text(body, 'schemaType'),
+      schema: string(body, 'schema', MAX_BODY_BYTES),
+      schemaType: string(body, 'schemaType'),
       references: list(body, 'references', object).map((reference) => ({
-        name: text(reference, 'name'),
-        subject: text(reference, 'subject'),
+        name: string(reference, 'name'),
+        subject: string(reference, 'subject'),
         version: integer(reference, 'version', 1),
       })),
     };
@@ -106,7 +106,7 @@ export const checkSchema = action(
 const choiceIn = (source: Source): Records.SchemaChoice => ({
   subject: nameIn(source),
   version: versionIn(source),
-  message: optional(source, 'message', text),
+  message: optional(source, 'message', string),
 });
 
 const withCodec = <Result>(
@@ -129,7 +129,7 @@ export const encodeJson = action(
   '/schemas/encode',
   (context, body) => {
     const choice = choiceIn(body);
-    const json = text(body, 'json', MAX_BODY_BYTES);
+    const json = string(body, 'json', MAX_BODY_BYTES);
     return withCodec(context, async (codec) => {
       const [bytes] = await codec.encode(choice, [json]);
       return { base64: (bytes as Buffer).toString('base64') };

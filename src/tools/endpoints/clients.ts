@@ -8,7 +8,7 @@ import { type HttpPortOptions, startedNode } from './options';
  * Both functions throw an HttpError until the node has started. `closed` ends the shared client.
  * `timeoutMs` is how long a request tries again, for example during an election.
  */
-export function insideClients(options: HttpPortOptions, closed: AbortSignal, timeoutMs: number) {
+export function nodeClients(options: HttpPortOptions, closed: AbortSignal, timeoutMs: number) {
   const { platform, embedded } = options;
   const newClient = () => {
     const transport =

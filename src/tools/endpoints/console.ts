@@ -3,21 +3,21 @@ import type { KafkaNode } from '../../broker/node';
 import { advertisedAddresses } from '../../settings/listeners';
 import { LagHistory } from '../console/groups/lag-history';
 import { consoleMounts } from '../console/mount';
-import { insideClients } from './clients';
+import { nodeClients } from './clients';
 import { externalRegistry, type HttpPortOptions, type PortSettings, startedNode } from './options';
 
 /** How long a request tries again, for example during an election. */
 const TIMEOUT_MS = 5_000;
 
 /** `isOn` says whether the console may be used now. */
-export function insideConsole(
+export function nodeConsole(
   options: HttpPortOptions,
   { consoleToken, hosts, isReadOnly }: PortSettings,
   closed: AbortSignal,
   isOn: () => boolean,
 ) {
   const { platform, embedded } = options;
-  const { newClient, sharedClient } = insideClients(options, closed, TIMEOUT_MS);
+  const { newClient, sharedClient } = nodeClients(options, closed, TIMEOUT_MS);
   const now = () => embedded?.now() ?? platform.clock.wallMs();
   const lagHistory = new LagHistory(platform, now);
   closed.addEventListener('abort', () => lagHistory.stop());
@@ -30,7 +30,7 @@ export function insideConsole(
     platform,
     now,
     lagHistory,
-    isInside: true,
+    isInBroker: true,
     isReadOnly,
     bootstrapServers: () => embedded?.bootstrapServers() ?? addressesOf(startedNode(options)),
     registry: () => options.registry?.() ?? external(),

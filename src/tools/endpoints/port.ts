@@ -126,9 +126,9 @@ function consoleOf(options: HttpPortOptions, settings: PortSettings, closed: Abo
   if (settings.hasConsole === false) {
     return { mounts: [{ prefix: '', guards: [requireConsole], routes: [], headers: HEADERS }] };
   }
-  const { insideConsole }: typeof import('./console') = require('./console');
+  const { nodeConsole }: typeof import('./console') = require('./console');
   const isOn = () => whyNoConsole(options, settings) === undefined;
-  const { mounts, lagHistory } = insideConsole(options, settings, closed, isOn);
+  const { mounts, lagHistory } = nodeConsole(options, settings, closed, isOn);
   const guarded = (mount: Mount): Mount => ({
     ...mount,
     guards: [requireConsole, ...mount.guards],

@@ -31,7 +31,7 @@ export async function openRegistryPort(
   const host = staticSetting(properties, REGISTRY_HOST);
   const port = staticSetting(properties, REGISTRY_PORT) ?? 0;
   const closed = new AbortController();
-  let clients: ReturnType<typeof Clients.insideClients> | undefined;
+  let clients: ReturnType<typeof Clients.nodeClients> | undefined;
   let check: ReturnType<typeof Access.accessCheck> | undefined;
   const registry = await openRegistry({
     platform,
@@ -41,8 +41,8 @@ export async function openRegistryPort(
     compatibility: staticSetting(properties, REGISTRY_COMPATIBILITY),
     maxBytes: staticSetting(properties, REGISTRY_MAX_BYTES),
     client() {
-      const { insideClients }: typeof Clients = require('./clients');
-      clients ??= insideClients(options, closed.signal, TIMEOUT_MS);
+      const { nodeClients }: typeof Clients = require('./clients');
+      clients ??= nodeClients(options, closed.signal, TIMEOUT_MS);
       return clients.sharedClient();
     },
     authorize(request, operation) {

@@ -8,7 +8,7 @@ import type { Properties } from '../../settings/settings';
 import { info } from '../console/info';
 import { consoleLink, tokenIn } from '../console/link';
 import { guardedMounts } from '../console/mount';
-import { answersOk, type Forwarded, forward } from '../http/forward';
+import { type Forwarded, forward, isHealthy } from '../http/forward';
 import { openTunnel } from '../http/tunnel';
 import { HttpError, type HttpResponse, jsonResponse } from '../http/types';
 import { addressSettings, listenError } from './options';
@@ -32,7 +32,7 @@ export async function openRelay(
   const { host, port, hosts } = addressSettings(properties);
   const nodeUrls = links.map((link) => new URL(link).origin);
   const token = tokenIn(links[0] ?? '');
-  const readyNode = chooser(nodeUrls, (url) => answersOk(`${url}/readyz`, PROBE_MS));
+  const readyNode = chooser(nodeUrls, (url) => isHealthy(`${url}/readyz`, PROBE_MS));
   const mounts = guardedMounts({ token, hosts }, ({ kind, path }) => async (request) => {
     const url = await readyNode();
     if (url === undefined) throw new HttpError(503, 'No node of the cluster is ready.');
@@ -60,7 +60,7 @@ export async function openRelay(
  */
 export async function openRegistryRelay(platform: Platform, port: number, urls: readonly string[]) {
   // A registry has status 503 until its node has started.
-  const readyNode = chooser(urls, (url) => answersOk(url, PROBE_MS));
+  const readyNode = chooser(urls, (url) => isHealthy(url, PROBE_MS));
   const host = '127.0.0.1';
   const opened = await openTunnel(port, platform.log, async (closed) => {
     const url = await readyNode();
@@ -88,7 +88,7 @@ function chooser(urls: readonly string[], isReady: (url: string) => Promise<bool
 function whileAlive(clock: Clock, url: string, request: AbortSignal): AbortSignal {
   const ended = new AbortController();
   const check = async () => {
-    if (!request.aborted && (await answersOk(url, SILENT_MS))) {
+    if (!request.aborted && (await isHealthy(url, SILENT_MS))) {
       clock.setTimer(PROBE_MS, check);
     } else {
       ended.abort();

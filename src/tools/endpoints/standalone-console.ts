@@ -8,17 +8,17 @@ import { consoleMounts } from '../console/mount';
 import { externalRegistry, portSettings } from './options';
 import { listen } from './port';
 
-export interface OutsideCluster {
+export interface RemoteCluster {
   readonly client: ClusterClient;
   newClient(): ClusterClient;
   bootstrapServers(): string;
 }
 
 /** `properties` are the settings of the port. Rejects with an OperatorError. */
-export async function openOutsideConsole(
+export async function openStandaloneConsole(
   platform: Platform,
   properties: Properties,
-  cluster: OutsideCluster,
+  cluster: RemoteCluster,
 ) {
   const settings = portSettings({ platform, properties, node: () => undefined });
   const { host, port, hosts, isReadOnly, consoleToken: token } = settings;
@@ -29,7 +29,7 @@ export async function openOutsideConsole(
     platform,
     now,
     lagHistory,
-    isInside: false,
+    isInBroker: false,
     isReadOnly,
     registry: externalRegistry(platform, properties),
     controls: undefined,

@@ -41,7 +41,7 @@ async function* piecesOf(response: http.IncomingMessage): AsyncGenerator<Uint8Ar
 }
 
 /** Whether a GET gets a response in time, and the server reports no problem of its own. */
-export const answersOk = (url: string, timeoutMs: number): Promise<boolean> =>
+export const isHealthy = (url: string, timeoutMs: number): Promise<boolean> =>
   new Promise((resolve) => {
     http
       .get(url, { agent: false, signal: AbortSignal.timeout(timeoutMs) })

@@ -6,15 +6,15 @@ import { type Guard, HttpError } from './types';
 const LOOPBACK_HOST = /^(127\.0\.0\.1|localhost|\[::1\])(:\d+)?$/i;
 
 /** A browser sends the header Origin with each POST, so this refuses those of web pages. */
-export const refuseOrigins: Guard = ({ origin }) => {
+export const rejectOrigins: Guard = ({ origin }) => {
   if (origin !== undefined) {
     throw new HttpError(403, 'Browsers may not use this port. Send no Origin header.');
   }
 };
 
 /** Any web page can send requests to loopback, also under its own host name (DNS rebinding). */
-export const refuseWebPages: Guard = (headers) => {
-  refuseOrigins(headers);
+export const rejectWebPages: Guard = (headers) => {
+  rejectOrigins(headers);
   if (!LOOPBACK_HOST.test(String(headers.host))) {
     throw new HttpError(403, 'The Host header must name 127.0.0.1 or localhost.');
   }

@@ -8,7 +8,7 @@ import { WorkerLostError } from '../../platform/worker-lost-error';
 import type { ClusterClient } from '../admin/cluster-client';
 import { HttpError } from '../http/types';
 import { SchemaError } from '../schemas/formats/format';
-import { SchemaWork } from '../schemas/schema-worker';
+import { SchemaWorker } from '../schemas/schema-worker';
 import { refusal, withoutDetails } from './errors';
 import { memoryOf } from './memory';
 import { Registrations } from './registrations';
@@ -94,7 +94,7 @@ export class Api {
     const { clock } = platform;
     const { mayRead } = caller;
     const hasBody = method === 'PUT' || (method === 'POST' && path !== '/');
-    const work = new SchemaWork(platform.offload, caller);
+    const work = new SchemaWorker(platform.offload, caller);
     return this.#run(caller, async (store, reserve) => {
       const body = hasBody ? await inTurns(clock, bodyOf(text)) : {};
       if (hasBody) reserve(body);

@@ -98,7 +98,7 @@ export async function openRegistry(options: RegistryOptions): Promise<RegistryPo
 
   const mount = {
     prefix: '',
-    guards: [refuseWebPages, requireKnownHost(options.hosts ?? {})],
+    guards: [rejectWebPages, requireKnownHost(options.hosts ?? {})],
     routes: [],
     accept,
     headers: { 'x-content-type-options': 'nosniff' },
@@ -120,7 +120,7 @@ export async function openRegistry(options: RegistryOptions): Promise<RegistryPo
 }
 
 /** A page that uses DNS rebinding sends neither header with a GET, so the host is checked too. */
-const refuseWebPages: Guard = ({ origin, 'sec-fetch-site': site = 'none' }) => {
+const rejectWebPages: Guard = ({ origin, 'sec-fetch-site': site = 'none' }) => {
   if (origin !== undefined || site !== 'none') {
     throw new HttpError(403, 'Web pages may not use the schema registry. Send no Origin header.');
   }

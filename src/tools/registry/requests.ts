@@ -72,7 +72,7 @@ export function* bodyOf(text: string): Steps<Body> {
   if (typeof body !== 'object' || Array.isArray(body)) {
     throw new HttpError(400, 'The body must be a JSON object.');
   }
-  refuseUnsupported(body, 'the request');
+  rejectUnsupported(body, 'the request');
   return body as Body;
 }
 
@@ -86,7 +86,7 @@ const isEmpty = (value: unknown, depth = 0): boolean =>
 export const unsupportedIn = (fields: object) =>
   Object.entries(UNSUPPORTED_FIELDS).find(([name]) => !isEmpty((fields as Body)[name]));
 
-export function refuseUnsupported(fields: object, where: string): void {
+export function rejectUnsupported(fields: object, where: string): void {
   const found = unsupportedIn(fields);
   if (found !== undefined) throw unsupported(`${found[1]}, but ${where} has '${found[0]}'`);
 }

@@ -10,7 +10,7 @@ import {
   type SchemaSource,
 } from '../schemas/formats/format';
 import { type Reference, sourceOf } from '../schemas/references';
-import type { SchemaWork } from '../schemas/schema-worker';
+import type { SchemaWorker } from '../schemas/schema-worker';
 import { refusal } from './errors';
 import {
   comparisonKeyOf,
@@ -18,7 +18,7 @@ import {
   versionPropertyOf,
   withVersionProperty,
 } from './metadata';
-import { refuseUnsupported, type SchemaRequest, unsupportedIn } from './requests';
+import { rejectUnsupported, type SchemaRequest, unsupportedIn } from './requests';
 import {
   type Content,
   guidOf,
@@ -54,7 +54,7 @@ export type Reserve = (value: unknown) => void;
 export class Schemas {
   constructor(
     private readonly clock: StepClock,
-    private readonly work: SchemaWork,
+    private readonly work: SchemaWorker,
     readonly defaultLevel: string,
     private readonly reserve: Reserve,
   ) {}
@@ -151,8 +151,8 @@ export class Schemas {
       throw refusal('notPermitted', `The subject '${subject}' ${rule}.`);
     }
     // In Confluent's registry, the new version would inherit these.
-    refuseUnsupported(configOf(state, subject), `the config of '${subject}'`);
-    refuseUnsupported(latest ?? {}, `the latest version of '${subject}'`);
+    rejectUnsupported(configOf(state, subject), `the config of '${subject}'`);
+    rejectUnsupported(latest ?? {}, `the latest version of '${subject}'`);
     if (isImport) return add(state, subject, sent, request);
 
     const content = { ...sent, metadata: metadataFor(state, subject, request) };

@@ -58,7 +58,7 @@ export function httpSend(network: Pick<Network, 'download'>, url: string): Send 
 }
 
 /** The same as `send`, but it gives up after `timeoutMs`. */
-export const answeringWithin =
+export const withSendTimeout =
   (send: Send, clock: Clock, timeoutMs: number): Send =>
   (...request) =>
     inTime(clock, 'The schema registry', send(...request), timeoutMs).catch((error: unknown) => {

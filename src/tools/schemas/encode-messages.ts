@@ -6,13 +6,13 @@ import { SchemaError } from './formats/format';
 import { PARTS, type Part } from './frame';
 import type { SchemaChoices } from './messages';
 import type { RecordCodec } from './records';
-import { MisfitValueError } from './schema-worker';
+import { InvalidValueError } from './schema-worker';
 
 /**
  * Encodes the parts that have a choice, and are JSON so far. Null stays null. Rejects with an
  * ArgumentError if a part does not fit, which starts with `nameOf`, or else with a RegistryFailure.
  */
-export async function withEncoded<Message extends Pick<NewMessage, Part>>(
+export async function encodeWithSchemas<Message extends Pick<NewMessage, Part>>(
   codec: RecordCodec,
   choices: SchemaChoices,
   messages: readonly Message[],
@@ -26,7 +26,7 @@ export async function withEncoded<Message extends Pick<NewMessage, Part>>(
     const texts = given.map(([, message]) => String(message[part]));
     const results = await codec.encode(choice, texts).catch((error: unknown) => {
       const schema = `the schema of ${choice.subject}`;
-      if (error instanceof MisfitValueError) {
+      if (error instanceof InvalidValueError) {
         const name = nameOf(given[error.index]?.[0] ?? 0, part);
         throw new ArgumentError(`${name} does not fit ${schema}. ${error.message}`);
       }

@@ -30,7 +30,7 @@ export function problemIn({ decoded }: { readonly decoded?: DecodedParts }, part
 }
 
 /** Adds `decoded` to the messages with a schema id. Without a codec, pass the reason for that. */
-export async function withDecoded<Message extends Contents>(
+export async function decodeWithSchemas<Message extends Contents>(
   clock: StepClock,
   codec: RecordCodec | string,
   messages: readonly Message[],

@@ -8,7 +8,7 @@ import { type RegistryClient, RegistryError } from './client';
 import { SchemaError, type SchemaSource, sourceLength } from './formats/format';
 import type { Decoded } from './formats/jobs';
 import { type Frame, withSchemaId } from './frame';
-import { SchemaWork } from './schema-worker';
+import { SchemaWorker } from './schema-worker';
 
 /** Binary keys that only look as if they had an id can name any number of unknown schemas. */
 const MAX_UNKNOWN_IDS = 100;
@@ -59,7 +59,7 @@ function typeSharer(): (type: ValueType) => ValueType {
 
 /** It remembers schemas, because only an import can change the meaning of an id. */
 export class RecordCodec {
-  readonly #work: SchemaWork;
+  readonly #work: SchemaWorker;
   readonly #schemas = new Map<Frame['id'], KnownSchema>();
   #cachedLength = 0;
 
@@ -67,7 +67,7 @@ export class RecordCodec {
     private readonly client: RegistryClient,
     offload: Offload,
   ) {
-    this.#work = new SchemaWork(offload);
+    this.#work = new SchemaWorker(offload);
   }
 
   forget(): void {
@@ -136,8 +136,8 @@ export class RecordCodec {
   }
 
   /**
-   * `texts` are JSON. The results start with the id of the schema. Rejects with a MisfitValueError,
-   * a SchemaError, or an OperatorError if the registry does not send the schema.
+   * `texts` are JSON. The results start with the id of the schema. Rejects with a
+   * InvalidValueError, a SchemaError, or an OperatorError if the registry does not send the schema.
    */
   async encode(choice: SchemaChoice, texts: readonly string[]): Promise<Buffer[]> {
     const found = await this.client.version(choice.subject, choice.version ?? 'latest');

@@ -42,7 +42,7 @@ export const schemaTask: OffloadTask<
 };
 
 /** The value at `index` does not fit the schema. */
-export class MisfitValueError extends DataError {
+export class InvalidValueError extends DataError {
   constructor(
     readonly index: number,
     message: string,
@@ -52,7 +52,7 @@ export class MisfitValueError extends DataError {
 }
 
 /** All methods reject with a SchemaError if a schema is invalid or too complex. */
-export class SchemaWork {
+export class SchemaWorker {
   constructor(
     private readonly offload: Offload,
     private readonly requester: Requester = { client: 'records' },
@@ -82,14 +82,14 @@ export class SchemaWork {
     return this.#run('sample', source, message);
   }
 
-  /** `texts` are JSON. Also rejects with a MisfitValueError. */
+  /** `texts` are JSON. Also rejects with a InvalidValueError. */
   async encode(source: SchemaSource, texts: readonly string[], message?: string) {
     const results: Uint8Array[] = [];
     while (results.length < texts.length) {
       const job = nextJob(texts, results.length);
       const { payloads, problem } = await this.#run('encode', source, job, message);
       results.push(...payloads);
-      if (problem !== undefined) throw new MisfitValueError(results.length, problem);
+      if (problem !== undefined) throw new InvalidValueError(results.length, problem);
     }
     return results;
   }

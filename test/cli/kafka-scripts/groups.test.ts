@@ -3,7 +3,7 @@ import { startBroker } from '../../../src';
 import { currentOffsets } from '../../../src/tools/admin/group-offsets';
 import { listGroups } from '../../../src/tools/admin/groups';
 import { listTopics } from '../../../src/tools/admin/topics';
-import { GroupClient, PATIENT_GROUPS, records } from '../../tools/console/groups-support';
+import { GroupClient, LONG_SESSIONS, records } from '../../tools/console/groups-support';
 import { Running, run } from './running';
 
 jest.setTimeout(120_000);
@@ -11,7 +11,7 @@ jest.setTimeout(120_000);
 let broker: Awaited<ReturnType<typeof startBroker>>;
 let members: GroupClient;
 beforeAll(async () => {
-  broker = await startBroker({ topics: ['jobs', 'mixed'], settings: PATIENT_GROUPS });
+  broker = await startBroker({ topics: ['jobs', 'mixed'], settings: LONG_SESSIONS });
   members = new GroupClient(broker);
   await broker.produce('jobs', records(3));
 });

@@ -2,7 +2,7 @@
 import { nodeClock } from '../../../src/platform/node-clock';
 import { buildBatch } from '../../../src/protocol/records/builder';
 import type { ClusterClient } from '../../../src/tools/admin/cluster-client';
-import { CHEAP, RecordCounter } from '../../../src/tools/admin/record-counter';
+import { POLLING_BUDGET, RecordCounter } from '../../../src/tools/admin/record-counter';
 
 test.each([
   ['counts the records of a small batch', 10, { records: 2, unseen: 0 }],
@@ -23,7 +23,7 @@ test.each([
     platform: { clock: nodeClock() },
     toBroker: async () => ({ responses: [{ topic: 't', partitions: [fetched] }] }),
   };
-  const counter = new RecordCounter(client as unknown as ClusterClient, CHEAP);
+  const counter = new RecordCounter(client as unknown as ClusterClient, POLLING_BUDGET);
   const range = { topic: 't', partition: 0, leader: 1, from: 1, to: 5 };
   expect(await counter.count([range])).toMatchObject([expected]);
 });

@@ -5,7 +5,7 @@ import { createAcls } from '../../../src/tools/admin/acls';
 import { inspect } from '../../../src/tools/admin/inspect';
 import { addPartitions } from '../../../src/tools/admin/topics';
 import { explainGroup } from '../../../src/tools/explain/explain';
-import { GroupClient, PATIENT_GROUPS, records } from '../console/groups-support';
+import { GroupClient, LONG_SESSIONS, records } from '../console/groups-support';
 import { scrape, valuesOf } from '../metrics/scrape';
 
 const EARLIEST = { 'share.auto.offset.reset': 'earliest' };
@@ -19,7 +19,7 @@ let worker: GroupClient;
 let tool: GroupClient;
 
 async function start(more = {}) {
-  const settings = { ...PATIENT_GROUPS, 'ottla.http.port': 0, ...more };
+  const settings = { ...LONG_SESSIONS, 'ottla.http.port': 0, ...more };
   broker = await startBroker({ settings, topics: [{ topic: 'jobs', partitions: 1 }] });
   worker = new GroupClient(broker, 'worker');
   tool = new GroupClient(broker, 'ottla-cli');

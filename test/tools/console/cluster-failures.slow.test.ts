@@ -1,6 +1,6 @@
 import { ClusterClient } from '../../../src/tools/admin/cluster-client';
 import { createTopics } from '../../../src/tools/admin/topics';
-import { type Picture, picture } from '../../../src/tools/console/cluster/overview';
+import { type ClusterOverview, overview } from '../../../src/tools/console/cluster/overview';
 import type { ConsoleContext } from '../../../src/tools/console/context';
 import type { HttpRequest } from '../../../src/tools/http/types';
 import { nodeTransport } from '../../../src/tools/node-transport';
@@ -23,13 +23,13 @@ async function start() {
   ];
   await cluster.outcome(createTopics(context.client, topics));
   const request = { query: new URLSearchParams() } as HttpRequest;
-  // The limit is in simulated time: no failure may hold up the picture.
-  const look = () => cluster.outcome(Promise.resolve(picture.handle(context, request)), 3_000);
+  // The limit is in simulated time: no failure may hold up the overview.
+  const look = () => cluster.outcome(Promise.resolve(overview.handle(context, request)), 3_000);
   return { cluster, look };
 }
 
-const statesOf = ({ nodes }: Picture) => nodes.map(({ state }) => state);
-const conditionsOf = ({ partitions }: Picture) =>
+const statesOf = ({ nodes }: ClusterOverview) => nodes.map(({ state }) => state);
+const conditionsOf = ({ partitions }: ClusterOverview) =>
   partitions?.listed.map(({ topic, condition }) => `${topic} ${condition}`);
 
 test('a broker that freezes is unreachable, then fenced, and runs again when it returns', async () => {

@@ -1,5 +1,5 @@
 import { startBroker } from '../../../src';
-import type { Picture } from '../../../src/tools/console/cluster/overview';
+import type { ClusterOverview } from '../../../src/tools/console/cluster/overview';
 import { call, openTransaction, send, WITH_ACLS } from './cluster-support';
 
 const ACL = {
@@ -27,14 +27,14 @@ beforeAll(async () => {
 });
 afterAll(() => broker.stop());
 
-test('the picture counts all partitions, and lists a limited number of them', async () => {
-  const { nodes, quorum, partitions } = await ask<Picture>('/cluster');
+test('the overview counts all partitions, and lists a limited number of them', async () => {
+  const { nodes, quorum, partitions } = await ask<ClusterOverview>('/cluster');
   expect(quorum).toMatchObject({ state: 'active', leaderId: 1 });
   expect(nodes).toMatchObject([{ id: 1, state: 'running', isBroker: true, isVoter: true }]);
   expect(nodes[0]?.replicas).toMatchObject({ leading: 252, irreplaceable: 252 });
   expect(partitions).toMatchObject({ counts: { healthy: 252 }, wanted: 252 });
   expect(partitions?.listed).toHaveLength(200);
-  expect((await ask<Picture>('/cluster?topic=rde')).partitions?.listed).toHaveLength(2);
+  expect((await ask<ClusterOverview>('/cluster?topic=rde')).partitions?.listed).toHaveLength(2);
 });
 
 test('the settings of a broker contain no secret', async () => {

@@ -16,7 +16,7 @@ import { networkTransport } from '../../../src/tools/admin/transport';
 const TIMEOUT_MS = 120_000;
 
 /** No session ends during a test. */
-export const PATIENT_GROUPS = {
+export const LONG_SESSIONS = {
   'group.consumer.session.timeout.ms': 600_000,
   'group.consumer.max.session.timeout.ms': 600_000,
   'group.consumer.assignment.interval.ms': 0,

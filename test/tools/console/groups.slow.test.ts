@@ -23,8 +23,8 @@ test('a partition without a leader is unknown, and hides neither its neighbours 
   const { get } = callerOf(cluster.consoleUrl);
   await eventually(async () => {
     expect((await get('/groups')).body.groups).toMatchObject([
-      { group: 'all', summary: { unread: null, troubles: ['partition unavailable'] } },
-      { group: 'other', summary: { unread: { count: 0 }, troubles: [] } },
+      { group: 'all', summary: { unread: null, problems: ['partition unavailable'] } },
+      { group: 'other', summary: { unread: { count: 0 }, problems: [] } },
     ]);
     const { partitions } = (await get('/groups/detail', { group: 'all' })).body;
     expect(partitions).toMatchObject([
@@ -36,7 +36,7 @@ test('a partition without a leader is unknown, and hides neither its neighbours 
   });
 });
 
-test('of thousands of groups, the list shows a limited number, but misses no trouble and no lag', async () => {
+test('of thousands of groups, the list shows a limited number, but misses no problem and no lag', async () => {
   await using broker = await startBroker({ console: true, topics: ['orders'] });
   using client = new GroupClient(broker);
   await broker.produce('orders', records(100));
@@ -46,12 +46,16 @@ test('of thousands of groups, the list shows a limited number, but misses no tro
   await client.join('z-typo', 'odrers', []);
   const listOf = async (query: object) =>
     (await callerOf(broker.consoleUrl).get('/groups', query)).body;
-  expect(await listOf({})).toMatchObject({ total: 2002, troubled: 1, groups: { length: 1000 } });
+  expect(await listOf({})).toMatchObject({
+    total: 2002,
+    withProblems: 1,
+    groups: { length: 1000 },
+  });
   expect((await listOf({ sort: 'lag' })).groups[0]).toMatchObject({
     group: 'z-behind',
     summary: { lag: 100 },
   });
-  expect((await listOf({ troubled: true })).groups).toMatchObject([{ group: 'z-typo' }]);
+  expect((await listOf({ withProblems: true })).groups).toMatchObject([{ group: 'z-typo' }]);
 });
 
 test('finds the age of the lag in each partition, also behind large batches', async () => {
@@ -80,9 +84,9 @@ test('the list marks a group whose problem only the inside shows', async () => {
   await eventually(async () => {
     const { get } = callerOf(broker.consoleUrl);
     // The page asks for this on every view.
-    await get('/groups/troubles');
-    const { groups } = (await get('/groups', { troubled: true })).body;
-    expect(groups).toMatchObject([{ group: 'late', summary: { troubles: ['skipped records'] } }]);
+    await get('/groups/problems');
+    const { groups } = (await get('/groups', { withProblems: true })).body;
+    expect(groups).toMatchObject([{ group: 'late', summary: { problems: ['skipped records'] } }]);
     return true;
   });
   await consumer.disconnect();

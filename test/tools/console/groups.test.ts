@@ -3,7 +3,7 @@ import { type RunningBroker, startBroker } from '../../../src';
 import { ProgressReader } from '../../../src/tools/admin/group-progress';
 import { inspect } from '../../../src/tools/admin/inspect';
 import { producerOf } from '../../testing/helpers/support';
-import { GroupClient, PATIENT_GROUPS, records } from './groups-support';
+import { GroupClient, LONG_SESSIONS, records } from './groups-support';
 import { callerOf } from './topics-support';
 
 let broker: RunningBroker;
@@ -12,7 +12,7 @@ let client: GroupClient;
 
 beforeAll(async () => {
   const settings = {
-    ...PATIENT_GROUPS,
+    ...LONG_SESSIONS,
     'offsets.topic.num.partitions': 2,
     'transaction.state.log.num.partitions': 1,
   };
@@ -52,7 +52,7 @@ test('looking at a broker without groups creates nothing', async () => {
   expect((await other.client.metadata(null)).topics).toEqual([]);
 });
 
-test('the list has groups of every kind, with their lag and their troubles', async () => {
+test('the list has groups of every kind, with their lag and their problems', async () => {
   await client.commit('kind-offsets', 'orders', 4, 3);
   await client.join('kind-connect', 'orders', [0], { protocolType: 'connect' });
   await client.join('kind-typo', 'odrers', []);
@@ -64,17 +64,17 @@ test('the list has groups of every kind, with their lag and their troubles', asy
     {
       group: 'kind-connect',
       protocol: 'connect',
-      summary: { members: 1, unread: null, troubles: [] },
+      summary: { members: 1, unread: null, problems: [] },
     },
-    { group: 'kind-new', type: 'consumer', summary: { unread: exactly(0), troubles: [] } },
-    { group: 'kind-offsets', protocol: '', summary: { unread: exactly(6), troubles: [] } },
+    { group: 'kind-new', type: 'consumer', summary: { unread: exactly(0), problems: [] } },
+    { group: 'kind-offsets', protocol: '', summary: { unread: exactly(6), problems: [] } },
     {
       group: 'kind-stopped',
-      summary: { topics: [{ topic: 'orders', unread: exactly(13) }], troubles: ['no consumer'] },
+      summary: { topics: [{ topic: 'orders', unread: exactly(13) }], problems: ['no consumer'] },
     },
-    { group: 'kind-typo', summary: { troubles: ['unknown topic', '1 idle member'] } },
+    { group: 'kind-typo', summary: { problems: ['unknown topic', '1 idle member'] } },
   ]);
-  expect(await rowsOf({ search: 'kind-', troubled: true, sort: 'lag' })).toMatchObject([
+  expect(await rowsOf({ search: 'kind-', withProblems: true, sort: 'lag' })).toMatchObject([
     { group: 'kind-stopped' },
     { group: 'kind-typo' },
   ]);
@@ -118,18 +118,18 @@ test('a group is caught up if only markers and aborted records are left, but not
   await client.commit('markers', 'payments', 1);
   expect(await detailOf('markers')).toMatchObject({
     oldestMs: 1000,
-    summary: { lag: 4, unread: exactly(0), troubles: ['open transaction'] },
+    summary: { lag: 4, unread: exactly(0), problems: ['open transaction'] },
   });
   await (await (await producerOf(broker, { transactionalId: 'payments' })).transaction()).abort();
   expect(await rowsOf({ search: 'markers' })).toMatchObject([
-    { summary: { lag: 5, unread: exactly(0), troubles: [] } },
+    { summary: { lag: 5, unread: exactly(0), problems: [] } },
   ]);
 });
 
 test('an offset keeps all 64 bits, and is not called caught up beyond the end', async () => {
   await client.commit('huge', 'orders', 2n ** 63n - 1n);
   expect(await detailOf('huge')).toMatchObject({
-    summary: { unread: null, troubles: ['offset beyond the end'] },
+    summary: { unread: null, problems: ['offset beyond the end'] },
     partitions: [{ committed: null }, { committed: '9223372036854775807' }],
   });
   const { moves } = (await api.get('/groups/reset-preview', { group: 'huge', to: 'latest' })).body;

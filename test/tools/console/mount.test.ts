@@ -6,13 +6,13 @@ import { nodeClock } from '../../../src/platform/node-clock';
 import type { ListeningSocket } from '../../../src/platform/platform';
 import { WorkerLostError } from '../../../src/platform/worker-lost-error';
 import { ApiError, Errors } from '../../../src/protocol/errors';
-import { flag, integer, list, optional, text } from '../../../src/tools/console/arguments';
+import { flag, integer, list, optional, string } from '../../../src/tools/console/arguments';
 import type { ConsoleContext } from '../../../src/tools/console/context';
 import { action, read, stream } from '../../../src/tools/console/endpoint';
 import { consoleMounts } from '../../../src/tools/console/mount';
 import { startHttpServer } from '../../../src/tools/http/server';
 import { eventually } from '../../support/eventually';
-import { ask, bearer, statusOf } from '../endpoints/requests';
+import { bearer, sendRequest, statusOf } from '../endpoints/requests';
 
 const MAX_CONNECTIONS = 20;
 const missing = new ApiError(Errors.UNKNOWN_TOPIC_OR_PARTITION, 'topic a does not exist');
@@ -39,12 +39,12 @@ const ENDPOINTS = [
   }),
   read('/list', () => ({ ...LIST, offset: 2n ** 63n })),
   read('/echo', (_, { query }) => ({
-    names: list(query, 'name', text),
+    names: list(query, 'name', string),
     limit: optional(query, 'limit', integer, 1, 5),
     isOn: flag(query, 'on'),
     big: 2n ** 63n - 1n,
   })),
-  action('/echo', (_, body) => text(body, 'name'), { maxBodyBytes: 30 }),
+  action('/echo', (_, body) => string(body, 'name'), { maxBodyBytes: 30 }),
   stream('/fails', async function* (_, { query }) {
     if (flag(query, 'late')) yield 1;
     throw missing;
@@ -91,7 +91,7 @@ async function sendRaw(bytes: string) {
 }
 
 test('arguments are checked, and 64-bit numbers stay exact', async () => {
-  const { body } = await ask(link, '/api/echo?name=..&name=a%3Fb&limit=5&on=true');
+  const { body } = await sendRequest(link, '/api/echo?name=..&name=a%3Fb&limit=5&on=true');
   const big = '9223372036854775807';
   expect(JSON.parse(body)).toEqual({ names: ['..', 'a?b'], limit: 5, isOn: true, big });
   for (const query of ['limit=6', 'limit=', 'limit=1e0', 'on=1']) {
@@ -107,14 +107,14 @@ test.each([
   [400, Buffer.from('{"name":"\xff"}', 'latin1')],
   [413, JSON.stringify({ name: 'a'.repeat(30) })],
 ])('an action answers %d to %s', async (status, body) => {
-  const answer = await ask(link, '/api/echo', { method: 'POST', body });
+  const answer = await sendRequest(link, '/api/echo', { method: 'POST', body });
   expect(answer).toMatchObject({ status, body: expect.not.stringContaining('secret') });
 });
 
 test("an error has Kafka's name and a remedy; after the first line of a stream it is the last", async () => {
   const error = 'Topic a does not exist. Check the name, or create the topic.';
   const line = `${JSON.stringify({ error, kafkaError: 'UNKNOWN_TOPIC_OR_PARTITION' })}\n`;
-  expect(await ask(link, '/api/fails')).toMatchObject({ status: 404, body: line });
+  expect(await sendRequest(link, '/api/fails')).toMatchObject({ status: 404, body: line });
   const late = await fetch(new URL('/api/fails?late=true', link), { headers: bearer('t') });
   expect(await late.text()).toBe(`1\n${line}`);
 });

@@ -36,7 +36,7 @@ async function consoleOf(node: KafkaNode) {
   const newClient = () => new ClusterClient(platform, nodeTransport(node), 5_000);
   const context = {
     ...{ client: newClient(), newClient, platform, now: Date.now, bootstrapServers: () => '' },
-    ...{ isInside: true, isReadOnly: false, controls: undefined },
+    ...{ isInBroker: true, isReadOnly: false, controls: undefined },
     registry: () => undefined,
     lagHistory: new LagHistory(platform, Date.now),
   };

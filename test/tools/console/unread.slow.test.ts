@@ -10,12 +10,12 @@ import { ApiError, Errors } from '../../../src/protocol/errors';
 import { ClusterClient } from '../../../src/tools/admin/cluster-client';
 import { describeConfigs } from '../../../src/tools/admin/configs';
 import { emptyTopic } from '../../../src/tools/admin/empty-topic';
-import { CHEAP, RecordCounter } from '../../../src/tools/admin/record-counter';
+import { POLLING_BUDGET, RecordCounter } from '../../../src/tools/admin/record-counter';
 import { LagHistory } from '../../../src/tools/console/groups/lag-history';
 import { eventually } from '../../support/eventually';
 import { producerOf } from '../../testing/helpers/support';
 import { scrape, valuesOf } from '../metrics/scrape';
-import { GroupClient, PATIENT_GROUPS, records } from './groups-support';
+import { GroupClient, LONG_SESSIONS, records } from './groups-support';
 import { callerOf } from './topics-support';
 
 let broker: RunningBroker;
@@ -24,7 +24,7 @@ let groups: GroupClient;
 
 beforeAll(async () => {
   const settings = {
-    ...PATIENT_GROUPS,
+    ...LONG_SESSIONS,
     'offsets.topic.num.partitions': 1,
     'transaction.state.log.num.partitions': 1,
     'share.coordinator.state.topic.num.partitions': 1,
@@ -190,7 +190,7 @@ test('each range of a log with interleaved transactions is counted correctly', a
     [from + 1, fates.length].map((to) => ({ ...led, from, to })),
   );
   await groups.client.metadata([]);
-  expect(await new RecordCounter(groups.client, CHEAP).count(ranges)).toMatchObject(
+  expect(await new RecordCounter(groups.client, POLLING_BUDGET).count(ranges)).toMatchObject(
     ranges.map(({ from, to }) => {
       const count = (fate: string) => fates.slice(from, to).filter((is) => is === fate).length;
       return {

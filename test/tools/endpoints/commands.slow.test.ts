@@ -11,7 +11,7 @@ import { startBroker } from '../../../src';
 import { tokenIn } from '../../../src/tools/console/link';
 import { COMMAND, ENV, Workplace } from '../../cli/command';
 import { eventually } from '../../support/eventually';
-import { ask, bearer, statusOf } from './requests';
+import { bearer, sendRequest, statusOf } from './requests';
 
 const LINK = /http:\/\/\S+#token=\w+/;
 const IN_MEMORY = ['--memory', '--port=0'];
@@ -46,7 +46,7 @@ const linkOf = ({ stdout }: Server) => LINK.exec(stdout)?.[0];
 describe('ottla start', () => {
   test.each([[[]], [['--control']]])('prints a link on a terminal, with %j', async (flags) => {
     const server = await onTerminal(['start', ...IN_MEMORY, ...flags], /Ctrl-C/);
-    const { body } = await ask(linkOf(server), '/api/info');
+    const { body } = await sendRequest(linkOf(server), '/api/info');
     expect(JSON.parse(body).hasControls).toBe(flags.length > 0);
   });
 
@@ -84,7 +84,9 @@ describe('ottla start', () => {
     place.write('controller.properties', lines('controller', 1, `CONTROLLER://127.0.0.1:${voter}`));
     const broker = place.launch(['broker.properties', `--http-port=${http}`]);
     const url = `http://127.0.0.1:${http}`;
-    await eventually(async () => (await ask(url, '/readyz')).body.includes('No active controller'));
+    await eventually(async () =>
+      (await sendRequest(url, '/readyz')).body.includes('No active controller'),
+    );
     expect([await statusOf(url, '/livez'), await statusOf(url, '/readyz')]).toEqual([200, 503]);
 
     const controller = await place.start('controller.properties', '--http-port=0', '--json');
@@ -98,7 +100,9 @@ describe('ottla start', () => {
     expect(await statusOf(url, '/readyz')).toBe(200);
     if (process.platform === 'win32') return;
     void broker.stop();
-    await eventually(async () => (await ask(url, '/readyz')).body.includes('shutting down'));
+    await eventually(async () =>
+      (await sendRequest(url, '/readyz')).body.includes('shutting down'),
+    );
   });
 
   testOnLinux('leaves file descriptors for clients, whatever connects to its port', async () => {
@@ -133,7 +137,7 @@ describe('ottla start', () => {
     place.write('compose.yml', `services:${service(1)}${service(2)}`);
     const { stdout } = await place.start('compose.yml', ...IN_MEMORY, '--json');
     const { consoleUrl, nodes } = JSON.parse(stdout);
-    expect(JSON.parse((await ask(consoleUrl, '/api/info')).body).isReadOnly).toBe(true);
+    expect(JSON.parse((await sendRequest(consoleUrl, '/api/info')).body).isReadOnly).toBe(true);
     expect(await statusOf(nodes[1].httpUrl, '/readyz')).toBe(200);
   });
 });
@@ -146,9 +150,10 @@ test('the link of ottla cluster works while any node runs, and a node keeps its 
   expect(readFileSync(place.path('c/node-1.properties'), 'utf8')).not.toContain(token);
   expect(await statusOf(link, '/api/info', { headers: bearer('wrong') })).toBe(401);
   expect(await statusOf(link, '/api/info', { headers: { origin: 'http://a.example' } })).toBe(403);
-  expect((await ask(link, '/metrics')).body).toContain('on its own port');
+  expect((await sendRequest(link, '/metrics')).body).toContain('on its own port');
   const addressOf = async (url = link) =>
-    JSON.parse((await ask(url, '/api/info', { headers: bearer(token) })).body).bootstrapServers;
+    JSON.parse((await sendRequest(url, '/api/info', { headers: bearer(token) })).body)
+      .bootstrapServers;
   const first = await addressOf(httpUrl);
   expect((await addressOf()).split(',')).toEqual([first, expect.any(String), expect.any(String)]);
 

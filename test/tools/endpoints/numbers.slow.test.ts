@@ -3,7 +3,7 @@ import { Kafka, logLevel } from 'kafkajs';
 import { type RunningBroker, startBroker } from '../../../src';
 import { METHODS, OPTIONS } from '../../../src/testing/control/methods';
 import { tokenIn } from '../../../src/tools/console/link';
-import { ask, bearer } from './requests';
+import { bearer, sendRequest } from './requests';
 
 jest.setTimeout(120_000);
 
@@ -149,7 +149,7 @@ test('a number that is out of range does not stand for another one', async () =>
   for (const args of ['{"topic":"t","partition":4294967296}', '{"topic":"t","partition":1e999}']) {
     const body = `{"method":"moveLeader","args":${args}}`;
     expect(
-      await ask(broker.consoleUrl, '/api/controls/run', { method: 'POST', body }),
+      await sendRequest(broker.consoleUrl, '/api/controls/run', { method: 'POST', body }),
     ).toMatchObject({
       status: 400,
       body: expect.stringContaining('partition must be'),

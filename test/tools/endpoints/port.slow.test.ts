@@ -9,7 +9,7 @@ import { Settings } from '../../../src/settings/settings';
 import { tokenIn } from '../../../src/tools/console/link';
 import { isProtected } from '../../../src/tools/endpoints/options';
 import { eventually } from '../../support/eventually';
-import { ask, bearer, statusOf } from './requests';
+import { bearer, sendRequest, statusOf } from './requests';
 
 const started: { stop(): Promise<void> }[] = [];
 afterEach(() => Promise.all(started.splice(0).map((broker) => broker.stop())));
@@ -20,7 +20,8 @@ async function start(options: StartBrokerOptions): Promise<RunningBroker> {
   return broker;
 }
 
-const readiness = async (url: string | undefined) => JSON.parse((await ask(url, '/readyz')).body);
+const readiness = async (url: string | undefined) =>
+  JSON.parse((await sendRequest(url, '/readyz')).body);
 
 test('a broker has no HTTP port unless it is asked for', async () => {
   expect(await start({})).toMatchObject({ consoleUrl: undefined, httpUrl: undefined });
@@ -30,11 +31,11 @@ test('the link stays valid when the broker is killed and restarted, until it is 
   const broker = await start({ console: true });
   const { consoleUrl, httpUrl, bootstrapServers } = broker;
   expect(consoleUrl).toMatch(/^http:\/\/127\.0\.0\.1:\d+\/#token=\w{48}$/);
-  const info = JSON.parse((await ask(consoleUrl, '/api/info')).body);
+  const info = JSON.parse((await sendRequest(consoleUrl, '/api/info')).body);
   expect(info).toMatchObject({ bootstrapServers, hasControls: false, isReadOnly: false });
-  const page = await ask(httpUrl, '/', { headers: { 'accept-encoding': 'gzip, br' } });
+  const page = await sendRequest(httpUrl, '/', { headers: { 'accept-encoding': 'gzip, br' } });
   expect(page.headers['content-encoding']).toBe('gzip');
-  expect((await ask(httpUrl, '/')).body).toContain('<script');
+  expect((await sendRequest(httpUrl, '/')).body).toContain('<script');
 
   await broker.pause();
   expect(await readiness(httpUrl)).toEqual({ error: 'This node is paused.' });
@@ -45,7 +46,7 @@ test('the link stays valid when the broker is killed and restarted, until it is 
   expect(await readiness(httpUrl)).toEqual({ status: 'ready' });
   expect(await statusOf(consoleUrl, '/api/topics')).toBe(200);
   await broker.stop();
-  await expect(ask(httpUrl, '/livez')).rejects.toMatchObject({ code: 'ECONNREFUSED' });
+  await expect(sendRequest(httpUrl, '/livez')).rejects.toMatchObject({ code: 'ECONNREFUSED' });
 });
 
 test('the console of a cluster outlives its node, and a node without a quorum says why it waits', async () => {
@@ -72,7 +73,7 @@ test('with logins, the console is off and metrics need a token, but health does 
   const settings = { 'ottla.http.port': 0, 'ottla.console.token': 'secret' };
   const { consoleUrl, httpUrl } = await start({ users: ['alice'], settings });
   expect(consoleUrl).toBeUndefined();
-  const refusal = await ask(httpUrl, '/api/info', { headers: bearer('secret') });
+  const refusal = await sendRequest(httpUrl, '/api/info', { headers: bearer('secret') });
   expect(refusal).toMatchObject({ status: 404, body: expect.stringContaining('console.enable') });
   expect(await statusOf(httpUrl, '/metrics')).toBe(401);
   expect(await statusOf(httpUrl, '/readyz')).toBe(200);
@@ -95,7 +96,7 @@ test('a listener with logins that is added later turns the console off, and guar
       'listener.name.sasl_plaintext.scram-sha-256.sasl.jaas.config': jaas,
     },
   });
-  const settings = JSON.parse((await ask(consoleUrl, '/api/cluster/settings?node=1')).body);
+  const settings = JSON.parse((await sendRequest(consoleUrl, '/api/cluster/settings?node=1')).body);
   const { value } = settings.find(({ name }: { name: string }) => name === 'listeners');
   const admin = new Kafka({ brokers: [bootstrapServers], logLevel: logLevel.NOTHING }).admin();
   const configEntries = [{ name: 'listeners', value: `${value},SASL_PLAINTEXT://127.0.0.1:0` }];
@@ -113,7 +114,7 @@ test('the console shows no secret in the settings of a broker, not even inside a
       'https://me:hidden-3@localhost/keys?a=hidden-4&b=hidden-5',
   };
   const { consoleUrl } = await start({ console: true, settings });
-  const { body } = await ask(consoleUrl, '/api/cluster/settings?node=1');
+  const { body } = await sendRequest(consoleUrl, '/api/cluster/settings?node=1');
   expect(body).toContain('https://…@localhost/keys?a=…&b=…');
   expect(body).not.toContain('hidden-');
 });

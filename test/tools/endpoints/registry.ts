@@ -2,7 +2,7 @@
 import type { RunningBroker } from '../../../src';
 import { clientProperties } from '../../../src/broker/plan/client-access';
 import { clientOf } from '../../../src/cli/shared/connect';
-import { ask } from './requests';
+import { sendRequest } from './requests';
 
 export const STANDARD_AUTHORIZER = {
   'authorizer.class.name': 'org.apache.kafka.metadata.authorizer.StandardAuthorizer',
@@ -20,7 +20,7 @@ export async function callRegistry(
   headers = {},
 ) {
   const [method = '', path = ''] = request.split(' ');
-  const answer = await ask(registryUrl, path, {
+  const answer = await sendRequest(registryUrl, path, {
     method,
     headers: { 'content-type': 'application/json', ...headers },
     body: JSON.stringify(body) ?? '',

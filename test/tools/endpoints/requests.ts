@@ -2,7 +2,7 @@
 import http from 'node:http';
 import { tokenIn } from '../../../src/tools/console/link';
 
-export interface Answer {
+export interface TestResponse {
   readonly status: number;
   readonly headers: http.IncomingHttpHeaders;
   /** Of a stream, only the first piece. */
@@ -18,11 +18,11 @@ interface Options {
 export const bearer = (token: string) => ({ authorization: `Bearer ${token}` });
 
 /** If `link` has a token, the request has it too. */
-export function ask(link: string | undefined, path: string, options: Options = {}) {
+export function sendRequest(link: string | undefined, path: string, options: Options = {}) {
   const { hostname, port, hash } = new URL(String(link));
   const { method = 'GET', body } = options;
   const headers = { ...(hash !== '' && bearer(tokenIn(hash))), ...options.headers };
-  return new Promise<Answer>((resolve, reject) => {
+  return new Promise<TestResponse>((resolve, reject) => {
     const request = http.request({ hostname, port, path, method, headers, agent: false });
     request.on('error', reject).on('response', (response) => {
       let text = '';
@@ -40,5 +40,5 @@ export function ask(link: string | undefined, path: string, options: Options = {
   });
 }
 
-export const statusOf = async (...request: Parameters<typeof ask>): Promise<number> =>
-  (await ask(...request)).status;
+export const statusOf = async (...request: Parameters<typeof sendRequest>): Promise<number> =>
+  (await sendRequest(...request)).status;

@@ -3,7 +3,7 @@ import { type RunningBroker, startBroker } from '../../../src';
 import { nodePlatform } from '../../../src/platform/node';
 import { openHttpPort } from '../../../src/tools/endpoints/port';
 import type { Route } from '../../../src/tools/http/types';
-import { ask, bearer } from './requests';
+import { bearer, sendRequest } from './requests';
 
 const HEALTH = ['/livez', '/healthz', '/readyz'];
 const METRICS_TOKEN = 'only-for-metrics';
@@ -37,7 +37,7 @@ const isPage = ({ path }: Target) => /^\/([\w.-]+\.(js|css|svg|txt))?$/.test(pat
 async function exceptions(status: number, link: string | undefined, headers = {}, among = routes) {
   const others: string[] = [];
   for (const { method, path } of among) {
-    if ((await ask(link, path, { method, headers })).status !== status) others.push(path);
+    if ((await sendRequest(link, path, { method, headers })).status !== status) others.push(path);
   }
   return others;
 }
@@ -80,7 +80,7 @@ test('read-only mode refuses all but GET and the check of a schema', async () =>
 
 test('browsers are told to run only the page itself, and to keep nothing', async () => {
   for (const { method, path } of routes.filter((route) => isApi(route) || isPage(route))) {
-    const { headers } = await ask(broker.httpUrl, path, { method });
+    const { headers } = await sendRequest(broker.httpUrl, path, { method });
     expect(headers['content-security-policy']).toMatch(/^default-src 'self';.*ancestors 'none'/);
     expect(headers).toMatchObject({
       'x-content-type-options': 'nosniff',
@@ -103,7 +103,7 @@ test('no GET changes anything, shows a token, or fails as a bug', async () => {
       ...NUMBERS.map((key): [string, string] => [key, String(number)]),
     ]);
     for (const { path } of routes.filter((route) => route.method === 'GET' && !isPage(route))) {
-      const { status, body } = await ask(broker.consoleUrl, `${path}?${query}`);
+      const { status, body } = await sendRequest(broker.consoleUrl, `${path}?${query}`);
       expect({ path, status, body }).not.toMatchObject({ status: 500 });
       expect(secrets.filter((secret) => body.includes(String(secret)))).toEqual([]);
     }
@@ -123,7 +123,7 @@ test('no action fails as a bug if its arguments have the wrong type', async () =
   try {
     for (const { method, path } of routes.filter(({ method }) => method !== 'GET')) {
       for (const body of bodies) {
-        const answer = await ask(writable.consoleUrl, path, { method, body });
+        const answer = await sendRequest(writable.consoleUrl, path, { method, body });
         expect({ path, sent: body, ...answer }).not.toMatchObject({ status: 500 });
       }
     }

@@ -15,7 +15,7 @@ import { Errors } from '../../../src/protocol/errors';
 import { buildBatch } from '../../../src/protocol/records/builder';
 import { ProcessClock } from '../../../src/testing/embed/process/clock';
 import { checked } from '../../../src/tools/admin/cluster-client';
-import { GroupClient, PATIENT_GROUPS } from '../console/groups-support';
+import { GroupClient, LONG_SESSIONS } from '../console/groups-support';
 
 const GROUP = 'billing';
 const [TOPIC, PARTITION] = ['orders', 0];
@@ -106,7 +106,7 @@ export class RawClient extends GroupClient {
 export async function startScene({ settings, ...options }: StartBrokerOptions = {}) {
   const broker = await startBroker({
     topics: [TOPIC],
-    settings: { ...PATIENT_GROUPS, 'offsets.topic.num.partitions': 1, ...settings },
+    settings: { ...LONG_SESSIONS, 'offsets.topic.num.partitions': 1, ...settings },
     ...options,
   });
   const clients: RawClient[] = [];

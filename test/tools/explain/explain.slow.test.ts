@@ -404,8 +404,8 @@ test('waitForMessages names the troubled consumer, also over the control port', 
     const error = await helpers.waitForMessages('invoices', 1, { timeout: 0 }).catch(String);
     expect(`${error}`.split('\n').slice(1)).toEqual([sentence]);
   }
-  const { body } = await callerOf(broker.consoleUrl).get('/groups/troubles');
-  expect(body).toMatchObject({ troubles: [{ group: 'billing', sentence }], unchecked: 0 });
+  const { body } = await callerOf(broker.consoleUrl).get('/groups/problems');
+  expect(body).toMatchObject({ problems: [{ group: 'billing', sentence }], unchecked: 0 });
 });
 
 test('a user who may not look inside is told what is unknown, and looking creates no topic', async () => {

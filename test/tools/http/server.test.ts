@@ -3,7 +3,7 @@ import { connect } from 'node:net';
 import { nodeLogger } from '../../../src/platform/logger';
 import { nodeClock } from '../../../src/platform/node-clock';
 import type { ListeningSocket } from '../../../src/platform/platform';
-import { refuseWebPages, requireToken } from '../../../src/tools/http/guards';
+import { rejectWebPages, requireToken } from '../../../src/tools/http/guards';
 import { startHttpServer } from '../../../src/tools/http/server';
 import { HttpError, jsonResponse, type Route } from '../../../src/tools/http/types';
 
@@ -31,7 +31,7 @@ beforeAll(async () => {
       { prefix: '/health', guards: [], routes: [{ method: 'GET', path: '', handle: echo }] },
       {
         prefix: '/api',
-        guards: [refuseWebPages, requireToken('secret', 'the token')],
+        guards: [rejectWebPages, requireToken('secret', 'the token')],
         routes: [
           { method: 'GET', path: '/topics/:name', handle: echo },
           { method: 'PUT', path: '/topics/:name', maxBodyBytes: 4, handle: echo },

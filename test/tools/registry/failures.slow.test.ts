@@ -186,7 +186,7 @@ test('compaction revives nothing and frees no id, for a new registry and for one
     await ask('PUT /config', { compatibility: 'FULL' });
   }
   const keys = async () => {
-    const options = { topic: '_schemas', partition: 0, follows: false, isCommitted: false };
+    const options = { topic: '_schemas', partition: 0, follows: false, isReadCommitted: false };
     const all = { ...options, from: { kind: 'earliest' }, lostPosition: () => {} } as const;
     let text = '';
     for await (const messages of consume(writer.client, all)) text += messages.map((m) => m.key);

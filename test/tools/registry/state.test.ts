@@ -2,7 +2,7 @@
 import { nodeClock } from '../../../src/platform/node-clock';
 import { Schemas } from '../../../src/tools/registry/schemas';
 import { State, type Version } from '../../../src/tools/registry/state';
-import type { SchemaWork } from '../../../src/tools/schemas/schema-worker';
+import type { SchemaWorker } from '../../../src/tools/schemas/schema-worker';
 
 test.each(['DELETE_SUBJECT', 'CLEAR_SUBJECT'])('a repeated %s visits few versions', (keytype) => {
   const state = new State(0);
@@ -70,7 +70,7 @@ test('a lookup ends at the newest version that has the schema', async () => {
   const [older, newer] = state.versions('s') as [Version, Version];
   const get = jest.fn();
   Object.defineProperty(older, 'guid', { get });
-  const schemas = new Schemas(nodeClock(), {} as SchemaWork, 'NONE', () => {});
+  const schemas = new Schemas(nodeClock(), {} as SchemaWorker, 'NONE', () => {});
   expect(await schemas.lookUp(state, 's', [older, newer], newer)).toBe(newer);
   expect(get).not.toHaveBeenCalled();
 });

@@ -72,7 +72,7 @@ describe('the topic', () => {
     await first.ask('DELETE /subjects/s');
     await first.ask('DELETE /subjects/s?permanent=true');
     const lines: string[] = [];
-    const options = { topic, partition: 0, follows: false, isCommitted: false };
+    const options = { topic, partition: 0, follows: false, isReadCommitted: false };
     const all = { ...options, from: { kind: 'earliest' }, lostPosition: () => {} } as const;
     for await (const messages of consume(first.client, all)) {
       lines.push(...messages.map(({ key, value }) => `${key} ${value}`));

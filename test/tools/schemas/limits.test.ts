@@ -7,10 +7,10 @@ import type { SchemaType } from '../../../src/tools/schemas/formats/format';
 import { withinTime } from '../../../src/tools/schemas/formats/jobs';
 import { RecordCodec } from '../../../src/tools/schemas/records';
 import { MAX_REFERENCES, sourceOf } from '../../../src/tools/schemas/references';
-import { SchemaWork } from '../../../src/tools/schemas/schema-worker';
+import { SchemaWorker } from '../../../src/tools/schemas/schema-worker';
 
 const offload = inlineOffload(nodeClock());
-const work = new SchemaWork(offload);
+const work = new SchemaWorker(offload);
 const ROLES = { reader: 'a', writer: 'b' };
 const times = <Item>(length: number, item: (at: number) => Item) =>
   Array.from({ length }, (_, at) => item(at));

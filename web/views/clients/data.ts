@@ -1,13 +1,13 @@
 /** What the endpoints of this view answer, and how its live lists hold still. */
 import { useRef, useState } from 'preact/hooks';
 import type { clientList, clientRequests } from '../../../src/tools/console/clients';
-import type { Answer } from '../../lib/api';
+import type { ResponseOf } from '../../lib/api';
 
-export type ClientList = Answer<typeof clientList>;
+export type ClientList = ResponseOf<typeof clientList>;
 export type Client = ClientList['clients'][number];
 export type Denial = ClientList['denials'][number];
 export type Refusal = ClientList['refusals'][number];
-export type ClientRequests = Answer<typeof clientRequests>;
+export type ClientRequests = ResponseOf<typeof clientRequests>;
 export type Connection = ClientRequests['connections'][number];
 export type Request = ClientRequests['requests'][number];
 
@@ -15,7 +15,7 @@ export type Request = ClientRequests['requests'][number];
  * While the user holds a list, its rows change, but none comes, goes or moves. `filter` names what
  * the user has chosen to see: if it changes, so do the rows.
  */
-export function useSteady<Row>(rows: readonly Row[], keyOf: (row: Row) => string, filter = '') {
+export function useStableRows<Row>(rows: readonly Row[], keyOf: (row: Row) => string, filter = '') {
   const [isHeld, onHold] = useState(false);
   const shown = useRef({ filter, rows });
   const current = new Map(rows.map((row) => [keyOf(row), row]));

@@ -30,7 +30,7 @@ import {
   type ClientRequests,
   type Connection,
   type Request,
-  useSteady,
+  useStableRows,
 } from './data';
 import { meaningOf } from './errors';
 import { Card, Denials, MissingNodes, Refusals } from './incidents';
@@ -64,7 +64,7 @@ export function ClientPane({ clientId, list }: { clientId: string; list: ClientL
         value={tab}
         tabs={{
           requests: 'Requests',
-          errors: <>Errors {problems > 0 && <Trouble client={client} />}</>,
+          errors: <>Errors {problems > 0 && <ProblemSummary client={client} />}</>,
           connections: 'Connections',
         }}
         onChange={(next) => setParams({ show: next === 'requests' ? null : next })}
@@ -87,7 +87,7 @@ export function ClientPane({ clientId, list }: { clientId: string; list: ClientL
   );
 }
 
-const Trouble = ({ client }: { client: Client | undefined }) => (
+const ProblemSummary = ({ client }: { client: Client | undefined }) => (
   <Badge tone="danger">{client?.errors ? formatNumber(client.errors) : 'turned away'}</Badge>
 );
 
@@ -213,7 +213,7 @@ function Requests(props: Pick<ClientRequests, 'requests' | 'connections'>) {
     (one) => `${one.nodeId}` === param('node') && `${one.connectionId}` === param('connection'),
   );
   const wanted = props.requests.filter(({ isIdle }) => !(hidesIdle && isIdle));
-  const { rows, newCount, onHold } = useSteady(wanted, requestKey, `${hidesIdle}`);
+  const { rows, newCount, onHold } = useStableRows(wanted, requestKey, `${hidesIdle}`);
   // The request stays open when newer ones have pushed it out of the list.
   const last = useRef<Request>(undefined);
   const opened = [...rows, last.current].find((one) => one && requestKey(one) === param('request'));
@@ -366,7 +366,7 @@ const CONNECTION_COLUMNS: Column<Connection>[] = [
 const connectionKey = (one: Connection): string => `${one.nodeId} ${one.connectionId}`;
 
 function Connections({ connections }: Pick<ClientRequests, 'connections'>) {
-  const { rows, newCount, onHold } = useSteady(connections, connectionKey);
+  const { rows, newCount, onHold } = useStableRows(connections, connectionKey);
   return (
     <div class="section">
       <Table

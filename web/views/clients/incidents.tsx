@@ -12,7 +12,7 @@ import {
   ottlaCommand,
   TopicLink,
 } from '../../ui';
-import { type ClientList, type Denial, type Refusal, useSteady } from './data';
+import { type ClientList, type Denial, type Refusal, useStableRows } from './data';
 
 const MAX_CARDS = 50;
 
@@ -43,7 +43,7 @@ function Cards<Item>(props: {
   keyOf: (item: Item) => string;
   card: (item: Item) => ComponentChildren;
 }) {
-  const { rows, newCount, onHold } = useSteady(props.items, props.keyOf);
+  const { rows, newCount, onHold } = useStableRows(props.items, props.keyOf);
   return (
     <>
       <ul
@@ -81,7 +81,7 @@ export const Denials = ({ denials }: { denials: readonly Denial[] }) => (
   />
 );
 
-const words = (name: string): string => name.replace(/[A-Z]/g, ' $&').toLowerCase();
+const spaced = (name: string): string => name.replace(/[A-Z]/g, ' $&').toLowerCase();
 const operationName = (name: string): string => name.replace(/^./, (first) => first.toUpperCase());
 
 function DenialCard({ denial }: { denial: Denial }) {
@@ -91,7 +91,7 @@ function DenialCard({ denial }: { denial: Denial }) {
     <Card badge={badge} count={count} lastMs={lastMs}>
       <p>
         <Name text={principal} /> {isAllowedNow ? 'was' : 'is'} not allowed to{' '}
-        <strong>{operationName(operation)}</strong> the {words(resourceType)}{' '}
+        <strong>{operationName(operation)}</strong> the {spaced(resourceType)}{' '}
         {resourceType === 'topic' && <TopicLink topic={name} />}
         {resourceType === 'group' && <GroupLink group={name} />}
         {!['topic', 'group', 'cluster'].includes(resourceType) && <Name text={name} />}
@@ -112,21 +112,21 @@ function Remedy({ denial: { remedy, operation, resourceType } }: { denial: Denia
       {isDenyAcl ? (
         <p>
           An ACL denies {operationName(acl.operation)} to <Name text={acl.principal} />
-          {from} on {acl.name === '*' ? 'every' : 'the'} {words(acl.resourceType)}{' '}
+          {from} on {acl.name === '*' ? 'every' : 'the'} {spaced(acl.resourceType)}{' '}
           {acl.name !== '*' && (
             <>
               {pattern} <Name text={acl.name} />
             </>
           )}
-          . It wins over all ACLs that allow. {remedy.words && 'To delete it:'}
+          . It wins over all ACLs that allow. {remedy.args && 'To delete it:'}
         </p>
       ) : (
-        <p>No ACL allows this. {remedy.words && 'To add one:'}</p>
+        <p>No ACL allows this. {remedy.args && 'To add one:'}</p>
       )}
-      {remedy.words === null ? (
+      {remedy.args === null ? (
         <small>No command is offered, because none would cover exactly this name.</small>
       ) : (
-        <Code text={ottlaCommand(remedy.words.slice(1))} label="Copy the command" />
+        <Code text={ottlaCommand(remedy.args.slice(1))} label="Copy the command" />
       )}
       {!isDenyAcl && resourceType === 'topic' && operation === 'describe' && (
         <small>A consumer will also need READ, and a producer WRITE. Both include DESCRIBE.</small>

@@ -24,7 +24,7 @@ import {
   Unknown,
 } from '../../ui';
 import './clients.css';
-import { type Client, type ClientList, useSteady } from './data';
+import { type Client, type ClientList, useStableRows } from './data';
 import { ClientPane, NO_DETAIL, NO_SOFTWARE, NO_USER } from './detail';
 import { Denials, MissingNodes, Refusals } from './incidents';
 
@@ -126,7 +126,7 @@ export default function Clients() {
   const withErrors = offered.filter(({ errors }) => errors > 0).length;
   const lists = listsOf(list && { ...list, clients: offered }, search, isOnlyErrors);
   const filter = `${isOnlyErrors} ${showsNodes} ${search}`;
-  const steady = useSteady(lists.clients, (one) => one.clientId, filter);
+  const steady = useStableRows(lists.clients, (one) => one.clientId, filter);
   const titled = (title: string, count: number) => (
     <>
       {title} {count > 0 && <Badge tone="danger">{formatNumber(count)}</Badge>}

@@ -2,7 +2,7 @@
 import { useState } from 'preact/hooks';
 import type { Acl } from '../../../src/tools/admin/acls';
 import type { acls } from '../../../src/tools/console/cluster/access';
-import { type Answer, post } from '../../lib/api';
+import { post, type ResponseOf } from '../../lib/api';
 import { shellCommand, visible } from '../../lib/format';
 import { useRead } from '../../lib/hooks';
 import { info } from '../../lib/info';
@@ -29,7 +29,7 @@ import {
 import { countOf, Filter, open, opened } from './list';
 import { ClusterPage } from './page';
 
-type List = NonNullable<Answer<typeof acls>>;
+type List = NonNullable<ResponseOf<typeof acls>>;
 
 const AUTHORIZER = 'org.apache.kafka.metadata.authorizer.StandardAuthorizer';
 const CLUSTER_NAME = 'kafka-cluster';

@@ -1,10 +1,10 @@
-/** The picture of the nodes. Rings show the replicas of brokers, and lines show replication. */
-import type { ClusterNode, Picture } from '../../../src/tools/console/cluster/overview';
+/** The diagram of the nodes. Rings show the replicas of brokers, and lines show replication. */
+import type { ClusterNode, ClusterOverview } from '../../../src/tools/console/cluster/overview';
 import { formatNumber } from '../../lib/format';
 import { hrefWith } from '../../lib/route';
 import { activeControllerOf, rolesOf, STATES } from './nodes';
 
-/** The room for one node with its labels, in the units of the picture. */
+/** The room for one node with its labels, in the units of the diagram. */
 const CELL = 150;
 const RING = 36;
 /** More nodes stand in rows, and have no lines: nobody could follow them. */
@@ -30,8 +30,14 @@ function placesOf(nodes: readonly ClusterNode[]): Place[] {
   });
 }
 
-export function Diagram({ picture, selected }: { picture: Picture; selected: string | undefined }) {
-  const places = placesOf(picture.nodes);
+export function Diagram({
+  overview,
+  selected,
+}: {
+  overview: ClusterOverview;
+  selected: string | undefined;
+}) {
+  const places = placesOf(overview.nodes);
   const [xs, ys] = [places.map(({ x }) => x), places.map(({ y }) => y)];
   const width = Math.max(Math.max(...xs) - Math.min(...xs) + CELL, 2 * CELL);
   const height = Math.max(...ys) - Math.min(...ys) + CELL;
@@ -54,7 +60,7 @@ export function Diagram({ picture, selected }: { picture: Picture; selected: str
           maxHeight: `${Math.round(Math.max(Math.min(310, 1.1 * height), 0.85 * height))}px`,
         }}
         role="group"
-        aria-label="Picture of the nodes"
+        aria-label="Diagram of the nodes"
       >
         {links.map(({ from, to }) => (
           <path
@@ -64,7 +70,7 @@ export function Diagram({ picture, selected }: { picture: Picture; selected: str
           />
         ))}
         {places.map((place) => (
-          <Node key={place.node.id} {...place} picture={picture} selected={selected} />
+          <Node key={place.node.id} {...place} overview={overview} selected={selected} />
         ))}
       </svg>
       <figcaption>
@@ -78,10 +84,10 @@ export function Diagram({ picture, selected }: { picture: Picture; selected: str
   );
 }
 
-function Node(props: Place & { picture: Picture; selected: string | undefined }) {
-  const { node, x, y, picture } = props;
+function Node(props: Place & { overview: ClusterOverview; selected: string | undefined }) {
+  const { node, x, y, overview } = props;
   const { word, tone } = STATES[node.state];
-  const isActive = node.id === activeControllerOf(picture);
+  const isActive = node.id === activeControllerOf(overview);
   const role = isActive ? 'Active controller' : node.isVoter ? 'Controller' : undefined;
   const leads = node.replicas && `leads ${formatNumber(node.replicas.leading)}`;
   const work = node.isBroker ? (leads ?? '') : 'no partitions';
@@ -112,7 +118,7 @@ function Node(props: Place & { picture: Picture; selected: string | undefined })
       </g>
       <a
         href={hrefWith({ node: node.id })}
-        aria-label={`Node ${node.id}: ${word}, ${rolesOf(node, picture)}`}
+        aria-label={`Node ${node.id}: ${word}, ${rolesOf(node, overview)}`}
         aria-current={props.selected === String(node.id)}
       >
         <circle r={RING + 20} fill="transparent" />

@@ -1,7 +1,7 @@
 /** One node: its facts, its test controls and its settings. */
-import type { ClusterNode, Picture } from '../../../src/tools/console/cluster/overview';
+import type { ClusterNode, ClusterOverview } from '../../../src/tools/console/cluster/overview';
 import type { brokerSettings } from '../../../src/tools/console/cluster/settings';
-import type { Answer } from '../../lib/api';
+import type { ResponseOf } from '../../lib/api';
 import { plural } from '../../lib/format';
 import { useRead } from '../../lib/hooks';
 import { info } from '../../lib/info';
@@ -22,7 +22,7 @@ import {
 import { NodeActions } from '../controls/node-actions';
 import { Address, replicaCount, rolesOf, STATES, StateBadge } from './nodes';
 
-export function NodeDetail({ node, picture }: { node: ClusterNode; picture: Picture }) {
+export function NodeDetail({ node, overview }: { node: ClusterNode; overview: ClusterOverview }) {
   const { id, state, isBroker, rack, metadataLag } = node;
   const title = (
     <>
@@ -35,7 +35,7 @@ export function NodeDetail({ node, picture }: { node: ClusterNode; picture: Pict
       {state !== 'running' && <Notice tone={STATES[state].tone}>{STATES[state].hint}</Notice>}
       <Facts
         facts={{
-          Roles: rolesOf(node, picture),
+          Roles: rolesOf(node, overview),
           Address: <Address address={node.address} />,
           Rack: rack !== null && <Name text={rack} />,
           Leads: isBroker && replicaCount(node, 'leading'),
@@ -44,13 +44,13 @@ export function NodeDetail({ node, picture }: { node: ClusterNode; picture: Pict
           'Metadata lag': metadataLag !== null && plural(metadataLag, 'record'),
         }}
       />
-      {info().hasControls && <NodeActions node={node} picture={picture} />}
+      {info().hasControls && <NodeActions node={node} overview={overview} />}
       {isBroker && state === 'running' && <Settings node={id} />}
     </Detail>
   );
 }
 
-type Setting = Answer<typeof brokerSettings>[number];
+type Setting = ResponseOf<typeof brokerSettings>[number];
 
 const SOURCES: Partial<Record<Setting['source'], string>> = {
   broker: 'this broker',

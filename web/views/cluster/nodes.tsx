@@ -1,5 +1,5 @@
 /** Words for the states and roles of nodes, and the table of nodes. */
-import type { ClusterNode, Picture } from '../../../src/tools/console/cluster/overview';
+import type { ClusterNode, ClusterOverview } from '../../../src/tools/console/cluster/overview';
 import { Badge, type Column, Name, None, Num, Table, type Tone, Unknown } from '../../ui';
 
 export const STATES: Record<ClusterNode['state'], { word: string; tone: Tone; hint: string }> = {
@@ -15,11 +15,11 @@ export const STATES: Record<ClusterNode['state'], { word: string; tone: Tone; hi
   unknown: { word: 'Unknown', tone: 'warning', hint: 'Only the active controller could tell.' },
 };
 
-export const activeControllerOf = ({ quorum }: Picture): number | undefined =>
+export const activeControllerOf = ({ quorum }: ClusterOverview): number | undefined =>
   quorum.state === 'active' ? quorum.leaderId : undefined;
 
-export function rolesOf({ id, isBroker, isVoter }: ClusterNode, picture: Picture): string {
-  const controller = id === activeControllerOf(picture) ? 'active controller' : 'controller';
+export function rolesOf({ id, isBroker, isVoter }: ClusterNode, overview: ClusterOverview): string {
+  const controller = id === activeControllerOf(overview) ? 'active controller' : 'controller';
   return [isBroker && 'broker', isVoter && controller].filter(Boolean).join(', ');
 }
 
@@ -39,12 +39,12 @@ export const replicaCount = (node: ClusterNode, kind: 'leading' | 'following' | 
   node.isBroker ? <Num value={node.replicas?.[kind]} /> : <None />;
 
 interface Props {
-  picture: Picture;
+  overview: ClusterOverview;
   selected: string | undefined;
   onOpen: (node: ClusterNode) => void;
 }
 
-export function NodeTable({ picture, selected, onOpen }: Props) {
+export function NodeTable({ overview, selected, onOpen }: Props) {
   const count = (title: string, kind: Parameters<typeof replicaCount>[1]): Column<ClusterNode> => ({
     title,
     width: kind === 'outOfSync' ? 92 : 68,
@@ -55,7 +55,7 @@ export function NodeTable({ picture, selected, onOpen }: Props) {
   const columns: Column<ClusterNode>[] = [
     { title: 'Node', width: 56, cell: ({ id }) => <strong>{id}</strong> },
     { title: 'State', width: 104, cell: ({ state }) => <StateBadge state={state} /> },
-    { title: 'Roles', cell: (node) => rolesOf(node, picture) },
+    { title: 'Roles', cell: (node) => rolesOf(node, overview) },
     count('Leads', 'leading'),
     count('Follows', 'following'),
     count('Out of sync', 'outOfSync'),
@@ -65,7 +65,7 @@ export function NodeTable({ picture, selected, onOpen }: Props) {
     <Table
       label="Nodes"
       columns={columns}
-      rows={picture.nodes}
+      rows={overview.nodes}
       keyOf={({ id }) => String(id)}
       selected={selected}
       onOpen={onOpen}

@@ -1,6 +1,6 @@
-/** The first tab: how the cluster is, its picture, its nodes and its partitions. */
+/** The first tab: the cluster's health, its diagram, its nodes and its partitions. */
 import { useRef } from 'preact/hooks';
-import type { Picture } from '../../../src/tools/console/cluster/overview';
+import type { ClusterOverview } from '../../../src/tools/console/cluster/overview';
 import { formatNumber, plural, visible } from '../../lib/format';
 import { type Read, useRead } from '../../lib/hooks';
 import { info } from '../../lib/info';
@@ -26,32 +26,34 @@ import { NodeDetail } from './node-detail';
 import { activeControllerOf, NodeTable, STATES } from './nodes';
 import { ClusterPage } from './page';
 
-type Partitions = NonNullable<Picture['partitions']>;
+type Partitions = NonNullable<ClusterOverview['partitions']>;
 type Partition = Partitions['listed'][number];
 
 export function Overview() {
   const selected = param('node');
   const query = { topic: param('topic')?.slice(0, 249), internal: param('internal') === 'true' };
-  const read = useKept(useRead<Picture>('/cluster', query, info().isInside ? 1000 : 2000));
+  const read = useKept(
+    useRead<ClusterOverview>('/cluster', query, info().isInBroker ? 1000 : 2000),
+  );
   const node = read.data?.nodes.find(({ id }) => String(id) === selected);
-  const detail = read.data && node && <NodeDetail key={node.id} node={node} picture={read.data} />;
+  const detail = read.data && node && <NodeDetail key={node.id} node={node} overview={read.data} />;
   return (
-    <ClusterPage toolbar={read.data && <Verdict picture={read.data} />} detail={detail}>
+    <ClusterPage toolbar={read.data && <Verdict overview={read.data} />} detail={detail}>
       <Loaded read={read}>
-        {(picture) => (
+        {(overview) => (
           <>
             <div class="cluster-top">
-              <Diagram picture={picture} selected={selected} />
+              <Diagram overview={overview} selected={selected} />
               <div class="stack">
-                <Summary picture={picture} />
+                <Summary overview={overview} />
                 <NodeTable
-                  picture={picture}
+                  overview={overview}
                   selected={selected}
                   onOpen={({ id }) => setParams({ node: id })}
                 />
               </div>
             </div>
-            {picture.partitions && <PartitionList {...picture.partitions} />}
+            {overview.partitions && <PartitionList {...overview.partitions} />}
           </>
         )}
       </Loaded>
@@ -59,7 +61,7 @@ export function Overview() {
   );
 }
 
-/** The picture and the search box must stay while a new filter is read. */
+/** The diagram and the search box must stay while a new filter is read. */
 function useKept<T>({ data, error }: Read<T>): Read<T> {
   const kept = useRef(data);
   kept.current = data ?? kept.current;
@@ -67,22 +69,22 @@ function useKept<T>({ data, error }: Read<T>): Read<T> {
 }
 
 /** Screen readers hear when it changes. */
-function Verdict({ picture: { nodes, quorum, partitions } }: { picture: Picture }) {
-  const troubles: [Tone, string][] = [];
+function Verdict({ overview: { nodes, quorum, partitions } }: { overview: ClusterOverview }) {
+  const problems: [Tone, string][] = [];
   for (const [state, { word, tone }] of Object.entries(STATES)) {
     const { length } = nodes.filter((node) => node.state === state && state !== 'running');
-    if (length > 0) troubles.push([tone, `${plural(length, 'node')} ${word.toLowerCase()}`]);
+    if (length > 0) problems.push([tone, `${plural(length, 'node')} ${word.toLowerCase()}`]);
   }
-  if (quorum.state === 'silent') troubles.push(['danger', 'No active controller']);
+  if (quorum.state === 'silent') problems.push(['danger', 'No active controller']);
   for (const [condition, { word, tone }] of Object.entries(CONDITIONS)) {
     const count = partitions?.counts[condition as Partition['condition']] ?? 0;
     if (count === 0 || condition === 'healthy') continue;
-    troubles.push([tone, `${word}: ${plural(count, 'partition')}`]);
+    problems.push([tone, `${word}: ${plural(count, 'partition')}`]);
   }
   return (
     <div class="row" role="status" aria-label="Health">
-      {troubles.length === 0 && <Badge tone="accent">Healthy</Badge>}
-      {troubles.map(([tone, text]) => (
+      {problems.length === 0 && <Badge tone="accent">Healthy</Badge>}
+      {problems.map(([tone, text]) => (
         <Badge key={text} tone={tone}>
           {text}
         </Badge>
@@ -91,13 +93,13 @@ function Verdict({ picture: { nodes, quorum, partitions } }: { picture: Picture 
   );
 }
 
-function Summary({ picture }: { picture: Picture }) {
-  const { nodes, quorum, partitions, clusterId } = picture;
+function Summary({ overview }: { overview: ClusterOverview }) {
+  const { nodes, quorum, partitions, clusterId } = overview;
   const voters = nodes.filter(({ isVoter }) => isVoter);
   const running = (some: typeof nodes) =>
     `${some.filter(({ state }) => state === 'running').length} of ${some.length} running`;
   const isKnown = voters.length > 0 && voters.every(({ state }) => state !== 'unknown');
-  const active = activeControllerOf(picture);
+  const active = activeControllerOf(overview);
   const total = partitions && Object.values(partitions.counts).reduce((sum, one) => sum + one);
   const noController = quorum.state === 'silent' ? 'None answers' : <Unknown />;
   return (
@@ -212,7 +214,7 @@ function PartitionList({ listed, wanted }: Partitions) {
       />
       {wanted > listed.length && (
         <small>
-          These are {listed.length} of {formatNumber(wanted)} partitions, those in trouble first.
+          These are {listed.length} of {formatNumber(wanted)} partitions, unhealthy ones first.
           Search to see others.
         </small>
       )}

@@ -2,7 +2,7 @@
 import { useState } from 'preact/hooks';
 import type { QuotaEntity } from '../../../src/tools/admin/quotas';
 import type { quotas } from '../../../src/tools/console/cluster/access';
-import { type Answer, post } from '../../lib/api';
+import { post, type ResponseOf } from '../../lib/api';
 import { formatBytes, formatNumber, shellCommand, visible } from '../../lib/format';
 import { useRead } from '../../lib/hooks';
 import { info } from '../../lib/info';
@@ -26,7 +26,7 @@ import {
 import { countOf, Filter, open, opened } from './list';
 import { ClusterPage } from './page';
 
-type List = Answer<typeof quotas>;
+type List = ResponseOf<typeof quotas>;
 type Quota = Omit<List['listed'][number], 'key'>;
 
 const TYPES = { 'client-id': 'client id', user: 'user', ip: 'IP address' };

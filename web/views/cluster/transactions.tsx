@@ -1,7 +1,7 @@
 /** The transactional ids, with the open transactions first. */
 import { useState } from 'preact/hooks';
 import type { transactions } from '../../../src/tools/console/cluster/transactions';
-import { type Answer, post } from '../../lib/api';
+import { post, type ResponseOf } from '../../lib/api';
 import { formatDuration, plural, visible } from '../../lib/format';
 import { useRead } from '../../lib/hooks';
 import { param } from '../../lib/route';
@@ -30,7 +30,7 @@ import {
 import { countOf, Filter, open, opened } from './list';
 import { ClusterPage } from './page';
 
-type List = Answer<typeof transactions>;
+type List = ResponseOf<typeof transactions>;
 type Transaction = List['listed'][number];
 
 const stateOf = ({ state, isOpen }: Transaction) => (

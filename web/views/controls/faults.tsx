@@ -10,13 +10,16 @@ type Injected = ControlStatus['faults'][number];
 
 /** For each effect: its title, its sentence, and the label and first value of its argument. */
 const EFFECTS = {
-  error: ['Error', 'Answers % with the error $.', 'Error name', 'NOT_LEADER_OR_FOLLOWER'],
+  error: ['Error', 'Responds to % with the error $.', 'Error name', 'NOT_LEADER_OR_FOLLOWER'],
   latency: ['Latency', 'Delays the response to % by $ ms.', 'Milliseconds', '500'],
   throttle: ['Throttle', 'Throttles the client for $ ms after %.', 'Milliseconds', '500'],
   loseResponse: ['Lose the response', 'Handles %, and closes the connection without a response.'],
   truncateResponse: ['Cut the response', 'Handles %, and closes the connection in the response.'],
   resetConnection: ['Reset the connection', 'Resets the connection instead of handling %.'],
-  staleMetadata: ['Stale metadata', 'Answers % with the metadata from the time of the injection.'],
+  staleMetadata: [
+    'Stale metadata',
+    'Responds to % with the metadata from the time of the injection.',
+  ],
 } as const;
 type Effect = keyof typeof EFFECTS;
 const NAMES = Object.keys(EFFECTS) as Effect[];

@@ -1,8 +1,8 @@
 /** The Controls view: faults, leaders, nodes, time and reset. It needs the test controls. */
 import { useState } from 'preact/hooks';
-import type { onePartition, Picture } from '../../../src/tools/console/cluster/overview';
+import type { ClusterOverview, onePartition } from '../../../src/tools/console/cluster/overview';
 import type { controls } from '../../../src/tools/console/controls';
-import type { Answer } from '../../lib/api';
+import type { ResponseOf } from '../../lib/api';
 import { formatDuration, visible } from '../../lib/format';
 import { useRead } from '../../lib/hooks';
 import { info } from '../../lib/info';
@@ -29,8 +29,8 @@ import { NodeActions } from './node-actions';
 import './controls.css';
 
 export default function Controls() {
-  const status = useRead<Answer<typeof controls>>('/controls', {}, 1000);
-  const cluster = useRead<Picture>('/cluster', {}, 1000);
+  const status = useRead<ResponseOf<typeof controls>>('/controls', {}, 1000);
+  const cluster = useRead<ClusterOverview>('/cluster', {}, 1000);
   return (
     <Page title="Controls">
       {info().isReadOnly && <Notice>The console is read-only, so it only shows the state.</Notice>}
@@ -59,7 +59,7 @@ export default function Controls() {
         </div>
         <div>
           <Section title="Nodes">
-            <Loaded read={cluster}>{(picture) => <Nodes picture={picture} />}</Loaded>
+            <Loaded read={cluster}>{(overview) => <Nodes overview={overview} />}</Loaded>
           </Section>
           <IfWritable>
             <MoveLeader />
@@ -72,14 +72,14 @@ export default function Controls() {
   );
 }
 
-const Nodes = ({ picture }: { picture: Picture }) => (
+const Nodes = ({ overview }: { overview: ClusterOverview }) => (
   <ul class="controls-list" aria-label="Nodes">
-    {picture.nodes.map((node) => (
+    {overview.nodes.map((node) => (
       <li key={node.id} class="controls-line">
         <a href={href('cluster', { node: node.id })}>Node {node.id}</a>
         <StateBadge state={node.state} />
-        <span class="spacer muted">{rolesOf(node, picture)}</span>
-        <NodeActions node={node} picture={picture} />
+        <span class="spacer muted">{rolesOf(node, overview)}</span>
+        <NodeActions node={node} overview={overview} />
       </li>
     ))}
   </ul>
@@ -90,7 +90,7 @@ function MoveLeader() {
   const partition = param('partition') ?? '0';
   const [chosen, setChosen] = useState('');
   const path = topic === '' || partition === '' ? undefined : '/cluster/partition';
-  const { data, error } = useRead<Answer<typeof onePartition>>(path, { topic, partition });
+  const { data, error } = useRead<ResponseOf<typeof onePartition>>(path, { topic, partition });
   const others = data?.isr.filter((id) => id !== data.leader).map(String) ?? [];
   const to = others.includes(chosen) ? chosen : others[0];
   const name = visible(`${topic}-${partition}`);

@@ -1,6 +1,6 @@
 /** Kills, restarts, pauses and resumes a node, after it has shown what that will do. */
 import { useState } from 'preact/hooks';
-import type { ClusterNode, Picture } from '../../../src/tools/console/cluster/overview';
+import type { ClusterNode, ClusterOverview } from '../../../src/tools/console/cluster/overview';
 import { plural } from '../../lib/format';
 import { Button, IfWritable } from '../../ui';
 import { activeControllerOf } from '../cluster/nodes';
@@ -20,12 +20,12 @@ function methodsFor({ state }: ClusterNode): Method[] {
 }
 
 /** What the cluster loses while this node is away. */
-function lossOf(node: ClusterNode, picture: Picture): string[] {
-  const others = picture.nodes.filter(({ id, state }) => id !== node.id && state === 'running');
+function lossOf(node: ClusterNode, overview: ClusterOverview): string[] {
+  const others = overview.nodes.filter(({ id, state }) => id !== node.id && state === 'running');
   if (others.length === 0) return ['No other node runs, so clients cannot connect meanwhile.'];
   const { leading = 0, irreplaceable = 0 } = node.replicas ?? {};
-  const voters = (nodes: Picture['nodes']) => nodes.filter(({ isVoter }) => isVoter).length;
-  if (picture.quorum.state !== 'active' || 2 * voters(others) <= voters(picture.nodes)) {
+  const voters = (nodes: ClusterOverview['nodes']) => nodes.filter(({ isVoter }) => isVoter).length;
+  if (overview.quorum.state !== 'active' || 2 * voters(others) <= voters(overview.nodes)) {
     const led = plural(leading, 'partition');
     return [`The controllers will have no quorum, so no other node can take over its ${led}.`];
   }
@@ -33,11 +33,11 @@ function lossOf(node: ClusterNode, picture: Picture): string[] {
   return [
     moving > 0 && `Other nodes take over ${plural(moving, 'partition')}.`,
     irreplaceable > 0 && `${plural(irreplaceable, 'partition')} will have no leader.`,
-    node.id === activeControllerOf(picture) && 'Another node becomes the active controller.',
+    node.id === activeControllerOf(overview) && 'Another node becomes the active controller.',
   ].filter((sentence) => sentence !== false);
 }
 
-export function NodeActions({ node, picture }: { node: ClusterNode; picture: Picture }) {
+export function NodeActions({ node, overview }: { node: ClusterNode; overview: ClusterOverview }) {
   const [method, setMethod] = useState<Method>();
   const isUp = node.state !== 'stopped' && node.state !== 'paused';
   return (
@@ -60,7 +60,7 @@ export function NodeActions({ node, picture }: { node: ClusterNode; picture: Pic
           method={method}
           args={{ node: node.id }}
           submit={`${ACTIONS[method].verb} node ${node.id}`}
-          effect={[ACTIONS[method].what, ...(isUp ? lossOf(node, picture) : [])].join(' ')}
+          effect={[ACTIONS[method].what, ...(isUp ? lossOf(node, overview) : [])].join(' ')}
           isDestructive={isUp}
           done={() => `${ACTIONS[method].done} node ${node.id}.`}
           onCancel={() => setMethod(undefined)}

@@ -98,11 +98,11 @@ function Content({ group, onDeleted }: { group: Group; onDeleted: () => void }) 
           Assignor: group.assignor !== '' && <Name text={group.assignor} />,
           Epoch: group.epoch,
           Coordinator: `node ${group.coordinator}`,
-          Trouble: summary.troubles.length > 0 && (
+          Problems: summary.problems.length > 0 && (
             <span class="row">
-              {summary.troubles.map((trouble) => (
-                <Badge key={trouble} tone="warning">
-                  {trouble}
+              {summary.problems.map((problem) => (
+                <Badge key={problem} tone="warning">
+                  {problem}
                 </Badge>
               ))}
             </span>

@@ -1,12 +1,12 @@
 /** Why the consumers of a group get nothing, and what was seen. The group need not exist. */
 import type { explanation } from '../../../src/tools/console/explain';
-import type { Answer } from '../../lib/api';
+import type { ResponseOf } from '../../lib/api';
 import { visible } from '../../lib/format';
 import { useRead } from '../../lib/hooks';
-import { atThisCluster, CopyButton, ErrorBox, Notice, Sentence } from '../../ui';
+import { CopyButton, ErrorBox, Notice, Sentence, withBootstrapServers } from '../../ui';
 
 export function Explanation({ group }: { group: string }) {
-  const { data, error } = useRead<Answer<typeof explanation>>('/groups/explanation', { group });
+  const { data, error } = useRead<ResponseOf<typeof explanation>>('/groups/explanation', { group });
   // An old reason would be worse than none.
   if (error !== undefined) return <ErrorBox error={error} />;
   if (data === undefined) return <div class="explanation" />;
@@ -19,7 +19,7 @@ export function Explanation({ group }: { group: string }) {
         <div class="row">
           <strong>{data.isProblem ? 'The broker sees a problem' : 'What the broker sees'}</strong>
           <span class="spacer" />
-          {command && <CopyButton text={atThisCluster(command)} label="Copy the command" />}
+          {command && <CopyButton text={withBootstrapServers(command)} label="Copy the command" />}
         </div>
         {[data, ...data.others].map(({ cause, parts }) => (
           <p key={cause} class="sentence">

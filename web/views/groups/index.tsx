@@ -37,7 +37,7 @@ const COLUMNS: Column<GroupRow>[] = [
     title: 'State',
     width: 150,
     cell: (row) => <State row={row} />,
-    sortBy: ({ summary, state }) => summary?.troubles[0] ?? state,
+    sortBy: ({ summary, state }) => summary?.problems[0] ?? state,
   },
   {
     title: 'Unread',
@@ -68,8 +68,8 @@ const COLUMNS: Column<GroupRow>[] = [
 
 export default function Groups() {
   const [group, search = ''] = [param('group'), param('search')];
-  const troubled = param('troubled') !== undefined;
-  const query = { search, troubled, sort: param('sort') === '-Unread' ? 'lag' : 'name' };
+  const withProblems = param('withProblems') !== undefined;
+  const query = { search, withProblems, sort: param('sort') === '-Unread' ? 'lag' : 'name' };
   const last = useRef<GroupList>(undefined);
   // Thousands of groups cost the broker more, so the page asks less often.
   const everyMs = 2000 * Math.ceil(((last.current?.examined ?? 0) + 1) / 1000);
@@ -77,7 +77,7 @@ export default function Groups() {
   // The list stays while the answer to a new search is on its way.
   last.current = read.data ?? last.current;
   const list = last.current;
-  const isFiltered = search !== '' || troubled;
+  const isFiltered = search !== '' || withProblems;
   const close = () => setParams({ group: undefined, tab: undefined, action: undefined });
   return (
     <Page
@@ -90,14 +90,14 @@ export default function Groups() {
             onInput={(text) => setParams({ search: text || undefined }, { replace: true })}
           />
           <Checkbox
-            label={`Only with trouble${list ? ` (${formatNumber(list.troubled)})` : ''}`}
-            value={troubled}
-            onChange={(isOn) => setParams({ troubled: isOn })}
+            label={`Only with problems${list ? ` (${formatNumber(list.withProblems)})` : ''}`}
+            value={withProblems}
+            onChange={(isOn) => setParams({ withProblems: isOn })}
           />
         </>
       }
       detail={group !== undefined && <GroupPane name={group} onClose={close} />}
-      footer={list && (list.total > 0 || isFiltered) && footerOf(list, troubled)}
+      footer={list && (list.total > 0 || isFiltered) && footerOf(list, withProblems)}
     >
       <Loaded read={{ data: list, error: read.error }}>
         {({ groups, failures, total }) => (
@@ -118,7 +118,7 @@ export default function Groups() {
                 selected={group}
                 sortParam="sort"
                 onOpen={(row) => setParams({ group: row.group, action: undefined })}
-                empty={troubled ? 'No group that matches has trouble.' : 'No group matches.'}
+                empty={withProblems ? 'No matching group has a problem.' : 'No group matches.'}
               />
             )}
           </>
@@ -128,15 +128,15 @@ export default function Groups() {
   );
 }
 
-function footerOf(list: GroupList, isOnlyTroubled: boolean): string {
-  const { groups, total, examined, troubled } = list;
-  const matching = isOnlyTroubled ? troubled : total;
+function footerOf(list: GroupList, onlyProblems: boolean): string {
+  const { groups, total, examined, withProblems } = list;
+  const matching = onlyProblems ? withProblems : total;
   const isCut = groups.length < matching || examined < total;
   return [
     isCut
       ? `${formatNumber(groups.length)} of ${plural(matching, 'group')}. Search to find the others.`
       : plural(matching, 'group'),
-    examined < total && `Only ${formatNumber(examined)} were checked for trouble.`,
+    examined < total && `Only ${formatNumber(examined)} were checked for problems.`,
   ]
     .filter(Boolean)
     .join(' ');
@@ -149,7 +149,7 @@ function State({ row: { state, summary, failure } }: { row: GroupRow }) {
         cannot be read
       </Badge>
     );
-  const [worst, ...others] = summary?.troubles ?? [];
+  const [worst, ...others] = summary?.problems ?? [];
   if (worst === undefined)
     return <span class={state === 'Stable' ? undefined : 'muted'}>{state}</span>;
   return (

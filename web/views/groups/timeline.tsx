@@ -67,7 +67,7 @@ function Entry({ rebalance, ms, longest, epochName, waitingFor }: EntryProps) {
     count === 0 || (count === 1 && first[0]?.memberId === causedBy?.memberId);
   const wasRemoved = left.first.some(({ memberId }) => memberId === waitedFor?.memberId);
   return (
-    <li class={endMs === null || kind === 'member_timed_out' ? 'has-trouble' : undefined}>
+    <li class={endMs === null || kind === 'member_timed_out' ? 'has-problem' : undefined}>
       <div class="group-cause">
         <strong>{cause.charAt(0).toUpperCase() + cause.slice(1)}</strong>
         {causedBy && <Who member={causedBy} />}

@@ -23,7 +23,7 @@ const LOCAL_TIME = /^(\d{4}-\d\d-\d\d)(?:[T ](\d\d:\d\d(?::\d\d(?:\.\d+)?)?))?$/
 const OPERATOR_OPTIONS = Object.fromEntries(OPERATORS.map((sign) => [sign, sign]));
 
 /** Why the server would refuse the filter. Undefined if it would not. */
-export function mistakeIn(condition: string): string | undefined {
+export function conditionError(condition: string): string | undefined {
   try {
     parseCondition(condition);
     return undefined;
@@ -48,7 +48,8 @@ function suggestionsFrom(rows: readonly Row[]): string[] {
 }
 
 function draftOf(text: string) {
-  if (text === '' || mistakeIn(text)) return { field: text, operator: '=' as Operator, value: '' };
+  if (text === '' || conditionError(text))
+    return { field: text, operator: '=' as Operator, value: '' };
   const { field, operator, operand, isQuoted } = parseCondition(text);
   const time = field.source === 'timestamp' ? timeParts(Number(operand)) : undefined;
   const value = time ? `${time.date} ${time.time}` : isQuoted ? JSON.stringify(operand) : operand;
@@ -57,7 +58,7 @@ function draftOf(text: string) {
 
 function textOf({ field, operator, value }: ReturnType<typeof draftOf>): string {
   // Somebody has typed all of it into the first box.
-  if (value === '' && !mistakeIn(field)) return field.trim();
+  if (value === '' && !conditionError(field)) return field.trim();
   const [, date, time = '00:00'] = (field === 'timestamp' && LOCAL_TIME.exec(value.trim())) || [];
   const operand = new Date(`${date}T${time}`).toJSON() ?? value.trim();
   return `${field.trim()} ${operator} ${hasOperand(operator) ? operand : ''}`.trim();
@@ -91,7 +92,7 @@ export function ConditionForm({ edited, rows, onClose }: ConditionFormProps) {
     const old = listOf('where');
     const all = old.includes(edited) ? old.with(old.indexOf(edited), text) : [...old, text];
     const tooMany = `The list takes at most ${MAX_CONDITIONS} filters.`;
-    const found = all.length > MAX_CONDITIONS ? tooMany : mistakeIn(text);
+    const found = all.length > MAX_CONDITIONS ? tooMany : conditionError(text);
     if (found) return setMistake(found);
     setList('where', all);
     onClose();
@@ -189,7 +190,7 @@ export function Chips({ onEdit }: { onEdit: (condition: string) => void }) {
 export function FilterButton(props: { field: Field; operand: string; label: string }) {
   const condition = `${fieldText(props.field)} = ${props.operand}`;
   const all = [...listOf('where'), condition];
-  if (all.length > MAX_CONDITIONS || mistakeIn(condition)) return null;
+  if (all.length > MAX_CONDITIONS || conditionError(condition)) return null;
   return (
     <Button icon="filter" onClick={() => setList('where', all)}>
       {props.label}

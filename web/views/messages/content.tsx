@@ -2,19 +2,19 @@
 import { useMemo, useState } from 'preact/hooks';
 import { type Field, fieldText } from '../../../src/base/record-filter';
 import type { record } from '../../../src/tools/console/messages';
-import type { Answer } from '../../lib/api';
+import type { ResponseOf } from '../../lib/api';
 import { formatBytes, visible } from '../../lib/format';
 import { Badge, CopyButton, detailWidth, Notice, Section, Select } from '../../ui';
 import { fromBase64, hexDump, toHex, toText } from './bytes';
 import { Preview } from './cells';
-import { FieldActions, FilterButton, mistakeIn } from './conditions';
+import { conditionError, FieldActions, FilterButton } from './conditions';
 import { Json, ShowMore } from './json';
 import { treeOf } from './json-tree';
 import { inHex, Marked } from './marks';
 import { chosenFormat, setFormat } from './query';
 import { SchemaLine } from './schema';
 
-export type Found = Answer<typeof record>;
+export type Found = ResponseOf<typeof record>;
 export type RecordDetail = NonNullable<Found['detail']>;
 export type Part = RecordDetail['value'];
 
@@ -227,7 +227,7 @@ function Header({ row, header }: { row: Found; header: HeaderOf }) {
     ? part.size > SHORT_HEADER.bytes
     : text.length > SHORT_HEADER.text || text.includes('\n');
   const hasBox = isLong || part.misfit !== undefined;
-  const isUsable = !mistakeIn(`${fieldText(field)} exists`);
+  const isUsable = !conditionError(`${fieldText(field)} exists`);
   const operand = value === null ? 'null' : isBytes ? undefined : JSON.stringify(text);
   return (
     <div>

@@ -1,11 +1,11 @@
 /** Turns the lines of the stream into the list of records. */
 import { useEffect, useState } from 'preact/hooks';
 import type { messages } from '../../../src/tools/console/messages';
-import type { Answer } from '../../lib/api';
+import type { ResponseOf } from '../../lib/api';
 import { useStream } from '../../lib/hooks';
 import { type Params, queryOf } from '../../lib/route';
 
-type Line = Answer<typeof messages>;
+type Line = ResponseOf<typeof messages>;
 type LineOf<Kind> = Extract<Line, { kind: Kind }>;
 export type Row = LineOf<'progress'>['rows'][number];
 

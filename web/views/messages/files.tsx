@@ -1,7 +1,7 @@
 /** Exports records to a file with one line of JSON for each, and imports such a file. */
 import { useEffect, useMemo, useState } from 'preact/hooks';
 import type { exportMessages } from '../../../src/tools/console/messages';
-import { type Answer, lines, RequestError } from '../../lib/api';
+import { lines, RequestError, type ResponseOf } from '../../lib/api';
 import { formatBytes, formatNumber, plural, shellCommand } from '../../lib/format';
 import { info } from '../../lib/info';
 import type { Params } from '../../lib/route';
@@ -30,7 +30,7 @@ export function ExportPane({ filter, topic }: { filter: Params; topic: string | 
   const save = async () => {
     const parts: Blob[] = [];
     let [count, undecoded, size, isComplete] = [0, 0, 0, false];
-    for await (const some of lines<Answer<typeof exportMessages>>(
+    for await (const some of lines<ResponseOf<typeof exportMessages>>(
       '/messages/export',
       filter,
       closing,
@@ -62,9 +62,9 @@ export function ExportPane({ filter, topic }: { filter: Params; topic: string | 
   const isFiltered = isSearch();
   const start = prefix ? ` that start with ${String(prefix).replace(/\*$/, '')}` : '';
   const place = `${topic ?? `all topics${start}`}${partition ? `, partition ${partition}` : ''}`;
-  const words = ['consume', `${topic}`, ...(partition ? ['-p', `${partition}`] : []), '--json'];
+  const args = ['consume', `${topic}`, ...(partition ? ['-p', `${partition}`] : []), '--json'];
   const command =
-    topic && !isFiltered ? ottlaCommand([...words, '--encoding', 'base64']) : undefined;
+    topic && !isFiltered ? ottlaCommand([...args, '--encoding', 'base64']) : undefined;
   return (
     <Detail label="Export" title="Export records" onClose={closePane}>
       <Form

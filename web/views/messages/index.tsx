@@ -1,7 +1,7 @@
 /** The first page: the latest records of all topics, live. */
 import { useState } from 'preact/hooks';
 import { formatBytes, formatNumber, plural, visible } from '../../lib/format';
-import { isUnanswered, windowWidth } from '../../lib/hooks';
+import { isNetworkError, windowWidth } from '../../lib/hooks';
 import { info } from '../../lib/info';
 import { useRegistry } from '../../lib/registry';
 import { href, hrefWith, type Params, param, queryOf, setParams } from '../../lib/route';
@@ -24,7 +24,7 @@ import {
   TopicLink,
 } from '../../ui';
 import { Preview, Schema, Timestamp, Value } from './cells';
-import { Chips, ConditionForm, mistakeIn } from './conditions';
+import { Chips, ConditionForm, conditionError } from './conditions';
 import { type Feed, idOf, type Row, useFeed } from './feed';
 import { ExportPane, ImportPane } from './files';
 import { Filters, isOldestFirst, turnPage } from './filters';
@@ -84,7 +84,7 @@ export default function Messages() {
           onClose={() => setEdited(undefined)}
         />
       )}
-      {!isUnanswered(error) && <ErrorBox error={error} />}
+      {!isNetworkError(error) && <ErrorBox error={error} />}
       {failure && (
         <Notice tone="warning">
           <strong>This data is old.</strong> {visible(failure.error)}
@@ -260,7 +260,7 @@ function Nothing({ feed }: { feed: Feed }) {
           Nothing found in {visible(rangeOf(feed))}.{' '}
           {end && isLive() && 'New records that match will appear here.'}
         </p>
-        {search && !mistakeIn(search) && (
+        {search && !conditionError(search) && (
           <Button
             icon="filter"
             onClick={() => setList('where', [...listOf('where'), search], { search: undefined })}
@@ -362,7 +362,7 @@ function Footer({ feed, error, isStopped, stop, restart }: ReturnType<typeof use
         </span>
       )}
       {isRunning && (progress || isSearch()) && <Button onClick={stop}>Stop</Button>}
-      {(isStopped || (error && !isUnanswered(error))) && (
+      {(isStopped || (error && !isNetworkError(error))) && (
         <Button onClick={restart}>Start again</Button>
       )}
       {skipped > 0 && (

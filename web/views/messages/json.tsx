@@ -4,7 +4,7 @@ import { isClosing, isOpening, type JsonToken } from '../../../src/base/json-tok
 import { type Field, fieldText } from '../../../src/base/record-filter';
 import { plural } from '../../lib/format';
 import { Button, Icon } from '../../ui';
-import { FieldActions, mistakeIn } from './conditions';
+import { conditionError, FieldActions } from './conditions';
 import { type JsonTree, unfolded } from './json-tree';
 import { Marked, type Marks } from './marks';
 
@@ -46,7 +46,7 @@ export function Json({ source, tree, marks, field, maxLines, maxCharacters, onMo
   };
   const actionsOf = (index: number, token: JsonToken) => {
     const own = { ...field, path: tree.pathOf(index) };
-    const mistake = mistakeIn(`${fieldText(own)} exists`);
+    const mistake = conditionError(`${fieldText(own)} exists`);
     if (mistake) return <div class="field-actions">This field is too long or too deep to use.</div>;
     return <FieldActions field={own} operand={isOpening(token) ? undefined : token.text} />;
   };

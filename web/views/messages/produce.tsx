@@ -3,7 +3,7 @@ import { useState } from 'preact/hooks';
 import { compactJson } from '../../../src/base/json-tokens';
 import type { produce } from '../../../src/tools/console/messages';
 import type { encodeJson, sampleJson } from '../../../src/tools/console/schemas';
-import { type Answer, post, RequestError } from '../../lib/api';
+import { post, RequestError, type ResponseOf } from '../../lib/api';
 import { shellCommand, visible } from '../../lib/format';
 import { type Read, useRead } from '../../lib/hooks';
 import { info } from '../../lib/info';
@@ -54,7 +54,7 @@ export function useTarget(initial: string) {
   return {
     topic,
     send: (lines: readonly string[], keepsPartitions: boolean) =>
-      post<Answer<typeof produce>>('/messages/produce', {
+      post<ResponseOf<typeof produce>>('/messages/produce', {
         topic,
         lines,
         keepsPartitions,
@@ -137,7 +137,7 @@ function usePart(
   const chosen = useChoice(choice);
   const needsSample =
     edits.text === undefined && choice !== undefined && subjects.data?.includes(choice.subject);
-  const sample = useRead<Answer<typeof sampleJson>>(
+  const sample = useRead<ResponseOf<typeof sampleJson>>(
     needsSample ? '/schemas/sample' : undefined,
     { subject: choice?.subject, version: choice?.version, message: chosen.message },
     0,
@@ -161,7 +161,7 @@ function usePart(
     const { message, isUnclear } = chosen.isUnclear ? await chosen.load() : chosen;
     if (isUnclear) throw new Error(`Choose the message of the ${source}.`);
     const body = { ...choice, message, json: draft.text };
-    const { base64 } = await post<Answer<typeof encodeJson>>('/schemas/encode', body).catch(
+    const { base64 } = await post<ResponseOf<typeof encodeJson>>('/schemas/encode', body).catch(
       (cause: Error) => {
         throw new Error(`The ${source} cannot be encoded. ${cause.message}`, { cause });
       },
@@ -256,7 +256,7 @@ function ProduceForm(props: { topic: string; partition: string; like?: RecordDet
   const command = (): string | undefined => {
     // Without its flag, the command would write the first message of the schema.
     if (encodedParts.some(({ isUnclear }) => isUnclear)) return undefined;
-    const words = [
+    const args = [
       'produce',
       target.topic,
       '--input',
@@ -266,7 +266,7 @@ function ProduceForm(props: { topic: string; partition: string; like?: RecordDet
     ];
     try {
       const input = line(keyPart.draft, valuePart.draft);
-      return `${shellCommand(['printf', '%s', input])} | ${ottlaCommand(words)}`;
+      return `${shellCommand(['printf', '%s', input])} | ${ottlaCommand(args)}`;
     } catch {
       // The form says what is wrong when the user submits it.
       return undefined;

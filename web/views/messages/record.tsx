@@ -1,7 +1,7 @@
 /** The pane with one record: its value, headers, bytes and batch, and who has read it. */
 import { useLayoutEffect, useRef } from 'preact/hooks';
 import type { commits } from '../../../src/tools/console/messages';
-import type { Answer } from '../../lib/api';
+import type { ResponseOf } from '../../lib/api';
 import { formatNumber, plural } from '../../lib/format';
 import { useRead } from '../../lib/hooks';
 import { info } from '../../lib/info';
@@ -46,10 +46,10 @@ export function RecordPane({ id }: { id: string }) {
   const { topic, partition, offset, read } = useRecord(id);
   const { data } = read;
   const isUnstable = (data?.transaction?.outcome ?? 'committed') !== 'committed';
-  const words = ['consume', topic, '-p', partition, '--from', offset, '-n', 1, '--json'];
+  const args = ['consume', topic, '-p', partition, '--from', offset, '-n', 1, '--json'];
   const actions = data?.kind === 'record' && (
     <>
-      <CopyCommand command={ottlaCommand(isUnstable ? [...words, '--uncommitted'] : words)} />
+      <CopyCommand command={ottlaCommand(isUnstable ? [...args, '--uncommitted'] : args)} />
       <IfWritable>
         <Button disabled={data.detail?.isCut} onClick={() => setParams({ pane: 'produce' })}>
           Produce again
@@ -129,7 +129,7 @@ function Body({ row }: { row: Found }) {
 }
 
 function useCommits({ topic, partition, offset }: Found) {
-  const { data, error } = useRead<Answer<typeof commits>>(
+  const { data, error } = useRead<ResponseOf<typeof commits>>(
     '/messages/commits',
     { topic, partition },
     5000,

@@ -1,7 +1,7 @@
 /** A field for the name of a topic, with suggestions. */
 import { useId, useState } from 'preact/hooks';
 import type { topicNames } from '../../../src/tools/console/messages';
-import type { Answer } from '../../lib/api';
+import type { ResponseOf } from '../../lib/api';
 import { useRead } from '../../lib/hooks';
 
 const MAX_SUGGESTIONS = 50;
@@ -16,7 +16,7 @@ interface TopicInputProps {
 export function TopicInput({ value, onInput, placeholder }: TopicInputProps) {
   const id = useId();
   const [hasFocus, setFocus] = useState(false);
-  const { data = [] } = useRead<Answer<typeof topicNames>>(
+  const { data = [] } = useRead<ResponseOf<typeof topicNames>>(
     hasFocus ? '/messages/topics' : undefined,
     {},
     0,

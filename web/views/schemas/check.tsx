@@ -2,7 +2,7 @@
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { reasonsIn } from '../../../src/base/schema-reasons';
 import type { checkSchema } from '../../../src/tools/console/schemas';
-import { type Answer, post } from '../../lib/api';
+import { post, type ResponseOf } from '../../lib/api';
 import { visible } from '../../lib/format';
 import { TYPE_TITLES, typeOf, type Version } from '../../lib/registry';
 import { Button, Form, Notice, Select, TextField } from '../../ui';
@@ -28,11 +28,14 @@ export function Check({ like, level = '' }: { like: Version; level: string | und
     schemaType: typeOf(like),
     references: (like.references ?? []).map((next) => ({ ...next, version: `${next.version}` })),
   }));
-  const [result, setResult] = useState<{ of: typeof draft } & Answer<typeof checkSchema>>();
+  const [result, setResult] = useState<{ of: typeof draft } & ResponseOf<typeof checkSchema>>();
   const submit = async () => {
     const references = draft.references.map((next) => ({ ...next, version: Number(next.version) }));
     const body = { ...draft, references, subject: like.subject };
-    setResult({ ...(await post<Answer<typeof checkSchema>>('/schemas/check', body)), of: draft });
+    setResult({
+      ...(await post<ResponseOf<typeof checkSchema>>('/schemas/check', body)),
+      of: draft,
+    });
   };
   const setReferences = (references: typeof draft.references) => setDraft({ ...draft, references });
   const { references } = draft;
@@ -89,7 +92,7 @@ export function Check({ like, level = '' }: { like: Version; level: string | und
   );
 }
 
-function Verdict({ is_compatible: isCompatible, messages = [] }: Answer<typeof checkSchema>) {
+function Verdict({ is_compatible: isCompatible, messages = [] }: ResponseOf<typeof checkSchema>) {
   const box = useRef<HTMLDivElement>(null);
   useLayoutEffect(() => void box.current?.scrollIntoView({ block: 'nearest' }), []);
   const reasons = reasonsIn(messages);

@@ -2,7 +2,7 @@
 import { Fragment } from 'preact';
 import { useMemo, useRef } from 'preact/hooks';
 import type { topicNames } from '../../../src/tools/console/messages';
-import type { Answer, RequestError } from '../../lib/api';
+import type { RequestError, ResponseOf } from '../../lib/api';
 import { useRead } from '../../lib/hooks';
 import { TYPE_TITLES, topicOf, typeOf, useRegistry, type Version } from '../../lib/registry';
 import { href, param, setParams } from '../../lib/route';
@@ -33,7 +33,7 @@ export function SubjectDetail({ subject, onClose }: { subject: string; onClose: 
   const all = useRegistry('versions', { subject, deleted: true });
   const live = useRegistry('versions', { subject });
   const config = useRegistry('config', { subject });
-  const topics = useRead<Answer<typeof topicNames>>('/messages/topics', {}, 0);
+  const topics = useRead<ResponseOf<typeof topicNames>>('/messages/topics', {}, 0);
   const topic = topics.data?.find((name) => name === topicOf(subject));
   const isSettled = (live.data ?? live.error) !== undefined;
   const latest = live.data?.at(-1) ?? (isSettled ? all.data?.at(-1) : undefined);

@@ -2,12 +2,12 @@
 import { useMemo, useRef, useState } from 'preact/hooks';
 import type { topicList } from '../../../src/tools/console/topics/list';
 import type { topicReaders } from '../../../src/tools/console/topics/readers';
-import type { Answer } from '../../lib/api';
+import type { ResponseOf } from '../../lib/api';
 import { type Read, useRead } from '../../lib/hooks';
 import type { Point } from '../../ui';
 
-type Line = Answer<typeof topicList>;
-type ReadersLine = Answer<typeof topicReaders>;
+type Line = ResponseOf<typeof topicList>;
+type ReadersLine = ResponseOf<typeof topicReaders>;
 export type Reader = ReadersLine['readers'][number];
 
 /** For each second. Null if it is not known, undefined until the second answer. */

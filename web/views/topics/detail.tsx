@@ -1,6 +1,6 @@
 /** One topic: its figures, partitions, groups and settings. */
 import type { topicDetail } from '../../../src/tools/console/topics/detail';
-import { type Answer, RequestError } from '../../lib/api';
+import { RequestError, type ResponseOf } from '../../lib/api';
 import { formatBytes, formatNumber } from '../../lib/format';
 import { type Read, useRead } from '../../lib/hooks';
 import { topicOf, useRegistry } from '../../lib/registry';
@@ -28,7 +28,7 @@ import { AddPartitions, DeleteTopic, EmptyTopic } from './forms';
 import { Settings } from './settings';
 import { Health, Messages, Rate } from './stats';
 
-type Data = Answer<typeof topicDetail>;
+type Data = ResponseOf<typeof topicDetail>;
 type Partition = Data['partitions'][number];
 
 const TABS = { partitions: 'Partitions', groups: 'Groups', settings: 'Settings' };

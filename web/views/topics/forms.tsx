@@ -1,7 +1,7 @@
 /** The forms that create a topic, add partitions, and empty or delete a topic. */
 import { useState } from 'preact/hooks';
 import type { topicSettings } from '../../../src/tools/console/topics/detail';
-import { type Answer, post } from '../../lib/api';
+import { post, type ResponseOf } from '../../lib/api';
 import { formatBytes, formatNumber, plural } from '../../lib/format';
 import { useRead } from '../../lib/hooks';
 import { info } from '../../lib/info';
@@ -129,8 +129,8 @@ interface EmptyProps {
 
 export function EmptyTopic({ topic, summary, partitions, onClose }: EmptyProps) {
   const [only, setOnly] = useState('');
-  const settings = useRead<Answer<typeof topicSettings>>(
-    info().isInside ? undefined : '/topics/settings',
+  const settings = useRead<ResponseOf<typeof topicSettings>>(
+    info().isInBroker ? undefined : '/topics/settings',
     { topic },
   );
   const policy = settings.data?.find(({ name }) => name === 'cleanup.policy')?.value ?? 'delete';

@@ -2,7 +2,7 @@
 import './topics.css';
 import { useMemo } from 'preact/hooks';
 import { formatBytes, formatNumber, plural } from '../../lib/format';
-import { isUnanswered } from '../../lib/hooks';
+import { isNetworkError } from '../../lib/hooks';
 import { info } from '../../lib/info';
 import { hrefWith, param, setParams } from '../../lib/route';
 import {
@@ -35,26 +35,26 @@ import { Health, Messages, Rate } from './stats';
 /** The parameters that open a topic, and close what belonged to the one before. */
 const opening = (topic: string | undefined) => ({ topic, do: undefined, setting: undefined });
 const startCreating = () => setParams({ ...opening(undefined), do: 'create' });
-const hasTrouble = ({ offline, underReplicated }: Topic) => offline + underReplicated > 0;
+const hasProblems = ({ offline, underReplicated }: Topic) => offline + underReplicated > 0;
 
 export default function Topics() {
   const read = useTopics();
   const readers = useReaders(undefined, read.everyMs);
   const [topic, search = ''] = [param('topic'), param('search')];
-  const [showsInternal, isOnlyTroubled] = [
+  const [showsInternal, onlyProblems] = [
     param('internal') === 'true',
-    param('troubled') === 'true',
+    param('withProblems') === 'true',
   ];
   const all = read.data?.topics ?? [];
   const offered = all.filter(({ isInternal }) => showsInternal || !isInternal);
-  const troubled = all.filter(hasTrouble);
+  const withProblems = all.filter(hasProblems);
   const rows = useMemo(() => {
     const wanted = search.trim().toLowerCase();
-    return (isOnlyTroubled ? troubled : offered).filter((one) =>
+    return (onlyProblems ? withProblems : offered).filter((one) =>
       one.topic.toLowerCase().includes(wanted),
     );
     // The order can depend on the lag.
-  }, [read.data, readers.data, search, showsInternal, isOnlyTroubled]);
+  }, [read.data, readers.data, search, showsInternal, onlyProblems]);
   const close = () => setParams(opening(undefined));
   const isCreating = param('do') === 'create' && !info().isReadOnly;
 
@@ -71,11 +71,11 @@ export default function Topics() {
         value={showsInternal}
         onChange={(internal) => setParams({ internal })}
       />
-      {(troubled.length > 0 || isOnlyTroubled) && (
+      {(withProblems.length > 0 || onlyProblems) && (
         <Checkbox
-          label={`Only with trouble (${formatNumber(troubled.length)})`}
-          value={isOnlyTroubled}
-          onChange={(troubled) => setParams({ troubled })}
+          label={`Only with problems (${formatNumber(withProblems.length)})`}
+          value={onlyProblems}
+          onChange={(withProblems) => setParams({ withProblems })}
         />
       )}
       <span class="spacer" />
@@ -107,7 +107,7 @@ export default function Topics() {
           'partition',
         )}
       </span>
-      {readers.error && !isUnanswered(readers.error) && (
+      {readers.error && !isNetworkError(readers.error) && (
         <span>The lag is not current: {readers.error.message}</span>
       )}
       {readers.data?.isComplete === false && <span>The lag of some groups is missing.</span>}
@@ -123,7 +123,7 @@ export default function Topics() {
                 <strong>Figures from node {nodeId} are missing.</strong> {error}
               </Notice>
             ))}
-            {offered.length === 0 && !isOnlyTroubled ? (
+            {offered.length === 0 && !onlyProblems ? (
               <NoTopics />
             ) : (
               <Table
@@ -155,7 +155,7 @@ const NoTopics = () => (
         ['topics', 'create', 'orders'],
         ['produce', 'orders', 'hello'],
       ]
-        .map((words) => `npx ${ottlaCommand(words)}`)
+        .map((args) => `npx ${ottlaCommand(args)}`)
         .join('\n')}
     />
   </Empty>

@@ -1,7 +1,7 @@
 /** The settings of a topic. One of them can be open, with its documentation and a form. */
 import { useState } from 'preact/hooks';
 import type { topicSettings } from '../../../src/tools/console/topics/detail';
-import { type Answer, post } from '../../lib/api';
+import { post, type ResponseOf } from '../../lib/api';
 import { formatBytes, formatDuration, visible } from '../../lib/format';
 import { useRead } from '../../lib/hooks';
 import { param, setParams } from '../../lib/route';
@@ -18,7 +18,7 @@ import {
   TextField,
 } from '../../ui';
 
-type Setting = Answer<typeof topicSettings>[number];
+type Setting = ResponseOf<typeof topicSettings>[number];
 
 const SOURCES: Partial<Record<Setting['source'], string>> = {
   topic: 'this topic',
@@ -132,7 +132,7 @@ function Change({ topic, setting }: { topic: string; setting: Setting }) {
     announce(`Changed ${name} of ${topic}.`);
     close();
   };
-  const words = inherits
+  const args = inherits
     ? ['delete', 'topic', topic, name]
     : ['set', 'topic', topic, `${name}=${value}`];
   const effect = lossFrom(setting, inherits ? undefined : value);
@@ -143,7 +143,7 @@ function Change({ topic, setting }: { topic: string; setting: Setting }) {
       onCancel={close}
       effect={effect}
       isDestructive={effect !== undefined}
-      command={ottlaCommand(['configs', ...words])}
+      command={ottlaCommand(['configs', ...args])}
     >
       {!inherits && (
         <TextField label="Value" value={value} onInput={setValue} hint={meaningOf(name, value)} />

@@ -12,7 +12,7 @@ import {
 import type { Condition, Field } from '../../../base/record-filter';
 import { kindOfStrings, numberOf, typesAtPath } from '../../../base/value-types';
 import type { BatchRecord } from '../../../protocol/records/record';
-import { someChunk } from '../chunked-search';
+import { searchInChunks } from '../chunked-search';
 import { type Content, MAX_DECODED_BYTES, type Place, type TopicFormats } from './formats/formats';
 
 /** A record must match all of it. */
@@ -142,7 +142,9 @@ export class Matcher {
   #isIn(bytes: Buffer): boolean {
     const pattern = this.#pattern;
     const maxMatchBytes = MAX_LETTER_BYTES * (this.filter.text?.length ?? 0);
-    return pattern === undefined || someChunk(bytes, maxMatchBytes, (chunk) => pattern.test(chunk));
+    return (
+      pattern === undefined || searchInChunks(bytes, maxMatchBytes, (chunk) => pattern.test(chunk))
+    );
   }
 
   #hasText(record: BatchRecord): boolean {

@@ -5,7 +5,7 @@ import { ApiError, Errors } from '../../../protocol/errors';
 import { type Acl, createAcls, deleteAcls, listAcls, operationsOf } from '../../admin/acls';
 import type { ClusterClient } from '../../admin/cluster-client';
 import { alterQuotas, listQuotas, type QuotaEntity } from '../../admin/quotas';
-import { type Body, object, oneOf, optional, text, wrongArgument } from '../arguments';
+import { type Body, invalidArgument, object, oneOf, optional, string } from '../arguments';
 import { action, read } from '../endpoint';
 
 const MAX_LISTED = 500;
@@ -20,7 +20,7 @@ async function matching<Row>(
   query: URLSearchParams,
   of: (row: Row) => unknown[],
 ) {
-  const filter = optional(query, 'filter', text)?.toLowerCase() ?? '';
+  const filter = optional(query, 'filter', string)?.toLowerCase() ?? '';
   const isMatch = await eachInTurns(platform.clock, rows, (row) =>
     of(row).join('\n').toLowerCase().includes(filter),
   );
@@ -45,10 +45,10 @@ export const acls = read('/cluster/acls', async ({ client }, { query }) => {
 function aclOf(body: Body): Acl {
   return {
     resourceType: oneOf(body, 'resourceType', keysOf(RESOURCES)),
-    name: text(body, 'name', MAX_NAME),
+    name: string(body, 'name', MAX_NAME),
     patternType: oneOf(body, 'patternType', ['literal', 'prefixed']),
-    principal: text(body, 'principal', MAX_NAME),
-    host: text(body, 'host', MAX_NAME),
+    principal: string(body, 'principal', MAX_NAME),
+    host: string(body, 'host', MAX_NAME),
     operation: oneOf(body, 'operation', keysOf(OPERATIONS)),
     permission: oneOf(body, 'permission', keysOf(PERMISSIONS)),
   };
@@ -84,11 +84,12 @@ export const setQuota = action('/cluster/quotas/set', async ({ client }, body) =
   const entity: QuotaEntity = Object.fromEntries(
     Object.keys(given).map((type) => [
       oneOf({ entity: type }, 'entity', ['user', 'client-id', 'ip']),
-      optional(given, type, text, MAX_NAME) ?? null,
+      optional(given, type, string, MAX_NAME) ?? null,
     ]),
   );
   const { value } = body;
-  if (value !== null && typeof value !== 'number') throw wrongArgument('value', 'a number or null');
-  await alterQuotas(client, entity, new Map([[text(body, 'name', MAX_NAME), value]]));
+  if (value !== null && typeof value !== 'number')
+    throw invalidArgument('value', 'a number or null');
+  await alterQuotas(client, entity, new Map([[string(body, 'name', MAX_NAME), value]]));
   return null;
 });

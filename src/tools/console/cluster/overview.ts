@@ -1,4 +1,4 @@
-/** The endpoint for the picture of the cluster. It works even if nodes or the quorum are down. */
+/** The endpoint for the overview of the cluster. It works even if nodes or the quorum are down. */
 import { MAX_TOPIC_LENGTH } from '../../../base/ids';
 import { ChannelError, inTime } from '../../../client/channel';
 import { isTemporary } from '../../admin/cluster-client';
@@ -14,7 +14,7 @@ import {
 } from '../../admin/cluster-health';
 import { type PartitionState, partitionsOf } from '../../admin/partitions';
 import { describeQuorum } from '../../admin/quorum';
-import { flag, integer, optional, text } from '../arguments';
+import { flag, integer, optional, string } from '../arguments';
 import type { ConsoleContext } from '../context';
 import { controlStatus } from '../controls';
 import { read } from '../endpoint';
@@ -47,11 +47,11 @@ const MAX_LISTED = 200;
 const lastVoters = new WeakMap<ConsoleContext, readonly Voter[]>();
 
 /**
- * `topic` (a part of its name) and `internal` choose the partitions in the list. Internal
- * partitions in trouble are always wanted. `partitions` is null if no broker runs.
+ * `topic` (a part of its name) and `internal` choose the partitions in the list. Unhealthy internal
+ * partitions are always included. `partitions` is null if no broker runs.
  */
-export const picture = read('/cluster', async (context, { query }) => {
-  const topic = optional(query, 'topic', text, MAX_TOPIC_LENGTH) ?? '';
+export const overview = read('/cluster', async (context, { query }) => {
+  const topic = optional(query, 'topic', string, MAX_TOPIC_LENGTH) ?? '';
   const withInternal = flag(query, 'internal');
   const isWanted: PartitionQuery['isWanted'] = (partition, isInternal, condition) =>
     (withInternal || !isInternal || condition !== 'healthy') && partition.topic.includes(topic);
@@ -102,13 +102,13 @@ export const picture = read('/cluster', async (context, { query }) => {
 export const onePartition = read('/cluster/partition', async ({ client }, { query }) => {
   const [state] = await partitionsOf(
     client,
-    text(query, 'topic', MAX_TOPIC_LENGTH),
+    string(query, 'topic', MAX_TOPIC_LENGTH),
     integer(query, 'partition'),
   );
   return state as PartitionState;
 });
 
-export type Picture = Awaited<ReturnType<typeof picture.handle>>;
+export type ClusterOverview = Awaited<ReturnType<typeof overview.handle>>;
 
 const PROCESS_STATES = { running: undefined, frozen: 'paused', stopped: 'stopped' } as const;
 

@@ -7,7 +7,7 @@ import {
   transactionsOn,
 } from '../../admin/transactions';
 import { HttpError } from '../../http/types';
-import { integer, optional, text } from '../arguments';
+import { integer, optional, string } from '../arguments';
 import { action, read } from '../endpoint';
 import { type Failure, failureOf } from '../failures';
 
@@ -19,7 +19,7 @@ const MAX_PARTITIONS = 20;
  * `failures` has the brokers that did not answer.
  */
 export const transactions = read('/cluster/transactions', async ({ client }, { query }) => {
-  const filter = optional(query, 'filter', text) ?? '';
+  const filter = optional(query, 'filter', string) ?? '';
   const { brokers } = await client.metadata([]);
   const failures: (Failure & { nodeId: number })[] = [];
   const answers = await Promise.all(
@@ -47,7 +47,7 @@ export const transactions = read('/cluster/transactions', async ({ client }, { q
 
 /** `startMs` names the transaction that the user saw, so that a later one is left alone. */
 export const abort = action('/cluster/transactions/abort', async ({ client }, body) => {
-  const id = text(body, 'transactionalId');
+  const id = string(body, 'transactionalId');
   const startMs = integer(body, 'startMs', 0, Number.MAX_SAFE_INTEGER);
   const transaction = await describeTransaction(client, id);
   if (transaction.state !== 'Ongoing' || transaction.startMs !== startMs) {

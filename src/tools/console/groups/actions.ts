@@ -9,7 +9,7 @@ import { offsetsOfGroup, setOffsets, topicsToReset } from '../../admin/group-off
 import { deleteGroup } from '../../admin/groups';
 import { offsetsAt, type Position, partitionsOf, partitionsOfAll } from '../../admin/partitions';
 import { HttpError } from '../../http/types';
-import { integer, list, object, oneOf, optional, type Source, text } from '../arguments';
+import { integer, list, object, oneOf, optional, type Source, string } from '../arguments';
 import { action, read } from '../endpoint';
 import { existingGroup } from './detail';
 
@@ -26,10 +26,10 @@ export type ResetPreview = Awaited<ReturnType<typeof resetPreview.handle>>;
  */
 export const resetPreview = read('/groups/reset-preview', async ({ client }, { query }) => {
   const position = positionOf(query);
-  const topic = optional(query, 'topic', text, MAX_TOPIC_LENGTH);
-  const numbers = optional(query, 'partitions', text)?.split(',') ?? [];
+  const topic = optional(query, 'topic', string, MAX_TOPIC_LENGTH);
+  const numbers = optional(query, 'partitions', string)?.split(',') ?? [];
   const only = new Set(numbers.map((partitions) => integer({ partitions }, 'partitions')));
-  const description = await existingGroup(client, text(query, 'group'));
+  const description = await existingGroup(client, string(query, 'group'));
   const all = topic === undefined ? undefined : await partitionsOf(client, topic);
   if (all !== undefined && [...only].some((partition) => partition >= all.length)) {
     throw new NotFoundError(`the topic ${topic} has the partitions 0 to ${all.length - 1}`);
@@ -90,12 +90,12 @@ export const reset = action(
   '/groups/reset',
   async ({ client }, body) => {
     const moves = list(body, 'moves', object, MAX_MOVES).map((move) => ({
-      topic: text(move, 'topic', MAX_TOPIC_LENGTH),
+      topic: string(move, 'topic', MAX_TOPIC_LENGTH),
       partition: integer(move, 'partition'),
-      committed: optional(move, 'committed', text, 20),
+      committed: optional(move, 'committed', string, 20),
       newOffset: integer(move, 'newOffset', 0, MAX_SAFE_INTEGER),
     }));
-    const description = await existingGroup(client, text(body, 'group'));
+    const description = await existingGroup(client, string(body, 'group'));
     if (description.members.length > 0) throw hasMembers(description.group);
     const offsets = await offsetsOfGroup(client, description);
     const topics = moves.map(({ topic }) => topic);
@@ -116,7 +116,7 @@ export const reset = action(
 );
 
 export const remove = action('/groups/delete', async ({ client, lagHistory }, body) => {
-  const { group } = await existingGroup(client, text(body, 'group'));
+  const { group } = await existingGroup(client, string(body, 'group'));
   if (!(await deleteGroup(client, group))) throw hasMembers(group);
   lagHistory.forget(group);
   return {};

@@ -13,7 +13,7 @@ import { progressOf } from '../../admin/group-progress';
 import { findGroup, type GroupDescription, type Member, type Tasks } from '../../admin/groups';
 import { inspect, inspectAll } from '../../admin/inspect';
 import { lockedIn, MAX_LOCKS } from '../../observer/reports/inspection';
-import { text } from '../arguments';
+import { string } from '../arguments';
 import { read } from '../endpoint';
 import { failureOf } from '../failures';
 import type { Point } from './lag-history';
@@ -42,7 +42,7 @@ export type GroupDetail = NonNullable<Awaited<ReturnType<typeof groupDetail.hand
 /** Null if there is no such `group`. `timeline` is null if the coordinator is not ottla. */
 export const groupDetail = read('/groups/detail', async (context, { query }) => {
   const { client, now, lagHistory } = context;
-  const description = await findGroup(client, text(query, 'group'));
+  const description = await findGroup(client, string(query, 'group'));
   if (description === undefined) return null;
   const { members, lastRebalance: _, topology, ...rest } = description;
   const { id: coordinator } = await client.coordinatorOf('group', description.group);

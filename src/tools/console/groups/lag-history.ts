@@ -2,8 +2,8 @@
 import type { Platform, Timer } from '../../../platform/platform';
 import { type ClusterClient, isRequestError, orError } from '../../admin/cluster-client';
 import type { Count } from '../../admin/lag';
-import { CHEAP } from '../../admin/record-counter';
-import { examineGroups, listAllGroups } from './progress';
+import { POLLING_BUDGET } from '../../admin/record-counter';
+import { listAllGroups, readGroupProgress } from './progress';
 import { unreadOfAll } from './summary';
 
 /** A time in milliseconds since 1970, and the number of unread records then, if it is known. */
@@ -18,7 +18,7 @@ const STEP_MS = 5_000;
 const MAX_WORK_PER_STEP = 4_000;
 const GROUP_WORK = 10;
 /** Nobody may be looking, so it reads less than a page does. */
-const BUDGET = { ...CHEAP, bytes: CHEAP.rangeBytes, requests: 32 };
+const BUDGET = { ...POLLING_BUDGET, bytes: POLLING_BUDGET.rangeBytes, requests: 32 };
 /** A line between two samples that are further apart than planned would be a guess. */
 const MAX_DELAY_MS = 60_000;
 
@@ -91,7 +91,7 @@ export class LagHistory {
     const isComplete = await orError(async () => {
       const { listed, failures } = await listAllGroups(client);
       work = GROUP_WORK * listed.length;
-      for await (const some of examineGroups(client, listed, signal, BUDGET)) {
+      for await (const some of readGroupProgress(client, listed, signal, BUDGET)) {
         for (const { group, progress } of signal.aborted ? [] : some) {
           const partitions = progress && !isRequestError(progress) ? progress.partitions : [];
           work += partitions.length;

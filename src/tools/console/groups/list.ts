@@ -2,12 +2,12 @@
 import { nextTurn } from '../../../base/next-turn';
 import { eachInTurns, sortInTurns } from '../../../base/steps';
 import { isRequestError } from '../../admin/cluster-client';
-import { flag, oneOf, optional, text } from '../arguments';
+import { flag, oneOf, optional, string } from '../arguments';
 import { read } from '../endpoint';
-import { troubleLabelsOf } from '../explain';
+import { problemLabelsOf } from '../explain';
 import { type Failure, failureOf } from '../failures';
 import type { Point } from './lag-history';
-import { examineGroups, listAllGroups } from './progress';
+import { listAllGroups, readGroupProgress } from './progress';
 import { byUnread, type Summary, summaryOf } from './summary';
 
 export interface GroupRow {
@@ -25,10 +25,10 @@ export interface GroupRow {
 
 export interface GroupList {
   readonly groups: readonly GroupRow[];
-  /** How many groups match the search, were looked at, and have trouble. */
+  /** How many groups match the search, were checked, and have problems. */
   readonly total: number;
   readonly examined: number;
-  readonly troubled: number;
+  readonly withProblems: number;
   /** The groups of these brokers are missing. */
   readonly failures: readonly (Failure & { readonly nodeId: number })[];
 }
@@ -42,35 +42,37 @@ const ORDERS = {
   lag: (one: GroupRow, other: GroupRow) => byUnread(one.summary?.unread, other.summary?.unread),
 };
 
-const isTroubled = ({ failure, summary }: GroupRow) => !!(failure || summary?.troubles.length);
+const hasProblems = ({ failure, summary }: GroupRow) => !!(failure || summary?.problems.length);
 
-/** Arguments: `search` (part of the name), `troubled` (only those), `sort` (`name` or `lag`). */
+/**
+ * Arguments: `search` (part of the name), `withProblems` (only those), `sort` (`name` or `lag`).
+ */
 export const groupList = read('/groups', async (context, { query, signal }): Promise<GroupList> => {
   const { client, now, lagHistory } = context;
-  const search = optional(query, 'search', text)?.toLowerCase() ?? '';
+  const search = optional(query, 'search', string)?.toLowerCase() ?? '';
   const order = ORDERS[query.has('sort') ? oneOf(query, 'sort', ['name', 'lag']) : 'name'];
-  const isOnlyTroubled = flag(query, 'troubled');
+  const onlyProblems = flag(query, 'withProblems');
   const { listed, failures } = await listAllGroups(client);
   const matching = listed.filter(({ group }) => group.toLowerCase().includes(search));
   const rows: GroupRow[] = [];
-  for await (const some of examineGroups(client, matching, signal)) {
+  for await (const some of readGroupProgress(client, matching, signal)) {
     for (const { progress: one, ...row } of some) {
       if (one === undefined) rows.push(row);
       else if (isRequestError(one)) rows.push({ ...row, failure: failureOf(one) });
       else {
         const summary = summaryOf(one, now());
-        const troubles =
-          summary.troubles.length > 0 ? summary.troubles : troubleLabelsOf(context, row.group);
-        rows.push({ ...row, state: one.description.state, summary: { ...summary, troubles } });
+        const problems =
+          summary.problems.length > 0 ? summary.problems : problemLabelsOf(context, row.group);
+        rows.push({ ...row, state: one.description.state, summary: { ...summary, problems } });
       }
     }
   }
   await nextTurn(client.platform.clock);
-  const troubled = rows.filter(isTroubled);
+  const withProblems = rows.filter(hasProblems);
   let characters = 0;
   const sorted = await sortInTurns(
     client.platform.clock,
-    isOnlyTroubled ? troubled : rows,
+    onlyProblems ? withProblems : rows,
     (one, other) => order(one, other) || (one.group < other.group ? -1 : 1),
   );
   const groups = sorted.slice(0, MAX_ROWS).filter(({ group }) => {
@@ -84,7 +86,7 @@ export const groupList = read('/groups', async (context, { query, signal }): Pro
     })),
     total: matching.length,
     examined: rows.length,
-    troubled: troubled.length,
+    withProblems: withProblems.length,
     failures,
   };
 });

@@ -7,7 +7,7 @@ import { ListGroups } from '../../../protocol/apis/list-groups';
 import { type ClusterClient, isRequestError, orError } from '../../admin/cluster-client';
 import { ProgressReader } from '../../admin/group-progress';
 import { DESCRIBE, type GroupType, groupsIn } from '../../admin/groups';
-import { CHEAP, RecordCounter } from '../../admin/record-counter';
+import { POLLING_BUDGET, RecordCounter } from '../../admin/record-counter';
 import { type Failure, failureOf } from '../failures';
 import { MAX_MARKERS } from './summary';
 
@@ -19,11 +19,11 @@ const GROUPS_PER_REQUEST = 50;
 const FEW_GROUPS = 20;
 
 /** Yields a few groups at a time, up to a limit. `progress` is undefined if the type is unknown. */
-export async function* examineGroups(
+export async function* readGroupProgress(
   client: ClusterClient,
   listed: readonly Listed[],
   signal: AbortSignal,
-  budget = CHEAP,
+  budget = POLLING_BUDGET,
 ) {
   const maxOffsets = listed.length <= FEW_GROUPS ? Infinity : MAX_MARKERS;
   const reader = new ProgressReader(client, new RecordCounter(client, budget), maxOffsets);

@@ -1,6 +1,6 @@
 /** The figures of a group that its row in the list shows, and what is wrong with it. */
 import { groupBy } from '../../../base/group-by';
-import type { GroupProgress, PartitionFigures } from '../../admin/group-progress';
+import type { GroupProgress, PartitionLag } from '../../admin/group-progress';
 import { SETTLED_STATES } from '../../admin/groups';
 import { type Count, lagOfAll, sumOf } from '../../admin/lag';
 
@@ -22,7 +22,7 @@ export interface Summary {
   readonly topics: readonly { readonly topic: string; readonly unread: Count | null }[];
   readonly topicCount: number;
   /** A few words for each problem, the worst first. */
-  readonly troubles: readonly string[];
+  readonly problems: readonly string[];
 }
 
 export function summaryOf(
@@ -37,7 +37,7 @@ export function summaryOf(
   // Other protocols have assignments that only their members can read.
   const isAssigned = state === 'Stable' && protocol === 'consumer';
   const idle = isAssigned ? members.filter(({ assignment }) => assignment.length === 0).length : 0;
-  const troubles = [
+  const problems = [
     missingTopics.length > 0 && 'unknown topic',
     partitions.some(({ unread, end }) => !unread && end === null) && 'partition unavailable',
     !SETTLED_STATES.includes(state) && (state === 'NotReady' ? 'not ready' : 'rebalancing'),
@@ -48,18 +48,18 @@ export function summaryOf(
     partitions.some(({ committed, end }) => (committed ?? 0) > (end ?? Infinity)) &&
       'offset beyond the end',
     partitions.some(isBeforeStart) && 'offset before the start',
-  ].filter((trouble) => trouble !== false);
+  ].filter((problem) => problem !== false);
   return {
     members: members.length,
     unread: unreadOfAll(partitions),
     lag: lagOfAll(partitions),
     topics: topics.slice(0, MAX_TOPICS),
     topicCount: topics.length,
-    troubles,
+    problems,
   };
 }
 
-export const unreadOfAll = (partitions: readonly PartitionFigures[]): Count | null =>
+export const unreadOfAll = (partitions: readonly PartitionLag[]): Count | null =>
   partitions.length === 0 ? null : sumOf(partitions.map(({ unread }) => unread));
 
 /** The greater count comes first, and an unknown one last. */
@@ -67,12 +67,12 @@ export const byUnread = (count: Count | null | undefined, other: Count | null | 
   (other?.count ?? -1) - (count?.count ?? -1);
 
 /** An upper bound alone could be only markers. */
-const hasUnread = ({ unread, ahead }: PartitionFigures): boolean =>
+const hasUnread = ({ unread, ahead }: PartitionLag): boolean =>
   ahead === null ? (unread?.count ?? 0) > MAX_MARKERS : ahead.records > 0;
 
 /** A share group moves to the start by itself. A consumer may jump to the end, or fail. */
-const isBeforeStart = ({ committed, start, shareLag }: PartitionFigures): boolean =>
+const isBeforeStart = ({ committed, start, shareLag }: PartitionLag): boolean =>
   shareLag === undefined && committed !== null && committed < (start ?? 0);
 
-export const isHeldBack = ({ ahead }: PartitionFigures, nowMs: number): boolean =>
+export const isHeldBack = ({ ahead }: PartitionLag, nowMs: number): boolean =>
   ahead?.isHeldBack === true && nowMs - (ahead.oldestMs ?? nowMs) > LONG_TRANSACTION_MS;

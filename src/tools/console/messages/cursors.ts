@@ -1,12 +1,12 @@
 /** A cursor as a text, which the page keeps in its URL. Names of topics have no `:` or `,`. */
 import type { Cursor } from '../../admin/browse/page';
-import { type Source, text, wrongArgument } from '../arguments';
+import { invalidArgument, type Source, string } from '../arguments';
 
 const NUMBER = /^(offset|time):(\d{1,15})$/;
 const ROW = /^row:([\w.-]+):(\d{1,9}):(\d{1,15}):(-?\d{1,19})$/;
 const OFFSET = /^([\w.-]+):(\d{1,15})$/;
 
-export function cursorText(cursor: Cursor): string {
+export function formatCursor(cursor: Cursor): string {
   if (cursor.kind === 'offsets') {
     return `offsets:${Array.from(cursor.values, (entry) => entry.join(':'))}`;
   }
@@ -17,7 +17,7 @@ export function cursorText(cursor: Cursor): string {
 }
 
 export function cursor(source: Source, name: string): Cursor {
-  const given = text(source, name);
+  const given = string(source, name);
   if (given === 'earliest' || given === 'latest') return { kind: given };
   const [, kind, value] = NUMBER.exec(given) ?? [];
   if (kind === 'offset' || kind === 'time') return { kind, value: Number(value) };
@@ -32,5 +32,5 @@ export function cursor(source: Source, name: string): Cursor {
     const values = new Map(entries.map(([, name = '', offset]) => [name, Number(offset)]));
     return { kind: 'offsets', values };
   }
-  throw wrongArgument(name, 'earliest, latest, offset:NUMBER or time:MILLISECONDS');
+  throw invalidArgument(name, 'earliest, latest, offset:NUMBER or time:MILLISECONDS');
 }

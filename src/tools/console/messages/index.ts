@@ -22,12 +22,12 @@ import { partitionsOf } from '../../admin/partitions';
 import { Producer } from '../../admin/producer';
 import { createTopics } from '../../admin/topics';
 import { HttpError } from '../../http/types';
-import { flag, integer, list, optional, type Source, text, wrongArgument } from '../arguments';
+import { flag, integer, invalidArgument, list, optional, type Source, string } from '../arguments';
 import type { ConsoleContext } from '../context';
 import { action, type Endpoint, read, stream } from '../endpoint';
 import { type Failure, failureOf } from '../failures';
 import { registryOf } from '../schemas';
-import { cursor, cursorText } from './cursors';
+import { cursor, formatCursor } from './cursors';
 
 const MAX_SEARCH = 200;
 const MAX_FORMATS = 50;
@@ -44,15 +44,15 @@ const MAX_PRODUCE_BYTES = 3 * 1024 * 1024;
 const INLINE_CHARACTERS = 32 * 1024;
 
 const selectionOf = (query: Source): Selection => ({
-  topic: optional(query, 'topic', text, MAX_TOPIC_LENGTH + '*'.length),
+  topic: optional(query, 'topic', string, MAX_TOPIC_LENGTH + '*'.length),
   partition: optional(query, 'partition', integer),
   hasInternal: flag(query, 'internal'),
 });
 
 /** The page joins the items of a list with line ends. */
 function linesOf(query: Source, name: string, maxCount: number): string[] {
-  const lines = optional(query, name, text)?.split('\n').filter(Boolean) ?? [];
-  if (lines.length > maxCount) throw wrongArgument(name, `at most ${maxCount} lines`);
+  const lines = optional(query, name, string)?.split('\n').filter(Boolean) ?? [];
+  if (lines.length > maxCount) throw invalidArgument(name, `at most ${maxCount} lines`);
   return lines;
 }
 
@@ -68,7 +68,7 @@ const readerOf = (context: ConsoleContext, client: ClusterClient, query: Source)
   offload: context.platform.offload,
   schemas: lookupOf(context),
   filter: {
-    text: optional(query, 'search', text, MAX_SEARCH),
+    text: optional(query, 'search', string, MAX_SEARCH),
     conditions: linesOf(query, 'where', MAX_CONDITIONS).map(parseCondition),
   },
   formats: linesOf(query, 'formats', MAX_FORMATS).map(parseFormatChoice),
@@ -103,7 +103,7 @@ export const messages = stream('/messages', async function* (context, { query, s
         yield line;
       } else {
         const { older, newer } = line;
-        yield { ...line, older: older && cursorText(older), newer: newer && cursorText(newer) };
+        yield { ...line, older: older && formatCursor(older), newer: newer && formatCursor(newer) };
       }
     }
     if (start !== undefined) return;
@@ -184,7 +184,7 @@ function countIfLarge({ detail }: Row, signal: AbortSignal): void {
 /** One record with its bytes and its batch, and the formats in which it can be read. */
 export const record = read('/messages/record', async (context, { query, signal }) => {
   const { client } = context;
-  const topic = text(query, 'topic', MAX_TOPIC_LENGTH);
+  const topic = string(query, 'topic', MAX_TOPIC_LENGTH);
   const partition = integer(query, 'partition');
   const offset = integer(query, 'offset', 0, Number.MAX_SAFE_INTEGER - 1);
   const [state] = await partitionsOf(client, topic, partition);
@@ -205,7 +205,7 @@ export const record = read('/messages/record', async (context, { query, signal }
 /** The groups that have committed an offset in a partition. `unknown` counts those not asked. */
 export const commits = read('/messages/commits', async ({ client }, { query, signal }) => {
   const place = {
-    topic: text(query, 'topic', MAX_TOPIC_LENGTH),
+    topic: string(query, 'topic', MAX_TOPIC_LENGTH),
     partition: integer(query, 'partition'),
   };
   // Share groups commit no offsets.
@@ -232,8 +232,13 @@ export const produce = action(
   '/messages/produce',
   async (context, body) => {
     const { client, platform } = context;
-    const topic = text(body, 'topic', MAX_TOPIC_LENGTH);
-    const lines = list(body, 'lines', (one, name) => text(one, name, MAX_PRODUCE_BYTES), MAX_LINES);
+    const topic = string(body, 'topic', MAX_TOPIC_LENGTH);
+    const lines = list(
+      body,
+      'lines',
+      (one, name) => string(one, name, MAX_PRODUCE_BYTES),
+      MAX_LINES,
+    );
     const keepsPartitions = flag(body, 'keepsPartitions');
     if (flag(body, 'createsTopic')) await createTopics(client, [{ topic, ifNotExists: true }]);
     const leaders = await partitionsOf(client, topic);

@@ -3,7 +3,7 @@ import { checked, NotFoundError } from '../../admin/cluster-client';
 import { alterConfigs } from '../../admin/configs';
 import { emptyTopic } from '../../admin/empty-topic';
 import { addPartitions, createTopics, deleteTopic } from '../../admin/topics';
-import { integer, list, object, optional, text } from '../arguments';
+import { integer, list, object, optional, string } from '../arguments';
 import { action } from '../endpoint';
 import { topicOf } from './detail';
 
@@ -15,7 +15,7 @@ const MAX_SETTINGS = 200;
 export const create = action('/topics/create', async ({ client }, body) => {
   const topic = topicOf(body);
   const settings = list(body, 'settings', object, MAX_SETTINGS).map(
-    (one) => [text(one, 'name', MAX_TEXT), text(one, 'value', MAX_TEXT)] as const,
+    (one) => [string(one, 'name', MAX_TEXT), string(one, 'value', MAX_TEXT)] as const,
   );
   await createTopics(client, [
     {
@@ -40,8 +40,8 @@ export const grow = action('/topics/add-partitions', async ({ client }, body) =>
 
 /** Without a `value`, the setting `name` gets the broker's value again. */
 export const changeSetting = action('/topics/change-setting', async ({ client }, body) => {
-  const value = optional(body, 'value', text, MAX_TEXT) ?? null;
-  const changes = new Map([[text(body, 'name', MAX_TEXT), value]]);
+  const value = optional(body, 'value', string, MAX_TEXT) ?? null;
+  const changes = new Map([[string(body, 'name', MAX_TEXT), value]]);
   await alterConfigs(client, { type: 'topic', name: topicOf(body) }, changes);
   return {};
 });

@@ -4,14 +4,14 @@ import { TOPIC_SETTINGS } from '../../../settings/topic-settings';
 import { describeConfigs } from '../../admin/configs';
 import { ContentsReader, totalsOf } from '../../admin/partition-contents';
 import { partitionsOf } from '../../admin/partitions';
-import { type Source, text } from '../arguments';
+import { type Source, string } from '../arguments';
 import { read } from '../endpoint';
 import { summaryOf } from './summary';
 
 const MAX_PARTITIONS = 2_000;
 
 /** Allows more than the 249 characters of a topic, so that the broker explains that limit. */
-export const topicOf = (source: Source): string => text(source, 'topic', 1_000);
+export const topicOf = (source: Source): string => string(source, 'topic', 1_000);
 
 /** The `summary` covers all partitions of `topic`, also if there are too many to list. */
 export const topicDetail = read('/topics/detail', async ({ client }, { query }) => {
@@ -24,13 +24,13 @@ export const topicDetail = read('/topics/detail', async ({ client }, { query }) 
 });
 
 /** All settings of `topic`. `defaultValue` is null if there is none, or if it is not known. */
-export const topicSettings = read('/topics/settings', async ({ client, isInside }, { query }) => {
+export const topicSettings = read('/topics/settings', async ({ client, isInBroker }, { query }) => {
   const resource = { type: 'topic', name: topicOf(query) } as const;
   const settings = await describeConfigs(client, resource, { withDocumentation: true });
   return settings.map(({ synonyms, value, ...rest }) => {
     const known = rest.isSensitive ? [] : synonyms;
     // Brokers name only some defaults, and another broker may not have the same ones as ottla.
-    const definition = isInside ? TOPIC_SETTINGS.get(rest.name) : undefined;
+    const definition = isInBroker ? TOPIC_SETTINGS.get(rest.name) : undefined;
     const named = known.find(({ source }) => source === 'default')?.value;
     return {
       ...rest,

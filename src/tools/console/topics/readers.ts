@@ -1,9 +1,9 @@
 /** The groups that read topics, with their unread records in each. */
 import { groupBy } from '../../../base/group-by';
 import { isRequestError } from '../../admin/cluster-client';
-import { optional, text } from '../arguments';
+import { optional, string } from '../arguments';
 import { stream } from '../endpoint';
-import { examineGroups, listAllGroups } from '../groups/progress';
+import { listAllGroups, readGroupProgress } from '../groups/progress';
 import { unreadOfAll } from '../groups/summary';
 
 const MAX_CHARACTERS = 2_000_000;
@@ -17,11 +17,11 @@ const ROW_CHARACTERS = 100;
 export const topicReaders = stream(
   '/topics/readers',
   async function* ({ client }, { query, signal }) {
-    const only = optional(query, 'topic', text);
+    const only = optional(query, 'topic', string);
     const { listed, failures } = await listAllGroups(client);
     let examined = 0;
     let characters = 0;
-    for await (const some of examineGroups(client, listed, signal)) {
+    for await (const some of readGroupProgress(client, listed, signal)) {
       const readers = some.flatMap(({ progress }) => {
         if (progress === undefined || isRequestError(progress)) return [];
         examined++;

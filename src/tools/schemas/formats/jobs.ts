@@ -1,6 +1,6 @@
 /**
  * Everything that a worker process does with schemas. Schemas and records come from anybody, so
- * the event loop never looks into one: it uses `SchemaWork`.
+ * the event loop never looks into one: it uses `SchemaWorker`.
  */
 import { createHash } from 'node:crypto';
 import { createContext, Script } from 'node:vm';

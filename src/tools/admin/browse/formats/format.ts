@@ -6,15 +6,15 @@ export interface Format {
   /** Whether `decode` returns JSON. Otherwise it returns plain text. */
   readonly isJson?: boolean;
   /**
-   * Throws a MisfitError if the bytes are not in this format. It can run in a worker.
+   * Throws a FormatError if the bytes are not in this format. It can run in a worker.
    * `recordKey` is undefined if the bytes are the key.
    */
   decode(bytes: Buffer, recordKey: Buffer | null | undefined): string;
 }
 
 /** Its message continues the sentence "This does not fit the format …:". */
-export class MisfitError extends Error {
-  override readonly name = 'MisfitError';
+export class FormatError extends Error {
+  override readonly name = 'FormatError';
 }
 
 /** JSON has no bytes, and a string could be mistaken for text. */

@@ -11,9 +11,9 @@ import { UUID_TEXT, uuidText } from '../../../../base/uuid-text';
 import type { ValueType } from '../../../../base/value-types';
 import type { BatchRecord } from '../../../../protocol/records/record';
 import type { Part } from '../../../schemas/frame';
-import { someChunk } from '../../chunked-search';
+import { searchInChunks } from '../../chunked-search';
 import { isText } from '../../message-json';
-import { bytesAsJson, doubleText, type Format, floatText, MisfitError } from './format';
+import { bytesAsJson, doubleText, type Format, FormatError, floatText } from './format';
 import type * as Internal from './internal-topics';
 import { messagePackAsJson } from './message-pack';
 import type { SchemaDecoder, SchemaName } from './schemas';
@@ -28,7 +28,7 @@ const number = (title: string, size: number, read: (bytes: Buffer) => string): F
   title,
   decode(bytes) {
     if (bytes.length === size) return read(bytes);
-    throw new MisfitError(`it needs ${size} bytes, not ${bytes.length}`);
+    throw new FormatError(`it needs ${size} bytes, not ${bytes.length}`);
   },
 });
 
@@ -143,7 +143,7 @@ export class TopicFormats {
   mayDecode(records: Buffer): boolean {
     if (this.schemas !== undefined) return true;
     if (this.#choices.length > 0 || this.#ofTopic !== undefined) return true;
-    return someChunk(records, LONGEST_HEADER, (chunk) => KNOWN_HEADER.test(chunk));
+    return searchInChunks(records, LONGEST_HEADER, (chunk) => KNOWN_HEADER.test(chunk));
   }
 
   formatOf({ source, name }: Place, bytes: Buffer, record: BatchRecord): FormatName | undefined {
@@ -163,11 +163,11 @@ export class TopicFormats {
     if (format === 'schema') return this.#readWithSchema(place, bytes, record);
     const { decode, isJson }: Format = FORMATS[format];
     try {
-      if (bytes.length > MAX_DECODED_BYTES) throw new MisfitError('ottla decodes at most 4 MiB');
+      if (bytes.length > MAX_DECODED_BYTES) throw new FormatError('ottla decodes at most 4 MiB');
       const text = decode(bytes, place.source === 'key' ? undefined : record.key);
       return { encoding: isJson ? 'json' : 'text', text, format, isDecoded: true };
     } catch (error) {
-      if (!(error instanceof MisfitError)) throw error;
+      if (!(error instanceof FormatError)) throw error;
       return { ...plain(bytes), format, misfit: error.message };
     }
   }
@@ -200,12 +200,12 @@ function plain(bytes: Buffer, chosen?: 'text' | 'bytes'): Content {
 }
 
 function checkedJson(bytes: Buffer): string {
-  if (!isText(bytes)) throw new MisfitError('it is not text');
+  if (!isText(bytes)) throw new FormatError('it is not text');
   const text = bytes.toString();
   try {
     for (const _ of jsonTokens(text));
   } catch (error) {
-    throw error instanceof NotJsonError ? new MisfitError(error.message) : error;
+    throw error instanceof NotJsonError ? new FormatError(error.message) : error;
   }
   return text;
 }
@@ -214,13 +214,13 @@ function checkedJson(bytes: Buffer): string {
 function uuidOf(bytes: Buffer): string {
   if (bytes.length === 16) return uuidText(bytes);
   if (UUID_TEXT.test(bytes.toString('latin1'))) return bytes.toString();
-  throw new MisfitError('it is neither 16 bytes nor the 36 characters of a UUID');
+  throw new FormatError('it is neither 16 bytes nor the 36 characters of a UUID');
 }
 
 /** What the serializers of Confluent's schema registry write. Only JSON needs no schema. */
 function withSchemaId(bytes: Buffer): string {
   if (bytes.length < SCHEMA_PREFIX_BYTES || bytes[0] !== 0) {
-    throw new MisfitError('it does not start with a zero and an id of 4 bytes');
+    throw new FormatError('it does not start with a zero and an id of 4 bytes');
   }
   const payload = bytes.subarray(SCHEMA_PREFIX_BYTES);
   const withPayload = (json: string) => `{"schemaId":${bytes.readInt32BE(1)},"payload":${json}}`;
@@ -228,7 +228,7 @@ function withSchemaId(bytes: Buffer): string {
     // A few bytes of Avro can look like a JSON number.
     if (/^[[{]/.test(payload.toString('latin1', 0, 1))) return withPayload(checkedJson(payload));
   } catch (error) {
-    if (!(error instanceof MisfitError)) throw error;
+    if (!(error instanceof FormatError)) throw error;
   }
   return withPayload(bytesAsJson(payload));
 }

@@ -5,7 +5,7 @@ import type { FieldType, Shape, UnknownTag } from '../../../../protocol/schema';
 import { SHARE_RECORDS } from '../../../../share/coordinator/records';
 import { type RecordTable, recordCodec } from '../../../../state-machine/record-codec';
 import { TRANSACTION_RECORDS } from '../../../../transaction/records';
-import { bytesAsJson, type Format, MisfitError } from './format';
+import { bytesAsJson, type Format, FormatError } from './format';
 
 export const DECODERS = {
   groups: decoderOf(GROUP_RECORDS),
@@ -20,13 +20,13 @@ function decoderOf(table: RecordTable): Format['decode'] {
     try {
       return codec.decode(key, value);
     } catch (error) {
-      throw error instanceof MalformedFrameError ? new MisfitError(error.message) : error;
+      throw error instanceof MalformedFrameError ? new FormatError(error.message) : error;
     }
   };
   return (bytes, recordKey) => {
     const decoded = recordKey === undefined ? decode(bytes, null) : decode(recordKey, bytes);
     if (decoded.kind === 'unknown') {
-      throw new MisfitError(`the key has the unknown type ${decoded.id}`);
+      throw new FormatError(`the key has the unknown type ${decoded.id}`);
     }
     const { type, key, value, version = 0 } = decoded.record;
     const messages = table[type] as RecordTable[string];

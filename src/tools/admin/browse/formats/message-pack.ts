@@ -5,7 +5,7 @@
 import { isUtf8 } from 'node:buffer';
 import { wallMs } from '../../../../base/times';
 import { toDate } from '../../../../platform/to-date';
-import { bytesAsJson, doubleText, floatText, MisfitError } from './format';
+import { bytesAsJson, doubleText, FormatError, floatText } from './format';
 
 const MAX_DEPTH = 100;
 /** One byte can become six characters. */
@@ -15,12 +15,12 @@ const TIMESTAMP = -1;
 /** Neighbouring types differ in a size, which doubles from one to the next. */
 const sizeOf = (type: number, first: number): number => 1 << (type - first);
 
-/** Throws a MisfitError unless the bytes are exactly one value. */
+/** Throws a FormatError unless the bytes are exactly one value. */
 export function messagePackAsJson(bytes: Buffer): string {
   let at = 0;
   /** Returns where the next `size` bytes start. */
   const take = (size: number): number => {
-    if (size > bytes.length - at) throw new MisfitError('it ends in the middle of a value');
+    if (size > bytes.length - at) throw new FormatError('it ends in the middle of a value');
     at += size;
     return at - size;
   };
@@ -39,18 +39,18 @@ export function messagePackAsJson(bytes: Buffer): string {
     const text = value(depth);
     // Each level of keys inside keys would double the escapes.
     if (/^(\[|\{(?!"\$hex":"\w*"\}$))/.test(text)) {
-      throw new MisfitError('a map has a key that JSON cannot show');
+      throw new FormatError('a map has a key that JSON cannot show');
     }
     return text.startsWith('"') ? text : JSON.stringify(text);
   };
   const members = (count: number, depth: number, isMap: boolean): string => {
-    if (depth === MAX_DEPTH) throw new MisfitError(`it has more than ${MAX_DEPTH} levels`);
+    if (depth === MAX_DEPTH) throw new FormatError(`it has more than ${MAX_DEPTH} levels`);
     const items: string[] = [];
     for (let length = 0; items.length < count; ) {
       const item = isMap ? `${key(depth + 1)}:${value(depth + 1)}` : value(depth + 1);
       items.push(item);
       length += item.length + 1;
-      if (length > MAX_LENGTH) throw new MisfitError('it has more than 8 MiB as JSON');
+      if (length > MAX_LENGTH) throw new FormatError('it has more than 8 MiB as JSON');
     }
     return isMap ? `{${items.join()}}` : `[${items.join()}]`;
   };
@@ -60,7 +60,7 @@ export function messagePackAsJson(bytes: Buffer): string {
     if (type < 0xa0) return members(type & 0x0f, depth, type < 0x90);
     if (type < 0xc0) return string(slice(type & 0x1f));
     if (type === 0xc0) return 'null';
-    if (type === 0xc1) throw new MisfitError(`byte ${at} is c1, which is not a type`);
+    if (type === 0xc1) throw new FormatError(`byte ${at} is c1, which is not a type`);
     if (type <= 0xc3) return String(type === 0xc3);
     if (type <= 0xc6) return bytesAsJson(slice(unsigned(sizeOf(type, 0xc4))));
     if (type <= 0xc9) return extension(unsigned(sizeOf(type, 0xc7)));
@@ -76,7 +76,7 @@ export function messagePackAsJson(bytes: Buffer): string {
     return String(type - 0x100);
   };
   const json = value(0);
-  if (at < bytes.length) throw new MisfitError(`a value ends at byte ${at} of ${bytes.length}`);
+  if (at < bytes.length) throw new FormatError(`a value ends at byte ${at} of ${bytes.length}`);
   return json;
 }
 
