@@ -1,5 +1,14 @@
 /** Set-ups from public questions in which a consumer does not take the records. */
-import { busy, JS, late, POISONED, PYTHON, type SetUp, setOffset, TWO_PARTITIONS } from './set-up';
+import {
+  busy,
+  JS,
+  late,
+  POISONED,
+  PYTHON,
+  type SetUp,
+  setOffset,
+  TWO_PARTITIONS,
+} from './scenario';
 
 export const BROKEN_CONSUMERS: readonly SetUp[] = [
   // Subscriptions

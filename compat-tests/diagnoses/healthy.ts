@@ -1,6 +1,6 @@
 /** Set-ups that resemble broken ones, and must get no problem. */
 import type { RunningBroker } from '../../src';
-import { PATIENT } from './scene';
+import { PATIENT } from './fixture';
 import {
   allowBob,
   busy,
@@ -12,7 +12,7 @@ import {
   type SetUp,
   setOffset,
   WITH_ACLS,
-} from './set-up';
+} from './scenario';
 
 export const HEALTHY: readonly SetUp[] = [
   { story: 'healthy: assign()', library: PYTHON, run: busy({ partitions: [0] }) },

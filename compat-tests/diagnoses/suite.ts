@@ -11,10 +11,10 @@ import { missingKafka } from '../support/apache-kafka';
 import { missingConfluentKafka } from '../support/confluent-kafka';
 import type { OwnBrokersSuite, SuiteOptions } from '../support/suite';
 import { BROKEN_CONSUMERS } from './broken-consumers';
-import { BROKEN_PATHS } from './broken-paths';
+import { BROKEN_PATHS } from './broken-delivery';
+import { Hosts, PATIENT, Scene } from './fixture';
 import { HEALTHY } from './healthy';
-import { Hosts, PATIENT, Scene } from './scene';
-import type { SetUp } from './set-up';
+import type { SetUp } from './scenario';
 
 const NAME = 'diagnoses';
 const SET_UPS = [...BROKEN_PATHS, ...BROKEN_CONSUMERS, ...HEALTHY];

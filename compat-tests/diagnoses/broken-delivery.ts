@@ -1,6 +1,6 @@
 /** Set-ups from public questions in which the records do not get to a consumer. */
 import type { RunningCluster } from '../../src';
-import { PATIENT } from './scene';
+import { PATIENT } from './fixture';
 import {
   allowBob,
   JS,
@@ -13,7 +13,7 @@ import {
   setOffset,
   USERS,
   WITH_ACLS,
-} from './set-up';
+} from './scenario';
 
 export const BROKEN_PATHS: readonly SetUp[] = [
   // Connections

@@ -9,7 +9,7 @@ import {
   ResourcePatternTypes,
 } from 'kafkajs';
 import type { Explanation, StartClusterOptions } from '../../src';
-import type { ConsumerOptions, Library, Scene } from './scene';
+import type { ConsumerOptions, Library, Scene } from './fixture';
 
 type Cause = Explanation['cause'];
 
