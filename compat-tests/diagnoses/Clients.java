@@ -44,7 +44,7 @@ public final class Clients {
             settings.put(setting.getKey(), setting.getValue().asText());
         }
         String topic = command.get("topics").get(0).asText();
-        if (command.path("quirk").asText().equals("shares")) {
+        if (command.path("behavior").asText().equals("shares")) {
             var consumer = new KafkaShareConsumer<String, String>(settings);
             consumer.subscribe(List.of(topic));
             while (true) {

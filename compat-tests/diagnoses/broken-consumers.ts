@@ -1,288 +1,318 @@
-/** Set-ups from public questions in which a consumer does not take the records. */
+/** Scenarios from public questions in which a consumer does not take the records. */
 import {
-  busy,
   JS,
-  late,
   POISONED,
   PYTHON,
-  type SetUp,
+  type Scenario,
   setOffset,
   TWO_PARTITIONS,
+  withBacklog,
+  withTraffic,
 } from './scenario';
 
-export const BROKEN_CONSUMERS: readonly SetUp[] = [
+export const BROKEN_CONSUMERS: readonly Scenario[] = [
   // Subscriptions
   {
-    story: 'the topic is mistyped',
+    name: 'the topic is mistyped',
     library: PYTHON,
-    run: late({ topics: ['ordres'] }),
+    isLong: true,
+    run: withBacklog({ topics: ['ordres'] }),
     expected: ['missing-topic', /ordres.*orders/],
   },
   {
-    story: 'two topics are one string with a comma',
+    name: 'two topics are one string with a comma',
     library: JS,
-    run: late({ topics: ['orders,payments'] }),
+    isLong: true,
+    run: withBacklog({ topics: ['orders,payments'] }),
     expected: ['missing-topic', /orders,payments/],
   },
   {
-    story: 'the topic was created after the pattern was matched',
+    name: 'the topic was created after the pattern was matched',
     library: JS,
-    async run(scene) {
-      await scene.join({ pattern: '^orders-.*' });
-      await scene.write(3, 'orders-eu');
+    isLong: true,
+    async run(fixture) {
+      await fixture.join({ pattern: '^orders-.*' });
+      await fixture.write(3, 'orders-eu');
     },
     expected: ['no-subscription', /no topic/],
   },
   {
-    story: 'assign() names a partition that does not exist',
+    name: 'assign() names a partition that does not exist',
     library: PYTHON,
-    run: late({ partitions: [1] }),
+    run: withBacklog({ partitions: [1] }),
     expected: ['missing-topic', /partition 1/],
   },
   {
-    story: 'the consumer subscribes, but run() is never called',
+    name: 'the consumer subscribes, but run() is never called',
     library: JS,
-    run: late({ quirk: 'never polls' }),
+    isLong: true,
+    run: withBacklog({ behavior: 'never polls' }),
     expected: ['no-group', /run\(\)/],
-    isUnprovable: true,
+    isUndetectable: true,
   },
   {
-    story: 'the consumer subscribes, but never polls',
+    name: 'the consumer subscribes, but never polls',
     library: PYTHON,
-    run: late({ quirk: 'never polls' }),
+    isLong: true,
+    run: withBacklog({ behavior: 'never polls' }),
     expected: ['not-fetching', /poll/],
   },
   {
-    story: 'the consumer is paused and never resumed',
+    name: 'the consumer is paused and never resumed',
     library: JS,
-    run: late({ quirk: 'pauses' }),
+    isLong: true,
+    run: withBacklog({ behavior: 'pauses' }),
     expected: ['not-fetching', /paused/],
   },
 
   // Members
   {
-    story: 'two services share a group id and subscribe to different topics',
+    name: 'two services share a group id and subscribe to different topics',
     library: JS,
     broker: { topics: ['orders:2', 'payments:2'] },
-    async run(scene) {
-      await scene.join({ topics: ['payments'], settings: { clientId: 'payments' } });
-      await scene.join({ settings: { clientId: 'shop' } }, 2);
-      await scene.write();
+    async run(fixture) {
+      await fixture.join({ topics: ['payments'], settings: { clientId: 'payments' } });
+      await fixture.join({ settings: { clientId: 'shop' } }, 2);
+      await fixture.write();
     },
     expected: ['different-subscriptions', /payments/],
   },
   {
-    story: 'two members share a group.instance.id',
+    name: 'two members share a group.instance.id',
     library: PYTHON,
-    async run(scene) {
+    async run(fixture) {
       const settings = { 'group.instance.id': 'pod-0' };
-      await scene.join({ settings });
-      await scene.consume({ settings });
+      await fixture.join({ settings });
+      await fixture.consume({ settings });
     },
     expected: ['duplicate-instance-id', /pod-0/],
   },
   {
-    story: 'two services share a group id, and the topic has one partition',
+    name: 'two services share a group id, and the topic has one partition',
     library: PYTHON,
-    async run(scene) {
-      await scene.join({ settings: { 'client.id': 'audit' } });
-      await scene.join({ settings: { 'client.id': 'shop' } }, 2);
-      await scene.write();
+    isLong: true,
+    async run(fixture) {
+      await fixture.join({ settings: { 'client.id': 'audit' } });
+      await fixture.join({ settings: { 'client.id': 'shop' } }, 2);
+      await fixture.write();
     },
     expected: ['idle-members', /shop/],
   },
   {
-    story: 'a member of another library has no assignor in common with the group',
+    name: 'a member of another library has no assignor in common with the group',
     library: PYTHON,
     broker: TWO_PARTITIONS,
-    run: (scene) => scene.join({ library: JS }).then(() => scene.consume()),
+    run: (fixture) => fixture.join({ library: JS }).then(() => fixture.consume()),
     expected: ['cannot-join', /assignor|INCONSISTENT_GROUP_PROTOCOL/],
   },
   {
-    story: 'the session timeout is below the minimum of the broker',
+    name: 'the session timeout is below the minimum of the broker',
     library: PYTHON,
+    isLong: true,
     broker: { strict: true },
-    run: late({ settings: { 'session.timeout.ms': 4000 } }),
+    run: withBacklog({ settings: { 'session.timeout.ms': 4000 } }),
     expected: ['cannot-join', /session\.timeout\.ms|INVALID_SESSION_TIMEOUT/],
   },
   {
-    story: 'a KIP-848 member asks for an assignor that the broker does not have',
+    name: 'a KIP-848 member asks for an assignor that the broker does not have',
     library: PYTHON,
-    run: late({ settings: { 'group.protocol': 'consumer', 'group.remote.assignor': 'sticky' } }),
+    isLong: true,
+    run: withBacklog({
+      settings: { 'group.protocol': 'consumer', 'group.remote.assignor': 'sticky' },
+    }),
     expected: ['cannot-join', /assignor|UNSUPPORTED_ASSIGNOR/],
   },
   {
-    story: 'the previous process was killed, and still has the partition',
+    name: 'the previous process was killed, and still has the partition',
     library: PYTHON,
-    async run(scene) {
-      await scene.write();
-      const first = await scene.consume({ process: 'killed' }, 'received');
+    isLong: true,
+    async run(fixture) {
+      await fixture.write();
+      const first = await fixture.consume({ process: 'killed' }, 'received');
       await first.stop('SIGKILL');
-      await scene.consume();
+      await fixture.consume();
     },
     expected: ['member-gone', /session/],
   },
   {
-    story: 'each record takes longer than max.poll.interval.ms',
+    name: 'each record takes longer than max.poll.interval.ms',
     library: PYTHON,
-    run: late(
+    isLong: true,
+    run: withBacklog(
       { handlerMs: 7500, settings: { 'session.timeout.ms': 6000, 'max.poll.interval.ms': 6000 } },
       100,
     ),
     expected: ['poll-interval', /max\.poll\.interval\.ms/],
-    meanwhile: ['frequent-rebalances'],
+    transientCauses: ['frequent-rebalances'],
   },
   {
-    story: 'each batch takes longer than max.poll.interval.ms',
+    name: 'each batch takes longer than max.poll.interval.ms',
     library: 'Java',
-    run: late({ handlerMs: 50, settings: { 'max.poll.interval.ms': 3000 } }, 100),
+    isLong: true,
+    run: withBacklog({ handlerMs: 50, settings: { 'max.poll.interval.ms': 3000 } }, 100),
     expected: ['poll-interval', /max\.poll\.interval\.ms/],
-    meanwhile: ['frequent-rebalances'],
+    transientCauses: ['frequent-rebalances'],
   },
   {
-    story: 'the handler takes longer than the session timeout',
+    name: 'the handler takes longer than the session timeout',
     library: JS,
-    run: late({ handlerMs: 7500, settings: { sessionTimeout: 6000 } }, 100),
+    isLong: true,
+    run: withBacklog({ handlerMs: 7500, settings: { sessionTimeout: 6000 } }, 100),
     expected: ['session-timeout', /session/],
   },
   {
-    story: 'the service creates a consumer for each request',
+    name: 'the service creates a consumer for each request',
     library: JS,
-    async run(scene) {
-      await scene.write();
-      scene.repeat(200, () => scene.consume({ start: 'default', lifeMs: 300 }, 'ended'));
+    isLong: true,
+    async run(fixture) {
+      await fixture.write();
+      fixture.repeat(200, () => fixture.consume({ start: 'default', lifetimeMs: 300 }, 'ended'));
     },
     expected: ['frequent-rebalances', /member left/],
-    meanwhile: ['starts-at-latest'],
+    transientCauses: ['starts-at-latest'],
   },
   {
-    story: 'two KIP-848 members share a group.instance.id',
+    name: 'two KIP-848 members share a group.instance.id',
     library: PYTHON,
-    async run(scene) {
+    isLong: true,
+    async run(fixture) {
       const settings = { 'group.protocol': 'consumer', 'group.instance.id': 'pod-0' };
-      await scene.join({ settings });
-      await scene.consume({ settings });
+      await fixture.join({ settings });
+      await fixture.consume({ settings });
     },
     expected: ['duplicate-instance-id', /pod-0/],
   },
   {
-    story: 'each record takes a KIP-848 member longer than max.poll.interval.ms',
+    name: 'each record takes a KIP-848 member longer than max.poll.interval.ms',
     library: PYTHON,
-    run: late(
+    isLong: true,
+    run: withBacklog(
       { handlerMs: 4500, settings: { 'group.protocol': 'consumer', 'max.poll.interval.ms': 3000 } },
       100,
     ),
     expected: ['poll-interval', /max\.poll\.interval\.ms/],
-    meanwhile: ['frequent-rebalances'],
+    transientCauses: ['frequent-rebalances'],
   },
   {
-    story: 'a share consumer has the id of a consumer group',
+    name: 'a share consumer has the id of a consumer group',
     library: 'Java',
-    async run(scene) {
-      await scene.write();
-      await setOffset(scene, 1);
-      await scene.consume({ start: 'default', quirk: 'shares' });
+    isLong: true,
+    async run(fixture) {
+      await fixture.write();
+      await setOffset(fixture, 1);
+      await fixture.consume({ start: 'default', behavior: 'shares' });
     },
     expected: ['cannot-join', /share/],
   },
 
   // Positions
   {
-    story: 'the consumer starts at the latest offset, which is its default',
+    name: 'the consumer starts at the latest offset, which is its default',
     library: JS,
-    run: late({ start: 'default' }),
+    run: withBacklog({ start: 'default' }),
     expected: ['starts-at-latest', /fromBeginning/],
   },
   {
-    story: 'assign() starts at the latest offset, which is its default',
+    name: 'assign() starts at the latest offset, which is its default',
     library: PYTHON,
-    run: late({ start: 'default', partitions: [0] }),
+    run: withBacklog({ start: 'default', partitions: [0] }),
     expected: ['starts-at-latest', /latest/],
   },
   {
-    story: 'a share group starts at the latest offset, which is its default',
+    name: 'a share group starts at the latest offset, which is its default',
     library: 'Java',
-    run: late({ start: 'default', quirk: 'shares' }),
+    isLong: true,
+    run: withBacklog({ start: 'default', behavior: 'shares' }),
     expected: ['starts-at-latest', /share\.auto\.offset\.reset/],
   },
   {
-    story: 'the consumer seeks to the end',
+    name: 'the consumer seeks to the end',
     library: PYTHON,
-    async run(scene) {
-      await scene.write(5);
-      await setOffset(scene, 2);
-      await scene.consume({ start: 'end' });
+    isLong: true,
+    async run(fixture) {
+      await fixture.write(5);
+      await setOffset(fixture, 2);
+      await fixture.consume({ start: 'end' });
     },
     expected: ['moved-ahead', /end|latest/],
   },
   {
-    story: 'the consumer ignores the committed offset, which is its default',
+    name: 'the consumer ignores the committed offset, which is its default',
     library: '@platformatic/kafka',
-    async run(scene) {
-      await scene.write(5);
-      await setOffset(scene, 2);
-      await scene.consume({ start: 'default' });
+    isLong: true,
+    async run(fixture) {
+      await fixture.write(5);
+      await setOffset(fixture, 2);
+      await fixture.consume({ start: 'default' });
     },
     expected: ['moved-ahead', /end|latest/],
   },
   {
-    story: 'the committed offset is beyond the end',
+    name: 'the committed offset is beyond the end',
     library: PYTHON,
-    run: (scene) => setOffset(scene, 17).then(() => late({ start: 'default' })(scene)),
+    isLong: true,
+    run: (fixture) => setOffset(fixture, 17).then(() => withBacklog({ start: 'default' })(fixture)),
     expected: ['out-of-range', /17/],
   },
   {
-    story: 'a new group has auto.offset.reset=none',
+    name: 'a new group has auto.offset.reset=none',
     library: PYTHON,
-    run: late({ settings: { 'auto.offset.reset': 'error' } }),
+    isLong: true,
+    run: withBacklog({ settings: { 'auto.offset.reset': 'error' } }),
     expected: ['not-fetching', /auto\.offset\.reset/],
   },
   {
-    story: 'the handler throws at one record',
+    name: 'the handler throws at one record',
     library: JS,
-    run: late({ onPoison: 'retry' }, POISONED),
+    run: withBacklog({ onPoison: 'retry' }, POISONED),
     expected: ['stuck', /offset 2/],
   },
   {
-    story: 'the error handler seeks back to one record',
+    name: 'the error handler seeks back to one record',
     library: 'Java',
-    run: late({ onPoison: 'retry' }, POISONED),
+    isLong: true,
+    run: withBacklog({ onPoison: 'retry' }, POISONED),
     expected: ['stuck', /offset 2/],
   },
   {
-    story: 'the handler never returns from the first record',
+    name: 'the handler never returns from the first record',
     library: JS,
-    run: late({ onPoison: 'hang', settings: { sessionTimeout: 300_000 } }, ['poison', 'order']),
+    run: withBacklog({ onPoison: 'hang', settings: { sessionTimeout: 300_000 } }, [
+      'poison',
+      'order',
+    ]),
     expected: ['stuck', /offset 0/],
   },
   {
-    story: 'the handler hangs until the session ends',
+    name: 'the handler hangs until the session ends',
     library: JS,
-    run: late({ onPoison: 'hang', settings: { sessionTimeout: 6000 } }, ['poison', 'order']),
+    isLong: true,
+    run: withBacklog({ onPoison: 'hang', settings: { sessionTimeout: 6000 } }, ['poison', 'order']),
     expected: ['session-timeout', /offset 0/],
   },
   {
-    story: 'the handler never returns, while the library fetches ahead',
+    name: 'the handler never returns, while the library fetches ahead',
     library: PYTHON,
-    async run(scene) {
-      await late({ onPoison: 'hang' }, POISONED)(scene);
-      scene.repeat(1000, () => scene.write(1));
+    isLong: true,
+    async run(fixture) {
+      await withBacklog({ onPoison: 'hang' }, POISONED)(fixture);
+      fixture.repeat(1000, () => fixture.write(1));
     },
     expected: ['stuck', /offset [23]/],
   },
   ...([JS, PYTHON] as const).map(
-    (library): SetUp => ({
-      story: 'records arrive faster than the handler takes them',
+    (library): Scenario => ({
+      name: 'records arrive faster than the handler takes them',
       library,
-      run: busy({ handlerMs: 100 }, 30),
+      run: withTraffic({ handlerMs: 100 }, 30),
       expected: ['falling-behind', /\d records a second arrive.* commits [\d.]+ a second/],
     }),
   ),
   {
-    story: 'fetch.min.bytes is larger than the records',
+    name: 'fetch.min.bytes is larger than the records',
     library: PYTHON,
     broker: { settings: { 'ottla.fetch.max.wait.ms': 200_000 } },
-    run: late({
+    run: withBacklog({
       settings: {
         'fetch.min.bytes': 1_000_000,
         'fetch.wait.max.ms': 200_000,

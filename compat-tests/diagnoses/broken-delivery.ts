@@ -1,90 +1,96 @@
-/** Set-ups from public questions in which the records do not get to a consumer. */
+/** Scenarios from public questions in which the records do not get to a consumer. */
 import type { RunningCluster } from '../../src';
-import { PATIENT } from './fixture';
+import { LONG_WAIT } from './fixture';
 import {
   allowBob,
   JS,
-  late,
   login,
   NO_NEW_TOPICS,
   ordersWith,
   PYTHON,
-  type SetUp,
+  type Scenario,
   setOffset,
   USERS,
   WITH_ACLS,
+  withBacklog,
 } from './scenario';
 
-export const BROKEN_PATHS: readonly SetUp[] = [
+export const BROKEN_DELIVERY: readonly Scenario[] = [
   // Connections
   {
-    story: 'the listener advertises a host that the client cannot resolve',
+    name: 'the listener advertises a host that the client cannot resolve',
     library: JS,
     broker: { settings: { 'advertised.listeners': 'PLAINTEXT://kafka.invalid:9092' } },
-    run: late({}),
+    run: withBacklog({}),
     expected: ['unreachable-address', /kafka\.invalid:9092/],
   },
   {
-    story: 'the listener advertises a port that is not published',
+    name: 'the listener advertises a port that is not published',
     library: PYTHON,
     broker: { settings: { 'advertised.listeners': 'PLAINTEXT://localhost:1' } },
-    run: late({}),
+    run: withBacklog({}),
     expected: ['unreachable-address', /localhost:1\b/],
   },
   {
-    story: 'the client uses TLS, and the listener does not',
+    name: 'the client uses TLS, and the listener does not',
     library: JS,
-    run: late({ settings: { ssl: true } }),
+    isLong: true,
+    run: withBacklog({ settings: { ssl: true } }),
     expected: ['no-group', /TLS/],
   },
   {
-    story: 'the listener uses TLS, and the client does not',
+    name: 'the listener uses TLS, and the client does not',
     library: PYTHON,
+    isLong: true,
     broker: { tls: true },
-    run: late({}),
+    run: withBacklog({}),
     expected: ['no-group', /TLS/],
   },
   {
-    story: 'the client does not trust the certificate',
+    name: 'the client does not trust the certificate',
     library: PYTHON,
+    isLong: true,
     broker: { tls: true },
-    run: late({ settings: { 'security.protocol': 'SSL' } }),
+    run: withBacklog({ settings: { 'security.protocol': 'SSL' } }),
     expected: ['no-group', /TLS|certificate/],
   },
   {
-    story: 'the client does not log in',
+    name: 'the client does not log in',
     library: PYTHON,
     broker: { users: USERS },
-    run: late({}),
+    run: withBacklog({}),
     expected: ['no-group', /configure SASL/],
   },
   {
-    story: 'the password is wrong',
+    name: 'the password is wrong',
     library: JS,
+    isLong: true,
     broker: { users: USERS },
-    run: late(login('bob', 'wrong')),
+    run: withBacklog(login('bob', 'wrong')),
     expected: ['no-group', /log in/],
   },
   {
-    story: 'the user may read the topic, but not join the group',
+    name: 'the user may read the topic, but not join the group',
     library: JS,
+    isLong: true,
     broker: WITH_ACLS,
-    async run(scene) {
-      await allowBob(scene, 'TOPIC', 'READ');
-      await late(login('bob'))(scene);
+    async run(fixture) {
+      await allowBob(fixture, 'TOPIC', 'READ');
+      await withBacklog(login('bob'))(fixture);
     },
     expected: ['missing-acl', /User:bob.*Read.*billing/],
   },
   {
-    story: 'a single broker wants three replicas of the offsets',
+    name: 'a single broker wants three replicas of the offsets',
     library: PYTHON,
     broker: { settings: { 'offsets.topic.replication.factor': 3 } },
-    run: late({}),
+    run: withBacklog({}),
     expected: ['cannot-join', /offsets\.topic\.replication\.factor/],
   },
   {
-    story: 'only the producer uses the listener for containers',
+    name: 'only the producer uses the listener for containers',
     library: PYTHON,
+    isLong: true,
     broker: {
       settings: {
         listeners: 'PLAINTEXT://localhost:0,DOCKER://localhost:0',
@@ -93,18 +99,19 @@ export const BROKEN_PATHS: readonly SetUp[] = [
           'PLAINTEXT:PLAINTEXT,DOCKER:PLAINTEXT,CONTROLLER:PLAINTEXT',
       },
     },
-    async run(scene) {
-      const [outside, inside] = scene.broker.brokers;
-      await scene.join({ settings: { 'bootstrap.servers': outside } });
-      await scene.send({ settings: { 'bootstrap.servers': inside } }, 'started');
+    async run(fixture) {
+      const [outside, inside] = fixture.broker.brokers;
+      await fixture.join({ settings: { 'bootstrap.servers': outside } });
+      await fixture.send({ settings: { 'bootstrap.servers': inside } }, 'started');
     },
     expected: ['unreachable-address', /kafka\.invalid:29092/],
   },
   {
-    story: 'the listener does not offer the SASL mechanism',
+    name: 'the listener does not offer the SASL mechanism',
     library: JS,
+    isLong: true,
     broker: { users: USERS },
-    run: late({
+    run: withBacklog({
       settings: {
         sasl: {
           mechanism: 'aws',
@@ -119,150 +126,164 @@ export const BROKEN_PATHS: readonly SetUp[] = [
 
   // Producers
   {
-    story: 'the records are too large',
+    name: 'the records are too large',
     library: JS,
-    run: (scene) => scene.join().then(() => scene.send({ size: 1_100_000 }, 'failed')),
+    run: (fixture) => fixture.join().then(() => fixture.send({ size: 1_100_000 }, 'failed')),
     expected: ['refused-records', /max\.message\.bytes|MESSAGE_TOO_LARGE/],
   },
   {
-    story: 'the records for a compacted topic have no key',
+    name: 'the records for a compacted topic have no key',
     library: PYTHON,
     broker: ordersWith({ 'cleanup.policy': 'compact' }),
-    run: (scene) => scene.join().then(() => scene.send({}, 'failed')),
+    run: (fixture) => fixture.join().then(() => fixture.send({}, 'failed')),
     expected: ['refused-records', /key/],
   },
   {
-    story: 'the producer may not write',
+    name: 'the producer may not write',
     library: JS,
     broker: WITH_ACLS,
-    async run(scene) {
-      await allowBob(scene, 'TOPIC', 'DESCRIBE');
-      await scene.join(login('admin'));
-      await scene.send(login('bob'), 'failed');
+    async run(fixture) {
+      await allowBob(fixture, 'TOPIC', 'DESCRIBE');
+      await fixture.join(login('admin'));
+      await fixture.send(login('bob'), 'failed');
     },
     expected: ['refused-records', /User:bob.*write/],
   },
   {
-    story: 'the producer writes to a mistyped topic, and creates it',
+    name: 'the producer writes to a mistyped topic, and creates it',
     library: PYTHON,
-    run: (scene) => scene.join().then(() => scene.send({ topic: 'Orders' })),
+    isLong: true,
+    run: (fixture) => fixture.join().then(() => fixture.send({ topic: 'Orders' })),
     expected: ['similar-topic', /Orders/],
   },
   {
-    story: 'the producer writes to a mistyped topic that does not exist',
+    name: 'the producer writes to a mistyped topic that does not exist',
     library: JS,
+    isLong: true,
     broker: NO_NEW_TOPICS,
-    run: (scene) => scene.join().then(() => scene.send({ topic: 'order' }, 'failed')),
+    run: (fixture) => fixture.join().then(() => fixture.send({ topic: 'order' }, 'failed')),
     expected: ['missing-topic', /\border\b/],
   },
   {
-    story: 'the producer never commits its transaction',
+    name: 'the producer never commits its transaction',
     library: PYTHON,
-    async run(scene) {
-      await scene.join();
-      await scene.send({ settings: { 'transactional.id': 'checkout' }, transaction: 'open' });
+    async run(fixture) {
+      await fixture.join();
+      await fixture.send({ settings: { 'transactional.id': 'checkout' }, transaction: 'open' });
     },
     expected: ['open-transaction', /checkout/],
   },
   {
-    story: 'the producer aborts each transaction',
+    name: 'the producer aborts each transaction',
     library: JS,
-    async run(scene) {
-      await scene.join();
-      await scene.send({ settings: { transactionalId: 'checkout' }, transaction: 'abort' });
+    isLong: true,
+    async run(fixture) {
+      await fixture.join();
+      await fixture.send({ settings: { transactionalId: 'checkout' }, transaction: 'abort' });
     },
     expected: ['only-aborted', /aborted/],
   },
   {
-    story: 'the consumer cannot decompress snappy',
+    name: 'the consumer cannot decompress snappy',
     library: JS,
-    async run(scene) {
-      await scene.join();
+    async run(fixture) {
+      await fixture.join();
       const settings = { 'compression.type': 'snappy' };
-      await scene.send({ library: PYTHON, settings, size: 1000 });
+      await fixture.send({ library: PYTHON, settings, size: 1000 });
     },
     expected: ['stuck', /snappy/],
   },
   {
-    story: 'the producer gives microseconds as the timestamp',
+    name: 'the producer gives microseconds as the timestamp',
     library: JS,
-    run: (scene) => scene.join().then(() => scene.send({ timestamp: Date.now() * 1000 }, 'failed')),
+    isLong: true,
+    run: (fixture) =>
+      fixture.join().then(() => fixture.send({ timestamp: Date.now() * 1000 }, 'failed')),
     expected: ['refused-records', /timestamp/i],
   },
 
   // Partitions
   {
-    story: 'the partition is below min.insync.replicas',
+    name: 'the partition is below min.insync.replicas',
     library: JS,
     broker: {
       brokers: 3,
       topics: [{ topic: 'orders', replicationFactor: 3, settings: { 'min.insync.replicas': 3 } }],
     },
-    async run(scene) {
-      await (scene.broker as RunningCluster).node(3).stop();
-      await scene.join();
-      await scene.send({ settings: { acks: 1 } });
+    async run(fixture) {
+      await (fixture.broker as RunningCluster).node(3).stop();
+      await fixture.join();
+      await fixture.send({ settings: { acks: 1 } });
     },
     expected: ['under-min-isr', /min\.insync\.replicas/],
   },
   {
-    story: 'the only replica of a partition is down',
+    name: 'the only replica of a partition is down',
     library: PYTHON,
+    isLong: true,
     broker: { brokers: 3, topics: [{ topic: 'orders', partitions: 3, replicationFactor: 1 }] },
-    async run(scene) {
-      await scene.join();
-      await (scene.broker as RunningCluster).node(3).stop();
+    async run(fixture) {
+      await fixture.join();
+      await (fixture.broker as RunningCluster).node(3).stop();
     },
     expected: ['offline-partition', /no leader/],
   },
   {
-    story: 'a partition was added after the consumer joined',
+    name: 'a partition was added after the consumer joined',
     library: JS,
-    async run(scene) {
-      await scene.join();
+    async run(fixture) {
+      await fixture.join();
       const topicPartitions = [{ topic: 'orders', count: 2 }];
-      await scene.admin((admin) => admin.createPartitions({ topicPartitions }));
-      await scene.write(3, 'orders', 1);
+      await fixture.admin((admin) => admin.createPartitions({ topicPartitions }));
+      await fixture.write(3, 'orders', 1);
     },
     expected: ['unassigned', /partition 1 of orders/],
   },
   {
-    story: 'retention has deleted the records before the consumer started',
+    name: 'retention has deleted the records before the consumer started',
     library: PYTHON,
     broker: {
       ...ordersWith({ 'retention.ms': 60_000 }),
       settings: { 'log.retention.check.interval.ms': 200, 'log.initial.task.delay.ms': 0 },
     },
-    async run(scene) {
+    async run(fixture) {
       // The producer has given seconds for milliseconds.
-      await scene.broker.produce('orders', [{ value: 'order', timestamp: 1_700_000_000 }], PATIENT);
-      await scene.until(async () => (await scene.broker.messages('orders', PATIENT)).length === 0);
-      await scene.join();
+      await fixture.broker.produce(
+        'orders',
+        [{ value: 'order', timestamp: 1_700_000_000 }],
+        LONG_WAIT,
+      );
+      await fixture.until(
+        async () => (await fixture.broker.messages('orders', LONG_WAIT)).length === 0,
+      );
+      await fixture.join();
     },
     expected: ['deleted-records', /retention/],
   },
   {
-    story: 'the topic was deleted while the consumer ran',
+    name: 'the topic was deleted while the consumer ran',
     library: PYTHON,
-    async run(scene) {
-      await scene.join();
-      await scene.admin((admin) => admin.deleteTopics({ topics: ['orders'] }));
+    isLong: true,
+    async run(fixture) {
+      await fixture.join();
+      await fixture.admin((admin) => admin.deleteTopics({ topics: ['orders'] }));
     },
     expected: ['missing-topic', /orders/],
   },
   {
-    story: 'retention has deleted the records after the committed offset',
+    name: 'retention has deleted the records after the committed offset',
     library: PYTHON,
-    async run(scene) {
-      await scene.write(10);
-      await setOffset(scene, 2);
+    isLong: true,
+    async run(fixture) {
+      await fixture.write(10);
+      await setOffset(fixture, 2);
       const partitions = [{ partition: 0, offset: '6' }];
-      await scene.admin(async (admin) => {
+      await fixture.admin(async (admin) => {
         // Without this, kafkajs does not know the leader.
         await admin.fetchTopicOffsets('orders');
         await admin.deleteTopicRecords({ topic: 'orders', partitions });
       });
-      await scene.consume({ start: 'default' });
+      await fixture.consume({ start: 'default' });
     },
     expected: ['out-of-range', /offset 2/],
   },

@@ -22,7 +22,7 @@ const kafkaOf = ({ servers, settings }) =>
 
 const kafkajs = {
   async consume(command) {
-    const { group, topics, pattern, settings, start, quirk, lifeMs } = command;
+    const { group, topics, pattern, settings, start, behavior, lifetimeMs } = command;
     const consumer = kafkaOf(command).consumer({ groupId: group, ...settings });
     consumer.on(consumer.events.CRASH, ({ payload }) => {
       console.log(`${command.id} failed: ${payload.error}`);
@@ -32,13 +32,13 @@ const kafkajs = {
       topics: pattern ? [new RegExp(pattern)] : topics,
       fromBeginning: start !== 'default',
     });
-    if (quirk === 'never polls') return;
-    if (quirk === 'pauses') {
+    if (behavior === 'never polls') return;
+    if (behavior === 'pauses') {
       consumer.on(consumer.events.GROUP_JOIN, () => consumer.pause([{ topic: topics[0] }]));
     }
     await consumer.run({ eachMessage: ({ message }) => handle(command, message.value) });
-    if (lifeMs === undefined) return;
-    await setTimeout(lifeMs);
+    if (lifetimeMs === undefined) return;
+    await setTimeout(lifetimeMs);
     await consumer.disconnect();
   },
   async produce(command) {

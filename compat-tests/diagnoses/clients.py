@@ -18,7 +18,7 @@ def seek_to_end(consumer, partitions):
     consumer.assign([TopicPartition(each.topic, each.partition, OFFSET_END) for each in partitions])
 
 
-def consume(settings, id, group, topics, start, partitions=None, quirk=None, **behaviour):
+def consume(settings, id, group, topics, start, partitions=None, behavior=None, **more):
     reset = {} if start == "default" else {"auto.offset.reset": "earliest"}
     consumer = Consumer({"group.id": group, **reset, **settings})
     if partitions:
@@ -27,7 +27,7 @@ def consume(settings, id, group, topics, start, partitions=None, quirk=None, **b
         consumer.subscribe(topics, on_assign=seek_to_end)
     else:
         consumer.subscribe(topics)
-    if quirk == "never polls":
+    if behavior == "never polls":
         forever.wait()
     while True:
         message = consumer.poll(1)
@@ -37,12 +37,12 @@ def consume(settings, id, group, topics, start, partitions=None, quirk=None, **b
             say(f"{id} failed: {message.error()}")
             continue
         say(f"{id} received")
-        time.sleep(behaviour.get("handlerMs", 0) / 1000)
-        if message.value() == b"poison" and behaviour.get("onPoison") == "hang":
+        time.sleep(more.get("handlerMs", 0) / 1000)
+        if message.value() == b"poison" and more.get("onPoison") == "hang":
             forever.wait()
-        if "commitEvery" in behaviour and (message.offset() + 1) % behaviour["commitEvery"] == 0:
+        if "commitEvery" in more and (message.offset() + 1) % more["commitEvery"] == 0:
             consumer.commit(message)
-        if quirk == "commits one less":
+        if behavior == "commits one less":
             consumer.commit(offsets=[TopicPartition(topics[0], 0, message.offset())])
 
 

@@ -1,7 +1,7 @@
 /**
- * The broker of one set-up, and its clients. These run in one process for each library, which reads
- * a command from each line of its input: JSON with `id`, `verb`, `servers` and the options below.
- * It prints the id with `received`, `ended` or `failed`.
+ * The broker of one scenario, and its clients. These run in one process for each library, which
+ * reads a command from each line of its input: JSON with `id`, `verb`, `servers` and the options
+ * below. It prints the id with `received`, `ended` or `failed`.
  */
 import { join } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
@@ -14,7 +14,7 @@ import { confluentPython } from '../support/confluent-kafka';
 import { temporaryDir } from '../support/ottla';
 import { Server } from '../support/process';
 
-export const PATIENT = { timeout: 60_000 };
+export const LONG_WAIT = { timeout: 60_000 };
 
 const inDir = (file: string): string => join(__dirname, file);
 const host = (program: string, args: readonly string[], dir = __dirname) =>
@@ -38,7 +38,7 @@ export type Library = keyof typeof HOSTS;
 export class Hosts {
   readonly #started = new Map<string, Promise<Server>>();
 
-  /** A set-up that kills its client names a process of its own. */
+  /** A scenario that kills its client names a process of its own. */
   async get(library: Library, name: string = library): Promise<Server> {
     const started = this.#started.get(name) ?? HOSTS[library]();
     this.#started.set(name, started);
@@ -53,14 +53,14 @@ export class Hosts {
 }
 
 interface ClientOptions {
-  /** By default, the one of the set-up. */
+  /** By default, the one of the scenario. */
   readonly library?: Library;
   readonly process?: string;
   /** In the terms of the library. All others keep their defaults. */
   readonly settings?: object;
 }
 
-/** A library has only the options that its set-ups use. */
+/** A library has only the options that its scenarios use. */
 export interface ConsumerOptions extends ClientOptions {
   readonly group?: string;
   readonly topics?: readonly string[];
@@ -76,8 +76,8 @@ export interface ConsumerOptions extends ClientOptions {
   /** It commits by hand after so many records. */
   readonly commitEvery?: number;
   /** It closes so long after it has joined. */
-  readonly lifeMs?: number;
-  readonly quirk?: 'never polls' | 'pauses' | 'shares' | 'commits one less';
+  readonly lifetimeMs?: number;
+  readonly behavior?: 'never polls' | 'pauses' | 'shares' | 'commits one less';
 }
 
 interface ProducerOptions extends ClientOptions {
@@ -91,7 +91,7 @@ interface ProducerOptions extends ClientOptions {
 type Event = 'started' | 'received' | 'ended' | 'failed';
 let lastId = 0;
 
-export class Scene {
+export class Fixture {
   #isOver = false;
   readonly #loops: Promise<void>[] = [];
 
@@ -112,7 +112,7 @@ export class Scene {
     await this.consume(options);
     // `waitForGroup` would also wait for fetches, which a broken consumer does not send.
     await this.until(async () => {
-      const [group] = await this.broker.groups(PATIENT);
+      const [group] = await this.broker.groups(LONG_WAIT);
       return group?.state === 'Stable' && group.members.length === members;
     });
   }
@@ -138,14 +138,14 @@ export class Scene {
   async write(values: number | readonly string[] = 3, topic = 'orders', partition = 0) {
     const all = typeof values === 'number' ? Array<string>(values).fill('order') : values;
     const messages = all.map((value) => ({ value, partition }));
-    await this.broker.produce(topic, messages, PATIENT);
+    await this.broker.produce(topic, messages, LONG_WAIT);
   }
 
   async until(isReached: () => Promise<boolean>): Promise<void> {
     while (!this.#isOver && !(await isReached())) await setTimeout(200);
   }
 
-  /** Repeats the step until the set-up ends. */
+  /** Repeats the step until the scenario ends. */
   repeat(pauseMs: number, step: () => Promise<unknown>): void {
     const loop = (async () => {
       while (!this.#isOver) {
@@ -161,7 +161,7 @@ export class Scene {
   /** Connects as the first user of the broker, if it has users. */
   async admin(use: (admin: Admin) => Promise<unknown>): Promise<void> {
     const { brokers, security } = this.broker;
-    const quiet = { logLevel: logLevel.NOTHING, connectionTimeout: PATIENT.timeout };
+    const quiet = { logLevel: logLevel.NOTHING, connectionTimeout: LONG_WAIT.timeout };
     const admin = new Kafka({ brokers, clientId: 'admin', ...security.kafkajs, ...quiet }).admin();
     try {
       await use(admin);

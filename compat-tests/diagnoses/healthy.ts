@@ -1,179 +1,199 @@
-/** Set-ups that resemble broken ones, and must get no problem. */
+/** Scenarios that resemble broken ones, and must get no problem. */
 import type { RunningBroker } from '../../src';
-import { PATIENT } from './fixture';
+import { LONG_WAIT } from './fixture';
 import {
   allowBob,
-  busy,
   JS,
-  late,
   login,
   NO_NEW_TOPICS,
   PYTHON,
-  type SetUp,
+  type Scenario,
   setOffset,
   WITH_ACLS,
+  withBacklog,
+  withTraffic,
 } from './scenario';
 
-export const HEALTHY: readonly SetUp[] = [
-  { story: 'healthy: assign()', library: PYTHON, run: busy({ partitions: [0] }) },
-  { story: 'healthy: assign()', library: 'Java', run: busy({ partitions: [0] }) },
-  { story: 'healthy: nothing is produced', library: JS, run: (scene) => scene.join() },
-  { story: 'healthy: a steady flow', library: '@platformatic/kafka', run: busy({}, 20) },
-  { story: 'healthy: a steady flow', library: 'Java', run: busy({}, 20) },
+export const HEALTHY: readonly Scenario[] = [
+  { name: 'healthy: assign()', library: PYTHON, run: withTraffic({ partitions: [0] }) },
   {
-    story: 'healthy: a steady flow with KIP-848',
+    name: 'healthy: assign()',
+    library: 'Java',
+    isLong: true,
+    run: withTraffic({ partitions: [0] }),
+  },
+  { name: 'healthy: nothing is produced', library: JS, run: (fixture) => fixture.join() },
+  {
+    name: 'healthy: a steady flow',
+    library: '@platformatic/kafka',
+    isLong: true,
+    run: withTraffic({}, 20),
+  },
+  { name: 'healthy: a steady flow', library: 'Java', isLong: true, run: withTraffic({}, 20) },
+  {
+    name: 'healthy: a steady flow with KIP-848',
     library: PYTHON,
-    run: busy({ settings: { 'group.protocol': 'consumer' } }, 20),
+    isLong: true,
+    run: withTraffic({ settings: { 'group.protocol': 'consumer' } }, 20),
   },
   {
-    story: 'healthy: an admin client has set offsets for a group that has not started',
+    name: 'healthy: an admin client has set offsets for a group that has not started',
     library: JS,
-    run: (scene) => scene.write().then(() => setOffset(scene, 1)),
+    isLong: true,
+    run: (fixture) => fixture.write().then(() => setOffset(fixture, 1)),
   },
   {
-    story: 'healthy: an admin client has moved the group to the end',
+    name: 'healthy: an admin client has moved the group to the end',
     library: JS,
-    async run(scene) {
-      await scene.write();
-      await setOffset(scene, 3);
-      await scene.join();
+    isLong: true,
+    async run(fixture) {
+      await fixture.write();
+      await setOffset(fixture, 3);
+      await fixture.join();
     },
   },
   ...([JS, PYTHON] as const).map(
-    (library): SetUp => ({
-      story: 'healthy: a slow handler works through a backlog',
+    (library): Scenario => ({
+      name: 'healthy: a slow handler works through a backlog',
       library,
-      run: late({ handlerMs: 500 }, 200),
+      run: withBacklog({ handlerMs: 500 }, 200),
     }),
   ),
   {
-    story: 'healthy: the consumer commits by hand after each 100 records',
+    name: 'healthy: the consumer commits by hand after each 100 records',
     library: PYTHON,
-    run: busy({ commitEvery: 100, settings: { 'enable.auto.commit': false } }, 5),
+    isLong: true,
+    run: withTraffic({ commitEvery: 100, settings: { 'enable.auto.commit': false } }, 5),
   },
   {
-    story: 'healthy: the producer commits transactions',
+    name: 'healthy: the producer commits transactions',
     library: PYTHON,
-    async run(scene) {
-      await scene.join();
+    async run(fixture) {
+      await fixture.join();
       const settings = { transactionalId: 'checkout' };
-      scene.repeat(1000, () => scene.send({ library: JS, settings, transaction: 'commit' }));
+      fixture.repeat(1000, () => fixture.send({ library: JS, settings, transaction: 'commit' }));
     },
   },
   {
-    story: 'healthy: an admin client has the same client id',
+    name: 'healthy: an admin client has the same client id',
     library: JS,
-    async run(scene) {
-      await scene.command('listTopics', {}, 'ended');
-      await busy({})(scene);
-      await scene.write(1, 'payments');
+    async run(fixture) {
+      await fixture.command('listTopics', {}, 'ended');
+      await withTraffic({})(fixture);
+      await fixture.write(1, 'payments');
     },
   },
   {
-    story: 'healthy: other clients with the same client id are broken',
+    name: 'healthy: other clients with the same client id are broken',
     library: JS,
     broker: { ...NO_NEW_TOPICS, topics: ['orders', 'images'] },
-    async run(scene) {
-      await busy({})(scene);
-      await scene.consume({ group: 'shipping', topics: ['parcels'] }, 'failed');
-      await scene.send({ topic: 'images', size: 1_100_000 }, 'failed');
-      await scene.consume({ group: 'secure', settings: { ssl: true } });
+    async run(fixture) {
+      await withTraffic({})(fixture);
+      await fixture.consume({ group: 'shipping', topics: ['parcels'] }, 'failed');
+      await fixture.send({ topic: 'images', size: 1_100_000 }, 'failed');
+      await fixture.consume({ group: 'secure', settings: { ssl: true } });
     },
   },
   {
-    story: 'healthy: a missing ACL was added a moment ago',
+    name: 'healthy: a missing ACL was added a moment ago',
     library: JS,
     broker: WITH_ACLS,
-    async run(scene) {
-      await allowBob(scene, 'TOPIC', 'READ');
-      await scene.consume(login('bob'), 'failed');
-      await allowBob(scene, 'GROUP', 'READ');
-      await busy(login('bob'))(scene);
+    async run(fixture) {
+      await allowBob(fixture, 'TOPIC', 'READ');
+      await fixture.consume(login('bob'), 'failed');
+      await allowBob(fixture, 'GROUP', 'READ');
+      await withTraffic(login('bob'))(fixture);
     },
-    meanwhile: ['missing-acl'],
+    transientCauses: ['missing-acl'],
   },
   {
-    story: 'healthy: the producer sends smaller records since a moment ago',
+    name: 'healthy: the producer sends smaller records since a moment ago',
     library: JS,
-    async run(scene) {
-      await scene.join();
-      await scene.send({ size: 1_100_000 }, 'failed');
-      await scene.send();
+    async run(fixture) {
+      await fixture.join();
+      await fixture.send({ size: 1_100_000 }, 'failed');
+      await fixture.send();
     },
-    meanwhile: ['refused-records'],
+    transientCauses: ['refused-records'],
   },
   {
-    story: 'healthy: three members start one after another',
+    name: 'healthy: three members start one after another',
     library: PYTHON,
+    isLong: true,
     broker: { topics: ['orders:3'] },
-    async run(scene) {
-      await busy({})(scene);
-      for (const members of [2, 3]) await scene.join({}, members);
+    async run(fixture) {
+      await withTraffic({})(fixture);
+      for (const members of [2, 3]) await fixture.join({}, members);
     },
   },
   {
-    story: 'healthy: a static member has restarted',
+    name: 'healthy: a static member has restarted',
     library: PYTHON,
-    async run(scene) {
+    isLong: true,
+    async run(fixture) {
       const settings = { 'group.instance.id': 'pod-0' };
-      scene.repeat(1000, () => scene.write(1));
-      await (await scene.consume({ settings, process: 'static' }, 'received')).stop('SIGKILL');
-      await scene.consume({ settings }, 'received');
+      fixture.repeat(1000, () => fixture.write(1));
+      await (await fixture.consume({ settings, process: 'static' }, 'received')).stop('SIGKILL');
+      await fixture.consume({ settings }, 'received');
     },
-    meanwhile: ['member-gone'],
+    transientCauses: ['member-gone'],
   },
   {
-    story: 'healthy: the consumer commits the offset of its last record, not the next one',
+    name: 'healthy: the consumer commits the offset of its last record, not the next one',
     library: PYTHON,
-    run: late({ quirk: 'commits one less', settings: { 'enable.auto.commit': false } }),
+    isLong: true,
+    run: withBacklog({ behavior: 'commits one less', settings: { 'enable.auto.commit': false } }),
   },
   {
-    story: 'healthy: a burst arrives, and the consumer catches up',
+    name: 'healthy: a burst arrives, and the consumer catches up',
     library: PYTHON,
-    async run(scene) {
-      await busy({ handlerMs: 50 })(scene);
-      await scene.write(300);
+    isLong: true,
+    async run(fixture) {
+      await withTraffic({ handlerMs: 50 })(fixture);
+      await fixture.write(300);
     },
   },
   {
-    story: 'healthy: a topic with a similar name belongs to another group',
+    name: 'healthy: a topic with a similar name belongs to another group',
     library: JS,
-    async run(scene) {
-      await scene.join();
-      await scene.write(3, 'order');
-      await scene.consume({ group: 'archive', topics: ['order'] }, 'received');
+    async run(fixture) {
+      await fixture.join();
+      await fixture.write(3, 'order');
+      await fixture.consume({ group: 'archive', topics: ['order'] }, 'received');
     },
-    meanwhile: ['similar-topic'],
+    transientCauses: ['similar-topic'],
   },
   {
-    story: 'healthy: the broker has restarted',
+    name: 'healthy: the broker has restarted',
     library: PYTHON,
-    async run(scene) {
-      await late({})(scene);
-      await scene.broker.waitForLag('billing', PATIENT);
-      await (scene.broker as RunningBroker).restart();
-      scene.repeat(1000, () => scene.write(1));
+    isLong: true,
+    async run(fixture) {
+      await withBacklog({})(fixture);
+      await fixture.broker.waitForLag('billing', LONG_WAIT);
+      await (fixture.broker as RunningBroker).restart();
+      fixture.repeat(1000, () => fixture.write(1));
     },
   },
   {
-    story: 'healthy: the test has called reset()',
+    name: 'healthy: the test has called reset()',
     library: JS,
-    async run(scene) {
-      await late({})(scene);
-      await scene.broker.waitForLag('billing', PATIENT);
-      await scene.broker.reset();
+    async run(fixture) {
+      await withBacklog({})(fixture);
+      await fixture.broker.waitForLag('billing', LONG_WAIT);
+      await fixture.broker.reset();
     },
   },
   {
-    story: 'healthy: the leader and the coordinator have moved',
+    name: 'healthy: the leader and the coordinator have moved',
     library: PYTHON,
+    isLong: true,
     broker: { brokers: 3, topics: [{ topic: 'orders', replicationFactor: 3 }] },
-    async run(scene) {
-      await scene.write();
-      await scene.consume({}, 'received');
-      await scene.broker.moveLeader('orders', 0, PATIENT);
-      await scene.broker.moveCoordinator({ group: 'billing', ...PATIENT });
-      scene.repeat(1000, () => scene.write(1));
+    async run(fixture) {
+      await fixture.write();
+      await fixture.consume({}, 'received');
+      await fixture.broker.moveLeader('orders', 0, LONG_WAIT);
+      await fixture.broker.moveCoordinator({ group: 'billing', ...LONG_WAIT });
+      fixture.repeat(1000, () => fixture.write(1));
     },
   },
 ];

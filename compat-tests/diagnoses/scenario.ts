@@ -9,23 +9,25 @@ import {
   ResourcePatternTypes,
 } from 'kafkajs';
 import type { Explanation, StartClusterOptions } from '../../src';
-import type { ConsumerOptions, Library, Scene } from './fixture';
+import type { ConsumerOptions, Fixture, Library } from './fixture';
 
 type Cause = Explanation['cause'];
 
-export interface SetUp {
-  readonly story: string;
+export interface Scenario {
+  readonly name: string;
   readonly library: Library;
+  /** It is slow or resembles another scenario. All others must fit into one batch of the suite. */
+  readonly isLong?: true;
   /** With `brokers`, it is a cluster. */
   readonly broker?: StartClusterOptions;
-  /** When it resolves, the set-up is complete, but its symptoms may still be developing. */
-  run(scene: Scene): Promise<unknown>;
-  /** The cause and its sentence. A healthy set-up has none. */
+  /** When it resolves, the scenario is complete, but its symptoms may still be developing. */
+  run(fixture: Fixture): Promise<unknown>;
+  /** The cause and its sentence. A healthy scenario has none. */
   readonly expected?: readonly [cause: Cause, sentence: RegExp];
-  /** No broker can tell it from a healthy set-up, so the facts are the best answer. */
-  readonly isUnprovable?: true;
+  /** No broker can tell it from a healthy scenario, so the facts are the best answer. */
+  readonly isUndetectable?: true;
   /** Other causes that are true for a while. */
-  readonly meanwhile?: readonly Cause[];
+  readonly transientCauses?: readonly Cause[];
 }
 
 export const JS = 'kafkajs';
@@ -50,21 +52,25 @@ export const ordersWith = (settings: Record<string, string | number>) => ({
 export const POISONED = ['order', 'order', 'poison', 'order'];
 
 /** The topic has records before the consumer starts. */
-export const late =
-  (options: ConsumerOptions, values?: number | readonly string[]) => async (scene: Scene) => {
-    await scene.write(values);
-    await scene.consume(options);
+export const withBacklog =
+  (options: ConsumerOptions, values?: number | readonly string[]) => async (fixture: Fixture) => {
+    await fixture.write(values);
+    await fixture.consume(options);
   };
 
 /** Records keep arriving, `count` in each second, and the consumer has received the first. */
-export const busy =
+export const withTraffic =
   (options: ConsumerOptions, count = 1) =>
-  async (scene: Scene) => {
-    scene.repeat(1000, () => scene.write(count));
-    await scene.consume(options, 'received');
+  async (fixture: Fixture) => {
+    fixture.repeat(1000, () => fixture.write(count));
+    await fixture.consume(options, 'received');
   };
 
-export function allowBob(scene: Scene, type: 'TOPIC' | 'GROUP', operation: 'READ' | 'DESCRIBE') {
+export function allowBob(
+  fixture: Fixture,
+  type: 'TOPIC' | 'GROUP',
+  operation: 'READ' | 'DESCRIBE',
+) {
   const acl = {
     resourceType: AclResourceTypes[type],
     resourceName: type === 'TOPIC' ? 'orders' : 'billing',
@@ -74,11 +80,11 @@ export function allowBob(scene: Scene, type: 'TOPIC' | 'GROUP', operation: 'READ
     operation: AclOperationTypes[operation],
     permissionType: AclPermissionTypes.ALLOW,
   };
-  return scene.admin((admin) => admin.createAcls({ acl: [acl] }));
+  return fixture.admin((admin) => admin.createAcls({ acl: [acl] }));
 }
 
-export const setOffset = (scene: Scene, offset: number) =>
-  scene.admin((admin) => {
+export const setOffset = (fixture: Fixture, offset: number) =>
+  fixture.admin((admin) => {
     const partitions = [{ partition: 0, offset: `${offset}` }];
     return admin.setOffsets({ groupId: 'billing', topic: 'orders', partitions });
   });
