@@ -120,7 +120,7 @@ export class NodeListeners {
   #sasl(
     { name, protocol }: ListenerConfig,
     settings: Settings,
-    isTrial = false,
+    isValidationOnly = false,
   ): Sasl.SaslListener | undefined {
     if (!usesSasl(protocol)) return undefined;
     const { platform, image } = this;
@@ -132,7 +132,7 @@ export class NodeListeners {
       // The disk for the logs can be in memory.
       disk: platform.files,
       logger: platform.log,
-      isTrial,
+      isValidationOnly,
       image,
     });
   }

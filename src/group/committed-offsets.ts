@@ -70,7 +70,7 @@ export class CommittedOffsets {
   }
 
   /** The committed offsets of a group, then the pending ones. */
-  *everythingOf(
+  *committedAndPendingOf(
     groupId: string,
   ): Generator<readonly [topic: string, partition: number, offset: CommittedOffset]> {
     for (const [topic, partitions] of this.ofGroup(groupId)) {

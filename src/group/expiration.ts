@@ -15,7 +15,7 @@ import {
 } from '../state-machine/machine';
 import type { CommittedOffset, CommittedOffsets } from './committed-offsets';
 import type { Group, GroupChange, GroupDecision } from './group';
-import type { GroupKind } from './group-type-handler';
+import type { GroupTypeHandler } from './group-type-handler';
 import { offsetTombstone } from './offset-record';
 import { isForOtherTopic, isSubscribedTo } from './offsets';
 import type { GroupRecord } from './records';
@@ -37,12 +37,12 @@ export interface ExpirationContext {
   readonly state: GroupState;
   readonly live: LiveGroups;
   readonly settings: Settings;
-  readonly kindOf: (groupId: string) => GroupKind;
+  readonly handlerOf: (groupId: string) => GroupTypeHandler;
 }
 
 /** Checks some of the groups. Sets the timer for the next part, or for the next search. */
 export function removeExpiredOffsets(
-  { state, live, settings, kindOf }: ExpirationContext,
+  { state, live, settings, handlerOf }: ExpirationContext,
   now: Now,
 ): GroupDecision {
   const { groupIds, next: first } = live.expiration ?? { groupIds: [...state.groupIds()], next: 0 };
@@ -60,8 +60,8 @@ export function removeExpiredOffsets(
     bytes += expired.bytes;
     decisions.push({ ...emptyDecision, records: expired.records });
     if (expired.isPartial) break;
-    if (!expired.areAll || !kindOf(groupId).isUnused(groupId)) continue;
-    decisions.push(kindOf(groupId).remove(groupId, 'unused group removed', {}));
+    if (!expired.areAll || !handlerOf(groupId).isUnused(groupId)) continue;
+    decisions.push(handlerOf(groupId).remove(groupId, 'unused group removed', {}));
     bytes += groupId.length + TOMBSTONE_BYTES;
   }
   const isComplete = next >= groupIds.length;
@@ -188,7 +188,7 @@ function tombstones(
 ): Tombstones {
   const records = new Map<string, GroupRecord>();
   let bytes = 0;
-  for (const [topic, partition, offset] of offsets.everythingOf(groupId)) {
+  for (const [topic, partition, offset] of offsets.committedAndPendingOf(groupId)) {
     if (!isIncluded(topic, partition, offset)) continue;
     records.set(`${topic}-${partition}`, offsetTombstone(groupId, topic, partition));
     bytes += groupId.length + topic.length + TOMBSTONE_BYTES;

@@ -4,11 +4,11 @@ import type { Effect, SendResult, Ticket } from '../state-machine/machine';
 import type { HeartbeatRequest, JoinRequest, LeaveRequest, SyncRequest } from './classic/messages';
 import type { Caller, GroupDecision, GroupNow } from './group';
 import type { CommitRequest, FetchRequest } from './offsets';
-import type { Awaited } from './rebalance-history';
+import type { AwaitedMembers } from './rebalance-history';
 import type { GroupTimer } from './timers';
 
 /** To add a kind, implement this in a new directory, and give `Groups` a field named after it. */
-export interface GroupKind {
+export interface GroupTypeHandler {
   /** Whether the client may commit offsets for the group. */
   commitError(request: CommitRequest, caller: Caller, isTransactional: boolean): ErrorCode;
   /** Whether the client may fetch the offsets of the group. */
@@ -17,7 +17,7 @@ export interface GroupKind {
   onCommit(request: CommitRequest, now: GroupNow): readonly Effect[];
 
   /** The members that hold up the running rebalance. */
-  awaited(groupId: string): Awaited | undefined;
+  awaited(groupId: string): AwaitedMembers | undefined;
   /** Whether the group has no members and no client is about to join. */
   isUnused(groupId: string): boolean;
   /** Removes a group without members, with its timers. Logs `event` and `fields`. */

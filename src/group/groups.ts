@@ -1,7 +1,7 @@
 /**
  * The groups of one partition of `__consumer_offsets`. Handles what all kinds of groups have in
- * common: offsets, listing, deletion and expiration. `kindOf` finds the kind that handles the other
- * requests.
+ * common: offsets, listing, deletion and expiration. `handlerOf` finds the kind that handles the
+ * other requests.
  */
 import type { Uuid } from '../base/ids';
 import type { ResponseDraft } from '../protocol/api';
@@ -31,7 +31,7 @@ import {
   setExpirationTimer,
 } from './expiration';
 import type { Caller, GroupChange, GroupDecision, GroupNow } from './group';
-import type { ClassicProtocol, GroupKind } from './group-type-handler';
+import type { ClassicProtocol, GroupTypeHandler } from './group-type-handler';
 import * as offsets from './offsets';
 import type { GroupRecord } from './records';
 import type { ShareGroups } from './share/groups';
@@ -56,7 +56,7 @@ export class Groups implements Decider<GroupRecord, GroupChange, GroupNow> {
     readonly live: LiveGroups,
     private readonly settings: Settings,
   ) {
-    this.classic = new ClassicGroups(state, live, settings, (groupId) => this.kindOf(groupId));
+    this.classic = new ClassicGroups(state, live, settings, (groupId) => this.handlerOf(groupId));
     this.consumer = new ConsumerGroups(state, live, settings);
   }
 
@@ -78,13 +78,13 @@ export class Groups implements Decider<GroupRecord, GroupChange, GroupNow> {
   }
 
   /** The kind that the group belongs to. A group that does not exist yet is a classic one. */
-  kindOf(groupId: string): GroupKind {
+  handlerOf(groupId: string): GroupTypeHandler {
     return this[this.state.epochGroup(groupId)?.type ?? 'classic'];
   }
 
   /** Who answers JoinGroup, SyncGroup, Heartbeat and LeaveGroup for the group. */
   classicProtocolOf(groupId: string): ClassicProtocol {
-    const isConsumerGroup = this.kindOf(groupId) === this.consumer;
+    const isConsumerGroup = this.handlerOf(groupId) === this.consumer;
     return isConsumerGroup && !this.consumer.isUnused(groupId) ? this.consumer : this.classic;
   }
 
@@ -99,7 +99,7 @@ export class Groups implements Decider<GroupRecord, GroupChange, GroupNow> {
     now: GroupNow,
     as?: Producer,
   ): GroupDecision {
-    const kind = this.kindOf(request.groupId);
+    const kind = this.handlerOf(request.groupId);
     const errorCode = kind.commitError(request, caller, as !== undefined);
     if (errorCode !== Errors.NONE) {
       return respond(
@@ -121,7 +121,7 @@ export class Groups implements Decider<GroupRecord, GroupChange, GroupNow> {
     ticket: Ticket,
   ): GroupDecision {
     const { groupId } = request;
-    const errorCode = this.kindOf(groupId).fetchError(request);
+    const errorCode = this.handlerOf(groupId).fetchError(request);
     const response =
       errorCode === Errors.NONE
         ? offsets.fetchOffsets(this.state.offsets, request, requireStable)
@@ -169,7 +169,7 @@ export class Groups implements Decider<GroupRecord, GroupChange, GroupNow> {
 
   /** Empty for a group that does not exist. */
   timelineOf(groupId: string): RebalanceTimeline {
-    return this.live.rebalances.timelineOf(groupId, this.kindOf(groupId).awaited(groupId));
+    return this.live.rebalances.timelineOf(groupId, this.handlerOf(groupId).awaited(groupId));
   }
 
   /** One group of a DeleteGroups request. Responds with a `Deletion`. */
@@ -187,7 +187,7 @@ export class Groups implements Decider<GroupRecord, GroupChange, GroupNow> {
     const response: ErrorCode = Errors.NONE;
     return combine([
       { ...emptyDecision, records },
-      this.kindOf(groupId).remove(groupId, 'group deleted', fields),
+      this.handlerOf(groupId).remove(groupId, 'group deleted', fields),
       respond(ticket, response),
     ]);
   }
@@ -201,13 +201,14 @@ export class Groups implements Decider<GroupRecord, GroupChange, GroupNow> {
     ticket: Ticket,
     now: GroupNow,
   ): GroupDecision {
-    const records = this.#share?.forgetTopics(new Set(topics.map(({ id }) => id)), now) ?? [];
+    const records =
+      this.#share?.removeDeletedTopics(new Set(topics.map(({ id }) => id)), now) ?? [];
     if (records.length > 0) return { ...respond(ticket, true), records, isPart: true };
     return removeOffsetsOfTopics(this.state, topics, ticket, now);
   }
 
   onLoaded(now: GroupNow): GroupDecision {
-    const kinds = new Set(Array.from(this.state.groupIds(), (groupId) => this.kindOf(groupId)));
+    const kinds = new Set(Array.from(this.state.groupIds(), (groupId) => this.handlerOf(groupId)));
     return combine([
       setExpirationTimer(now, this.settings.get('offsets.retention.check.interval.ms')),
       ...Array.from(kinds, (kind) => kind.onLoaded(now)),
@@ -217,11 +218,11 @@ export class Groups implements Decider<GroupRecord, GroupChange, GroupNow> {
   onTimer(name: TimerName, now: GroupNow): GroupDecision {
     if (name === EXPIRATION_TIMER) {
       const { state, live, settings } = this;
-      const kindOf = (groupId: string) => this.kindOf(groupId);
-      return removeExpiredOffsets({ state, live, settings, kindOf }, now);
+      const handlerOf = (groupId: string) => this.handlerOf(groupId);
+      return removeExpiredOffsets({ state, live, settings, handlerOf }, now);
     }
     const timer = parseGroupTimer(name);
-    return this.kindOf(timer.groupId).onTimer(timer, now);
+    return this.handlerOf(timer.groupId).onTimer(timer, now);
   }
 
   /** Undefined unless a search for expired offsets has further parts. */
@@ -231,7 +232,7 @@ export class Groups implements Decider<GroupRecord, GroupChange, GroupNow> {
 
   onResponse(id: SendId, result: SendResult, now: GroupNow): GroupDecision {
     const [groupId, jobId] = JSON.parse(id);
-    return this.kindOf(groupId).onAssigned?.(groupId, jobId, result, now) ?? emptyDecision;
+    return this.handlerOf(groupId).onAssigned?.(groupId, jobId, result, now) ?? emptyDecision;
   }
 }
 

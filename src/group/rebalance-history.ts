@@ -18,7 +18,7 @@ export interface RebalanceCause {
 }
 
 /** The members that hold up a rebalance. */
-export interface Awaited {
+export interface AwaitedMembers {
   readonly step: AwaitedStep;
   readonly members: readonly MemberName[];
 }
@@ -29,7 +29,7 @@ export interface RebalanceProgress {
   readonly joined?: readonly MemberName[];
   readonly left?: readonly MemberName[];
   /** A wait is over. It began with the rebalance, unless there is `sinceMs`. */
-  readonly waited?: (Awaited & { readonly sinceMs?: number }) | undefined;
+  readonly waited?: (AwaitedMembers & { readonly sinceMs?: number }) | undefined;
   readonly result?: Rebalance['result'];
 }
 
@@ -89,7 +89,7 @@ export class RebalanceHistory {
     return this.#groups.get(groupId)?.counts ?? {};
   }
 
-  timelineOf(groupId: string, awaited: Awaited | undefined): RebalanceTimeline {
+  timelineOf(groupId: string, awaited: AwaitedMembers | undefined): RebalanceTimeline {
     return {
       rebalances: this.#groups.get(groupId)?.entries.map((entry) => ({ ...entry })) ?? [],
       total: Object.values(this.countsOf(groupId)).reduce((sum, count) => sum + count, 0),

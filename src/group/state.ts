@@ -18,7 +18,7 @@ import { currentFormat, type OffsetCommitRecord, offsetFromRecord } from './offs
 import { RebalanceHistory } from './rebalance-history';
 import type { GroupRecord } from './records';
 
-interface EpochKind {
+interface EpochGroupType {
   readonly type: EpochGroup['type'];
   /** How the names of its records start. */
   readonly prefix: string;
@@ -26,7 +26,7 @@ interface EpochKind {
 }
 
 /** The kinds of groups that write each step. A rare kind loads with its first record. */
-const EPOCH_KINDS: readonly EpochKind[] = [
+const EPOCH_GROUP_TYPES: readonly EpochGroupType[] = [
   { type: 'consumer', prefix: 'ConsumerGroup', create: (groupId) => new ConsumerGroup(groupId) },
   {
     type: 'share',
@@ -134,7 +134,7 @@ export class GroupState implements State<GroupRecord> {
 
   /** After compaction, any record can be the first of its group, and a tombstone the only one. */
   #replayStep(record: EpochRecord, offset: Offset): void {
-    const kind = EPOCH_KINDS.find(({ prefix }) => record.type.startsWith(prefix));
+    const kind = EPOCH_GROUP_TYPES.find(({ prefix }) => record.type.startsWith(prefix));
     invariant(kind !== undefined, 'each record with a group id belongs to a kind of group');
     const { groupId } = record.key;
     const stored = this.epochGroup(groupId);

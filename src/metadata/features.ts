@@ -102,7 +102,7 @@ export const unsupportedFeatures = (finalized: ReadonlyMap<string, number>): str
   [...finalized.keys()].filter((name) => !SUPPORTED_FEATURES.has(name));
 
 /** Why no other node may join the cluster; undefined if one may. */
-export function reasonToStayAlone(finalized: ReadonlyMap<string, number>): string | undefined {
+export function singleNodeOnlyReason(finalized: ReadonlyMap<string, number>): string | undefined {
   const names = unsupportedFeatures(finalized).join(', ');
   if (names === '') return undefined;
   return `The controller does not support ${names}. Disable that before you add nodes.`;

@@ -13,7 +13,7 @@ import type { MetadataImage } from '../metadata/image/image';
 import {
   DIRECTORY_UNASSIGNED,
   directoryOf,
-  isCompleteElsewhere,
+  hasOtherCompleteReplica,
   type PartitionRegistration,
   RESERVED_DIRECTORY_IDS,
   type Topic,
@@ -412,7 +412,7 @@ export class ReplicaManager {
     const isAssigned = directoryId !== undefined && !RESERVED_DIRECTORY_IDS.has(directoryId);
     // The directory of a replica from an earlier run is unknown with an old metadata.version. It is
     // also unknown if the broker acknowledged records and crashed before it reported the directory.
-    const mayBeUnreported = logs.hasUnreadDir && !isCompleteElsewhere(registration, nodeId);
+    const mayBeUnreported = logs.hasUnreadDir && !hasOtherCompleteReplica(registration, nodeId);
     const mayBeOld = directoryId !== DIRECTORY_UNASSIGNED || mayBeUnreported;
     const mayExist = isAssigned || (this.#isFirstImage && mayBeOld);
     const dir = logs.dirs.find((candidate) => candidate.directoryId === directoryId);

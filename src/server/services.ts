@@ -25,7 +25,7 @@ import type { GroupCoordinator, ShareCoordinators, TransactionCoordinator } from
 import type { EncodedResponse } from './forwarding/encoded-response';
 import type { ClientQuotas } from './quotas/client-quotas';
 import type { EndOffsets, GroupStates } from './share/group-states';
-import type { ShareLeader } from './share/share-partition-manager';
+import type { SharePartitionManager } from './share/share-partition-manager';
 import type { ClientMetricsManager } from './telemetry/client-metrics-manager';
 
 export interface Services {
@@ -77,7 +77,7 @@ export interface ShareServices {
   /** For admin requests. However much they ask, no acknowledgement waits behind them. */
   readonly summaries: SummaryReader;
   readonly deadLetters: DeadLetters;
-  readonly leader: ShareLeader;
+  readonly leader: SharePartitionManager;
 }
 
 /**

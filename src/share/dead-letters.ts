@@ -5,18 +5,20 @@ import { walkBatches } from '../protocol/records/batches';
 import { buildBatch, type RecordIn } from '../protocol/records/builder';
 import { CorruptRecordError } from '../protocol/records/corrupt-record-error';
 import { type BatchRecord, readRecords } from '../protocol/records/record';
-import type { DeadRange } from './persister';
+import type { DeadLetterRange } from './persister';
 
 /** One record that a group has given up. */
-export type DeadRecord = Pick<DeadRange, 'deliveryCount' | 'cause'> & { readonly offset: Offset };
+export type DeadLetterSource = Pick<DeadLetterRange, 'deliveryCount' | 'cause'> & {
+  readonly offset: Offset;
+};
 
-export interface LettersInput {
+export interface DeadLetterBatchInput {
   readonly groupId: string;
   /** Where the records come from. */
   readonly topic: string;
   readonly partition: number;
   /** At least one, in ascending order. */
-  readonly records: readonly DeadRecord[];
+  readonly records: readonly DeadLetterSource[];
   /** The batches from which keys and values are copied. Undefined if the group wants no copies. */
   readonly source: Uint8Array | undefined;
   readonly timestamp: number;
@@ -24,7 +26,7 @@ export interface LettersInput {
   readonly maxBytes: number;
 }
 
-export interface Letters {
+export interface DeadLetterBatch {
   /** One batch, with a letter for each of the first `count` records. */
   readonly batch: Uint8Array;
   readonly count: number;
@@ -40,12 +42,15 @@ const MESSAGES = {
 /** Several letters share a batch only up to this size, even if the topic allows more. */
 const SHARED_BATCH_BYTES = 1024 * 1024;
 /** At least the bytes for the lengths and deltas of a letter and its six headers. */
-const LETTER_OVERHEAD = 48;
+const DEAD_LETTER_OVERHEAD = 48;
 
 /** Copying can decompress large batches, so it belongs on the worker thread. */
-export const buildLettersTask = { name: 'build-dead-letters', work: buildLetters } as const;
+export const buildDeadLetterBatchTask = {
+  name: 'build-dead-letters',
+  work: buildDeadLetterBatch,
+} as const;
 
-export function buildLetters(input: LettersInput): Letters {
+export function buildDeadLetterBatch(input: DeadLetterBatchInput): DeadLetterBatch {
   const { records, source, timestamp, maxBytes } = input;
   const originals = source && originalsIn(source, input);
   const letters: RecordIn[] = [];
@@ -66,7 +71,7 @@ export function buildLetters(input: LettersInput): Letters {
 }
 
 /** The original's own headers are never copied, as in Kafka. */
-function headersOf({ offset, deliveryCount, cause }: DeadRecord, from: LettersInput) {
+function headersOf({ offset, deliveryCount, cause }: DeadLetterSource, from: DeadLetterBatchInput) {
   const values = {
     topic: from.topic,
     partition: from.partition,
@@ -81,20 +86,20 @@ function headersOf({ offset, deliveryCount, cause }: DeadRecord, from: LettersIn
   }));
 }
 
-type Letter = Pick<BatchRecord, 'timestamp' | 'key' | 'value' | 'headers'>;
+type DeadLetter = Pick<BatchRecord, 'timestamp' | 'key' | 'value' | 'headers'>;
 
 /** Slightly more than the encoded size. */
-const sizeOf = ({ key, value, headers }: Letter): number =>
+const sizeOf = ({ key, value, headers }: DeadLetter): number =>
   headers.reduce(
     (sum, header) => sum + header.key.length + (header.value?.length ?? 0),
-    LETTER_OVERHEAD + (key?.length ?? 0) + (value?.length ?? 0),
+    DEAD_LETTER_OVERHEAD + (key?.length ?? 0) + (value?.length ?? 0),
   );
 
-const fitsAlone = (letter: Letter, maxBytes: number): boolean =>
+const fitsAlone = (letter: DeadLetter, maxBytes: number): boolean =>
   batch.BATCH_OVERHEAD + sizeOf(letter) <= maxBytes || buildBatch([letter]).length <= maxBytes;
 
 /** Finds records by ascending offsets. Decompresses only the batches that have one of them. */
-function originalsIn(source: Uint8Array, { maxBytes }: LettersInput) {
+function originalsIn(source: Uint8Array, { maxBytes }: DeadLetterBatchInput) {
   const positions: number[] = [];
   walkBatches(source, 0, source.length, (position) => positions.push(position));
   positions.reverse();

@@ -94,7 +94,7 @@ export interface SummaryReader {
 }
 
 /** Records that a share group gives up, with the number of their deliveries. */
-export interface DeadRange {
+export interface DeadLetterRange {
   readonly firstOffset: Offset;
   readonly lastOffset: Offset;
   readonly deliveryCount: number;
@@ -109,5 +109,5 @@ export interface DeadLetters {
    * Call it on the partition's leader, after `archiving` is stored and before `archived` is. If a
    * record gets no letter, it logs why. It rejects only after a bug, which stops the node.
    */
-  write(key: SharePartitionKey, ranges: readonly DeadRange[]): Promise<void>;
+  write(key: SharePartitionKey, ranges: readonly DeadLetterRange[]): Promise<void>;
 }

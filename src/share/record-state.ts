@@ -63,8 +63,10 @@ export function stateAfter(
 }
 
 /** Whether the next delivery of a record is its last one, and must contain no other record. */
-export const comesAlone = (deliveryCount: number, { deliveryCountLimit }: DeliveryRules): boolean =>
-  deliveryCountLimit > 2 && deliveryCount >= deliveryCountLimit - 1;
+export const mustDeliverAlone = (
+  deliveryCount: number,
+  { deliveryCountLimit }: DeliveryRules,
+): boolean => deliveryCountLimit > 2 && deliveryCount >= deliveryCountLimit - 1;
 
 /**
  * One bad record can make a member fail with all records of a response. So records that have used
@@ -74,5 +76,5 @@ export const comesAlone = (deliveryCount: number, { deliveryCountLimit }: Delive
 export function isolationLimit(deliveryCount: number, size: number, rules: DeliveryRules): number {
   const halvings = deliveryCount - Math.max(2, Math.ceil(rules.deliveryCountLimit / 2)) + 1;
   if (halvings <= 0) return Infinity;
-  return comesAlone(deliveryCount, rules) ? 1 : Math.max(1, Math.floor(size / 2 ** halvings));
+  return mustDeliverAlone(deliveryCount, rules) ? 1 : Math.max(1, Math.floor(size / 2 ** halvings));
 }

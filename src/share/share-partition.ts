@@ -10,8 +10,14 @@ import type { Offset } from '../base/ids';
 import { invariant } from '../base/invariant';
 import { ApiError, Errors } from '../protocol/errors';
 import { type Acknowledgement, type OffsetRange, sizeOf } from './acknowledgements';
-import type { DeadRange, StateBatch, StateChange } from './persister';
-import { comesAlone, isFinished, isolationLimit, RecordState, stateAfter } from './record-state';
+import type { DeadLetterRange, StateBatch, StateChange } from './persister';
+import {
+  isFinished,
+  isolationLimit,
+  mustDeliverAlone,
+  RecordState,
+  stateAfter,
+} from './record-state';
 import type { ShareRules } from './rules';
 
 /** A batch of the log, or offsets that have none. */
@@ -52,8 +58,8 @@ interface Range {
   pending: RecordState | undefined;
   /** Whether the coordinator must still be told, or the write that tells it is under way. */
   write: 'due' | 'sent' | undefined;
-  /** Why the group gives the records up. `takeDeadRanges` clears it. */
-  cause: DeadRange['cause'] | undefined;
+  /** Why the group gives the records up. `takeDeadLetterRanges` clears it. */
+  cause: DeadLetterRange['cause'] | undefined;
 }
 
 /** These two counts are stored with 16 and 32 bits. */
@@ -225,7 +231,7 @@ export class SharePartition {
       if (isolated === Infinity) isolated = limitOf(range, rules);
       // Failing records share a response only with those that they first came with.
       if (count >= isolated || (isolated < Infinity && origin !== firstOrigin)) break;
-      if (count > 0 && comesAlone(range.deliveryCount, rules)) break;
+      if (count > 0 && mustDeliverAlone(range.deliveryCount, rules)) break;
       let lastOffset = firstOffset + maxRecords - count - 1;
       if (!isExact && lastOffset < range.lastOffset) lastOffset = endOfBatch(log, lastOffset);
       const lastIsolated = firstOffset + isolated - count - 1;
@@ -311,8 +317,8 @@ export class SharePartition {
   }
 
   /** The records whose dead letters are due, each of them once. Call `archive` afterwards. */
-  takeDeadRanges(): readonly DeadRange[] {
-    const dead: DeadRange[] = [];
+  takeDeadLetterRanges(): readonly DeadLetterRange[] {
+    const dead: DeadLetterRange[] = [];
     this.#ranges.forEach((range) => {
       const { firstOffset, lastOffset, deliveryCount, cause, state, write } = range;
       if (cause === undefined || state !== RecordState.archiving || write !== undefined) return;
@@ -322,7 +328,7 @@ export class SharePartition {
     return dead;
   }
 
-  archive(dead: readonly DeadRange[]): void {
+  archive(dead: readonly DeadLetterRange[]): void {
     for (const range of this.#cut(dead).ranges) {
       invariant(range.state === RecordState.archiving, 'only given-up records have dead letters');
       change(range, RecordState.archived);

@@ -9,7 +9,7 @@ import { collectIfDue } from '../protocol/records/compression/garbage';
 import { prepareBoundedZstd } from '../protocol/records/compression/zstd';
 import { downConvertTask } from '../protocol/records/message-set';
 import { validateAppendTask } from '../protocol/records/validate';
-import type * as Letters from '../share/dead-letters';
+import type * as DeadLetterBatch from '../share/dead-letters';
 import { collectKeysTask, filterRecordsTask } from '../storage/cleaner/record-filter';
 import { findRecordTask } from '../storage/log/read';
 import { exportTask, scanTask } from './admin/browse/scan';
@@ -34,8 +34,8 @@ function rareTasks(name: string): OffloadTask<never, unknown>[] {
   if (name === 'schema') return [(require('./schemas/schema-worker') as typeof Schemas).schemaTask];
   const { assignSharesTask }: typeof Shares = require('../group/share/assignor');
   const { assignTasksTask }: typeof Tasks = require('../group/streams/sticky');
-  const { buildLettersTask }: typeof Letters = require('../share/dead-letters');
-  return [assignSharesTask, assignTasksTask, buildLettersTask];
+  const { buildDeadLetterBatchTask }: typeof DeadLetterBatch = require('../share/dead-letters');
+  return [assignSharesTask, assignTasksTask, buildDeadLetterBatchTask];
 }
 
 // Tasks wait until the worker has loaded zstd.

@@ -3,7 +3,7 @@ import {
   computeTargets,
   computeTargetsTask,
   computeWithin,
-  packed,
+  packInput,
 } from '../../src/group/consumer/assignors/compute';
 import {
   type AssignorMember,
@@ -123,7 +123,7 @@ test.each(['uniform', 'range'])(
           const vacated = known.flatMap(({ target }) => target ?? []);
           expect(computeTargets({ ...input, vacated })).toEqual(expected);
         }
-        expect(computeTargetsTask.work(structuredClone(packed(input)))).toEqual(expected);
+        expect(computeTargetsTask.work(structuredClone(packInput(input)))).toEqual(expected);
       }),
     );
   },

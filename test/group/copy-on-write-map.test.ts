@@ -1,5 +1,5 @@
 import fc from 'fast-check';
-import { QuickCopyMap } from '../../src/group/classic/copy-on-write-map';
+import { CopyOnWriteMap } from '../../src/group/classic/copy-on-write-map';
 
 const step = fc.record({
   action: fc.constantFrom('copy', 'set', 'set', 'delete'),
@@ -10,12 +10,12 @@ const step = fc.record({
 test('it behaves like a Map, and a change of one copy never shows in another', () => {
   fc.assert(
     fc.property(fc.array(step, { minLength: 30 }), (steps) => {
-      const first = { quick: new QuickCopyMap<number, object>(new Map()), plain: new Map() };
+      const first = { quick: new CopyOnWriteMap<number, object>(new Map()), plain: new Map() };
       const pairs = [first];
       for (const [index, { action, which, key }] of steps.entries()) {
         const { quick, plain } = pairs[which % pairs.length] ?? first;
         if (action === 'copy')
-          pairs.push({ quick: new QuickCopyMap(quick), plain: new Map(plain) });
+          pairs.push({ quick: new CopyOnWriteMap(quick), plain: new Map(plain) });
         for (const map of [quick, plain]) {
           if (action === 'set') map.set(key, { index });
           if (action === 'delete') map.delete(key);

@@ -3,7 +3,7 @@
  */
 import { assignUniformly } from '../../src/group/consumer/assignors/uniform';
 import { ConsumerGroup } from '../../src/group/consumer/group';
-import { Counts } from '../../src/group/epochs/overlay-map';
+import { OverlayCounts } from '../../src/group/epochs/overlay-map';
 import { ConsumerStory } from '../support/consumer-story';
 
 jest.mock('../../src/group/consumer/assignors/uniform', () => ({
@@ -30,8 +30,11 @@ test('an assignor must not leave a partition without an owner', async () => {
 test('a member must not get a partition that another member still owns', async () => {
   const { runInput } = new ConsumerStory();
   await runInput('A enters');
-  const { has } = Counts.prototype;
-  jest.spyOn(Counts.prototype, 'has').mockImplementation(function (this: Counts, key) {
+  const { has } = OverlayCounts.prototype;
+  jest.spyOn(OverlayCounts.prototype, 'has').mockImplementation(function (
+    this: OverlayCounts,
+    key,
+  ) {
     const isPartition = key.includes(':');
     return !isPartition && has.call(this, key);
   });

@@ -2,7 +2,7 @@
 import { type BatchOptions, buildBatch } from '../../src/protocol/records/builder';
 import { buildTransactionMarker } from '../../src/protocol/records/control';
 import { readAllRecords } from '../../src/protocol/records/record';
-import { buildLetters } from '../../src/share/dead-letters';
+import { buildDeadLetterBatch } from '../../src/share/dead-letters';
 
 const headers = [{ key: 'own', value: 'header' }];
 const batchOf = (values: string[], options: BatchOptions = {}) =>
@@ -12,7 +12,7 @@ const batchOf = (values: string[], options: BatchOptions = {}) =>
   );
 
 function lettersOf(offsets: number[], source?: Buffer[], maxBytes = 1_000_000) {
-  const { batch, count, missingCopies } = buildLetters({
+  const { batch, count, missingCopies } = buildDeadLetterBatch({
     groupId: 'g',
     topic: 't',
     partition: 3,

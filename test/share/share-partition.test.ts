@@ -1,4 +1,6 @@
-/** The states of records on the leader: examples from Kafka 4.4, and random runs against a model. */
+/**
+ * The states of records on the leader: examples from Kafka 4.4, and random runs against a model.
+ */
 import { ApiError, Errors } from '../../src/protocol/errors';
 import { type Acknowledgement, readAcknowledgements } from '../../src/share/acknowledgements';
 import type { StateBatch } from '../../src/share/persister';
@@ -183,9 +185,9 @@ describe('acknowledging', () => {
   test('a new leader resumes dead letters, and holds the start offset until they are written', () => {
     const state = [stored(0, 1, ARCHIVING, 1), stored(2, 2, ARCHIVING, 5)];
     const { records } = new Leader([5], {}, 0, state);
-    const dead = records.takeDeadRanges();
+    const dead = records.takeDeadLetterRanges();
     expect(dead.map(({ cause }) => cause)).toEqual(['rejected', 'delivery-limit']);
-    expect([records.takeDeadRanges(), records.startOffset]).toEqual([[], 0]);
+    expect([records.takeDeadLetterRanges(), records.startOffset]).toEqual([[], 0]);
     records.archive(dead);
     expect(records.takeWrite(false)?.startOffset).toBe(3);
   });
@@ -358,7 +360,7 @@ function runAgainstModel(draw: (bound: number) => number): void {
       expire(leader.nowMs);
     },
     () => {
-      const dead = records.takeDeadRanges();
+      const dead = records.takeDeadLetterRanges();
       records.archive(dead);
       for (const one of dead.flatMap(offsetsOf).map(at)) {
         same(one.state, 'archiving');
@@ -409,7 +411,7 @@ test('stored batches that make no sense break no rule of the window', () => {
       for (const { firstOffset } of leader.acquire())
         leader.say('release', firstOffset, firstOffset);
       leader.write();
-      leader.records.archive(leader.records.takeDeadRanges());
+      leader.records.archive(leader.records.takeDeadLetterRanges());
     }).not.toThrow();
   }
 });

@@ -32,16 +32,16 @@ export class AddPartitionsToTxnManager implements TransactionVerifier {
   }
 
   async addOrVerify(
-    how: 'add' | 'verify',
+    mode: 'add' | 'verify',
     producer: TransactionalProducer,
     partitions: readonly TopicPartition[],
   ): Promise<readonly ErrorCode[]> {
     const { nodeId, image, coordinator } = this.#options;
     const coordinatorId = this.#coordinatorOf(producer.transactionalId);
     if (coordinatorId === undefined) return partitions.map(() => Errors.COORDINATOR_NOT_AVAILABLE);
-    if (coordinatorId !== nodeId) return this.#send(coordinatorId, how, producer, partitions);
+    if (coordinatorId !== nodeId) return this.#send(coordinatorId, mode, producer, partitions);
     const request = { ...producer, producerId: BigInt(producer.producerId), partitions };
-    return transactionPartitions(how, request, image(), coordinator);
+    return transactionPartitions(mode, request, image(), coordinator);
   }
 
   #coordinatorOf(transactionalId: string): NodeId | undefined {
@@ -56,7 +56,7 @@ export class AddPartitionsToTxnManager implements TransactionVerifier {
 
   async #send(
     coordinatorId: NodeId,
-    how: 'add' | 'verify',
+    mode: 'add' | 'verify',
     producer: TransactionalProducer,
     partitions: readonly TopicPartition[],
   ): Promise<readonly ErrorCode[]> {
@@ -64,7 +64,7 @@ export class AddPartitionsToTxnManager implements TransactionVerifier {
     const transaction = {
       ...producer,
       producerId: BigInt(producer.producerId),
-      verifyOnly: how === 'verify',
+      verifyOnly: mode === 'verify',
       topics: topicsOf(partitions),
     };
     const request = { transactions: [transaction] };

@@ -8,7 +8,7 @@ import { OperatorError } from '../../base/operator-error';
 import type { MetadataImage } from '../../metadata/image/image';
 import {
   directoryOf,
-  isCompleteElsewhere,
+  hasOtherCompleteReplica,
   RESERVED_DIRECTORY_IDS,
 } from '../../metadata/image/topics';
 import type { Logger } from '../../platform/platform';
@@ -91,7 +91,7 @@ function findLosses(
       const missing = isAssigned ? (isPresent(assigned) ? undefined : assigned) : suspect;
       if (missing !== undefined && (isAssigned || found.length === 0)) {
         addTo(losses.dirs, missing, name);
-        if (!isCompleteElsewhere(registration, nodeId)) losses.lastCopies.add(name);
+        if (!hasOtherCompleteReplica(registration, nodeId)) losses.lastCopies.add(name);
       }
       if (found.length > 1 && found.every(({ dir }) => dir.directoryId !== assigned)) {
         throw new OperatorError(
@@ -103,7 +103,7 @@ function findLosses(
       const dir = logs.dirThatLost({ topic, partition }, assigned);
       if (dir === undefined || (isAssigned && dir.directoryId !== assigned)) continue;
       // Otherwise this broker fetches the records again.
-      if (!isCompleteElsewhere(registration, nodeId))
+      if (!hasOtherCompleteReplica(registration, nodeId))
         losses.partitions.set(name, `${dir.path}/${name}`);
     }
   }

@@ -80,9 +80,9 @@ export function withClientAccess(given: NodePlan, access: ClientAccess | undefin
     secured.set('sasl.mechanism.inter.broker.protocol', 'PLAIN');
     secured.set('sasl.mechanism.controller.protocol', 'PLAIN');
     for (const name of clients) {
-      secured.set(jaasSetting(name, 'PLAIN'), loginOfNodes(NODE_USER, nodePassword, passwords));
+      secured.set(jaasSetting(name, 'PLAIN'), nodeJaasConfig(NODE_USER, nodePassword, passwords));
     }
-    secured.set(jaasSetting(controller, 'PLAIN'), loginOfNodes(NODE_USER, nodePassword));
+    secured.set(jaasSetting(controller, 'PLAIN'), nodeJaasConfig(NODE_USER, nodePassword));
   }
   if (certificate !== undefined) {
     secured.set('ssl.keystore.type', 'PEM');
@@ -156,7 +156,7 @@ export const protocolFor = ({ passwords, certificate }: ClientAccess): string =>
   `${passwords.size > 0 ? 'SASL_' : ''}${certificate === undefined ? 'PLAINTEXT' : 'SSL'}`;
 
 /** A value for `sasl.jaas.config` with which nodes log in, and accept each other and `others`. */
-export const loginOfNodes = (
+export const nodeJaasConfig = (
   user: string,
   password: string,
   others: ClientAccess['passwords'] = new Map(),

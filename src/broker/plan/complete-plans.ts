@@ -4,7 +4,7 @@ import { jaasSetting } from '../../security/sasl/jaas';
 import { listenerPrefix } from '../../settings/listener-settings';
 import type { Address } from '../../settings/listeners';
 import type { Properties } from '../../settings/settings';
-import { loginOfNodes, plainLoginModule } from './client-access';
+import { nodeJaasConfig, plainLoginModule } from './client-access';
 import {
   clientListeners,
   idOf,
@@ -20,7 +20,7 @@ import {
 } from './node-plan';
 
 /** What the caller knows about the cluster, besides the plans. */
-export interface Layout {
+export interface ClusterLayout {
   /** The id of the first node that has none. 1 by default. */
   readonly firstId?: number;
   /** How many nodes with open roles become controllers, if the cluster has none. */
@@ -50,10 +50,10 @@ export const replicationFor = (brokers: number) => ({
 });
 
 /** The settings of the internal topics that need several brokers by default. */
-export const OF_INTERNAL_TOPICS = internalTopics(new Map(), 1).map(([setting]) => setting);
+export const INTERNAL_TOPIC_SETTINGS = internalTopics(new Map(), 1).map(([setting]) => setting);
 
 /** Fills in what the plans of one cluster leave open. Returns them in the same order. */
-export function complete(given: readonly NodePlan[], layout: Layout = {}): NodePlan[] {
+export function complete(given: readonly NodePlan[], layout: ClusterLayout = {}): NodePlan[] {
   const { host = 'localhost', quorum } = layout;
   const brokers = Math.max(1, given.filter(isBroker).length);
   const { controllers = given.some(isController) ? 0 : defaultControllerCount(brokers) } = layout;
@@ -87,7 +87,7 @@ export function complete(given: readonly NodePlan[], layout: Layout = {}): NodeP
   }));
 }
 
-export const completeAlone = (plan: NodePlan, layout?: Layout): NodePlan =>
+export const completeSingleNode = (plan: NodePlan, layout?: ClusterLayout): NodePlan =>
   complete([plan], layout)[0] as NodePlan;
 
 /** If the listeners are open, the node gets one for clients at `address`. */
@@ -122,7 +122,7 @@ function internalTopics(settings: Properties, brokers: number): (readonly [strin
 function withControllerListener(
   given: NodePlan,
   address: () => Address,
-  login: Layout['login'],
+  login: ClusterLayout['login'],
   isAlone: boolean,
 ) {
   const { listeners, controllerNames, protocols } = given;
@@ -141,9 +141,9 @@ function withControllerListener(
 }
 
 /** Without a login, nobody can use the listener. */
-function withLogin(plan: NodePlan, name: string, login: Layout['login']): NodePlan {
+function withLogin(plan: NodePlan, name: string, login: ClusterLayout['login']): NodePlan {
   const settings = new Map([[`${listenerPrefix(name)}sasl.enabled.mechanisms`, 'PLAIN']]);
-  const jaasConfig = login ? loginOfNodes(login.user, login.password) : plainLoginModule([]);
+  const jaasConfig = login ? nodeJaasConfig(login.user, login.password) : plainLoginModule([]);
   settings.set(jaasSetting(name, 'PLAIN'), jaasConfig);
   if (login !== undefined) settings.set('sasl.mechanism.controller.protocol', 'PLAIN');
   if (login !== undefined && plan.settings.get('authorizer.class.name')) {

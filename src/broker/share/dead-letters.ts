@@ -21,15 +21,15 @@ import { whenReplicated } from '../../replication/partition/when-replicated';
 import { createCoordinatorTopic } from '../../server/handlers/topics/auto-topic-creation';
 import { groupFlag } from '../../settings/group-values';
 import {
-  buildLetters,
-  buildLettersTask,
-  type DeadRecord,
-  type Letters,
+  buildDeadLetterBatch,
+  buildDeadLetterBatchTask,
+  type DeadLetterBatch,
+  type DeadLetterSource,
 } from '../../share/dead-letters';
 import {
   coordinatorKey,
+  type DeadLetterRange,
   type DeadLetters,
-  type DeadRange,
   type SharePartitionKey,
 } from '../../share/persister';
 import { QueuePerKey } from '../../share/queue-per-key';
@@ -42,7 +42,7 @@ export const PRODUCE_TIMEOUT_MS = 12_000;
 /** Meanwhile the start offset cannot pass the records, so the group may stand still. */
 const RETRY_FOR_MS = 60_000;
 /** So many letters without copies take about 5 ms to build. */
-const LETTERS_PER_BATCH = 500;
+const DEAD_LETTERS_PER_BATCH = 500;
 const SOURCE_READ_BYTES = 256 * 1024;
 const ENABLED_ON_TOPIC = 'errors.deadletterqueue.group.enable';
 
@@ -59,7 +59,7 @@ const failureOf = (errorCode: number): Failure => ({
 });
 
 export class DeadLetterWriter implements DeadLetters {
-  readonly #writes = new QueuePerKey<readonly DeadRange[]>();
+  readonly #writes = new QueuePerKey<readonly DeadLetterRange[]>();
   #isClosed = false;
 
   constructor(
@@ -72,7 +72,7 @@ export class DeadLetterWriter implements DeadLetters {
   }
 
   /** A share partition writes one batch at a time. That limits memory and keeps the order. */
-  write(key: SharePartitionKey, ranges: readonly DeadRange[]): Promise<void> {
+  write(key: SharePartitionKey, ranges: readonly DeadLetterRange[]): Promise<void> {
     return this.#writes.runInBatch(coordinatorKey(key), ranges, (all) =>
       this.#writeRanges(key, all.flat()),
     );
@@ -83,12 +83,12 @@ export class DeadLetterWriter implements DeadLetters {
     this.#isClosed = true;
   }
 
-  async #writeRanges(key: SharePartitionKey, unsorted: readonly DeadRange[]): Promise<void> {
+  async #writeRanges(key: SharePartitionKey, unsorted: readonly DeadLetterRange[]): Promise<void> {
     const { clock, logger, activity, image } = this.options;
     const { groupId, topicId, partition } = key;
     const topic = image().topicById(topicId)?.name ?? topicId;
     const ranges = [...unsorted].sort((one, other) => one.firstOffset - other.firstOffset);
-    const isTemporary = (result: Letters | Failure): boolean =>
+    const isTemporary = (result: DeadLetterBatch | Failure): boolean =>
       'reason' in result && result.isTemporary && !this.#isClosed;
     for (let records = recordsFrom(ranges, 0); records[0] !== undefined; ) {
       const attempt = () => this.#attempt(key, topic, records);
@@ -109,7 +109,7 @@ export class DeadLetterWriter implements DeadLetters {
         const event = 'dead letters lack their key and value, which are gone or too large';
         logger.recurring('warn', event, { ...fields, count: result.missingCopies }, groupId);
       }
-      records = recordsFrom(ranges, (records[result.count - 1] as DeadRecord).offset + 1);
+      records = recordsFrom(ranges, (records[result.count - 1] as DeadLetterSource).offset + 1);
       if (records.length > 0) await nextTurn(clock);
     }
   }
@@ -118,8 +118,8 @@ export class DeadLetterWriter implements DeadLetters {
   async #attempt(
     key: SharePartitionKey,
     topic: string,
-    records: readonly DeadRecord[],
-  ): Promise<Letters | Failure> {
+    records: readonly DeadLetterSource[],
+  ): Promise<DeadLetterBatch | Failure> {
     if (this.#isClosed) return unsuitable('the broker stops');
     const destination = await this.#destinationOf(key.groupId);
     if ('reason' in destination) return destination;
@@ -171,21 +171,21 @@ export class DeadLetterWriter implements DeadLetters {
   #build(
     key: SharePartitionKey,
     topic: string,
-    records: readonly DeadRecord[],
+    records: readonly DeadLetterSource[],
     destination: Topic,
-  ): Letters | Promise<Letters> {
+  ): DeadLetterBatch | Promise<DeadLetterBatch> {
     const { clock, platform, partitionSettings, image } = this.options;
     const { groupId, partition } = key;
     const maxBytes = partitionSettings.get(destination.name, image()).validation.maxMessageBytes;
     const input = { groupId, topic, partition, records, timestamp: clock.wallMs(), maxBytes };
     const own = image().configOf({ type: 'group', name: groupId });
     if (!groupFlag(own, 'errors.deadletterqueue.copy.record.enable', false)) {
-      return buildLetters({ ...input, source: undefined });
+      return buildDeadLetterBatch({ ...input, source: undefined });
     }
-    const read = this.#readSource(key, topic, (records[0] as DeadRecord).offset);
-    if (read === undefined) return buildLetters({ ...input, source: new Uint8Array() });
+    const read = this.#readSource(key, topic, (records[0] as DeadLetterSource).offset);
+    if (read === undefined) return buildDeadLetterBatch({ ...input, source: new Uint8Array() });
     const covered = records.filter(({ offset }, at) => at === 0 || offset < read.nextOffset);
-    return platform.offload.run(buildLettersTask, {
+    return platform.offload.run(buildDeadLetterBatchTask, {
       ...input,
       records: covered,
       source: read.bytes,
@@ -239,11 +239,11 @@ export class DeadLetterWriter implements DeadLetters {
 }
 
 /** The records for the next batch: the first ones at or above `from`. */
-function recordsFrom(ranges: readonly DeadRange[], from: Offset): DeadRecord[] {
-  const records: DeadRecord[] = [];
+function recordsFrom(ranges: readonly DeadLetterRange[], from: Offset): DeadLetterSource[] {
+  const records: DeadLetterSource[] = [];
   for (const { firstOffset, lastOffset, deliveryCount, cause } of ranges) {
     for (let offset = Math.max(firstOffset, from); offset <= lastOffset; offset++) {
-      if (records.push({ offset, deliveryCount, cause }) === LETTERS_PER_BATCH) return records;
+      if (records.push({ offset, deliveryCount, cause }) === DEAD_LETTERS_PER_BATCH) return records;
     }
     // Ranges can overlap, if the partition was loaded again while its letters waited.
     from = Math.max(from, lastOffset + 1);
@@ -251,7 +251,7 @@ function recordsFrom(ranges: readonly DeadRange[], from: Offset): DeadRecord[] {
   return records;
 }
 
-const countFrom = (ranges: readonly DeadRange[], from: Offset): number =>
+const countFrom = (ranges: readonly DeadLetterRange[], from: Offset): number =>
   ranges.reduce(
     (sum, { firstOffset, lastOffset }) =>
       sum + Math.max(0, lastOffset + 1 - Math.max(firstOffset, from)),

@@ -3,7 +3,7 @@ import type { MetadataDelta } from '../../metadata/image/delta';
 import type { MetadataImage } from '../../metadata/image/image';
 import type { ShareServices } from '../../server/services';
 import { type EndOffsets, GroupStates } from '../../server/share/group-states';
-import { ShareLeader } from '../../server/share/share-partition-manager';
+import { SharePartitionManager } from '../../server/share/share-partition-manager';
 import type { InterBrokerClient } from '../connections/inter-broker-client';
 import { ShareCoordinatorService } from './coordinator';
 import { DeadLetterWriter, PRODUCE_TIMEOUT_MS } from './dead-letters';
@@ -19,7 +19,7 @@ export class ShareService implements ShareServices {
   readonly persister: StatePersister;
   readonly summaries: StatePersister;
   readonly deadLetters: DeadLetterWriter;
-  readonly leader: ShareLeader;
+  readonly leader: SharePartitionManager;
   readonly #clients: InterBrokerClient[] = [];
 
   constructor(readonly options: ShareServiceOptions) {
@@ -33,7 +33,7 @@ export class ShareService implements ShareServices {
     this.summaries = new StatePersister(options, this.coordinator, summariesClient);
     const lettersClient = this.#newClient('letters', PRODUCE_TIMEOUT_MS);
     this.deadLetters = new DeadLetterWriter(options, lettersClient);
-    this.leader = new ShareLeader({
+    this.leader = new SharePartitionManager({
       ...options,
       offload: options.platform.offload,
       persister: this.persister,

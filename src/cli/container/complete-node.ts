@@ -3,9 +3,9 @@
 import { hostname } from 'node:os';
 import { isLoopback } from '../../base/addresses';
 import {
-  completeAlone,
+  completeSingleNode,
   FIRST_GENERATED_ID,
-  OF_INTERNAL_TOPICS,
+  INTERNAL_TOPIC_SETTINGS,
   withDefaultListener,
 } from '../../broker/plan/complete-plans';
 import {
@@ -73,7 +73,7 @@ async function singleNode(given: NodePlan, hadZooKeeper: boolean, log: Logger): 
     ['controller.listener.names', isTaken ? 'OTTLA_CONTROLLER' : 'CONTROLLER'],
   ]);
   if (server !== undefined && voter === undefined && !(await isOwnAddress(server, plan))) {
-    return completeAlone(plan, { firstId, hasOthers: true });
+    return completeSingleNode(plan, { firstId, hasOthers: true });
   }
   // If other containers can reach the controller, more brokers may come.
   const staysAlone =
@@ -81,9 +81,14 @@ async function singleNode(given: NodePlan, hadZooKeeper: boolean, log: Logger): 
     plan.listeners.every(
       ({ name, host }) => !plan.controllerNames.includes(name) || isLoopback(host),
     );
-  const tooHigh = OF_INTERNAL_TOPICS.filter((name) => staysAlone && Number(settings.get(name)) > 1);
+  const tooHigh = INTERNAL_TOPIC_SETTINGS.filter(
+    (name) => staysAlone && Number(settings.get(name)) > 1,
+  );
   if (tooHigh.length > 0) {
     log.warn('settings are lowered to 1, because there is only one broker', { settings: tooHigh });
   }
-  return completeAlone({ ...withoutSettings(plan, tooHigh), bootstrapServers: [] }, { firstId });
+  return completeSingleNode(
+    { ...withoutSettings(plan, tooHigh), bootstrapServers: [] },
+    { firstId },
+  );
 }

@@ -4,7 +4,7 @@
  */
 import { resolve } from 'node:path';
 import { nodeIdOf } from '../../broker/format/existing-dir';
-import { completeAlone, withDefaultListener } from '../../broker/plan/complete-plans';
+import { completeSingleNode, withDefaultListener } from '../../broker/plan/complete-plans';
 import {
   clientListeners,
   hasOtherNodes,
@@ -79,7 +79,7 @@ export function nodePlan(
     // 9093 is Kafka's usual port for controllers.
     const controllerPort = () => (isDefault && address.port === 9092 ? 9093 : 0);
     const firstId = data === undefined ? 1 : nodeIdOf(nodeDisk(), data);
-    plan = completeAlone(withDefaultListener(plan, address), { firstId, controllerPort });
+    plan = completeSingleNode(withDefaultListener(plan, address), { firstId, controllerPort });
     if (!isForKafka) plan = { ...plan, settings: withFastDefaults(plan.settings, defaults.use) };
   }
   if (isDefault && given.advertised.length === 0) {

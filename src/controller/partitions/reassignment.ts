@@ -11,12 +11,12 @@ export interface Reassignment {
 }
 
 /** The replicas and the ISR after the reassignment. */
-export interface Completed {
+export interface CompletedReassignment {
   readonly replicas: readonly NodeId[];
   readonly isr: readonly NodeId[];
 }
 
-export interface Reverted extends Completed {
+export interface RevertedReassignment extends CompletedReassignment {
   /** None of the original replicas is in sync, so the first one would be an unclean leader. */
   readonly isUnclean: boolean;
 }
@@ -46,7 +46,7 @@ export function startReassignment(
 export function completeReassignment(
   { replicas, adding, removing }: Reassignment,
   isr: readonly NodeId[],
-): Completed | undefined {
+): CompletedReassignment | undefined {
   if (adding.length === 0 && removing.length === 0) return undefined;
   const remainingIsr = isr.filter((node) => !removing.includes(node));
   const remaining = replicas.filter((node) => !removing.includes(node));
@@ -60,7 +60,9 @@ export function completeReassignment(
 }
 
 /** Restores the original replicas. Returns `undefined` if there are none. */
-export function revertReassignment(partition: PartitionRegistration): Reverted | undefined {
+export function revertReassignment(
+  partition: PartitionRegistration,
+): RevertedReassignment | undefined {
   const adding = partition.addingReplicas;
   const replicas = partition.replicas.filter((node) => !adding.includes(node));
   const isr = partition.isr.filter((node) => !adding.includes(node));

@@ -3,8 +3,8 @@ import type { BrokerEpoch, NodeId, Offset, Uuid } from '../../base/ids';
 import {
   KRAFT_VERSION,
   METADATA_VERSION,
-  reasonToStayAlone,
   recordVersion,
+  singleNodeOnlyReason,
   supports,
   unsupportedFeatures,
 } from '../../metadata/features';
@@ -341,7 +341,7 @@ function checkFeatures(context: ControllerContext, request: Registration, quorum
     // With such features, this node runs only if it is alone.
     for (const name of unsupportedFeatures(finalized)) finalized.delete(name);
   }
-  const reason = reasonToStayAlone(finalized);
+  const reason = singleNodeOnlyReason(finalized);
   if (reason !== undefined) reject('UNSUPPORTED_VERSION', reason);
   if (quorum.kraftVersion > 0) finalized.set(KRAFT_VERSION, quorum.kraftVersion);
   const supported = new Map<string, FeatureRange>(

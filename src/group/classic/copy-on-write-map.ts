@@ -2,7 +2,7 @@
  * A map whose copies share their keys until one of them adds or removes one. To copy it and replace
  * a value copies only an array, which is many times as fast as to copy a Map.
  */
-export class QuickCopyMap<K, V extends object> implements ReadonlyMap<K, V> {
+export class CopyOnWriteMap<K, V extends object> implements ReadonlyMap<K, V> {
   /** For each key, the place of its value. */
   #places: Map<K, number>;
   #arePlacesShared = false;
@@ -10,7 +10,7 @@ export class QuickCopyMap<K, V extends object> implements ReadonlyMap<K, V> {
   readonly #values: (V | undefined)[];
 
   constructor(from: ReadonlyMap<K, V>) {
-    if (from instanceof QuickCopyMap && from.#values.length === from.size) {
+    if (from instanceof CopyOnWriteMap && from.#values.length === from.size) {
       this.#places = from.#places;
       this.#values = from.#values.slice();
       this.#arePlacesShared = from.#arePlacesShared = true;

@@ -8,9 +8,9 @@ import { type ErrorCode, Errors } from '../../protocol/errors';
 import type { Settings } from '../../settings/settings';
 import { type Effect, emptyDecision, respond, type Ticket } from '../../state-machine/machine';
 import type { Caller, GroupDecision, GroupNow } from '../group';
-import type { ClassicProtocol, GroupKind } from '../group-type-handler';
+import type { ClassicProtocol, GroupTypeHandler } from '../group-type-handler';
 import type { CommitRequest } from '../offsets';
-import type { Awaited } from '../rebalance-history';
+import type { AwaitedMembers } from '../rebalance-history';
 import type { GroupState, LiveGroups } from '../state';
 import { type GroupTimer, joinTimer, sessionTimer, syncTimer } from '../timers';
 import { combine } from '../update';
@@ -40,18 +40,18 @@ import { sync } from './sync';
 import { awaitedBy } from './timeline';
 import { ClassicGroupUpdate } from './update';
 
-export class ClassicGroups implements GroupKind, ClassicProtocol {
+export class ClassicGroups implements GroupTypeHandler, ClassicProtocol {
   constructor(
     private readonly state: GroupState,
     private readonly live: LiveGroups,
     private readonly settings: Settings,
-    private readonly kindOf: (groupId: string) => GroupKind,
+    private readonly handlerOf: (groupId: string) => GroupTypeHandler,
   ) {}
 
   /** An unused group of another kind becomes a classic group, and keeps its offsets. */
   join(request: JoinRequest, caller: Caller, ticket: Ticket, now: GroupNow): GroupDecision {
     const { groupId, memberId } = request;
-    const kind = this.kindOf(groupId);
+    const kind = this.handlerOf(groupId);
     if (kind !== this && !kind.isUnused(groupId)) {
       return respond(ticket, joinError(memberId, Errors.INCONSISTENT_GROUP_PROTOCOL));
     }
@@ -121,7 +121,7 @@ export class ClassicGroups implements GroupKind, ClassicProtocol {
     return respond(ticket, response, this.state.metadataOffsetOf(groupId));
   }
 
-  awaited(groupId: string): Awaited | undefined {
+  awaited(groupId: string): AwaitedMembers | undefined {
     return awaitedBy(this.live.classicGroup(groupId));
   }
 

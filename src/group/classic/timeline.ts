@@ -1,9 +1,9 @@
 /** What a change of a classic group means for the timeline of its rebalances. */
-import type { Awaited, RebalanceProgress } from '../rebalance-history';
+import type { AwaitedMembers, RebalanceProgress } from '../rebalance-history';
 import type { ClassicGroup } from './group';
 
 /** The first rebalance of a group waits for a timer, and not for a member. */
-export function awaitedBy(group: ClassicGroup | undefined): Awaited | undefined {
+export function awaitedBy(group: ClassicGroup | undefined): AwaitedMembers | undefined {
   if (group?.state === 'CompletingRebalance') {
     const leader = group.members.get(group.leaderId ?? '');
     return leader && { step: 'assign', members: [leader] };

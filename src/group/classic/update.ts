@@ -6,7 +6,7 @@ import type { Settings } from '../../settings/settings';
 import type { Ticket } from '../../state-machine/machine';
 import type { GroupDecision, GroupNow } from '../group';
 import { GroupUpdate } from '../update';
-import { QuickCopyMap } from './copy-on-write-map';
+import { CopyOnWriteMap } from './copy-on-write-map';
 import type { ClassicGroup, ClassicMember, ClassicState } from './group';
 import type { JoinResponse, SyncResponse } from './messages';
 import { progressBetween } from './timeline';
@@ -17,7 +17,7 @@ export class ClassicGroupUpdate extends GroupUpdate {
   readonly #initial: ClassicGroup;
   #group: ClassicGroup;
   /** This update's own copy of the members, once it has changed one. */
-  #members: QuickCopyMap<string, ClassicMember> | undefined;
+  #members: CopyOnWriteMap<string, ClassicMember> | undefined;
   /** A member was added or removed. */
   #hasOtherMembers = false;
 
@@ -102,9 +102,9 @@ export class ClassicGroupUpdate extends GroupUpdate {
     return { ...decision, soft: [...decision.soft, { kind: 'group', groupId, group }] };
   }
 
-  #ownMembers(): QuickCopyMap<string, ClassicMember> {
+  #ownMembers(): CopyOnWriteMap<string, ClassicMember> {
     if (this.#members === undefined) {
-      this.#members = new QuickCopyMap(this.#group.members);
+      this.#members = new CopyOnWriteMap(this.#group.members);
       this.change({ members: this.#members });
     }
     return this.#members;

@@ -5,7 +5,12 @@ import type { Topic } from '../../metadata/image/topics';
 import { assignorNames } from '../../settings/group-settings';
 import { hashOf } from '../epochs/target-assignment';
 import type { EpochGroupUpdate } from '../epochs/update';
-import { type AssignorInput, type AssignorTopic, type Racks, racksOf } from './assignors/input';
+import {
+  type AssignorInput,
+  type AssignorTopic,
+  type ReplicaRacks,
+  racksOf,
+} from './assignors/input';
 import type { ConsumerGroup } from './group';
 import type { Member } from './member';
 
@@ -21,7 +26,7 @@ export function assignorOf({ group, config, settings }: Update): string {
 }
 
 interface Placement {
-  readonly racks: Racks;
+  readonly racks: ReplicaRacks;
   readonly hash: string;
 }
 

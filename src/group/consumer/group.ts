@@ -2,7 +2,7 @@
 
 import { CONSUMER_PROTOCOL_TYPE } from '../../protocol/consumer-protocol';
 import type { Committer } from '../epochs/offset-fencing';
-import { Counts, Table } from '../epochs/overlay-map';
+import { OverlayCounts, OverlayMap } from '../epochs/overlay-map';
 import { keysOf, type PartitionList } from '../epochs/partitions';
 import { RevokingGroup } from '../epochs/revoking-group';
 import { type Assignment, FIRST_ASSIGNMENT, type Member, MemberState } from './member';
@@ -20,24 +20,24 @@ export class ConsumerGroup extends RevokingGroup<Member, PartitionList, Assignme
   readonly protocolType = CONSUMER_PROTOCOL_TYPE;
 
   /** The names of the topics that match each regular expression. */
-  readonly regexTopics: Table<readonly string[]>;
+  readonly regexTopics: OverlayMap<readonly string[]>;
 
   /** How many members use each regular expression, assignor, rack and group protocol. */
-  readonly regexes: Counts;
-  readonly assignors: Counts;
-  readonly racks: Counts;
-  readonly protocols: Counts;
+  readonly regexes: OverlayCounts;
+  readonly assignors: OverlayCounts;
+  readonly racks: OverlayCounts;
+  readonly protocols: OverlayCounts;
 
   /** Any new target ends this list, so no member has these partitions. */
   #vacancy: Vacancy | undefined;
 
   constructor(groupId: string, base?: ConsumerGroup) {
     super(groupId, base);
-    this.regexTopics = new Table(base?.regexTopics);
-    this.regexes = new Counts(base?.regexes);
-    this.assignors = new Counts(base?.assignors);
-    this.racks = new Counts(base?.racks);
-    this.protocols = new Counts(base?.protocols);
+    this.regexTopics = new OverlayMap(base?.regexTopics);
+    this.regexes = new OverlayCounts(base?.regexes);
+    this.assignors = new OverlayCounts(base?.assignors);
+    this.racks = new OverlayCounts(base?.racks);
+    this.protocols = new OverlayCounts(base?.protocols);
     this.#vacancy = base === undefined ? base : base.#vacancy;
   }
 

@@ -7,7 +7,7 @@ import { ApiError, Errors } from '../../protocol/errors';
 import { assignorNames } from '../../settings/group-settings';
 import type { Settings } from '../../settings/settings';
 import { hasAny } from '../epochs/partitions';
-import { AWAY_EPOCH, checkEpoch, identify, JOIN_EPOCH } from '../epochs/sessions';
+import { checkEpoch, identify, JOIN_EPOCH, LEAVE_STATIC_MEMBER_EPOCH } from '../epochs/sessions';
 import { checkedTopicNames } from '../epochs/subscription';
 import { updateEpoch, updateTargets } from '../epochs/target-assignment';
 import type { Caller } from '../group';
@@ -79,8 +79,8 @@ function problemOf(request: ConsumerHeartbeatRequest, apiVersion: number): strin
   if (request.groupId.trim() === '') return 'The group id is empty.';
   if (instanceId?.trim() === '') return 'The instance id is empty.';
   if (request.rackId?.trim() === '') return 'The rack id is empty.';
-  if (memberEpoch < AWAY_EPOCH) return `${memberEpoch} is not a member epoch.`;
-  if (memberEpoch === AWAY_EPOCH && instanceId === null)
+  if (memberEpoch < LEAVE_STATIC_MEMBER_EPOCH) return `${memberEpoch} is not a member epoch.`;
+  if (memberEpoch === LEAVE_STATIC_MEMBER_EPOCH && instanceId === null)
     return 'Only a static member can leave temporarily.';
   if (memberEpoch === JOIN_EPOCH && (!isFullRequest(request) || request.topicPartitions?.length)) {
     return 'To join, send a rebalance timeout, a subscription and an empty list of partitions.';
@@ -136,7 +136,7 @@ function leave(
   { memberId, instanceId, memberEpoch }: ConsumerHeartbeatRequest,
 ): ConsumerHeartbeatResponse {
   const member = identify(update.group, memberId, instanceId);
-  if (memberEpoch === AWAY_EPOCH) leaveTemporarily(update, member);
+  if (memberEpoch === LEAVE_STATIC_MEMBER_EPOCH) leaveTemporarily(update, member);
   else removeMember(update, member, { kind: 'member_left', reason: 'member left' });
   return { errorCode: Errors.NONE, memberId, memberEpoch, heartbeatIntervalMs: 0 };
 }

@@ -1,14 +1,19 @@
 /** Who is a member of a consumer group: joining, leaving, sessions, static members and fencing. */
 
 import { ApiError, Errors } from '../../protocol/errors';
-import { AWAY_EPOCH, endSession, JOIN_EPOCH, restartSession } from '../epochs/sessions';
+import {
+  endSession,
+  JOIN_EPOCH,
+  LEAVE_STATIC_MEMBER_EPOCH,
+  restartSession,
+} from '../epochs/sessions';
 import { replaceMember } from '../epochs/static-members';
 import type { RebalanceCause } from '../rebalance-history';
 import { rebalanceTimer } from '../timers';
 import { type Assignment, type Member, newMember } from './member';
 import { NO_PARTITIONS, withEpoch } from './owned-partitions';
 import { assignmentRecord, memberRecord, memberTombstones } from './record';
-import { forgetRegexIfUnused } from './regex';
+import { removeRegexIfUnused } from './regex';
 import type { ConsumerGroupUpdate } from './update';
 
 /** Throws UNRELEASED_INSTANCE_ID if another member has the instance id and has not left. */
@@ -21,7 +26,7 @@ export function checkReleased(
   // Static members of the classic protocol do not say when they leave.
   if (owner === undefined || owner.classicMemberMetadata !== null) return;
   if (owner.memberId === memberId && settings.forgives('static-member-rejoins')) return;
-  if (group.assignmentOf(owner.memberId).memberEpoch === AWAY_EPOCH) return;
+  if (group.assignmentOf(owner.memberId).memberEpoch === LEAVE_STATIC_MEMBER_EPOCH) return;
   throw new ApiError(
     Errors.UNRELEASED_INSTANCE_ID,
     `The instance id ${instanceId} still belongs to member ${owner.memberId}.`,
@@ -62,7 +67,12 @@ export function leaveTemporarily(
   const assignment = update.group.assignmentOf(memberId);
   // Its successor starts with the epoch 0, and must be able to commit for these partitions.
   const assigned = withEpoch(assignment.assigned, JOIN_EPOCH);
-  const away = { ...assignment, memberEpoch: AWAY_EPOCH, assigned, revoking: NO_PARTITIONS };
+  const away = {
+    ...assignment,
+    memberEpoch: LEAVE_STATIC_MEMBER_EPOCH,
+    assigned,
+    revoking: NO_PARTITIONS,
+  };
   update.write(assignmentRecord(update.groupId, memberId, away));
   stopRebalanceTimer(update, memberId);
   update.log('info', 'static member left and may return', { memberId, instanceId });
@@ -75,7 +85,7 @@ export function removeMember(
   cause: RebalanceCause,
 ): void {
   erase(update, member.memberId);
-  forgetRegexIfUnused(update, member.subscribedTopicRegex);
+  removeRegexIfUnused(update, member.subscribedTopicRegex);
   update.cause ??= { ...cause, member };
 }
 

@@ -49,7 +49,7 @@ export function continueSearch(update: ConsumerGroupUpdate, regex: string): void
 }
 
 /** Call this when a member no longer uses the expression. */
-export function forgetRegexIfUnused(update: ConsumerGroupUpdate, regex: string | null): void {
+export function removeRegexIfUnused(update: ConsumerGroupUpdate, regex: string | null): void {
   const { groupId, group } = update;
   if (!regex || group.regexes.has(regex)) return;
   if (group.regexTopics.has(regex)) update.write(regexRecord(groupId, regex, null));

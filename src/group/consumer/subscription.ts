@@ -4,7 +4,7 @@ import { areSame } from '../epochs/partitions';
 import { assignorOf } from './assignment-input';
 import type { Member } from './member';
 import { memberRecord } from './record';
-import { forgetRegexIfUnused } from './regex';
+import { removeRegexIfUnused } from './regex';
 import type { ConsumerGroupUpdate } from './update';
 
 /** Stores the member if it is new or differs from `before`. Returns whether its topics changed. */
@@ -13,7 +13,7 @@ export function updateMember(update: ConsumerGroupUpdate, before: Member, member
   if (!isNew && isUnchanged(before, member)) return false;
   const assignor = assignorOf(update);
   update.write(memberRecord(update.groupId, member.memberId, member));
-  forgetRegexIfUnused(update, before.subscribedTopicRegex);
+  removeRegexIfUnused(update, before.subscribedTopicRegex);
   const regex = member.subscribedTopicRegex ?? '';
   const hasNewNames = !areSame(before.subscribedTopicNames, member.subscribedTopicNames);
   const hasNewRegex = (before.subscribedTopicRegex ?? '') !== regex;

@@ -4,7 +4,7 @@ import { RevokingGroupUpdate } from '../epochs/revocation';
 import type { NewTargets } from '../epochs/soft-state';
 import type { AssignorRun } from '../epochs/update';
 import { assignorInput, metadataHashOf } from './assignment-input';
-import { computeTargetsTask, computeWithin, packed } from './assignors/compute';
+import { computeTargetsTask, computeWithin, packInput } from './assignors/compute';
 import type { ConsumerGroup } from './group';
 import { epochRecord, targetEpochRecord, targetRecord } from './record';
 import { type ConsumerSoftState, NO_SOFT_STATE } from './soft-state';
@@ -19,7 +19,7 @@ export class ConsumerGroupUpdate extends RevokingGroupUpdate<ConsumerGroup, Cons
   prepareAssignor(maxSize: number): AssignorRun | NewTargets {
     const input = assignorInput(this);
     const targets = computeWithin(input, maxSize);
-    return targets ?? { task: computeTargetsTask, input: packed(input), size: Infinity };
+    return targets ?? { task: computeTargetsTask, input: packInput(input), size: Infinity };
   }
 
   writeEpoch(epoch: number, metadataHash: bigint): void {

@@ -4,7 +4,7 @@
  * does not matter, and a compacted log gives the same group.
  */
 import type { GroupRecord } from '../records';
-import { Counts, Table } from './overlay-map';
+import { OverlayCounts, OverlayMap } from './overlay-map';
 
 export type EpochRecord = Extract<GroupRecord, { readonly key: { readonly groupId: string } }>;
 
@@ -34,11 +34,11 @@ export abstract class EpochGroup<Member extends EpochMember = EpochMember, Targe
   assignmentTimestampMs: number;
 
   /** These two are by member id. */
-  readonly members: Table<Member>;
-  readonly targets: Table<Target>;
-  readonly #memberIdsByInstance: Table<string>;
+  readonly members: OverlayMap<Member>;
+  readonly targets: OverlayMap<Target>;
+  readonly #memberIdsByInstance: OverlayMap<string>;
   /** The topics that members subscribe to, by name or by regular expression. */
-  readonly subscribedTopics: Counts;
+  readonly subscribedTopics: OverlayCounts;
 
   constructor(
     readonly groupId: string,
@@ -48,10 +48,12 @@ export abstract class EpochGroup<Member extends EpochMember = EpochMember, Targe
     this.metadataHash = base?.metadataHash ?? 0n;
     this.assignmentEpoch = base?.assignmentEpoch ?? FIRST_EPOCH;
     this.assignmentTimestampMs = base?.assignmentTimestampMs ?? 0;
-    this.members = new Table(base?.members);
-    this.targets = new Table(base?.targets);
-    this.#memberIdsByInstance = new Table(base === undefined ? base : base.#memberIdsByInstance);
-    this.subscribedTopics = new Counts(base?.subscribedTopics);
+    this.members = new OverlayMap(base?.members);
+    this.targets = new OverlayMap(base?.targets);
+    this.#memberIdsByInstance = new OverlayMap(
+      base === undefined ? base : base.#memberIdsByInstance,
+    );
+    this.subscribedTopics = new OverlayCounts(base?.subscribedTopics);
   }
 
   /** A group that starts equal to this one, and never changes it. */

@@ -10,7 +10,10 @@ import type { EpochGroup, EpochRecord } from './group';
 import { completeJob, updateEpoch } from './target-assignment';
 import type { EpochGroupUpdate } from './update';
 
-/** A part of `GroupKind`. The subclass adds its heartbeat, its timers and its rules for offsets. */
+/**
+ * A part of `GroupTypeHandler`. The subclass adds its heartbeat, its timers and its rules for
+ * offsets.
+ */
 export abstract class EpochGroups<Update extends EpochGroupUpdate> {
   constructor(
     protected readonly state: GroupState,

@@ -2,13 +2,13 @@
  * Maps that can start as a view of another one. They store only their own changes, so a heartbeat
  * can try out changes to a group of thousands of members without copying it.
  */
-export class Table<V> {
+export class OverlayMap<V> {
   /** Undefined hides the entry of the base. Most views change nothing, and so need no map. */
   #own: Map<string, V | undefined> | undefined;
   #size: number;
 
   /** `base` must not change while this table is in use. */
-  constructor(private readonly base?: Table<V>) {
+  constructor(private readonly base?: OverlayMap<V>) {
     this.#size = base?.size ?? 0;
   }
 
@@ -51,7 +51,7 @@ export class Table<V> {
 }
 
 /** How often each key occurs. Has no entries with the count 0. */
-export class Counts extends Table<number> {
+export class OverlayCounts extends OverlayMap<number> {
   add(keys: Iterable<string>, change: 1 | -1): void {
     for (const key of keys) {
       const count = this.get(key);

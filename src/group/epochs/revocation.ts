@@ -5,7 +5,7 @@
 import { type ErrorCode, Errors } from '../../protocol/errors';
 import type { Caller } from '../group';
 import type { CommitRequest, FetchRequest } from '../offsets';
-import type { Awaited, RebalanceCause } from '../rebalance-history';
+import type { AwaitedMembers, RebalanceCause } from '../rebalance-history';
 import { EpochGroups } from './groups';
 import { commitError, fetchError } from './offset-fencing';
 import type { RevokingGroup } from './revoking-group';
@@ -46,7 +46,7 @@ export abstract class RevokingGroups<
   /** An empty group if there is none of this kind yet. */
   protected abstract group(groupId: string): Update['group'];
 
-  awaited(groupId: string): Awaited {
+  awaited(groupId: string): AwaitedMembers {
     const group = this.group(groupId);
     const members = group.members.values().filter(({ memberId }) => group.isRevoking(memberId));
     return { step: 'revoke', members };

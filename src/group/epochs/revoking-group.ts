@@ -2,7 +2,7 @@
 import type { MemberName } from '../../protocol/rebalances';
 import { EpochGroup, type EpochMember } from './group';
 import type { Committer } from './offset-fencing';
-import { Counts, Table } from './overlay-map';
+import { OverlayCounts, OverlayMap } from './overlay-map';
 
 export interface EpochAssignment {
   readonly memberEpoch: number;
@@ -15,17 +15,17 @@ export abstract class RevokingGroup<
   Assignment extends EpochAssignment = EpochAssignment,
 > extends EpochGroup<Member, Target> {
   /** By member id. */
-  protected readonly assignments: Table<Assignment>;
+  protected readonly assignments: OverlayMap<Assignment>;
   /** The partitions or active tasks that have an owner, also if it must revoke them. */
-  readonly owned: Counts;
+  readonly owned: OverlayCounts;
   /** How many members have all that their epoch gives them, by that epoch. */
-  readonly #settled: Counts;
+  readonly #settled: OverlayCounts;
 
   constructor(groupId: string, base?: RevokingGroup<Member, Target, Assignment>) {
     super(groupId, base);
-    this.assignments = new Table(base?.assignments);
-    this.owned = new Counts(base?.owned);
-    this.#settled = new Counts(base === undefined ? base : base.#settled);
+    this.assignments = new OverlayMap(base?.assignments);
+    this.owned = new OverlayCounts(base?.owned);
+    this.#settled = new OverlayCounts(base === undefined ? base : base.#settled);
   }
 
   abstract targetOf(memberId: string): Target;

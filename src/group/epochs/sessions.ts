@@ -7,7 +7,7 @@ import type { EpochGroupUpdate } from './update';
 /** Member epochs with a special meaning. A member that leaves for good sends -1. */
 export const JOIN_EPOCH = 0;
 /** A static member has left, and keeps its partitions until its session times out. */
-export const AWAY_EPOCH = -2;
+export const LEAVE_STATIC_MEMBER_EPOCH = -2;
 
 /** A static member is found by its instance id. So the result can have another member id. */
 export const findMember = <Member extends EpochMember>(

@@ -89,7 +89,7 @@ export abstract class EpochGroupUpdate<
     this.addToTimeline({ result: { epoch, members: members.size } });
   }
 
-  /** The result comes back as the input `GroupKind.onAssigned`. */
+  /** The result comes back as the input `GroupTypeHandler.onAssigned`. */
   sendToWorker(job: AssignmentJob, run: AssignorRun): void {
     this.changeSoft({ job });
     const id = JSON.stringify([this.groupId, job.id]);

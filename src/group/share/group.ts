@@ -1,6 +1,6 @@
 /** A share group (KIP-932) as its records describe it. */
 import { EpochGroup } from '../epochs/group';
-import { Table } from '../epochs/overlay-map';
+import { OverlayMap } from '../epochs/overlay-map';
 import type { PartitionList } from '../epochs/partitions';
 import { JOIN_EPOCH } from '../epochs/sessions';
 import {
@@ -24,12 +24,12 @@ export class ShareGroup extends EpochGroup<Member, PartitionList> {
   /** The topics for which the share coordinator has state, or may have it. */
   topics: KnownTopics;
   /** By member id. */
-  readonly #assignments: Table<Assignment>;
+  readonly #assignments: OverlayMap<Assignment>;
 
   constructor(groupId: string, base?: ShareGroup) {
     super(groupId, base);
     this.topics = base?.topics ?? new Map();
-    this.#assignments = new Table(base === undefined ? base : base.#assignments);
+    this.#assignments = new OverlayMap(base === undefined ? base : base.#assignments);
   }
 
   draft(): ShareGroup {

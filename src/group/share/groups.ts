@@ -11,17 +11,17 @@ import { EpochGroups } from '../epochs/groups';
 import { withNames } from '../epochs/partitions';
 import { JOIN_EPOCH, restartSession, TIMEOUT_CAUSES } from '../epochs/sessions';
 import type { Caller, GroupDecision, GroupNow } from '../group';
-import type { GroupKind } from '../group-type-handler';
+import type { GroupTypeHandler } from '../group-type-handler';
 import type { GroupTimer } from '../timers';
 import { ASSIGNOR_NAME } from './assignor';
 import { ShareGroup } from './group';
 import {
+  type AssignmentTiming,
   checkHeartbeat,
   type HeartbeatResult,
   heartbeat,
   removeMember,
   type ShareHeartbeatRequest,
-  type Urgency,
 } from './heartbeat';
 import { groupTombstones, type ShareRecord, topicsRecord } from './record';
 import type { ChangedTopic } from './state-changes';
@@ -32,7 +32,7 @@ export type DescribedShareGroup = Element<ResponseDraft<typeof ShareGroupDescrib
 /** Roughly the size of a topic in the group's record, without its name and partitions. */
 const TOPIC_BYTES = 24;
 
-export class ShareGroups extends EpochGroups<ShareGroupUpdate> implements GroupKind {
+export class ShareGroups extends EpochGroups<ShareGroupUpdate> implements GroupTypeHandler {
   protected readonly type = 'share';
   protected readonly tombstones = groupTombstones;
 
@@ -40,7 +40,7 @@ export class ShareGroups extends EpochGroups<ShareGroupUpdate> implements GroupK
   heartbeat(
     request: ShareHeartbeatRequest,
     caller: Caller,
-    urgency: Urgency,
+    timing: AssignmentTiming,
     ticket: Ticket,
     now: GroupNow,
   ): GroupDecision {
@@ -51,7 +51,7 @@ export class ShareGroups extends EpochGroups<ShareGroupUpdate> implements GroupK
         throw new ApiError(Errors.GROUP_ID_NOT_FOUND, `Share group ${groupId} not found.`);
       }
       this.#checkExists(groupId, memberEpoch === JOIN_EPOCH);
-      return heartbeat(update, request, caller, urgency);
+      return heartbeat(update, request, caller, timing);
     };
     return this.request(groupId, ticket, now, handle, (code, message) => ({
       response: ShareGroupHeartbeat.errorResponse(request, code, caller.apiVersion, message),
@@ -111,7 +111,10 @@ export class ShareGroups extends EpochGroups<ShareGroupUpdate> implements GroupK
    * The records with which some of the groups forget deleted topics. There are none once all have.
    * The share coordinator removes its state by itself.
    */
-  forgetTopics(topicIds: ReadonlySet<Uuid>, { partBytes = PART_BYTES }: GroupNow): ShareRecord[] {
+  removeDeletedTopics(
+    topicIds: ReadonlySet<Uuid>,
+    { partBytes = PART_BYTES }: GroupNow,
+  ): ShareRecord[] {
     const records: ShareRecord[] = [];
     let bytes = 0;
     for (const groupId of this.state.groupIds()) {

@@ -17,14 +17,15 @@ export type ShareHeartbeatRequest = RequestOf<typeof ShareGroupHeartbeat>;
 export type ShareHeartbeatResponse = ResponseDraft<typeof ShareGroupHeartbeat>;
 
 /**
- * When a member gets its partitions. `in-turn` is Kafka's way: the assignment interval applies.
- * `now` ignores the interval. `with-state` does too, but gives no response yet if partitions must
- * be initialized first. The caller does that, and then repeats the heartbeat with `now`.
+ * When a member gets its partitions. `after-interval` is Kafka's way: the assignment interval
+ * applies. `now` ignores the interval. `with-state` does too, but gives no response yet if
+ * partitions must be initialized first. The caller does that, and then repeats the heartbeat with
+ * `now`.
  */
-export type Urgency = 'in-turn' | 'now' | 'with-state';
+export type AssignmentTiming = 'after-interval' | 'now' | 'with-state';
 
 export interface HeartbeatResult {
-  /** Undefined only for the urgency `with-state`. */
+  /** Undefined only for the timing `with-state`. */
   readonly response: ShareHeartbeatResponse | undefined;
   /** Some subscribed partitions have no state yet. */
   readonly lacksState?: boolean;
@@ -54,7 +55,7 @@ export function heartbeat(
   update: ShareGroupUpdate,
   request: ShareHeartbeatRequest,
   caller: Caller,
-  urgency: Urgency,
+  timing: AssignmentTiming,
 ): HeartbeatResult {
   const { memberId, subscribedTopicNames } = request;
   const before = senderOf(update, request);
@@ -66,8 +67,8 @@ export function heartbeat(
   const member = updateMember(update, before, request, caller);
   restartSession(update, memberId);
   const lacksState = checkPartitions(update);
-  if (lacksState && urgency === 'with-state') return { response: undefined, lacksState };
-  updateTargets(update, urgency !== 'in-turn');
+  if (lacksState && timing === 'with-state') return { response: undefined, lacksState };
+  updateTargets(update, timing !== 'after-interval');
   const hasChanged = reconcile(update, member);
 
   const { memberEpoch, assignedPartitions } = update.group.assignmentOf(memberId);

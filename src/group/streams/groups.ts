@@ -6,11 +6,11 @@ import { RevokingGroups } from '../epochs/revocation';
 import { JOIN_EPOCH, restartSession, TIMEOUT_CAUSES } from '../epochs/sessions';
 import { updateEpoch, updateTargets } from '../epochs/target-assignment';
 import type { Caller, GroupDecision, GroupNow } from '../group';
-import type { GroupKind } from '../group-type-handler';
+import type { GroupTypeHandler } from '../group-type-handler';
 import type { GroupTimer } from '../timers';
 import { describeError, describeGroup } from './description';
 import { StreamsGroup } from './group';
-import { heartbeat, noteShutdown, type StreamsHeartbeatResponse } from './heartbeat';
+import { heartbeat, recordShutdownRequest, type StreamsHeartbeatResponse } from './heartbeat';
 import { removeMember, startRebalanceTimer } from './membership';
 import { groupTombstones } from './record';
 import type { StreamsHeartbeatRequest } from './request';
@@ -31,7 +31,7 @@ export class StreamsGroups extends RevokingGroups<StreamsGroupUpdate> {
 
   /** `classic` removes an empty classic group whose id a streams group takes over. */
   constructor(
-    private readonly classic: Pick<GroupKind, 'remove'>,
+    private readonly classic: Pick<GroupTypeHandler, 'remove'>,
     ...shared: ConstructorParameters<typeof RevokingGroups>
   ) {
     super(...shared);
@@ -63,7 +63,7 @@ export class StreamsGroups extends RevokingGroups<StreamsGroupUpdate> {
     const decision = this.request(groupId, ticket, now, handle, (code, message, update) => {
       // A thread that the group has already removed can still stop the application as it leaves.
       const isHeard = request.memberEpoch < JOIN_EPOCH && update.group.members.size > 0;
-      if (isHeard) noteShutdown(update, request);
+      if (isHeard) recordShutdownRequest(update, request);
       const response = StreamsGroupHeartbeat.errorResponse(
         request,
         code,

@@ -2,7 +2,13 @@
 import type { ResponseDraft } from '../../protocol/api';
 import type { StreamsGroupHeartbeat } from '../../protocol/apis/streams-group-heartbeat';
 import { ApiError, Errors } from '../../protocol/errors';
-import { AWAY_EPOCH, checkEpoch, identify, JOIN_EPOCH, restartSession } from '../epochs/sessions';
+import {
+  checkEpoch,
+  identify,
+  JOIN_EPOCH,
+  LEAVE_STATIC_MEMBER_EPOCH,
+  restartSession,
+} from '../epochs/sessions';
 import { updateEpoch, updateTargets } from '../epochs/target-assignment';
 import type { Caller } from '../group';
 import { endpointsOf } from './description';
@@ -29,7 +35,7 @@ export function heartbeat(
   caller: Caller,
 ): StreamsHeartbeatResponse {
   const { memberId } = request;
-  noteShutdown(update, request);
+  recordShutdownRequest(update, request);
   if (request.memberEpoch < JOIN_EPOCH) return leave(update, request);
   const isJoin = request.memberEpoch === JOIN_EPOCH;
   const owned = ownedTasksOf(request);
@@ -69,7 +75,7 @@ export function heartbeat(
 }
 
 /** From now on, all members are told to shut down, if the request asks for that. */
-export function noteShutdown(
+export function recordShutdownRequest(
   update: StreamsGroupUpdate,
   { memberId, shutdownApplication }: StreamsHeartbeatRequest,
 ): void {
@@ -270,7 +276,7 @@ function leave(
   { memberId, instanceId, memberEpoch }: StreamsHeartbeatRequest,
 ): StreamsHeartbeatResponse {
   const member = identify(update.group, memberId, instanceId);
-  if (memberEpoch === AWAY_EPOCH) leaveTemporarily(update, member);
+  if (memberEpoch === LEAVE_STATIC_MEMBER_EPOCH) leaveTemporarily(update, member);
   else removeMember(update, member, { kind: 'member_left', reason: 'member left' });
   return {
     errorCode: Errors.NONE,

@@ -3,7 +3,7 @@ import { addTo } from '../../base/group-by';
 import type { MetadataImage } from '../../metadata/image/image';
 import { ApiError, Errors } from '../../protocol/errors';
 import { hashOf } from '../epochs/target-assignment';
-import { firstFew, type Status, statusOf } from './status';
+import { type Status, statusOf, summarizeList } from './status';
 import {
   type InternalTopic,
   inKafkaOrder,
@@ -14,7 +14,7 @@ import {
 } from './topology';
 
 /** The group is ready if there is no `problem`. */
-export interface Layout {
+export interface TopologyLayout {
   /** An ApiError if the topology can never work, and a status if other topics would help. */
   readonly problem: Status | ApiError | undefined;
   /** By subtopology id. Empty unless the group is ready. */
@@ -30,10 +30,10 @@ export interface Layout {
 export const MAX_INPUT_PARTITIONS = 25_000;
 
 /** The number of partitions of a topic; undefined if it does not exist. */
-export type SizeOf = (topic: string) => number | undefined;
+export type PartitionCountOf = (topic: string) => number | undefined;
 type Sizes = Map<string, number>;
 
-export interface CurrentLayout extends Layout {
+export interface CurrentLayout extends TopologyLayout {
   /** A hash of the ids and sizes of the topology's topics. The layout depends on nothing else. */
   readonly topicsHash: bigint;
 }
@@ -59,12 +59,12 @@ function updatedLayout(image: MetadataImage, topology: Topology): CurrentLayout 
   return { ...layoutOf(topology, sizeOf), topicsHash };
 }
 
-export function layoutOf(topology: Topology, existing: SizeOf): Layout {
+export function layoutOf(topology: Topology, existing: PartitionCountOf): TopologyLayout {
   const all = inKafkaOrder([...topology.subtopologies.values()], (one) => one.subtopologyId);
   const sources = new Set(all.flatMap(({ sourceTopics }) => sourceTopics));
   const missing = [...sources].filter((name) => existing(name) === undefined).sort();
   if (missing.length > 0) {
-    const detail = `Source topics ${firstFew(missing, 'additional topics')} are missing.`;
+    const detail = `Source topics ${summarizeList(missing, 'additional topics')} are missing.`;
     return notReady(statusOf('missingSourceTopics', detail));
   }
   try {
@@ -81,14 +81,14 @@ class WrongSize extends Error {}
 
 const invalid = (message: string) => new ApiError(Errors.STREAMS_INVALID_TOPOLOGY, message);
 
-const notReady = (problem: Status | ApiError): Layout => ({
+const notReady = (problem: Status | ApiError): TopologyLayout => ({
   problem,
   taskCounts: new Map(),
   missingTopics: [],
 });
 
 /** The layout if all source topics exist. Throws ApiError or WrongSize. */
-function withSources(all: readonly Subtopology[], existing: SizeOf): Layout {
+function withSources(all: readonly Subtopology[], existing: PartitionCountOf): TopologyLayout {
   const repartitions = all.flatMap((one) => one.repartitionSourceTopics);
   const fixed: Sizes = new Map(
     repartitions.flatMap(({ name, partitions }) => (partitions === 0 ? [] : [[name, partitions]])),
@@ -124,7 +124,7 @@ function withSources(all: readonly Subtopology[], existing: SizeOf): Layout {
 
   const missingTopics = missingOf(all, wanted, existing);
   if (missingTopics.length === 0) return { problem: undefined, taskCounts, missingTopics };
-  const listed = firstFew(
+  const listed = summarizeList(
     missingTopics.map(({ name }) => name),
     'additional topics',
   );
@@ -139,7 +139,11 @@ const NO_SIZES = 'Failed to compute number of partitions for all repartition top
  * Kafka goes round the subtopologies, and counts only the inputs whose size it knows by then. The
  * order here is the same, so that each broker accepts the topics that the other has created.
  */
-function repartitionSizes(all: readonly Subtopology[], fixed: Sizes, existing: SizeOf): Sizes {
+function repartitionSizes(
+  all: readonly Subtopology[],
+  fixed: Sizes,
+  existing: PartitionCountOf,
+): Sizes {
   const sizes = new Map(fixed);
   const readers = new Map<string, number[]>();
   all.forEach(({ repartitionSourceTopics }, index) => {
@@ -214,7 +218,7 @@ const MAX_ORDERED_TOPICS = 1_000;
 function missingOf(
   all: readonly Subtopology[],
   wanted: Sizes,
-  existing: SizeOf,
+  existing: PartitionCountOf,
 ): readonly InternalTopic[] {
   const missing = new Map<string, InternalTopic>();
   for (const topic of all.flatMap(internalTopicsOf)) {

@@ -1,6 +1,6 @@
 /** Who is a member of a streams group: joining, changing, leaving and static members. */
 import { ApiError, Errors } from '../../protocol/errors';
-import { AWAY_EPOCH, endSession, JOIN_EPOCH } from '../epochs/sessions';
+import { endSession, JOIN_EPOCH, LEAVE_STATIC_MEMBER_EPOCH } from '../epochs/sessions';
 import { replaceMember } from '../epochs/static-members';
 import type { RebalanceCause } from '../rebalance-history';
 import { joinTimer, rebalanceTimer } from '../timers';
@@ -22,7 +22,10 @@ export function admit(
   const predecessor = group.staticMember(instanceId);
   if (predecessor !== undefined) {
     const mayRejoin = known === predecessor && settings.forgives('static-member-rejoins');
-    if (!mayRejoin && group.assignmentOf(predecessor.memberId).memberEpoch !== AWAY_EPOCH) {
+    if (
+      !mayRejoin &&
+      group.assignmentOf(predecessor.memberId).memberEpoch !== LEAVE_STATIC_MEMBER_EPOCH
+    ) {
       throw new ApiError(
         Errors.UNRELEASED_INSTANCE_ID,
         `Static member ${memberId} with instance id ${instanceId} cannot join the group because ` +
@@ -86,7 +89,12 @@ export function leaveTemporarily(
   // Its successor starts with the epoch 0, and must be able to commit for these tasks.
   const active = new Map(Array.from(assignment.assigned.active, ([task]) => [task, JOIN_EPOCH]));
   const assigned = { ...assignment.assigned, active };
-  const away = { ...assignment, memberEpoch: AWAY_EPOCH, assigned, revoking: NO_TASKS };
+  const away = {
+    ...assignment,
+    memberEpoch: LEAVE_STATIC_MEMBER_EPOCH,
+    assigned,
+    revoking: NO_TASKS,
+  };
   update.write(assignmentRecord(update.groupId, memberId, away));
   stopRebalanceTimer(update, memberId);
   update.log('info', 'static member left and may return', { memberId, instanceId });

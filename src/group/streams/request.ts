@@ -5,7 +5,7 @@
 import type { RequestOf } from '../../protocol/api';
 import type { StreamsGroupHeartbeat } from '../../protocol/apis/streams-group-heartbeat';
 import { ApiError, Errors } from '../../protocol/errors';
-import { AWAY_EPOCH, JOIN_EPOCH } from '../epochs/sessions';
+import { JOIN_EPOCH, LEAVE_STATIC_MEMBER_EPOCH } from '../epochs/sessions';
 import { MAX_INPUT_PARTITIONS } from './layout';
 import type { TopologyValue } from './record';
 import { internalTopicsOf, type Subtopology } from './topology';
@@ -85,10 +85,11 @@ function problemOf(request: StreamsHeartbeatRequest): string | undefined {
   for (const field of ['memberId', 'groupId', 'instanceId', 'rackId'] as const) {
     if (request[field]?.trim() === '') return `${capitalized(field)} can't be empty.`;
   }
-  if (memberEpoch < AWAY_EPOCH) {
+  if (memberEpoch < LEAVE_STATIC_MEMBER_EPOCH) {
     return `MemberEpoch is ${memberEpoch}, but must be greater than or equal to -2.`;
   }
-  if (memberEpoch === AWAY_EPOCH && request.instanceId === null) return "InstanceId can't be null.";
+  if (memberEpoch === LEAVE_STATIC_MEMBER_EPOCH && request.instanceId === null)
+    return "InstanceId can't be null.";
   const lists = ['activeTasks', 'standbyTasks', 'warmupTasks'] as const;
   if (memberEpoch !== JOIN_EPOCH) {
     if (new Set(lists.map((field) => request[field] === null)).size > 1) {

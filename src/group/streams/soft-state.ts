@@ -10,11 +10,11 @@ export interface StreamsSoftState extends EpochSoftState {
   /** A member that knows another number gets the list of endpoints. */
   readonly endpointEpoch: number;
   /** By member id. */
-  readonly reports: ReadonlyMap<string, Report>;
+  readonly reports: ReadonlyMap<string, TaskReport>;
 }
 
 /** What a member has said about its tasks. */
-export interface Report {
+export interface TaskReport {
   /** For each task, the sums of the offsets and of the end offsets of its changelogs. */
   readonly taskOffsets: ReadonlyMap<Task, TaskOffset>;
   readonly taskEndOffsets: ReadonlyMap<Task, TaskOffset>;
@@ -28,7 +28,7 @@ interface TaskOffset {
   readonly offset: bigint;
 }
 
-export const NO_REPORT: Report = {
+export const NO_REPORT: TaskReport = {
   taskOffsets: new Map(),
   taskEndOffsets: new Map(),
   isOutOfDate: false,

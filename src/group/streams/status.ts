@@ -24,5 +24,5 @@ export const statusOf = (name: keyof typeof StatusCode, statusDetail: string): S
 });
 
 /** The first three items, and how many others there are. */
-export const firstFew = (items: readonly string[], others: string): string =>
+export const summarizeList = (items: readonly string[], others: string): string =>
   items.slice(0, 3).join(', ') + (items.length > 3 ? ` and ${items.length - 3} ${others}` : '');

@@ -7,7 +7,7 @@ import type { AssignorRun } from '../epochs/update';
 import type { StreamsGroup } from './group';
 import { type CurrentLayout, layoutIn } from './layout';
 import { epochRecord, targetEpochRecord, targetRecord } from './record';
-import { NO_REPORT, NO_SOFT_STATE, type Report, type StreamsSoftState } from './soft-state';
+import { NO_REPORT, NO_SOFT_STATE, type StreamsSoftState, type TaskReport } from './soft-state';
 import { assignTasksTask, type StickyInput, stepsOf } from './sticky';
 import type { TaskLists } from './tasks';
 
@@ -33,12 +33,12 @@ export class StreamsGroupUpdate extends RevokingGroupUpdate<StreamsGroup, Stream
     return layoutIn(this.now.image, this.group.topology);
   }
 
-  reportOf(memberId: string): Report {
+  reportOf(memberId: string): TaskReport {
     return this.soft.reports.get(memberId) ?? NO_REPORT;
   }
 
   /** Undefined forgets the report. */
-  setReport(memberId: string, report: Report | undefined): void {
+  setReport(memberId: string, report: TaskReport | undefined): void {
     const reports = new Map(this.soft.reports);
     if (report === undefined) reports.delete(memberId);
     else reports.set(memberId, report);

@@ -67,5 +67,7 @@ export const RESERVED_DIRECTORY_IDS: ReadonlySet<Uuid> = new Set([
 ]);
 
 /** Whether a broker other than this one is known to have all committed records of the partition. */
-export const isCompleteElsewhere = ({ isr, elr }: PartitionRegistration, broker: NodeId): boolean =>
-  [...isr, ...elr].some((id) => id !== broker);
+export const hasOtherCompleteReplica = (
+  { isr, elr }: PartitionRegistration,
+  broker: NodeId,
+): boolean => [...isr, ...elr].some((id) => id !== broker);

@@ -18,7 +18,7 @@ import type { AclOperation, AclResourceType, Resource } from './operations';
 const EVERYONE = 'User:*';
 
 /** `no-acls`: there is no ACL for the resource at all, not even for other users. */
-export type Verdict = 'allowed' | 'denied' | 'not-allowed' | 'no-acls';
+export type AclDecision = 'allowed' | 'denied' | 'not-allowed' | 'no-acls';
 
 /** The ACLs of one pattern, by principal. */
 type Pattern = Map<string, Set<Acl>>;
@@ -55,10 +55,10 @@ export class AclIndex {
   /** By principal. */
   readonly #principals = new Map<string, Set<Acl>>();
 
-  find(user: string, host: string, operation: AclOperation, { type, name }: Resource): Verdict {
+  find(user: string, host: string, operation: AclOperation, { type, name }: Resource): AclDecision {
     const patterns = this.#types.get(RESOURCES[type]);
     if (patterns === undefined) return 'no-acls';
-    let verdict: Verdict = 'no-acls';
+    let verdict: AclDecision = 'no-acls';
     for (const pattern of patterns.matching(name)) {
       if (verdict === 'no-acls') verdict = 'not-allowed';
       for (const principal of [user, EVERYONE]) {

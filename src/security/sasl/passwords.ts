@@ -37,7 +37,7 @@ export class Passwords {
   readonly #queue = new PasswordQueue();
 
   /** Resolves with undefined if too many checks wait, or if the client has left. */
-  async isRight(
+  async verify(
     { settings, image }: { readonly settings: Settings; image(): MetadataImage },
     logins: readonly PasswordLogin[],
     attempt: LoginAttempt,

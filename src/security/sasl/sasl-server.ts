@@ -37,7 +37,7 @@ export interface SaslContext {
   readonly network: Pick<Network, 'download'>;
   readonly logger: Logger;
   /** The mechanism is created only to check proposed settings, so it must not use the network. */
-  readonly isTrial?: boolean;
+  readonly isValidationOnly?: boolean;
   /** The current metadata image. */
   image(): MetadataImage;
 }

@@ -10,7 +10,7 @@ import { type ErrorCode, Errors } from '../../protocol/errors';
 import type { Partition } from '../../replication/partition/partition';
 import { Change } from '../../replication/purgatory';
 import type { Acknowledgement, OffsetRange } from '../../share/acknowledgements';
-import type { DeadLetters, DeadRange, SharePartitionKey } from '../../share/persister';
+import type { DeadLetterRange, DeadLetters, SharePartitionKey } from '../../share/persister';
 import type { ShareRules } from '../../share/rules';
 import {
   type AcquiredRecords,
@@ -21,7 +21,12 @@ import { loadForRead } from '../../storage/log/load';
 import type { FileSlice } from '../../storage/log/log';
 import type { Activity } from '../../tools/observer/observer';
 import { readSpans } from './log-reads';
-import { type Failure, type RecordChanges, StateStore, type StoreContext } from './state-store';
+import {
+  type Failure,
+  type RecordChanges,
+  StateStore,
+  type StateStoreContext,
+} from './state-store';
 import { WaitingFetches } from './waiting-fetches';
 
 /** A fetch usually acquires less. The connection loads the rest when it sends it. */
@@ -29,11 +34,11 @@ const LOADED_BYTES = 1024 * 1024;
 /** With more ranges, each step from the acknowledgement to the end of its write gets a turn. */
 export const MAX_BATCHES_IN_SAME_TURN = 1000;
 
-export interface LeaderContext extends StoreContext {
+export interface SharePartitionContext extends StateStoreContext {
   readonly activity: Pick<Activity, 'counters'>;
   readonly deadLetters: DeadLetters;
   rulesOf(groupId: string): ShareRules;
-  onClosed(partition: LedPartition): void;
+  onClosed(partition: LeaderSharePartition): void;
   onGivenUp(key: SharePartitionKey, records: OffsetRange): void;
   /** Called for a bug. */
   failed(error: unknown): void;
@@ -58,7 +63,7 @@ export interface ByteLimits {
   readonly maxBytes: number;
 }
 
-export class LedPartition {
+export class LeaderSharePartition {
   readonly waiting: WaitingFetches;
   /** Undefined while the state loads, and after `close`. */
   records: SharePartition | undefined;
@@ -82,7 +87,7 @@ export class LedPartition {
   constructor(
     readonly key: SharePartitionKey,
     readonly partition: Partition,
-    private readonly context: LeaderContext,
+    private readonly context: SharePartitionContext,
   ) {
     this.#store = new StateStore(key, partition, context);
     this.#latestLeaderEpoch = partition.leaderEpoch;
@@ -317,7 +322,7 @@ export class LedPartition {
     const { records } = this;
     if (records === undefined) return;
     if (!this.#isWriting) {
-      const dead = records.takeDeadRanges();
+      const dead = records.takeDeadLetterRanges();
       if (dead.length > 0) this.#run(this.#writeDeadLetters(dead));
       const change = records.takeWrite(this.#nextWrite !== undefined);
       if (change !== undefined) this.#run(this.#write(change));
@@ -377,7 +382,7 @@ export class LedPartition {
     return promise;
   }
 
-  async #writeDeadLetters(dead: readonly DeadRange[]): Promise<void> {
+  async #writeDeadLetters(dead: readonly DeadLetterRange[]): Promise<void> {
     await this.context.deadLetters.write(this.key, dead);
     this.records?.archive(dead);
     this.#afterChange();

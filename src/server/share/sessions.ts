@@ -9,7 +9,7 @@ import type { Logger } from '../../platform/platform';
 import { ApiError, Errors } from '../../protocol/errors';
 import { principalText } from '../../security/principal';
 import type { RequestContext } from '../context';
-import type { LedPartition } from './leader-share-partition';
+import type { LeaderSharePartition } from './leader-share-partition';
 
 export const OPENING_EPOCH = 0;
 export const CLOSING_EPOCH = -1;
@@ -54,7 +54,7 @@ export class ShareSession {
   /** By `partitionKey`. */
   readonly partitions = new Map<string, SessionPartition>();
   /** Where the member may hold locks, by `partitionKey`. That includes forgotten partitions. */
-  readonly used = new Map<string, LedPartition>();
+  readonly used = new Map<string, LeaderSharePartition>();
   /** Ends the fetch that is under way, which then acquires nothing. */
   endFetch: (() => void) | undefined;
   /** Each opening sets a new function. */
@@ -130,10 +130,10 @@ export class ShareSessions {
   forget(session: ShareSession, forgotten: TopicIdPartition): void {
     const key = partitionKey(forgotten);
     if (session.partitions.delete(key)) this.#partitionCount -= 1;
-    const led = session.used.get(key);
-    if (led?.records?.holdsAny(session.memberId) === true) return;
+    const sharePartition = session.used.get(key);
+    if (sharePartition?.records?.holdsAny(session.memberId) === true) return;
     session.used.delete(key);
-    led?.leave(session.memberId);
+    sharePartition?.leave(session.memberId);
   }
 
   /** Releases all records of the member. */
@@ -141,7 +141,7 @@ export class ShareSessions {
     if (!this.isOpen(session)) return;
     this.#all.delete(sessionKey(session.groupId, session.memberId));
     this.#detach(session);
-    for (const led of session.used.values()) led.leave(session.memberId);
+    for (const sharePartition of session.used.values()) sharePartition.leave(session.memberId);
     session.used.clear();
   }
 

@@ -10,18 +10,18 @@ import type { Settings } from '../../settings/settings';
 import { type OffsetRange, sizeOf } from '../../share/acknowledgements';
 import { coordinatorKey, type SharePartitionKey } from '../../share/persister';
 import { type ShareRules, shareRules } from '../../share/rules';
-import { type LeaderContext, LedPartition } from './leader-share-partition';
+import { LeaderSharePartition, type SharePartitionContext } from './leader-share-partition';
 import { partitionKey, type ShareSession, ShareSessions } from './sessions';
 
-export type ShareLeaderOptions = Omit<
-  LeaderContext,
+export type SharePartitionManagerOptions = Omit<
+  SharePartitionContext,
   'rulesOf' | 'nextTick' | 'hasOtherBrokers' | 'onClosed' | 'onGivenUp'
 > & { readonly settings: Settings; image(): MetadataImage };
 
 /** Beyond this number, the share partition that was the first to give up a record is forgotten. */
 const MAX_GIVING_UP = 10_000;
 
-export class ShareLeader {
+export class SharePartitionManager {
   readonly sessions: ShareSessions;
   /** How many records were rejected or out of attempts. The stored state does not tell. */
   readonly givenUp = new BoundedMap<
@@ -29,12 +29,12 @@ export class ShareLeader {
     SharePartitionKey & { count: number; lastOffset: Offset }
   >(MAX_GIVING_UP);
   /** Only partitions that a session uses, or whose last changes are being stored. */
-  readonly #partitions = new Map<string, LedPartition>();
-  readonly #context: LeaderContext;
+  readonly #partitions = new Map<string, LeaderSharePartition>();
+  readonly #context: SharePartitionContext;
   #isStopped = false;
   #tick = 0;
 
-  constructor(private readonly options: ShareLeaderOptions) {
+  constructor(private readonly options: SharePartitionManagerOptions) {
     this.sessions = new ShareSessions(options.logger);
     this.#context = {
       ...options,
@@ -46,7 +46,7 @@ export class ShareLeader {
     };
   }
 
-  get partitions(): readonly LedPartition[] {
+  get partitions(): readonly LeaderSharePartition[] {
     return [...this.#partitions.values()];
   }
 
@@ -66,28 +66,28 @@ export class ShareLeader {
   }
 
   /** Undefined if the partition is not in memory, or if its state is out of date. */
-  find(key: SharePartitionKey): LedPartition | undefined {
-    const led = this.#partitions.get(coordinatorKey(key));
-    led?.checkLeader();
-    return led?.closedWith === undefined ? led : undefined;
+  find(key: SharePartitionKey): LeaderSharePartition | undefined {
+    const sharePartition = this.#partitions.get(coordinatorKey(key));
+    sharePartition?.checkLeader();
+    return sharePartition?.closedWith === undefined ? sharePartition : undefined;
   }
 
   /** Starts to load the share partition if necessary. Undefined if this broker does not lead. */
-  use(session: ShareSession, partition: Partition): LedPartition | undefined {
+  use(session: ShareSession, partition: Partition): LeaderSharePartition | undefined {
     if (!partition.isLeader || this.#isStopped) return undefined;
     const key = {
       groupId: session.groupId,
       topicId: partition.topicId,
       partition: partition.index,
     };
-    let led = this.find(key);
-    if (led === undefined) {
-      led = new LedPartition(key, partition, this.#context);
-      this.#partitions.set(coordinatorKey(key), led);
+    let sharePartition = this.find(key);
+    if (sharePartition === undefined) {
+      sharePartition = new LeaderSharePartition(key, partition, this.#context);
+      this.#partitions.set(coordinatorKey(key), sharePartition);
     }
-    session.used.set(partitionKey(key), led);
-    led.use(session.memberId);
-    return led;
+    session.used.set(partitionKey(key), sharePartition);
+    sharePartition.use(session.memberId);
+    return sharePartition;
   }
 
   #countGivenUp(key: SharePartitionKey, records: OffsetRange): void {
@@ -98,7 +98,7 @@ export class ShareLeader {
 
   /** Makes all locks older. Resolves when those that have now expired are stored. */
   async ageLocks(byMs: number): Promise<void> {
-    await Promise.all(this.partitions.map((led) => led.ageLocks(byMs)));
+    await Promise.all(this.partitions.map((sharePartition) => sharePartition.ageLocks(byMs)));
   }
 
   onMetadataUpdate(image: MetadataImage, { features, configs }: MetadataDelta): void {
@@ -106,11 +106,13 @@ export class ShareLeader {
       this.sessions.closeAll();
     }
     // A larger window or another isolation level can give waiting fetches their records.
-    if (configs.size > 0) for (const led of this.partitions) led.waiting.wake();
+    if (configs.size > 0)
+      for (const sharePartition of this.partitions) sharePartition.waiting.wake();
   }
 
   close(): void {
     this.#isStopped = true;
-    for (const led of this.partitions) led.close(Errors.NOT_LEADER_OR_FOLLOWER);
+    for (const sharePartition of this.partitions)
+      sharePartition.close(Errors.NOT_LEADER_OR_FOLLOWER);
   }
 }

@@ -24,7 +24,7 @@ import { chooseStartOffset } from './log-reads';
 /** How long a response of the coordinator proves that nobody has replaced the stored state. */
 export const CONFIRMED_FOR_MS = 1000;
 
-export interface StoreContext {
+export interface StateStoreContext {
   readonly clock: Clock;
   readonly logger: Logger;
   readonly offload: Offload;
@@ -68,7 +68,7 @@ export class StateStore {
   constructor(
     private readonly key: SharePartitionKey,
     private readonly partition: Partition,
-    private readonly context: StoreContext,
+    private readonly context: StateStoreContext,
   ) {
     this.#leaderEpoch = partition.leaderEpoch;
   }

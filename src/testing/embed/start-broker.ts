@@ -6,7 +6,7 @@ import { resolve } from 'node:path';
 import { warnOfUnknownHosts } from '../../broker/advertised-hosts';
 import { nodeIdOf } from '../../broker/format/existing-dir';
 import { withClientAccess } from '../../broker/plan/client-access';
-import { completeAlone, withDefaultListener } from '../../broker/plan/complete-plans';
+import { completeSingleNode, withDefaultListener } from '../../broker/plan/complete-plans';
 import { planOf } from '../../broker/plan/node-plan';
 import { keepProcessAlive } from '../../platform/keep-alive';
 import { memoryDisk } from '../../platform/memory-disk';
@@ -104,7 +104,7 @@ async function start(options: StartBrokerOptions): Promise<RunningBroker> {
   ]);
   const use = dataDir === undefined ? 'tests with one broker in memory' : 'tests';
   const open = withDefaultListener(planOf(withFastDefaults(given, use)), { host, port });
-  const plan = withClientAccess(completeAlone(open), access);
+  const plan = withClientAccess(completeSingleNode(open), access);
   const cluster = new EmbeddedCluster({ ...platform, disk }, [
     { plan, disk, localHost: () => 'localhost' },
   ]);

@@ -68,7 +68,7 @@ async function authenticate(
     throw new HttpError(401, message, CHALLENGE);
   }
   const attempt = { user: name, clientHost, signal };
-  const isRight = await passwords.isRight(node.services, logins, attempt, password);
+  const isRight = await passwords.verify(node.services, logins, attempt, password);
   if (isRight === true) return { type: 'User', name };
   if (signal.aborted) throw new HttpError(400, 'The client has left.');
   const event =

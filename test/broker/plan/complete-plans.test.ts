@@ -1,10 +1,10 @@
-import { complete, type Layout } from '../../../src/broker/plan/complete-plans';
+import { type ClusterLayout, complete } from '../../../src/broker/plan/complete-plans';
 import { planOf, toSettings } from '../../../src/broker/plan/node-plan';
 
 type Texts = Record<string, string>;
 
 const plan = (settings: Texts) => planOf(new Map(Object.entries(settings)));
-const completed = (nodes: readonly Texts[], layout?: Layout) =>
+const completed = (nodes: readonly Texts[], layout?: ClusterLayout) =>
   complete(nodes.map(plan), layout).map((node) => Object.fromEntries(toSettings(node)));
 const OPEN = { listeners: 'PLAINTEXT://:1' };
 

@@ -4,14 +4,14 @@ import { Produce } from '../../../src/protocol/apis/produce';
 import { walkBatches } from '../../../src/protocol/records/batches';
 import { buildBatch } from '../../../src/protocol/records/builder';
 import { type BatchRecord, readAllRecords } from '../../../src/protocol/records/record';
-import type { DeadRange } from '../../../src/share/persister';
+import type { DeadLetterRange } from '../../../src/share/persister';
 import { shareCluster } from './support';
 
 const ENABLED = { 'errors.deadletterqueue.group.enable': 'true' };
 const AUTO_CREATE = { 'errors.deadletterqueue.auto.create.topics.enable': 'true' };
 const LOST = 'records are archived without a dead letter';
 
-const range = (firstOffset: number, lastOffset: number): DeadRange => ({
+const range = (firstOffset: number, lastOffset: number): DeadLetterRange => ({
   firstOffset,
   lastOffset,
   deliveryCount: 5,
@@ -34,7 +34,7 @@ async function setUp(brokers: number, settings = {}) {
     createTopic,
     deadLetters,
     services: servicesOf(1),
-    write: (...ranges: DeadRange[]) => deadLetters.write(key, ranges),
+    write: (...ranges: DeadLetterRange[]) => deadLetters.write(key, ranges),
     async configure(topic: string) {
       const configs = Object.entries({ 'topic.name': topic, 'copy.record.enable': 'true' }).map(
         ([name, value]) => ({ name: `errors.deadletterqueue.${name}`, value, configOperation: 0 }),

@@ -29,7 +29,7 @@ test('users with the same password and salt can log in at the same time', async 
   const passwords = new Passwords();
   const { signal } = new AbortController();
   const results = users.map((user) =>
-    passwords.isRight(node, logins, { user, clientHost: 'a', signal }, 'secret'),
+    passwords.verify(node, logins, { user, clientHost: 'a', signal }, 'secret'),
   );
   expect(await Promise.all(results)).toEqual([true, true, true]);
 });

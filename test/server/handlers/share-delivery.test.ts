@@ -14,7 +14,7 @@ import { Errors } from '../../../src/protocol/errors';
 import { buildBatch } from '../../../src/protocol/records/builder';
 import { CorruptRecordError } from '../../../src/protocol/records/corrupt-record-error';
 import { appendTransactionMarker } from '../../../src/replication/partition/transaction-marker';
-import { LedPartition } from '../../../src/server/share/leader-share-partition';
+import { LeaderSharePartition } from '../../../src/server/share/leader-share-partition';
 import type { StateBatch } from '../../../src/share/persister';
 import { RawClient } from '../support/raw-client';
 import { nameOf, ShareGroupNode } from '../support/share-group-node';
@@ -342,7 +342,7 @@ describe('records', () => {
     for (const one of all)
       replicas.get(queue.name, one)?.appendAsLeader(buildBatch([RECORD]), true);
     // Each partition takes 10 ms to read.
-    const reads = jest.spyOn(LedPartition.prototype, 'acquire');
+    const reads = jest.spyOn(LeaderSharePartition.prototype, 'acquire');
     jest.spyOn(clock, 'preciseMs').mockImplementation(() => 10 * reads.mock.calls.length);
     expect((await member.fetch()).split(' ')).toHaveLength(read);
   });

@@ -4,7 +4,10 @@ import { invariant } from '../../../src/base/invariant';
 import { Produce } from '../../../src/protocol/apis/produce';
 import { Errors } from '../../../src/protocol/errors';
 import { buildBatch } from '../../../src/protocol/records/builder';
-import { type LeaderContext, LedPartition } from '../../../src/server/share/leader-share-partition';
+import {
+  LeaderSharePartition,
+  type SharePartitionContext,
+} from '../../../src/server/share/leader-share-partition';
 import type { Persisted } from '../../../src/share/persister';
 import type { ShareRules } from '../../../src/share/rules';
 import { DataBroker } from '../support/data-broker';
@@ -29,7 +32,7 @@ async function start() {
   invariant(partition !== undefined, 'the topic exists');
   let write = deferred<Persisted>();
   let tick = 0;
-  const led = new LedPartition(
+  const led = new LeaderSharePartition(
     { groupId: 'g', topicId: broker.idOf('t'), partition: 0 },
     partition,
     {
@@ -42,7 +45,7 @@ async function start() {
       hasOtherBrokers: () => true,
       rulesOf: () => RULES,
       onClosed: () => undefined,
-    } as unknown as LeaderContext,
+    } as unknown as SharePartitionContext,
   );
   led.use('a');
   await broker.world.settle();

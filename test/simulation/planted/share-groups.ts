@@ -1,6 +1,6 @@
 /** Bugs in share groups. Each rule of the simulator has at least one that only this rule finds. */
 import { StatePersister } from '../../../src/broker/share/persister';
-import { LedPartition } from '../../../src/server/share/leader-share-partition';
+import { LeaderSharePartition } from '../../../src/server/share/leader-share-partition';
 import { ShareState } from '../../../src/share/coordinator/state';
 import { mergeBatches } from '../../../src/share/coordinator/state-batches';
 import { RecordState } from '../../../src/share/record-state';
@@ -112,7 +112,7 @@ export const trustsThatItLeads: Plant = {
   failure: /by a deposed leader/,
   tailor: withBacklog,
   plant() {
-    const { prototype } = LedPartition;
+    const { prototype } = LeaderSharePartition;
     // To the leader, each fetch seems to have arrived before its last write.
     const restorers = [
       patch(prototype, 'confirm', () => () => undefined),
@@ -120,7 +120,7 @@ export const trustsThatItLeads: Plant = {
         prototype,
         'availableBytes',
         (availableBytes) =>
-          function (this: LedPartition, _tick, ...rest) {
+          function (this: LeaderSharePartition, _tick, ...rest) {
             return availableBytes.call(this, -1, ...rest);
           },
       ),
@@ -128,7 +128,7 @@ export const trustsThatItLeads: Plant = {
         prototype,
         'acquire',
         (acquire) =>
-          function (this: LedPartition, request, limit, rules) {
+          function (this: LeaderSharePartition, request, limit, rules) {
             return acquire.call(this, request, { ...limit, tick: -1 }, rules);
           },
       ),

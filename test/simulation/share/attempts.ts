@@ -2,17 +2,17 @@
  * Counts how often leaders acquire each record. Consumers cannot do that, because a record also
  * uses an attempt if the response is lost.
  */
-import { LedPartition } from '../../../src/server/share/leader-share-partition';
+import { LeaderSharePartition } from '../../../src/server/share/leader-share-partition';
 import { patch } from '../planted/plant';
 import type { RecordLedger } from './record-ledger';
 
 let watcher: RecordLedger | undefined;
 
 patch(
-  LedPartition.prototype,
+  LeaderSharePartition.prototype,
   'acquire',
   (acquire) =>
-    function (this: LedPartition, ...args) {
+    function (this: LeaderSharePartition, ...args) {
       const delivery = acquire.apply(this, args);
       const { topic, index } = this.partition;
       for (const { firstOffset, lastOffset } of delivery?.acquiredRecords ?? []) {

@@ -1,5 +1,5 @@
 /** On a broker for tests, the default retention counts from the append. */
-import { completeAlone, withDefaultListener } from '../../../src/broker/plan/complete-plans';
+import { completeSingleNode, withDefaultListener } from '../../../src/broker/plan/complete-plans';
 import { planOf } from '../../../src/broker/plan/node-plan';
 import { runEmbedded } from '../../../src/cli/start/run-embedded';
 import { nodePlatform } from '../../../src/platform/node';
@@ -117,7 +117,7 @@ test('embedded nodes without the test helpers count from the timestamp', async (
     ['log.retention.check.interval.ms', '10'],
   ]);
   const open = planOf(settings, [{ topic: 't' }]);
-  const plan = completeAlone(withDefaultListener(open, { host: 'localhost', port: 0 }));
+  const plan = completeSingleNode(withDefaultListener(open, { host: 'localhost', port: 0 }));
   const running = await runEmbedded([[{ plan, variables: {} }]], { memory: true }, nodePlatform(), {
     isForCommand: false,
   });

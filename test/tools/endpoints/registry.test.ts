@@ -85,7 +85,7 @@ test('wrong passwords get 429 when too many wait, and delay another user by one 
   const hashes = jest.spyOn(crypto, 'pbkdf2').mockImplementation((...args) => {
     void mayHash.promise.then(() => pbkdf2(...args));
   });
-  const checks = jest.spyOn(Passwords.prototype, 'isRight');
+  const checks = jest.spyOn(Passwords.prototype, 'verify');
   const wrong = Array.from({ length: 40 }, (_, at) => read(basic(`bob:${at}`)));
   await eventually(() => checks.mock.calls.length === 40);
   const right = read(basic('alice:alice'));

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { invariant } from '../../../base/invariant';
 import { OperatorError } from '../../../base/operator-error';
 import { errorMessage } from '../../../base/system-error';
-import { completeAlone } from '../../../broker/plan/complete-plans';
+import { completeSingleNode } from '../../../broker/plan/complete-plans';
 import {
   type NodePlan,
   protocolOf,
@@ -110,7 +110,7 @@ export function inCluster(
     ],
   );
   // No node knows how many others there are, so each one counts only itself.
-  return completeAlone(member, {
+  return completeSingleNode(member, {
     controllers: Number(isController),
     host: '',
     controllerPort: () => rpcPort,

@@ -1,7 +1,7 @@
 /** The settings that make a controller of a stand-in, and a KRaft broker of a ZooKeeper broker. */
 
-import { loginOfNodes } from '../../../broker/plan/client-access';
-import { completeAlone, OF_INTERNAL_TOPICS } from '../../../broker/plan/complete-plans';
+import { nodeJaasConfig } from '../../../broker/plan/client-access';
+import { completeSingleNode, INTERNAL_TOPIC_SETTINGS } from '../../../broker/plan/complete-plans';
 import {
   clientListeners,
   type NodePlan,
@@ -56,7 +56,7 @@ function inQuorum(
   const settings = Object.entries({
     'ottla.format.cluster.id': clusterId,
     'sasl.mechanism.controller.protocol': 'PLAIN',
-    [`${listenerPrefix(LISTENER)}plain.sasl.jaas.config`]: loginOfNodes(USER, password),
+    [`${listenerPrefix(LISTENER)}plain.sasl.jaas.config`]: nodeJaasConfig(USER, password),
     ...(authority !== undefined && {
       [`${listenerPrefix(LISTENER)}ssl.truststore.type`]: 'PEM',
       [`${listenerPrefix(LISTENER)}ssl.truststore.certificates`]: authority,
@@ -98,15 +98,17 @@ export function controllerProperties(
   const plan = { ...planOf(new Map(own)), advertised: [{ ...self, name: LISTENER }] };
   const member = inQuorum(plan, { clusterId, password, authority: certificate?.authority }, voters);
   return toSettings(
-    completeAlone(member, { host: '', controllerPort: () => self.port, hasOthers: true }),
+    completeSingleNode(member, { host: '', controllerPort: () => self.port, hasOthers: true }),
   );
 }
 
 /** Turns the complete plan of a single node into the settings of a broker in the cluster. */
 export function brokerProperties(single: NodePlan, given: NodePlan, admission: Admission) {
-  const settings = new Map(withoutSettings(single, [...OF_INTERNAL_TOPICS, 'broker.id']).settings);
+  const settings = new Map(
+    withoutSettings(single, [...INTERNAL_TOPIC_SETTINGS, 'broker.id']).settings,
+  );
   for (const entry of given.settings)
-    if (OF_INTERNAL_TOPICS.includes(entry[0])) settings.set(...entry);
+    if (INTERNAL_TOPIC_SETTINGS.includes(entry[0])) settings.set(...entry);
   settings.set('node.id', String(admission.brokerId));
   const listeners = clientListeners(single);
   if (admission.authority !== undefined) moveTlsToListeners(settings, listeners);

@@ -4,18 +4,18 @@ import type { Uuid } from '../../../base/ids';
 import { invariant } from '../../../base/invariant';
 import type { PartitionList } from '../../epochs/partitions';
 import type { NewTargets } from '../../epochs/soft-state';
-import type { AssignorInput, AssignorMember, Previous, Spend, Targets } from './input';
+import type { AssignorInput, AssignorMember, ChargeSteps, PreviousTargets, Targets } from './input';
 import { previousOf } from './previous-targets';
 import { assignRanges } from './range';
 import { assignUniformly } from './uniform';
 
 export function computeTargets(
   input: AssignorInput,
-  spend: Spend = () => {},
+  chargeSteps: ChargeSteps = () => {},
 ): NewTargets<PartitionList> {
   const assign = input.assignor === 'range' ? assignRanges : assignUniformly;
-  const previous = previousOf(input, spend);
-  const changed = assign(input, previous, spend);
+  const previous = previousOf(input, chargeSteps);
+  const changed = assign(input, previous, chargeSteps);
   checkTargets(input, previous, changed);
   const targets: NewTargets<PartitionList>[number][] = [];
   for (const [member, kept] of previous.kept) {
@@ -56,7 +56,7 @@ interface PackedInput extends Omit<AssignorInput, 'members'> {
   readonly members: readonly (Omit<AssignorMember, 'target'> & { readonly target: string })[];
 }
 
-export const packed = (input: AssignorInput): PackedInput => ({
+export const packInput = (input: AssignorInput): PackedInput => ({
   ...input,
   members: input.members.map((one) => ({ ...one, target: JSON.stringify(one.target ?? null) })),
 });
@@ -74,7 +74,11 @@ export const computeTargetsTask = {
 };
 
 /** Nobody would ever read a partition that has no owner, or whose owner does not want it. */
-function checkTargets({ topics, members }: AssignorInput, previous: Previous, changed: Targets) {
+function checkTargets(
+  { topics, members }: AssignorInput,
+  previous: PreviousTargets,
+  changed: Targets,
+) {
   const tallies = new Map<Uuid, { readonly name: string; left: number; sum: number }>(
     topics.map(({ id, name }) => [id, { name, left: 0, sum: 0 }]),
   );

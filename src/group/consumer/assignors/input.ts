@@ -16,11 +16,11 @@ export interface AssignorTopic {
   readonly name: string;
   readonly partitionCount: number;
   /** Empty if no member has a rack. */
-  readonly racks: Racks;
+  readonly racks: ReplicaRacks;
 }
 
 /** Where the replicas of a topic are. */
-export interface Racks {
+export interface ReplicaRacks {
   readonly byPartition: readonly (readonly string[])[];
   readonly all: ReadonlySet<string>;
   /** Whether each partition has a replica in each of these racks. */
@@ -40,17 +40,17 @@ export interface AssignorMember {
 export type Targets = Map<AssignorMember, PartitionList>;
 
 /** Announces steps that the assignor is about to take. It throws to stop the assignor. */
-export type Spend = (steps: number) => void;
+export type ChargeSteps = (steps: number) => void;
 
 /** What is left of the previous targets. */
-export interface Previous {
+export interface PreviousTargets {
   /** In the order of the members. */
-  readonly kept: ReadonlyMap<AssignorMember, Kept>;
+  readonly kept: ReadonlyMap<AssignorMember, RetainedTarget>;
   /** The partitions that nobody keeps. */
   readonly free: PartitionList;
 }
 
-export interface Kept {
+export interface RetainedTarget {
   /** Without partitions that no longer exist, or that the member no longer subscribes to. */
   readonly target: PartitionList;
   /** The number of its partitions. */
@@ -58,9 +58,13 @@ export interface Kept {
 }
 
 /** Returns targets only for the members that get something else than they have kept. */
-export type Assignor = (input: AssignorInput, previous: Previous, spend: Spend) => Targets;
+export type Assignor = (
+  input: AssignorInput,
+  previous: PreviousTargets,
+  chargeSteps: ChargeSteps,
+) => Targets;
 
-export function racksOf(byPartition: Racks['byPartition']): Racks {
+export function racksOf(byPartition: ReplicaRacks['byPartition']): ReplicaRacks {
   const all = new Set(byPartition.flat());
   const areAlike = byPartition.every((racks) => new Set(racks).size === all.size);
   return { byPartition, all, areAlike };

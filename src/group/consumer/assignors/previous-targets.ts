@@ -4,7 +4,14 @@
  */
 import type { Uuid } from '../../../base/ids';
 import type { PartitionList } from '../../epochs/partitions';
-import type { AssignorInput, AssignorMember, AssignorTopic, Kept, Previous, Spend } from './input';
+import type {
+  AssignorInput,
+  AssignorMember,
+  AssignorTopic,
+  ChargeSteps,
+  PreviousTargets,
+  RetainedTarget,
+} from './input';
 
 interface Tally {
   readonly topic: AssignorTopic;
@@ -14,9 +21,12 @@ interface Tally {
 
 type Entry = PartitionList[number];
 
-export function previousOf({ topics, members, vacated }: AssignorInput, spend: Spend): Previous {
+export function previousOf(
+  { topics, members, vacated }: AssignorInput,
+  chargeSteps: ChargeSteps,
+): PreviousTargets {
   const tallies = new Map<Uuid, Tally>(topics.map((topic) => [topic.id, { topic, count: 0 }]));
-  const kept = new Map<AssignorMember, Kept>();
+  const kept = new Map<AssignorMember, RetainedTarget>();
   const free = vacated.filter((entry) => count(tallies, entry) !== undefined);
   for (const member of members) {
     const target = member.target ?? [];
@@ -32,7 +42,7 @@ export function previousOf({ topics, members, vacated }: AssignorInput, spend: S
     kept.set(member, { target: wanted.length === target.length ? target : wanted, size });
   }
   const unclear = topics.filter((one) => tallies.get(one.id)?.count !== one.partitionCount);
-  return unclear.length === 0 ? { kept, free } : search(unclear, { kept, free }, spend);
+  return unclear.length === 0 ? { kept, free } : search(unclear, { kept, free }, chargeSteps);
 }
 
 /** Returns the topic of the entry, if it still exists. */
@@ -45,8 +55,12 @@ function count(tallies: ReadonlyMap<Uuid, Tally>, { topicId, partitions }: Entry
 }
 
 /** Finds the owner of each partition of these topics. */
-function search(topics: readonly AssignorTopic[], known: Previous, spend: Spend): Previous {
-  spend(topics.reduce((sum, { partitionCount }) => sum + partitionCount, 0));
+function search(
+  topics: readonly AssignorTopic[],
+  known: PreviousTargets,
+  chargeSteps: ChargeSteps,
+): PreviousTargets {
+  chargeSteps(topics.reduce((sum, { partitionCount }) => sum + partitionCount, 0));
   const unseen = new Map(
     topics.map(({ id, partitionCount }) => [id, new Set(new Array(partitionCount).keys())]),
   );

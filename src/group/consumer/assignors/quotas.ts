@@ -4,7 +4,7 @@
  */
 import { addTo, groupBy } from '../../../base/group-by';
 import type { Uuid } from '../../../base/ids';
-import type { AssignorInput, AssignorMember, Previous, Spend } from './input';
+import type { AssignorInput, AssignorMember, ChargeSteps, PreviousTargets } from './input';
 
 interface Load {
   /** The sum of the member's quotas. */
@@ -36,10 +36,10 @@ export class Pool {
   #lightest: Share[] = [];
 
   /** The share of a member with the fewest partitions, unless a total fell since `restart`. */
-  lightest(spend: Spend): Share {
+  lightest(chargeSteps: ChargeSteps): Share {
     for (;;) {
       const share = this.#lightest.at(-1);
-      if (share === undefined) this.#rise(spend);
+      if (share === undefined) this.#rise(chargeSteps);
       else if (share.load.total > this.#level) this.#lightest.pop();
       else return share;
     }
@@ -51,7 +51,7 @@ export class Pool {
     this.#lightest = [];
   }
 
-  #rise(spend: Spend): void {
+  #rise(chargeSteps: ChargeSteps): void {
     this.#above ??= [...this.shares.values()].sort((a, b) => totalOf(a) - totalOf(b)).reverse();
     const above = this.#above;
     const level = this.#reached.reduce(
@@ -59,7 +59,7 @@ export class Pool {
       totalOf(above.at(-1)),
     );
     while (totalOf(above.at(-1)) <= level) this.#reached.push(above.pop() as Share);
-    spend(this.#reached.length);
+    chargeSteps(this.#reached.length);
     this.#level = level;
     this.#lightest = this.#reached.filter((share) => totalOf(share) <= level).reverse();
   }
@@ -70,13 +70,13 @@ const totalOf = (share: Share | undefined): number => share?.load.total ?? Infin
 /** Returns the pools with their quotas, by topic id. A topic without subscribers has none. */
 export function poolsOf(
   input: AssignorInput,
-  { kept, free }: Previous,
-  spend: Spend,
+  { kept, free }: PreviousTargets,
+  chargeSteps: ChargeSteps,
 ): ReadonlyMap<Uuid, Pool> {
   const loads = new Map<AssignorMember, Load>(
     input.members.map((member) => [member, { total: 0, shares: [] }]),
   );
-  const byTopic = emptyPools(input, loads, spend);
+  const byTopic = emptyPools(input, loads, chargeSteps);
   // Each quota starts as what the member had before.
   for (const [member, { target, size }] of kept) {
     const [first, second] = loads.get(member)?.shares ?? [];
@@ -93,33 +93,37 @@ export function poolsOf(
   // Pools with few subscribers go first, because their partitions have the least choice.
   const pools = [...new Set(byTopic.values())].sort((a, b) => a.shares.size - b.shares.size);
   for (const pool of pools) {
-    for (let left = pool.freeCount; left > 0; left--) changeQuota(pool.lightest(spend), 1);
+    for (let left = pool.freeCount; left > 0; left--) changeQuota(pool.lightest(chargeSteps), 1);
   }
   do for (const pool of pools) pool.restart();
-  while (evenOut(loads.values(), spend));
+  while (evenOut(loads.values(), chargeSteps));
   return byTopic;
 }
 
 function emptyPools(
   { topics, members }: AssignorInput,
   loads: ReadonlyMap<AssignorMember, Load>,
-  spend: Spend,
+  chargeSteps: ChargeSteps,
 ): Map<Uuid, Pool> {
   const subscriptions = [...new Set(members.map((member) => member.topics))];
-  spend(subscriptions.length * topics.length);
+  chargeSteps(subscriptions.length * topics.length);
   const bySubscribers = new Map<string, Pool>();
   const byTopic = new Map<Uuid, Pool>();
   for (const { id, name } of topics) {
     const key = subscriptions.map((names) => Number(names.has(name))).join('');
-    const pool = bySubscribers.get(key) ?? newPool(name, loads, spend);
+    const pool = bySubscribers.get(key) ?? newPool(name, loads, chargeSteps);
     bySubscribers.set(key, pool);
     if (pool.shares.size > 0) byTopic.set(id, pool);
   }
   return byTopic;
 }
 
-function newPool(topic: string, loads: ReadonlyMap<AssignorMember, Load>, spend: Spend): Pool {
-  spend(loads.size);
+function newPool(
+  topic: string,
+  loads: ReadonlyMap<AssignorMember, Load>,
+  chargeSteps: ChargeSteps,
+): Pool {
+  chargeSteps(loads.size);
   const pool = new Pool();
   for (const [member, load] of loads) {
     if (!member.topics.has(topic)) continue;
@@ -144,7 +148,7 @@ function changeQuota(share: Share, change: number): void {
  * Moves quota from member to member, always from the one with the most partitions. So no member
  * gives more than it must. Returns whether anything moved.
  */
-function evenOut(loads: Iterable<Load>, spend: Spend): boolean {
+function evenOut(loads: Iterable<Load>, chargeSteps: ChargeSteps): boolean {
   const byTotal = groupBy(loads, ({ total }) => total);
   const totals = [...byTotal.keys()].filter((total) => total > 1).sort((a, b) => b - a);
   let hasMoved = false;
@@ -153,7 +157,7 @@ function evenOut(loads: Iterable<Load>, spend: Spend): boolean {
     let givers = byTotal.get(highest) ?? [];
     // Each round takes one from all that can give, until they are as heavy as the next members.
     for (let total = highest; total > lower && givers.length > 0; total--) {
-      givers = givers.filter((load) => giveOne(load, spend));
+      givers = givers.filter((load) => giveOne(load, chargeSteps));
       hasMoved ||= givers.length > 0;
     }
     for (const load of givers) addTo(byTotal, lower, load);
@@ -162,12 +166,12 @@ function evenOut(loads: Iterable<Load>, spend: Spend): boolean {
 }
 
 /** Gives to the lightest member that can take a partition, if that has at least two fewer. */
-function giveOne(load: Load, spend: Spend): boolean {
-  spend(load.shares.length);
+function giveOne(load: Load, chargeSteps: ChargeSteps): boolean {
+  chargeSteps(load.shares.length);
   let best: { readonly from: Share; readonly to: Share } | undefined;
   for (const from of load.shares) {
     if (from.quota === 0) continue;
-    const to = from.pool.lightest(spend);
+    const to = from.pool.lightest(chargeSteps);
     if (to.load.total < (best?.to.load.total ?? load.total - 1)) best = { from, to };
   }
   if (best === undefined) return false;

@@ -12,8 +12,8 @@ interface Range {
   readonly length: number;
 }
 
-export const assignRanges: Assignor = ({ topics, members }, { kept }, spend) => {
-  spend(topics.length * members.length);
+export const assignRanges: Assignor = ({ topics, members }, { kept }, chargeSteps) => {
+  chargeSteps(topics.length * members.length);
   const sorted = [...members].sort((a, b) => (orderOf(a) < orderOf(b) ? -1 : 1));
   const ranges = new Map(members.map((member) => [member, [] as Range[]]));
   for (const { id: topicId, name, partitionCount } of topics) {
@@ -27,7 +27,7 @@ export const assignRanges: Assignor = ({ topics, members }, { kept }, spend) => 
   }
   const targets: Targets = new Map();
   const expand = ({ topicId, start, length }: Range) => {
-    spend(length);
+    chargeSteps(length);
     const partitions = new Array<number>(length);
     for (let at = 0; at < length; at++) partitions[at] = start + at;
     return { topicId, partitions };

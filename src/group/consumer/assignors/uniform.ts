@@ -9,7 +9,7 @@
 import { addTo } from '../../../base/group-by';
 import type { Uuid } from '../../../base/ids';
 import type { PartitionList } from '../../epochs/partitions';
-import type { Assignor, AssignorMember, AssignorTopic, Spend, Targets } from './input';
+import type { Assignor, AssignorMember, AssignorTopic, ChargeSteps, Targets } from './input';
 import { type Pool, poolsOf, type Share } from './quotas';
 
 /** The partitions of one pool that may move. */
@@ -36,18 +36,18 @@ interface Partition {
 
 const NONE: readonly never[] = [];
 
-export const assignUniformly: Assignor = (input, previous, spend) => {
-  const { topics, markets } = marketsOf(input.topics, poolsOf(input, previous, spend));
+export const assignUniformly: Assignor = (input, previous, chargeSteps) => {
+  const { topics, markets } = marketsOf(input.topics, poolsOf(input, previous, chargeSteps));
   const keptBy = (member: AssignorMember) => previous.kept.get(member)?.target ?? NONE;
   for (const { topicId, partitions } of previous.free) {
     const topic = topics.get(topicId);
-    if (topic !== undefined) offer(topic, partitions, undefined, spend);
+    if (topic !== undefined) offer(topic, partitions, undefined, chargeSteps);
   }
   for (const member of membersWithOffers(markets)) {
     for (const { topicId, partitions } of keptBy(member)) {
       const topic = topics.get(topicId) as PlacedTopic;
       const share = topic.market.pool.shares.get(member) as Share;
-      offer(topic, movable(topic, partitions, share), share, spend);
+      offer(topic, movable(topic, partitions, share), share, chargeSteps);
     }
   }
   const moves = new Map<AssignorMember, Partition[]>();
@@ -105,9 +105,9 @@ function offer(
   of: PlacedTopic,
   partitions: readonly number[],
   previous: Share | undefined,
-  spend: Spend,
+  chargeSteps: ChargeSteps,
 ): void {
-  spend(partitions.length);
+  chargeSteps(partitions.length);
   for (const index of partitions) {
     of.market.partitions.push({ of, index, previous, next: undefined });
   }

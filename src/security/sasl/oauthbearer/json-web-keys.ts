@@ -40,7 +40,7 @@ export class JsonWebKeys {
       throw invalid('but it must start with https:, http: or file:');
     }
     if (!this.#isFile) {
-      if (context.isTrial !== true) this.#refresh();
+      if (context.isValidationOnly !== true) this.#refresh();
       return;
     }
     try {

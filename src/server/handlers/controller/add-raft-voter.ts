@@ -1,5 +1,5 @@
 /** AddRaftVoter 0–1: adds a controller to the voters of the quorum (KIP-853). */
-import { reasonToStayAlone } from '../../../metadata/features';
+import { singleNodeOnlyReason } from '../../../metadata/features';
 import { AddRaftVoter } from '../../../protocol/apis/add-raft-voter';
 import { Errors } from '../../../protocol/errors';
 import { addVoterRequest, voterChangeResponse } from '../../../raft/wire/inbound';
@@ -14,7 +14,7 @@ export const addRaftVoter = serve({
     if (isElsewhere && context.session.listenerType === 'broker') {
       return services.controller.forward(AddRaftVoter, request, context, services);
     }
-    const errorMessage = reasonToStayAlone(services.image().features);
+    const errorMessage = singleNodeOnlyReason(services.image().features);
     if (errorMessage !== undefined) return { errorCode: Errors.INVALID_REQUEST, errorMessage };
     return voterChangeResponse(await services.quorum.request(addVoterRequest(request)));
   },

@@ -33,7 +33,7 @@ const GATHERING_MS = 100;
 const GRACE_MS = 500;
 const ANY_RECORD: ByteLimits = { minBytes: 1, maxBytes: 1 };
 
-export class RecordSearch {
+export class DelayedShareFetch {
   /** All partitions of the session with their results. Empty unless `run` was called. */
   partitions: readonly FetchedPartition[] = [];
   /** The size of the acquired batches. */
@@ -87,7 +87,9 @@ export class RecordSearch {
 
     // If all partitions must be loaded, the first one does not wait for the others, as in Kafka.
     // Otherwise the first member of a new group could take a whole backlog before a second joins.
-    const isAnyLoaded = this.partitions.some(({ led }) => led?.records !== undefined);
+    const isAnyLoaded = this.partitions.some(
+      ({ sharePartition }) => sharePartition?.records !== undefined,
+    );
     if (this.partitions.length > 1 && isAnyLoaded && !this.#attempt()) {
       await this.#wait(GATHERING_MS);
     }
@@ -110,7 +112,9 @@ export class RecordSearch {
     for (let since = this.#tick; ; since = share.leader.nextTick()) {
       const leftMs = untilMs - clock.monotonicMs();
       if (leftMs > 0 && (await this.#wait(Math.min(leftMs, CONFIRMED_FOR_MS)))) return true;
-      await mapInTurns(this.partitions, clock, ({ led }) => led?.confirmSince(since));
+      await mapInTurns(this.partitions, clock, ({ sharePartition }) =>
+        sharePartition?.confirmSince(since),
+      );
       if (leftMs <= CONFIRMED_FOR_MS) return false;
       if (this.#attempt()) return true;
     }
@@ -146,7 +150,9 @@ export class RecordSearch {
     this.#isLooking = true;
     const bytes = this.#lookAt(partition, ANY_RECORD, this.delivery.rules);
     this.#isLooking = false;
-    const hasSettled = wasPreparing ? this.#preparing.size === 0 : partition.led === undefined;
+    const hasSettled = wasPreparing
+      ? this.#preparing.size === 0
+      : partition.sharePartition === undefined;
     const hasRecords = bytes > 0 && this.#phase !== 'gathering';
     if ((hasRecords || hasSettled) && this.#attempt()) this.#stopWaiting?.();
   }
@@ -164,7 +170,10 @@ export class RecordSearch {
     const minBytes =
       this.#phase === 'overdue' ? 1 : Math.max(1, Math.min(request.minBytes, maxBytes));
     // As in Kafka, each partition that can deliver records has an equal part of MaxBytes.
-    const parts = minBytes > 1 ? partitions.filter(({ led }) => led?.hasRoom(rules)).length : 1;
+    const parts =
+      minBytes > 1
+        ? partitions.filter(({ sharePartition }) => sharePartition?.hasRoom(rules)).length
+        : 1;
     const limits = { minBytes, maxBytes: Math.ceil(maxBytes / Math.max(1, parts)) };
     this.#isLooking = true;
     let available = 0;
@@ -182,7 +191,8 @@ export class RecordSearch {
   /** Returns how many bytes the partition has, and notes if it is preparing. */
   #lookAt(partition: FetchedPartition, limits: ByteLimits, rules: ShareRules): number {
     const bytes = partition.availableBytes(this.#tick, limits, rules);
-    if (partition.led?.isPreparing(this.#tick, rules) === true) this.#preparing.add(partition);
+    if (partition.sharePartition?.isPreparing(this.#tick, rules) === true)
+      this.#preparing.add(partition);
     else this.#preparing.delete(partition);
     return bytes;
   }

@@ -130,19 +130,26 @@ export class DeliveryRequest {
     if (typeof topic !== 'string') return topic;
     if (acknowledgements.length === 0) return Errors.NONE;
     const { topicId, partition } = listed;
-    const led = this.services.share.leader.find({ groupId: this.groupId, topicId, partition });
-    if (led === undefined) return Errors.UNKNOWN_TOPIC_OR_PARTITION;
-    const startOffset = led.records?.startOffset ?? 0;
-    return whenReady(led.acknowledge(this.memberId, acknowledgements, rules), (errorCode) => {
-      if (errorCode !== Errors.NONE) return errorCode;
-      const { acknowledged } = this.services.activity.counters.deliveries;
-      acknowledgements.forEach(({ firstOffset, lastOffset, type }) => {
-        // Offsets below the start offset succeed, but nothing has happened to them.
-        const count = sizeOf({ firstOffset: Math.max(firstOffset, startOffset), lastOffset });
-        acknowledged[type] += Math.max(0, count);
-      });
-      return errorCode;
+    const sharePartition = this.services.share.leader.find({
+      groupId: this.groupId,
+      topicId,
+      partition,
     });
+    if (sharePartition === undefined) return Errors.UNKNOWN_TOPIC_OR_PARTITION;
+    const startOffset = sharePartition.records?.startOffset ?? 0;
+    return whenReady(
+      sharePartition.acknowledge(this.memberId, acknowledgements, rules),
+      (errorCode) => {
+        if (errorCode !== Errors.NONE) return errorCode;
+        const { acknowledged } = this.services.activity.counters.deliveries;
+        acknowledgements.forEach(({ firstOffset, lastOffset, type }) => {
+          // Offsets below the start offset succeed, but nothing has happened to them.
+          const count = sizeOf({ firstOffset: Math.max(firstOffset, startOffset), lastOffset });
+          acknowledged[type] += Math.max(0, count);
+        });
+        return errorCode;
+      },
+    );
   }
 
   /** The leader, if an error says that the client has asked the wrong broker (KIP-951). */

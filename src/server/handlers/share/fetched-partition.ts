@@ -7,14 +7,14 @@ import type {
   AcquireLimit,
   ByteLimits,
   Delivery,
-  LedPartition,
+  LeaderSharePartition,
 } from '../../share/leader-share-partition';
 import type { SessionPartition, ShareSession } from '../../share/sessions';
 import type { DeliveryRequest } from './delivery-request';
 
 export class FetchedPartition {
   /** Undefined if there is an error, or if the fetch wants no records. */
-  led: LedPartition | undefined;
+  sharePartition: LeaderSharePartition | undefined;
   errorCode: number = Errors.NONE;
   delivery: Delivery | undefined;
   /** Set while the fetch waits. The share partition calls it. */
@@ -36,7 +36,7 @@ export class FetchedPartition {
   /** A response lists only the partitions that are new, or that have records or an error. */
   get hasNews(): boolean {
     if (this.delivery !== undefined || this.errorCode !== Errors.NONE) return true;
-    return this.inSession.reported !== Errors.NONE && this.led?.isReady === true;
+    return this.inSession.reported !== Errors.NONE && this.sharePartition?.isReady === true;
   }
 
   /** The name of the topic. Sets the error if it is unknown, or if the member may not read it. */
@@ -54,33 +54,36 @@ export class FetchedPartition {
     const { replicas, share } = this.request.services;
     const partition = replicas.get(topic, this.inSession.partition);
     const isHere = partition?.topicId === this.inSession.topicId;
-    this.led = isHere ? share.leader.use(this.session, partition) : undefined;
+    this.sharePartition = isHere ? share.leader.use(this.session, partition) : undefined;
     if (isHere && partition.isOffline) this.errorCode = Errors.KAFKA_STORAGE_ERROR;
-    else if (this.led === undefined) this.errorCode = Errors.NOT_LEADER_OR_FOLLOWER;
+    else if (this.sharePartition === undefined) this.errorCode = Errors.NOT_LEADER_OR_FOLLOWER;
   }
 
   /** Calls `onChanged` when the partition may have records or news, until `stopWatching`. */
   watch(onChanged: () => void): void {
     this.#onChanged = onChanged;
-    this.led?.waiting.add(onChanged);
+    this.sharePartition?.waiting.add(onChanged);
   }
 
   stopWatching(): void {
-    if (this.#onChanged !== undefined) this.led?.waiting.delete(this.#onChanged);
+    if (this.#onChanged !== undefined) this.sharePartition?.waiting.delete(this.#onChanged);
     this.#onChanged = undefined;
   }
 
-  /** See `LedPartition.availableBytes`. This also notices if the share partition was closed. */
+  /**
+   * See `LeaderSharePartition.availableBytes`. This also notices if the share partition was closed.
+   */
   availableBytes(tick: number, limits: ByteLimits, rules: ShareRules): number {
-    const bytes = this.led?.availableBytes(tick, limits, rules) ?? 0;
-    if (this.led?.closedWith !== undefined) this.#onClosed(this.led.closedWith);
+    const bytes = this.sharePartition?.availableBytes(tick, limits, rules) ?? 0;
+    if (this.sharePartition?.closedWith !== undefined)
+      this.#onClosed(this.sharePartition.closedWith);
     return bytes;
   }
 
   /** Sets `delivery` or `errorCode`. Returns false if it has neither records nor a new error. */
   acquire(request: AcquireRequest, limit: AcquireLimit, rules: ShareRules): boolean {
     try {
-      this.delivery = this.led?.acquire(request, limit, rules);
+      this.delivery = this.sharePartition?.acquire(request, limit, rules);
       return this.delivery !== undefined;
     } catch (error) {
       this.errorCode = storageErrorCode(error);
@@ -89,7 +92,7 @@ export class FetchedPartition {
   }
 
   #onClosed(errorCode: number): void {
-    this.led = undefined;
+    this.sharePartition = undefined;
     // Clients treat errors of coordinators as fatal. The next request loads the state again.
     if (errorCode === Errors.COORDINATOR_NOT_AVAILABLE) return;
     this.errorCode = errorCode;

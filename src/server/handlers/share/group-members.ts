@@ -1,7 +1,7 @@
 /** ShareGroupHeartbeat 1 and ShareGroupDescribe 1: the members of share groups (KIP-932). */
 import { describeError } from '../../../group/epochs/describe-error';
 import type { DescribedShareGroup } from '../../../group/share/groups';
-import type { HeartbeatResult, Urgency } from '../../../group/share/heartbeat';
+import type { AssignmentTiming, HeartbeatResult } from '../../../group/share/heartbeat';
 import type { Clock } from '../../../platform/platform';
 import type { ShareGroupDescribe } from '../../../protocol/apis/share-group-describe';
 import { ShareGroupHeartbeat } from '../../../protocol/apis/share-group-heartbeat';
@@ -28,14 +28,14 @@ export const heartbeat: Handler<typeof ShareGroupHeartbeat>['handle'] = async (
   if (names?.some((name) => !context.session.isAllowed('describe', { type: 'topic', name }))) {
     return refusal(Errors.TOPIC_AUTHORIZATION_FAILED);
   }
-  const send = (urgency: Urgency) =>
+  const send = (timing: AssignmentTiming) =>
     groups.handle<HeartbeatResult>(
       groupId,
-      (all, ticket, now) => all.share.heartbeat(request, callerOf(context), urgency, ticket, now),
+      (all, ticket, now) => all.share.heartbeat(request, callerOf(context), timing, ticket, now),
       (code) => ({ response: refusal(code) }),
     );
   const isUrgent = names !== null && settings.forgives('share-assignment-at-once');
-  const { response, lacksState } = await send(isUrgent ? 'with-state' : 'in-turn');
+  const { response, lacksState } = await send(isUrgent ? 'with-state' : 'after-interval');
   if (!lacksState) return response;
   const initialized = services.share.groupStates.initialize(groupId);
   if (response !== undefined) return response;

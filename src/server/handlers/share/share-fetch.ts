@@ -16,7 +16,7 @@ import {
   type TopicIdPartition,
 } from '../../share/sessions';
 import { mapInTurns } from '../../turns';
-import { ACQUIRE_MODES, RecordSearch } from './delayed-share-fetch';
+import { ACQUIRE_MODES, DelayedShareFetch } from './delayed-share-fetch';
 import { type AcknowledgeResult, byTopic, DeliveryRequest } from './delivery-request';
 import type { FetchedPartition } from './fetched-partition';
 
@@ -72,7 +72,7 @@ async function fetchInSession(
 ): Promise<Response> {
   const { context, services } = delivery;
   const { sessions } = services.share.leader;
-  const search = new RecordSearch(request, delivery, session);
+  const search = new DelayedShareFetch(request, delivery, session);
   session.endFetch?.();
   session.endFetch = search.cancel;
   if (!sessions.isOpen(session)) search.cancel();
@@ -102,7 +102,7 @@ async function updateSession(
   request: Request,
   { listed, services }: DeliveryRequest,
   session: ShareSession,
-  search: RecordSearch,
+  search: DelayedShareFetch,
 ): Promise<void> {
   const { sessions } = services.share.leader;
   const maxPartitions = maxItemsOf(services);
@@ -163,7 +163,7 @@ function partitionResponse(delivery: DeliveryRequest, result: PartitionResult) {
   const errorCode = fetched?.errorCode ?? Errors.NONE;
   const acknowledgeErrorCode = acknowledged?.errorCode ?? Errors.NONE;
   const records = fetched?.delivery?.records;
-  const topic = fetched?.led?.partition.topic;
+  const topic = fetched?.sharePartition?.partition.topic;
   if (topic !== undefined) {
     delivery.services.activity.onFetched(topic, errorCode, records?.length ?? 0, false);
   }

@@ -1,6 +1,6 @@
 /** Creates the changelog and repartition topics of streams groups, with the client's rights. */
 import { BoundedMap } from '../../../base/bounded-map';
-import { firstFew } from '../../../group/streams/status';
+import { summarizeList } from '../../../group/streams/status';
 import type { InternalTopic } from '../../../group/streams/topology';
 import { CreateTopics } from '../../../protocol/apis/create-topics';
 import { Errors, errorCodeOf, errorName } from '../../../protocol/errors';
@@ -59,7 +59,7 @@ export function createInternalTopics(
     const own = services.image().configOf({ type: 'group', name: groupId });
     const intervalMs = groupNumber(own, 'streams.heartbeat.interval.ms', settings);
     attempt.retryMs = clock.monotonicMs() + 2 * intervalMs;
-    attempt.problem = `Creation failed: ${firstFew(failures, 'more')}.`;
+    attempt.problem = `Creation failed: ${summarizeList(failures, 'more')}.`;
     const fields = { group: groupId, reason: attempt.problem };
     logger.warnOncePerMinute('could not create the internal topics of a group', fields, groupId);
   });

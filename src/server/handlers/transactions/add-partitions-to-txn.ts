@@ -13,7 +13,7 @@ import { serve } from '../../handler';
 import type { Services } from '../../services';
 import { mapInTurns } from '../../turns';
 import { knownError } from './producer-fenced';
-import { type How, transactionPartitions } from './transaction-partitions';
+import { type AddPartitionsMode, transactionPartitions } from './transaction-partitions';
 
 type Request = RequestOf<typeof AddPartitionsToTxn>;
 type Topics = Request['v3AndBelowTopics'];
@@ -77,7 +77,7 @@ const onlyOne = (request: Request): Transaction => ({
 });
 
 async function resultsOf(
-  how: How,
+  mode: AddPartitionsMode,
   transaction: Transaction,
   services: Services,
   shown: (code: ErrorCode) => ErrorCode,
@@ -86,7 +86,7 @@ async function resultsOf(
   const { topics } = transaction;
   const partitions = listed(topics);
   const codes = await transactionPartitions(
-    how,
+    mode,
     { ...transaction, partitions },
     services.image(),
     services.transactions.coordinator,

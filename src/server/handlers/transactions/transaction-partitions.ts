@@ -7,7 +7,7 @@ import type { PartitionsRequest } from '../../../transaction/add-partitions';
 import type { TransactionCoordinator } from '../../coordinators';
 
 /** `add-for-client`: the client itself sent the request, so it does not support version 2. */
-export type How = 'add' | 'add-for-client' | 'verify';
+export type AddPartitionsMode = 'add' | 'add-for-client' | 'verify';
 
 export interface TransactionPartitions extends PartitionsRequest {
   readonly transactionalId: string;
@@ -21,7 +21,7 @@ const VERSIONS = { add: 2, 'add-for-client': 0 } as const;
 
 /** An error code for each partition, in order. If one of them does not exist, none is added. */
 export async function transactionPartitions(
-  how: How,
+  mode: AddPartitionsMode,
   request: TransactionPartitions,
   image: MetadataImage,
   coordinator: TransactionCoordinator,
@@ -30,19 +30,19 @@ export async function transactionPartitions(
 ): Promise<readonly ErrorCode[]> {
   const { transactionalId, partitions } = request;
   const checks = partitions.map((one) =>
-    mayWrite(one.topic) ? checkPartition(how, one, image) : Errors.TOPIC_AUTHORIZATION_FAILED,
+    mayWrite(one.topic) ? checkPartition(mode, one, image) : Errors.TOPIC_AUTHORIZATION_FAILED,
   );
   if (checks.some((code) => code !== Errors.NONE)) {
     return checks.map((code) => (code === Errors.NONE ? Errors.OPERATION_NOT_ATTEMPTED : code));
   }
   try {
-    if (how === 'verify') {
+    if (mode === 'verify') {
       return await coordinator.request<readonly ErrorCode[]>(transactionalId, (all, ticket) =>
         all.verify(request, ticket),
       );
     }
     const code = await coordinator.request<ErrorCode>(transactionalId, (all, ticket, now) =>
-      all.add(request, VERSIONS[how], ticket, now),
+      all.add(request, VERSIONS[mode], ticket, now),
     );
     return partitions.map(() => code);
   } catch (error) {
@@ -56,12 +56,12 @@ export async function transactionPartitions(
  * forbidden.
  */
 function checkPartition(
-  how: How,
+  mode: AddPartitionsMode,
   { topic, partition }: TopicPartition,
   image: MetadataImage,
 ): ErrorCode {
   const isOffsets = topic === OFFSETS_TOPIC;
-  if (isInternalTopic(topic) && (how === 'add-for-client' || !isOffsets)) {
+  if (isInternalTopic(topic) && (mode === 'add-for-client' || !isOffsets)) {
     return Errors.TOPIC_AUTHORIZATION_FAILED;
   }
   const exists = image.topicByName(topic)?.partitions.get(partition) !== undefined;

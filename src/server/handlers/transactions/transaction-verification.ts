@@ -19,7 +19,7 @@ export type TransactionSupport =
   /** The same, and the broker adds partitions to the transaction. */
   | 'adds-implicitly';
 
-export const howToCheck = (support: TransactionSupport): 'add' | 'verify' =>
+export const checkModeFor = (support: TransactionSupport): 'add' | 'verify' =>
   support === 'adds-implicitly' ? 'add' : 'verify';
 
 /** The response to a client for an error code of the transaction coordinator. */
@@ -181,7 +181,7 @@ class Verifier {
   async #addOrVerify(): Promise<readonly ErrorCode[]> {
     const unverified = this.#unverified;
     const codes = await this.#services.transactions.verifier.addOrVerify(
-      howToCheck(this.#support),
+      checkModeFor(this.#support),
       {
         transactionalId: this.#transactionalId,
         producerId: this.#producerId,

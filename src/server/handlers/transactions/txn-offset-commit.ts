@@ -15,7 +15,7 @@ import { serve } from '../../handler';
 import type { Services } from '../../services';
 import { callerOf } from '../groups/caller';
 import { ExistingPartitions } from '../groups/existing-partitions';
-import { checkError, howToCheck, type TransactionSupport } from './transaction-verification';
+import { checkError, checkModeFor, type TransactionSupport } from './transaction-verification';
 
 type Request = RequestOf<typeof TxnOffsetCommit>;
 
@@ -93,7 +93,7 @@ async function check(
   const { verifier: checks } = services.transactions;
   const producer = { transactionalId, producerId, producerEpoch };
   const place = { topic: OFFSETS_TOPIC, partition: index };
-  const [code = Errors.NONE] = await checks.addOrVerify(howToCheck(support), producer, [place]);
+  const [code = Errors.NONE] = await checks.addOrVerify(checkModeFor(support), producer, [place]);
   if (code === Errors.NONE) return { verification: isOff ? undefined : begun };
   // The transaction coordinator could not be reached. The client retries with this broker.
   if (code === Errors.NETWORK_EXCEPTION) return Errors.COORDINATOR_LOAD_IN_PROGRESS;
