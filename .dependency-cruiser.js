@@ -70,7 +70,7 @@ const alsoAllowed = {
   'tools/schemas': ['tools/admin/messages'],
   'tools/admin': ['state-machine/record-codec', '(group|transaction|share/coordinator)/records'],
   'testing/runners': ['index', 'testing/embed/child-messages', 'testing/delivery/(summary|types)'],
-  'cli/shared': ['broker/node', 'tools/endpoints/(port|registry)', 'tools/registry/port'],
+  'cli/shared': ['broker/node'],
   'testing/embed': ['tools/registry/port'],
   'cli/container': [
     'storage/log-dir/meta-properties',

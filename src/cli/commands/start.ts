@@ -78,10 +78,10 @@ async function setupsOf(options: StartOptions, platform: Platform): Promise<Node
 
 const screens = (): typeof import('../start/first-screen') => require('../start/first-screen');
 
-const urlsOf = ({ httpPort, registryUrl }: RunningNode): HttpUrls => ({
-  httpUrl: httpPort()?.url,
-  consoleUrl: httpPort()?.consoleUrl,
-  registryUrl,
+const urlsOf = ({ host }: RunningNode): HttpUrls => ({
+  httpUrl: host.httpPort?.url,
+  consoleUrl: host.httpPort?.consoleUrl,
+  registryUrl: host.registries[0]?.url,
 });
 
 const clientListeners = ({ listeners }: RunningNode): readonly ListenerConfig[] =>

@@ -14,7 +14,7 @@ import {
   toSettings,
   withDefaults,
 } from '../../broker/plan/node-plan';
-import { type StartNodeOptions, startNode } from '../../broker/start-node';
+import type { StartNodeOptions } from '../../broker/start-node';
 import { workerFile } from '../../broker/worker-file';
 import { holdingProcess } from '../../platform/keep-alive';
 import { localHost } from '../../platform/local-host';
@@ -22,7 +22,7 @@ import { nodePlatform } from '../../platform/node';
 import type { Logger } from '../../platform/platform';
 import type { Address } from '../../settings/listeners';
 import { merge } from '../../settings/merge';
-import type { RegistryPort } from '../../tools/registry/port';
+import { NodeHost } from '../../tools/endpoints/node-host';
 import { ExitError, printLine, USAGE } from '../shared/output';
 import { readProperties, writeProperties } from '../shared/properties-file';
 import { writeReadyFile } from '../shared/ready-file';
@@ -30,13 +30,7 @@ import { exitOnFailure, stopOnSignals } from '../shared/signals';
 import { settingsOf } from '../shared/values';
 import { warnOfBitnamiPort, warnOfClosedPorts } from './closed-ports';
 import { completeNode } from './complete-node';
-import {
-  httpLogLines,
-  openContainerPort,
-  openRegistries,
-  registryLogLine,
-  registrySettings,
-} from './http-port';
+import { httpLogLines, openContainerPort, registryProperties, registrySettings } from './http-port';
 import { logLevelIn, logLine, readyLines, warnOfMissingParts } from './log-lines';
 import { isRegistry } from './registry/settings';
 import { runInitScripts, withResultsOfCommands } from './scripts';
@@ -119,40 +113,32 @@ async function startWithPorts(
   registryAddresses: readonly Address[],
 ): Promise<Pick<KafkaNode, 'stop' | 'failed'> & { readonly lines: readonly string[] }> {
   const { given, platform } = options;
-  let created: KafkaNode | undefined;
-  let registries: RegistryPort[] | undefined;
-  const access = { node: () => created, registry: () => registries?.[0]?.send };
-  const port = await openContainerPort(given, platform, access);
-  const onCreated = (node: KafkaNode) => {
-    created = node;
-    port?.onNodeCreated();
-  };
+  const host = new NodeHost();
+  await openContainerPort(host, given, platform);
   const running = await startInTopology({
     ...options,
     async start(properties) {
       // Only now are the roles and the listeners known. With ZooKeeper, a node can start again.
-      registries ??= await openRegistries({ platform, properties, ...access }, registryAddresses);
-      return start({ platform, properties, onCreated }, given.topics);
+      const all = registryProperties(properties, registryAddresses);
+      await host.openRegistries(...all.map((own) => ({ platform, properties: own })));
+      return start(host, { platform, properties }, given.topics);
     },
   });
-  const lines = [
-    ...(registries ?? []).map(({ url }) => registryLogLine(url)),
-    ...httpLogLines(port),
-    ...readyLines(running.node, planOf(running.properties)),
-  ];
+  const lines = [...httpLogLines(host), ...readyLines(running.node, planOf(running.properties))];
   return { lines, failed: running.failed, stop: (progress) => running.stop(progress) };
 }
 
 /** The topics exist before the ports open, unless they need brokers that have not started yet. */
 async function start(
-  options: Pick<StartNodeOptions, 'platform' | 'properties' | 'onCreated'>,
+  host: NodeHost,
+  options: Pick<StartNodeOptions, 'platform' | 'properties'>,
   topics: readonly PlannedTopic[],
 ): Promise<KafkaNode> {
   const { platform, properties } = options;
   const { log } = platform;
   const plan = planOf(properties);
   let waiting = hasOtherNodes(plan) ? topics : withoutReplicas(topics);
-  const node = await startNode({
+  const node = await host.startNode({
     ...options,
     // Certificates contain names, not the addresses that Docker chooses.
     localHost: hasTlsListener(plan) ? hostname : localHost,

@@ -22,7 +22,7 @@ import { warnIfClosed } from '../shared/http-port';
 import { ExitError, USAGE } from '../shared/output';
 import { wholeNumber } from '../shared/values';
 import { completeNode } from './complete-node';
-import { httpDefaults, httpLogLines, registryLogLine } from './http-port';
+import { httpDefaults, httpLogLines } from './http-port';
 import { logLine, readyLines } from './log-lines';
 import { withoutReplicas } from './topics';
 import { storeLeftPasswords } from './zookeeper/early-passwords';
@@ -70,7 +70,7 @@ export async function startWithControlPort(
   // Containers can share their ports with the host or with each other.
   await warnIfClosed(cluster.openHttpPorts(asksForHttpPort), platform.log);
 
-  const { listeners, httpPort, registryUrl, broker: node } = cluster.runningNode;
+  const { listeners, nodeHost, broker: node } = cluster.runningNode;
   const advertised = listeners.map(({ name, advertised }) => ({ ...advertised, name }));
   const main = mainListener(advertised, advertised, interBrokerName(plan));
   const brokers = main === undefined ? [] : [hostAndPort(main)];
@@ -82,8 +82,7 @@ export async function startWithControlPort(
   const address = { host: '', port, token };
   const { controlUrl } = await withHelpers(cluster, { control: true }, broker, address);
   const lines = [
-    ...(registryUrl === undefined ? [] : [registryLogLine(registryUrl)]),
-    ...httpLogLines(httpPort),
+    ...httpLogLines(nodeHost),
     logLine('info', `The control port is at ${controlUrl}, and on all other interfaces`),
     ...readyLines(node as KafkaNode, plan),
   ];

@@ -13,8 +13,8 @@ import {
 import type { Address } from '../../settings/listeners';
 import { merge } from '../../settings/merge';
 import type { Properties } from '../../settings/settings';
-import type { HttpPort, HttpPortOptions } from '../../tools/endpoints/port';
-import { openHttpPort, openRegistryPort, warnIfClosed } from '../shared/http-port';
+import type { NodeHost } from '../../tools/endpoints/node-host';
+import { warnIfClosed } from '../shared/http-port';
 import { ExitError, USAGE } from '../shared/output';
 import { logLine } from './log-lines';
 
@@ -56,18 +56,13 @@ export function httpDefaults(plan: NodePlan): Properties {
   return refusesHttpPort(given) || isTaken ? new Map() : DEFAULTS;
 }
 
-/** Undefined if the port is off, or if it is the default one and cannot be opened. */
-export async function openContainerPort(
-  plan: NodePlan,
-  platform: Platform,
-  access: Pick<HttpPortOptions, 'node' | 'registry'>,
-): Promise<HttpPort | undefined> {
+/** Only logs a warning if the default port is in use. */
+export async function openContainerPort(host: NodeHost, plan: NodePlan, platform: Platform) {
   const [given, defaults] = [toSettings(plan), httpDefaults(plan)];
-  if (defaults.size === 0) return undefined;
-  const options = { platform, properties: merge(defaults, given), ...access };
-  if (given.has(HTTP_PORT)) return openHttpPort(options);
+  if (defaults.size === 0) return;
+  const opening = host.openHttpPort({ platform, properties: merge(defaults, given) });
   // Containers can share their ports with the host or with each other.
-  return warnIfClosed(openHttpPort(options), platform.log);
+  await (given.has(HTTP_PORT) ? opening : warnIfClosed(opening, platform.log));
 }
 
 export const registrySettings = ({ host, port }: Address): (readonly [string, string])[] => [
@@ -75,25 +70,20 @@ export const registrySettings = ({ host, port }: Address): (readonly [string, st
   [REGISTRY_PORT, String(port)],
 ];
 
-/** One registry for each address. Without any, the settings say whether there is one. */
-export async function openRegistries(options: HttpPortOptions, addresses: readonly Address[]) {
-  const { properties } = options;
-  const all = addresses.map((address) => new Map([...properties, ...registrySettings(address)]));
-  if (all.length === 0) all.push(new Map([[REGISTRY_HOST, ''], ...properties]));
-  const opened = all.map((own) => openRegistryPort({ ...options, properties: own }));
-  return (await Promise.all(opened)).filter((registry) => registry !== undefined);
-}
-
-export const registryLogLine = (url: string): string =>
-  logLine('info', `The schema registry is at ${url}`);
+/** The settings of one registry per address. Without any, `properties` decide if there is one. */
+export const registryProperties = (properties: Properties, addresses: readonly Address[]) =>
+  addresses.length === 0
+    ? [new Map([[REGISTRY_HOST, ''], ...properties])]
+    : addresses.map((address) => new Map([...properties, ...registrySettings(address)]));
 
 /** Logs are often collected, so they get the token only if it cannot be known otherwise. */
-export function httpLogLines(port: HttpPort | undefined): string[] {
-  if (port === undefined) return [];
-  const { url, consoleUrl, isTokenGiven } = port;
-  const link = isTokenGiven ? `${url}/#token= followed by your token` : consoleUrl;
-  return [
-    `Serving /metrics, /livez and /readyz on ${url}`,
-    ...(consoleUrl === undefined ? [] : [`The console is at ${link}`]),
-  ].map((line) => logLine('info', line));
+export function httpLogLines({ registries, httpPort }: NodeHost): string[] {
+  const lines = registries.map(({ url }) => `The schema registry is at ${url}`);
+  if (httpPort !== undefined) {
+    const { url, consoleUrl, isTokenGiven } = httpPort;
+    const link = isTokenGiven ? `${url}/#token= followed by your token` : consoleUrl;
+    lines.push(`Serving /metrics, /livez and /readyz on ${url}`);
+    if (consoleUrl !== undefined) lines.push(`The console is at ${link}`);
+  }
+  return lines.map((line) => logLine('info', line));
 }

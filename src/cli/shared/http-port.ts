@@ -1,9 +1,6 @@
 /** The HTTP port of `ottla start` and `ottla cluster`: when it opens, and what they print of it. */
 import { OperatorError } from '../../base/operator-error';
 import type { Logger } from '../../platform/platform';
-import { REGISTRY_PORT } from '../../settings/http-port';
-import type { HttpPort, HttpPortOptions } from '../../tools/endpoints/port';
-import type * as Registry from '../../tools/endpoints/registry';
 
 export interface HttpUrls {
   readonly httpUrl?: string | undefined;
@@ -14,18 +11,6 @@ export interface HttpUrls {
 /** A person reads the output, so the port opens without being asked for. */
 export const isForPerson = ({ json }: { readonly json?: boolean }): boolean =>
   json !== true && process.stdout.isTTY === true;
-
-export function openHttpPort(options: HttpPortOptions): Promise<HttpPort> {
-  const loaded: typeof import('../../tools/endpoints/port') = require('../../tools/endpoints/port');
-  return loaded.openHttpPort(options);
-}
-
-/** Undefined if the settings ask for no schema registry. Rejects with an OperatorError. */
-export async function openRegistryPort(options: HttpPortOptions) {
-  if (!options.properties.has(REGISTRY_PORT)) return undefined;
-  const loaded: typeof Registry = require('../../tools/endpoints/registry');
-  return loaded.openRegistryPort(options);
-}
 
 /** A port that nobody has asked for must not stop the broker if it is in use. */
 export const warnIfClosed = <Port>(opening: Promise<Port>, log: Logger) =>

@@ -52,22 +52,22 @@ export function clusterLines({ clusters, helpers }: Running, isJson: boolean): s
   const serversOf = (nodes: readonly RunningNode[]) =>
     nodes.flatMap(({ address }) => address ?? []).join(',');
   const consoleOf = (nodes: readonly RunningNode[]) =>
-    nodes.map(({ httpPort }) => httpPort()?.consoleUrl).find(Boolean);
+    nodes.map(({ host }) => host.httpPort?.consoleUrl).find(Boolean);
   const registryOf = (nodes: readonly RunningNode[]) =>
-    nodes.map(({ registryUrl }) => registryUrl).find(Boolean);
+    nodes.map(({ host }) => host.registries[0]?.url).find(Boolean);
   if (isJson) {
     const [first = []] = clusters;
     return JSON.stringify({
       ready: true,
       clusterId: first[0]?.clusterId,
       bootstrapServers: serversOf(first),
-      nodes: clusters.flat().map(({ setup, nodeId, address, httpPort, registryUrl }) => ({
+      nodes: clusters.flat().map(({ setup, nodeId, address, host }) => ({
         service: setup.service,
         nodeId,
         address,
         isController: isController(setup.plan),
-        httpUrl: httpPort()?.url,
-        registryUrl,
+        httpUrl: host.httpPort?.url,
+        registryUrl: host.registries[0]?.url,
       })),
       consoleUrl: consoleOf(first),
       registryUrl: registryOf(first),
@@ -80,11 +80,11 @@ export function clusterLines({ clusters, helpers }: Running, isJson: boolean): s
     ...clusters.flatMap((nodes) => [
       `ottla ready on ${serversOf(nodes)}`,
       ...nodes.map(
-        ({ setup, nodeId, address = 'controller', httpPort }) =>
-          `  ${setup.service}: node ${nodeId}, ${address}${metricsNote(httpPort()?.url)}`,
+        ({ setup, nodeId, address = 'controller', host }) =>
+          `  ${setup.service}: node ${nodeId}, ${address}${metricsNote(host.httpPort?.url)}`,
       ),
       ...registryLines(registryOf(nodes)),
-      ...(nodes.some(({ httpPort }) => httpPort()) ? [consoleLine(consoleOf(nodes))] : []),
+      ...(nodes.some(({ host }) => host.httpPort) ? [consoleLine(consoleOf(nodes))] : []),
     ]),
     ...(controlUrl ? [`OTTLA_URL=${controlUrl}`, `OTTLA_TOKEN=${controlToken}`] : []),
   ].join('\n');

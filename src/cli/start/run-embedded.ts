@@ -12,6 +12,7 @@ import { EmbeddedCluster } from '../../testing/embed/embedded-cluster';
 import type { EmbeddedNode } from '../../testing/embed/embedded-node';
 import { runningBroker } from '../../testing/embed/start-broker';
 import { JOURNAL_SIZE, type WithHelpers, withHelpers } from '../../testing/with-helpers';
+import type { NodeHost } from '../../tools/endpoints/node-host';
 import type { StoredAccess } from '../client-files';
 import type { StartOptions } from '../commands/start-options';
 import type { NodeSetup } from './setup';
@@ -20,8 +21,7 @@ export interface RunningNode extends Pick<KafkaNode, 'nodeId' | 'clusterId' | 'l
   readonly setup: NodeSetup;
   /** For applications. Only the brokers of embedded clusters have it. */
   readonly address?: string | undefined;
-  readonly registryUrl: string | undefined;
-  httpPort(): EmbeddedNode['httpPort'];
+  readonly host: NodeHost;
 }
 
 export interface Running extends Pick<KafkaNode, 'failed' | 'stop'> {
@@ -99,15 +99,6 @@ function runningNode(node: EmbeddedNode, setup: NodeSetup): RunningNode {
   const all = node.listeners.map(({ name, advertised }) => ({ ...advertised, name }));
   const main =
     named(all, setup.mainListener) ?? mainListener(all, all, interBrokerName(setup.plan));
-  const { registryUrl } = node;
   const address = main && hostAndPort(main);
-  return {
-    setup,
-    nodeId,
-    clusterId,
-    listeners,
-    address,
-    registryUrl,
-    httpPort: () => node.httpPort,
-  };
+  return { setup, nodeId, clusterId, listeners, address, host: node.nodeHost };
 }

@@ -4,16 +4,14 @@ import { isSingleNodeCluster } from '../../broker/format/log-dirs';
 import type { KafkaNode } from '../../broker/node';
 import { withClientAccess } from '../../broker/plan/client-access';
 import { toSettings } from '../../broker/plan/node-plan';
-import { startNode } from '../../broker/start-node';
 import { localHost } from '../../platform/local-host';
 import { memoryDisk } from '../../platform/memory-disk';
 import type { Platform } from '../../platform/platform';
 import { asksForHttpPort } from '../../settings/http-port';
 import { Settings } from '../../settings/settings';
-import type { HttpPort } from '../../tools/endpoints/port';
+import { NodeHost } from '../../tools/endpoints/node-host';
 import { clientAccess } from '../client-files';
 import type { StartOptions } from '../commands/start-options';
-import { openHttpPort, openRegistryPort } from '../shared/http-port';
 import { ExitError, USAGE } from '../shared/output';
 import type { Running } from './run-embedded';
 import type { NodeSetup } from './setup';
@@ -56,12 +54,10 @@ async function runAlone(
 ): Promise<Running> {
   const properties = toSettings(setup.plan);
   const { topics } = setup.plan;
-  let created: KafkaNode | undefined;
-  const registry = await openRegistryPort({ platform, properties, node: () => created });
-  let port: HttpPort | undefined;
+  const host = new NodeHost();
+  await host.openRegistries({ platform, properties });
   const openHttpPorts: Running['openHttpPorts'] = async (isWanted) => {
-    const options = { platform, properties, node: () => created, registry: () => registry?.send };
-    if (isWanted(properties)) port ??= await openHttpPort(options);
+    if (isWanted(properties)) await host.openHttpPort({ platform, properties });
   };
   // A port that was asked for opens first, so that a long recovery of the logs looks alive.
   await openHttpPorts(asksForHttpPort);
@@ -72,19 +68,14 @@ async function runAlone(
     }: typeof import('../../testing/embed/topics') = require('../../testing/embed/topics');
     return createTopics(node, topics);
   };
-  const node = await startNode({
+  const node = await host.startNode({
     platform,
     properties,
     localHost,
-    onCreated(next) {
-      created = next;
-      port?.onNodeCreated();
-    },
     beforeClients: topics.length === 0 ? undefined : beforeClients,
   });
   const { nodeId, clusterId, listeners, failed } = node;
-  const registryUrl = registry?.url;
-  const clusters = [[{ setup, nodeId, clusterId, listeners, registryUrl, httpPort: () => port }]];
+  const clusters = [[{ setup, nodeId, clusterId, listeners, host }]];
   return { clusters, access, failed, stop: (progress) => node.stop(progress), openHttpPorts };
 }
 

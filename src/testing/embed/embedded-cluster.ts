@@ -12,8 +12,8 @@ import type { Platform } from '../../platform/platform';
 import { asksForHttpPort, REGISTRY_PORT, REGISTRY_URL } from '../../settings/http-port';
 import { advertisedAddresses } from '../../settings/listeners';
 import type { Properties } from '../../settings/settings';
-import type { HttpPortOptions } from '../../tools/endpoints/options';
-import type * as Registry from '../../tools/endpoints/registry';
+import type { PortOptions } from '../../tools/endpoints/node-host';
+import type { RegistryPort } from '../../tools/registry/port';
 import type { Send } from '../../tools/schemas/client';
 import { ClusterView } from '../clients/cluster-view';
 import { LiveClients } from '../clients/live-clients';
@@ -88,24 +88,17 @@ export class EmbeddedCluster implements TestCluster {
    */
   async openHttpPorts(isWanted: (properties: Properties) => boolean): Promise<void> {
     for (const node of this.nodes) {
-      if (node.properties.has(REGISTRY_PORT)) {
-        const { openRegistryPort }: typeof Registry = require('../../tools/endpoints/registry');
-        node.registryPort ??= await openRegistryPort(this.#portOptions(node));
-      }
-      if (node.httpPort !== undefined || !isWanted(node.properties)) continue;
-      const {
-        openHttpPort,
-      }: typeof import('../../tools/endpoints/port') = require('../../tools/endpoints/port');
-      node.httpPort = await openHttpPort(this.#portOptions(node));
+      const { nodeHost, properties } = node;
+      if (properties.has(REGISTRY_PORT)) await nodeHost.openRegistries(this.#portOptions(node));
+      if (isWanted(properties)) await nodeHost.openHttpPort(this.#portOptions(node));
     }
   }
 
-  #portOptions(node: EmbeddedNode): HttpPortOptions {
+  #portOptions(node: EmbeddedNode): PortOptions {
     this.#consoleToken ??= this.platform.random.bytes(24).toString('hex');
     return {
       platform: this.platform,
       properties: node.properties,
-      node: () => node.lastCreated,
       registry: () => this.registry(),
       embedded: {
         token: this.#consoleToken,
@@ -119,8 +112,8 @@ export class EmbeddedCluster implements TestCluster {
     };
   }
 
-  get ownRegistry(): EmbeddedNode['registryPort'] {
-    return this.nodes.map(({ registryPort }) => registryPort).find(Boolean);
+  get ownRegistry(): RegistryPort | undefined {
+    return this.nodes.map(({ nodeHost }) => nodeHost.registries[0]).find(Boolean);
   }
 
   get registryUrl(): string | undefined {
@@ -139,7 +132,7 @@ export class EmbeddedCluster implements TestCluster {
   }
 
   get consoleUrl(): string | undefined {
-    return this.nodes.map(({ httpPort }) => httpPort?.consoleUrl).find(Boolean);
+    return this.nodes.map(({ nodeHost }) => nodeHost.httpPort?.consoleUrl).find(Boolean);
   }
 
   get clusterId(): string {
@@ -222,9 +215,7 @@ export class EmbeddedCluster implements TestCluster {
     this.heal();
     for (const node of this.nodes) node.resume();
     await Promise.all(this.nodes.map((node) => node.stop())).finally(() =>
-      Promise.all(
-        this.nodes.flatMap((node) => [node.httpPort?.close(), node.registryPort?.close()]),
-      ),
+      Promise.all(this.nodes.map(({ nodeHost }) => nodeHost.closePorts())),
     );
     await this.platform.offload.close();
   }

@@ -7,12 +7,10 @@ import { OperatorError } from '../../base/operator-error';
 import type { BoundListener } from '../../broker/bind-listener';
 import type { KafkaNode } from '../../broker/node';
 import { idOf, isController, type NodePlan, named, toSettings } from '../../broker/plan/node-plan';
-import { startNode } from '../../broker/start-node';
 import { keepProcessAlive } from '../../platform/keep-alive';
 import type { Disk, Platform } from '../../platform/platform';
 import type { Properties } from '../../settings/settings';
-import type { HttpPort } from '../../tools/endpoints/port';
-import type { RegistryPort } from '../../tools/registry/port';
+import { NodeHost } from '../../tools/endpoints/node-host';
 import type { Traffic } from '../traffic/traffic';
 import type { ClusterNode, TopicOptions } from '../types';
 import type { ControlledShutdowns } from './controlled-shutdowns';
@@ -49,12 +47,8 @@ interface NodeOptions {
 
 export class EmbeddedNode implements ClusterNode {
   readonly nodeId: number;
-  /** It stays open while the node is stopped, so that the link to the console keeps working. */
-  httpPort: HttpPort | undefined;
-  /** The same holds for the schema registry. */
-  registryPort: RegistryPort | undefined;
-  /** Unlike `broker`, it is there during a start and after a stop. */
-  lastCreated: KafkaNode | undefined;
+  /** Its ports stay open while the node is stopped, so the link to the console keeps working. */
+  readonly nodeHost = new NodeHost();
   readonly isController: boolean;
   readonly properties: Properties;
   readonly #setup: EmbeddedSetup;
@@ -98,11 +92,11 @@ export class EmbeddedNode implements ClusterNode {
   }
 
   get httpUrl(): string | undefined {
-    return this.httpPort?.url;
+    return this.nodeHost.httpPort?.url;
   }
 
   get registryUrl(): string | undefined {
-    return this.registryPort?.url;
+    return this.nodeHost.registries[0]?.url;
   }
 
   /** A node cannot tell by itself that a test has killed or paused it. */
@@ -242,13 +236,9 @@ export class EmbeddedNode implements ClusterNode {
     );
     await format?.(platform);
     nodeProcess.addListener({ killed: () => traffic.onNodeEnded(this.nodeId) });
-    return startNode({
+    return this.nodeHost.startNode({
       platform,
       interceptor: traffic,
-      onCreated: (node) => {
-        this.lastCreated = node;
-        this.httpPort?.onNodeCreated();
-      },
       properties: toSettings({ ...plan, listeners }),
       localHost,
     });
