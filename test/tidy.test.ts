@@ -102,7 +102,7 @@ describe('sources', () => {
   });
 
   test('use private parts of Node.js only in one file', () => {
-    const others = sources.filter(({ path }) => path !== 'src/platform/private-node.ts');
+    const others = sources.filter(({ path }) => path !== 'src/platform/node-internals.ts');
     // These belong to the packages cross-spawn and Jest.
     expect(others.flatMap(privateUses)).toEqual([
       'src/cli/windows-command.ts _parse',

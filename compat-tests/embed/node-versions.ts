@@ -14,7 +14,7 @@ const VERSIONS = [20, 22, 24, 25, 26];
 
 /** These tests fail if ottla falls back to a slower way. */
 const FAST_PATHS = [
-  'test/platform/private-node.slow.test.ts',
+  'test/platform/node-internals.slow.test.ts',
   'test/platform/tls-floods.slow.test.ts',
 ];
 

@@ -5,7 +5,7 @@
 import type * as Fs from 'node:fs';
 import { join } from 'node:path';
 import { type Context, runInThisContext, Script } from 'node:vm';
-import { ownSandbox } from './private-node';
+import { ownSandbox } from './node-internals';
 
 export interface CacheOptions {
   /** The directory of the bundle, and of its caches. */

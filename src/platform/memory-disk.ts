@@ -4,7 +4,7 @@
  */
 import { posix } from 'node:path';
 import { invariant } from '../base/invariant';
-import { Chunks } from './chunks';
+import { Chunks } from './chunked-buffer';
 import { diskError } from './disk-error';
 import type { Disk, DiskEntry, DiskFile, DiskLock, DiskSpace, OpenMode } from './platform';
 

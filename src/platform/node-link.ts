@@ -10,8 +10,8 @@ import timers from 'node:timers';
 import { plainAddress } from '../base/addresses';
 import { asError, systemErrorCode } from '../base/system-error';
 import type { AcceptBursts } from './accept-bursts';
+import { type OnRead, stopReading } from './node-internals';
 import type { FileSender, Link, LinkOwner, Logger } from './platform';
-import { type OnRead, stopReading } from './private-node';
 
 const { setImmediate } = timers;
 const { writeSync } = fs;

@@ -3,6 +3,7 @@ import * as net from 'node:net';
 import timers from 'node:timers';
 import { AcceptBursts, TLS_CONNECTION_WEIGHT } from './accept-bursts';
 import { FileDescriptors } from './file-descriptors';
+import { descriptorOf, listenAtOnce, reopenWithOnRead } from './node-internals';
 import { type LinkAddresses, NodeLink } from './node-link';
 import type {
   ConnectOptions,
@@ -15,7 +16,6 @@ import type {
   Network,
   TlsSettings,
 } from './platform';
-import { descriptorOf, listenAtOnce, reopenWithOnRead } from './private-node';
 
 const { setImmediate } = timers;
 

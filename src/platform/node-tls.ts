@@ -10,15 +10,15 @@ import { isIP } from 'node:net';
 import * as tls from 'node:tls';
 import { distinguishedName } from './distinguished-name';
 import { sharedLookup } from './host-names';
-import type { NodeLink } from './node-link';
-import type { ConnectOptions, TlsSettings } from './platform';
 import {
   allowPartialTrustChain,
   decryptInto,
   knowsSocketBelow,
   socketBelow,
   stopReadingAhead,
-} from './private-node';
+} from './node-internals';
+import type { NodeLink } from './node-link';
+import type { ConnectOptions, TlsSettings } from './platform';
 import { hasNoLimits, weaknessOf } from './weak-tls';
 
 /** The owners of links close handshakes that take too long, so Node's own limit is long. */

@@ -1,7 +1,7 @@
 /** Converts Kafka's uuids between 16 bytes and text: 22 characters of unpadded base64url. */
 import type { Uuid } from '../base/ids';
 import { invariant } from '../base/invariant';
-import { TextCache } from './codec/text-cache';
+import { TextCache } from './codec/string-cache';
 
 export const UUID_BYTES = 16;
 const UUID_LENGTH = 22;

@@ -11,7 +11,7 @@ import type { QuorumSettings } from '../../src/raft/options';
 import { LogDir } from '../../src/storage/log-dir/log-dir';
 import { DEFAULT_QUORUM_SETTINGS } from '../support/settings';
 import { type TestMachine, TestWorld } from '../support/world';
-import { TextListener, textSerde } from './text-listener';
+import { TextListener, textSerde } from './string-listener';
 
 const DIRECTORY = 'mABQqJbFRSGbaoaJnXTEKA';
 const ENDPOINT = { name: 'CONTROLLER', host: 'localhost', port: 9093 };

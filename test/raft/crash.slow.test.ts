@@ -11,7 +11,7 @@ import type { CrashKind } from '../simulation/engine/simulated-disk';
 import { SimulatedNetworks } from '../simulation/engine/simulated-network';
 import { Simulation } from '../simulation/engine/simulation';
 import { DEFAULT_QUORUM_SETTINGS } from '../support/settings';
-import { TextListener, textSerde } from './text-listener';
+import { TextListener, textSerde } from './string-listener';
 
 const KINDS: readonly CrashKind[] = ['process-crash', 'power-loss'];
 /** Small, so that a short run writes snapshots, rolls segments, and deletes both. */

@@ -25,7 +25,7 @@ import { LogDir } from '../../src/storage/log-dir/log-dir';
 import { FaultyDisk } from '../storage/faulty-disk';
 import { DEFAULT_QUORUM_SETTINGS, testSettings } from '../support/settings';
 import { type TestMachine, TestWorld } from '../support/world';
-import { TextListener, textSerde } from './text-listener';
+import { TextListener, textSerde } from './string-listener';
 
 const PORT = 9093;
 const LISTENER = 'CONTROLLER';

@@ -1,4 +1,4 @@
-import { reasonsIn } from '../../src/base/schema-reasons';
+import { reasonsIn } from '../../src/base/incompatibility-reasons';
 import { messagesOf, pathIn } from '../../web/views/messages/protobuf';
 import { difference, linesOf } from '../../web/views/schemas/text';
 

@@ -2,7 +2,7 @@
 import type { Uuid } from '../../base/ids';
 import { OFFSETS_TOPIC } from '../../base/ids';
 import { nextTurn } from '../../base/next-turn';
-import { OneAtATime } from '../../base/one-at-a-time';
+import { OneAtATime } from '../../base/serial-queue';
 import { errorMessage } from '../../base/system-error';
 import type { AssignorRun } from '../../group/epochs/update';
 import type { GroupChange, GroupNow } from '../../group/group';

@@ -1,6 +1,6 @@
 /** A node as typed data, from the moment its sources are read until it starts. */
 import { isLoopback } from '../../base/addresses';
-import { itemsOf } from '../../base/items-of';
+import { itemsOf } from '../../base/split-list';
 import {
   type ControllerAddress,
   type Endpoint,

@@ -1,5 +1,5 @@
 /** `ottla acls`. */
-import { itemsOf } from '../../base/items-of';
+import { itemsOf } from '../../base/split-list';
 import { CLUSTER_NAME, OPERATIONS, WILDCARD } from '../../protocol/acl-codes';
 import {
   type Acl,

@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { extname } from 'node:path';
 import { closest } from '../../base/closest';
-import { reasonsIn } from '../../base/schema-reasons';
+import { reasonsIn } from '../../base/incompatibility-reasons';
 import { errorMessage } from '../../base/system-error';
 import { textOf } from '../../settings/text-file';
 import { type RegistryClient, RegistryError, subjectPath } from '../../tools/schemas/client';

@@ -1,7 +1,7 @@
 /** `ottla ready`: waits for a broker that was started in the background. It need not be ottla. */
 import { connect, type Socket } from 'node:net';
 import { connect as connectTls } from 'node:tls';
-import { itemsOf } from '../../base/items-of';
+import { itemsOf } from '../../base/split-list';
 import { errorMessage, systemErrorCode } from '../../base/system-error';
 import { ApiVersions } from '../../protocol/apis/api-versions';
 import { encodeBytes } from '../../protocol/codec/codec';

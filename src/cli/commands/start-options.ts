@@ -1,7 +1,7 @@
 /** The options of `ottla start`. */
 
 import { parseArgs } from 'node:util';
-import { itemsOf } from '../../base/items-of';
+import { itemsOf } from '../../base/split-list';
 import type { PlannedTopic } from '../../broker/plan/node-plan';
 import {
   CONSOLE_ENABLE,

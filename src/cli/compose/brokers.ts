@@ -3,7 +3,7 @@
 import { existsSync } from 'node:fs';
 import { posix } from 'node:path';
 import { isLoopback } from '../../base/addresses';
-import { itemsOf } from '../../base/items-of';
+import { itemsOf } from '../../base/split-list';
 import { type NodePlan, toSettings, withoutSettings } from '../../broker/plan/node-plan';
 import type { Logger } from '../../platform/platform';
 import { REGISTRY_PORT } from '../../settings/http-port';

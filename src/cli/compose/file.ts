@@ -1,7 +1,7 @@
 /** Reads the services of a compose file. Source: the Compose Specification. */
 import { existsSync, readFileSync } from 'node:fs';
 import { dirname, join, posix, resolve } from 'node:path';
-import { itemsOf } from '../../base/items-of';
+import { itemsOf } from '../../base/split-list';
 import { errorMessage } from '../../base/system-error';
 import { environmentOf, type Fields, isMap, listOf, mapOf, namesOf, textOf } from './fields';
 import { type Mount, readMounts } from './mounts';

@@ -1,8 +1,8 @@
 /** Gives the schema registries of a file to its brokers, which serve them on published ports. */
 import { isLoopback } from '../../base/addresses';
 import { SCHEMAS_TOPIC } from '../../base/ids';
-import { itemsOf } from '../../base/items-of';
 import { OperatorError } from '../../base/operator-error';
+import { itemsOf } from '../../base/split-list';
 import { isBroker, withoutSettings, withSettings } from '../../broker/plan/node-plan';
 import { REGISTRY_COMPATIBILITY, REGISTRY_HOST, REGISTRY_PORT } from '../../settings/http-port';
 import { registryService } from '../container/registry/settings';

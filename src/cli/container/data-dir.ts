@@ -1,7 +1,7 @@
 /** Chooses the data directory, so that a volume at the path of any image keeps the data. */
 import { existsSync, rmdirSync } from 'node:fs';
 import { dirname, posix } from 'node:path';
-import { itemsOf } from '../../base/items-of';
+import { itemsOf } from '../../base/split-list';
 import { systemErrorCode } from '../../base/system-error';
 import type { Logger } from '../../platform/platform';
 import type { Properties } from '../../settings/settings';

@@ -6,7 +6,7 @@
 import { accessSync, constants, existsSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import { isLoopback } from '../../base/addresses';
-import { itemsOf } from '../../base/items-of';
+import { itemsOf } from '../../base/split-list';
 import {
   hasOtherNodes,
   type NodePlan,

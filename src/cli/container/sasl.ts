@@ -1,6 +1,6 @@
 /** Finds the users of a container: in a JAAS file, or in the variables of bitnami/kafka. */
 
-import { itemsOf } from '../../base/items-of';
+import { itemsOf } from '../../base/split-list';
 import { plainLoginModule } from '../../broker/plan/client-access';
 import { listenerNames, type NodePlan, protocolOf } from '../../broker/plan/node-plan';
 import type { Logger } from '../../platform/platform';

@@ -1,6 +1,6 @@
 /** Starts the broker or cluster of `ottla exec` and `ottla start --test`. */
 import { invariant } from '../../base/invariant';
-import { itemsOf } from '../../base/items-of';
+import { itemsOf } from '../../base/split-list';
 import { clientListeners, planOf, protocolOf } from '../../broker/plan/node-plan';
 import { keepProcessAlive } from '../../platform/keep-alive';
 import type { Platform } from '../../platform/platform';

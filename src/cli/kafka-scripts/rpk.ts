@@ -4,7 +4,7 @@
  */
 import { existsSync } from 'node:fs';
 import { parseArgs } from 'node:util';
-import { itemsOf } from '../../base/items-of';
+import { itemsOf } from '../../base/split-list';
 import { errorMessage } from '../../base/system-error';
 import { errorName } from '../../protocol/errors';
 import type { Properties } from '../../settings/settings';

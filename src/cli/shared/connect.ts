@@ -1,5 +1,5 @@
 /** Connects a command to a cluster, and explains what went wrong. */
-import { itemsOf } from '../../base/items-of';
+import { itemsOf } from '../../base/split-list';
 import { errorMessage, systemErrorCode } from '../../base/system-error';
 import { ChannelError } from '../../client/channel';
 import { nodePlatform } from '../../platform/node';

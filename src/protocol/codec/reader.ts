@@ -10,7 +10,7 @@ import type { UnknownTag } from '../schema';
 import { MAX_STRING_BYTES, truncate } from '../truncate';
 import { readUuid, UUID_BYTES } from '../uuid';
 import { maxBytesFor, nameCost, OverBudgetError } from './budget';
-import { TextCache } from './text-cache';
+import { TextCache } from './string-cache';
 
 /** The greatest number of array elements and tagged fields in a message without a `limit`. */
 const MAX_ITEMS = 1_000_000;

@@ -1,7 +1,7 @@
 /** What the HTTP port is opened with, and its settings. */
 import { isLoopback } from '../../base/addresses';
-import { itemsOf } from '../../base/items-of';
 import { OperatorError } from '../../base/operator-error';
+import { itemsOf } from '../../base/split-list';
 import { errorMessage, systemErrorCode } from '../../base/system-error';
 import type { KafkaNode } from '../../broker/node';
 import type { Platform } from '../../platform/platform';

@@ -1,7 +1,7 @@
 /** A client of Confluent's REST API. It works with ottla's registry and with any other. */
 
+import { reasonsIn } from '../../base/incompatibility-reasons';
 import { OperatorError } from '../../base/operator-error';
-import { reasonsIn } from '../../base/schema-reasons';
 import { errorMessage } from '../../base/system-error';
 import { ChannelError, inTime } from '../../client/channel';
 import type { Clock, Network } from '../../platform/platform';

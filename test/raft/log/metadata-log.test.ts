@@ -9,7 +9,7 @@ import { MetadataLog } from '../../../src/raft/log/metadata-log';
 import { encodeSnapshot, RawSnapshotWriter } from '../../../src/raft/log/snapshots';
 import { LogDir } from '../../../src/storage/log-dir/log-dir';
 import { DEFAULT_QUORUM_SETTINGS } from '../../support/settings';
-import { textSerde } from '../text-listener';
+import { textSerde } from '../string-listener';
 
 const SETTINGS = { ...DEFAULT_QUORUM_SETTINGS, logSegmentBytes: 300 };
 

@@ -3,7 +3,7 @@
  * the state that would survive a power loss.
  */
 import { posix } from 'node:path';
-import { Chunks } from '../../../src/platform/chunks';
+import { Chunks } from '../../../src/platform/chunked-buffer';
 import { diskError } from '../../../src/platform/disk-error';
 import type { Stream } from './seeds';
 

@@ -1,6 +1,6 @@
 /** The form that asks the registry whether a subject would take a schema. It registers nothing. */
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
-import { reasonsIn } from '../../../src/base/schema-reasons';
+import { reasonsIn } from '../../../src/base/incompatibility-reasons';
 import type { checkSchema } from '../../../src/tools/console/schemas';
 import { post, type ResponseOf } from '../../lib/api';
 import { visible } from '../../lib/format';

@@ -4,8 +4,8 @@
  */
 
 import { existsSync, readFileSync } from 'node:fs';
-import { itemsOf } from '../../../base/items-of';
 import { OperatorError } from '../../../base/operator-error';
+import { itemsOf } from '../../../base/split-list';
 import { errorMessage } from '../../../base/system-error';
 import { type NodePlan, planOf } from '../../../broker/plan/node-plan';
 import { DEFAULT_REGISTRY_PORT } from '../../../settings/http-port';

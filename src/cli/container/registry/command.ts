@@ -1,6 +1,6 @@
 /** Runs only the schema registry, as a client of any Kafka, in the place of cp-schema-registry. */
-import { itemsOf } from '../../../base/items-of';
 import { OperatorError } from '../../../base/operator-error';
+import { itemsOf } from '../../../base/split-list';
 import { errorMessage } from '../../../base/system-error';
 import { workerFile } from '../../../broker/worker-file';
 import { holdingProcess } from '../../../platform/keep-alive';

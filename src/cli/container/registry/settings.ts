@@ -3,8 +3,8 @@
  * Source: Confluent's references of that image and of the registry's settings.
  */
 import { COMPATIBILITY_LEVELS } from '../../../base/compatibility-levels';
-import { itemsOf } from '../../../base/items-of';
 import { OperatorError } from '../../../base/operator-error';
+import { itemsOf } from '../../../base/split-list';
 import { DEFAULT_REGISTRY_PORT } from '../../../settings/http-port';
 import { type Endpoint, parseEndpoint } from '../../../settings/listeners';
 import type { Properties } from '../../../settings/settings';

@@ -3,8 +3,8 @@
  * line of JSON in each direction. Only ottla understands it, so `probe` comes first.
  */
 import { connect, type Socket } from 'node:net';
-import { itemsOf } from '../../../base/items-of';
 import { OperatorError } from '../../../base/operator-error';
+import { itemsOf } from '../../../base/split-list';
 import type { GeneratedCertificate } from '../../../platform/generate-certificate';
 import { sharedLookup } from '../../../platform/host-names';
 import type { SecurityProtocol } from '../../../settings/listeners';

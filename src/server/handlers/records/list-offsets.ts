@@ -5,7 +5,7 @@
  * offsets of segments.
  */
 import type { Offset } from '../../../base/ids';
-import { OneAtATime } from '../../../base/one-at-a-time';
+import { OneAtATime } from '../../../base/serial-queue';
 import { whenReady } from '../../../base/when-ready';
 import type { RequestOf, ResponseDraft } from '../../../protocol/api';
 import { ListOffsets } from '../../../protocol/apis/list-offsets';

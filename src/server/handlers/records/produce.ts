@@ -7,7 +7,7 @@ import { types } from 'node:util';
 import type { Offset, Uuid } from '../../../base/ids';
 import { isInternalTopic } from '../../../base/ids';
 import { GREATEST_INT64 } from '../../../base/int64';
-import { OneAtATime } from '../../../base/one-at-a-time';
+import { OneAtATime } from '../../../base/serial-queue';
 import { isPromise } from '../../../base/when-ready';
 import type { RequestOf, ResponseDraft } from '../../../protocol/api';
 import { Produce } from '../../../protocol/apis/produce';

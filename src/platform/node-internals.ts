@@ -1,7 +1,7 @@
 /**
  * Every use of a part of Node.js that is not documented. Each function says what it gains, and what
- * happens in a runtime without that part. Do not add more. `private-node.slow.test.ts` checks that
- * each one has its effect, and `npm run compat -- node` runs it on several versions.
+ * happens in a runtime without that part. Do not add more. `node-internals.slow.test.ts` checks
+ * that each one has its effect, and `npm run compat -- node` runs it on several versions.
  */
 import { type Server, Socket, type SocketConstructorOpts } from 'node:net';
 import type * as Tls from 'node:tls';

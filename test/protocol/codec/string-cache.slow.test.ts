@@ -1,5 +1,5 @@
 import fc from 'fast-check';
-import { TextCache } from '../../../src/protocol/codec/text-cache';
+import { TextCache } from '../../../src/protocol/codec/string-cache';
 
 /** Texts with the same length and the same end share a slot of the cache. */
 const similar = fc

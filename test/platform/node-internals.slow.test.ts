@@ -12,9 +12,9 @@ import tls from 'node:tls';
 import { loadWithCache } from '../../src/platform/cached-code';
 import { silentLogger } from '../../src/platform/logger';
 import { nodeDisk } from '../../src/platform/node-disk';
+import * as privateNode from '../../src/platform/node-internals';
 import { nodeNetwork } from '../../src/platform/node-network';
 import type { FileSender, Link, TlsSettings } from '../../src/platform/platform';
-import * as privateNode from '../../src/platform/private-node';
 import { AUTHORITY, CLIENT, SERVER } from '../support/certificates';
 import { eventually } from '../support/eventually';
 
