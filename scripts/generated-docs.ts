@@ -12,7 +12,7 @@ import { servedVersions } from '../src/server/registry';
 import { BROKER_SETTINGS } from '../src/settings/broker-settings';
 import { CLIENT_METRICS_SETTINGS } from '../src/settings/client-metrics-settings';
 import type { SettingDefinition } from '../src/settings/definition';
-import { FAST_DEFAULTS, FORGIVEN, KEPT } from '../src/settings/differences';
+import { FAST_DEFAULTS, LENIENCIES, PERMANENT_DIFFERENCES } from '../src/settings/differences';
 import { GROUP_SETTINGS } from '../src/settings/group-settings';
 import { TOPIC_SETTINGS } from '../src/settings/topic-settings';
 import { REPORTERS } from '../src/tools/metrics/catalog';
@@ -119,8 +119,8 @@ function differencesText(): string {
       ({ kafka, setting, value, use }) =>
         `| ${kafka} | For ${use}: \`${setting}=${value}\`. | as Kafka |`,
     ),
-    ...Object.values(FORGIVEN).map(({ kafka, ottla }) => `| ${kafka} | ${ottla} | as Kafka |`),
-    ...Object.values(KEPT).map(
+    ...Object.values(LENIENCIES).map(({ kafka, ottla }) => `| ${kafka} | ${ottla} | as Kafka |`),
+    ...Object.values(PERMANENT_DIFFERENCES).map(
       ({ kafka, ottla, reason }) => `| ${kafka} | ${ottla} | stays. ${reason} |`,
     ),
   ];

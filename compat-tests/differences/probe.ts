@@ -1,9 +1,9 @@
 /** What the suite knows about one claim of docs/reference/differences.md. */
-import type { Forgiven, Kept } from '../../src/settings/differences';
+import type { Leniency, PermanentDifference } from '../../src/settings/differences';
 import type { Subject } from './subject';
 
 /** The setting of a fast default, the name of another row, or `same` if ottla must not differ. */
-export type Row = `${string}.${string}` | Forgiven | Kept | 'same';
+export type Row = `${string}.${string}` | Leniency | PermanentDifference | 'same';
 
 /** With `strict`, the row says which of the two results is expected. */
 export interface Probe {

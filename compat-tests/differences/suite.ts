@@ -3,7 +3,7 @@
  * ottla. A claim without a probe counts as skipped, and its line says why.
  */
 import { inspect, isDeepStrictEqual } from 'node:util';
-import { KEPT } from '../../src/settings/differences';
+import { PERMANENT_DIFFERENCES } from '../../src/settings/differences';
 import { missingKafka } from '../support/apache-kafka';
 import type { ClientTestsSuite } from '../support/suite';
 import { CLAIMS } from './claims';
@@ -55,7 +55,8 @@ async function problemsWith(kinds: Subject['kind'][], probes: Probe[]): Promise<
 
 async function problemsOf(probe: Probe, subject: Subject, name: string): Promise<string[]> {
   const { kind } = subject;
-  const isAsKafka = kind === 'kafka' || (kind === 'strict' && !(probe.row in KEPT));
+  const isAsKafka =
+    kind === 'kafka' || (kind === 'strict' && !(probe.row in PERMANENT_DIFFERENCES));
   const expected = isAsKafka ? probe.kafka : probe.ottla;
   try {
     const seen = await probe.observe(subject, name);

@@ -1,6 +1,6 @@
 /** Converts the 64-bit integers of the protocol to numbers. */
 
-export const GREATEST_INT64 = 2n ** 63n - 1n;
+export const MAX_INT64 = 2n ** 63n - 1n;
 
 const HALVES = new DataView(new ArrayBuffer(8));
 

@@ -9,7 +9,7 @@ export class Mutex {
     return this.#tasks > 0;
   }
 
-  /** Never calls `task` synchronously. Unlike with `OneAtATime`, its error fails no later task. */
+  /** Never calls `task` synchronously. Unlike with `SerialQueue`, its error fails no later task. */
   run<Result>(task: () => Promise<Result>): Promise<Result> {
     const result = this.#last.then(task);
     const unlock = (): void => {

@@ -4,7 +4,7 @@
  * A small request can contain thousands of tasks. If they all entered the queue at once, the tasks
  * of other clients would wait behind them.
  */
-export class OneAtATime {
+export class SerialQueue {
   #last: Promise<unknown> | undefined;
 
   /** Starts `work` when the work before it is done. If that fails, this fails with its error. */

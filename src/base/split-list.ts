@@ -1,7 +1,7 @@
 /** Splits the lists that people write in settings, options and variables. */
 
 /** The items of a list with commas, without empty ones. */
-export const itemsOf = (text = ''): string[] =>
+export const splitList = (text = ''): string[] =>
   text
     .split(',')
     .map((item) => item.trim())

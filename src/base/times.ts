@@ -19,7 +19,7 @@ const UNITS_MS = { ms: 1, s: 1e3, m: 6e4, h: 36e5, d: 864e5, w: 6048e5 };
 const DURATION_PART = /(\d{1,16}(?:\.\d{1,16})?) ?(ms|s|m|h|d|w) ?/g;
 
 /** The length of a duration such as `90s` or `1h 30m`. Undefined for any other text. */
-export function millisecondsOf(duration: string): number | undefined {
+export function parseDurationMs(duration: string): number | undefined {
   if (duration === '' || duration.replace(DURATION_PART, '') !== '') return undefined;
   let ms = 0;
   for (const [, count, unit] of duration.matchAll(DURATION_PART)) {

@@ -170,7 +170,7 @@ function listOf(names: readonly string[], between = ', '): string {
 }
 
 /** Completes the sentence "The field is". It names only the limits that exclude `misfit`. */
-export function describedTypes(types: readonly ValueType[], misfit = ''): string {
+export function describeTypes(types: readonly ValueType[], misfit = ''): string {
   const described = (form: Form): string => {
     const { kind } = form;
     if (form.kind === 'enum') return `one of ${listOf(form.values.map((v) => JSON.stringify(v)))}`;

@@ -43,7 +43,7 @@ export class ControllerRole {
       logger: log.with({ module: 'controller' }),
       quorum,
       nodeId,
-      isEnabled: settings.forgives('crash-detection'),
+      isEnabled: settings.isLenient('crash-detection'),
       graceMs: settings.get('ottla.broker.lost.grace.ms'),
     });
     this.#registration = new ControllerRegistrationManager({

@@ -140,7 +140,7 @@ export class NodeListeners {
 
 /** Without one of its settings, a new listener could accept clients that it should reject. */
 function checkIsComplete({ name }: ListenerConfig, settings: Settings): void {
-  for (const [setting, problem] of settings.refusedDynamic) {
+  for (const [setting, problem] of settings.rejectedDynamic) {
     const isOfOther = settingOfListener(setting) && !setting.startsWith(listenerPrefix(name));
     if (!isOfOther) throw new OperatorError(`The listener ${name} cannot open: ${problem}`);
   }

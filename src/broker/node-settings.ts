@@ -9,9 +9,9 @@ import type { ServerLimits } from '../server/server';
 import {
   type Address,
   interBrokerListenerName,
+  invalidControllerError,
   type ListenerConfig,
   parseController,
-  wrongController,
 } from '../settings/listeners';
 import type { Settings } from '../settings/settings';
 import type { LogManagerOptions } from '../storage/log-manager';
@@ -40,7 +40,7 @@ export function controllerSettings(settings: Settings, clusterId: string): Contr
     },
     given: settings.propertiesAndOldDefaults,
     brokerValue: (name) => settings.staticText(name),
-    forgives: (difference) => settings.forgives(difference),
+    isLenient: (difference) => settings.isLenient(difference),
   };
 }
 
@@ -68,7 +68,8 @@ export function quorumSettings(settings: Settings): QuorumSettings {
 export const staticVoters = (settings: Settings): readonly Destination[] =>
   settings.get('controller.quorum.voters').map((text) => {
     const { id, host, port } = parseController('controller.quorum.voters', text);
-    if (id === undefined || host === '') throw wrongController('controller.quorum.voters', text);
+    if (id === undefined || host === '')
+      throw invalidControllerError('controller.quorum.voters', text);
     return { id, host, port };
   });
 
@@ -76,7 +77,7 @@ export const bootstrapServers = (settings: Settings): readonly Address[] =>
   settings.get('controller.quorum.bootstrap.servers').map((text) => {
     const { id, host, port } = parseController('controller.quorum.bootstrap.servers', text);
     if (id === undefined && host !== '') return { host, port };
-    throw wrongController('controller.quorum.bootstrap.servers', text);
+    throw invalidControllerError('controller.quorum.bootstrap.servers', text);
   });
 
 export function logManagerSettings(

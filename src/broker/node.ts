@@ -68,7 +68,7 @@ export interface NodeOptions {
   /** Runs when the node works, before it opens its fixed ports for clients. */
   readonly beforeClients?: ((node: KafkaNode) => Promise<void>) | undefined;
   /** Overwrites buffers when they are released, so that tests find code that still reads them. */
-  readonly overwritesLentBytes?: boolean;
+  readonly poisonsReleasedBuffers?: boolean;
 }
 
 export class KafkaNode implements TestableNode {
@@ -107,7 +107,7 @@ export class KafkaNode implements TestableNode {
   readonly #refusal = deferred<never>();
 
   private constructor(options: NodeOptions) {
-    const { settings, overwritesLentBytes } = options;
+    const { settings, poisonsReleasedBuffers } = options;
     const clock = guardedClock(options.platform.clock, (error) => this.#failStop(error));
     const platform = { ...options.platform, clock };
     this.#options = { ...options, platform };
@@ -122,7 +122,7 @@ export class KafkaNode implements TestableNode {
       {
         ...logManagerSettings(settings),
         dirs: this.#dirs.all,
-        overwritesLentBytes,
+        poisonsReleasedBuffers,
         metadataOnlyDir: metadataOnlyDir(platform.disk, settings),
         cleaner: settings.get('log.cleaner.enable')
           ? { offload: platform.offload, settings }
@@ -156,7 +156,7 @@ export class KafkaNode implements TestableNode {
       activity: this.activity,
       addresses: new ClientAddresses(platform, settings),
       interceptor: options.interceptor,
-      overwritesLentBytes: overwritesLentBytes === true,
+      poisonsReleasedBuffers: poisonsReleasedBuffers === true,
     });
     const ports = options.listeners.map(({ port }) => port);
     this.#listeners = new NodeListeners(platform, settings, this.#server, this.#tls, image, ports);
@@ -313,7 +313,7 @@ export class KafkaNode implements TestableNode {
       dir,
       checkFirstImage: (image) => {
         checkReplicas(image, settings, this.#logs, empty, platform.log);
-        this.#logs.forgetLosses();
+        this.#logs.clearMissingLogs();
       },
       endpoints: controllerEndpoints,
       failed: (error) => this.#onMetadataFailure(error),
@@ -333,8 +333,8 @@ export class KafkaNode implements TestableNode {
       const self = { type: 'broker', name: String(this.nodeId) } as const;
       const ofCluster = image.configOf({ type: 'broker', name: '' });
       if (settings.applyDynamic(image.configOf(self), ofCluster)) {
-        const [reason] = settings.refusedDynamic.values();
-        const count = settings.refusedDynamic.size;
+        const [reason] = settings.rejectedDynamic.values();
+        const count = settings.rejectedDynamic.size;
         if (count > 0) platform.log.error('dynamic settings are not applied', { count, reason });
       }
       this.#logs.setProducerIdExpirationMs(settings.get('producer.id.expiration.ms'));

@@ -93,7 +93,7 @@ function checkGroupLimits(settings: Settings): void {
     );
   }
   // Unlike in Kafka, a test can shorten a time without also changing the default of its limit.
-  const checksDefaults = !settings.forgives('intervals-beyond-limits');
+  const checksDefaults = !settings.isLenient('intervals-beyond-limits');
   const check = (name: string, limit: string | undefined, sign: 1 | -1): void => {
     if (limit === undefined || !(checksDefaults || settings.isSet(limit as Name))) return;
     const [value, bound] = [settings.get(name as Name), settings.get(limit as Name)];

@@ -21,12 +21,12 @@ export interface StartNodeOptions {
   /** Runs when the node works, before it opens its fixed ports for clients. */
   readonly beforeClients?: ((node: KafkaNode) => Promise<void>) | undefined;
   /** Overwrites buffers when they are released, so that tests find code that still reads them. */
-  readonly overwritesLentBytes?: boolean;
+  readonly poisonsReleasedBuffers?: boolean;
 }
 
 /** Rejects with an OperatorError if a setting is wrong, and like `KafkaNode.start`. */
 export async function startNode(options: StartNodeOptions): Promise<KafkaNode> {
-  const { platform, properties, localHost, overwritesLentBytes } = options;
+  const { platform, properties, localHost, poisonsReleasedBuffers } = options;
   const { log } = platform;
   const settings = new Settings(properties, platform);
   const listeners = readListeners(settings, localHost);
@@ -42,7 +42,7 @@ export async function startNode(options: StartNodeOptions): Promise<KafkaNode> {
     interceptor: options.interceptor,
     onCreated: options.onCreated,
     beforeClients: options.beforeClients,
-    overwritesLentBytes: overwritesLentBytes === true,
+    poisonsReleasedBuffers: poisonsReleasedBuffers === true,
   });
 }
 

@@ -109,7 +109,7 @@ export class ChannelError extends Error {
 }
 
 /** Rejects with a ChannelError if the response is late. */
-export function inTime<T>(
+export function withResponseTimeout<T>(
   clock: Pick<Clock, 'setTimer'>,
   who: string,
   response: Promise<T>,

@@ -8,7 +8,7 @@ import { DIRECTORY_MIGRATING, DIRECTORY_UNASSIGNED, type Topic } from '../metada
 import type { MetadataRecord } from '../metadata/records/metadata-record';
 import type { ErrorName } from '../protocol/errors';
 import { PatternBudget } from '../protocol/patterns';
-import type { Forgiven } from '../settings/differences';
+import type { Leniency } from '../settings/differences';
 import { type TopicSettingLayers, TopicSettings } from '../settings/topic-settings';
 import type { Now } from '../state-machine/machine';
 import type { BrokerSessionChange, BrokerSessions } from './broker-sessions';
@@ -31,7 +31,7 @@ export interface ControllerSettings {
   readonly given: ReadonlyMap<string, string>;
   /** The value of any broker setting of this node, or its default; null if it has neither. */
   brokerValue(name: string): string | null;
-  forgives(difference: Forgiven): boolean;
+  isLenient(difference: Leniency): boolean;
 }
 
 /** The settings whose names start with `delegation.token.`. */

@@ -3,7 +3,7 @@
  */
 
 import { type Uuid, ZERO_UUID } from '../base/ids';
-import { GREATEST_INT64 } from '../base/int64';
+import { MAX_INT64 } from '../base/int64';
 import type { RequestOf, ResponseDraft } from '../protocol/api';
 import type { OffsetCommit } from '../protocol/apis/offset-commit';
 import type { OffsetDelete } from '../protocol/apis/offset-delete';
@@ -47,7 +47,7 @@ export const NO_RETENTION = -1n;
 const NO_OFFSET = -1n;
 const NO_EXPIRY = -1n;
 const FEW_PARTITIONS = 100;
-const MAX_TIMESTAMP = GREATEST_INT64;
+const MAX_TIMESTAMP = MAX_INT64;
 
 /** Call this only if the client may commit offsets for the group. */
 export function commitOffsets(

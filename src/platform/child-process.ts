@@ -8,7 +8,7 @@ export interface Child<Message> {
 }
 
 /** The options of this process could load mocks, wait for a debugger or start another broker. */
-export function childVariables(): NodeJS.ProcessEnv {
+export function childEnvironment(): NodeJS.ProcessEnv {
   const { NODE_OPTIONS, ...others } = process.env;
   // Yarn's Plug'n'Play needs NODE_OPTIONS to find packages.
   return process.versions.pnp === undefined ? others : process.env;
@@ -22,7 +22,7 @@ export function startChild<Sent extends object, Received>(
   file: string,
   receive: (message: Received) => void,
 ): Child<Sent> {
-  const env = childVariables();
+  const env = childEnvironment();
   // The child shares our standard error. A pipe would fill up while this process is blocked.
   const child = fork(file, { env, execArgv: [], stdio: ['ignore', 'ignore', 'inherit', 'ipc'] });
   child.on('message', (message) => receive(message as Received));

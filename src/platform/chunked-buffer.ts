@@ -4,7 +4,7 @@ const CHUNK_BYTES = 256 * 1024;
 const SMALLEST_CHUNK_BYTES = 512;
 
 /** Growable bytes; bytes that were never written are zero. */
-export class Chunks {
+export class ChunkedBuffer {
   readonly #chunks: Uint8Array[] = [];
   #length = 0;
 

@@ -9,7 +9,7 @@ import type { Platform } from './platform';
  * - `host`: it came through a published port, so it most likely runs on the container's host.
  * - `network`: in another container or on another machine, with a route to this container.
  */
-export type ClientPlace = 'inside' | 'host' | 'network';
+export type ClientLocation = 'inside' | 'host' | 'network';
 
 /** IPv4 addresses as numbers. The gateway is 0 if the addresses are reached directly. */
 interface Route {
@@ -33,7 +33,7 @@ export class ContainerNetwork {
   constructor(private readonly platform: Pick<Platform, 'clock' | 'files' | 'variables'>) {}
 
   /** Takes the two IP addresses of a connection. */
-  placeOf(client: string, own: string): ClientPlace {
+  locationOf(client: string, own: string): ClientLocation {
     if (isLoopback(client) || client === own) return 'inside';
     // In Kubernetes, pods and nodes reach the address of a pod, and nothing is published.
     if (this.platform.variables.KUBERNETES_SERVICE_HOST !== undefined) return 'network';

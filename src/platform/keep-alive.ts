@@ -22,7 +22,7 @@ export async function keepProcessAlive<T>(work: () => Promise<T>): Promise<T> {
  * The timers of a node do not keep the process alive, and a starting node may have no connection
  * yet. So this interval keeps the process alive until the start fails or `process.exit` is called.
  */
-export async function holdingProcess<Node>(start: () => Promise<Node>): Promise<Node> {
+export async function startAndKeepAlive<Node>(start: () => Promise<Node>): Promise<Node> {
   const hold = setInterval(() => undefined, SELDOM_MS);
   try {
     return await start();

@@ -4,7 +4,7 @@
  */
 import { posix } from 'node:path';
 import { invariant } from '../base/invariant';
-import { Chunks } from './chunked-buffer';
+import { ChunkedBuffer } from './chunked-buffer';
 import { diskError } from './disk-error';
 import type { Disk, DiskEntry, DiskFile, DiskLock, DiskSpace, OpenMode } from './platform';
 
@@ -20,7 +20,7 @@ interface Dir {
 
 interface Contents {
   readonly kind: 'file';
-  readonly bytes: Chunks;
+  readonly bytes: ChunkedBuffer;
   /** The number of names and open files that refer to the contents. At 0 the space is free. */
   holders: number;
 }
@@ -53,7 +53,7 @@ class MemoryDisk implements Disk {
     let contents = dir.entries.get(name);
     if (contents === undefined) {
       if (mode !== 'create') throw diskError('ENOENT', 'open', path);
-      contents = { kind: 'file', bytes: new Chunks(), holders: 1 };
+      contents = { kind: 'file', bytes: new ChunkedBuffer(), holders: 1 };
       dir.entries.set(name, contents);
     }
     if (contents.kind === 'directory') throw diskError('EISDIR', 'open', path);

@@ -46,7 +46,7 @@ const IP_VERSIONS: Readonly<Record<string, unknown>> = {
  * addresses. That takes a tenth of a broker's start, and the usual addresses need neither.
  * If this returns false, the caller must call `listen`.
  */
-export function listenAtOnce(
+export function tryFastListen(
   server: PrivateServer,
   host: string,
   port: number,

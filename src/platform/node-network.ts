@@ -3,7 +3,7 @@ import * as net from 'node:net';
 import timers from 'node:timers';
 import { AcceptBursts, TLS_CONNECTION_WEIGHT } from './accept-bursts';
 import { FileDescriptors } from './file-descriptors';
-import { descriptorOf, listenAtOnce, reopenWithOnRead } from './node-internals';
+import { descriptorOf, reopenWithOnRead, tryFastListen } from './node-internals';
 import { type LinkAddresses, NodeLink } from './node-link';
 import type {
   ConnectOptions,
@@ -81,7 +81,7 @@ class NodeNetwork implements Network {
         resolve({ host: address.address, port: address.port, close: () => closeServer(server) });
       });
       const { host, port } = options;
-      if (listenAtOnce(server, host, port, BACKLOG)) return;
+      if (tryFastListen(server, host, port, BACKLOG)) return;
       // Exclusive: workers of `node:cluster` must not share the port of their brokers.
       server.listen({ host, port, backlog: BACKLOG, exclusive: true });
     });

@@ -19,7 +19,7 @@ import {
 } from './node-internals';
 import type { NodeLink } from './node-link';
 import type { ConnectOptions, TlsSettings } from './platform';
-import { hasNoLimits, weaknessOf } from './weak-tls';
+import { hasNoLimits, weakCertificateError } from './weak-tls';
 
 /** The owners of links close handshakes that take too long, so Node's own limit is long. */
 const HANDSHAKE_TIMEOUT_MS = 600_000;
@@ -78,7 +78,9 @@ export class TlsAcceptor {
       if (link === undefined) return;
       const { authorized, authorizationError } = socket;
       const weakness =
-        authorized && hasNoLimits(settings) && weaknessOf(socket.getPeerCertificate(true));
+        authorized &&
+        hasNoLimits(settings) &&
+        weakCertificateError(socket.getPeerCertificate(true));
       if (weakness) {
         link.handshakeFailed(weakness);
         return;
@@ -158,7 +160,7 @@ export function connectWithTls({ host, port }: ConnectOptions, settings: TlsSett
     servername: isIP(host) === 0 ? host : '',
     ...settings,
     checkServerIdentity: (name, peer) =>
-      (hasNoLimits(settings) ? weaknessOf(peer) : undefined) ??
+      (hasNoLimits(settings) ? weakCertificateError(peer) : undefined) ??
       (settings.checksHostName === false ? undefined : tls.checkServerIdentity(name, peer)),
     secureContext,
     host,

@@ -9,8 +9,8 @@ const BUSY_IDLE_SHARE = 0.35;
  * A single client that waits for each response can keep the event loop busy too, but a thread only
  * delays it. So after a few writes during which no other one came, many stay on the event loop.
  */
-const MAX_LONE_WRITES = 4;
-export const WRITES_AFTER_LONE_ONES = 200;
+const MAX_SOLO_WRITES = 4;
+export const WRITES_AFTER_SOLO_LIMIT = 200;
 
 export class ThreadPool {
   readonly #size = Number(process.env.UV_THREADPOOL_SIZE ?? 4);
@@ -46,9 +46,9 @@ export class ThreadPool {
     const result = await write;
     const isLone = appends === 1 && this.#largeWrites === before;
     this.#loneWrites = isLone ? this.#loneWrites + 1 : 0;
-    if (this.#loneWrites === MAX_LONE_WRITES) {
+    if (this.#loneWrites === MAX_SOLO_WRITES) {
       this.#loneWrites = 0;
-      this.#pausedUntil = this.#largeWrites + WRITES_AFTER_LONE_ONES;
+      this.#pausedUntil = this.#largeWrites + WRITES_AFTER_SOLO_LIMIT;
     }
     return result;
   }

@@ -59,11 +59,13 @@ function withoutLimits(settings: TlsSettings): TlsSettings {
   };
 }
 
-/** Whether `weaknessOf` must check the peers of connections with these settings. */
+/** Whether `weakCertificateError` must check the peers of connections with these settings. */
 export const hasNoLimits = ({ ciphers = '' }: TlsSettings): boolean => ciphers.endsWith(NO_LIMITS);
 
 /** The error for a chain that Java refuses. Without a certificate, Node's `peer` is empty. */
-export function weaknessOf(peer: Partial<tls.DetailedPeerCertificate>): Error | undefined {
+export function weakCertificateError(
+  peer: Partial<tls.DetailedPeerCertificate>,
+): Error | undefined {
   const { raw, issuerCertificate } = peer;
   if (raw === undefined) return undefined;
   const certificate = new X509Certificate(raw);
@@ -71,7 +73,7 @@ export function weaknessOf(peer: Partial<tls.DetailedPeerCertificate>): Error | 
   // A root is trusted because it is in the trust store, so its signature does not matter.
   if (issuerCertificate === peer) return undefined;
   if (isSignedWith(certificate, BROKEN_SIGNATURES)) return tooWeak('a signature with MD5');
-  return issuerCertificate && weaknessOf(issuerCertificate);
+  return issuerCertificate && weakCertificateError(issuerCertificate);
 }
 
 const tooWeak = (what: string): Error =>

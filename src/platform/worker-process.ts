@@ -6,7 +6,7 @@ import { type ChildProcess, fork } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { deferred } from '../base/deferred';
 import { errorMessage, systemErrorCode } from '../base/system-error';
-import { childVariables } from './child-process';
+import { childEnvironment } from './child-process';
 import type { OffloadReply, OffloadRequest } from './offload-worker';
 import type { Clock, Timer } from './platform';
 import { WorkerCrashError, WorkerLostError } from './worker-lost-error';
@@ -42,7 +42,7 @@ export class WorkerProcess {
     try {
       this.#child = fork(options.entry, {
         // Node.js 20 would read the certificates before it runs any code.
-        env: { ...childVariables(), NODE_EXTRA_CA_CERTS: undefined },
+        env: { ...childEnvironment(), NODE_EXTRA_CA_CERTS: undefined },
         execArgv: [
           ...options.execArgv,
           `--max-old-space-size=${maxMib}`,

@@ -1,14 +1,14 @@
 /** Converts Kafka's uuids between 16 bytes and text: 22 characters of unpadded base64url. */
 import type { Uuid } from '../base/ids';
 import { invariant } from '../base/invariant';
-import { TextCache } from './codec/string-cache';
+import { StringCache } from './codec/string-cache';
 
 export const UUID_BYTES = 16;
 const UUID_LENGTH = 22;
 const ALPHABET = 'ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_';
 /** By the code of a character, its value; -1 if it is not in the alphabet. */
 const DIGITS = new Int8Array(128).map((_, code) => ALPHABET.indexOf(String.fromCharCode(code)));
-const uuids = new TextCache('base64url');
+const uuids = new StringCache('base64url');
 
 /** Reads the 16 bytes at `position`. `view` is a view of `buffer`. */
 export function readUuid(buffer: Buffer, view: DataView, position: number): Uuid {

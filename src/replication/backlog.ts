@@ -28,7 +28,7 @@ export class Backlog {
   }
 
   /** Like `add`, for a job that nobody waits for. While only such jobs wait, each turn runs one. */
-  addWithoutHurry(topic: string, index: number, job: () => void): void {
+  addLowPriority(topic: string, index: number, job: () => void): void {
     this.#remember(topic, index, job);
     this.#schedule(1);
   }

@@ -13,9 +13,9 @@ import type { Random } from '../platform/platform';
 import { Errors } from '../protocol/errors';
 import {
   FINAL_EPOCH,
-  GREATEST_INT32,
   INITIAL_EPOCH,
   INVALID_SESSION_ID,
+  MAX_INT32,
   nextEpoch,
 } from './fetch-session-epochs';
 import type { Changes, Purgatory, Watchers } from './purgatory';
@@ -355,7 +355,7 @@ export class FetchSessionCache {
 
   #newId(): number {
     for (;;) {
-      const id = this.random.below(GREATEST_INT32 - 1) + 1;
+      const id = this.random.below(MAX_INT32 - 1) + 1;
       if (!this.#sessions.has(id)) return id;
     }
   }

@@ -6,6 +6,6 @@ export const INVALID_SESSION_ID = 0;
 export const INITIAL_EPOCH = 0;
 /** A request with this epoch closes the session that it names and is answered without one. */
 export const FINAL_EPOCH = -1;
-export const GREATEST_INT32 = 0x7fff_ffff;
+export const MAX_INT32 = 0x7fff_ffff;
 
-export const nextEpoch = (epoch: number): number => (epoch === GREATEST_INT32 ? 1 : epoch + 1);
+export const nextEpoch = (epoch: number): number => (epoch === MAX_INT32 ? 1 : epoch + 1);

@@ -241,7 +241,7 @@ export class ReplicaManager {
         if (!isNew || isFirstImage) apply();
         else if (topic.name !== SHARE_STATE_TOPIC) this.#toOpen.add(topic.name, index, apply);
         // The first share group waits for this topic, but needs only one of its 50 partitions.
-        else this.#toOpen.addWithoutHurry(topic.name, index, apply);
+        else this.#toOpen.addLowPriority(topic.name, index, apply);
       }
     }
     this.#isFirstImage = false;
@@ -277,7 +277,7 @@ export class ReplicaManager {
         logger.warn('keeping the incomplete copy of a partition log that is offline', { path });
         continue;
       }
-      logs.forgetInterruptedMove(move);
+      logs.discardInterruptedMove(move);
       if (partition !== undefined) this.moveToDir(move.topic, move.partition, move.dir.path);
     }
   }

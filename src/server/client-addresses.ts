@@ -87,7 +87,7 @@ export class ClientAddresses {
   ownAddress(listener: Listener, client: string, local: Address): OwnAddress | undefined {
     if (!this.#isAutomatic) return undefined;
     const { nodeId } = this.settings;
-    const place = this.#network.placeOf(client, local.host);
+    const place = this.#network.locationOf(client, local.host);
     if (place === 'host') {
       return { nodeId, host: 'localhost', port: this.#published.get(local.port) ?? local.port };
     }
@@ -128,7 +128,7 @@ export class ClientAddresses {
     const client = this.#clientOf(session, clientId);
     if (client.isSettled) return;
     const { clock, log } = this.platform;
-    const place = this.#network.placeOf(clientHost, local.host);
+    const place = this.#network.locationOf(clientHost, local.host);
     const warn = (): void => {
       if (client.isSettled) return;
       client.isSettled = true;

@@ -116,7 +116,7 @@ export class Dispatcher {
       throw notServed(`version ${requestApiVersion} of ${api.name} is not served`, clientId, fix);
     }
     const isRemoved = requestApiVersion < api.servedVersions[0];
-    if (isSupported && isRemoved && !services.settings.forgives('removed-versions')) {
+    if (isSupported && isRemoved && !services.settings.isLenient('removed-versions')) {
       const reason = `Kafka 4 has removed version ${requestApiVersion} of ${api.name}`;
       throw notServed(reason, clientId, 'use a newer client, or a broker that is not strict');
     }

@@ -5,7 +5,7 @@
 import { types } from 'node:util';
 import { nextTurn } from '../base/next-turn';
 import { inTurns, type Steps } from '../base/steps';
-import { type Channel, ChannelError, inTime } from '../client/channel';
+import { type Channel, ChannelError, withResponseTimeout } from '../client/channel';
 import type { Clock, Timer } from '../platform/platform';
 import type { AnyApi, RequestDraft, ResponseOf } from '../protocol/api';
 import { DescribeQuorum } from '../protocol/apis/describe-quorum';
@@ -66,7 +66,7 @@ export function localConnection(
         });
       let watching = watch();
       try {
-        const response = await inTime(clock, who, handled, timeoutMs);
+        const response = await withResponseTimeout(clock, who, handled, timeoutMs);
         // The nodes and the clients can work between the parts of a long read or write.
         if (api.key === Produce.key || api.key === Fetch.key) await nextTurn(clock);
         return response;

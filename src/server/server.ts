@@ -69,7 +69,7 @@ export interface ServerOptions {
   /** Only brokers with test helpers have one. */
   readonly interceptor?: RequestInterceptor | undefined;
   /** Overwrites buffers when they are released, so that tests find code that still reads them. */
-  readonly overwritesLentBytes?: boolean;
+  readonly poisonsReleasedBuffers?: boolean;
 }
 
 export interface ListenerOptions {
@@ -103,8 +103,8 @@ export class Server {
   #isClosed = false;
 
   constructor(private readonly options: ServerOptions) {
-    const { clock, logger, registry, limits, overwritesLentBytes } = options;
-    const overwrites = overwritesLentBytes === true;
+    const { clock, logger, registry, limits, poisonsReleasedBuffers } = options;
+    const overwrites = poisonsReleasedBuffers === true;
     const requestBuffers = new BufferPool({ overwrites });
     this.#requestMemory = new RequestMemoryPool(clock, limits.maxQueuedBytes, limits.maxFrameBytes);
     this.#dispatcher = new Dispatcher(

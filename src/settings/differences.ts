@@ -93,7 +93,7 @@ export const FAST_DEFAULTS: readonly FastDefault[] = [
   },
 ];
 
-/** For code that has only the properties of a node. Other code asks `Settings.forgives`. */
+/** For code that has only the properties of a node. Other code asks `Settings.isLenient`. */
 export const isStrict = (properties: Texts): boolean =>
   properties.get('ottla.strict')?.trim().toLowerCase() === 'true';
 
@@ -104,8 +104,8 @@ export function withFastDefaults(properties: Texts, use: Use): Texts {
   return new Map([...rows.map(({ setting, value }) => [setting, value] as const), ...properties]);
 }
 
-/** Behaviour that `ottla.strict` turns off. The code asks `settings.forgives(name)`. */
-export const FORGIVEN = {
+/** Behaviour that `ottla.strict` turns off. The code asks `settings.isLenient(name)`. */
+export const LENIENCIES = {
   'new-topic-at-once': {
     kafka: 'The Metadata request that creates a topic gets UNKNOWN_TOPIC_OR_PARTITION for it.',
     ottla: '[kafkajs gets the topic](../decisions/new-topics.md), because it would give up.',
@@ -215,10 +215,10 @@ export const FORGIVEN = {
   },
 } as const satisfies Record<string, Difference>;
 
-export type Forgiven = keyof typeof FORGIVEN;
+export type Leniency = keyof typeof LENIENCIES;
 
 /** These stay in a strict node. `reason` says why. */
-export const KEPT = {
+export const PERMANENT_DIFFERENCES = {
   reset: {
     kafka: 'There is no reset.',
     ottla:
@@ -338,4 +338,4 @@ export const KEPT = {
   },
 } as const satisfies Record<string, Difference & { readonly reason: string }>;
 
-export type Kept = keyof typeof KEPT;
+export type PermanentDifference = keyof typeof PERMANENT_DIFFERENCES;

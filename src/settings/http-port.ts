@@ -14,12 +14,12 @@ export const DEFAULT_REGISTRY_PORT = 8081;
 /** The value of `ottla.http.port` that keeps the port closed. */
 export const NO_HTTP_PORT = '-1';
 
-export const refusesHttpPort = (properties: Properties): boolean =>
+export const disablesHttpPort = (properties: Properties): boolean =>
   properties.get(HTTP_PORT)?.trim() === NO_HTTP_PORT;
 
-export const asksForHttpPort = (properties: Properties): boolean =>
+export const enablesHttpPort = (properties: Properties): boolean =>
   properties.has(HTTP_PORT)
-    ? !refusesHttpPort(properties)
+    ? !disablesHttpPort(properties)
     : properties.get(CONSOLE_ENABLE)?.trim().toLowerCase() === 'true';
 
 /** For nodes on one machine: if `taken` has a port of the node, it gets the next one. Adds that. */

@@ -8,7 +8,7 @@ import {
   type BrokerSettingValue,
 } from './broker-settings';
 import { isSettingProblem, parseSetting, readSetting, type SettingDefinition } from './definition';
-import type { Forgiven } from './differences';
+import type { Leniency } from './differences';
 
 const LISTENER_SETTING = /^listener\.name\.[^.]+\.(.+)$/;
 
@@ -31,7 +31,7 @@ export function settingOfListener(name: string): string | undefined {
 interface AllSettings {
   get<N extends BrokerSettingName>(name: N): BrokerSettingValue<N>;
   currentText(name: string): string | undefined;
-  forgives(difference: Forgiven): boolean;
+  isLenient(difference: Leniency): boolean;
 }
 
 export class ScopedSettings {
@@ -52,8 +52,8 @@ export class ScopedSettings {
     return this.all.get(name);
   }
 
-  forgives(difference: Forgiven): boolean {
-    return this.all.forgives(difference);
+  isLenient(difference: Leniency): boolean {
+    return this.all.isLenient(difference);
   }
 
   /** Whether the setting has a value for this listener alone. */

@@ -95,11 +95,11 @@ export function parseEndpoint(setting: string, text: string): Endpoint {
 /** Parses `[id@]host:port`. Like Kafka, it ignores a `NAME://` before the host. */
 export function parseController(setting: string, text: string): ControllerAddress {
   const [, id, ipv6, host = ipv6, port] = CONTROLLER.exec(text.trim()) ?? [];
-  if (host === undefined) throw wrongController(setting, text);
+  if (host === undefined) throw invalidControllerError(setting, text);
   return { ...(id !== undefined && { id: Number(id) }), host, port: Number(port) };
 }
 
-export const wrongController = (setting: string, text: string): OperatorError =>
+export const invalidControllerError = (setting: string, text: string): OperatorError =>
   new OperatorError(
     `${setting} has '${text}': write ${setting.endsWith('voters') ? 'id@' : ''}host:port.`,
   );

@@ -17,7 +17,7 @@ import {
   type SettingDefinition,
   type SettingValue,
 } from './definition';
-import type { Forgiven } from './differences';
+import type { Leniency } from './differences';
 import { DynamicLimits } from './dynamic-limits';
 import { listenerPrefix, ScopedSettings, settingOfListener } from './listener-settings';
 
@@ -99,7 +99,7 @@ export class Settings {
    * Whether the node differs from Kafka in this way. The argument makes sure that the table in
    * `differences.ts` has a row for each place that asks.
    */
-  forgives(_difference: Forgiven): boolean {
+  isLenient(_difference: Leniency): boolean {
     return !this.get('ottla.strict');
   }
 
@@ -130,7 +130,7 @@ export class Settings {
   /**
    * Applies the dynamic settings, which AlterConfigs changes: those of this broker take precedence
    * over those of all brokers, and both over the properties. An invalid value is ignored, and so is
-   * one in `refusedDynamic`. Returns false if they are the same objects as in the last call.
+   * one in `rejectedDynamic`. Returns false if they are the same objects as in the last call.
    */
   applyDynamic(ofBroker: Properties, ofCluster: Properties): boolean {
     const [lastOfBroker, lastOfCluster] = this.#givenDynamic;
@@ -156,7 +156,7 @@ export class Settings {
   }
 
   /** The names of the dynamic settings that `limits` does not allow, with the reasons. */
-  get refusedDynamic(): ReadonlyMap<string, string> {
+  get rejectedDynamic(): ReadonlyMap<string, string> {
     return this.#refused;
   }
 

@@ -209,7 +209,7 @@ export class TopicSettings {
   }
 
   /** This is the row `retention-from-append` in `differences.ts`. */
-  get forgivesOldTimestamps(): boolean {
+  get countsRetentionFromAppend(): boolean {
     const definition = TOPIC_SETTINGS.get('retention.ms') as SettingDefinition;
     const { source } = findTopicSetting(definition, this.layers);
     return source === 'default' && !isStrict(this.layers.static ?? new Map());

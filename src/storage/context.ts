@@ -27,7 +27,7 @@ export interface StorageSettings {
   readonly maxOpenFiles?: number | undefined;
   readonly backgroundWrites?: BackgroundWriteMode | undefined;
   /** For simulations: see `BufferPoolOptions.overwrites`. */
-  readonly overwritesLentBytes?: boolean | undefined;
+  readonly poisonsReleasedBuffers?: boolean | undefined;
 }
 
 export interface StorageContextOptions extends StorageSettings {
@@ -74,7 +74,7 @@ export class StorageContext {
     this.#stopClosingFiles = this.disk.onShortage(() => this.openFiles.closeAll());
     this.indexes = new IndexCache(this.disk, options.indexCacheBytes ?? INDEX_CACHE_BYTES);
     this.backgroundWrites = new BackgroundWrites(
-      options.overwritesLentBytes === true,
+      options.poisonsReleasedBuffers === true,
       options.backgroundWrites,
     );
     this.readBuffer = new ReadBuffer();
@@ -91,10 +91,10 @@ export class StorageContext {
     return (offset, timestamp) => shift.brokerTimeOf(log, offset, timestamp);
   }
 
-  retentionTimeIn(log: LogId, { forgivesOldTimestamps }: LogSettings): RetentionTimeOf {
+  retentionTimeIn(log: LogId, { countsRetentionFromAppend }: LogSettings): RetentionTimeOf {
     const { shift } = this.clock;
     const brokerTimeOf = this.brokerTimeIn(log);
-    if (shift === undefined || !forgivesOldTimestamps) return brokerTimeOf;
+    if (shift === undefined || !countsRetentionFromAppend) return brokerTimeOf;
     return (offset, timestamp, modifiedAt) => {
       // A log does not store the time of an append, so this takes the better of two upper bounds.
       const appendedAt = Math.min(modifiedAt, shift.latestAppendTimeOf(log, offset));

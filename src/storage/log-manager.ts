@@ -148,7 +148,7 @@ export class LogManager {
 
   /** From the last clean shutdown. Undefined if there was none, or if records may be missing. */
   get previousBrokerEpoch(): BrokerEpoch | undefined {
-    if (this.#locked.some(({ checkpoints }) => checkpoints.hasVanished())) return undefined;
+    if (this.#locked.some(({ checkpoints }) => checkpoints.hasMissingLog())) return undefined;
     // A directory that waits for `addDir` is empty. It may replace a disk that was lost.
     if (this.#locked.length < this.#options.dirs.length) return undefined;
     const [first, ...others] = this.#locked.map(({ brokerEpoch }) => brokerEpoch);
@@ -198,7 +198,7 @@ export class LogManager {
     const existing = found.filter(({ log, options }) => !options.isClean || this.#logs.get(log));
     const keys = new Set(existing.map(({ log }) => checkpointKey(log)));
     for (const locked of this.#locked) {
-      if (!locked.dir.isOffline) locked.checkpoints.findVanished((key) => keys.has(key));
+      if (!locked.dir.isOffline) locked.checkpoints.findMissingLogs((key) => keys.has(key));
       await this.#tasks.cleanCheckpoints(locked).catch(ignoreStorageError);
     }
     this.#assertAnyOnline();
@@ -257,19 +257,19 @@ export class LogManager {
    * The directory that had records of a partition that has no log now. The `assigned` directory
    * also counts if it is blank, because a disk can be formatted again with the same `directory.id`.
    */
-  dirThatLost(partition: TopicPartition, assigned: Uuid | undefined): LogDir | undefined {
+  dirOfMissingLog(partition: TopicPartition, assigned: Uuid | undefined): LogDir | undefined {
     const hasLost = ({ dir, checkpoints }: LockedDir): boolean =>
-      checkpoints.hasVanished(partition) || (checkpoints.isBlank && dir.directoryId === assigned);
+      checkpoints.hasMissingLog(partition) || (checkpoints.isBlank && dir.directoryId === assigned);
     return this.#locked.find(hasLost)?.dir;
   }
 
   /**
    * Vanished logs were deleted or may be created again. Blank directories are in use from now on.
    */
-  forgetLosses(): void {
+  clearMissingLogs(): void {
     for (const locked of this.#locked) {
       if (locked.checkpoints.isBlank) this.#tasks.scheduleCleaning(locked);
-      locked.checkpoints.forgetVanished();
+      locked.checkpoints.clearMissingLogs();
     }
   }
 
@@ -303,7 +303,7 @@ export class LogManager {
   }
 
   /** Deletes an incomplete copy. */
-  forgetInterruptedMove(move: InterruptedMove): void {
+  discardInterruptedMove(move: InterruptedMove): void {
     this.#interruptedMoves.splice(this.#interruptedMoves.indexOf(move), 1);
     this.#discard(move);
   }

@@ -15,7 +15,7 @@ export interface LogSettings {
   /** `retention.ms`; -1 is unlimited. */
   readonly retentionMs: number;
   /** Whether a broker for tests counts `retentionMs` from the append of a record. */
-  readonly forgivesOldTimestamps: boolean;
+  readonly countsRetentionFromAppend: boolean;
   /** `retention.bytes`; -1 is unlimited. */
   readonly retentionBytes: number;
   /** `cleanup.policy` contains `delete`. */
@@ -51,7 +51,7 @@ export function logSettings(topic: TopicSettings): LogSettings {
     segmentIndexBytes: topic.get('segment.index.bytes'),
     indexIntervalBytes: topic.get('index.interval.bytes'),
     retentionMs: topic.get('retention.ms'),
-    forgivesOldTimestamps: topic.forgivesOldTimestamps,
+    countsRetentionFromAppend: topic.countsRetentionFromAppend,
     retentionBytes: topic.get('retention.bytes'),
     isDeleting: policies.includes('delete'),
     isCompacting,

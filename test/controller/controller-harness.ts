@@ -36,7 +36,7 @@ export const SETTINGS: ControllerSettings = {
   },
   given: new Map(),
   brokerValue: () => null,
-  forgives: () => true,
+  isLenient: () => true,
 };
 
 const FEATURES = [

@@ -156,7 +156,7 @@ test("cached code runs in the context of Jest's test file", () => {
 describe('without the private parts', () => {
   test('a server is left to `listen`', () => {
     const server = Object.assign(net.createServer(), { _listen2: undefined }) as net.Server;
-    expect(privateNode.listenAtOnce(server, HOST, 0, 1)).toBe(false);
+    expect(privateNode.tryFastListen(server, HOST, 0, 1)).toBe(false);
   });
 
   test('a socket stays as it is', () => {

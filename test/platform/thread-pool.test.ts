@@ -3,7 +3,7 @@ import os from 'node:os';
 import { join } from 'node:path';
 import { performance } from 'node:perf_hooks';
 import { nodeDisk } from '../../src/platform/node-disk';
-import { ThreadPool, WRITES_AFTER_LONE_ONES } from '../../src/platform/thread-pool';
+import { ThreadPool, WRITES_AFTER_SOLO_LIMIT } from '../../src/platform/thread-pool';
 
 const LARGE = 64 * 1024;
 
@@ -50,8 +50,8 @@ test('writes stay on the event loop for a while if nothing else came during the 
     await write;
   }
   for (let count = 0; count < 4; count++) await pool.watch(Promise.resolve(), 1);
-  const answers = Array.from({ length: 2 * WRITES_AFTER_LONE_ONES }, () => takes(LARGE, 0));
-  expect(answers.indexOf(true)).toBe(WRITES_AFTER_LONE_ONES);
+  const answers = Array.from({ length: 2 * WRITES_AFTER_SOLO_LIMIT }, () => takes(LARGE, 0));
+  expect(answers.indexOf(true)).toBe(WRITES_AFTER_SOLO_LIMIT);
 });
 
 test('real writes reach their places, also while fsyncs occupy the threads', async () => {

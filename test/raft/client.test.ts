@@ -11,7 +11,7 @@ import type { QuorumSettings } from '../../src/raft/options';
 import { LogDir } from '../../src/storage/log-dir/log-dir';
 import { DEFAULT_QUORUM_SETTINGS } from '../support/settings';
 import { type TestMachine, TestWorld } from '../support/world';
-import { TextListener, textSerde } from './string-listener';
+import { StringListener, stringSerde } from './string-listener';
 
 const DIRECTORY = 'mABQqJbFRSGbaoaJnXTEKA';
 const ENDPOINT = { name: 'CONTROLLER', host: 'localhost', port: 9093 };
@@ -19,7 +19,7 @@ const LOG = '/data/__cluster_metadata-0';
 
 interface Node {
   readonly machine: TestMachine;
-  readonly listener: TextListener;
+  readonly listener: StringListener;
   readonly client: RaftClient<string>;
 }
 
@@ -35,7 +35,7 @@ async function start(
   { settings, isDynamic = false, dir = new LogDir('/data', DIRECTORY) }: Options = {},
 ): Promise<Node> {
   const machine = world.machine('one', disk);
-  const listener = new TextListener();
+  const listener = new StringListener();
   const client = await world.outcome(
     RaftClient.open({
       platform: machine,
@@ -48,7 +48,7 @@ async function start(
       staticVoters: isDynamic ? [] : [{ id: 1, host: 'localhost', port: 9093 }],
       bootstrapServers: [],
       settings: { ...DEFAULT_QUORUM_SETTINGS, ...settings },
-      serde: textSerde,
+      serde: stringSerde,
       listener,
       transport: undefined,
     }),
@@ -60,7 +60,7 @@ async function start(
 function writeBootstrap(disk: Disk, records: readonly string[]): void {
   disk.makeDir(LOG);
   const parts = encodeSnapshot({
-    serde: textSerde,
+    serde: stringSerde,
     epoch: 0,
     lastContainedLogTimestampMs: 0 as never,
     nowMs: 0 as never,

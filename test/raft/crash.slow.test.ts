@@ -11,7 +11,7 @@ import type { CrashKind } from '../simulation/engine/simulated-disk';
 import { SimulatedNetworks } from '../simulation/engine/simulated-network';
 import { Simulation } from '../simulation/engine/simulation';
 import { DEFAULT_QUORUM_SETTINGS } from '../support/settings';
-import { TextListener, textSerde } from './string-listener';
+import { StringListener, stringSerde } from './string-listener';
 
 const KINDS: readonly CrashKind[] = ['process-crash', 'power-loss'];
 /** Small, so that a short run writes snapshots, rolls segments, and deletes both. */
@@ -62,7 +62,7 @@ class CrashingVoter {
     this.runs++;
     await this.#start(async (platform, isOver) => {
       begin();
-      const listener = new TextListener();
+      const listener = new StringListener();
       const client = await this.#open(platform, listener);
       while (listener.leader?.isSelf !== true) {
         if (listener.failure !== undefined) throw listener.failure;
@@ -81,7 +81,7 @@ class CrashingVoter {
     });
   }
 
-  #open(platform: Platform, listener: TextListener): Promise<RaftClient<string>> {
+  #open(platform: Platform, listener: StringListener): Promise<RaftClient<string>> {
     return RaftClient.open({
       platform,
       dir: new LogDir('/data', 'mABQqJbFRSGbaoaJnXTEKA'),
@@ -93,7 +93,7 @@ class CrashingVoter {
       staticVoters: [{ id: 1, host: 'host', port: 9093 }],
       bootstrapServers: [],
       settings: SETTINGS,
-      serde: textSerde,
+      serde: stringSerde,
       listener,
       transport: undefined,
     });

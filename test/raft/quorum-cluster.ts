@@ -25,7 +25,7 @@ import { LogDir } from '../../src/storage/log-dir/log-dir';
 import { FaultyDisk } from '../storage/faulty-disk';
 import { DEFAULT_QUORUM_SETTINGS, testSettings } from '../support/settings';
 import { type TestMachine, TestWorld } from '../support/world';
-import { TextListener, textSerde } from './string-listener';
+import { StringListener, stringSerde } from './string-listener';
 
 const PORT = 9093;
 const LISTENER = 'CONTROLLER';
@@ -45,7 +45,7 @@ const REGISTRY = new Registry([
 export interface QuorumNode {
   readonly id: number;
   readonly machine: TestMachine;
-  readonly listener: TextListener;
+  readonly listener: StringListener;
   readonly client: RaftClient<string>;
   readonly server: Server;
 }
@@ -90,7 +90,7 @@ export class QuorumCluster {
   async start(id: number): Promise<QuorumNode> {
     const { world } = this;
     const machine = world.machine(`host-${id}`, this.disks.get(id) as FaultyDisk);
-    const listener = new TextListener();
+    const listener = new StringListener();
     const { isDynamic = false, settings, brokers = [], reportsAppliedOffset } = this.#options;
     const first = (count: number): Destination[] =>
       Array.from({ length: count }, (_, index) => destination(index + 1));
@@ -117,7 +117,7 @@ export class QuorumCluster {
         staticVoters: isDynamic ? [] : first(this.#options.voters),
         bootstrapServers: isDynamic ? first(this.#options.nodes) : [],
         settings: { ...DEFAULT_QUORUM_SETTINGS, ...settings },
-        serde: textSerde,
+        serde: stringSerde,
         listener,
         transport,
         reportsAppliedOffset: reportsAppliedOffset === true,
@@ -185,7 +185,7 @@ export class QuorumCluster {
         maxQueuedBytes: 256 * 1024 * 1024,
         maxIdleMs: 600_000,
       },
-      overwritesLentBytes: true,
+      poisonsReleasedBuffers: true,
     });
     server.start(services);
     const listener = {
@@ -217,7 +217,7 @@ export class QuorumCluster {
     disk.makeDir(dir);
     const voters = Array.from({ length: this.#options.voters }, (_, index) => voterOf(index + 1));
     const partial = new RawSnapshotWriter(disk, dir, { offset: 0, epoch: 0 }, 'new');
-    const content = { serde: textSerde, epoch: 0, kraftVersion: 1, voters: voterSet(voters) };
+    const content = { serde: stringSerde, epoch: 0, kraftVersion: 1, voters: voterSet(voters) };
     const times = { lastContainedLogTimestampMs: 0 as never, nowMs: 0 as never };
     for (const part of encodeSnapshot({ ...content, ...times, records: [] })) partial.append(part);
     await this.world.outcome(partial.freeze());

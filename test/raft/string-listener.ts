@@ -7,12 +7,12 @@ import type {
   RecordSerde,
 } from '../../src/raft/listener';
 
-export const textSerde: RecordSerde<string> = {
+export const stringSerde: RecordSerde<string> = {
   encode: (record) => Buffer.from(record, 'utf8'),
   decode: (value) => Buffer.from(value).toString('utf8'),
 };
 
-export class TextListener implements RaftListener<string> {
+export class StringListener implements RaftListener<string> {
   /** The calls, in order. */
   readonly events: string[] = [];
   /** All texts so far, which are also the content of a snapshot. */

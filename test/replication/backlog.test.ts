@@ -7,7 +7,7 @@ function setUp() {
     preciseMs: () => 0,
     nextTurn: (run) => void turns.push(run),
   });
-  for (const index of [0, 1, 2, 3]) backlog.addWithoutHurry('state', index, () => done.push(index));
+  for (const index of [0, 1, 2, 3]) backlog.addLowPriority('state', index, () => done.push(index));
   return { backlog, done, turns, runTurn: () => turns.shift()?.() };
 }
 

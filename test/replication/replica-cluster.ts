@@ -271,7 +271,7 @@ export class ReplicaNode {
         maxIdleMs: 600_000,
         minZeroCopyBytes: zeroCopy.minBytes,
       },
-      overwritesLentBytes: true,
+      poisonsReleasedBuffers: true,
     });
     this.#server.start({ ...this.services, apiVersionManager: advertised });
     const listener = {

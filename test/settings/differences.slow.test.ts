@@ -24,7 +24,7 @@ import {
   type ScramMechanism,
   saltedPassword,
 } from '../../src/security/sasl/scram-credentials';
-import { FAST_DEFAULTS, type Forgiven } from '../../src/settings/differences';
+import { FAST_DEFAULTS, type Leniency } from '../../src/settings/differences';
 import { startSaslNode } from '../server/support/sasl-node';
 import { ShareGroupNode } from '../server/support/share-group-node';
 import { WholeNode } from '../server/support/whole-node';
@@ -93,7 +93,7 @@ async function isLoaded({ port }: RunningBroker): Promise<void> {
   while ((await ask(port, OffsetFetch, OFFSET_FETCH)).groups[0]?.errorCode !== 0);
 }
 
-const CASES: Readonly<Record<Forgiven, Case>> = {
+const CASES: Readonly<Record<Leniency, Case>> = {
   'new-topic-at-once': {
     async observe(settings) {
       const node = await WholeNode.start(settings);

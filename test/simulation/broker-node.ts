@@ -73,7 +73,7 @@ export const startBrokerNode: StartNode = async (platform, nodeId, scenario, ope
       ...(flushes(scenario) ? [['log.flush.interval.messages', '1'] as const] : []),
     ]),
     localHost: () => host,
-    overwritesLentBytes: true,
+    poisonsReleasedBuffers: true,
   });
   const isBroker = isAlone || shapeOf(scenario).roles[nodeId - 1] !== 'controller';
   const inside = {

@@ -160,7 +160,7 @@ test('log settings are read from topic settings', () => {
     segmentIndexBytes: 10_485_760,
     indexIntervalBytes: 4096,
     retentionMs: 604_800_000,
-    forgivesOldTimestamps: true,
+    countsRetentionFromAppend: true,
     retentionBytes: -1,
     isDeleting: true,
     isCompacting: false,
@@ -187,6 +187,6 @@ test('log settings are read from topic settings', () => {
     isCompacting: true,
     flushMessages: 1,
     retentionMs: -1,
-    forgivesOldTimestamps: false,
+    countsRetentionFromAppend: false,
   });
 });

@@ -108,7 +108,7 @@ describe('a directory with many logs', () => {
     const host = await new Host().format('/d');
     Object.assign(host.disk, { syncFileSystem });
     const logs = await host.open('/d');
-    logs.forgetLosses();
+    logs.clearMissingLogs();
     await host.world.settle();
     for (const partition of range(0, 130))
       fill(logs.create({ topic: 't', partition }, TOPIC_ID), 1);

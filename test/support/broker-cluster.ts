@@ -253,7 +253,7 @@ export class BrokerCluster {
       platform,
       properties,
       localHost: () => hostOf(node.id),
-      overwritesLentBytes: true,
+      poisonsReleasedBuffers: true,
     });
   }
 

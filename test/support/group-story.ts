@@ -50,7 +50,7 @@ export class GroupStory {
   begin(): void {
     this.machine = groupMachine({
       get: (name) => this.settings.get(name),
-      forgives: (name) => this.settings.forgives(name),
+      isLenient: (name) => this.settings.isLenient(name),
     } as Settings);
     this.context = manualContext({ clock: this.clock, log: this.log });
     this.runner = new MachineRunner<GroupRecord, GroupChange, GroupNow>(this.machine, {

@@ -122,7 +122,7 @@ export class ControllerClient implements ControllerAccess {
       partitionQuota,
       isDirect,
       // A node's own requests are not forwarded. It relies on the wait, also if it is strict.
-      skipsVisibility: session.isForwarded && !settings.forgives('changes-visible-at-once'),
+      skipsVisibility: session.isForwarded && !settings.isLenient('changes-visible-at-once'),
     };
     const response = await this.#handleAsController(api, request, client);
     const throttleTimeMs = partitionQuota?.throttleTimeMs ?? 0;

@@ -2,7 +2,7 @@
 import type { Uuid } from '../../base/ids';
 import { OFFSETS_TOPIC } from '../../base/ids';
 import { nextTurn } from '../../base/next-turn';
-import { OneAtATime } from '../../base/serial-queue';
+import { SerialQueue } from '../../base/serial-queue';
 import { errorMessage } from '../../base/system-error';
 import type { AssignorRun } from '../../group/epochs/update';
 import type { GroupChange, GroupNow } from '../../group/group';
@@ -35,7 +35,7 @@ export class GroupCoordinatorService extends CoordinatorRuntime<
   GroupNow
 > {
   readonly #context: CoordinatorContext;
-  readonly #turns = new OneAtATime();
+  readonly #turns = new SerialQueue();
   #isClosed = false;
 
   constructor({ settings, random, offload, ...context }: GroupCoordinatorOptions) {
@@ -50,7 +50,7 @@ export class GroupCoordinatorService extends CoordinatorRuntime<
       sender: assignorThread(offload),
       // A group that cannot store its assignment would rebalance for ever.
       mayExceedMaxBytes: ({ type }) =>
-        type !== 'OffsetCommit' && settings.forgives('large-assignments'),
+        type !== 'OffsetCommit' && settings.isLenient('large-assignments'),
     });
     this.#context = context;
   }

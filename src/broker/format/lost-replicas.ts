@@ -100,7 +100,7 @@ function findLosses(
         );
       }
       if (found.length > 0) continue;
-      const dir = logs.dirThatLost({ topic, partition }, assigned);
+      const dir = logs.dirOfMissingLog({ topic, partition }, assigned);
       if (dir === undefined || (isAssigned && dir.directoryId !== assigned)) continue;
       // Otherwise this broker fetches the records again.
       if (!hasOtherCompleteReplica(registration, nodeId))

@@ -1,6 +1,6 @@
 /** A node as typed data, from the moment its sources are read until it starts. */
 import { isLoopback } from '../../base/addresses';
-import { itemsOf } from '../../base/split-list';
+import { splitList } from '../../base/split-list';
 import {
   type ControllerAddress,
   type Endpoint,
@@ -48,7 +48,7 @@ export interface NodePlan {
 export function planOf(properties: Properties, topics: NodePlan['topics'] = []): NodePlan {
   const settings = new Map(properties);
   const take = <Item>(setting: string, parse: (setting: string, text: string) => Item): Item[] => {
-    const items = itemsOf(settings.get(setting));
+    const items = splitList(settings.get(setting));
     // A setting without a value stays, because for the node it is not the same as a missing one.
     if (items.length > 0) settings.delete(setting);
     return items.map((text) => parse(setting, text));

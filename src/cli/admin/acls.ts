@@ -1,5 +1,5 @@
 /** `ottla acls`. */
-import { itemsOf } from '../../base/split-list';
+import { splitList } from '../../base/split-list';
 import { CLUSTER_NAME, OPERATIONS, WILDCARD } from '../../protocol/acl-codes';
 import {
   type Acl,
@@ -124,7 +124,7 @@ function resourcesOf(args: ResourceArgs): Resource[] {
 /** The operations that the words mean for a type of resource, or for any type. */
 function operationsOn(type: ResourceType | undefined, words: readonly string[]): Operation[] {
   const supported = type ? operationsOf(type) : (Object.keys(OPERATIONS) as Operation[]);
-  const operations = words.flatMap(itemsOf).flatMap((word) => {
+  const operations = words.flatMap(splitList).flatMap((word) => {
     if (word !== 'producer' && word !== 'consumer') {
       const plain = word.replace(/[-_]/g, '').toLowerCase();
       const operation = supported.find((one) => one.toLowerCase() === plain);

@@ -1,6 +1,6 @@
 /** What all admin commands have in common: their definition, their output and some options. */
 import type { Options } from 'yargs';
-import { millisecondsOf } from '../../base/times';
+import { parseDurationMs } from '../../base/times';
 import type { ClusterClient } from '../../tools/admin/cluster-client';
 import type { Position } from '../../tools/admin/partitions';
 import { ExitError, USAGE } from '../shared/output';
@@ -63,7 +63,7 @@ export function positionOf(name: string, value: string): Position {
   if (/^\d+$/.test(value)) return { kind: 'offset', value: Number(value) };
   if (/^[+-]\d+$/.test(value)) return { kind: 'relative', value: Number(value) };
   const isDate = /^\d{4}-\d\d-\d\d/.test(value);
-  const ms = isDate ? Date.parse(value) : Date.now() - (millisecondsOf(value) ?? Number.NaN);
+  const ms = isDate ? Date.parse(value) : Date.now() - (parseDurationMs(value) ?? Number.NaN);
   if (!Number.isNaN(ms)) return { kind: 'timestampMs', value: Math.max(0, ms) };
   throw new ExitError(USAGE, `ottla: ${name} needs ${POSITIONS}, not '${value}'.`);
 }

@@ -4,7 +4,7 @@ import { type Condition, fieldText, type Operator, parseCondition } from '../../
 import type { StepClock } from '../../base/steps';
 import {
   canBe,
-  describedTypes,
+  describeTypes,
   type Form,
   formsOf,
   isLogical,
@@ -139,7 +139,7 @@ function misfitOf({ field, operator, operand, isQuoted }: Condition, type: Value
   const typesOf = (length: number) => typesAtPath([type], field.path.slice(0, length));
   const sentence = (length: number, end: string) => {
     const name = fieldText({ ...field, path: field.path.slice(0, length) });
-    return `${name} is ${describedTypes(typesOf(length), operand)} in the schema, ${end}.`;
+    return `${name} is ${describeTypes(typesOf(length), operand)} in the schema, ${end}.`;
   };
   const known = field.path.findIndex((_, at) => typesOf(at + 1).length === 0);
   if (known >= 0) return sentence(known, `so there is no ${fieldText(field)}`);

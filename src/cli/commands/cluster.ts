@@ -9,10 +9,10 @@ import { nodePlatform } from '../../platform/node';
 import type { Platform } from '../../platform/platform';
 import { withFastDefaults } from '../../settings/differences';
 import {
-  asksForHttpPort,
+  disablesHttpPort,
+  enablesHttpPort,
   HTTP_PORT,
   REGISTRY_PORT,
-  refusesHttpPort,
 } from '../../settings/http-port';
 import type { Properties } from '../../settings/settings';
 import { freePorts } from '../../testing/embed/free-ports';
@@ -82,7 +82,8 @@ export async function clusterCommand(options: ClusterOptions): Promise<void> {
   const taken = cluster.nodes.flatMap(({ port, controllerPort }) => [port, controllerPort]);
   const portsOf = (flag: string, first = '0') =>
     portsFrom(flag, first, cluster.nodes.length + 1, taken, platform);
-  const hasHttp = !refusesHttpPort(settings) && (asksForHttpPort(settings) || isForPerson(options));
+  const hasHttp =
+    !disablesHttpPort(settings) && (enablesHttpPort(settings) || isForPerson(options));
   // Each node keeps its ports when it restarts. One more port of each kind outlives the nodes.
   const httpPorts = hasHttp ? await portsOf('--http-port', settings.get(HTTP_PORT)) : [];
   const [registryPort, ...registryPorts] = settings.has(REGISTRY_PORT)

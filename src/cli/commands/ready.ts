@@ -1,7 +1,7 @@
 /** `ottla ready`: waits for a broker that was started in the background. It need not be ottla. */
 import { connect, type Socket } from 'node:net';
 import { connect as connectTls } from 'node:tls';
-import { itemsOf } from '../../base/split-list';
+import { splitList } from '../../base/split-list';
 import { errorMessage, systemErrorCode } from '../../base/system-error';
 import { ApiVersions } from '../../protocol/apis/api-versions';
 import { encodeBytes } from '../../protocol/codec/codec';
@@ -39,7 +39,7 @@ export async function readyCommand({ bootstrapServer, timeout }: ReadyOptions): 
   const seconds = wholeNumber('--timeout', String(timeout ?? '60'), 86_400, 1);
   const deadlineMs = performance.now() + 1000 * seconds;
   const servers = bootstrapServer ?? (process.env.KAFKA_BOOTSTRAP_SERVERS || 'localhost:9092');
-  const addresses = itemsOf(String(servers)).map((name) => ({ name, ...parseAddress(name) }));
+  const addresses = splitList(String(servers)).map((name) => ({ name, ...parseAddress(name) }));
   if (addresses.length === 0) throw new ExitError(USAGE, 'ottla: the bootstrap server is empty.');
   for (const address of addresses) {
     const attempt = async (): Promise<void> => {

@@ -1,7 +1,7 @@
 /** The options of `ottla start`. */
 
 import { parseArgs } from 'node:util';
-import { itemsOf } from '../../base/split-list';
+import { splitList } from '../../base/split-list';
 import type { PlannedTopic } from '../../broker/plan/node-plan';
 import {
   CONSOLE_ENABLE,
@@ -113,7 +113,7 @@ export function registryFlags(options: StartOptions): Map<string, string> {
  * that exist stay as they are, so that the same command works again with the same data.
  */
 export function topicsOf(lists: readonly string[] = []): PlannedTopic[] {
-  return lists.flatMap(itemsOf).map((item) => {
+  return lists.flatMap(splitList).map((item) => {
     const [topic = '', ...rest] = item.split(':');
     if (rest.length === 0) return { topic, ifNotExists: true };
     const partitions = wholeNumber(`--topics ${topic}:`, rest.join(':'), MOST_PARTITIONS, 1);

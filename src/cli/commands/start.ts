@@ -5,10 +5,10 @@ import { warnOfUnknownHosts } from '../../broker/advertised-hosts';
 import { logDirs } from '../../broker/format/log-dirs';
 import { toSettings } from '../../broker/plan/node-plan';
 import { workerFile } from '../../broker/worker-file';
-import { holdingProcess } from '../../platform/keep-alive';
+import { startAndKeepAlive } from '../../platform/keep-alive';
 import { nodePlatform } from '../../platform/node';
 import type { Platform } from '../../platform/platform';
-import { refusesHttpPort } from '../../settings/http-port';
+import { disablesHttpPort } from '../../settings/http-port';
 import { advertisedAddresses, hostAndPort, type ListenerConfig } from '../../settings/listeners';
 import { type Properties, Settings } from '../../settings/settings';
 import { type ClientFiles, shortPath, writeClientFiles } from '../client-files';
@@ -27,11 +27,11 @@ export async function startCommand(options: StartOptions): Promise<void> {
   const setups = await setupsOf(options, platform);
   const signals = stopOnSignals();
   if (options['stop-at-eof'] === true) stopAtEof(signals);
-  const running = await holdingProcess(() => run(setups, options, platform));
+  const running = await startAndKeepAlive(() => run(setups, options, platform));
   exitOnFailure(running);
   const openForPerson = async () => {
     if (!isForPerson(options)) return;
-    const mayOpen = (properties: Properties) => !refusesHttpPort(properties);
+    const mayOpen = (properties: Properties) => !disablesHttpPort(properties);
     await warnIfClosed(running.openHttpPorts(mayOpen), log);
   };
   const [node, ...others] = running.clusters.flat() as [RunningNode, ...RunningNode[]];

@@ -3,7 +3,7 @@
 import { existsSync } from 'node:fs';
 import { posix } from 'node:path';
 import { isLoopback } from '../../base/addresses';
-import { itemsOf } from '../../base/split-list';
+import { splitList } from '../../base/split-list';
 import { type NodePlan, toSettings, withoutSettings } from '../../broker/plan/node-plan';
 import type { Logger } from '../../platform/platform';
 import { REGISTRY_PORT } from '../../settings/http-port';
@@ -160,12 +160,12 @@ function kafkaNode(service: Service, overriding: Variables, log: Logger): Compos
   const addresses =
     plan.roles.length > 0
       ? [...plan.voters, ...plan.bootstrapServers].map(({ host, port }) => [host, port] as const)
-      : itemsOf(servers).map((server) => server.split(':'));
+      : splitList(servers).map((server) => server.split(':'));
   const peers = addresses.flatMap(([host = '', port]) => {
     if (!isLoopback(host)) return host + root;
     return service.isOnHostNetwork ? `localhost:${port}${root}` : [];
   });
-  const registryPorts = itemsOf(plan.settings.get(REGISTRY_PORT)).map(Number);
+  const registryPorts = splitList(plan.settings.get(REGISTRY_PORT)).map(Number);
   return { service, variables, plan, peers, registryPorts, notes };
 }
 

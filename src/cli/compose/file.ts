@@ -1,7 +1,7 @@
 /** Reads the services of a compose file. Source: the Compose Specification. */
 import { existsSync, readFileSync } from 'node:fs';
 import { dirname, join, posix, resolve } from 'node:path';
-import { itemsOf } from '../../base/split-list';
+import { splitList } from '../../base/split-list';
 import { errorMessage } from '../../base/system-error';
 import { environmentOf, type Fields, isMap, listOf, mapOf, namesOf, textOf } from './fields';
 import { type Mount, readMounts } from './mounts';
@@ -128,7 +128,7 @@ function readService(name: string, source: Source, depth: number): Service {
     ...networks.hosts.map((one) => expand(one)),
   ];
   const profiles = namesOf('profiles', fields.profiles);
-  const active = itemsOf(outside.COMPOSE_PROFILES);
+  const active = splitList(outside.COMPOSE_PROFILES);
   const { test } = mapOf('healthcheck', fields.healthcheck);
   const [kind, ...check] = words('test', Array.isArray(test) ? test : ['CMD-SHELL', test]);
   return {

@@ -2,7 +2,7 @@
 import { isLoopback } from '../../base/addresses';
 import { SCHEMAS_TOPIC } from '../../base/ids';
 import { OperatorError } from '../../base/operator-error';
-import { itemsOf } from '../../base/split-list';
+import { splitList } from '../../base/split-list';
 import { isBroker, withoutSettings, withSettings } from '../../broker/plan/node-plan';
 import { REGISTRY_COMPATIBILITY, REGISTRY_HOST, REGISTRY_PORT } from '../../settings/http-port';
 import { registryService } from '../container/registry/settings';
@@ -37,7 +37,7 @@ export function placeRegistries(nodes: readonly PlacedNode[], services: readonly
 function assign(service: Service, nodes: readonly PlacedNode[], hosted: Map<PlacedNode, Pairs>) {
   const { listeners, client, topic, compatibility, notes } = registryService(service.variables);
   const servers = client.get('bootstrap.servers') ?? client.get('connection.url') ?? '';
-  const hosts = itemsOf(servers).map((server) => server.replace(/^\w+:\/\/|:\d+/g, ''));
+  const hosts = splitList(servers).map((server) => server.replace(/^\w+:\/\/|:\d+/g, ''));
   const isNamed = ({ service: broker, peers, plan }: PlacedNode): boolean =>
     [...broker.hosts, ...peers, ...plan.advertised.map(({ host }) => host)].some((name) =>
       hosts.some((host) => host === name && (!isLoopback(host) || service.isOnHostNetwork)),

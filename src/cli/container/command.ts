@@ -16,7 +16,7 @@ import {
 } from '../../broker/plan/node-plan';
 import type { StartNodeOptions } from '../../broker/start-node';
 import { workerFile } from '../../broker/worker-file';
-import { holdingProcess } from '../../platform/keep-alive';
+import { startAndKeepAlive } from '../../platform/keep-alive';
 import { localHost } from '../../platform/local-host';
 import { nodePlatform } from '../../platform/node';
 import type { Logger } from '../../platform/platform';
@@ -88,7 +88,7 @@ export async function containerCommand(
   void warnOfClosedPorts(given, log);
 
   const isBroker = !isPlainStart || given.topics.length > 0 || !!variables.OTTLA_PUBLISHED_PORT;
-  const running = await holdingProcess(() => {
+  const running = await startAndKeepAlive(() => {
     // Kubernetes sets the variable to a URL if there is a service `ottla-control`.
     if (!/^[^:]+$/.test(environment.OTTLA_CONTROL_PORT ?? '')) {
       return startWithPorts({ zookeeper, isBroker, given, platform }, registryAddresses);

@@ -12,7 +12,7 @@ import {
 } from '../../broker/plan/node-plan';
 import { localHost } from '../../platform/local-host';
 import type { Platform } from '../../platform/platform';
-import { asksForHttpPort, HTTP_PORT, REGISTRY_HOST } from '../../settings/http-port';
+import { enablesHttpPort, HTTP_PORT, REGISTRY_HOST } from '../../settings/http-port';
 import { hostAndPort } from '../../settings/listeners';
 import { clientSecurity } from '../../testing/embed/client-security';
 import { EmbeddedCluster } from '../../testing/embed/embedded-cluster';
@@ -66,9 +66,9 @@ export async function startWithControlPort(
     await storeLeftPasswords(cluster.running[0] as KafkaNode, platform);
   }
   const isChosen = given.settings.has(HTTP_PORT);
-  await cluster.start(withoutReplicas(given.topics), (all) => isChosen && asksForHttpPort(all));
+  await cluster.start(withoutReplicas(given.topics), (all) => isChosen && enablesHttpPort(all));
   // Containers can share their ports with the host or with each other.
-  await warnIfClosed(cluster.openHttpPorts(asksForHttpPort), platform.log);
+  await warnIfClosed(cluster.openHttpPorts(enablesHttpPort), platform.log);
 
   const { listeners, nodeHost, broker: node } = cluster.runningNode;
   const advertised = listeners.map(({ name, advertised }) => ({ ...advertised, name }));

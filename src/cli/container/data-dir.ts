@@ -1,7 +1,7 @@
 /** Chooses the data directory, so that a volume at the path of any image keeps the data. */
 import { existsSync, rmdirSync } from 'node:fs';
 import { dirname, posix } from 'node:path';
-import { itemsOf } from '../../base/split-list';
+import { splitList } from '../../base/split-list';
 import { systemErrorCode } from '../../base/system-error';
 import type { Logger } from '../../platform/platform';
 import type { Properties } from '../../settings/settings';
@@ -80,14 +80,14 @@ export function prepareDataDirs(
   log: Logger,
 ): void {
   const names = ['log.dirs', 'metadata.log.dir'].filter((name) => properties.has(name));
-  const given = names.flatMap((name) => itemsOf(properties.get(name)));
+  const given = names.flatMap((name) => splitList(properties.get(name)));
   const usable = usableDirs(
     given.map((dir) => inVolumeOfUser(dir, mounts, log)),
     log,
   );
   for (const dir of usable) removeMountPointsIn(dir);
   for (const name of names) {
-    const dirs = itemsOf(properties.get(name)).map((dir) => usable[given.indexOf(dir)]);
+    const dirs = splitList(properties.get(name)).map((dir) => usable[given.indexOf(dir)]);
     properties.set(name, dirs.join());
   }
 }

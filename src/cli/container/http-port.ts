@@ -5,10 +5,10 @@ import type { Platform } from '../../platform/platform';
 import {
   CONSOLE_ENABLE,
   DEFAULT_REGISTRY_PORT,
+  disablesHttpPort,
   HTTP_PORT,
   REGISTRY_HOST,
   REGISTRY_PORT,
-  refusesHttpPort,
 } from '../../settings/http-port';
 import type { Address } from '../../settings/listeners';
 import { merge } from '../../settings/merge';
@@ -53,7 +53,7 @@ export function httpVariables(variables: NodeJS.ProcessEnv): Properties {
 export function httpDefaults(plan: NodePlan): Properties {
   const given = toSettings(plan);
   const isTaken = !given.has(HTTP_PORT) && plan.listeners.some(({ port }) => port === DEFAULT_PORT);
-  return refusesHttpPort(given) || isTaken ? new Map() : DEFAULTS;
+  return disablesHttpPort(given) || isTaken ? new Map() : DEFAULTS;
 }
 
 /** Only logs a warning if the default port is in use. */

@@ -6,7 +6,7 @@
 import { accessSync, constants, existsSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import { isLoopback } from '../../base/addresses';
-import { itemsOf } from '../../base/split-list';
+import { splitList } from '../../base/split-list';
 import {
   hasOtherNodes,
   type NodePlan,
@@ -34,7 +34,7 @@ export async function outsideContainer(given: NodePlan, log: Logger): Promise<No
     bootstrapServers: isOwn ? [] : given.bootstrapServers,
   };
   for (const setting of ['log.dirs', 'log.dir', 'metadata.log.dir']) {
-    const dirs = itemsOf(toSettings(given).get(setting));
+    const dirs = splitList(toSettings(given).get(setting));
     if (dirs.every((dir) => existsSync(dir) || canCreate(resolve(dir)))) continue;
     log.warn('setting is ignored, because this user cannot create the directory', {
       setting,

@@ -1,6 +1,6 @@
 /** Finds the users of a container: in a JAAS file, or in the variables of bitnami/kafka. */
 
-import { itemsOf } from '../../base/split-list';
+import { splitList } from '../../base/split-list';
 import { plainLoginModule } from '../../broker/plan/client-access';
 import { listenerNames, type NodePlan, protocolOf } from '../../broker/plan/node-plan';
 import type { Logger } from '../../platform/platform';
@@ -48,8 +48,8 @@ export function translateSasl(
 function withoutKerberos(properties: Map<string, string>, log: Logger): void {
   for (const [setting, text] of properties) {
     if (!setting.endsWith('sasl.enabled.mechanisms')) continue;
-    const others = itemsOf(text).filter((name) => name !== 'GSSAPI');
-    if (others.length === 0 || others.length === itemsOf(text).length) continue;
+    const others = splitList(text).filter((name) => name !== 'GSSAPI');
+    if (others.length === 0 || others.length === splitList(text).length) continue;
     log.warn('clients cannot use GSSAPI, because ottla does not have Kerberos', { setting });
     properties.set(setting, others.join());
   }

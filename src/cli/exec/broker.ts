@@ -1,6 +1,6 @@
 /** Starts the broker or cluster of `ottla exec` and `ottla start --test`. */
 import { invariant } from '../../base/invariant';
-import { itemsOf } from '../../base/split-list';
+import { splitList } from '../../base/split-list';
 import { clientListeners, planOf, protocolOf } from '../../broker/plan/node-plan';
 import { keepProcessAlive } from '../../platform/keep-alive';
 import type { Platform } from '../../platform/platform';
@@ -51,7 +51,7 @@ export async function startForTests(options: TestOptions, platform: Platform) {
 }
 
 function chosenGroups(options: TestOptions): string[] | undefined {
-  const groups = options['redeliver-groups']?.flatMap(itemsOf);
+  const groups = options['redeliver-groups']?.flatMap(splitList);
   if (groups?.length !== 0) return groups;
   throw new ExitError(USAGE, 'ottla: --redeliver-groups needs names, like billing,mailer.');
 }

@@ -4,7 +4,7 @@
  */
 import { existsSync } from 'node:fs';
 import { parseArgs } from 'node:util';
-import { itemsOf } from '../../base/split-list';
+import { splitList } from '../../base/split-list';
 import { errorMessage } from '../../base/system-error';
 import { errorName } from '../../protocol/errors';
 import type { Properties } from '../../settings/settings';
@@ -70,7 +70,7 @@ function connection(options: Options, env: Terminal['env'], isForAdminApi: boole
   if (ofTls !== undefined) throw new UsageError(`ottla does not support ${ofTls}`);
   const get = (name: string) => x.get(name) ?? env[`RPK_${name.toUpperCase().replace('.', '_')}`];
   // The admin API is not served, so its hosts are asked on Kafka's usual port.
-  const adminHosts = itemsOf(options['api-urls'] ?? get('admin.hosts')).map((host) =>
+  const adminHosts = splitList(options['api-urls'] ?? get('admin.hosts')).map((host) =>
     host.replace(/^\w+:\/\/|:\d+$/g, ''),
   );
   const own = existsSync(addressFile()) ? readProperties(addressFile()) : new Map<string, string>();

@@ -1,5 +1,5 @@
 /** Connects a command to a cluster, and explains what went wrong. */
-import { itemsOf } from '../../base/split-list';
+import { splitList } from '../../base/split-list';
 import { errorMessage, systemErrorCode } from '../../base/system-error';
 import { ChannelError } from '../../client/channel';
 import { nodePlatform } from '../../platform/node';
@@ -38,7 +38,7 @@ export function clientOf(
 ): ClusterClient {
   const platform = nodePlatform({ keepsProcessAlive: false });
   const properties = new ConfigProviders(given, platform).resolveAll(given, () => true);
-  const addresses = itemsOf(bootstrapServersOf(args, properties));
+  const addresses = splitList(bootstrapServersOf(args, properties));
   if (addresses.length === 0) throw new ExitError(USAGE, 'ottla: the bootstrap server is empty.');
   const transport = networkTransport(platform, {
     bootstrapServers: addresses.map(parseAddress),

@@ -5,7 +5,7 @@ import { interBrokerName, mainListener, named, withDefaults } from '../../broker
 import { localHost } from '../../platform/local-host';
 import { memoryDisk } from '../../platform/memory-disk';
 import type { Platform } from '../../platform/platform';
-import { asksForHttpPort } from '../../settings/http-port';
+import { enablesHttpPort } from '../../settings/http-port';
 import { hostAndPort } from '../../settings/listeners';
 import { clientSecurity } from '../../testing/embed/client-security';
 import { EmbeddedCluster } from '../../testing/embed/embedded-cluster';
@@ -83,7 +83,7 @@ async function start(
   cluster: EmbeddedCluster,
   setups: readonly NodeSetup[],
 ): Promise<RunningNode[]> {
-  await cluster.openHttpPorts(asksForHttpPort);
+  await cluster.openHttpPorts(enablesHttpPort);
   // `start` joins these starts. They reject first, and know where their settings are from.
   const starts = cluster.nodes.map((node, at) =>
     node.restart().catch((error: unknown) => Promise.reject(setups[at]?.explain?.(error) ?? error)),

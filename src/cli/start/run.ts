@@ -7,7 +7,7 @@ import { toSettings } from '../../broker/plan/node-plan';
 import { localHost } from '../../platform/local-host';
 import { memoryDisk } from '../../platform/memory-disk';
 import type { Platform } from '../../platform/platform';
-import { asksForHttpPort } from '../../settings/http-port';
+import { enablesHttpPort } from '../../settings/http-port';
 import { Settings } from '../../settings/settings';
 import { NodeHost } from '../../tools/endpoints/node-host';
 import { clientAccess } from '../client-files';
@@ -60,7 +60,7 @@ async function runAlone(
     if (isWanted(properties)) await host.openHttpPort({ platform, properties });
   };
   // A port that was asked for opens first, so that a long recovery of the logs looks alive.
-  await openHttpPorts(asksForHttpPort);
+  await openHttpPorts(enablesHttpPort);
   // The topics exist before the port opens, so that whoever waits for the port can use them.
   const beforeClients = (node: KafkaNode) => {
     const {

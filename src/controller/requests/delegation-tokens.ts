@@ -4,7 +4,7 @@
  */
 
 import { timingSafeEqual } from 'node:crypto';
-import { GREATEST_INT64 } from '../../base/int64';
+import { MAX_INT64 } from '../../base/int64';
 import { isExpired, tokenHmac } from '../../metadata/delegation-tokens';
 import { supports } from '../../metadata/features';
 import type { DelegationToken } from '../../metadata/image/access';
@@ -24,7 +24,7 @@ type CreateResponse = ResponseDraft<typeof CreateDelegationToken>;
 type ExpiryResponse = ResponseDraft<typeof ExpireDelegationToken>;
 
 /** The greatest timestamp. */
-const MAX_TIMESTAMP_MS = GREATEST_INT64;
+const MAX_TIMESTAMP_MS = MAX_INT64;
 /** How many expired tokens are removed at once. */
 const MAX_REMOVED = 1000;
 

@@ -90,7 +90,7 @@ function isForOlderKafka(
     return false;
   const lowest = name === METADATA_VERSION ? MINIMUM_METADATA_VERSION : 1;
   const isLower = level >= lowest && level < image.featureLevel(name);
-  return isLower && settings.forgives('upgrade-to-older-level');
+  return isLower && settings.isLenient('upgrade-to-older-level');
 }
 
 const rejectedAll = ({ errorCode, errorMessage }: Rejected): Response => ({

@@ -233,7 +233,7 @@ function addMember(update: ClassicGroupUpdate, attempt: JoinAttempt, memberId: s
  * waits for them until their session times out.
  */
 function dropUnusedIds(update: ClassicGroupUpdate, caller: Caller): void {
-  if (!update.settings.forgives('unused-member-ids')) return;
+  if (!update.settings.isLenient('unused-member-ids')) return;
   const pendingMembers = new Map(update.group.pendingMembers);
   for (const [memberId, connectionId] of pendingMembers) {
     if (connectionId !== caller.connectionId) continue;

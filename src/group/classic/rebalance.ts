@@ -239,7 +239,7 @@ function startGeneration(update: ClassicGroupUpdate, generationId: number): void
     isNew: false,
     isSyncPending: true,
   }));
-  const timeoutOf = update.settings.forgives('slow-sync') ? syncTimeoutMs : rebalanceTimeoutMs;
+  const timeoutOf = update.settings.isLenient('slow-sync') ? syncTimeoutMs : rebalanceTimeoutMs;
   update.setTimer(syncTimer(group.groupId), timeoutOf(group));
   update.log('info', 'new generation started', {
     generation: generationId,

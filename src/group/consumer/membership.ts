@@ -25,7 +25,7 @@ export function checkReleased(
   const owner = group.staticMember(instanceId);
   // Static members of the classic protocol do not say when they leave.
   if (owner === undefined || owner.classicMemberMetadata !== null) return;
-  if (owner.memberId === memberId && settings.forgives('static-member-rejoins')) return;
+  if (owner.memberId === memberId && settings.isLenient('static-member-rejoins')) return;
   if (group.assignmentOf(owner.memberId).memberEpoch === LEAVE_STATIC_MEMBER_EPOCH) return;
   throw new ApiError(
     Errors.UNRELEASED_INSTANCE_ID,

@@ -31,7 +31,7 @@ export function resolveRegex(
   if (last !== undefined && (last.progress !== undefined || isCurrent(update, last))) return;
   const { image, nowMs } = update.now;
   const pattern = compilePattern(regex);
-  const isAtOnce = update.settings.forgives('regex-at-once');
+  const isAtOnce = update.settings.isLenient('regex-at-once');
   if (!isAtOnce && isPausing(update)) return;
   const names = [...image.topicIdsByName.keys()];
   const progress = { pattern, mayDescribe, names, next: 0, found: [] };
@@ -63,7 +63,7 @@ function isCurrent({ now, settings }: ConsumerGroupUpdate, search: TopicSearch):
   const ageMs = now.nowMs - search.startedAtMs;
   if (ageMs >= settings.get('group.consumer.regex.refresh.interval.ms')) return false;
   const hasSameTopics = search.image.topicIdsByName === now.image.topicIdsByName;
-  if (!settings.forgives('regex-at-once')) return hasSameTopics;
+  if (!settings.isLenient('regex-at-once')) return hasSameTopics;
   return hasSameTopics && search.image.aclsById === now.image.aclsById;
 }
 

@@ -19,7 +19,7 @@ export function updateMember(update: ConsumerGroupUpdate, before: Member, member
   const hasNewRegex = (before.subscribedTopicRegex ?? '') !== regex;
   // Kafka raises the epoch for a new expression only when it has found its topics.
   const isUnresolved = regex !== '' && !update.group.regexTopics.has(regex);
-  const waitsForSearch = isUnresolved && !update.settings.forgives('regex-at-once');
+  const waitsForSearch = isUnresolved && !update.settings.isLenient('regex-at-once');
   const rebalanceFor = (change: string): void => {
     update.cause ??= isNew
       ? { kind: 'member_joined', member, reason: 'member joined' }

@@ -102,7 +102,7 @@ function mustSendTasks(
   isNews: boolean,
 ): boolean {
   const { group, settings } = update;
-  if (!settings.forgives('tasks-again')) return isNews;
+  if (!settings.isLenient('tasks-again')) return isNews;
   const report = update.reportOf(memberId);
   const { assigned } = group.assignmentOf(memberId);
   const differs = owned === null ? report.isOutOfDate : !areSameTasks(owned, assigned);
@@ -255,7 +255,7 @@ function intervalOf({ config, own, settings }: StreamsGroupUpdate, statuses: Sta
   const isPatient =
     statuses.some(({ statusCode }) => statusCode === StatusCode.missingSourceTopics) &&
     !own.has('streams.heartbeat.interval.ms') &&
-    settings.forgives('late-source-topics');
+    settings.isLenient('late-source-topics');
   const longestMs = Math.min(KAFKA_HEARTBEAT_INTERVAL_MS, Math.floor(sessionTimeoutMs / 3));
   return isPatient ? Math.max(heartbeatIntervalMs, longestMs) : heartbeatIntervalMs;
 }

@@ -21,7 +21,7 @@ export function admit(
   const known = group.members.get(memberId);
   const predecessor = group.staticMember(instanceId);
   if (predecessor !== undefined) {
-    const mayRejoin = known === predecessor && settings.forgives('static-member-rejoins');
+    const mayRejoin = known === predecessor && settings.isLenient('static-member-rejoins');
     if (
       !mayRejoin &&
       group.assignmentOf(predecessor.memberId).memberEpoch !== LEAVE_STATIC_MEMBER_EPOCH

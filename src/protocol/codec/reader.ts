@@ -10,7 +10,7 @@ import type { UnknownTag } from '../schema';
 import { MAX_STRING_BYTES, truncate } from '../truncate';
 import { readUuid, UUID_BYTES } from '../uuid';
 import { maxBytesFor, nameCost, OverBudgetError } from './budget';
-import { TextCache } from './string-cache';
+import { StringCache } from './string-cache';
 
 /** The greatest number of array elements and tagged fields in a message without a `limit`. */
 const MAX_ITEMS = 1_000_000;
@@ -27,7 +27,7 @@ const SURELY_FITTING_BYTES = Math.floor(MAX_STRING_BYTES / 3);
 /** Up to this size, it does not matter what a string contains. */
 const SHORT_BYTES = 64;
 const NOTHING = Buffer.alloc(0);
-const strings = new TextCache('utf8');
+const strings = new StringCache('utf8');
 
 export class Reader {
   /** The position of the next byte to read. */

@@ -15,7 +15,7 @@ const SLOT_WORDS = 1 + SLOT_BYTES / WORD_BYTES;
 /** 2^32 divided by the golden ratio, which spreads similar words over the slots. */
 const MIXER = 0x9e3779b1 | 0;
 
-export class TextCache {
+export class StringCache {
   readonly #words = new Int32Array(SLOTS * SLOT_WORDS);
   readonly #texts = new Array<string>(SLOTS).fill('');
 

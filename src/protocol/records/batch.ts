@@ -9,7 +9,7 @@
  * recordCount i32 · 61 records. Source: KIP-98, KIP-534 (delete horizon).
  */
 import type { LeaderEpoch, Offset, ProducerEpoch, ProducerId } from '../../base/ids';
-import { GREATEST_INT64 } from '../../base/int64';
+import { MAX_INT64 } from '../../base/int64';
 import { crc32c } from './crc32c';
 
 /** The size of the header; the records follow it. */
@@ -190,7 +190,7 @@ export const maxTimestamp = (buffer: Uint8Array, position: number): number =>
  */
 export function toTimestamp64(nearest: number): bigint {
   const exact = BigInt(nearest);
-  return exact < GREATEST_INT64 ? exact : GREATEST_INT64;
+  return exact < MAX_INT64 ? exact : MAX_INT64;
 }
 
 /** The exact `maxTimestamp`. */

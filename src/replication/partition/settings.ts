@@ -1,6 +1,6 @@
 /** The topic settings that a partition uses, with those of its log and of the batch validation. */
 
-import { GREATEST_INT64 } from '../../base/int64';
+import { MAX_INT64 } from '../../base/int64';
 import { maxRecordMemoryBytes } from '../../platform/memory-limit';
 import { DEFAULT_DECOMPRESSED_LIMIT_BYTES } from '../../protocol/records/compression/compression';
 import type { ValidationSettings } from '../../protocol/records/validate';
@@ -71,7 +71,7 @@ function compressionLevel(
   }
 }
 
-const asLong = (value: number): bigint => (Number.isFinite(value) ? BigInt(value) : GREATEST_INT64);
+const asLong = (value: number): bigint => (Number.isFinite(value) ? BigInt(value) : MAX_INT64);
 
 /** The default of `max.decompressed.message.bytes`, which means no limit. */
 const ANY_RECORD_BYTES = 2_147_483_639;

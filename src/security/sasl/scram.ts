@@ -111,7 +111,7 @@ class ScramServer implements SaslServer {
     const response = `r=${bothNonces},s=${Buffer.from(salt).toString('base64')},i=${iterations}`;
     // librdkafka before 2.6.1 repeats its own nonce. That is safe: ours is still in the proof.
     const nonces = [bothNonces];
-    if (this.context.settings.forgives('repeated-nonce')) nonces.push(`${nonce}${bothNonces}`);
+    if (this.context.settings.isLenient('repeated-nonce')) nonces.push(`${nonce}${bothNonces}`);
     this.#first = { ...claim, nonces, messages: `${bare},${response}` };
     return response;
   }

@@ -139,7 +139,7 @@ export class GroupStates {
     const reset = image().configOf({ type: 'group', name: groupId }).get('share.auto.offset.reset');
     const startsAtEnd =
       (reset?.trim().toLowerCase() ?? 'latest') === 'latest' &&
-      settings.forgives('share-start-at-assignment');
+      settings.isLenient('share-start-at-assignment');
     const asked = topics.flatMap(({ topicName: topic, partitions, isNew }) =>
       isNew && startsAtEnd ? partitions.map((partition) => ({ topic, partition })) : [],
     );

@@ -80,9 +80,9 @@ export class OffsetCheckpoints {
 
   /**
    * Finds the logs that had records according to the files, but do not exist any more. Their lines
-   * stay in the files until `forgetVanished`, so that every start notices the loss.
+   * stay in the files until `clearMissingLogs`, so that every start notices the loss.
    */
-  findVanished(exists: (key: string) => boolean): void {
+  findMissingLogs(exists: (key: string) => boolean): void {
     for (const [file, bytes] of this.#written) {
       for (const [key, offset] of bytes.length === 0 ? [] : decodeOffsets(bytes)) {
         if (exists(key) || (offset === 0 && file !== CLEANER_OFFSET_FILE)) continue;
@@ -92,13 +92,13 @@ export class OffsetCheckpoints {
   }
 
   /** Without an argument, whether any log has vanished. */
-  hasVanished(partition?: TopicPartition): boolean {
+  hasMissingLog(partition?: TopicPartition): boolean {
     return partition ? this.#vanished.has(checkpointKey(partition)) : this.#vanished.size > 0;
   }
 
   /**
    * Call it for a directory without logs. If it has no recovery points either, it is new or was
-   * wiped. It stays blank until `forgetVanished`, so that every start notices that.
+   * wiped. It stays blank until `clearMissingLogs`, so that every start notices that.
    */
   checkIfBlank(): void {
     this.#isBlank = !this.#disk.exists(this.#pathOf(RECOVERY_POINT_FILE));
@@ -108,7 +108,7 @@ export class OffsetCheckpoints {
     return this.#isBlank;
   }
 
-  forgetVanished(): void {
+  clearMissingLogs(): void {
     this.#vanished.clear();
     this.#isBlank = false;
   }

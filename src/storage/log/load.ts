@@ -1,6 +1,6 @@
 /** Brings into the page cache what a read from a log will need, so that the read does not block. */
 import type { Offset } from '../../base/ids';
-import { leaveToTheRead } from '../segment/page-cache';
+import { ignoreLoadError } from '../segment/page-cache';
 import type { LogSegment } from '../segment/segment';
 import type { Log } from './log';
 
@@ -18,7 +18,7 @@ export function loadForRead(
   try {
     return segments.at(segments.indexOf(from)).load(from, maxBytes);
   } catch (error) {
-    leaveToTheRead(error);
+    ignoreLoadError(error);
     return undefined;
   }
 }
@@ -38,7 +38,7 @@ export function loadForSearch(
       return segment.loadSearch(timestamp, log.startOffset);
     }
   } catch (error) {
-    leaveToTheRead(error);
+    ignoreLoadError(error);
   }
   return undefined;
 }

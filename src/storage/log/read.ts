@@ -76,7 +76,7 @@ function readSegment(
       return emptyRead(from, true);
     }
   }
-  segment.rememberPosition(end.nextOffset, end.position);
+  segment.cachePosition(end.nextOffset, end.position);
   const length = end.position - first.position;
   return {
     slice: segment.slice(first.position, length),

@@ -147,7 +147,7 @@ export class PageCache {
     try {
       await file.load(start, end - start);
     } catch (error) {
-      leaveToTheRead(error);
+      ignoreLoadError(error);
     } finally {
       queue.running -= 1;
       this.#runNext();
@@ -167,7 +167,7 @@ export class PageCache {
 }
 
 /** The read that follows a load meets the same problem of the disk, and reports it. */
-export function leaveToTheRead(error: unknown): void {
+export function ignoreLoadError(error: unknown): void {
   if (systemErrorCode(error) === undefined && !(error instanceof StorageError)) throw error;
 }
 

@@ -21,7 +21,7 @@ import {
   positionForOffset,
   SegmentIndexes,
 } from './indexes';
-import { FreshTail, leaveToTheRead, type PageCache } from './page-cache';
+import { FreshTail, ignoreLoadError, type PageCache } from './page-cache';
 import type { ReadBuffer } from './read-buffer';
 import { RecentPositions } from './recent-positions';
 import { TransactionIndex } from './transaction-index';
@@ -260,7 +260,7 @@ export class LogSegment {
     const known = this.#recent?.get(offset);
     if (known !== undefined) return known;
     const position = this.findBatch(offset)?.position ?? this.size;
-    this.rememberPosition(offset, position);
+    this.cachePosition(offset, position);
     return position;
   }
 
@@ -282,7 +282,7 @@ export class LogSegment {
   }
 
   /** The next read from `offset` starts at `position` without a lookup. */
-  rememberPosition(offset: Offset, position: number): void {
+  cachePosition(offset: Offset, position: number): void {
     this.#recent ??= new RecentPositions();
     this.#recent.add(offset, position);
   }
@@ -366,7 +366,7 @@ export class LogSegment {
     const isRecent = this.#isRecent(this.size);
     const index = this.#pageCache && this.#indexes.loadFile('offsets', this.#pageCache, isRecent);
     if (index === undefined) return load();
-    return index.then(() => (this.#data.isClosed ? undefined : load())).catch(leaveToTheRead);
+    return index.then(() => (this.#data.isClosed ? undefined : load())).catch(ignoreLoadError);
   }
 
   #loadBatches(offset: Offset, maxBytes: number): Promise<unknown> | undefined {

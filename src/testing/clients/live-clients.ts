@@ -94,7 +94,7 @@ export class LiveClients {
     return whenReady(result as { errorCode?: number }, (response) => {
       // `advanceTime` can remove a member and then its group. GROUP_ID_NOT_FOUND would be fatal.
       const isGone = response.errorCode === Errors.GROUP_ID_NOT_FOUND && (memberEpoch ?? 0) > 0;
-      if (!isGone || !services.settings.forgives('hidden-unknown-group')) return response;
+      if (!isGone || !services.settings.isLenient('hidden-unknown-group')) return response;
       return request.handler.api.errorResponse(body, Errors.UNKNOWN_MEMBER_ID, request.apiVersion);
     });
   }

@@ -9,7 +9,7 @@ import type { KafkaNode } from '../../broker/node';
 import { idOf } from '../../broker/plan/node-plan';
 import { keepProcessAlive } from '../../platform/keep-alive';
 import type { Platform } from '../../platform/platform';
-import { asksForHttpPort, REGISTRY_PORT, REGISTRY_URL } from '../../settings/http-port';
+import { enablesHttpPort, REGISTRY_PORT, REGISTRY_URL } from '../../settings/http-port';
 import { advertisedAddresses } from '../../settings/listeners';
 import type { Properties } from '../../settings/settings';
 import type { PortOptions } from '../../tools/endpoints/node-host';
@@ -68,7 +68,7 @@ export class EmbeddedCluster implements TestCluster {
   /** Starts all nodes and creates the topics. If it rejects, nothing stays open. */
   async start(
     topics: readonly (string | TopicOptions)[],
-    needsHttpPort = asksForHttpPort,
+    needsHttpPort = enablesHttpPort,
   ): Promise<void> {
     try {
       await this.openHttpPorts(needsHttpPort);

@@ -11,7 +11,7 @@ import { shortestFloat } from '../../base/shortest-float';
 import { finding, flatMapping, mapping, type Steps } from '../../base/steps';
 import {
   canBe,
-  describedTypes,
+  describeTypes,
   type Form,
   formsOf,
   isLogical,
@@ -261,7 +261,7 @@ function* doubtBySchema(
   if (!forms.some((form) => fits(form, expected))) {
     // A record can have what its schema does not name, such as a new number of an enum.
     if ((yield* finding(all, (value) => isMatch(value, given))) !== undefined) return undefined;
-    const described = describedTypes(schemas, typeof expected === 'object' ? '' : String(expected));
+    const described = describeTypes(schemas, typeof expected === 'object' ? '' : String(expected));
     return `${path} is ${described} in the schema, and never ${shown(expected)}`;
   }
   const inner = (step: string | number, part: unknown, parts: readonly unknown[]) => {
@@ -282,7 +282,7 @@ function* doubtBySchema(
       const meant = isKnown ? undefined : similarName(name, others(declared));
       if (meant !== undefined) return `none has ${path}.${name}, and the schema has '${meant}'`;
       if (!isKnown && typesAt(schemas, name).length === 0) {
-        return `none has ${path}.${name}: ${path} is ${describedTypes(schemas)} in the schema`;
+        return `none has ${path}.${name}: ${path} is ${describeTypes(schemas)} in the schema`;
       }
       if (!isKnown) checkName(`${path}.${name}`, name, others(present), suspect);
       const fields = objects.map((object) => object[name]);

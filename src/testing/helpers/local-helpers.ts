@@ -4,7 +4,7 @@ import { ArgumentError } from '../../base/argument-error';
 import { isTypo } from '../../base/closest';
 import { OperatorError } from '../../base/operator-error';
 import { inTurns } from '../../base/steps';
-import { inTime } from '../../client/channel';
+import { withResponseTimeout } from '../../client/channel';
 import { printWarning } from '../../platform/host-process';
 import type { Clock } from '../../platform/platform';
 import { APIS } from '../../protocol/apis';
@@ -369,7 +369,12 @@ export class LocalHelpers implements MessageSource {
       const coordinators = group === undefined ? node.transactions.coordinator : node.groups;
       const topic = coordinators.topic.name;
       await this.#nodes.attempt(() =>
-        inTime(this.clock, 'the controller', coordinatorTopic(topic, node), RESPONSE_TIMEOUT_MS),
+        withResponseTimeout(
+          this.clock,
+          'the controller',
+          coordinatorTopic(topic, node),
+          RESPONSE_TIMEOUT_MS,
+        ),
       );
       const partition = coordinators.partitionFor(key);
       if (partition === undefined) throw new NotYet(`topic ${topic} could not be created`);
@@ -379,7 +384,7 @@ export class LocalHelpers implements MessageSource {
     const error = 'NOT_COORDINATOR';
     if (group === undefined) this.#imitateMove({ transactionalId: key, error }, TRANSACTION_APIS);
     else {
-      const isSpared = this.#nodes.newest.settings.forgives('move-spares-offset-fetch');
+      const isSpared = this.#nodes.newest.settings.isLenient('move-spares-offset-fetch');
       this.#imitateMove({ group, error }, isSpared ? GROUP_APIS : [...GROUP_APIS, 'OffsetFetch']);
     }
     return to;

@@ -4,7 +4,7 @@
  */
 import { inspect } from 'node:util';
 import { ArgumentError } from '../../base/argument-error';
-import { millisecondsOf } from '../../base/times';
+import { parseDurationMs } from '../../base/times';
 import { changeAll, obstacleOf, type StatePart } from './part';
 import type { RunningNodes } from './running-nodes';
 
@@ -12,7 +12,7 @@ const MAX_DURATION_MS = 1000 * 365 * 86_400_000;
 
 /** Whole milliseconds. Throws a TypeError for anything but a duration of 0 to 1000 years. */
 export function parseDuration(duration: unknown): number {
-  const ms = typeof duration === 'string' ? millisecondsOf(duration) : duration;
+  const ms = typeof duration === 'string' ? parseDurationMs(duration) : duration;
   if (typeof ms === 'number' && ms >= 0 && ms <= MAX_DURATION_MS) return Math.round(ms);
   throw new ArgumentError(
     `${inspect(duration)} is not a duration: use a number of milliseconds, or a string ` +

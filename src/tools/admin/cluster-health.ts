@@ -1,7 +1,7 @@
 /** The nodes of a cluster, which of them work, and how well the partitions are replicated. */
 import type { NodeId } from '../../base/ids';
 import { inTurns, type Steps, sortInTurns } from '../../base/steps';
-import { ChannelError, inTime } from '../../client/channel';
+import { ChannelError, withResponseTimeout } from '../../client/channel';
 import { DescribeCluster } from '../../protocol/apis/describe-cluster';
 import { Metadata } from '../../protocol/apis/metadata';
 import { type ClusterClient, type ClusterMetadata, checked, isTemporary } from './cluster-client';
@@ -46,7 +46,7 @@ export async function brokerHealth(
 /** Undefined if the node is down, slow, or too old for the request. */
 async function answerOf<T>(client: ClusterClient, response: Promise<T>): Promise<T | undefined> {
   try {
-    return await inTime(client.platform.clock, 'the node', response, SILENCE_MS);
+    return await withResponseTimeout(client.platform.clock, 'the node', response, SILENCE_MS);
   } catch (error) {
     if (error instanceof ChannelError || isTemporary(error)) return undefined;
     throw error;

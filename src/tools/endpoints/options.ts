@@ -1,7 +1,7 @@
 /** What the HTTP port is opened with, and its settings. */
 import { isLoopback } from '../../base/addresses';
 import { OperatorError } from '../../base/operator-error';
-import { itemsOf } from '../../base/split-list';
+import { splitList } from '../../base/split-list';
 import { errorMessage, systemErrorCode } from '../../base/system-error';
 import type { KafkaNode } from '../../broker/node';
 import type { Platform } from '../../platform/platform';
@@ -67,7 +67,7 @@ export const hostRules = (
   // The port opens before the node, which alone knows the hosts that it advertises by default.
   ownHosts: () => [
     host,
-    ...itemsOf(properties.get('advertised.listeners')),
+    ...splitList(properties.get('advertised.listeners')),
     ...(node?.()?.listeners ?? []).map(({ advertised }) => advertised.host),
   ],
   remedy:

@@ -3,7 +3,7 @@
 import { reasonsIn } from '../../base/incompatibility-reasons';
 import { OperatorError } from '../../base/operator-error';
 import { errorMessage } from '../../base/system-error';
-import { ChannelError, inTime } from '../../client/channel';
+import { ChannelError, withResponseTimeout } from '../../client/channel';
 import type { Clock, Network } from '../../platform/platform';
 import { StatusError } from '../../platform/status-error';
 import { SCHEMA_TYPES, SchemaError, type SchemaSource } from './formats/format';
@@ -61,9 +61,11 @@ export function httpSend(network: Pick<Network, 'download'>, url: string): Send 
 export const withSendTimeout =
   (send: Send, clock: Clock, timeoutMs: number): Send =>
   (...request) =>
-    inTime(clock, 'The schema registry', send(...request), timeoutMs).catch((error: unknown) => {
-      throw error instanceof ChannelError ? new RegistryFailure(`${error.message}.`) : error;
-    });
+    withResponseTimeout(clock, 'The schema registry', send(...request), timeoutMs).catch(
+      (error: unknown) => {
+        throw error instanceof ChannelError ? new RegistryFailure(`${error.message}.`) : error;
+      },
+    );
 
 /** The registry has refused a request. `code` is its `error_code`, or else the HTTP status. */
 export class RegistryError extends RegistryFailure {

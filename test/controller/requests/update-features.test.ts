@@ -22,7 +22,7 @@ const update = (
   return `${errorName(response.errorCode)} ${response.errorMessage ?? ''}`;
 };
 
-const STRICT = { forgives: () => false };
+const STRICT = { isLenient: () => false };
 
 describe('UpdateFeatures', () => {
   test('raises metadata.version, and brokers must then register with the new record version', () => {

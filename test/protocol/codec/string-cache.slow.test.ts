@@ -1,5 +1,5 @@
 import fc from 'fast-check';
-import { TextCache } from '../../../src/protocol/codec/string-cache';
+import { StringCache } from '../../../src/protocol/codec/string-cache';
 
 /** Texts with the same length and the same end share a slot of the cache. */
 const similar = fc
@@ -13,7 +13,7 @@ const texts = fc.array(fc.oneof(similar, short, any), { minLength: 20 });
 test.each(['utf8', 'base64url'] as const)(
   'the cache decodes %s exactly as Buffer does',
   (encoding) => {
-    const cache = new TextCache(encoding);
+    const cache = new StringCache(encoding);
     fc.assert(
       fc.property(texts, (all) => {
         const buffer = Buffer.concat(all);

@@ -9,7 +9,7 @@ import { MetadataLog } from '../../../src/raft/log/metadata-log';
 import { encodeSnapshot, RawSnapshotWriter } from '../../../src/raft/log/snapshots';
 import { LogDir } from '../../../src/storage/log-dir/log-dir';
 import { DEFAULT_QUORUM_SETTINGS } from '../../support/settings';
-import { textSerde } from '../string-listener';
+import { stringSerde } from '../string-listener';
 
 const SETTINGS = { ...DEFAULT_QUORUM_SETTINGS, logSegmentBytes: 300 };
 
@@ -52,7 +52,7 @@ class CrashingLog {
       `${this.#made++}`,
     );
     const parts = encodeSnapshot({
-      serde: textSerde,
+      serde: stringSerde,
       epoch: id.epoch,
       lastContainedLogTimestampMs: wallMs(0),
       nowMs: wallMs(0),

@@ -151,7 +151,7 @@ export class DataBroker {
         maxIdleMs: 600_000,
         minZeroCopyBytes: zeroCopy.minBytes,
       },
-      overwritesLentBytes: true,
+      poisonsReleasedBuffers: true,
     });
     this.server.start(this.services);
   }

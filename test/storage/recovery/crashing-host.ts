@@ -77,7 +77,7 @@ export async function openLogs(
   logs.lock();
   await logs.open();
   // As a broker does before it writes records: a new directory gets its checkpoints only now.
-  logs.forgetLosses();
+  logs.clearMissingLogs();
   for (const dir of logs.dirs) await dir.checkpointsCleaned();
   return logs;
 }

@@ -5,7 +5,7 @@
 
 import { existsSync, readFileSync } from 'node:fs';
 import { OperatorError } from '../../../base/operator-error';
-import { itemsOf } from '../../../base/split-list';
+import { splitList } from '../../../base/split-list';
 import { errorMessage } from '../../../base/system-error';
 import { type NodePlan, planOf } from '../../../broker/plan/node-plan';
 import { DEFAULT_REGISTRY_PORT } from '../../../settings/http-port';
@@ -96,7 +96,7 @@ export function redpandaNode(
   const addresses = (flag: keyof typeof ADDRESSES, port: number): Listener[] => {
     const [variable, property] = ADDRESSES[flag];
     const given = valuesOf(flags, flag).join(',') || variables[variable];
-    const texts = given ? itemsOf(given.replace(/["']/g, '')) : addressesIn(config[property]);
+    const texts = given ? splitList(given.replace(/["']/g, '')) : addressesIn(config[property]);
     return texts.map((text) => parseAddress(`--${flag}`, text, port));
   };
   const properties = new Map<string, string>();

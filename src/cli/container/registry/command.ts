@@ -1,9 +1,9 @@
 /** Runs only the schema registry, as a client of any Kafka, in the place of cp-schema-registry. */
 import { OperatorError } from '../../../base/operator-error';
-import { itemsOf } from '../../../base/split-list';
+import { splitList } from '../../../base/split-list';
 import { errorMessage } from '../../../base/system-error';
 import { workerFile } from '../../../broker/worker-file';
-import { holdingProcess } from '../../../platform/keep-alive';
+import { startAndKeepAlive } from '../../../platform/keep-alive';
 import { nodePlatform } from '../../../platform/node';
 import { hostAndPort } from '../../../settings/listeners';
 import type { Properties } from '../../../settings/settings';
@@ -36,13 +36,13 @@ export async function registryCommand(variables: NodeJS.ProcessEnv): Promise<voi
     Promise.reject(new OperatorError(`The registry cannot ${what}: ${errorMessage(error)}`));
 
   // The port opens last, because many health checks only connect to it.
-  await holdingProcess(() => keepTrying(Infinity, warn, () => client.metadata([]))).catch(
+  await startAndKeepAlive(() => keepTrying(Infinity, warn, () => client.metadata([]))).catch(
     refuse(`use Kafka at ${bootstrapServer}`),
   );
   const hosts = {
-    allowed: itemsOf(variables.OTTLA_HTTP_ALLOWED_HOSTS),
+    allowed: splitList(variables.OTTLA_HTTP_ALLOWED_HOSTS),
     ownHosts: () => [
-      ...itemsOf(variables.SCHEMA_REGISTRY_HOST_NAME),
+      ...splitList(variables.SCHEMA_REGISTRY_HOST_NAME),
       ...listeners.map(({ host }) => host),
     ],
     remedy: 'For another name, set OTTLA_HTTP_ALLOWED_HOSTS.',

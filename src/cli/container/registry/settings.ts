@@ -4,7 +4,7 @@
  */
 import { COMPATIBILITY_LEVELS } from '../../../base/compatibility-levels';
 import { OperatorError } from '../../../base/operator-error';
-import { itemsOf } from '../../../base/split-list';
+import { splitList } from '../../../base/split-list';
 import { DEFAULT_REGISTRY_PORT } from '../../../settings/http-port';
 import { type Endpoint, parseEndpoint } from '../../../settings/listeners';
 import type { Properties } from '../../../settings/settings';
@@ -64,7 +64,7 @@ export function registryService(variables: Variables): RegistryService {
         'set OTTLA_REGISTRY=true on a broker with logins, whose registry asks for its users.',
     );
   }
-  const all = itemsOf(given.get('LISTENERS') || `http://0.0.0.0:${DEFAULT_REGISTRY_PORT}`).map(
+  const all = splitList(given.get('LISTENERS') || `http://0.0.0.0:${DEFAULT_REGISTRY_PORT}`).map(
     (text) => parseEndpoint(`${PREFIX}LISTENERS`, text),
   );
   const listeners = all.filter(({ name }) => name === 'HTTP');
@@ -106,7 +106,7 @@ function clientSettings(given: ReadonlyMap<string, string>): Properties {
   }
   // The list may name the brokers once for each protocol.
   const protocol = client.get('security.protocol')?.toUpperCase() ?? 'PLAINTEXT';
-  const fitting = itemsOf(client.get('bootstrap.servers')).filter(
+  const fitting = splitList(client.get('bootstrap.servers')).filter(
     (server) => !server.includes('://') || server.startsWith(`${protocol}://`),
   );
   return fitting.length === 0 ? client : new Map(client).set('bootstrap.servers', fitting.join());

@@ -4,7 +4,7 @@
  */
 import { connect, type Socket } from 'node:net';
 import { OperatorError } from '../../../base/operator-error';
-import { itemsOf } from '../../../base/split-list';
+import { splitList } from '../../../base/split-list';
 import type { GeneratedCertificate } from '../../../platform/generate-certificate';
 import { sharedLookup } from '../../../platform/host-names';
 import type { SecurityProtocol } from '../../../settings/listeners';
@@ -118,7 +118,7 @@ export type Request = {
 /** Parses `zookeeper.connect`: `host:port,host:port/chroot`. Throws OperatorError. */
 export function parseConnect(text: string): { servers: Address[]; chroot: string } {
   // People also write a scheme, or the path after each server.
-  const items = itemsOf(text).map((item) => item.replace(/^\w+:\/\//, ''));
+  const items = splitList(text).map((item) => item.replace(/^\w+:\/\//, ''));
   const servers = items.map((item) => {
     const [, ipv6, host = ipv6, port = CLIENT_PORT] =
       /^(?:\[(.+)\]|([^:/]+))(?::(\d+))?(?:\/.*)?$/.exec(item) ?? [];

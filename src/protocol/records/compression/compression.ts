@@ -1,6 +1,6 @@
 /** Compresses and decompresses the records of a batch with any of Kafka's compression types. */
 import type { CompressionType } from '../batch';
-import { collectIfDue, noteGarbage } from './garbage';
+import { collectIfDue, trackGarbage } from './garbage';
 import { compressGzip, decompressGzip } from './gzip';
 import { compressLz4, decompressLz4 } from './lz4';
 import { compressSnappy, decompressSnappy } from './snappy';
@@ -26,7 +26,7 @@ export function decompress(
     writtenBytes = decompressed.length;
     return decompressed;
   } finally {
-    noteGarbage(writtenBytes);
+    trackGarbage(writtenBytes);
   }
 }
 

@@ -22,7 +22,7 @@ let garbageBytes = 0;
 let collector: Collector | undefined;
 
 /** Notes that buffers of this size will soon be unused. */
-export function noteGarbage(bytes: number): void {
+export function trackGarbage(bytes: number): void {
   garbageBytes += bytes;
 }
 

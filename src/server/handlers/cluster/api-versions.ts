@@ -36,7 +36,7 @@ export const apiVersions = serve({
     // The quorum stores kraft.version outside the image.
     if (kraftVersion > 0) levels.set(KRAFT_VERSION, kraftVersion);
     const { supportedFeatures } = services.apiVersionManager;
-    const listsRemoved = apiVersion < 3 && services.settings.forgives('removed-versions');
+    const listsRemoved = apiVersion < 3 && services.settings.isLenient('removed-versions');
     return {
       errorCode: Errors.NONE,
       apiKeys: services.apiVersionManager.apis(session.listenerType, listsRemoved),

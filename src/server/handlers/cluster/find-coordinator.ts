@@ -54,7 +54,7 @@ export const findCoordinator = serve({
       const code = type === 'group' ? Errors.GROUP_ID_NOT_FOUND : Errors.TRANSACTIONAL_ID_NOT_FOUND;
       return refuse(code, 'It does not exist.');
     }
-    const isTooEarly = isMissing && !services.settings.forgives('coordinator-at-once');
+    const isTooEarly = isMissing && !services.settings.isLenient('coordinator-at-once');
     const topic = keys.some((key) => problemOf(key) === undefined)
       ? await coordinatorTopic(coordinator.topic.name, services)
       : undefined;

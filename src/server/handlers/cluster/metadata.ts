@@ -87,7 +87,7 @@ export const metadata = serve({
         return createMissingTopics(creatable, context, services);
       })
       .then((errors) => {
-        const isAtOnce = isLikeKafkaJs(context) && services.settings.forgives('new-topic-at-once');
+        const isAtOnce = isLikeKafkaJs(context) && services.settings.isLenient('new-topic-at-once');
         if (isAtOnce) return respondWith(errors);
         const unknown = creatable.map((name) => [name, Errors.UNKNOWN_TOPIC_OR_PARTITION] as const);
         return respondWith(new Map([...unknown, ...errors]));

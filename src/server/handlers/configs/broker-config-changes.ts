@@ -209,7 +209,7 @@ function workingProblem(
     stored.get(name) === after(name) ||
     (findBrokerSetting(name)?.type !== 'password' && before(name) === after(name));
   const next = settings.withDynamic(ofBroker, ofCluster);
-  for (const [name, problem] of next.refusedDynamic) if (requested.has(name)) return problem;
+  for (const [name, problem] of next.rejectedDynamic) if (requested.has(name)) return problem;
   const open = settings.get('listeners').map((text) => parseEndpoint('listeners', text).name);
   const listenerProblem =
     listeners.problemOf(next) ?? fixedListenerProblem(changes, isUnchanged, open);

@@ -63,7 +63,7 @@ export const describeConfigs = serve({
     const broker = new BrokerValues(services.settings, services.image());
     const shown = once((entry: ConfigEntry) => shownEntry(entry, request, apiVersion));
     const omitsEmptyMessage =
-      apiVersion < FIRST_WITH_EMPTY_MESSAGE && services.settings.forgives('null-error-message');
+      apiVersion < FIRST_WITH_EMPTY_MESSAGE && services.settings.isLenient('null-error-message');
     const described = await mapInTurns(allowed, services.clock, (resource) => {
       const result = describe(resource, broker, shown, services);
       const hasMessage = !omitsEmptyMessage || result.errorMessage !== '';

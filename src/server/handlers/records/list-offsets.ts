@@ -5,7 +5,7 @@
  * offsets of segments.
  */
 import type { Offset } from '../../../base/ids';
-import { OneAtATime } from '../../../base/serial-queue';
+import { SerialQueue } from '../../../base/serial-queue';
 import { whenReady } from '../../../base/when-ready';
 import type { RequestOf, ResponseDraft } from '../../../protocol/api';
 import { ListOffsets } from '../../../protocol/apis/list-offsets';
@@ -55,7 +55,7 @@ export const listOffsets = serve({
   checks: { 'DESCRIBE on the topic': 'TOPIC_AUTHORIZATION_FAILED for the topic' },
   handle(request, context, services) {
     const isDuplicate = duplicatesIn(request);
-    const tasks = new OneAtATime();
+    const tasks = new SerialQueue();
     const topics = mapPartitionsInTurns(request.topics, services.clock, (name, partition) => {
       if (!context.session.isAllowed('describe', { type: 'topic', name })) {
         return none(partition, Errors.TOPIC_AUTHORIZATION_FAILED);

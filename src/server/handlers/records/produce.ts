@@ -6,8 +6,8 @@
 import { types } from 'node:util';
 import type { Offset, Uuid } from '../../../base/ids';
 import { isInternalTopic } from '../../../base/ids';
-import { GREATEST_INT64 } from '../../../base/int64';
-import { OneAtATime } from '../../../base/serial-queue';
+import { MAX_INT64 } from '../../../base/int64';
+import { SerialQueue } from '../../../base/serial-queue';
 import { isPromise } from '../../../base/when-ready';
 import type { RequestOf, ResponseDraft } from '../../../protocol/api';
 import { Produce } from '../../../protocol/apis/produce';
@@ -70,7 +70,7 @@ interface AppendRules {
   readonly isAllAcks: boolean;
   /** Each partition's share of the invalid records that one response lists. */
   readonly maxRecordErrors: number;
-  readonly tasks: OneAtATime;
+  readonly tasks: SerialQueue;
 }
 
 export const produce = serve({
@@ -149,7 +149,7 @@ function appendAll(
   const rules: AppendRules = {
     isAllAcks: request.acks === ALL,
     maxRecordErrors: Math.ceil(MAX_RECORD_ERRORS / partitions.length),
-    tasks: new OneAtATime(),
+    tasks: new SerialQueue(),
   };
   const results = mapInTurns(
     partitions,
@@ -258,7 +258,7 @@ function validationSettings({ settings: { validation } }: Partition, { clock }: 
   const aheadMs = clock.shift?.aheadMs ?? 0;
   if (aheadMs === 0) return validation;
   const limit = validation.timestampBeforeMaxMs + BigInt(aheadMs);
-  return { ...validation, timestampBeforeMaxMs: limit < GREATEST_INT64 ? limit : GREATEST_INT64 };
+  return { ...validation, timestampBeforeMaxMs: limit < MAX_INT64 ? limit : MAX_INT64 };
 }
 
 function appendValidated(

@@ -34,7 +34,7 @@ export const heartbeat: Handler<typeof ShareGroupHeartbeat>['handle'] = async (
       (all, ticket, now) => all.share.heartbeat(request, callerOf(context), timing, ticket, now),
       (code) => ({ response: refusal(code) }),
     );
-  const isUrgent = names !== null && settings.forgives('share-assignment-at-once');
+  const isUrgent = names !== null && settings.isLenient('share-assignment-at-once');
   const { response, lacksState } = await send(isUrgent ? 'with-state' : 'after-interval');
   if (!lacksState) return response;
   const initialized = services.share.groupStates.initialize(groupId);

@@ -59,7 +59,7 @@ export const streamsGroupHeartbeat: Handler<typeof StreamsGroupHeartbeat>['handl
     return send(false);
   };
   const isJoin = request.memberEpoch === JOIN_EPOCH;
-  return send(isJoin && services.settings.forgives('internal-topics-at-once'));
+  return send(isJoin && services.settings.isLenient('internal-topics-at-once'));
 };
 
 /** The coordinator decides in one turn. It finds the results of these steps in their caches. */

@@ -46,7 +46,7 @@ export const txnOffsetCommit = serve({
     const isIgnored =
       checked === Errors.INVALID_PRODUCER_ID_MAPPING &&
       apiVersion < FIRST_WITH_UNKNOWN_PRODUCER &&
-      services.settings.forgives('offsets-without-transaction');
+      services.settings.isLenient('offsets-without-transaction');
     const topics =
       typeof checked === 'number'
         ? refused(valid, isIgnored ? Errors.NONE : checked, apiVersion)

@@ -1,6 +1,6 @@
 /** The endpoint for the overview of the cluster. It works even if nodes or the quorum are down. */
 import { MAX_TOPIC_LENGTH } from '../../../base/ids';
-import { ChannelError, inTime } from '../../../client/channel';
+import { ChannelError, withResponseTimeout } from '../../../client/channel';
 import { isTemporary } from '../../admin/cluster-client';
 import {
   type BrokerHealth,
@@ -129,7 +129,12 @@ async function lookAtQuorum(context: ConsoleContext): Promise<QuorumState> {
   const client = context.newClient();
   try {
     const { clock } = context.platform;
-    const quorum = await inTime(clock, 'the controller', describeQuorum(client), SILENCE_MS);
+    const quorum = await withResponseTimeout(
+      clock,
+      'the controller',
+      describeQuorum(client),
+      SILENCE_MS,
+    );
     lastVoters.set(context, voterHealth(quorum));
     return { state: 'active', leaderId: quorum.leaderId, epoch: quorum.leaderEpoch };
   } catch (error) {

@@ -1,10 +1,10 @@
 /** The early collection of decompressed buffers. */
 import { setImmediate } from 'node:timers/promises';
-import { collectIfDue, noteGarbage } from '../../../../src/protocol/records/compression/garbage';
+import { collectIfDue, trackGarbage } from '../../../../src/protocol/records/compression/garbage';
 
 test('a major collection frees a buffer that has outlived the minor ones', async () => {
   const collect = (type: 'minor' | 'major') => {
-    noteGarbage(2 ** 30);
+    trackGarbage(2 ** 30);
     collectIfDue(type);
   };
   const buffers = [new ArrayBuffer(1024)];
