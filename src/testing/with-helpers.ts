@@ -205,7 +205,7 @@ async function takeLeaveOfClients(cluster: TestCluster, isInMemory: boolean): Pr
   const {
     remainingClients,
     dismissConsumers,
-  }: typeof import('./traffic/stopping') = require('./traffic/stopping');
+  }: typeof import('./traffic/shutdown') = require('./traffic/shutdown');
   for (const node of nodes) node.resume();
   const line = await remainingClients(traffic, platform.clock);
   if (line === undefined) return;

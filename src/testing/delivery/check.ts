@@ -14,9 +14,9 @@ import { noneIfUnavailable } from '../helpers/messages';
 import type { Group } from '../helpers/types';
 import { counted, groupSummary, listed, TimeoutError } from '../helpers/wait';
 import { findGroup } from '../state/coordinated-groups';
+import { type Plan, positionsText, Round, sum, type Write } from './check-phase';
 import type { Redeliveries } from './redelivery';
-import { type Client, type Mistake, remedyFor } from './remedies';
-import { type Plan, positionsText, Round, sum, type Write } from './round';
+import { type Client, type Mistake, remedyFor } from './suggested-fixes';
 import type { GuaranteeOptions, GuaranteeReport } from './types';
 
 /** After this time without a write or a commit, the service counts as idle. */

@@ -9,7 +9,7 @@ import { byPartition } from '../../tools/admin/partitions';
 import { unreadOf } from '../../tools/admin/unread-messages';
 import type { GroupReads } from '../../tools/observer/group-reads';
 import type { Nodes } from './nodes';
-import { waitForMarkers } from './settling';
+import { waitForMarkers } from './pending-writes';
 import type { Group, GroupMember } from './types';
 
 /** A broker still lists the groups of a type that has been disabled, but does not describe them. */

@@ -24,8 +24,8 @@ import {
   WAIT_OPTIONS,
 } from './arguments';
 import { fieldsOf, type ReadMessage } from './decoded';
-import { doubtAboutWhere, isBinary, whyUndecided } from './doubts';
 import { JsonText, stringifyExactly } from './exact-json';
+import { doubtAboutWhere, isBinary, whyUndecided } from './filter-mistakes';
 import type {
   Decoding,
   ExpectOptions,

@@ -24,7 +24,7 @@ import {
   type ReadOptions,
 } from './messages';
 import { MissingTopic, type Nodes } from './nodes';
-import { waitForWrites } from './settling';
+import { waitForWrites } from './pending-writes';
 import type { MessagePosition } from './types';
 import { NotYet, timedOut, type Wait, waitFor } from './wait';
 

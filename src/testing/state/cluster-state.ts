@@ -12,9 +12,9 @@ import type { TestCluster } from '../cluster';
 import { BOOLEAN, checkFields, rule } from '../helpers/arguments';
 import { advanceTime, parseDuration } from './advance-time';
 import { groupsOf, removeAwaitedAtJoin } from './coordinated-groups';
+import { Recall } from './forced-rejoin';
 import { changeAll, type KeepsTopic, obstacleOf, type StatePart } from './part';
 import { createParts } from './parts';
-import { Recall } from './recall';
 import { type Obstacle, RunningNodes } from './running-nodes';
 import type { AdvanceTimeOptions, ResetOptions, Snapshot, StateHelpers } from './types';
 

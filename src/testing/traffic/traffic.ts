@@ -15,9 +15,9 @@ import type { Services } from '../../server/services';
 import type { Session } from '../../server/session';
 import { type Coordinators, GroupReads } from '../../tools/observer/group-reads';
 import { topicName } from '../../tools/observer/request-names';
+import { Readers } from './active-consumers';
 import { ClientConnection } from './client-connection';
 import { Journal, newEntry, type OpenEntry } from './journal';
-import { Readers } from './readers';
 
 /** The client ids with which brokers connect to each other, on the listener of clients. */
 const BROKER_CLIENT_ID = /^broker-\d+-(fetcher|transaction|share)-/;

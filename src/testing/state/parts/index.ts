@@ -6,10 +6,10 @@ import type { TestCluster } from '../../cluster';
 import type { StatePart } from '../part';
 import type { RunningNodes } from '../running-nodes';
 import { clockPart } from './clock';
-import { deliveriesPart } from './deliveries';
 import { groupsPart } from './groups';
 import { logsPart } from './logs';
 import { metadataPart } from './metadata';
+import { deliveriesPart } from './share-state';
 import { transactionsPart } from './transactions';
 
 /**
