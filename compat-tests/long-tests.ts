@@ -6,7 +6,6 @@ import type { AnySuite } from './support/suite';
 
 /** Patterns for the names of tests, by the name of their suite. */
 const LONG_TESTS: Readonly<Record<string, readonly RegExp[]>> = {
-  commands: [/with Apache Kafka$/],
   // CI has time for one round of 40 set-ups. These are slow, or resemble another one.
   diagnoses: [
     /\(Java\)$/,
@@ -17,49 +16,14 @@ const LONG_TESTS: Readonly<Record<string, readonly RegExp[]>> = {
     /certificate|containers|never called|was deleted while|each request|has one partition/,
     /pattern|^the (user may|consumer is paused)/,
   ],
-  embed: [
-    /^Jest in (jsdom|happy-dom)/,
-    /^Vitest in happy-dom/,
-    /moduleResolution (bundler|node10)$/,
-  ],
-  examples: [
-    /^the recipe '(nestjs|avro|bun|deno|mocha-shared|playwright.*)'/,
-    /work in deno$/,
-    /^the repaired service|charges twice$/,
-  ],
   fire: [/^java /],
   // CI tries each client with a correct and a broken service, and with a second delivery.
   guarantees: [
     /^(?!check: \w+ (awaits keeps|swallows-errors)|redeliver: \w+ awaits)/,
     /^(?!.*\(classic, one node, short)/,
   ],
-  'http-mocks': [
-    /jest works with (?!nock14)/,
-    /vitest works with (?!msw3)/,
-    /node-test works with (?!nock15)/,
-  ],
-  image: [
-    /^Testcontainers for (Java|Python|Go)/,
-    /Testcontainers for (Python|Go) runs/,
-    /prints the figures/,
-  ],
-  install: [/^a git URL/, /without optional packages$/],
-  packages: [
-    /^the plugin for pytest|mypy --strict$/,
-    /^@EmbeddedOttla works (?!with Spring Boot 4)/,
-    /^the example for JUnit also/,
-    /delivers records twice$/,
-  ],
-  java: [/^we go on where Apache/, /^neither broker starts/, /from us to Apache Kafka/],
-  'kafka-tools': [
-    /^kafka-(consumer-groups|configs|acls|storage|console-)/,
-    /loses a broker/,
-    /^the tools for share groups/,
-  ],
-  node: [/Node (22|26)$/],
   reset: [/^the Java client/],
   'reset-random': [/\((cooperative|eager, committed|KIP-848)\)/],
-  share: [/on Apache Kafka$/, /each of three nodes is killed$/],
 };
 
 export const isLongTest = (suite: string, test: string): boolean =>

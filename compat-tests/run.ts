@@ -5,6 +5,7 @@
  */
 
 import { execFileSync } from 'node:child_process';
+import { randomInt } from 'node:crypto';
 import { parseArgs } from 'node:util';
 import { suite as cluster } from './cluster/suite';
 import { suites as commands } from './commands/suite';
@@ -12,7 +13,7 @@ import { suite as compaction } from './compaction/suite';
 import { suite as consoleOfKafka } from './console/suite';
 import { suite as crash } from './crash/suite';
 import { suites as diagnoses } from './diagnoses/suite';
-import { suite as differences } from './differences/suite';
+import { suites as differences } from './differences/suite';
 import { suite as disks } from './disks/suite';
 import { suites as examples } from './embed/examples';
 import { suite as httpMocks } from './embed/mocks';
@@ -56,82 +57,71 @@ import type { AnySuite } from './support/suite';
 import { suite as torture } from './torture/suite';
 import { suites as windows } from './windows/suite';
 
-/**
- * CI runs `waiting` and `computing` at the same time, each in a process of its own, and then
- * `alone`. Put a new suite into `alone` unless you have seen it pass on a very busy machine.
- */
-const PARTS: Readonly<Record<string, readonly AnySuite[]>> = {
-  // These mostly wait for timers and containers. Only their long tests use Kafka's jars, because
-  // two processes must not compile Java into the cache at the same time.
-  waiting: [
-    crash,
-    disks,
-    torture,
-    ...reset,
-    ...randomResets,
-    resetStreams,
-    falsePasses,
-    guarantees,
-    kcat,
-    oldClients,
-    ...serializers,
-    ...fire,
-    ...packages,
-    ...image,
-  ],
-  // These mostly start JVMs, compilers and test runners.
-  computing: [
-    embed,
-    httpMocks,
-    ...nodeVersions,
-    ...windows,
-    ...install,
-    ...examples,
-    ...commands,
-    kafkaTools,
-    registryProtoc,
-    consoleOfKafka,
-    cluster,
-    java,
-    ...groups,
-    ...share,
-    mixed,
-    ...moving,
-    ...security,
-    compaction,
-    registryAvro,
-    ...kafkaDirs,
-    shareState,
-    streamsGroups.onOttla,
-    streamsGroups.onKafka,
-    streams,
-  ],
-  // These have time limits that a busy machine can break.
-  alone: [
-    prometheus,
-    ...diagnoses,
-    kafkajs,
-    librdkafka,
-    librdkafkaGroups,
-    ...librdkafkaShare,
-    differences,
-  ],
-};
-const SUITES = Object.values(PARTS).flat();
+const SUITES: readonly AnySuite[] = [
+  cluster,
+  ...commands,
+  compaction,
+  consoleOfKafka,
+  crash,
+  ...diagnoses,
+  ...differences,
+  disks,
+  embed,
+  ...examples,
+  falsePasses,
+  ...fire,
+  ...groups,
+  guarantees,
+  httpMocks,
+  ...image,
+  ...install,
+  java,
+  ...kafkaDirs,
+  kafkajs,
+  kafkaTools,
+  kcat,
+  librdkafka,
+  librdkafkaGroups,
+  ...librdkafkaShare,
+  mixed,
+  ...moving,
+  ...nodeVersions,
+  oldClients,
+  ...packages,
+  prometheus,
+  ...randomResets,
+  registryAvro,
+  registryProtoc,
+  ...reset,
+  resetStreams,
+  ...security,
+  ...serializers,
+  ...share,
+  shareState,
+  streams,
+  streamsGroups.onKafka,
+  streamsGroups.onOttla,
+  torture,
+  ...windows,
+];
+const SCHEDULE: readonly { name: string; scope: string; load: string }[] = require('./schedule');
+const LOADS = [...new Set(SCHEDULE.map(({ load }) => load))];
 const USAGE = `npm run compat -- [SUITE …] [--checkout DIR] [--only PATTERN] [--oauth] [--rounds N]
-                  [--write-docs] [--all] [--short] [--part PART] [--prepare] [--list]
-                  [--set KEY=VALUE] [--runs N]
+                  [--write-docs] [--all] [--short] [--reference] [--load LOAD] [--prepare]
+                  [--list] [--set KEY=VALUE] [--runs N] [--seed N]
 
-  SUITE         one of: ${[...new Set(SUITES.map(({ name }) => name))].join(', ')}
-  --all         without SUITE: also runs the long suites and tests
+  SUITE         one of: ${SCHEDULE.map(({ name }) => name).join(', ')}
+  --all         also runs the long suites and tests, and skips a SUITE whose tools are missing
   --short       with SUITE: leaves out long tests, and skips a suite whose tools are missing
-  --part        runs only the suites of one part: ${Object.keys(PARTS).join(', ')}
+  --reference   runs only the suites that check our scenarios against Apache Kafka alone
+  --load        runs only the suites with this load in schedule.js: ${LOADS.join(', ')}
   --prepare     downloads and builds what the suites need, and runs no test
   --list        prints all suites and tests, and marks the long ones
   --only        runs only the tests (kafkajs: the files) that match this regular expression
   --rounds      kafkajs and examples: runs the tests several times on the same brokers;
                 registry-avro: tries that many times as many seeds
   --runs        guarantees: runs each test N times, with its set-ups in turn
+  --seed        guarantees: chooses the set-ups that run; by default a random number
   --set         a setting for the brokers that run as the command, for example
                 ottla.zero.copy.min.bytes=1
 
@@ -157,7 +147,9 @@ function parse(args: readonly string[]): Command | 'list' | undefined {
       set: { type: 'string', multiple: true, default: [] },
       all: { type: 'boolean', default: false },
       short: { type: 'boolean', default: false },
-      part: { type: 'string' },
+      reference: { type: 'boolean', default: false },
+      load: { type: 'string' },
+      seed: { type: 'string', default: `${randomInt(1, 1_000_000)}` },
       prepare: { type: 'boolean', default: false },
       list: { type: 'boolean', default: false },
       help: { type: 'boolean', default: false },
@@ -165,6 +157,7 @@ function parse(args: readonly string[]): Command | 'list' | undefined {
   });
   if (values.help) return undefined;
   checkLongTests(SUITES);
+  checkSchedule();
   if (values.list) return 'list';
   if (values['write-docs'] && values.only !== undefined) {
     throw new Error('--write-docs needs the results of all tests: remove --only');
@@ -173,12 +166,14 @@ function parse(args: readonly string[]): Command | 'list' | undefined {
   const known = SUITES.map(({ name }) => name);
   const unknown = names.find((name) => !known.includes(name));
   if (unknown !== undefined) throw new Error(`there is no suite '${unknown}'`);
-  const part = values.part && PARTS[oneOf('part', Object.keys(PARTS), values.part)];
-  const areNamed = names.length > 0 && !values.short;
+  const load = values.load && oneOf('load', LOADS, values.load);
+  const scopes = values.reference ? ['reference'] : ['ci', ...(values.all ? ['all'] : [])];
+  const chosen = SCHEDULE.filter((row) => !load || row.load === load).filter(({ name, scope }) =>
+    names.length === 0 ? scopes.includes(scope) : names.includes(name),
+  );
+  const areNamed = names.length > 0 && !values.short && !values.all;
   return {
-    suites: (part || SUITES).filter(({ name, isLong }) =>
-      names.length === 0 ? values.all || isLong !== true : names.includes(name),
-    ),
+    suites: chosen.flatMap(({ name }) => suitesNamed(name)),
     areNamed,
     onlyPrepares: values.prepare,
     options: {
@@ -187,7 +182,8 @@ function parse(args: readonly string[]): Command | 'list' | undefined {
       usesOauth: values.oauth,
       rounds: numberOf('rounds', values.rounds),
       runs: values.runs === undefined ? undefined : numberOf('runs', values.runs),
-      includesLong: values.all || areNamed || values['write-docs'],
+      seed: numberOf('seed', values.seed),
+      includesLong: values.all || values.reference || areNamed || values['write-docs'],
       writesDocs: values['write-docs'],
     },
   };
@@ -205,12 +201,27 @@ async function main(command: Command | 'list'): Promise<void> {
 }
 
 function list(): void {
-  for (const suite of SUITES) {
-    say(`${suite.name}${suite.isLong ? ' (long)' : ''}`);
-    for (const test of testsOf(suite)) {
-      say(`  ${test}${isLongTest(suite.name, test) ? ' (long)' : ''}`);
+  for (const { name, scope, load } of SCHEDULE) {
+    say(`${name} (${scope}, ${load})`);
+    for (const suite of suitesNamed(name)) {
+      for (const test of testsOf(suite)) {
+        const isLong = 'cases' in suite && suite.cases.find((one) => one.name === test)?.isLong;
+        say(`  ${test}${isLong || isLongTest(name, test) ? ' (long)' : ''}`);
+      }
     }
   }
+}
+
+function suitesNamed(name: string): AnySuite[] {
+  return SUITES.filter((suite) => suite.name === name);
+}
+
+/** A suite without a row would never run, and a row without a suite would run nothing. */
+function checkSchedule(): void {
+  const unscheduled = SUITES.find(({ name }) => !SCHEDULE.some((row) => row.name === name));
+  if (unscheduled) throw new Error(`add the suite ${unscheduled.name} to schedule.js`);
+  const unknown = SCHEDULE.find(({ name }) => suitesNamed(name).length === 0);
+  if (unknown) throw new Error(`schedule.js names ${unknown.name}, but there is no such suite`);
 }
 
 function say(line: string): void {

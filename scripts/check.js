@@ -50,7 +50,8 @@ function rowsOf(files) {
   const unknown = [];
   for (const file of files) {
     const path = paths.find((each) => (each.endsWith('/') ? file.startsWith(each) : file === each));
-    const ownDir = /^(test\/[^/]+|compat-tests\/kafkajs)(?=\/)/.exec(file)?.slice(1) ?? [];
+    const ownDir =
+      /^(test\/(?:tools\/)?[^/]+|compat-tests\/kafkajs)(?=\/)/.exec(file)?.slice(1) ?? [];
     if (file.endsWith('.md')) add('*.md', ['tests'], file);
     else if (path === undefined) unknown.push(file);
     else add(path, [...TABLE[path].split(' '), ...ownDir], file);
@@ -112,7 +113,7 @@ async function main() {
   print(`\nSo the steps are:\n${steps.map(({ command }) => `  ${command.join(' ')}`).join('\n')}`);
   if (values['dry-run']) return;
   const run = new Run();
-  await run.together(steps);
+  await run.inOrder(steps);
   process.exitCode = run.end();
 }
 

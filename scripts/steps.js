@@ -5,18 +5,20 @@
  * A step has a `name`, a `command` as a list of words, and `counts`:
  *
  * - `printed`: it ends with such a line itself. Without one it has not run to its end.
+ * - `skippable`: the same, but it may skip all its tests, because it needs other tools.
  * - `once`: it is one check.
  * - `never`: it only installs something, so it counts only if it fails.
+ *
+ * With a `niceness`, a step gets the CPU time that other steps leave.
  */
 const { spawn } = require('node:child_process');
-const { constants, setPriority } = require('node:os');
 const { createInterface } = require('node:readline');
 
 const CLOSING_LINE = /^(\d+) passed, (\d+) failed(?:, (\d+) skipped)?$/;
 /** How Jest and `npm run compat` begin the report of a failed test. */
 const FAILURE_LINE = /^\s*● (?!Console)|\bFAILED\b/;
-/** How `npm run compat` ends a suite. */
-const DURATION_LINE = /^([\w-]+): took (\d+) s$/gm;
+/** Runs a command, and then writes the CPU time of all its processes to the descriptor 3. */
+const WITH_CPU_TIME = '"$@" 3>&-; code=$?; times >&3; exit $code';
 const MAX_LINES_OF_A_FAILURE = 12;
 const MAX_LINES_OF_A_STEP = 60;
 
@@ -50,59 +52,57 @@ class Run {
     this.say = say;
   }
 
-  /**
-   * Runs the lists at the same time, and the steps of each list in their order. The output of the
-   * first list appears at once, and that of the others at the end, so that lines do not mix.
-   */
-  async together(first, ...others) {
-    const [, ...outputs] = await Promise.all([
-      this.#inOrder(first, this.say),
-      ...others.map((steps) => this.#quietly(steps)),
-    ]);
-    for (const line of outputs.flat()) this.say(line);
+  /** Runs the steps one after another, and prints their output at once. */
+  async inOrder(steps) {
+    for (const step of steps) await this.#run(step, this.say);
   }
 
-  /** Runs a step with the CPU time that other steps leave. Resolves with its lines. */
-  inBackground(step) {
-    return this.#quietly([{ ...step, priority: constants.priority.PRIORITY_LOW }]);
+  /**
+   * Runs `count` of the steps at a time, in their order. The output of a step appears when it has
+   * ended, so that it does not mix with that of other steps.
+   */
+  async inParallel(steps, count = steps.length) {
+    const queue = steps.values();
+    const work = async () => {
+      for (const step of queue) {
+        const lines = [];
+        await this.#run(step, (line) => lines.push(line));
+        for (const line of lines) this.say(line);
+      }
+    };
+    await Promise.all(Array.from({ length: count }, work));
   }
 
   /** Prints the summary, and returns the exit code. Log viewers often show only the end. */
   end() {
     const { passed, failed, skipped } = this.total;
-    const rows = [...this.#durations, [secondsSince(this.#startedAt), 'in all']];
-    this.say('\n== durations (some steps run at the same time)');
-    for (const [seconds, what] of rows) this.say(`${`${seconds}`.padStart(6)} s  ${what}`);
+    const cpuSeconds = this.#durations.reduce((sum, [, , cpu]) => sum + cpu, 0);
+    const rows = [
+      ['start', 'wall', 'CPU', 'step'],
+      ...this.#durations.toSorted(([first], [second]) => first - second),
+      [0, secondsSince(this.#startedAt), cpuSeconds, 'total'],
+    ];
+    this.say('\n== durations in seconds (the CPU time of containers and daemons is missing)');
+    for (const row of rows) {
+      const figures = row.slice(0, 3).map((figure) => `${figure}`.padStart(6));
+      this.say(`${figures.join('')}  ${row[3]}`);
+    }
     for (const line of this.#failures) this.say(line);
     this.say(`\n${passed} passed, ${failed} failed, ${skipped} skipped`);
     return failed === 0 ? 0 : 1;
   }
 
-  async #quietly(steps) {
-    const lines = [];
-    await this.#inOrder(steps, (line) => lines.push(line));
-    return lines;
-  }
-
-  async #inOrder(steps, say) {
-    for (const step of steps) {
-      say(`\n== ${step.name}: ${step.command.join(' ')}`);
-      const startedAt = Date.now();
-      const { exitCode, printed, output } = await execute(step, say);
-      const counts = countsOfStep(step, exitCode, printed);
-      for (const key of Object.keys(counts)) this.total[key] += counts[key];
-      const seconds = secondsSince(startedAt);
-      const hasFailed = counts.failed > 0;
-      say(`== ${step.name}: ${hasFailed ? 'FAILED, ' : ''}exit ${exitCode} after ${seconds} s`);
-      if (hasFailed)
-        this.#failures.push(`\n== what failed in ${step.name}:`, ...failuresIn(output));
-      const suites = [...output.matchAll(DURATION_LINE)]
-        .filter(([, , took]) => took > 0)
-        .sort((first, second) => second[2] - first[2])
-        .map(([, suite, took]) => `${suite} ${took}`);
-      const details = suites.length > 0 ? `: ${suites.join(', ')}` : '';
-      this.#durations.push([seconds, step.name + details]);
-    }
+  async #run(step, say) {
+    say(`\n== ${step.name}: ${step.command.join(' ')}`);
+    const [startedAt, start] = [Date.now(), secondsSince(this.#startedAt)];
+    const { exitCode, printed, output, cpuSeconds } = await execute(step, say);
+    const counts = countsOfStep(step, exitCode, printed);
+    for (const key of Object.keys(counts)) this.total[key] += counts[key];
+    const seconds = secondsSince(startedAt);
+    const hasFailed = counts.failed > 0;
+    say(`== ${step.name}: ${hasFailed ? 'FAILED, ' : ''}exit ${exitCode} after ${seconds} s`);
+    if (hasFailed) this.#failures.push(`\n== what failed in ${step.name}:`, ...failuresIn(output));
+    this.#durations.push([start, seconds, cpuSeconds, step.name]);
   }
 }
 
@@ -124,15 +124,22 @@ function failuresIn(output) {
 function countsOfStep({ counts }, exitCode, printed) {
   const passed = exitCode === 0 && counts === 'once' ? 1 : 0;
   const step = printed ?? { passed, failed: 0, skipped: 0 };
-  const isWell = exitCode === 0 && (step.passed > 0 || counts === 'never');
-  return isWell ? step : { ...step, failed: Math.max(step.failed, 1) };
+  const isSkipped = counts === 'skippable' && step.skipped > 0;
+  const isOk = exitCode === 0 && (step.passed > 0 || counts === 'never' || isSkipped);
+  return isOk ? step : { ...step, failed: Math.max(step.failed, 1) };
 }
 
-/** Runs one step and shows its output. Resolves with the exit code, last counts and output. */
-function execute({ command: [program, ...args], priority }, say) {
+/** Runs one step and shows its output. Resolves with its exit code, counts, output and CPU time. */
+function execute({ command, niceness }, say) {
   return new Promise((resolve) => {
-    const child = spawn(program, args, { stdio: ['ignore', 'pipe', 'pipe'] });
-    if (priority !== undefined && child.pid !== undefined) setPriority(child.pid, priority);
+    const nice = niceness === undefined ? [] : ['nice', '-n', `${niceness}`];
+    const child = spawn('/bin/sh', ['-c', WITH_CPU_TIME, 'sh', ...nice, ...command], {
+      stdio: ['ignore', 'pipe', 'pipe', 'pipe'],
+    });
+    let times = '';
+    child.stdio[3].on('data', (chunk) => {
+      times += chunk;
+    });
     let printed;
     let output = '';
     for (const input of [child.stdout, child.stderr]) {
@@ -144,9 +151,17 @@ function execute({ command: [program, ...args], priority }, say) {
         printed = { passed, failed, skipped };
       });
     }
-    child.on('error', (error) => resolve({ exitCode: 127, printed, output: error.message }));
-    child.on('close', (exitCode) => resolve({ exitCode: exitCode ?? 1, printed, output }));
+    child.on('error', (error) => resolve({ exitCode: 127, output: error.message, cpuSeconds: 0 }));
+    child.on('close', (exitCode) => {
+      resolve({ exitCode: exitCode ?? 1, printed, output, cpuSeconds: secondsIn(times) });
+    });
   });
+}
+
+/** Adds up what the shell's `times` prints, for example `0m1.5s 2m3.25s`. */
+function secondsIn(times) {
+  const all = [...times.matchAll(/(\d+)m([\d.]+)/g)];
+  return Math.round(all.reduce((sum, [, minutes, seconds]) => sum + 60 * minutes + +seconds, 0));
 }
 
 module.exports = { countsOfStep, failuresIn, print, Run, script, STEPS };

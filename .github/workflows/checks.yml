@@ -49,7 +49,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        suites: [--part waiting, --part computing, --part alone, image --short]
+        suites: [--load waits, --load computes, --load timed, image --short]
     runs-on: ubuntu-24.04
     timeout-minutes: 30
     steps:

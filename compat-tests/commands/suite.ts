@@ -28,7 +28,7 @@ const withKafka: OwnBrokersSuite = {
   name: 'commands',
   broker: 'own',
   missing: missingKafka,
-  cases: [{ name: 'the admin commands work with Apache Kafka', run: stepsWithKafka }],
+  cases: [{ name: 'the admin commands work with Apache Kafka', isLong: true, run: stepsWithKafka }],
 };
 
 export const suites = [withOttla, withKafka];

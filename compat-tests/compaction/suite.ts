@@ -24,7 +24,6 @@ const DELETED_RECORDS = 45;
 
 export const suite: OwnBrokersSuite = {
   name: 'compaction',
-  isLong: true,
   broker: 'own',
   missing: missingKafka,
   cases: [

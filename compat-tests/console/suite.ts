@@ -32,7 +32,6 @@ const VIEWS: Readonly<Record<string, readonly string[]>> = {
 export const suite: OwnBrokersSuite = {
   name: 'console',
   broker: 'own',
-  isLong: true,
   missing: async () => (findChromium() === undefined ? 'Chromium is missing' : missingKafka()),
   cases: [
     {

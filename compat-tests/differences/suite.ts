@@ -1,32 +1,33 @@
 /**
- * Checks docs/reference/differences.md: each probe runs against Apache Kafka, ottla and a strict
- * ottla. A claim without a probe counts as skipped, and its line says why.
+ * Checks docs/reference/differences.md: each probe runs against ottla and a strict ottla, and with
+ * `--reference` against Apache Kafka. A claim without a probe counts as skipped, and its line says
+ * why.
  */
 import { inspect, isDeepStrictEqual } from 'node:util';
 import { PERMANENT_DIFFERENCES } from '../../src/settings/differences';
 import { missingKafka } from '../support/apache-kafka';
 import type { ClientTestsSuite } from '../support/suite';
 import { CLAIMS } from './claims';
-import { closeConnections, stopwatch } from './client';
+import { closeConnections } from './client';
 import type { Claim, Probe } from './probe';
 import { Subject } from './subject';
 
 const titleOf = ({ row, claim }: Claim): string => `${row}: ${claim}`;
-const say = (line: string) => process.stdout.write(`differences: ${line}\n`);
 
-export const suite: ClientTestsSuite = {
-  name: 'differences',
-  isLong: true,
-  missing: missingKafka,
-  async runTests({ only = '' }) {
+export const suites: readonly ClientTestsSuite[] = [
+  suiteOf('differences', ['ottla', 'strict']),
+  suiteOf('differences-kafka', ['kafka']),
+];
+
+function suiteOf(name: string, kinds: Subject['kind'][]): ClientTestsSuite {
+  const say = (line: string) => process.stdout.write(`${name}: ${line}\n`);
+  const runTests: ClientTestsSuite['runTests'] = async ({ only = '' }) => {
     const claims = CLAIMS.filter((claim) => new RegExp(only).test(titleOf(claim)));
     const probes = claims.filter((claim) => 'observe' in claim);
-    // Java would take the CPU time that ottla needs to answer at once.
-    const ofOttla = await problemsWith(['ottla', 'strict'], probes);
-    const ofKafka = await problemsWith(['kafka'], probes);
+    const results = await problemsWith(kinds, probes);
     const counts = { passed: 0, failed: 0, skipped: 0 };
     for (const [index, probe] of probes.entries()) {
-      const problems = [...(ofKafka[index] ?? []), ...(ofOttla[index] ?? [])];
+      const problems = results[index] ?? [];
       counts[problems.length === 0 ? 'passed' : 'failed']++;
       say([(problems.length === 0 ? '' : 'FAILED ') + titleOf(probe), ...problems].join('\n  '));
     }
@@ -35,12 +36,12 @@ export const suite: ClientTestsSuite = {
       say(`NOT OBSERVED ${titleOf(claim)}. ${claim.reason}`);
     }
     return counts;
-  },
-};
+  };
+  return { name, missing: missingKafka, runTests };
+}
 
 /** Runs all probes at the same time. Returns the problems of each. */
 async function problemsWith(kinds: Subject['kind'][], probes: Probe[]): Promise<string[][]> {
-  const elapsedMs = stopwatch();
   const subjects = kinds.map((kind) => new Subject(kind));
   const results = probes.map(async (probe, index) => {
     const all = subjects.map((subject) => problemsOf(probe, subject, `p${index}-`));
@@ -49,7 +50,6 @@ async function problemsWith(kinds: Subject['kind'][], probes: Probe[]): Promise<
   const problems = await Promise.all(results);
   closeConnections();
   await Promise.all(subjects.map((subject) => subject.stop()));
-  say(`asked ${kinds.join(' and ')} in ${Math.round(elapsedMs() / 1000)} s`);
   return problems;
 }
 

@@ -6,7 +6,7 @@ import { delimiter, dirname, join } from 'node:path';
 import { cacheDir, installOnce } from '../support/cache';
 import { confluentPython, missingConfluentKafka } from '../support/confluent-kafka';
 import { runWell } from '../support/process';
-import type { OwnBrokersSuite } from '../support/suite';
+import { long, type OwnBrokersSuite } from '../support/suite';
 import { missingNode, nodeProgram } from './node-versions';
 import { inCopyOf, inProject, manifestIn, QUIET_ENV, ROOT } from './project';
 
@@ -204,6 +204,7 @@ export const suites: readonly OwnBrokersSuite[] = [
     },
     {
       name: 'a second delivery shows that the broken service of the guide charges twice',
+      isLong: true,
       run: () =>
         rejects(inGuide('redeliver', 'billing.js'), {
           message: /\+ +250,.*ottla: delivered 1 record twice: billing 1\.$/s,
@@ -211,11 +212,13 @@ export const suites: readonly OwnBrokersSuite[] = [
     },
     {
       name: 'the repaired service of the guide passes all its tests',
+      isLong: true,
       run: async () =>
         match(await inGuide('lost-messages', 'billing-repaired.js'), /Tests: +3 passed/),
     },
     {
       name: 'the repaired service of the guide also passes all its tests if each order comes twice',
+      isLong: true,
       run: async () =>
         match(
           await inGuide('redeliver', 'billing-repaired.js', 'guarantee', 'late-commit'),
@@ -224,13 +227,13 @@ export const suites: readonly OwnBrokersSuite[] = [
     },
     recipe('node-test', /pass 1\n/),
     recipe('mocha', /1 passing/, '--timeout=60000'),
-    recipe('mocha-shared', /1 passing/, '--timeout=60000'),
-    recipe('playwright', /1 passed/),
-    recipe('playwright-shared', /1 passed/),
-    recipe('bun', /1 pass\n/),
-    recipe('deno', /1 passed/),
+    long(recipe('mocha-shared', /1 passing/, '--timeout=60000')),
+    long(recipe('playwright', /1 passed/)),
+    long(recipe('playwright-shared', /1 passed/)),
+    long(recipe('bun', /1 pass\n/)),
+    long(recipe('deno', /1 passed/)),
     runtime('bun', /8 pass\n/, '--timeout=60000'),
-    runtime('deno', /8 passed/, '--allow-all', '--no-check'),
+    long(runtime('deno', /8 passed/, '--allow-all', '--no-check')),
   ),
   needing(
     () => missingNode(NEW_NODE),
@@ -252,10 +255,12 @@ export const suites: readonly OwnBrokersSuite[] = [
   }),
   needing(() => missingDownloads(nestPackages), {
     name: "the recipe 'nestjs' works, and its tests fail if the service is broken",
+    isLong: true,
     run: () => inExamples(checkNestjs, NESTJS, nestPackages),
   }),
   needing(() => missingDownloads(avroPackages), {
     name: "the recipe 'avro' works, and its tests fail if the service is broken",
+    isLong: true,
     run: () => inExamples(checkAvro, AVRO, avroPackages),
   }),
 ];

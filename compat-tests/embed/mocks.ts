@@ -48,6 +48,8 @@ async function run(runner: keyof typeof RUNNERS, mock: string): Promise<void> {
   });
 }
 
+const MOCK_IN_CI = { jest: 'nock14', vitest: 'msw3', 'node-test': 'nock15' };
+
 export const suite: OwnBrokersSuite = {
   name: 'http-mocks',
   broker: 'own',
@@ -55,6 +57,7 @@ export const suite: OwnBrokersSuite = {
   cases: (Object.keys(RUNNERS) as (keyof typeof RUNNERS)[]).flatMap((runner) =>
     Object.keys(PACKAGES).map((mock) => ({
       name: `ottla/${runner} works with ${mock} and with spawnSync`,
+      isLong: mock !== MOCK_IN_CI[runner],
       run: () => run(runner, mock),
     })),
   ),

@@ -22,12 +22,11 @@ const FAST_PATHS = [
 export const suites: readonly OwnBrokersSuite[] = VERSIONS.map((version) => ({
   name: 'node',
   broker: 'own',
-  // Odd versions have no long-term support.
-  isLong: version % 2 === 1,
   missing: () => missingNode(version),
   cases: [
     {
       name: `the command and the library run on Node ${version}`,
+      isLong: version !== 20 && version !== 24,
       run: () =>
         inProject(
           'node-test',
@@ -39,6 +38,8 @@ export const suites: readonly OwnBrokersSuite[] = VERSIONS.map((version) => ({
     },
     {
       name: `Node ${version} takes each fast path`,
+      // Odd versions have no long-term support.
+      isLong: version % 2 === 1,
       run: async () => {
         const jest = [require.resolve('jest/bin/jest'), '--runInBand', '--runTestsByPath'];
         await runWell(nodeProgram(version), [...jest, ...FAST_PATHS], { cwd: ROOT });

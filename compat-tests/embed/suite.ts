@@ -55,12 +55,13 @@ export const suite: OwnBrokersSuite = {
         ]) {
           match(paths, wanted);
         }
-        const strangers = paths.split('\n').filter((path) => /^(src|test|bench|\.)/.test(path));
-        if (strangers.length > 0) throw new Error(`the package has ${strangers.join(', ')}`);
+        const unwanted = paths.split('\n').filter((path) => /^(src|test|bench|\.)/.test(path));
+        if (unwanted.length > 0) throw new Error(`the package has ${unwanted.join(', ')}`);
       },
     },
     ...ENVIRONMENTS.map(([environment]) => ({
       name: `Vitest in ${environment}, with and without fake timers`,
+      isLong: environment === 'happy-dom',
       run: () =>
         inProject('vitest', async (node) => {
           const args = ['run', `--environment=${environment}`];
@@ -69,6 +70,7 @@ export const suite: OwnBrokersSuite = {
     })),
     ...ENVIRONMENTS.map(([environment, packageName]) => ({
       name: `Jest in ${environment}, with fake timers everywhere`,
+      isLong: environment !== 'node',
       run: () =>
         inProject('jest', async (node) => {
           const printed = await node('node_modules/jest/bin/jest.js', `--env=${packageName}`);
@@ -78,6 +80,7 @@ export const suite: OwnBrokersSuite = {
     })),
     ...RESOLUTIONS.map(([resolution, module]) => ({
       name: `its types are found with moduleResolution ${resolution}`,
+      isLong: resolution !== 'node16',
       run: () =>
         inProject('types', async (node) => {
           await node(

@@ -32,11 +32,15 @@ export const suites: readonly OwnBrokersSuite[] = [
         name: 'Java consumers of both protocols share partitions, and migrate in both directions',
         run: () => withOttla(runScenarios),
       },
+      {
+        name: 'members keep their partitions when Kafka takes over their group, and then ottla again',
+        isLong: true,
+        run: () => withOttla(takeOver),
+      },
     ],
   },
   {
     name: 'groups-kafka',
-    isLong: true,
     broker: 'own',
     missing: missingKafka,
     cases: [
@@ -47,10 +51,6 @@ export const suites: readonly OwnBrokersSuite[] = [
             await setup.replaceBroker('kafka');
             await runScenarios(setup);
           }),
-      },
-      {
-        name: 'members keep their partitions when Kafka takes over their group, and then ottla again',
-        run: () => withOttla(takeOver),
       },
     ],
   },

@@ -238,6 +238,7 @@ export const cases: readonly ImageCase[] = [
   },
   {
     name: 'a new container acknowledges a record (this case prints the figures)',
+    isLong: true,
     async run(docker) {
       const port = await freePort();
       const program = join(__dirname, 'support/first-record.js');

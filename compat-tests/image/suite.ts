@@ -37,14 +37,12 @@ let built: Promise<string> | undefined;
 /** There is a suite for each case, because each may need other tools. */
 export const suites: readonly OwnBrokersSuite[] = CASES.map((one) => ({
   name: 'image',
-  // A new machine needs minutes for the engine, the base image and the build.
-  isLong: true,
   broker: 'own',
   missing: async () => {
     prepared ??= prepare();
     return (await prepared) ?? one.missing?.();
   },
-  cases: [{ name: one.name, run: () => runCase(one) }],
+  cases: [{ ...one, run: () => runCase(one) }],
   end,
 }));
 

@@ -38,6 +38,7 @@ export const cases: readonly ImageCase[] = [
   },
   {
     name: 'Testcontainers for Java: all three containers, withListener, PLAIN, SCRAM and ACLs',
+    isLong: true,
     missing: async () =>
       (await missingKafka()) ??
       missingJars(cacheOf('java'), [['org.testcontainers', 'testcontainers-kafka', VERSIONS.java]]),
@@ -49,6 +50,7 @@ export const cases: readonly ImageCase[] = [
   },
   {
     name: 'Testcontainers for Python: ZooKeeper and with_kraft, also with SASL and the control port',
+    isLong: true,
     missing: async () => (await missingConfluentKafka()) ?? missingPythonModule(),
     async run(docker) {
       const args = [join(PROGRAMS, 'python.py'), docker.image];
@@ -57,6 +59,7 @@ export const cases: readonly ImageCase[] = [
   },
   {
     name: 'Testcontainers for Go: default and WithClusterID',
+    isLong: true,
     missing: missingGoProgram,
     run: (docker) => runProgram(docker, join(goDir(), 'program'), [docker.image]),
   },
@@ -66,6 +69,7 @@ export const cases: readonly ImageCase[] = [
     { who: 'Python', path: '/tc-start.sh', shell: 'sh ' },
   ].map(({ who, path, shell }) => ({
     name: `the start script of Testcontainers for ${who} runs only when Docker has copied all of it`,
+    isLong: who !== 'Node.js and Java',
     async run(docker: Docker) {
       const container = await docker.start([], loop(path, shell));
       const cwd = docker.dir({ [path]: `#!/bin/bash\n${'#'.repeat(2_100_000)}\nexit 7\n` });

@@ -17,8 +17,16 @@ export const suites: readonly OwnBrokersSuite[] = [
     broker: 'own',
     missing: async () => ((await isInstalled('git')) ? undefined : 'git is missing'),
     cases: [
-      { name: 'a git URL gives the library, its types and the command', run: installFromGit },
-      { name: 'the command works without optional packages', run: installWithoutOptional },
+      {
+        name: 'a git URL gives the library, its types and the command',
+        isLong: true,
+        run: installFromGit,
+      },
+      {
+        name: 'the command works without optional packages',
+        isLong: true,
+        run: installWithoutOptional,
+      },
     ],
   },
   { name: 'install', broker: 'own', missing: async () => undefined, cases: actionCases },

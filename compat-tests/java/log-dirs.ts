@@ -78,6 +78,7 @@ export const dirCases: readonly ForeignCase[] = [
   },
   {
     name: 'we go on where Apache Kafka stopped on the same directory',
+    isLong: true,
     run: () =>
       withWrittenDir('SIGTERM', async (dir) => {
         await withKafka(dir, (bootstrap) => produce(bootstrap, 'written', ['by Apache Kafka']));
@@ -89,6 +90,7 @@ export const dirCases: readonly ForeignCase[] = [
   },
   {
     name: 'neither broker starts on a directory that the other one holds',
+    isLong: true,
     run: () =>
       withWrittenDir('SIGTERM', async (dir) => {
         const ottla = await startOttla(dir);

@@ -386,6 +386,7 @@ export const transactionCases: readonly ForeignCase[] = [
   },
   {
     name: 'a transaction goes from us to Apache Kafka on the same directory, and back',
+    isLong: true,
     run: handOver,
   },
   { name: 'transactions work the same on three nodes', run: onThreeNodes },

@@ -135,7 +135,6 @@ async function isPruned(client: TopicClient): Promise<boolean> {
 export const suite: OwnBrokersSuite = {
   name: 'share-state',
   broker: 'own',
-  isLong: true,
   missing: missingKafka,
   cases: [
     {

@@ -140,7 +140,6 @@ const caseOf = (scenario: Scenario) => ({
 export const suites: readonly OwnBrokersSuite[] = [
   {
     name: 'kafka-log-dirs',
-    isLong: true,
     broker: 'own',
     missing: missingKafka,
     cases: [caseOf({ quorum: 'static', signal: 'SIGKILL', isLong: false })],
@@ -148,7 +147,6 @@ export const suites: readonly OwnBrokersSuite[] = [
   {
     name: 'kafka-log-dirs-and-back',
     broker: 'own',
-    isLong: true,
     missing: missingStreams,
     cases: [
       caseOf({ quorum: 'dynamic', signal: 'SIGKILL', isLong: true }),

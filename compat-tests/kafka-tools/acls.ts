@@ -15,6 +15,7 @@ const refused = (line: string): Row => ({
 export const ACLS: readonly Scenario[] = [
   {
     name: 'kafka-acls adds, lists and removes ACLs as the original does',
+    isLong: true,
     settings: {
       'authorizer.class.name': 'org.apache.kafka.metadata.authorizer.StandardAuthorizer',
       'super.users': 'User:ANONYMOUS',

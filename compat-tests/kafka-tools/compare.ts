@@ -28,6 +28,7 @@ const CLASSES: Readonly<Record<string, string>> = {
 export interface Scenario {
   /** What must be true. */
   readonly name: string;
+  readonly isLong?: boolean;
   /** 1 by default. */
   readonly nodes?: number;
   readonly settings?: Readonly<Record<string, string>>;

@@ -6,6 +6,7 @@ const C = 'kafka-configs $B';
 export const CONFIGS: readonly Scenario[] = [
   {
     name: 'kafka-configs describes and changes settings as the original does',
+    isLong: true,
     files: { 'more.properties': 'segment.ms=70000\ncleanup.policy=delete,compact\n' },
     steps: [
       ...['$WHO', 'little', 'Zebra', 'orders'].map((topic) =>
@@ -48,6 +49,7 @@ export const CONFIGS: readonly Scenario[] = [
   },
   {
     name: 'kafka-configs describes and changes quotas and passwords as the original does',
+    isLong: true,
     steps: [
       `${C} --describe --entity-type users`,
       `${C} --alter --user $WHO --add-config SCRAM-SHA-256=[iterations=8192,password=a=b,c]`,

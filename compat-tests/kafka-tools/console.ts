@@ -27,6 +27,7 @@ async function writeTransactions({ bootstrapServers }: LocalCluster): Promise<vo
 export const CONSOLE: readonly Scenario[] = [
   {
     name: 'kafka-console-producer writes the same messages as the original',
+    isLong: true,
     files: { 'client.properties': 'client.id=me\n' },
     steps: [
       { line: `${P} --topic $WHO --producer.config $DIR/client.properties`, input: 'ä\r\n\nb\tc' },
@@ -60,6 +61,7 @@ export const CONSOLE: readonly Scenario[] = [
   },
   {
     name: 'kafka-console-consumer prints and commits the same as the original',
+    isLong: true,
     settings: { 'offsets.topic.num.partitions': '1', 'transaction.state.log.num.partitions': '1' },
     files: { '$WHO.properties': 'group.id=$WHO\n' },
     steps: [

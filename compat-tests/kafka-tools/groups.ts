@@ -22,6 +22,7 @@ const TOPICS = [
 export const GROUPS: readonly Scenario[] = [
   {
     name: 'kafka-consumer-groups resets and deletes offsets as the original does',
+    isLong: true,
     files: {
       'one.csv': 'Events,0,3\norders,1,99\n',
       'all.csv': `apache,Events,0,1\nlittle,"${LONG}",1,0\n`,
@@ -66,6 +67,7 @@ export const GROUPS: readonly Scenario[] = [
   },
   {
     name: 'kafka-consumer-groups lists and describes groups with members as the original does',
+    isLong: true,
     settings: {
       'group.consumer.session.timeout.ms': `${SESSION_MS}`,
       'group.consumer.max.session.timeout.ms': `${SESSION_MS}`,

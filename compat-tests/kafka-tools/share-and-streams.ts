@@ -81,6 +81,7 @@ const STREAMS_GROUPS = [
 /** One scenario, because each one starts Java. */
 export const SHARE_AND_STREAMS: Scenario = {
   name: 'the tools for share groups, streams groups and features do what the originals do',
+  isLong: true,
   settings: Object.fromEntries(Object.entries(LONG_SESSIONS).map(([name, ms]) => [name, `${ms}`])),
   files: { 'jobs.csv': 'jobs,0,1\n' },
   steps: [

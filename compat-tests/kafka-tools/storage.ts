@@ -15,6 +15,7 @@ const formats = (options: string): string => `kafka-storage format ${options}`;
 export const STORAGE: readonly Scenario[] = [
   {
     name: 'kafka-storage formats and describes directories as the original does',
+    isLong: true,
     files: {
       '$WHO.properties': node('$DIR/$WHO', STATIC),
       '$WHO-old.properties': node('$DIR/$WHO-old', STATIC),

@@ -24,5 +24,5 @@ export const suite: OwnBrokersSuite = {
   name: 'kafka-tools',
   broker: 'own',
   missing: missingKafka,
-  cases: SCENARIOS.map((scenario) => ({ name: scenario.name, run: () => compare(scenario) })),
+  cases: SCENARIOS.map((scenario) => ({ ...scenario, run: () => compare(scenario) })),
 };

@@ -54,6 +54,7 @@ export const TOPICS: readonly Scenario[] = [
   },
   {
     name: 'kafka-topics describes a cluster that loses a broker as the original does',
+    isLong: true,
     nodes: 3,
     settings: { 'offsets.topic.num.partitions': '2' },
     steps: [

@@ -40,7 +40,6 @@ const SLOW = {
 
 export const suite: ClientTestsSuite = {
   name: 'kafkajs',
-  isLong: true,
   missing: async ({ checkout }) => {
     if (!(await isInstalled('openssl'))) return 'openssl is not installed';
     const ports = await portsInUse();

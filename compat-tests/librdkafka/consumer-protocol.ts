@@ -19,7 +19,6 @@ const NAME = 'groups-librdkafka';
 
 export const suite: ClientTestsSuite = {
   name: NAME,
-  isLong: true,
   missing: missingTests,
   runTests: async ({ only = '' }) => {
     const dir = temporaryDir();

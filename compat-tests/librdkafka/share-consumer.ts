@@ -25,7 +25,6 @@ type WithBroker = (use: (server: string) => Promise<void>) => Promise<void>;
 function suiteOf(name: string, withBroker: WithBroker): ClientTestsSuite {
   return {
     name,
-    isLong: true,
     missing: missingTests,
     runTests: async ({ only = '' }) => {
       const wanted = TESTS.filter((test) => new RegExp(only).test(test));

@@ -45,8 +45,6 @@ const VERSION = '2.15.1';
 
 export const suite: ClientTestsSuite = {
   name: 'librdkafka',
-  // The library and its tests must be compiled first, which takes minutes.
-  isLong: true,
   missing: missingTests,
   runTests: async ({ only = '', includesLong, writesDocs }) => {
     if (!includesLong)

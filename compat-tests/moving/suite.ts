@@ -181,14 +181,12 @@ export const suites: readonly OwnBrokersSuite[] = [
   {
     name: 'moving',
     broker: 'own',
-    isLong: true,
     missing: missingStreams,
     cases: [caseOf('a single node moves to Kafka and back', singleNode)],
   },
   {
     name: 'moving-clusters',
     broker: 'own',
-    isLong: true,
     missing: missingStreams,
     cases: [
       caseOf('three nodes of ottla move to Kafka and back, one by one', clusterOfOttla),

@@ -3,6 +3,7 @@ import { equal, match } from 'node:assert';
 import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { runWell } from '../support/process';
+import { long } from '../support/suite';
 import {
   built,
   type Case,
@@ -67,6 +68,7 @@ const withDownload: Case = {
 
 const withOldJUnit: Case = {
   name: 'the example for JUnit also passes with JUnit 5.8',
+  isLong: true,
   run: () =>
     inProject(EXAMPLE, async (project) => {
       await installJar(project);
@@ -90,6 +92,7 @@ class NeverClosedTest {
 
 const withRedelivery: Case = {
   name: 'Maven shows the result and has the right exit code if it delivers records twice',
+  isLong: true,
   run: () =>
     inProject(EXAMPLE, async (project) => {
       await installJar(project);
@@ -112,6 +115,7 @@ const withRedelivery: Case = {
 
 const withGradle: Case = {
   name: 'the example for JUnit also passes with Gradle',
+  isLong: true,
   run: () =>
     inProject(EXAMPLE, async (project) => {
       await installJar(project);
@@ -126,7 +130,7 @@ export const parts = [
   part(
     needs('mvn'),
     ownTests('the Java package passes its own tests and the shared scenarios'),
-    ownTests('Java checks a guarantee and delivers records twice', '-Dtest=DeliveryCheck'),
+    long(ownTests('Java checks a guarantee and delivers records twice', '-Dtest=DeliveryCheck')),
     withDownload,
     withOldJUnit,
     withRedelivery,

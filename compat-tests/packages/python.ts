@@ -4,6 +4,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { cacheDir, installOnce } from '../support/cache';
 import { runWell } from '../support/process';
+import { long } from '../support/suite';
 import { built, type Case, dirForAllCases, inProject, missingPip, part } from './support';
 
 const PACKAGES = [
@@ -67,10 +68,11 @@ export const parts = [
     },
     ownTests('the helpers for Python pass their tests and the scenarios', 'helpers', 'scenarios'),
     ownTests('a broker of Python starts, fails and ends as it should', 'process'),
-    ownTests('the plugin for pytest works in projects, with xdist and under exec', 'plugin'),
-    ownTests('Python checks a guarantee and delivers records twice', 'delivery'),
+    long(ownTests('the plugin for pytest works in projects, with xdist and under exec', 'plugin')),
+    long(ownTests('Python checks a guarantee and delivers records twice', 'delivery')),
     {
       name: 'the Python package passes mypy --strict',
+      isLong: true,
       run: () =>
         inProject('packages/python', async (project) => {
           match((await project.runWell(await python(), ['-m', 'mypy'])).stdout, /Success/);

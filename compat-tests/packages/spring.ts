@@ -2,6 +2,7 @@
 import { equal, match, ok } from 'node:assert';
 import * as fs from 'node:fs';
 import { join } from 'node:path';
+import { long } from '../support/suite';
 import { BATCH, passed, WITH_NODE } from './java';
 import {
   built,
@@ -93,6 +94,7 @@ const withMaven = (name: string, tests: number, change?: (project: Project) => v
 
 const withGradle: Case = {
   name: '@EmbeddedOttla works with Gradle',
+  isLong: true,
   run: () =>
     inProject(EXAMPLE, async ({ dir, runWell }) => {
       const jar = JSON.stringify(await built('jar'));
@@ -107,11 +109,13 @@ export const parts = [
   part(
     needs('mvn'),
     withMaven('with Spring Boot 4', 20),
-    withMaven('with Spring Boot 3.5', 20, (project) => useOlderBoot(project, '3.5.16')),
-    withMaven('with Spring Boot 3.1', 20, (project) => useOlderBoot(project, '3.1.12')),
-    withMaven('with Spring Boot 2.7 and JUnit 4', 20, withJUnit4),
-    withMaven("without Kafka's server and Scala", 19, withoutServer),
-    withMaven('without spring-kafka-test', 11, withoutKafkaTest),
+    ...[
+      withMaven('with Spring Boot 3.5', 20, (project) => useOlderBoot(project, '3.5.16')),
+      withMaven('with Spring Boot 3.1', 20, (project) => useOlderBoot(project, '3.1.12')),
+      withMaven('with Spring Boot 2.7 and JUnit 4', 20, withJUnit4),
+      withMaven("without Kafka's server and Scala", 19, withoutServer),
+      withMaven('without spring-kafka-test', 11, withoutKafkaTest),
+    ].map(long),
   ),
   part(missingGradle, withGradle),
 ];

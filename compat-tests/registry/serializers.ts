@@ -140,8 +140,6 @@ export const suites: readonly OwnBrokersSuite[] = [
   },
   {
     name: 'registry-serializers-go',
-    // The compiler needs most of a minute.
-    isLong: true,
     broker: 'own',
     missing: async () => (await missing()) ?? missingGo(),
     cases: [

@@ -74,7 +74,6 @@ export const suites: OwnBrokersSuite[] = CLIENTS.flatMap((client) =>
   [startBroker, startCluster].map((start) => ({
     name: start === startCluster ? 'reset-random-cluster' : 'reset-random',
     broker: 'own',
-    isLong: start === startCluster,
     missing: client.missing,
     cases: Object.entries(client.variants).map(([variant, settings]) => ({
       name: `${client.name} (${variant}) has seen every record whenever waitForLag resolves`,

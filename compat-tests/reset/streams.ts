@@ -48,7 +48,6 @@ async function check(protocol: string): Promise<void> {
 export const suite: OwnBrokersSuite = {
   name: 'reset-streams',
   broker: 'own',
-  isLong: true,
   missing: missingStreams,
   cases: ['classic', 'streams'].map((protocol) => ({
     name: `with the ${protocol} protocol, a store is empty after a reset, and as saved after a restore`,

@@ -153,7 +153,7 @@ function suiteOf(
       }
     },
   }));
-  return { name, broker: 'own', isLong: start === startCluster, missing: client.missing, cases };
+  return { name, broker: 'own', missing: client.missing, cases };
 }
 
 export const suites = CLIENTS.flatMap((client) => [

@@ -23,7 +23,6 @@ export const suites: readonly OwnBrokersSuite[] = [
   {
     name: 'mixed-security',
     broker: 'own',
-    isLong: true,
     missing: async () =>
       (await isInstalled('openssl')) ? missingKafka() : 'openssl is not installed',
     cases: CLUSTERS.map((each) => ({

@@ -67,11 +67,8 @@ export const suites: readonly OwnBrokersSuite[] = [
         run: () => withBrokers(oneOttla(), runAll),
       },
       {
-        name: 'the same scenarios pass on Apache Kafka',
-        run: () => withBrokers(oneKafka, runAll),
-      },
-      {
         name: 'a share group loses and repeats nothing while each of three nodes is killed',
+        isLong: true,
         run: () => withBrokers(threeNodes, (brokers) => runStages(brokers, 'failover')),
       },
     ],
@@ -79,7 +76,6 @@ export const suites: readonly OwnBrokersSuite[] = [
   {
     ...common,
     name: 'share-more',
-    isLong: true,
     cases: [
       {
         name: 'the scenarios pass on a strict node',
@@ -88,6 +84,16 @@ export const suites: readonly OwnBrokersSuite[] = [
       {
         name: 'the scenarios pass on three nodes',
         run: () => withBrokers(threeNodes, (brokers) => runStages(brokers, 'steady')),
+      },
+    ],
+  },
+  {
+    ...common,
+    name: 'share-kafka',
+    cases: [
+      {
+        name: 'the same scenarios pass on Apache Kafka',
+        run: () => withBrokers(oneKafka, runAll),
       },
     ],
   },

@@ -116,9 +116,6 @@ export const onOttla = suiteOf('streams-groups', async (root) => {
   await survivesAKill(ottla.bootstrapServers, root).finally(() => ottla.stop());
 });
 
-export const onKafka: OwnBrokersSuite = {
-  ...suiteOf('streams-groups-kafka', (root) =>
-    withNewKafka(`\n${SETTINGS.join('\n')}\n`, (server) => survivesAKill(server, root)),
-  ),
-  isLong: true,
-};
+export const onKafka = suiteOf('streams-groups-kafka', (root) =>
+  withNewKafka(`\n${SETTINGS.join('\n')}\n`, (server) => survivesAKill(server, root)),
+);

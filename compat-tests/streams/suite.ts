@@ -231,7 +231,6 @@ const onStage = (body: (stage: Stage) => Promise<void>) => async (): Promise<voi
 export const suite: OwnBrokersSuite = {
   name: 'streams-connect',
   broker: 'own',
-  isLong: true,
   missing: missingStreams,
   cases: [
     {

@@ -1,8 +1,8 @@
 /**
  * Apache Kafka 4.4 from Maven: its tools, clients and broker. The jars stay in the user's cache.
  */
-import { randomBytes } from 'node:crypto';
-import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
+import { hash, randomBytes } from 'node:crypto';
+import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { connect } from 'node:net';
 import { delimiter, dirname, join, resolve } from 'node:path';
 import { cacheDir } from './cache';
@@ -23,8 +23,9 @@ const home = cacheDir(`kafka-${VERSION}`);
 export const kafkaJars = join(home, 'libs');
 const extra = join(home, 'extra');
 const LOGGING_OPTION = `-Dlog4j2.configurationFile=${join(home, 'log4j2.xml')}`;
-/** The compiled classes of this project. */
-const classes = join(home, 'classes');
+const STEPS_SOURCE = resolve(__dirname, '../java/TransactionSteps.java');
+/** Its compiled classes. The name changes with the source, so that the cache is never outdated. */
+const classes = join(home, `classes-${hash('sha1', readFileSync(STEPS_SOURCE)).slice(0, 8)}`);
 
 /**
  * Returns why Apache Kafka is not available here. Returns undefined when its jars are downloaded.
@@ -33,9 +34,13 @@ export async function missingKafka(): Promise<string | undefined> {
   if (!(await isInstalled('java')) || !(await isInstalled('javac'))) {
     return 'no JDK (17 or newer) is installed';
   }
-  mkdirSync(home, { recursive: true });
+  const reason = await missingJars(home, ARTIFACTS);
+  // Suites run in parallel after `--prepare`, and must then only read the cache.
+  if (reason !== undefined || existsSync(join(classes, 'complete'))) return reason;
   writeFileSync(join(home, 'log4j2.xml'), LOGGING);
-  return missingJars(home, ARTIFACTS);
+  await compileWithKafka(STEPS_SOURCE, classes);
+  writeFileSync(join(classes, 'complete'), '');
+  return undefined;
 }
 
 /** The same for Kafka Streams. RocksDB makes it a large download. */
@@ -99,7 +104,6 @@ const newTools = (): JavaTools =>
 
 const tools = newTools();
 const lasting = newTools();
-let compiled: Promise<unknown> | undefined;
 
 /**
  * Some tools leave a client open. Once its broker is gone, its warnings would fail other tools,
@@ -115,9 +119,6 @@ export function stopKafkaTools(): void {
  * until the suite ends, and warnings are allowed. Returns the output.
  */
 export async function lastingTool(className: string, args: readonly string[]): Promise<string> {
-  const source = resolve(__dirname, '../java/TransactionSteps.java');
-  compiled ??= compileWithKafka(source, classes);
-  await compiled;
   return wellFinished(await lasting.run(className, args, {}), className, args).stdout;
 }
 

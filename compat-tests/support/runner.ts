@@ -36,8 +36,8 @@ export async function runSuites(command: Command, say: Say): Promise<Counts> {
     if ('end' in suite) await run.guard(suite.name, async () => suite.end?.());
   }
   if (run.longTests > 0) say(`${run.longTests} long tests of these suites run only with --all`);
-  if (!onlyPrepares && run.counts.passed + run.counts.failed === 0 && !areNamed) {
-    run.fail('compat', `${reason} in the suites that are available`);
+  if (!onlyPrepares && run.count === 0 && !areNamed) {
+    run.fail('compat', reason);
   }
   return run.counts;
 }
@@ -62,7 +62,9 @@ class Run {
     if (!('cases' in suite)) return [suite];
     const { only = '', includesLong } = this.command.options;
     const matching = suite.cases.filter(({ name }) => new RegExp(only).test(name));
-    const cases = matching.filter(({ name }) => includesLong || !isLongTest(suite.name, name));
+    const cases = matching.filter(
+      ({ name, isLong }) => includesLong || !(isLong || isLongTest(suite.name, name)),
+    );
     this.longTests += matching.length - cases.length;
     return cases.length === 0 ? [] : [{ ...suite, cases } as AnySuite];
   }

@@ -1,10 +1,10 @@
-/** The test suites that the directories of compat-tests export. */
+/**
+ * The test suites that the directories of compat-tests export. `schedule.js` has a row for each.
+ */
 import type { OttlaProcess } from './ottla';
 
 interface Suite<Arguments extends readonly unknown[]> {
   readonly name: string;
-  /** Too slow for CI. The suite runs only if it is named, or with `--all`. */
-  readonly isLong?: boolean;
   /** Returns why the suite cannot run here, or undefined. */
   missing(): Promise<string | undefined>;
   readonly cases: readonly Case<Arguments>[];
@@ -15,6 +15,10 @@ interface Suite<Arguments extends readonly unknown[]> {
 interface Case<Arguments extends readonly unknown[]> {
   /** What must be true. */
   readonly name: string;
+  /**
+   * It is slow or resembles another case, so it runs only with `--all` or if its suite is named.
+   */
+  readonly isLong?: boolean;
   /** Rejects if the test fails. */
   run(...given: Arguments): Promise<void>;
 }
@@ -32,7 +36,6 @@ export interface OwnBrokersSuite extends Suite<[options: SuiteOptions]> {
 /** Tests that a client's own project has. The suite prints their results. */
 export interface ClientTestsSuite {
   readonly name: string;
-  readonly isLong?: boolean;
   /** The names of its tests, if it knows them before they run. */
   readonly tests?: readonly string[];
   /** Why it cannot run on this machine; undefined if it can. */
@@ -53,6 +56,8 @@ export interface SuiteOptions {
   readonly rounds: number;
   /** How often each test runs, with its set-ups in turn. By default, once with each. */
   readonly runs: number | undefined;
+  /** Chooses the samples of a large matrix. A suite that uses it prints it. */
+  readonly seed: number;
   /** False if the run has to be short. A suite may then leave out its longest tests. */
   readonly includesLong: boolean;
   /** Whether to write the results into docs/reference/compatibility.md. */
@@ -70,6 +75,9 @@ export interface Counts {
 }
 
 export type ForeignCase = Case<[ottla: OttlaProcess]>;
+
+/** Marks a case as long. */
+export const long = <T extends object>(one: T): T => ({ ...one, isLong: true });
 
 let made = 0;
 /** Returns a name for a topic or group that no other test uses. */

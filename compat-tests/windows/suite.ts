@@ -26,7 +26,6 @@ export const suites: readonly OwnBrokersSuite[] = [
   {
     name: 'windows',
     broker: 'own',
-    isLong: true,
     missing: async () => {
       if (process.arch !== 'x64') return 'Node.js for Windows needs an x64 processor';
       if (!(await isInstalled('wine'))) return 'Wine is missing (Debian: wine and wine64)';

@@ -28,18 +28,29 @@ test('property tests have a fixed seed', () => {
 async function runCi(failing: string, ...args: string[]) {
   const dir = temporaryDir();
   const text = `#!/bin/sh\necho '1 passed, 0 failed'\nfor word; do [ "$word" != ${failing} ] || exit 1; done`;
-  for (const name of ['npm', 'bash', 'git', 'sh']) {
+  for (const name of ['npm', 'bash', 'git', 'sh', 'nice']) {
     writeFileSync(join(dir.path, name), text, { mode: 0o755 });
   }
   const options = { env: { PATH: dir.path }, cwd: ROOT };
   return run(process.execPath, ['scripts/ci.js', ...args], options).finally(dir.end);
 }
 
-test('CI begins with lint, and runs the benchmark only with --all', async () => {
+test('CI ends with the sum, and counts instructions only with --all', async () => {
   const { stdout, exitCode } = await runCi('bench');
   expect(exitCode).toBe(0);
-  expect(stdout).toMatch(/^\n== lint and types.*\n\d+ passed, 0 failed, 0 skipped\n$/s);
-  expect((await runCi('bench', '--all')).stdout).toContain('== speed: FAILED');
+  expect(stdout).toMatch(/
+\d+ passed, 0 failed, 0 skipped
+$/);
+  expect((await runCi('bench', '--all')).stdout).toContain('== instructions: FAILED');
+});
+
+test('CI runs long suites only with --all, and never those that test only Apache Kafka', async () => {
+  const suitesOf = async (...args: string[]) =>
+    (await runCi('nothing', ...args)).stdout.match(
+      /(?<=^== )(image|groups|groups-kafka)(?=: exit)/gm,
+    );
+  expect(await suitesOf()).toEqual(['groups']);
+  expect((await suitesOf('--all'))?.sort()).toEqual(['groups', 'image']);
 });
 
 test('CI with --all fails if the fuzzer does', async () => {
@@ -49,7 +60,7 @@ test('CI with --all fails if the fuzzer does', async () => {
 
 test.each([
   ...['lint', 'layers', 'build', 'test:readme', 'test:slow', 'test:browser', 'simulate'],
-  ...['--prepare', 'waiting', 'computing', 'alone', 'diff'],
+  ...['--prepare', 'kcat', 'java', 'prometheus', 'diff'],
 ])('CI fails if the step with %s does', async (failing) => {
   const { stdout, exitCode } = await runCi(failing);
   expect([exitCode, stdout]).toEqual([1, expect.stringMatching(/, 1 failed, 0 skipped\n$/)]);

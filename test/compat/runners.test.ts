@@ -45,6 +45,7 @@ describe('npm run compat', () => {
       rounds: 1,
       writesDocs: false,
       runs: undefined,
+      seed: 1,
       includesLong,
     };
     const command = { suites, areNamed, onlyPrepares, options };
@@ -60,10 +61,9 @@ describe('npm run compat', () => {
     expect(await run([good, part], true)).toEqual({ ...counts(1, 1, 0), output });
   });
 
-  test('fails if no test runs, or none of a named suite', async () => {
+  test('fails if no test matches, or none of a named suite', async () => {
     const empty = ofClient(async () => counts(0, 0, 0));
     expect(await run([good, empty], false, 'typo')).toMatchObject(counts(0, 1, 0));
-    expect(await run([unavailable], false)).toMatchObject(counts(0, 1, 1));
     expect(await run([good, empty, suite('b')], true, 'good')).toMatchObject(counts(1, 2, 0));
     expect(await run([good, empty, suite('b')], false, 'good')).toMatchObject(counts(1, 0, 0));
   });
@@ -74,7 +74,7 @@ describe('npm run compat', () => {
   });
 
   test('leaves out long tests unless they are wanted, and says so', async () => {
-    const cases = ['on Node 24', 'on Node 26'].map((name) => ({ name, run: nothing }));
+    const cases = [false, true].map((isLong) => ({ name: 'a test', isLong, run: nothing }));
     const suites = [suite('node', { cases })];
     const output = expect.stringContaining('1 long tests');
     expect(await run(suites, false)).toEqual({ ...counts(1, 0, 0), output });
@@ -207,7 +207,7 @@ describe('CI', () => {
   const { countsOfStep, failuresIn, Run } = require('../../scripts/steps') as {
     Run: new (
       say: (line: string) => void,
-    ) => { together(...lists: object[][]): Promise<void>; end(): number };
+    ) => { inParallel(steps: object[]): Promise<void>; end(): number };
     countsOfStep(step: object, exitCode: number, counts: Counts | undefined): Counts;
     failuresIn(output: string): string[];
   };
@@ -231,6 +231,8 @@ describe('CI', () => {
     ['printed', 1, counts(5, 0, 0), counts(5, 1, 0)],
     ['printed', 0, undefined, counts(0, 1, 0)],
     ['printed', 0, counts(0, 0, 9), counts(0, 1, 9)],
+    ['skippable', 0, counts(0, 0, 9), counts(0, 0, 9)],
+    ['skippable', 0, counts(0, 0, 0), counts(0, 1, 0)],
     ['never', 0, undefined, counts(0, 0, 0)],
     ['never', 1, undefined, counts(0, 1, 0)],
   ])(
@@ -248,13 +250,13 @@ describe('CI', () => {
     });
     const lines: string[] = [];
     const run = new Run((line) => lines.push(line));
-    await run.together(
-      [step('first', 'echo "kcat: took 2 s"; echo "java: took 10 s"; printf "3 passed, 0 failed"')],
-      [step('second', 'echo "a: FAILED b" >&2; echo "1 passed, 1 failed, 2 skipped"; exit 1')],
-    );
+    await run.inParallel([
+      step('first', 'printf "3 passed, 0 failed"'),
+      step('second', 'echo "a: FAILED b" >&2; echo "1 passed, 1 failed, 2 skipped"; exit 1'),
+    ]);
     expect(run.end()).toBe(1);
     expect(lines.join('\n')).toMatch(
-      /== durations.* s {2}first: java 10, kcat 2\n.*in all.*\| a: FAILED b.*\n4 passed, 1 failed, 2 skipped$/s,
+      /== durations.*( +\d+){3} {2}first\n.*total.*\| a: FAILED b.*\n4 passed, 1 failed, 2 skipped$/s,
     );
   });
 });

@@ -11,6 +11,7 @@ import type { Engine } from './engine';
 export interface ImageCase {
   /** What must be true. */
   readonly name: string;
+  readonly isLong?: boolean;
   /** Installs what the case needs. Returns why it cannot run here, or undefined. */
   missing?(): Promise<string | undefined>;
   run(docker: Docker): Promise<void>;
