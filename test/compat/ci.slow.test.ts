@@ -38,9 +38,7 @@ async function runCi(failing: string, ...args: string[]) {
 test('CI ends with the sum, and counts instructions only with --all', async () => {
   const { stdout, exitCode } = await runCi('bench');
   expect(exitCode).toBe(0);
-  expect(stdout).toMatch(/
-\d+ passed, 0 failed, 0 skipped
-$/);
+  expect(stdout).toMatch(/\n\d+ passed, 0 failed, 0 skipped\n$/);
   expect((await runCi('bench', '--all')).stdout).toContain('== instructions: FAILED');
 });
 
