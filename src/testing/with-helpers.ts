@@ -7,11 +7,11 @@ import { printWarning } from '../platform/host-process';
 import { keepProcessAlive } from '../platform/keep-alive';
 import type { TestCluster } from './cluster';
 import type { ControlAddress, ControlPort } from './control/server';
-import type { Delivery } from './delivery/delivery';
 import type { DeliveryCalls, DeliveryHelpers } from './delivery/types';
 import { timeoutVariable } from './helpers/arguments';
 import { faultHandle, holdHandle } from './helpers/fault-handle';
 import type { LocalHelpers } from './helpers/local-helpers';
+import { HELPER_METHODS } from './helpers/methods';
 import type { TestHelpers } from './helpers/types';
 import type { StateHelpers } from './state/types';
 
@@ -88,14 +88,16 @@ export async function withHelpers<Broker extends { readonly bootstrapServers: st
     return local;
   };
   cluster.traffic.onReset = () => local?.onReset();
-  const helper = <Name extends keyof TestHelpers>(name: Name) =>
-    ((...values: unknown[]) =>
-      keepProcessAlive(() => Reflect.apply(load()[name], load(), values))) as TestHelpers[Name];
-  const delivery = <Name extends keyof Delivery>(name: Name) =>
-    ((...values: unknown[]) =>
-      keepProcessAlive(() =>
-        Reflect.apply(load().delivery[name], load().delivery, values),
-      )) as Delivery[Name];
+  const forward =
+    (name: string) =>
+    (...values: unknown[]) =>
+      keepProcessAlive(() => {
+        const target = name in load() ? load() : load().delivery;
+        return Reflect.apply(Reflect.get(target, name), target, values);
+      });
+  const forwarded = Object.fromEntries(
+    Object.keys(HELPER_METHODS).map((name): [string, unknown] => [name, forward(name)]),
+  ) as Pick<WithHelpers & DeliveryCalls, keyof typeof HELPER_METHODS>;
   const chosen = Array.isArray(options.redeliver) ? options.redeliver : undefined;
 
   let state: StateHelpers | undefined;
@@ -141,33 +143,10 @@ export async function withHelpers<Broker extends { readonly bootstrapServers: st
   isRedelivering = Boolean(options.redeliver);
   const { registryUrl } = cluster;
   const added: WithHelpers & DeliveryCalls = {
-    produce: helper('produce'),
-    registerSchema: helper('registerSchema'),
-    messages: helper('messages'),
-    waitForMessages: helper('waitForMessages'),
-    expectMessages: helper('expectMessages'),
-    groups: helper('groups'),
-    waitForGroup: helper('waitForGroup'),
-    waitForLag: helper('waitForLag'),
-    explain: helper('explain'),
-    requests: helper('requests'),
+    ...forwarded,
     inject: (fault) => faultHandle(load().inject(fault), added),
-    faultHits: helper('faultHits'),
-    checkFaults: async (id) => local?.checkFaults(id),
-    startTest: helper('startTest'),
-    removeFaults: helper('removeFaults'),
-    faults: helper('faults'),
-    moveLeader: helper('moveLeader'),
-    moveCoordinator: helper('moveCoordinator'),
     hold: (filter) => holdHandle(load().hold(filter), added),
-    waitForHeld: delivery('waitForHeld'),
-    release: delivery('release'),
-    rebalance: delivery('rebalance'),
-    redeliver: delivery('redeliver'),
-    startRedelivery: delivery('startRedelivery'),
-    redeliveries: delivery('redeliveries'),
-    startCheck: delivery('startCheck'),
-    continueCheck: delivery('continueCheck'),
+    checkFaults: async (id) => local?.checkFaults(id),
     checkGuarantee(check) {
       const steps: typeof import('./delivery/check-steps') = require('./delivery/check-steps');
       return steps.checkGuarantee(added, check);

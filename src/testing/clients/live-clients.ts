@@ -11,22 +11,21 @@ import { Errors } from '../../protocol/errors';
 import type { MemberIds } from '../../tools/observer/consumer-tracker';
 import { partitionKey } from '../state/broker-time';
 import type { ClientConnection } from '../traffic/client-connection';
-import { type ClientRequest, runHandler, type Traffic } from '../traffic/traffic';
+import type { ClientRequest, Stage, Traffic } from '../traffic/traffic';
 
 /** Beyond this number, the transactional id that was used first is forgotten. */
 const MAX_PRODUCERS = 10_000;
 /** How long a ShareFetch may delay an injected fault. Clients let it wait for 500 ms. */
 const MAX_SHARE_FETCH_MS = 5000;
 
-export class LiveClients {
+export class LiveClients implements Stage {
+  readonly type = 'clients';
   /** By `partitionKey`, the offset up to which the last reset has removed the records. */
   readonly removedUpTo = new Map<string, Offset>();
   /** `topicsOfAwaited` when the last reset began. Such a member may leave and join as a new one. */
   returning: ReadonlyMap<string, ReadonlySet<string>> = new Map();
   /** A reset sets this, to learn of each request to join a group. */
   onJoin: ((groupId: string) => void) | undefined;
-  /** While members are recalled, this handles their requests. */
-  handleMember: ((call: ClientRequest) => unknown) | undefined;
   /** The latest connection of each transactional id to its coordinator. */
   readonly #producers = new BoundedMap<string, ClientConnection>(MAX_PRODUCERS);
   readonly #shareFetches = new Set<Promise<unknown>>();
@@ -57,13 +56,13 @@ export class LiveClients {
     }
   }
 
-  handle(call: ClientRequest): unknown {
+  handle(call: ClientRequest, next: () => unknown): unknown {
     switch (call.entry.api) {
       case 'Fetch':
         call.request.session.removedUpTo = this.#removedUpTo;
         break;
       case 'ShareFetch': {
-        const response = Promise.resolve(runHandler(call));
+        const response = Promise.resolve(next());
         this.#shareFetches.add(response);
         return response.finally(() => this.#shareFetches.delete(response));
       }
@@ -73,24 +72,24 @@ export class LiveClients {
       case 'ConsumerGroupHeartbeat':
       case 'ShareGroupHeartbeat':
       case 'StreamsGroupHeartbeat':
-        return this.#onMember(call);
+        return this.#onMember(call, next);
       case 'InitProducerId':
       case 'AddPartitionsToTxn':
       case 'EndTxn':
         this.#noteProducer(call);
     }
-    return runHandler(call);
+    return next();
   }
 
   readonly #removedUpTo = (log: LogId): Offset =>
     this.removedUpTo.size === 0 ? 0 : (this.removedUpTo.get(partitionKey(log)) ?? 0);
 
-  #onMember(call: ClientRequest): unknown {
+  #onMember(call: ClientRequest, next: () => unknown): unknown {
     const { request, services, entry } = call;
     const body = request.body as MemberIds & { readonly memberEpoch?: number };
     const { groupId, memberEpoch } = body;
     if (entry.api === 'JoinGroup' || memberEpoch === 0) this.onJoin?.(groupId);
-    const result = (this.handleMember ?? runHandler)(call);
+    const result = next();
     return whenReady(result as { errorCode?: number }, (response) => {
       // `advanceTime` can remove a member and then its group. GROUP_ID_NOT_FOUND would be fatal.
       const isGone = response.errorCode === Errors.GROUP_ID_NOT_FOUND && (memberEpoch ?? 0) > 0;

@@ -1,42 +1,14 @@
 /** The methods of the control port. docs/reference/control-api.md describes them. */
+import { HELPER_METHODS, OPTIONS } from '../helpers/methods';
 import type { ControlApi, Info } from './api';
 
-/**
- * The names of each method's arguments. A request has them as fields of one JSON object. `OPTIONS`
- * stands for an object with all remaining fields.
- */
-export const OPTIONS = '...';
+export { OPTIONS };
 
+/** The names of each method's arguments. A request has them as fields of one JSON object. */
 export const METHODS = {
   info: [],
   createTopics: ['topics'],
-  produce: ['topic', 'messages', OPTIONS],
-  registerSchema: ['subject', 'schema', OPTIONS],
-  messages: ['topic', OPTIONS],
-  waitForMessages: ['topic', 'count', OPTIONS],
-  expectMessages: ['topic', 'count', OPTIONS],
-  groups: [OPTIONS],
-  waitForGroup: ['group', OPTIONS],
-  waitForLag: ['group', 'lag', OPTIONS],
-  explain: ['group', OPTIONS],
-  requests: [OPTIONS],
-  inject: [OPTIONS],
-  faultHits: ['id'],
-  checkFaults: ['id'],
-  startTest: [],
-  removeFaults: ['id'],
-  faults: [],
-  moveLeader: ['topic', 'partition', OPTIONS],
-  moveCoordinator: [OPTIONS],
-  hold: [OPTIONS],
-  waitForHeld: ['id', 'count', OPTIONS],
-  release: ['id', OPTIONS],
-  rebalance: ['group', OPTIONS],
-  redeliver: ['group', OPTIONS],
-  startRedelivery: [OPTIONS],
-  redeliveries: [OPTIONS],
-  startCheck: [OPTIONS],
-  continueCheck: ['id', OPTIONS],
+  ...HELPER_METHODS,
   reset: [OPTIONS],
   snapshot: [],
   restore: ['snapshot'],

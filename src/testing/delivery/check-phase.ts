@@ -58,6 +58,7 @@ export interface Plan {
 }
 
 export class Round implements Stage {
+  readonly type = 'check';
   /** The writes to all topics, because a service may keep a message elsewhere. */
   readonly writes: Write[] = [];
   readonly commits: Commit[] = [];

@@ -411,18 +411,16 @@ export class Check {
   }
 
   #startRound(plan?: Plan): Round {
-    const { traffic } = this.cluster;
     this.#endRound();
     if (this.#isEnded) throw cancelled();
     this.#round = new Round(this.options, this.#clock, this.#group.partitions, plan);
-    traffic.stages = [this.#round, ...traffic.stages];
+    this.cluster.traffic.addStage(this.#round);
     return this.#round;
   }
 
   #endRound(): void {
-    const { traffic } = this.cluster;
     this.#round.end();
-    traffic.stages = traffic.stages.filter((stage) => stage !== this.#round);
+    this.cluster.traffic.removeStage(this.#round);
   }
 
   async *#input(): Steps {

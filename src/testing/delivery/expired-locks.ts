@@ -17,6 +17,7 @@ type Request = RequestOf<typeof ShareFetch>;
 type Batch = Request['topics'][number]['partitions'][number]['acknowledgementBatches'][number];
 
 export class ExpiredLocks implements Stage {
+  readonly type = 'redelivery';
   /**
    * By group, topic and partition: the offsets in a later delivery, and those that wait for one.
    * All others are in their first, which a ShareFetch that was already waiting may have made.

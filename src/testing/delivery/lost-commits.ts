@@ -88,6 +88,7 @@ export interface RepeatContext {
 }
 
 export class LostCommits implements Stage {
+  readonly type = 'redelivery';
   /** By group id and `partitionName`. */
   readonly #repeats = new Map<string, Map<string, Repeat>>();
   /** The commits that have no response yet. */

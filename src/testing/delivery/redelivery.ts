@@ -41,7 +41,8 @@ export class Redeliveries implements RepeatContext {
     private readonly groups: GroupReader,
   ) {
     this.#commits = new LostCommits(cluster, this);
-    cluster.traffic.stages = [...cluster.traffic.stages, this.#commits, this.#locks];
+    cluster.traffic.addStage(this.#locks);
+    cluster.traffic.addStage(this.#commits);
   }
 
   get counts(): Redelivery[] {

@@ -53,7 +53,7 @@ export class EmbeddedCluster implements TestCluster {
     const nodeIds = setups.map(({ plan }) => Number(idOf(plan)));
     this.time = new BrokerTime(platform.clock);
     this.clients = new LiveClients(platform.clock, this.traffic);
-    this.traffic.inner = (call) => this.clients.handle(call);
+    this.traffic.addStage(this.clients);
     const shared = {
       // A clock that can jump marks a broker for tests, whose default retention differs.
       base: hasHelpers ? { ...platform, clock: this.time.clock } : platform,

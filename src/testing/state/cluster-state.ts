@@ -109,11 +109,11 @@ export class ClusterState implements StateHelpers {
       snapshot ? group.type !== 'share' : group.isKafkaStreams,
     );
     const recall = new Recall(recalled, platform.clock, traffic.reads);
-    if (recalled.length > 0) clients.handleMember = (call) => recall.handle(call);
+    if (recalled.length > 0) traffic.addStage(recall);
     try {
       await recall.run(() => this.#replaceState(snapshot, keepsTopic));
     } finally {
-      clients.handleMember = undefined;
+      traffic.removeStage(recall);
     }
     // The next test must not find the requests that clients have sent in the meantime.
     traffic.journal.clear();

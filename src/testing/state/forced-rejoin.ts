@@ -8,7 +8,7 @@ import type { Clock } from '../../platform/platform';
 import { Errors } from '../../protocol/errors';
 import { type MemberIds, memberKey } from '../../tools/observer/consumer-tracker';
 import type { GroupReads } from '../../tools/observer/group-reads';
-import { type ClientRequest, runHandler } from '../traffic/traffic';
+import type { ClientRequest, Stage } from '../traffic/traffic';
 import { type CoordinatedGroup, removeMember } from './coordinated-groups';
 
 /** Time for the next heartbeat of a member, and for its last Fetch. Most need 3 s and 5 s. */
@@ -18,6 +18,7 @@ const ASSIGNMENT_MS = 25_000;
 /** A paused consumer sends no Fetch. */
 const FIRST_FETCH_MS = 3000;
 const POLL_MS = 2;
+const MEMBER_APIS = /^(JoinGroup|SyncGroup|(\w+Group)?Heartbeat)$/;
 
 interface Member extends MemberIds {
   readonly group: CoordinatedGroup;
@@ -26,7 +27,8 @@ interface Member extends MemberIds {
   isJoining: boolean;
 }
 
-export class Recall {
+export class Recall implements Stage {
+  readonly type = 'rejoin';
   /** The members that are not back yet, by `memberKey`. */
   readonly #members = new Map<string, Member>();
   readonly #hold = deferred();
@@ -68,13 +70,16 @@ export class Recall {
     );
   }
 
-  /** For JoinGroup, SyncGroup and all kinds of heartbeats. */
-  async handle(call: ClientRequest): Promise<unknown> {
+  handle(call: ClientRequest, next: () => unknown): unknown {
+    return MEMBER_APIS.test(call.entry.api) ? this.#onMember(call, next) : next();
+  }
+
+  async #onMember(call: ClientRequest, next: () => unknown): Promise<unknown> {
     const { handler, body, apiVersion } = call.request;
     const { api } = call.entry;
     const { memberEpoch, ...ids } = body as MemberIds & { readonly memberEpoch?: number };
     const member = this.#members.get(memberKey(ids));
-    if (member === undefined || (memberEpoch ?? 0) < 0) return runHandler(call);
+    if (member === undefined || (memberEpoch ?? 0) < 0) return next();
     if (api === 'JoinGroup' || memberEpoch === 0) {
       member.isJoining = true;
       await this.#hold.promise;
@@ -84,7 +89,7 @@ export class Recall {
       const error = memberEpoch ? Errors.FENCED_MEMBER_EPOCH : Errors.ILLEGAL_GENERATION;
       return handler.api.errorResponse(body, error, apiVersion);
     }
-    const response = await runHandler(call);
+    const response = await next();
     if (api === 'SyncGroup' || memberEpoch === 0) this.#members.delete(memberKey(ids));
     return response;
   }

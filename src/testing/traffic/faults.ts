@@ -13,7 +13,7 @@ import type { Services } from '../../server/services';
 import type { Fault, FaultEffects, FaultEvent, JournalEntry } from '../helpers/types';
 import { discard, failedResponse, keepBytes, truncated } from './faulty-responses';
 import { matches } from './journal';
-import type { ClientRequest, Traffic } from './traffic';
+import type { ClientRequest, Stage, Traffic } from './traffic';
 
 const MAX_FAULTS = 1000;
 const MAX_REMEMBERED = 10_000;
@@ -41,7 +41,8 @@ interface FaultContext {
 
 type Run = (services: Services) => unknown;
 
-export class Faults {
+export class Faults implements Stage {
+  readonly type = 'fault';
   /** The latest events, oldest first. */
   readonly events: FaultEvent[] = [];
   #faults: ActiveFault[] = [];
@@ -75,7 +76,7 @@ export class Faults {
     this.#byId.delete(id - MAX_REMEMBERED);
     this.#faults.push(active);
     this.#faults.sort((one, other) => EFFECTS.indexOf(one.effect) - EFFECTS.indexOf(other.effect));
-    this.traffic.disturb = (call, run) => this.#disturb(call, run);
+    this.traffic.addStage(this);
     return id;
   }
 
@@ -92,7 +93,7 @@ export class Faults {
     if (id === undefined) this.printUnused();
     for (const fault of this.#faults) if (id === undefined || fault.id === id) fault.remove();
     this.#faults = this.#faults.filter(({ isOver }) => !isOver);
-    if (this.#faults.length === 0) this.traffic.disturb = undefined;
+    if (this.#faults.length === 0) this.traffic.removeStage(this);
   }
 
   /** Undefined if there is no hold with this id. */
@@ -154,7 +155,7 @@ export class Faults {
     if (this.events.push(event) > MAX_EVENTS) this.events.shift();
   }
 
-  #disturb(call: ClientRequest, run: Run): unknown {
+  handle(call: ClientRequest, run: Run): unknown {
     if (call.entry.api !== 'Fetch') return this.#apply(call, run);
     // A Fetch changes nothing and can wait long. The faults at the end of its wait count.
     return responseOf(call, run).then((response) => this.#apply(call, () => response));

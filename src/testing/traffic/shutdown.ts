@@ -42,10 +42,13 @@ export async function dismissConsumers(traffic: Traffic, clock: Clock): Promise<
     .filter(({ session }) => session.clientSoftwareName !== 'unknown')
     .map(({ clientId }) => clientId);
   const mayBeKafkaJs = ({ clientId }: ClientConnection) => !others.includes(clientId);
-  traffic.disturb = (call, run) =>
-    mayBeKafkaJs(call.connection) && CONSUMER_APIS.includes(call.entry.api)
-      ? failedResponse(call, () => run(call.services), Errors.BROKER_NOT_AVAILABLE)
-      : run(call.services);
+  traffic.addStage({
+    type: 'fault',
+    handle: (call, next) =>
+      mayBeKafkaJs(call.connection) && CONSUMER_APIS.includes(call.entry.api)
+        ? failedResponse(call, next, Errors.BROKER_NOT_AVAILABLE)
+        : next(),
+  });
   await untilNone(
     traffic,
     clock,

@@ -31,14 +31,15 @@ export interface ClientRequest {
   readonly traffic: Traffic;
 }
 
-/** Watches or changes a request that no fault has stopped. `next` handles it as usual. */
-export interface Stage {
-  handle(call: ClientRequest, next: () => unknown): unknown;
-}
+/** The order in which a request passes through the stages. */
+const STAGE_ORDER = ['fault', 'check', 'redelivery', 'clients', 'rejoin', 'handler'] as const;
 
-/** Lets the broker handle the request as usual. */
-export const runHandler = ({ request, services, traffic }: ClientRequest): unknown =>
-  traffic.reads.handle(request, services);
+/** Observes or changes requests. */
+export interface Stage {
+  readonly type: (typeof STAGE_ORDER)[number];
+  /** `next` runs the remaining stages, with other services if it is given any. */
+  handle(call: ClientRequest, next: (services?: Services) => unknown): unknown;
+}
 
 export class Traffic implements RequestInterceptor {
   readonly journal = new Journal();
@@ -53,19 +54,27 @@ export class Traffic implements RequestInterceptor {
   topicsBeforeTest: ReadonlySet<string> = new Set();
   /** By `partitionName`, where the partitions ended at the last `startTest()`. */
   endsBeforeTest: ReadonlyMap<string, number> = new Map();
-  /** Handles each request that no fault has stopped. `embed` sets it to `LiveClients.handle`. */
-  inner: (call: ClientRequest) => unknown = runHandler;
-  /** A request passes these in their order, before `inner`. Only `delivery/` adds some. */
-  stages: readonly Stage[] = [];
   /** For the console. */
   currentFaults: () => readonly object[] = () => [];
-  /** Set while there are faults. `run` handles the request as usual. */
-  disturb: ((call: ClientRequest, run: (services: Services) => unknown) => unknown) | undefined;
   onReset: (() => void) | undefined;
+  /** Replaced on each change, because requests in flight still use the old list. */
+  #stages: readonly Stage[] = [
+    { type: 'handler', handle: ({ request, services }) => this.reads.handle(request, services) },
+  ];
 
   constructor(readonly coordinators: Coordinators) {
     this.reads = new GroupReads(coordinators);
     this.readers = new Readers(this.connections, this.reads);
+  }
+
+  /** Among stages of the same type, the newest runs first. Adding a stage twice has no effect. */
+  addStage(stage: Stage): void {
+    const rank = ({ type }: Stage) => STAGE_ORDER.indexOf(type);
+    this.#stages = [...new Set([stage, ...this.#stages])].sort((a, b) => rank(a) - rank(b));
+  }
+
+  removeStage(stage: Stage): void {
+    this.#stages = this.#stages.filter((other) => other !== stage);
   }
 
   handle(request: InFlightRequest, services: Services): unknown {
@@ -107,19 +116,27 @@ export class Traffic implements RequestInterceptor {
   }
 
   #run(call: ClientRequest): unknown {
-    if (this.disturb !== undefined) {
-      return this.disturb(call, (services) => this.#pass({ ...call, services }, this.stages));
+    const stages = this.#stages;
+    const result = this.#runStage(call, stages, 0);
+    if (call.entry.api !== 'Fetch' || stages[0]?.type === 'fault' || !types.isPromise(result)) {
+      return result;
     }
-    const result = this.#pass(call, this.stages);
-    if (call.entry.api !== 'Fetch' || !types.isPromise(result)) return result;
-    // A Fetch that already waits must not carry records past a new fault.
-    return result.then((response) => this.disturb?.(call, () => response) ?? response);
+    // A fault that is injected while a Fetch waits must apply to its response.
+    return result.then((response) => {
+      const [first] = this.#stages;
+      return first?.type === 'fault' ? first.handle(call, () => response) : response;
+    });
   }
 
-  #pass(call: ClientRequest, stages: readonly Stage[]): unknown {
-    const first = stages[0];
-    if (first === undefined) return this.inner(call);
-    return first.handle(call, () => this.#pass(call, stages.slice(1)));
+  #runStage(call: ClientRequest, stages: readonly Stage[], index: number): unknown {
+    const stage = stages[index] as Stage;
+    return stage.handle(call, (services) => {
+      const next = services === undefined ? call : { ...call, services };
+      if (stage.type !== 'fault') return this.#runStage(next, stages, index + 1);
+      // A held request must also pass through the stages that were added while it waited.
+      const rest = this.#stages.filter(({ type }) => type !== 'fault');
+      return this.#runStage(next, rest, 0);
+    });
   }
 
   /** Undefined if the request comes from another node. */
