@@ -12,7 +12,7 @@ export type Target = RunningBroker | RunningCluster;
 type Bug = 'drops' | 'repeats' | 'miscalculates' | 'leaks' | 'aborts' | 'hangs' | 'never-reads';
 
 /** For waits that must succeed, even on a very busy machine. */
-export const PATIENT = { timeout: 90_000 };
+export const LONG_TIMEOUT = { timeout: 90_000 };
 
 export const topicsOf = (name: string) => [
   { topic: `${name}.orders`, partitions: 3 },
@@ -37,7 +37,7 @@ export class Billing {
   /** The consumer starts at the latest offset. */
   async start(group = this.name): Promise<void> {
     await this.startWithoutWaiting(group);
-    await this.broker.waitForGroup(group, PATIENT);
+    await this.broker.waitForGroup(group, LONG_TIMEOUT);
   }
 
   startWithoutWaiting(group = this.name): Promise<void> {
@@ -62,7 +62,7 @@ export class Billing {
       partition,
       value: { id, amount: partition + 1, card: '4111-1111' },
     }));
-    await this.broker.produce(`${this.name}.orders`, orders, PATIENT);
+    await this.broker.produce(`${this.name}.orders`, orders, LONG_TIMEOUT);
   }
 
   /** Waits for the service's own word, which does not depend on any helper. */
@@ -82,7 +82,7 @@ export class Billing {
 
   async #until(text: string): Promise<void> {
     try {
-      await this.host.until(new RegExp(`^${text}`, 'm'), PATIENT.timeout);
+      await this.host.until(new RegExp(`^${text}`, 'm'), LONG_TIMEOUT.timeout);
     } catch (cause) {
       // The suite prints the output of the process only once.
       throw new Error(`The service did not print '${text.trim()}'.`, { cause });

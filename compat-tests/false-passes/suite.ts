@@ -12,7 +12,7 @@ import { missingNode, nodeProgram } from '../embed/node-versions';
 import { confluentPython, missingConfluentKafka } from '../support/confluent-kafka';
 import { Server } from '../support/process';
 import type { ClientTestsSuite } from '../support/suite';
-import { Billing, PATIENT, type Target, topicsOf } from './billing';
+import { Billing, LONG_TIMEOUT, type Target, topicsOf } from './billing';
 import { FLAWS, type Flaw, USER_TESTS, type UserTest } from './user-tests';
 
 const NAME = 'false-passes';
@@ -66,7 +66,7 @@ class Verdicts {
     await service.order();
     for (const name of tests) {
       await this.#count(`${when}, ${name} must pass for the healthy ${service.name}`, async () => {
-        await USER_TESTS[name](service, PATIENT);
+        await USER_TESTS[name](service, LONG_TIMEOUT);
       });
     }
     await service.untilHandled();

@@ -12,7 +12,7 @@ export const TOPICS = [
   'dead-letters',
 ];
 /** For ordinary waits. The helpers under test keep their own default. */
-export const PATIENT = { timeout: 120_000 };
+export const LONG_TIMEOUT = { timeout: 120_000 };
 /** So one partition gets two orders in each round. */
 const ORDERS = 4;
 /** These services wait for their writes, so they must not be accused of an early commit. */
@@ -30,7 +30,7 @@ const idsOf = (round: number) => Array.from({ length: ORDERS }, (_, at) => `orde
 
 function order(broker: Target, round: number): Promise<unknown> {
   const orders = idsOf(round).map((id, at) => ({ partition: at % 3, key: id, value: { id } }));
-  return broker.produce('orders', orders, PATIENT);
+  return broker.produce('orders', orders, LONG_TIMEOUT);
 }
 
 export async function check(broker: Target, service: Service): Promise<Result> {
@@ -76,7 +76,7 @@ async function expectInvoices(broker: Target, ...copies: number[]): Promise<void
 
 async function bill(broker: Target, round: number): Promise<void> {
   await order(broker, round);
-  await broker.waitForLag(GROUP, PATIENT);
+  await broker.waitForLag(GROUP, LONG_TIMEOUT);
 }
 
 async function expectRepeated(broker: Target, rounds: number, areAborted: boolean): Promise<void> {
@@ -93,9 +93,9 @@ export async function deliverAllTwice(broker: Target, hasTransactions: boolean):
   // A test that knows nothing of the second delivery waits for one invoice of the last order.
   await order(broker, 2);
   const where = { key: 'order-2-3' };
-  const invoices = await broker.waitForMessages('invoices', 1, { where, ...PATIENT });
+  const invoices = await broker.waitForMessages('invoices', 1, { where, ...LONG_TIMEOUT });
   deepStrictEqual(invoices.length, copies);
-  await broker.waitForLag(GROUP, PATIENT);
+  await broker.waitForLag(GROUP, LONG_TIMEOUT);
   await expectInvoices(broker, copies, copies);
   await expectRepeated(broker, 2, hasTransactions);
 }
@@ -111,8 +111,8 @@ export async function redeliverAfterwards(broker: Target): Promise<void> {
 
 export async function redeliverInAdvance(broker: Target, hasTransactions: boolean): Promise<void> {
   await broker.redeliver(GROUP);
-  await broker.produce('orders', [{ key: 'first', value: { id: 'first' } }], PATIENT);
-  await broker.waitForLag(GROUP, PATIENT);
+  await broker.produce('orders', [{ key: 'first', value: { id: 'first' } }], LONG_TIMEOUT);
+  await broker.waitForLag(GROUP, LONG_TIMEOUT);
   deepStrictEqual((await broker.messages('invoices')).length, hasTransactions ? 1 : 2);
   const expected = { group: GROUP, repeated: 1, aborted: hasTransactions ? 1 : 0 };
   deepStrictEqual(await broker.redeliveries(), [expected]);
@@ -121,10 +121,10 @@ export async function redeliverInAdvance(broker: Target, hasTransactions: boolea
 export async function holdWrites(broker: Target): Promise<void> {
   const hold = await broker.hold({ api: 'Produce', topic: 'invoices' });
   await order(broker, 1);
-  await hold.waitForRequests(1, PATIENT);
+  await hold.waitForRequests(1, LONG_TIMEOUT);
   await expectInvoices(broker, 0);
   await hold.release();
-  await broker.waitForLag(GROUP, PATIENT);
+  await broker.waitForLag(GROUP, LONG_TIMEOUT);
   await expectInvoices(broker, 1);
 }
 
@@ -138,10 +138,10 @@ export async function rebalance(broker: Target): Promise<void> {
 export async function rebalanceBeforeCommit(broker: Target): Promise<void> {
   await bill(broker, 1);
   const hold = await broker.hold({ api: 'OffsetCommit', group: GROUP, nth: 1 });
-  await broker.produce('orders', [{ key: 'last', value: { id: 'last' } }], PATIENT);
-  await hold.waitForRequests(1, PATIENT);
+  await broker.produce('orders', [{ key: 'last', value: { id: 'last' } }], LONG_TIMEOUT);
+  await hold.waitForRequests(1, LONG_TIMEOUT);
   await broker.rebalance(GROUP, { wait: false });
   await hold.release();
-  await broker.waitForLag(GROUP, PATIENT);
+  await broker.waitForLag(GROUP, LONG_TIMEOUT);
   deepStrictEqual((await broker.messages('invoices', { where: { key: 'last' } })).length, 2);
 }

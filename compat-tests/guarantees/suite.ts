@@ -8,7 +8,7 @@ import { temporaryDir } from '../support/ottla';
 import { type ClientTestsSuite, unique } from '../support/suite';
 import { type SetUp, TESTS, type Test } from './cases';
 import { Hosts, missingClients } from './host';
-import { GROUP, type Outcome, PATIENT, type Result, type Target, TOPICS } from './scenarios';
+import { GROUP, LONG_TIMEOUT, type Outcome, type Result, type Target, TOPICS } from './scenarios';
 
 const NAME = 'guarantees';
 /** The runs mostly wait for the timers of their clients. Their brokers all share this process. */
@@ -53,7 +53,7 @@ async function runOnce(test: Test, setUp: SetUp, hosts: Hosts): Promise<Run> {
   let result: Result;
   try {
     await host.command(id, 'start', ...words);
-    await broker.waitForGroup(GROUP, PATIENT);
+    await broker.waitForGroup(GROUP, LONG_TIMEOUT);
     startedAt = Date.now();
     result = await test.run(broker);
   } catch (error) {

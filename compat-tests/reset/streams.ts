@@ -7,7 +7,7 @@ import { temporaryDir } from '../support/ottla';
 import { Server } from '../support/process';
 import type { OwnBrokersSuite } from '../support/suite';
 
-const PATIENT = { timeout: 120_000 };
+const LONG_TIMEOUT = { timeout: 120_000 };
 
 async function check(protocol: string): Promise<void> {
   const dir = temporaryDir();
@@ -18,7 +18,7 @@ async function check(protocol: string): Promise<void> {
   /** Writes the word once more. `counts` is all that the topic must then have. */
   const count = async (...counts: string[]) => {
     await broker.produce('words', [{ key: 'a', value: 'a' }]);
-    await broker.waitForLag('counter', PATIENT);
+    await broker.waitForLag('counter', LONG_TIMEOUT);
     const found = await broker.messages('counts', { as: 'string' });
     deepStrictEqual(
       found.map(({ value }) => value),

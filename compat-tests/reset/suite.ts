@@ -19,7 +19,7 @@ import type { OwnBrokersSuite } from '../support/suite';
 
 /** How the service gets its partitions: one of the two group protocols, or by itself. */
 const MODES = ['classic', 'consumer', 'assign'] as const;
-const PATIENT = { timeout: 60_000 };
+const LONG_TIMEOUT = { timeout: 60_000 };
 const OPTIONS = { topics: [{ topic: 'in', partitions: 2 }, 'plain', 'atomic'] };
 
 interface Client {
@@ -77,7 +77,7 @@ async function check(
   const isMember = mode !== 'assign';
   const expectCopies = async (plain: string, atomic = plain) => {
     for (const [topic, values] of Object.entries({ plain, atomic })) {
-      const options = { ...PATIENT, as: 'string' } as const;
+      const options = { ...LONG_TIMEOUT, as: 'string' } as const;
       const copies = await target.waitForMessages(topic, values.length, options);
       deepStrictEqual(copies.map(({ value }) => value).sort(), [...values], topic);
     }
@@ -89,7 +89,7 @@ async function check(
     );
   const exchange = async (values: string, earlier = '', added = '') => {
     await produce(values);
-    if (isMember) await target.waitForLag('g', PATIENT);
+    if (isMember) await target.waitForLag('g', LONG_TIMEOUT);
     await expectCopies(earlier + values, added + earlier + values);
   };
   const durations: number[] = [];
@@ -98,7 +98,7 @@ async function check(
     await target.reset();
     durations.push(performance.now() - startMs);
   };
-  if (isMember) await target.waitForGroup('g', PATIENT);
+  if (isMember) await target.waitForGroup('g', LONG_TIMEOUT);
   await exchange('ab');
   const startUp = service.output.length;
   for (const values of ['c', 'defg', 'hi']) {
@@ -107,7 +107,7 @@ async function check(
   }
   for (const [value, added] of Object.entries({ 'commit-later': '+', 'abort-later': '' })) {
     await target.produce('in', [{ value }]);
-    await target.waitForMessages('plain', 3, PATIENT);
+    await target.waitForMessages('plain', 3, LONG_TIMEOUT);
     await reset();
     await exchange('lm', '', added);
   }

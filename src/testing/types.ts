@@ -39,8 +39,8 @@ export interface ClusterNode {
   readonly httpUrl: string | undefined;
   /** The node's own schema registry. It also answers while the node is stopped. */
   readonly registryUrl: string | undefined;
-  /** `frozen` after `pause()`. `stopped` after `stop()`, `kill()` or a failure. */
-  readonly state: 'running' | 'frozen' | 'stopped';
+  /** `paused` after `pause()`. `stopped` after `stop()`, `kill()` or a failure. */
+  readonly state: 'running' | 'paused' | 'stopped';
   /** Ends the node immediately, like SIGKILL. */
   kill(): void;
   /** Stops the node cleanly, after other brokers have taken over its partitions. */

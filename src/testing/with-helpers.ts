@@ -8,7 +8,7 @@ import { keepProcessAlive } from '../platform/keep-alive';
 import type { TestCluster } from './cluster';
 import type { ControlAddress, ControlPort } from './control/server';
 import type { DeliveryCalls, DeliveryHelpers } from './delivery/types';
-import { timeoutVariable } from './helpers/arguments';
+import { timeoutFromEnv } from './helpers/arguments';
 import { faultHandle, holdHandle } from './helpers/fault-handle';
 import type { LocalHelpers } from './helpers/local-helpers';
 import { HELPER_METHODS } from './helpers/methods';
@@ -120,7 +120,7 @@ export async function withHelpers<Broker extends { readonly bootstrapServers: st
         local?.onStop();
         if (cluster.traffic.connections.size > 0) {
           await local?.removeFaults();
-          await takeLeaveOfClients(cluster, dataDir === undefined);
+          await disconnectClients(cluster, dataDir === undefined);
         }
         await Promise.all([cluster.stop(), port?.close()]);
       }
@@ -130,7 +130,7 @@ export async function withHelpers<Broker extends { readonly bootstrapServers: st
   const isStrict = cluster.running.some(({ services }) => services.settings.get('ottla.strict'));
   let waitTimeout = isStrict ? STRICT_WAIT_TIMEOUT_MS : WAIT_TIMEOUT_MS;
   try {
-    waitTimeout = options.waitTimeout ?? timeoutVariable() ?? waitTimeout;
+    waitTimeout = options.waitTimeout ?? timeoutFromEnv() ?? waitTimeout;
     if (options.redeliver) await load().delivery.startRedelivery(chosen && { groups: chosen });
     if (control === true) {
       const { openControlPort }: typeof import('./control/server') = require('./control/server');
@@ -179,16 +179,16 @@ async function reportRedeliveries(helpers: DeliveryHelpers, chosen: string[] | u
   printWarning(line);
 }
 
-async function takeLeaveOfClients(cluster: TestCluster, isInMemory: boolean): Promise<void> {
+async function disconnectClients(cluster: TestCluster, isInMemory: boolean): Promise<void> {
   const { traffic, platform, nodes } = cluster;
   const {
-    remainingClients,
-    dismissConsumers,
+    describeConnectedClients,
+    stopKafkaJsConsumers,
   }: typeof import('./traffic/shutdown') = require('./traffic/shutdown');
   for (const node of nodes) node.resume();
-  const line = await remainingClients(traffic, platform.clock);
+  const line = await describeConnectedClients(traffic, platform.clock);
   if (line === undefined) return;
   printWarning(line);
   // With a data directory, the test may start the broker again, and its consumers should continue.
-  if (isInMemory) await dismissConsumers(traffic, platform.clock);
+  if (isInMemory) await stopKafkaJsConsumers(traffic, platform.clock);
 }

@@ -1,6 +1,7 @@
 /**
- * A random sequence of writes, commits, resets, snapshots, restores and waits, while a real consumer
- * of the group `g` reads the topic `t`. It checks what the helpers promise about that consumer.
+ * A random sequence of writes, commits, resets, snapshots, restores and waits, while a real
+ * consumer of the group `g` reads the topic `t`. It checks what the helpers promise about that
+ * consumer.
  */
 import { deepStrictEqual } from 'node:assert/strict';
 import type { RunningBroker, RunningCluster, Snapshot } from '../../src';
@@ -14,7 +15,7 @@ export interface Service {
   commit?(): Promise<void>;
 }
 
-const PATIENT = { timeout: 120_000 };
+const LONG_TIMEOUT = { timeout: 120_000 };
 const STEPS = [
   ...['produce', 'produce', 'produce', 'commit', 'wait', 'wait'],
   ...['reset', 'snapshot', 'restore', 'restore'],
@@ -45,7 +46,7 @@ export async function runRandomResets(
       await eventually(() => fresh.every((value) => timesSeen(value) > 0));
       await service.commit?.();
     }
-    const waiting = target.waitForLag('g', 0, mustCatchUp ? PATIENT : { timeout: 100 });
+    const waiting = target.waitForLag('g', 0, mustCatchUp ? LONG_TIMEOUT : { timeout: 100 });
     if (mustCatchUp) await waiting;
     isProcessed = await resolves(waiting);
     if (isProcessed) await expectAllSeen();
@@ -55,7 +56,7 @@ export async function runRandomResets(
 
   async function expectAllSeen(): Promise<void> {
     const seen = new Set(service.seen());
-    const messages = await target.messages('t', { as: 'string', ...PATIENT });
+    const messages = await target.messages('t', { as: 'string', ...LONG_TIMEOUT });
     const missing = messages.map(({ value }) => `${value}`).filter((value) => !seen.has(value));
     deepStrictEqual(missing, [], `waitForLag resolved before the handler saw ${missing}`);
   }
@@ -66,7 +67,7 @@ export async function runRandomResets(
       fresh.push(...values);
       isProcessed = false;
       const messages = values.map((value) => ({ value }));
-      await target.produce('t', messages, PATIENT);
+      await target.produce('t', messages, LONG_TIMEOUT);
     } else if (step === 'commit') await service.commit?.();
     else if (step === 'wait') await wait();
     else if (step === 'snapshot')
@@ -80,7 +81,7 @@ export async function runRandomResets(
   }
 
   const steps = Array.from({ length: stepCount }, () => STEPS[random(STEPS.length)] as string);
-  await target.waitForLag('g', 0, PATIENT);
+  await target.waitForLag('g', 0, LONG_TIMEOUT);
   try {
     for (const step of [...steps, 'produce', 'wait', 'reset', 'produce', 'wait']) {
       done.push(step);

@@ -22,7 +22,10 @@ export class LiveClients implements Stage {
   readonly type = 'clients';
   /** By `partitionKey`, the offset up to which the last reset has removed the records. */
   readonly removedUpTo = new Map<string, Offset>();
-  /** `topicsOfAwaited` when the last reset began. Such a member may leave and join as a new one. */
+  /**
+   * `topicsOfReconnecting` when the last reset began. Such a member may leave and join as a new
+   * one.
+   */
   returning: ReadonlyMap<string, ReadonlySet<string>> = new Map();
   /** A reset sets this, to learn of each request to join a group. */
   onJoin: ((groupId: string) => void) | undefined;
@@ -38,7 +41,7 @@ export class LiveClients implements Stage {
   isProducerRunning(transactionalId: string): boolean {
     const connection = this.#producers.get(transactionalId);
     if (connection === undefined) return false;
-    return this.traffic.connections.has(connection.session) || connection.wasCut;
+    return this.traffic.connections.has(connection.session) || connection.wasDropped;
   }
 
   /** Waits for the ShareFetch requests that are running now. */
@@ -52,7 +55,7 @@ export class LiveClients implements Stage {
   /** Call it before a node stops. */
   beforeOutage(nodeId: number): void {
     for (const connection of this.traffic.connections.values()) {
-      if (connection.nodeId === nodeId) this.traffic.readers.onCut(connection);
+      if (connection.nodeId === nodeId) this.traffic.consumers.onDropped(connection);
     }
   }
 
@@ -76,7 +79,7 @@ export class LiveClients implements Stage {
       case 'InitProducerId':
       case 'AddPartitionsToTxn':
       case 'EndTxn':
-        this.#noteProducer(call);
+        this.#trackProducer(call);
     }
     return next();
   }
@@ -98,7 +101,7 @@ export class LiveClients implements Stage {
     });
   }
 
-  #noteProducer({ request, connection }: ClientRequest): void {
+  #trackProducer({ request, connection }: ClientRequest): void {
     const body = request.body as { transactionalId?: string; v3AndBelowTransactionalId?: string };
     const transactionalId = body.transactionalId ?? body.v3AndBelowTransactionalId;
     if (transactionalId) this.#producers.set(transactionalId, connection);

@@ -14,7 +14,7 @@ import {
   NAME,
   OBJECT,
   rule,
-  timeoutVariable,
+  timeoutFromEnv,
   toJson,
 } from '../helpers/arguments';
 import type { ReadMessage } from '../helpers/decoded';
@@ -34,7 +34,7 @@ import {
   waitForMessages,
 } from '../helpers/messages';
 import type { ExpectOptions, MessagesOptions, TestHelpers } from '../helpers/types';
-import { NotYet, TimeoutError } from '../helpers/wait';
+import { NotReadyError, TimeoutError } from '../helpers/wait';
 import type { StateHelpers } from '../state/types';
 import type { ClientSecurity, TopicOptions } from '../types';
 import { API_VERSION, METHODS, type MethodName, OPTIONS, STATUS } from './methods';
@@ -73,10 +73,10 @@ export interface ConnectOptions {
 }
 
 /** The broker has understood the request, but cannot do it now. */
-class RemoteFailure extends Error {}
+class RemoteError extends Error {}
 
-class NoAnswerError extends Error {
-  override readonly name = 'NoAnswerError';
+class NoResponseError extends Error {
+  override readonly name = 'NoResponseError';
 }
 
 /** The methods that have a `timeout`. */
@@ -102,7 +102,7 @@ export async function connect(
         `${base} has version ${apiVersion}. Use the same version of ottla for both.`,
     );
   }
-  const { waitTimeout = timeoutVariable() ?? info.waitTimeout } = options;
+  const { waitTimeout = timeoutFromEnv() ?? info.waitTimeout } = options;
   const call = async (name: MethodName, ...values: unknown[]) => {
     const fields = fieldsOf(name, values);
     if (WAITS.test(name) && fields.timeout === undefined) fields.timeout = waitTimeout;
@@ -143,8 +143,8 @@ export async function connect(
     },
     read: (topic, options) =>
       read(topic, { ...options, timeout: 0 }).catch((error: unknown) => {
-        const isTemporary = error instanceof RemoteFailure || error instanceof TimeoutError;
-        throw isTemporary ? new NotYet(error.message) : error;
+        const isTemporary = error instanceof RemoteError || error instanceof TimeoutError;
+        throw isTemporary ? new NotReadyError(error.message) : error;
       }),
   };
   const readers = {
@@ -201,10 +201,10 @@ async function send(url: string, token: string, name: MethodName, fields: object
     .then(({ status, text }) => ({ status, body: JSON.parse(text) }))
     .catch((cause: unknown) => {
       const problem = `No control port of ottla answers at ${url}: ${errorMessage(cause)}`;
-      throw new NoAnswerError(`${problem}. Is the broker still running?`, { cause });
+      throw new NoResponseError(`${problem}. Is the broker still running?`, { cause });
     });
   if (status === 200) return body ?? undefined;
-  if (status === STATUS.wrongArgument) throw new TypeError(body.error);
+  if (status === STATUS.invalidArgument) throw new TypeError(body.error);
   if (status === STATUS.timedOut) throw new TimeoutError(body.error);
-  throw status === STATUS.failed ? new RemoteFailure(body.error) : new Error(body.error);
+  throw status === STATUS.failed ? new RemoteError(body.error) : new Error(body.error);
 }

@@ -7,14 +7,14 @@ import { startHttpServer } from '../../tools/http/server';
 import { HttpError, jsonResponse, type Route } from '../../tools/http/types';
 import type { TestCluster } from '../cluster';
 import { check, integer } from '../helpers/arguments';
-import { isClusterFailure, isWrongArgument } from '../helpers/failures';
+import { isClusterFailure, isInvalidArgument } from '../helpers/failures';
 import { TimeoutError } from '../helpers/wait';
 import { type Fields, fieldsOf, jsonOf } from './bodies';
 import { infoOf, METHODS, type MethodName, OPTIONS, STATUS } from './methods';
 
 const MAX_BODY_BYTES = 64 * 1024 * 1024;
 /** The libraries have this method, so people look for it here too. */
-const WHOLE_CHECK: Route = {
+const CHECK_GUARANTEE_HINT: Route = {
   method: 'POST',
   path: '/checkGuarantee',
   maxBodyBytes: MAX_BODY_BYTES,
@@ -51,7 +51,7 @@ export async function openControlPort(
   const guards = address
     ? [rejectOrigins, requireToken(token, 'OTTLA_CONTROL_TOKEN')]
     : [rejectWebPages, requireToken(token, 'OTTLA_TOKEN or broker.controlToken')];
-  const answer = async (name: MethodName, body: Buffer): Promise<string> => {
+  const respond = async (name: MethodName, body: Buffer): Promise<string> => {
     try {
       const fields = fieldsOf(name, body);
       const result = await call(cluster, broker as Fields, name, fields);
@@ -67,23 +67,23 @@ export async function openControlPort(
     }
     // The answer to `info` has passwords.
     if (name === 'info' || !Object.hasOwn(METHODS, name)) {
-      throw new HttpError(STATUS.wrongArgument, 'The console has no such control.');
+      throw new HttpError(STATUS.invalidArgument, 'The console has no such control.');
     }
     // `1e999` is Infinity by now. As null, it would count as missing instead of being refused.
     const json = JSON.stringify(args, (_, value) =>
       value === Infinity || value === -Infinity ? String(value) : value,
     );
-    return JSON.parse(await answer(name as MethodName, Buffer.from(json)));
+    return JSON.parse(await respond(name as MethodName, Buffer.from(json)));
   };
   const routes = (Object.keys(METHODS) as MethodName[]).map(
     (name): Route => ({
       method: 'POST',
       path: `/${name}`,
       maxBodyBytes: MAX_BODY_BYTES,
-      handle: async ({ body }) => jsonResponse(await answer(name, body)),
+      handle: async ({ body }) => jsonResponse(await respond(name, body)),
     }),
   );
-  const mounts = [{ prefix: '', guards, routes: [...routes, WHOLE_CHECK] }];
+  const mounts = [{ prefix: '', guards, routes: [...routes, CHECK_GUARANTEE_HINT] }];
   const server = await startHttpServer({ host, port, mounts, log });
   return { url: `http://127.0.0.1:${server.port}`, token, close: server.close };
 }
@@ -91,7 +91,7 @@ export async function openControlPort(
 /** Any other error is a bug, and the server answers it with status 500. */
 function withStatus(error: unknown): unknown {
   const message = errorMessage(error);
-  if (isWrongArgument(error)) return new HttpError(STATUS.wrongArgument, message);
+  if (isInvalidArgument(error)) return new HttpError(STATUS.invalidArgument, message);
   if (error instanceof TimeoutError) return new HttpError(STATUS.timedOut, message);
   return isClusterFailure(error) ? new HttpError(STATUS.failed, message) : error;
 }

@@ -12,14 +12,14 @@ import { CloseConnection } from '../../server/close-connection';
 import { partitionName } from '../../tools/admin/cluster-client';
 import { topicName } from '../../tools/observer/request-names';
 import type { PartitionLag } from '../helpers/types';
-import { counted, listed } from '../helpers/wait';
-import { failedResponse, keepBytes } from '../traffic/faulty-responses';
+import { formatList, pluralize } from '../helpers/wait';
+import { copyBuffers, failedResponse } from '../traffic/faulty-responses';
 import type { ClientRequest, Stage } from '../traffic/traffic';
 import { hasSucceeded, isJoin, offsetsOf, type Position } from './commits';
 import { FailingWrite } from './failing-write';
 import type { GuaranteeOptions } from './types';
 
-/** A round holds a transaction up to three times. KafkaJS loses its session after 30 s of that. */
+/** A phase holds a transaction up to three times. KafkaJS loses its session after 30 s of that. */
 const MAX_TRANSACTION_HOLD_MS = 7000;
 const MAX_EVENTS = 12;
 const HELD = '; ottla held the request';
@@ -44,8 +44,8 @@ export interface Commit {
   readonly atMs: number;
 }
 
-/** What a round does to the writes to one topic. Its records count from 1. */
-export interface Plan {
+/** What a phase does to the writes to one topic. Its records count from 1. */
+export interface FaultPlan {
   readonly topic: string;
   readonly holdMs: number;
   /** The requests with these records are held. */
@@ -57,7 +57,7 @@ export interface Plan {
   readonly isKafkaJs?: boolean;
 }
 
-export class Round implements Stage {
+export class CheckPhase implements Stage {
   readonly type = 'check';
   /** The writes to all topics, because a service may keep a message elsewhere. */
   readonly writes: Write[] = [];
@@ -71,7 +71,7 @@ export class Round implements Stage {
   heldMs = 0;
   /** The group has fetched with isolation.level=read_uncommitted. */
   readsUncommitted = false;
-  hasRefusedOffsets = false;
+  hasRejectedOffsets = false;
   readonly #events: { atMs: number; text: string; count: number }[] = [];
   readonly #ended = deferred();
   /** The offsets in the open transaction of each transactional id. */
@@ -86,14 +86,14 @@ export class Round implements Stage {
     private readonly options: GuaranteeOptions,
     private readonly clock: Clock,
     private readonly partitions: readonly PartitionLag[],
-    private plan?: Plan,
+    private plan?: FaultPlan,
   ) {
     this.startMs = this.activeMs = clock.monotonicMs();
-    // A round starts when the group has nothing to read.
+    // A phase starts when the group has nothing to read.
     for (const one of partitions) this.#committed.set(partitionName(one), one.endOffset);
   }
 
-  /** A partition of the group as it was when the round began. */
+  /** A partition of the group as it was when the phase began. */
   startOf(id: TopicPartition): PartitionLag | undefined {
     return this.partitions.find((one) => partitionName(one) === partitionName(id));
   }
@@ -113,7 +113,7 @@ export class Round implements Stage {
     this.#ended.resolve();
   }
 
-  note(text: string): void {
+  log(text: string): void {
     const last = this.#events.at(-1);
     if (last?.text === text) last.count += 1;
     else this.#events.push({ atMs: this.clock.monotonicMs() - this.startMs, text, count: 1 });
@@ -139,7 +139,7 @@ export class Round implements Stage {
     if (groups[0] !== this.options.group) return next();
     if (api === 'OffsetCommit' || api === 'TxnOffsetCommit') return this.#onCommit(call, next);
     if (isJoin(call)) {
-      this.note(`${this.options.group} joined its group again`);
+      this.log(`${this.options.group} joined its group again`);
       this.activeMs = this.clock.monotonicMs();
       // It has noticed the errors. If it survives, it can also be tested with the next output.
       for (const failing of this.#failing.values()) failing.end();
@@ -167,9 +167,9 @@ export class Round implements Stage {
     const writes = all.filter(isOutput);
     if (writes.length > 0) {
       this.activeMs = this.clock.monotonicMs();
-      const topics = listed([...new Set(writes.map(({ topic }) => topic))]);
+      const topics = formatList([...new Set(writes.map(({ topic }) => topic))]);
       const outcome = error ? `; ottla answered ${errorName(error)}` : isHeld ? HELD : '';
-      this.note(`${group} sent ${counted(sum(writes), 'message')} to ${topics}${outcome}`);
+      this.log(`${group} sent ${pluralize(sum(writes), 'message')} to ${topics}${outcome}`);
     }
     try {
       if (isHeld) await this.#hold(call, plan);
@@ -188,7 +188,7 @@ export class Round implements Stage {
     }
   }
 
-  #startToFail(write: Write | undefined, { isKafkaJs = false }: Plan): void {
+  #startToFail(write: Write | undefined, { isKafkaJs = false }: FaultPlan): void {
     if (write === undefined || this.#failing.has(write.topic)) return;
     this.#failing.set(write.topic, new FailingWrite(write.partition, isKafkaJs));
   }
@@ -202,8 +202,8 @@ export class Round implements Stage {
     return undefined;
   }
 
-  async #hold({ request, traffic, entry }: ClientRequest, { holdMs }: Plan): Promise<void> {
-    keepBytes(request.body);
+  async #hold({ request, traffic, entry }: ClientRequest, { holdMs }: FaultPlan): Promise<void> {
+    copyBuffers(request.body);
     const { promise: over, resolve } = deferred();
     const startMs = this.clock.monotonicMs();
     const limitMs = entry.transactionalId === null ? holdMs : MAX_TRANSACTION_HOLD_MS;
@@ -213,7 +213,7 @@ export class Round implements Stage {
     this.activeMs = this.clock.monotonicMs();
     this.heldMs += this.activeMs - startMs;
     if (!traffic.connections.has(request.session)) throw new CloseConnection('its client is gone');
-    this.note('ottla released the request');
+    this.log('ottla released the request');
   }
 
   async #onCommit(call: ClientRequest, next: () => unknown): Promise<unknown> {
@@ -225,8 +225,8 @@ export class Round implements Stage {
     if (hasSucceeded(call, response)) {
       this.#offsets.set(transactionalId, [...earlier, ...positions]);
     } else {
-      this.hasRefusedOffsets = true;
-      this.note('ottla refused the offsets of a transaction');
+      this.hasRejectedOffsets = true;
+      this.log('ottla refused the offsets of a transaction');
     }
     return response;
   }
@@ -242,7 +242,7 @@ export class Round implements Stage {
       const isHeld = plan?.hold !== undefined && committed && !hasOffsets && !this.#hasHeldEnd;
       const kind = `a transaction ${hasOffsets ? 'with' : 'without'} its offsets`;
       const what = committed ? `asked to commit ${kind}` : 'aborted a transaction';
-      this.note(`${options.group} ${what}${isHeld ? HELD : ''}`);
+      this.log(`${options.group} ${what}${isHeld ? HELD : ''}`);
       this.#hasHeldEnd ||= isHeld;
       if (isHeld) await this.#hold(call, plan);
     }
@@ -274,7 +274,7 @@ export class Round implements Stage {
     const commit = { positions, writes, atMs: this.clock.monotonicMs() };
     this.commits.push(commit);
     this.activeMs = commit.atMs;
-    this.note(`${this.options.group} committed ${positionsText(positions)}`);
+    this.log(`${this.options.group} committed ${positionsText(positions)}`);
     let isAccepted = false;
     try {
       const response = await next();
@@ -285,7 +285,7 @@ export class Round implements Stage {
         for (const one of positions) committed.set(partitionName(one), one.offset);
       } else {
         this.commits.splice(this.commits.indexOf(commit), 1);
-        this.note('that commit failed');
+        this.log('that commit failed');
       }
     }
   }
@@ -295,7 +295,7 @@ export const sum = (writes: readonly Write[]): number =>
   writes.reduce((total, { count }) => total + count, 0);
 
 export const positionsText = (positions: readonly Position[]): string =>
-  listed(positions.map((one) => `offset ${one.offset} of ${partitionName(one)}`));
+  formatList(positions.map((one) => `offset ${one.offset} of ${partitionName(one)}`));
 
 function writesOf({ request, services, entry }: ClientRequest): Write[] {
   const { topicData, acks } = request.body as RequestOf<typeof Produce>;

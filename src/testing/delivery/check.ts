@@ -1,5 +1,5 @@
 /**
- * The check of a guarantee: which rounds it runs, and what it concludes from them. Read `#run`
+ * The check of a guarantee: which phases it runs, and what it concludes from them. Read `#run`
  * first. docs/decisions/lost-and-repeated-messages.md has the reasons.
  */
 import { ArgumentError } from '../../base/argument-error';
@@ -12,11 +12,11 @@ import type { TestCluster } from '../cluster';
 import type { GroupReader } from '../helpers/groups';
 import { noneIfUnavailable } from '../helpers/messages';
 import type { Group } from '../helpers/types';
-import { counted, groupSummary, listed, TimeoutError } from '../helpers/wait';
+import { formatList, groupSummary, pluralize, TimeoutError } from '../helpers/wait';
 import { findGroup } from '../state/coordinated-groups';
-import { type Plan, positionsText, Round, sum, type Write } from './check-phase';
+import { CheckPhase, type FaultPlan, positionsText, sum, type Write } from './check-phase';
 import type { Redeliveries } from './redelivery';
-import { type Client, type Mistake, remedyFor } from './suggested-fixes';
+import { type Client, type Defect, suggestFix } from './suggested-fixes';
 import type { GuaranteeOptions, GuaranteeReport } from './types';
 
 /** After this time without a write or a commit, the service counts as idle. */
@@ -27,11 +27,11 @@ const HOLD_MS = { inForeground: 2000, inBackground: 7000 };
 const RETRY_MS = { least: 12_000, total: 120_000 };
 /** How much further input may be needed until some reaches the partition of a failed message. */
 const MAX_FURTHER_INPUTS = 10;
-/** Each failed write takes a round. The last write to a topic always gets one more. */
+/** Each failed write takes a phase. The last write to a topic always gets one more. */
 const MAX_FAILED_WRITES = 5;
 const POLL_MS = 50;
 
-/** Yields the number of a round whenever it needs input. */
+/** Yields the number of a phase whenever it needs input. */
 type Steps<Result = void> = AsyncGenerator<number, Result>;
 
 class GuaranteeError extends OperatorError {
@@ -44,18 +44,18 @@ export class Check {
   readonly #summary: string[] = [];
   /** What can break the guarantee in situations that the check does not create. */
   readonly #risks: string[] = [];
-  #round: Round;
+  #phase: CheckPhase;
   #group!: Group;
   #client: Client = 'other';
   #inputs = 0;
   #isEnded = false;
-  /** What the first rounds have shown: the records of each topic for one input. */
+  /** What the first phases have shown: the records of each topic for one input. */
   #expected = new Map<string, number>();
-  /** The writes of the last undisturbed round, and how many messages its input had. */
-  #usual: { readonly writes: readonly Write[]; readonly size: number } = { writes: [], size: 1 };
+  /** The writes of the last undisturbed phase, and how many messages its input had. */
+  #baseline: { readonly writes: readonly Write[]; readonly size: number } = { writes: [], size: 1 };
   #holdMs = 0;
   /** The failure after which the service has written a dead letter. */
-  #toDeadLetter: Omit<Plan, 'holdMs'> | undefined;
+  #toDeadLetter: Omit<FaultPlan, 'holdMs'> | undefined;
 
   constructor(
     readonly options: GuaranteeOptions & { readonly timeout: number },
@@ -65,13 +65,13 @@ export class Check {
     private readonly redeliveries: Redeliveries,
   ) {
     this.#clock = cluster.platform.clock;
-    this.#round = new Round(options, this.#clock, []);
+    this.#phase = new CheckPhase(options, this.#clock, []);
     redeliveries.checked.add(options.group);
   }
 
   end(): void {
     this.#isEnded = true;
-    this.#endRound();
+    this.#endPhase();
     this.redeliveries.checked.delete(this.options.group);
     this.redeliveries.once.delete(this.options.group);
   }
@@ -80,19 +80,19 @@ export class Check {
     const startMs = this.#clock.monotonicMs();
     const { group, outputs, guarantee } = this.options;
     await this.#prepare();
-    const isAtomic = yield* this.#observe();
+    const isAtomic = yield* this.#measureBaseline();
     for (const topic of outputs) yield* this.#holdWrites(topic);
     if (guarantee === 'exactly-once' && !isAtomic) {
       yield* this.#loseCommit();
-      throw this.#undecided(
+      throw this.#inconclusive(
         'its writes and offsets are not in one transaction, but a lost commit repeated no ' +
           'output. The broker cannot see whether that also holds after a crash',
       );
     }
     // Errors come last, because a correct service may stop for good.
     for (const topic of outputs) {
-      if (!(await this.#until(() => this.#mayGoOn))) {
-        throw this.#undecided(
+      if (!(await this.#until(() => this.#canContinue))) {
+        throw this.#inconclusive(
           `it has stopped, so no write to ${topic} could be made to fail. If the service ends ` +
             'after a failed write, restart it, or check one output at a time',
         );
@@ -100,11 +100,12 @@ export class Check {
       yield* this.#failEachWrite(topic);
     }
     if (guarantee === 'exactly-once') {
-      if (this.#mayGoOn) yield* this.#loseCommit();
+      if (this.#canContinue) yield* this.#loseCommit();
       else this.#summary.push('Not tried: a lost commit, because it did not go on after that.');
     }
     if (this.#toDeadLetter !== undefined) {
-      if (this.#mayGoOn) yield* this.#failWrite({ ...this.#toDeadLetter, failsDeadLetter: true });
+      if (this.#canContinue)
+        yield* this.#failWrite({ ...this.#toDeadLetter, failsDeadLetter: true });
       else this.#summary.push('Not tried: an error of a dead letter, because it did not go on.');
     }
     const title = `${group} has kept its guarantee (${guarantee}):`;
@@ -118,7 +119,7 @@ export class Check {
   async #prepare(): Promise<void> {
     const { group, outputs, timeout } = this.options;
     this.#group = await this.waitForGroup().catch((error) => {
-      throw error instanceof TimeoutError ? this.#undecided(error.message) : error;
+      throw error instanceof TimeoutError ? this.#inconclusive(error.message) : error;
     });
     if (this.#group.type === 'share') {
       throw new ArgumentError(`checkGuarantee: ${group} is a share group, which has no commits.`);
@@ -129,52 +130,54 @@ export class Check {
     }
     await this.redeliveries.catchUp(this.#group, timeout);
     this.#client = clientOf(this.cluster, group);
-    this.#startRound();
+    this.#startPhase();
     if (!(await this.#until(() => this.#isCommitted && this.#isQuiet(QUIET_MS), QUIET_MS))) {
-      throw this.#undecided(
+      throw this.#inconclusive(
         this.#isCommitted
-          ? `${listed(outputs)} got messages without input. If another client writes them, name ` +
+          ? `${formatList(outputs)} got messages without input. If another client writes them, name ` +
               "the service's producer with the option clientId"
           : `it has not committed its earlier input: ${groupSummary(this.#group)}`,
       );
     }
   }
 
-  /** Two undisturbed rounds. Returns whether each output was in a transaction with the offsets. */
-  async *#observe(): Steps<boolean> {
+  /** Two undisturbed phases. Returns whether each output was in a transaction with the offsets. */
+  async *#measureBaseline(): Steps<boolean> {
     const { outputs } = this.options;
     const isInForeground = this.#client === 'kafkajs' || this.#client === 'java';
     this.#holdMs = isInForeground ? HOLD_MS.inForeground : HOLD_MS.inBackground;
     let isAtomic = true;
     for (const isFirst of [true, false]) {
-      const round = this.#startRound();
+      const phase = this.#startPhase();
       yield* this.#input();
-      const { writes } = round;
+      const { writes } = phase;
       await this.#untilDone(() => this.#missing(writes) === undefined && this.#isQuiet(QUIET_MS));
       for (const topic of isFirst ? [] : outputs) {
         const [before, now] = [this.#expected.get(topic), written(writes, topic)];
         if (before === now) continue;
-        throw this.#undecided(
+        throw this.#inconclusive(
           `two inputs led to ${before} and ${now} messages in ${topic}. Each call of produce ` +
             'must lead to the same number',
         );
       }
       this.#expected = new Map(writes.map(({ topic }) => [topic, written(writes, topic)]));
-      const sizes = (await this.#inputOfRound()).map(({ all }) => all);
-      this.#usual = { writes, size: sizes.length > 0 ? Math.min(...sizes) : 1 };
+      const sizes = (await this.#inputOfPhase()).map(({ all }) => all);
+      this.#baseline = { writes, size: sizes.length > 0 ? Math.min(...sizes) : 1 };
       // A hold must outlast the service's interval between commits.
-      const latencyMs = (round.commits.at(-1)?.atMs ?? round.startMs) - round.startMs;
+      const latencyMs = (phase.commits.at(-1)?.atMs ?? phase.startMs) - phase.startMs;
       this.#holdMs = Math.max(this.#holdMs, 1.5 * latencyMs + HOLD_MS.inForeground);
       const done = writes.filter(({ topic, state }) => outputs.includes(topic) && state === 'done');
       isAtomic &&= done.every((write) => write.isAtomic);
     }
     const counts = outputs.map((topic) => `${this.#expected.get(topic)} in ${topic}`);
     const how = isAtomic ? ', in one transaction with the offsets' : '';
-    this.#summary.push(`Each input led to the same number of messages: ${listed(counts)}${how}.`);
-    if (this.#usual.writes.some(({ topic, acks }) => outputs.includes(topic) && acks === 1)) {
+    this.#summary.push(
+      `Each input led to the same number of messages: ${formatList(counts)}${how}.`,
+    );
+    if (this.#baseline.writes.some(({ topic, acks }) => outputs.includes(topic) && acks === 1)) {
       this.#risks.push('It writes with acks=1, so Kafka can lose a write when a leader fails.');
     }
-    if (this.options.guarantee === 'exactly-once' && this.#round.readsUncommitted) {
+    if (this.options.guarantee === 'exactly-once' && this.#phase.readsUncommitted) {
       this.#risks.push(
         'It reads with isolation.level=read_uncommitted, so it would also process the input of ' +
           'an aborted transaction.',
@@ -186,7 +189,7 @@ export class Check {
   async *#holdWrites(topic: string): Steps {
     const { outputs } = this.options;
     const hold = [1, this.#expected.get(topic) ?? 0];
-    const { writes, commits } = this.#startRound({ topic, holdMs: this.#holdMs, hold });
+    const { writes, commits } = this.#startPhase({ topic, holdMs: this.#holdMs, hold });
     yield* this.#input();
     const isWaiting = (write: Write) => outputs.includes(write.topic) && isUnfinished(write);
     await this.#untilDone(
@@ -198,53 +201,53 @@ export class Check {
     const later = this.#inputTopics.filter((name) => !positions.some((one) => one.topic === name));
     const isEarly = [...outputs, ...later].every((name) => written(early, name) === 0);
     if (isEarly && this.#deadLetters === 0) {
-      throw this.#undecided(
+      throw this.#inconclusive(
         'it committed a part of its input before any write was acknowledged. That is only right ' +
           'if this part has no output. Let produce write only one message',
       );
     }
-    const seconds = (this.#round.heldMs / 1000).toFixed(1);
+    const seconds = (this.#phase.heldMs / 1000).toFixed(1);
     this.#summary.push(`It lost nothing while writes to ${topic} were held for ${seconds} s.`);
   }
 
   /** Each send for a message can be another line of code, with its own handling of errors. */
   async *#failEachWrite(topic: string): Steps {
-    const writes = this.#usual.writes.filter((write) => write.topic === topic);
+    const writes = this.#baseline.writes.filter((write) => write.topic === topic);
     const firsts = writes
       .map((_, index) => sum(writes.slice(0, index)) + 1)
       .filter((nth) => nth <= this.#perMessage(topic));
     const tried = new Set<number>();
     for (const fail of [...firsts.slice(0, MAX_FAILED_WRITES), this.#expected.get(topic) ?? 1]) {
-      if (tried.has(fail) || (tried.size > 0 && !this.#mayGoOn)) continue;
+      if (tried.has(fail) || (tried.size > 0 && !this.#canContinue)) continue;
       tried.add(fail);
       yield* this.#failWrite({ topic, fail });
     }
     const left = firsts.filter((nth) => !tried.has(nth)).length;
     if (left > 0)
-      this.#summary.push(`Not tried: an error of ${counted(left, 'other write')} to ${topic}.`);
+      this.#summary.push(`Not tried: an error of ${pluralize(left, 'other write')} to ${topic}.`);
   }
 
-  async *#failWrite(plan: Omit<Plan, 'holdMs'>): Steps {
+  async *#failWrite(plan: Omit<FaultPlan, 'holdMs'>): Steps {
     const { topic, fail, failsDeadLetter } = plan;
     const isKafkaJs = this.#client === 'kafkajs';
-    const round = this.#startRound({ ...plan, holdMs: this.#holdMs, isKafkaJs });
+    const phase = this.#startPhase({ ...plan, holdMs: this.#holdMs, isKafkaJs });
     yield* this.#input();
-    if (!(await this.#until(() => round.hasFailedWrite))) {
-      throw this.#undecided(`it wrote too few messages to ${topic} for input ${this.#inputs}`);
+    if (!(await this.#until(() => phase.hasFailedWrite))) {
+      throw this.#inconclusive(`it wrote too few messages to ${topic} for input ${this.#inputs}`);
     }
     // Clients about double their pause with each attempt.
-    const pauseMs = () => Math.max(this.#holdMs, RETRY_MS.least, 3 * round.backoffMs);
+    const pauseMs = () => Math.max(this.#holdMs, RETRY_MS.least, 3 * phase.backoffMs);
     const isOver = () => this.#isCommitted || this.#isQuiet(pauseMs());
     await this.#until(isOver, this.#holdMs + RETRY_MS.total);
-    round.end();
-    yield* this.#giveLaterInput(isOver);
+    phase.end();
+    yield* this.#produceMoreInput(isOver);
     const what = this.#expected.get(topic) === 1 ? 'a write' : `the write of message ${fail}`;
     const cause = `${what} to ${topic}${failsDeadLetter ? ' and its dead letter' : ''} had failed`;
     if (this.#deadLetters > 0) this.#toDeadLetter ??= plan;
     if (!this.#isCommitted) {
-      const shares = (await this.#inputOfRound()).map(({ all, unread }) => (all - unread) / all);
-      this.#checkCommittedPart(round.inputs * Math.min(1, ...shares));
-      const part = round.commits.length > 0 ? 'all of ' : '';
+      const shares = (await this.#inputOfPhase()).map(({ all, unread }) => (all - unread) / all);
+      this.#checkCommittedPart(phase.inputs * Math.min(1, ...shares));
+      const part = phase.commits.length > 0 ? 'all of ' : '';
       const wait = `within ${Math.floor(pauseMs() / 1000)} s`;
       this.#summary.push(`After ${cause}, it did not commit ${part}that input ${wait}.`);
       return;
@@ -252,20 +255,20 @@ export class Check {
     await this.#until(() => this.#isQuiet(QUIET_MS));
     this.#checkNothingLost();
     this.#checkNothingRepeated(cause);
-    const remedy = this.#deadLetters > 0 ? 'a dead letter' : 'again';
-    this.#summary.push(`After ${cause}, it wrote ${remedy} before it committed.`);
+    const outcome = this.#deadLetters > 0 ? 'a dead letter' : 'again';
+    this.#summary.push(`After ${cause}, it wrote ${outcome} before it committed.`);
   }
 
   /** Some services leave out the commit of the failed message, but commit the next one. */
-  async *#giveLaterInput(isOver: () => boolean): Steps {
-    const round = this.#round;
-    const failures = () => round.writes.filter(({ state }) => state === 'failed').length;
+  async *#produceMoreInput(isOver: () => boolean): Steps {
+    const phase = this.#phase;
+    const failures = () => phase.writes.filter(({ state }) => state === 'failed').length;
     while (!this.#isCommitted && this.#isRunning) {
       const before = failures();
       const stuck = this.#group.partitions.filter(({ unread }) => unread !== 0);
       while (stuck.some((one) => this.#endOf(one) === one.endOffset)) {
-        if (round.inputs > MAX_FURTHER_INPUTS) {
-          throw this.#undecided(
+        if (phase.inputs > MAX_FURTHER_INPUTS) {
+          throw this.#inconclusive(
             'no later input reached the partition of the failed message and succeeded. Let ' +
               'produce use the same key each time',
           );
@@ -280,38 +283,38 @@ export class Check {
 
   async *#loseCommit(): Steps {
     const { group, outputs, timeout } = this.options;
-    const round = this.#startRound();
+    const phase = this.#startPhase();
     this.redeliveries.once.set(group, this.redeliveries.repeated(group));
-    round.note(`ottla will lose the next commit of ${group}, as in a crash`);
+    phase.log(`ottla will lose the next commit of ${group}, as in a crash`);
     yield* this.#input();
     await this.redeliveries.catchUp(this.#group, timeout).catch((error) => {
       if (!(error instanceof OperatorError)) throw error;
-      throw this.#undecided(error.message);
+      throw this.#inconclusive(error.message);
     });
     this.redeliveries.once.delete(group);
     await this.#until(() => this.#isQuiet(QUIET_MS));
     this.#checkNothingRepeated('its commit was lost');
     if (this.#isCommitted) this.#checkNothingLost();
-    const bare = round.writes.find(
+    const bare = phase.writes.find(
       ({ topic, state, isAtomic }) => outputs.includes(topic) && state === 'done' && !isAtomic,
     );
-    if (round.hasRefusedOffsets && bare !== undefined) {
+    if (phase.hasRejectedOffsets && bare !== undefined) {
       throw this.#failure(
         `${group} repeats messages: it committed its write to ${bare.topic} although the offsets ` +
           'of that transaction were refused. The next owner of the partition would write it again',
-        'ignoredRefusal',
+        'ignoredRejection',
       );
     }
     const outcome = this.#isCommitted ? 'repeated no output' : 'did not commit that input';
     this.#summary.push(`After a commit was refused, it ${outcome}.`);
   }
 
-  /** Call it when all input of the round is committed. */
+  /** Call it when all input of the phase is committed. */
   #checkNothingLost(): void {
     const { group, outputs, deadLetters = [] } = this.options;
-    const { writes, commits, inputs } = this.#round;
+    const { writes, commits, inputs } = this.#phase;
     const commit = commits.at(-1);
-    if (commit === undefined) throw this.#undecided('it committed nothing new');
+    if (commit === undefined) throw this.#inconclusive('it committed nothing new');
     const topic = this.#missing(commit.writes, inputs);
     if (topic === undefined) return;
     if (this.#deadLetters > 0) {
@@ -329,14 +332,14 @@ export class Check {
     // Such a topic may have the message: as a dead letter, or as state from which output follows.
     const store = others.find((one) => (hasFailed ? !this.#expected.has(one.topic) : !waiting));
     if (store !== undefined) {
-      throw this.#undecided(
+      throw this.#inconclusive(
         `${start} without its output in ${topic}, but may have kept the message in ` +
           `${store.topic}${hasFailed ? '. If so, name that topic in the option deadLetters' : ''}`,
       );
     }
     const hasNoAcks = writes.some((write) => isOwn(write) && write.acks === 0);
-    const loses = (how: string, mistake: Mistake) =>
-      this.#failure(`${group} loses messages: ${start} ${how}`, hasNoAcks ? 'noAcks' : mistake);
+    const loses = (how: string, defect: Defect) =>
+      this.#failure(`${group} loses messages: ${start} ${how}`, hasNoAcks ? 'noAcks' : defect);
     if (waiting !== undefined) {
       const what = waiting.state === 'open' ? 'in an open transaction' : 'not acknowledged';
       throw loses(`while its write to ${waiting.topic} was ${what}`, 'earlyCommit');
@@ -345,7 +348,9 @@ export class Check {
     if (writes.slice(commit.writes.length).some(isOwn)) {
       throw loses(`before its write to ${topic} had reached the broker`, 'earlyCommit');
     }
-    throw this.#undecided(`${start}, but wrote fewer messages to ${topic} than for earlier input`);
+    throw this.#inconclusive(
+      `${start}, but wrote fewer messages to ${topic} than for earlier input`,
+    );
   }
 
   /**
@@ -353,12 +358,12 @@ export class Check {
    * commit covers half of an input, then half of its outputs or dead letters should be safe.
    */
   #checkCommittedPart(inputs: number): void {
-    const commit = this.#round.commits.at(-1);
+    const commit = this.#phase.commits.at(-1);
     if (commit === undefined) return;
     for (const topic of this.options.outputs) {
       const safe = written(commit.writes, topic) + this.#deadLetters * this.#perMessage(topic);
       if (safe >= Math.floor(inputs * (this.#expected.get(topic) ?? 0))) continue;
-      throw this.#undecided(
+      throw this.#inconclusive(
         `it committed ${positionsText(commit.positions)} with fewer messages in ${topic} than ` +
           'usual, so it may have lost one. Let produce write only one message',
       );
@@ -368,8 +373,8 @@ export class Check {
   #checkNothingRepeated(cause: string): void {
     const { group, outputs, guarantee } = this.options;
     for (const topic of guarantee === 'exactly-once' ? outputs : []) {
-      const count = written(this.#round.writes, topic);
-      const expected = this.#round.inputs * (this.#expected.get(topic) ?? 0);
+      const count = written(this.#phase.writes, topic);
+      const expected = this.#phase.inputs * (this.#expected.get(topic) ?? 0);
       if (count <= expected) continue;
       const fact = `${topic} got ${count} committed messages instead of ${expected}`;
       throw this.#failure(`${group} repeats messages: after ${cause}, ${fact}`, 'notAtomic');
@@ -378,9 +383,9 @@ export class Check {
 
   /** How many dead letters were safe before the latest commit. */
   get #deadLetters(): number {
-    const writes = this.#round.commits.at(-1)?.writes ?? [];
+    const writes = this.#phase.commits.at(-1)?.writes ?? [];
     // Such a topic may also get messages when nothing fails.
-    const usual = (topic: string) => this.#round.inputs * (this.#expected.get(topic) ?? 0);
+    const usual = (topic: string) => this.#phase.inputs * (this.#expected.get(topic) ?? 0);
     return (this.options.deadLetters ?? [])
       .map((topic) => Math.max(0, written(writes, topic) - usual(topic)))
       .reduce((total, count) => total + count, 0);
@@ -388,21 +393,21 @@ export class Check {
 
   /** How many records a topic gets for one message of an input. */
   #perMessage(topic: string): number {
-    return Math.ceil((this.#expected.get(topic) ?? 0) / this.#usual.size);
+    return Math.ceil((this.#expected.get(topic) ?? 0) / this.#baseline.size);
   }
 
-  /** The first output that has got too few records. Before the first round, one is enough. */
+  /** The first output that has got too few records. Before the first phase, one is enough. */
   #missing(writes: readonly Write[], inputs = 1): string | undefined {
     return this.options.outputs.find(
       (topic) => written(writes, topic) < inputs * (this.#expected.get(topic) ?? 1),
     );
   }
 
-  /** For each topic that the group reads and that has grown, the messages of this round. */
-  async #inputOfRound(): Promise<{ all: number; unread: number }[]> {
+  /** For each topic that the group reads and that has grown, the messages of this phase. */
+  async #inputOfPhase(): Promise<{ all: number; unread: number }[]> {
     const topics = new Map<string, { all: number; unread: number }>();
     for (const one of this.#group.partitions) {
-      const from = this.#round.startOf(one)?.endOffset ?? 0;
+      const from = this.#phase.startOf(one)?.endOffset ?? 0;
       const count = await this.redeliveries.count(one, from, one.endOffset);
       const { all = 0, unread = 0 } = topics.get(one.topic) ?? {};
       topics.set(one.topic, { all: all + count, unread: unread + (one.unread ?? count) });
@@ -410,28 +415,30 @@ export class Check {
     return [...topics.values()].filter(({ all }) => all > 0);
   }
 
-  #startRound(plan?: Plan): Round {
-    this.#endRound();
+  #startPhase(plan?: FaultPlan): CheckPhase {
+    this.#endPhase();
     if (this.#isEnded) throw cancelled();
-    this.#round = new Round(this.options, this.#clock, this.#group.partitions, plan);
-    this.cluster.traffic.addStage(this.#round);
-    return this.#round;
+    this.#phase = new CheckPhase(this.options, this.#clock, this.#group.partitions, plan);
+    this.cluster.traffic.addStage(this.#phase);
+    return this.#phase;
   }
 
-  #endRound(): void {
-    this.#round.end();
-    this.cluster.traffic.removeStage(this.#round);
+  #endPhase(): void {
+    this.#phase.end();
+    this.cluster.traffic.removeStage(this.#phase);
   }
 
   async *#input(): Steps {
     const before = this.#inputEnd;
-    this.#round.inputs += 1;
-    this.#round.note(`the test produced input ${++this.#inputs}`);
+    this.#phase.inputs += 1;
+    this.#phase.log(`the test produced input ${++this.#inputs}`);
     yield this.#inputs;
-    this.#round.activeMs = this.#clock.monotonicMs();
+    this.#phase.activeMs = this.#clock.monotonicMs();
     if (await this.#until(() => this.#inputEnd > before)) return;
     const topics = this.#inputTopics;
-    throw this.#undecided(`produce(${this.#inputs}) wrote nothing to its input, ${listed(topics)}`);
+    throw this.#inconclusive(
+      `produce(${this.#inputs}) wrote nothing to its input, ${formatList(topics)}`,
+    );
   }
 
   async #untilDone(hasWritten: () => boolean): Promise<void> {
@@ -449,24 +456,24 @@ export class Check {
       const isOneShort = this.#group.partitions.some(
         (one) =>
           one.committedOffset === one.endOffset - 1 &&
-          one.committedOffset !== this.#round.startOf(one)?.committedOffset,
+          one.committedOffset !== this.#phase.startOf(one)?.committedOffset,
       );
       const hint =
         isOneShort && this.#inputs === 1
           ? '. A commit must name the offset after the last processed record'
           : '';
-      throw this.#undecided(`it did not commit ${input}: ${groupSummary(this.#group)}${hint}`);
+      throw this.#inconclusive(`it did not commit ${input}: ${groupSummary(this.#group)}${hint}`);
     }
-    const topic = this.#missing(this.#round.writes);
-    if (topic === undefined) throw this.#undecided('its outputs never stopped getting messages');
-    const { writes } = this.#round;
+    const topic = this.#missing(this.#phase.writes);
+    if (topic === undefined) throw this.#inconclusive('its outputs never stopped getting messages');
+    const { writes } = this.#phase;
     const { clientId } = this.options;
-    const count = counted(written(writes, topic), 'message');
+    const count = pluralize(written(writes, topic), 'message');
     const others = new Set(writes.map((write) => write.topic).filter((name) => name !== topic));
-    throw this.#undecided(
+    throw this.#inconclusive(
       `it committed ${input}, but ${topic} got ${count}` +
         (clientId === undefined ? '' : ` from the client ${clientId}`) +
-        (others.size === 0 ? '' : `. Clients wrote to ${listed([...others])}`),
+        (others.size === 0 ? '' : `. Clients wrote to ${formatList([...others])}`),
     );
   }
 
@@ -488,7 +495,7 @@ export class Check {
     return partitions.length > 0 && partitions.every(({ unread }) => unread === 0);
   }
 
-  get #mayGoOn(): boolean {
+  get #canContinue(): boolean {
     return this.#isCommitted && this.#isRunning;
   }
 
@@ -510,19 +517,19 @@ export class Check {
   }
 
   #isQuiet(durationMs: number): boolean {
-    const { writes, activeMs } = this.#round;
+    const { writes, activeMs } = this.#phase;
     const isSending = writes.some(({ state }) => state === 'sent');
     return !isSending && this.#clock.monotonicMs() - activeMs >= durationMs;
   }
 
-  #undecided(reason: string): GuaranteeError {
+  #inconclusive(reason: string): GuaranteeError {
     return this.#failure(`The check of ${this.options.group} saw too little to decide: ${reason}`);
   }
 
-  #failure(verdict: string, mistake?: Mistake): GuaranteeError {
-    const remedy = mistake && `The usual remedy: ${remedyFor(mistake, this.#client)}.`;
+  #failure(verdict: string, defect?: Defect): GuaranteeError {
+    const fix = defect && `The usual remedy: ${suggestFix(defect, this.#client)}.`;
     return new GuaranteeError(
-      [verdict.replace(/\.?$/, '.'), this.#round.timeline, remedy].filter(Boolean).join('\n'),
+      [verdict.replace(/\.?$/, '.'), this.#phase.timeline, fix].filter(Boolean).join('\n'),
     );
   }
 }

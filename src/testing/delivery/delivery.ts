@@ -15,7 +15,7 @@ import {
 } from '../helpers/arguments';
 import type { GroupReader } from '../helpers/groups';
 import type { Group, TestHelpers, WaitOptions } from '../helpers/types';
-import { counted, NotYet, TimeoutError, waitFor } from '../helpers/wait';
+import { NotReadyError, pluralize, TimeoutError, waitFor } from '../helpers/wait';
 import { findGroup, removeMember } from '../state/coordinated-groups';
 import type { Faults } from '../traffic/faults';
 import { Check } from './check';
@@ -64,8 +64,8 @@ export class Delivery implements DeliveryCalls {
     this.#checks.clear();
   }
 
-  async afterRepeats<T>(look: () => Promise<T>): Promise<T> {
-    const result = await this.#redeliveries.after(look, TIMEOUT_MS);
+  async afterRepeats<T>(read: () => Promise<T>): Promise<T> {
+    const result = await this.#redeliveries.after(read, TIMEOUT_MS);
     this.#redeliveries.unawaited.clear();
     return result;
   }
@@ -85,7 +85,7 @@ export class Delivery implements DeliveryCalls {
     // A test may end with its nodes down. Nothing is delivered then.
     return await this.#redeliveries
       .after(counts, timeout)
-      .catch((error) => (error instanceof NotYet ? counts() : Promise.reject(error)));
+      .catch((error) => (error instanceof NotReadyError ? counts() : Promise.reject(error)));
   }
 
   async redeliver(groupId: string, options: WaitOptions = {}) {
@@ -96,11 +96,11 @@ export class Delivery implements DeliveryCalls {
     const before = redeliveries.repeated(groupId);
     let group = await this.#waitForGroup('redeliver', groupId, timeout);
     // Otherwise a commit that is on its way would be neither taken back nor lost.
-    if (group.unread !== 0 && this.#finalKind(group) === undefined) {
+    if (group.unread !== 0 && this.#irreversibleCommitType(group) === undefined) {
       await redeliveries.catchUp(group, timeout);
       group = (await this.groups.describe(groupId))[0] ?? group;
     }
-    const kind = this.#finalKind(group);
+    const kind = this.#irreversibleCommitType(group);
     if (!redeliveries.once.has(groupId)) redeliveries.once.set(groupId, before);
     const committed = await redeliveries.rewind(group, kind === undefined);
     if (committed === 0 && group.unread === 0) return;
@@ -114,11 +114,11 @@ export class Delivery implements DeliveryCalls {
           'deliver those again. Call redeliver() before you produce the input.',
       );
     }
-    if (redeliveries.repeated(groupId) === before) throw nothingRepeated(groupId);
+    if (redeliveries.repeated(groupId) === before) throw nothingRedeliveredError(groupId);
   }
 
   /** How the group finishes its records, if Kafka never takes that back. */
-  #finalKind({ groupId, type }: Group): string | undefined {
+  #irreversibleCommitType({ groupId, type }: Group): string | undefined {
     if (type === 'share') return 'as a share group';
     const { journal } = this.cluster.traffic;
     const filter = { api: 'TxnOffsetCommit', group: groupId } as const;
@@ -143,7 +143,7 @@ export class Delivery implements DeliveryCalls {
     for (const [groupId, before] of groups) {
       if (this.#redeliveries.repeated(groupId) > before) continue;
       once.delete(groupId);
-      throw nothingRepeated(groupId);
+      throw nothingRedeliveredError(groupId);
     }
   }
 
@@ -152,11 +152,11 @@ export class Delivery implements DeliveryCalls {
     checkFields('waitForHeld', 'options', options, WAIT_OPTIONS);
     const { fault, held } = this.#hold('waitForHeld', id);
     const { timeout = this.helpers.waitTimeout } = options;
-    const call = `The wait for ${counted(count, 'request')} of ${JSON.stringify(fault)}`;
+    const call = `The wait for ${pluralize(count, 'request')} of ${JSON.stringify(fault)}`;
     return await waitFor({ timeout, clock: this.cluster.platform.clock, call }, () => {
       if (held.length >= count) return held.map((entry) => ({ ...entry }));
       const reason = '. Only the first request of each connection can be held';
-      throw new NotYet(`it has held ${held.length}${held.length > 0 ? reason : ''}`);
+      throw new NotReadyError(`it has held ${held.length}${held.length > 0 ? reason : ''}`);
     });
   }
 
@@ -180,12 +180,13 @@ export class Delivery implements DeliveryCalls {
     const wait = { timeout, clock: this.cluster.platform.clock, call: `rebalance('${groupId}')` };
     // If a member's first Fetch came after its removal, nobody could tell whose connection that is.
     await waitFor({ ...wait, timeout: Math.min(timeout, FIRST_FETCH_MS) }, (isLast) => {
-      if (!isLast && !this.cluster.traffic.reads.haveAllFetched(groupId, true)) throw new NotYet();
+      if (!isLast && !this.cluster.traffic.reads.haveAllFetched(groupId, true))
+        throw new NotReadyError();
     });
     const { coordinator, running, gone } = await waitFor(wait, () => {
       const group = findGroup(this.cluster, groupId);
       if (group !== undefined && group.running.length > 0) return group;
-      throw new NotYet(`group ${groupId} has no running member`);
+      throw new NotReadyError(`group ${groupId} has no running member`);
     });
     const memberIds = [...running, ...gone];
     await Promise.all(
@@ -242,7 +243,7 @@ export class Delivery implements DeliveryCalls {
   }
 }
 
-const nothingRepeated = (groupId: string) =>
+const nothingRedeliveredError = (groupId: string) =>
   new OperatorError(
     `redeliver: ${groupId} has got no record twice. It must read records in this test, commit ` +
       'them, and keep running until they have come again.',

@@ -33,7 +33,7 @@ export class ExpiredLocks implements Stage {
   handle(call: ClientRequest, next: () => unknown): unknown {
     const { api, groups } = call.entry;
     const isShare = api === 'ShareFetch' || api === 'ShareAcknowledge';
-    return isShare && this.context.isChosen(groups[0] ?? '') ? this.#expire(call, next) : next();
+    return isShare && this.context.isSelected(groups[0] ?? '') ? this.#expire(call, next) : next();
   }
 
   /** ShareAcknowledge has some of the fields of ShareFetch. */

@@ -33,9 +33,9 @@ export class FailingWrite {
     const isNextSend =
       this.isKafkaJs && this.#isAlone && before > PAUSE_MS.clear && this.pauseMs < before / 10;
     this.#isAlone &&= this.#errors === 1 || this.pauseMs >= Math.max(PAUSE_MS.least, before / 2);
-    const isPatient = this.isKafkaJs && this.pauseMs < IN_TESTS.maxPauseMs;
-    const goesOn = this.#errors <= (isPatient ? IN_TESTS.errors : RETRIABLE_ERRORS);
-    if (goesOn && !isNextSend) return Errors.NOT_ENOUGH_REPLICAS;
+    const allowsMoreRetries = this.isKafkaJs && this.pauseMs < IN_TESTS.maxPauseMs;
+    const continues = this.#errors <= (allowsMoreRetries ? IN_TESTS.errors : RETRIABLE_ERRORS);
+    if (continues && !isNextSend) return Errors.NOT_ENOUGH_REPLICAS;
     this.end();
     return isNextSend ? Errors.NONE : Errors.INVALID_RECORD;
   }

@@ -19,14 +19,14 @@ import type { MemberIds } from '../../tools/observer/consumer-tracker';
 import { topicName } from '../../tools/observer/request-names';
 import type { TestCluster } from '../cluster';
 import { Nodes } from '../helpers/nodes';
-import { NotYet } from '../helpers/wait';
+import { NotReadyError } from '../helpers/wait';
 import { type CoordinatedGroup, removeMember } from '../state/coordinated-groups';
-import { failedResponse, keepBytes } from '../traffic/faulty-responses';
+import { copyBuffers, failedResponse } from '../traffic/faulty-responses';
 import type { ClientRequest, Stage } from '../traffic/traffic';
 import { hasSucceeded, offsetsOf, type Position } from './commits';
 
 /** How long a group may take for a commit. Most clients commit every 5 s, and Streams every 30. */
-export const patienceMs = (group: CoordinatedGroup | undefined): number =>
+export const commitTimeoutMs = (group: CoordinatedGroup | undefined): number =>
   group?.isKafkaStreams ? 35_000 : 10_000;
 /** A group that never catches up loses its session after this many times its patience. */
 const MAX_POSTPONEMENTS = 3;
@@ -37,7 +37,7 @@ const ABORT_MS = 3000;
 /** For this time, a Fetch may still come from a session that has ended. */
 const OLD_FETCH_MS = 3000;
 /** A second delivery gets this many times the time of the first one, up to the group's patience. */
-const SLOWER = 1.5;
+const REDELIVERY_TIME_FACTOR = 1.5;
 /** The time for a second delivery if nobody has watched the first one. */
 const UNMEASURED_MS = 1000;
 
@@ -50,10 +50,10 @@ export interface Repeat extends TopicPartition {
    * The steps in their order. A service that goes back by itself skips those in the middle.
    * - `lost`, after the commit: the member has not noticed anything.
    * - `ended`, after a heartbeat: it has to join again.
-   * - `told`, after OffsetFetch: it has got the earlier offset.
+   * - `offsetFetched`, after OffsetFetch: it has got the earlier offset.
    * - `fetched`, after a Fetch at that offset. The commit of the last record then ends the repeat.
    */
-  phase: 'lost' | 'ended' | 'told' | 'fetched';
+  phase: 'lost' | 'ended' | 'offsetFetched' | 'fetched';
   /** Empty if it is unknown, because old versions of TxnOffsetCommit do not have it. */
   memberId: string;
   /** The generation or member epoch of the commit. */
@@ -68,7 +68,7 @@ export interface Repeat extends TopicPartition {
 }
 
 /** Moments in the life of a group, on the monotonic clock. */
-interface Times {
+interface DeliveryTimes {
   /** It has got the first of the records that have come only once. */
   firstStartMs?: number | undefined;
   /** It has last committed a record. */
@@ -82,7 +82,7 @@ type Committer = MemberIds & { readonly generationIdOrMemberEpoch?: number };
 
 export interface RepeatContext {
   /** Whether the next records of this group must come twice. */
-  isChosen(groupId: string): boolean;
+  isSelected(groupId: string): boolean;
   onRepeated(groupId: string, count: number, wasAborted: boolean): void;
   find(groupId: string): CoordinatedGroup | undefined;
 }
@@ -93,7 +93,7 @@ export class LostCommits implements Stage {
   readonly #repeats = new Map<string, Map<string, Repeat>>();
   /** The commits that have no response yet. */
   readonly #running = new Map<ClientRequest, Promise<unknown>>();
-  readonly #times = new Map<string, Times>();
+  readonly #times = new Map<string, DeliveryTimes>();
   readonly #nodes: Nodes;
 
   constructor(
@@ -134,7 +134,7 @@ export class LostCommits implements Stage {
   /** Lets the lost commits count after all, so that their records stay out of the next test. */
   restore(): void {
     for (const groupId of this.groupIds) {
-      for (const repeat of this.of(groupId)) if (repeat.aborts === 0) this.#forget(groupId, repeat);
+      for (const repeat of this.of(groupId)) if (repeat.aborts === 0) this.#remove(groupId, repeat);
     }
     this.#times.clear();
   }
@@ -171,7 +171,7 @@ export class LostCommits implements Stage {
         return led === undefined ? 0 : countMessages(client, led, range, log.endOffset);
       });
     } catch (error) {
-      if (error instanceof NotYet) return 0;
+      if (error instanceof NotReadyError) return 0;
       throw error;
     }
   }
@@ -181,13 +181,13 @@ export class LostCommits implements Stage {
     switch (call.entry.api) {
       case 'OffsetCommit':
       case 'TxnOffsetCommit':
-        if (!this.context.isChosen(ids.groupId) && this.of(ids.groupId).length === 0) break;
+        if (!this.context.isSelected(ids.groupId) && this.of(ids.groupId).length === 0) break;
         return this.#inOrder(call, () => this.#onCommit(call, next));
       case 'Heartbeat':
       case 'ConsumerGroupHeartbeat':
       case 'StreamsGroupHeartbeat':
         if (!this.#repeats.has(ids.groupId)) break;
-        keepBytes(call.request.body);
+        copyBuffers(call.request.body);
         this.#skipDeleted(ids.groupId);
         return this.#endSessionIfDue(ids).then(next);
       case 'OffsetFetch':
@@ -202,7 +202,7 @@ export class LostCommits implements Stage {
 
   /** A client may send its next commit before it has the response, and each builds on the last. */
   #inOrder(call: ClientRequest, commit: () => Promise<unknown>): Promise<unknown> {
-    keepBytes(call.request.body);
+    copyBuffers(call.request.body);
     const earlier = [...this.#running].filter(([{ connection }]) => connection === call.connection);
     const result = Promise.allSettled(earlier.map(([, promise]) => promise)).then(commit);
     this.#running.set(call, result);
@@ -216,7 +216,7 @@ export class LostCommits implements Stage {
     const changes = [];
     for (const position of offsetsOf(call)) changes.push(await this.#changeOf(ids, position));
     if (isTransaction && changes.some(mustBeAborted)) {
-      for (const change of changes) this.#onRefused(ids, change);
+      for (const change of changes) this.#onRejected(ids, change);
       return handler.api.errorResponse(body, Errors.ILLEGAL_GENERATION, apiVersion);
     }
     const response = await next();
@@ -227,7 +227,7 @@ export class LostCommits implements Stage {
   }
 
   /** The records of the transaction have to come again, together with those that are still due. */
-  #onRefused(by: Committer, { position, repeat, from, isFirstTime }: Change): void {
+  #onRejected(by: Committer, { position, repeat, from, isFirstTime }: CommitEffect): void {
     const offset = Math.max(repeat?.to ?? 0, position.offset);
     if (repeat !== undefined && repeat.phase !== 'fetched') repeat.to = offset;
     else if (repeat !== undefined || isFirstTime) {
@@ -236,13 +236,13 @@ export class LostCommits implements Stage {
     }
   }
 
-  #onAccepted(by: Committer, change: Change, isTransaction: boolean): void {
+  #onAccepted(by: Committer, change: CommitEffect, isTransaction: boolean): void {
     const { position, repeat, from, isFirstTime, repeated, isComplete } = change;
     const { groupId } = by;
     if (isFirstTime || repeated > 0)
       this.#timesOf(groupId).progressMs = this.#nodes.clock.monotonicMs();
     if (!isTransaction && this.#setsPosition(by, position, repeat)) {
-      this.#forget(groupId, position);
+      this.#remove(groupId, position);
       return;
     }
     // The member is still in its first delivery, so this commit is lost too.
@@ -256,12 +256,12 @@ export class LostCommits implements Stage {
         this.context.onRepeated(groupId, repeated, repeat.aborts > 0);
       }
       repeat.from = Math.max(repeat.from, position.offset);
-      if (isComplete) this.#forget(groupId, position);
+      if (isComplete) this.#remove(groupId, position);
     }
     if (isFirstTime && !isTransaction) this.lose(by, position, from);
   }
 
-  async #changeOf({ groupId }: MemberIds, position: Position): Promise<Change> {
+  async #changeOf({ groupId }: MemberIds, position: Position): Promise<CommitEffect> {
     const { topic, partition, offset } = position;
     const { coordinators, reads } = this.cluster.traffic;
     const repeat = this.#repeats.get(groupId)?.get(partitionName(position));
@@ -272,7 +272,7 @@ export class LostCommits implements Stage {
     const before = coordinators.committedOffset(groupId, topic, partition) ?? read?.offset;
     const from = repeat?.to ?? before ?? offset;
     const repeatedFrom = repeat?.from ?? from;
-    const mayLose = read !== undefined && this.context.isChosen(groupId);
+    const mayLose = read !== undefined && this.context.isSelected(groupId);
     return {
       position,
       repeat,
@@ -293,18 +293,18 @@ export class LostCommits implements Stage {
     if (offset <= repeat.from) return offset < repeat.from;
     // KafkaJS seeks with a commit. A service that keeps its offsets elsewhere does so after a join.
     // Other clients can send an old commit again with their new epoch.
-    const isJoining = repeat.phase === 'ended' || repeat.phase === 'told';
+    const isJoining = repeat.phase === 'ended' || repeat.phase === 'offsetFetched';
     const hasJoined = isJoining && by.generationIdOrMemberEpoch !== repeat.generation;
     return hasJoined && this.context.find(by.groupId)?.isKafkaJs === true;
   }
 
-  #timesOf(groupId: string): Times {
+  #timesOf(groupId: string): DeliveryTimes {
     const times = this.#times.get(groupId) ?? { progressMs: 0, secondEndMs: 0 };
     this.#times.set(groupId, times);
     return times;
   }
 
-  #forget(groupId: string, id: TopicPartition): void {
+  #remove(groupId: string, id: TopicPartition): void {
     const repeats = this.#repeats.get(groupId);
     repeats?.delete(partitionName(id));
     if (repeats?.size === 0) this.#repeats.delete(groupId);
@@ -317,7 +317,7 @@ export class LostCommits implements Stage {
         ({ replicas }) => replicas.get(repeat.topic, repeat.partition)?.log,
       );
       repeat.from = Math.max(repeat.from, ...logs.map((log) => log?.startOffset ?? 0));
-      if (repeat.from >= repeat.to) this.#forget(groupId, repeat);
+      if (repeat.from >= repeat.to) this.#remove(groupId, repeat);
     }
   }
 
@@ -350,8 +350,8 @@ export class LostCommits implements Stage {
     if (lost.some(({ aborts }) => aborts > 0))
       return !group.isKafkaJs && nowMs < firstMs + ABORT_MS;
     const endMs = Math.min(
-      Math.max(firstMs, this.#timesOf(groupId).progressMs) + patienceMs(group),
-      firstMs + MAX_POSTPONEMENTS * patienceMs(group),
+      Math.max(firstMs, this.#timesOf(groupId).progressMs) + commitTimeoutMs(group),
+      firstMs + MAX_POSTPONEMENTS * commitTimeoutMs(group),
     );
     if (nowMs >= endMs) return false;
     for (const read of reads.of(groupId, this.#nodes.image)) {
@@ -385,7 +385,7 @@ export class LostCommits implements Stage {
           }
           // The topic, the group or the offset has been deleted.
           if (repeat.aborts === 0 && real.committedOffset < 0) {
-            this.#forget(groupId, repeat);
+            this.#remove(groupId, repeat);
             return real;
           }
           // Only the coordinator knows how the transactions before the refused one have ended.
@@ -396,7 +396,7 @@ export class LostCommits implements Stage {
           const isNewOwner =
             repeat.phase === 'lost' && repeat.memberId !== '' && repeat.memberId !== memberId;
           if (memberId && (repeat.phase === 'ended' || isNewOwner)) {
-            repeat.phase = 'told';
+            repeat.phase = 'offsetFetched';
             repeat.passedMs = undefined;
           }
           return { ...real, committedOffset: BigInt(repeat.from), committedLeaderEpoch: -1 };
@@ -422,18 +422,18 @@ export class LostCommits implements Stage {
         const isOwn = senders.length === 1 && senders[0] === groupId;
         if (at.offset <= repeat.from) {
           // A service can also go back after an abort, or after an ordinary rebalance.
-          if (repeat.phase === 'told' || isOwn) this.#startSecondDelivery(groupId, repeat);
+          if (repeat.phase === 'offsetFetched' || isOwn) this.#startSecondDelivery(groupId, repeat);
         } else if (isOwn && repeat.phase === 'lost') {
           passed = { groupId, topic };
         } else if (isOwn && repeat.aborts === 0 && this.context.find(groupId)?.running.length) {
           // The service keeps its offsets elsewhere, so a lost commit repeats nothing.
           const nowMs = this.#nodes.clock.monotonicMs();
           repeat.passedMs ??= nowMs;
-          if (nowMs >= repeat.passedMs + OLD_FETCH_MS) this.#forget(groupId, repeat);
+          if (nowMs >= repeat.passedMs + OLD_FETCH_MS) this.#remove(groupId, repeat);
         }
       }
     }
-    return passed ? this.#joinAtOnce(call, next, passed.groupId, passed.topic) : next();
+    return passed ? this.#triggerRejoin(call, next, passed.groupId, passed.topic) : next();
   }
 
   #onFetched({ connection }: ClientRequest, response: unknown): unknown {
@@ -443,7 +443,7 @@ export class LostCommits implements Stage {
     }
     for (const [, , at] of connection.notes?.fetching() ?? []) {
       for (const groupId of this.cluster.traffic.reads.groupsOf(at)) {
-        if (!this.context.isChosen(groupId) || this.#repeats.has(groupId)) continue;
+        if (!this.context.isSelected(groupId) || this.#repeats.has(groupId)) continue;
         this.#timesOf(groupId).firstStartMs ??= this.#nodes.clock.monotonicMs();
       }
     }
@@ -454,17 +454,17 @@ export class LostCommits implements Stage {
     repeat.phase = 'fetched';
     const times = this.#timesOf(groupId);
     const firstMs = times.progressMs - (times.firstStartMs ?? times.progressMs);
-    const durationMs = repeat.isRewound ? UNMEASURED_MS : SLOWER * firstMs;
-    const limitMs = repeat.aborts > 0 ? 0 : patienceMs(this.context.find(groupId));
+    const durationMs = repeat.isRewound ? UNMEASURED_MS : REDELIVERY_TIME_FACTOR * firstMs;
+    const limitMs = repeat.aborts > 0 ? 0 : commitTimeoutMs(this.context.find(groupId));
     const endMs = this.#nodes.clock.monotonicMs() + Math.min(durationMs, limitMs);
     times.secondEndMs = Math.max(times.secondEndMs, endMs);
     times.firstStartMs = undefined;
   }
 
   /** KafkaJS joins again when a leader has moved. That is 3 s sooner than its next heartbeat. */
-  async #joinAtOnce(call: ClientRequest, next: () => unknown, groupId: string, topic: string) {
+  async #triggerRejoin(call: ClientRequest, next: () => unknown, groupId: string, topic: string) {
     const group = this.context.find(groupId);
-    keepBytes(call.request.body);
+    copyBuffers(call.request.body);
     if (!group?.isKafkaJs || group.running.length > 1 || (await this.#isBusy(group))) return next();
     for (const repeat of this.of(groupId)) if (repeat.phase === 'lost') repeat.phase = 'ended';
     return failedResponse(call, next, Errors.NOT_LEADER_OR_FOLLOWER, topic);
@@ -472,7 +472,7 @@ export class LostCommits implements Stage {
 }
 
 /** What a commit means for one partition. */
-interface Change {
+interface CommitEffect {
   readonly position: Position;
   readonly repeat: Repeat | undefined;
   /** The group has not committed anything from this offset on. */
@@ -487,7 +487,7 @@ interface Change {
 }
 
 /** A transaction gets through only if its records are in their second delivery. */
-const mustBeAborted = ({ repeat, isFirstTime }: Change): boolean =>
+const mustBeAborted = ({ repeat, isFirstTime }: CommitEffect): boolean =>
   repeat === undefined
     ? isFirstTime
     : repeat.phase !== 'fetched' || (isFirstTime && repeat.aborts < MAX_ABORTS);

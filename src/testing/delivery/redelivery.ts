@@ -8,10 +8,10 @@ import type { GroupReader } from '../helpers/groups';
 import { noneIfUnavailable } from '../helpers/messages';
 import { Nodes } from '../helpers/nodes';
 import type { Group } from '../helpers/types';
-import { groupSummary, listed } from '../helpers/wait';
+import { formatList, groupSummary } from '../helpers/wait';
 import { type CoordinatedGroup, findGroup } from '../state/coordinated-groups';
 import { ExpiredLocks } from './expired-locks';
-import { LostCommits, patienceMs, type Repeat, type RepeatContext } from './lost-commits';
+import { commitTimeoutMs, LostCommits, type Repeat, type RepeatContext } from './lost-commits';
 import type { Redelivery } from './types';
 
 /** The output of one group can be the input of the next. Traffic that never ends must not block. */
@@ -33,7 +33,7 @@ export class Redeliveries implements RepeatContext {
   readonly #counts = new Map<string, Redelivery>();
   readonly #commits: LostCommits;
   readonly #locks = new ExpiredLocks(this);
-  /** The offsets at which each group has let a wait run out of patience. */
+  /** The offsets at which each group has let a wait run out of commitTimeout. */
   readonly #stuck = new Map<string, string>();
 
   constructor(
@@ -53,7 +53,7 @@ export class Redeliveries implements RepeatContext {
     return this.#counts.get(groupId)?.repeated ?? 0;
   }
 
-  isChosen(groupId: string): boolean {
+  isSelected(groupId: string): boolean {
     const isAlways = this.chosen === 'all' || this.chosen.has(groupId);
     return this.once.has(groupId) || (isAlways && !this.checked.has(groupId));
   }
@@ -89,19 +89,19 @@ export class Redeliveries implements RepeatContext {
     this.#commits.restore();
   }
 
-  /** Repeats `look` until no group has got anything again in the meantime, or is about to. */
-  async after<T>(look: () => Promise<T>, timeout: number): Promise<T> {
-    if (this.chosen !== 'all' && this.chosen.size + this.once.size === 0) return await look();
+  /** Repeats `read` until no group has got anything again in the meantime, or is about to. */
+  async after<T>(read: () => Promise<T>, timeout: number): Promise<T> {
+    if (this.chosen !== 'all' && this.chosen.size + this.once.size === 0) return await read();
     const running = this.#connectedGroups;
     for (let round = 1; ; round++) {
       const before = JSON.stringify(this.counts);
-      const result = await look();
+      const result = await read();
       if (round > MAX_ROUNDS) return result;
       let hasWaited = false;
       for (const group of await this.groups.describe()) {
-        if (!this.isChosen(group.groupId)) continue;
-        const patience = patienceMs(this.find(group.groupId));
-        if (await this.catchUp(group, timeout, patience, running.has(group.groupId))) {
+        if (!this.isSelected(group.groupId)) continue;
+        const commitTimeout = commitTimeoutMs(this.find(group.groupId));
+        if (await this.catchUp(group, timeout, commitTimeout, running.has(group.groupId))) {
           hasWaited = true;
         }
       }
@@ -112,10 +112,10 @@ export class Redeliveries implements RepeatContext {
   /**
    * Waits until the group has twice committed the records that its topics have now, or until its
    * clients are gone. Returns whether it had to wait. A second commit may take `timeout`, and a
-   * first one `patience`. Both start again with each commit. `wasRunning` says that the group was
-   * running when the test began to wait.
+   * first one `commitTimeout`. Both start again with each commit. `wasRunning` says that the group
+   * was running when the test began to wait.
    */
-  async catchUp(first: Group, timeout: number, patience = timeout, wasRunning = true) {
+  async catchUp(first: Group, timeout: number, commitTimeout = timeout, wasRunning = true) {
     const { groupId } = first;
     const { clock } = this.cluster.platform;
     const ends = new Map(first.partitions.map((one) => [partitionName(one), one.endOffset]));
@@ -144,7 +144,7 @@ export class Redeliveries implements RepeatContext {
         return hasWaited;
       }
       wasRunning = true;
-      if (idleMs >= (due.length > 0 ? timeout : patience)) {
+      if (idleMs >= (due.length > 0 ? timeout : commitTimeout)) {
         this.#stuck.set(groupId, state);
         if (due.length > 0) {
           throw new OperatorError(
@@ -154,7 +154,7 @@ export class Redeliveries implements RepeatContext {
           );
         }
         printWarning(
-          `ottla: ${groupId} has not committed its records within ${patience} ms, so the test ` +
+          `ottla: ${groupId} has not committed its records within ${commitTimeout} ms, so the test ` +
             'goes on without their second delivery. If it is only slow, call waitForLag().',
         );
         return hasWaited;
@@ -202,8 +202,8 @@ export class Redeliveries implements RepeatContext {
   }
 
   get #connectedGroups(): Set<string> {
-    const { connected, awaited } = this.cluster.traffic.readers.members;
-    return new Set([...connected, ...awaited].map((key) => JSON.parse(key)[0]));
+    const { connected, reconnecting } = this.cluster.traffic.consumers.members;
+    return new Set([...connected, ...reconnecting].map((key) => JSON.parse(key)[0]));
   }
 }
 
@@ -222,4 +222,4 @@ function warnOfStop(groupId: string, due: readonly Repeat[]): void {
 }
 
 const rangesText = (repeats: readonly Repeat[]): string =>
-  listed(repeats.map((one) => `${partitionName(one)} from offset ${one.from}`));
+  formatList(repeats.map((one) => `${partitionName(one)} from offset ${one.from}`));

@@ -1,20 +1,20 @@
 /** What usually repairs a service. The broker sees no code, so these name no cause. */
 
 export type Client = 'kafkajs' | 'librdkafka' | 'java' | 'streams' | 'other';
-export type Mistake = keyof typeof REMEDIES;
+export type Defect = keyof typeof FIXES;
 
-export function remedyFor(mistake: Mistake, client: Client): string {
-  const remedy = REMEDIES[mistake];
-  const text = typeof remedy === 'string' ? remedy : remedy[client];
-  return mistake === 'ignoredError' ? `${text}. ${SKIPS_REPEATS}` : text;
+export function suggestFix(defect: Defect, client: Client): string {
+  const fix = FIXES[defect];
+  const text = typeof fix === 'string' ? fix : fix[client];
+  return defect === 'ignoredError' ? `${text}. ${SKIPS_REPEATS}` : text;
 }
 
 const SKIPS_REPEATS =
   'If the service skips messages that it has seen, mark each only after its write';
 
-const REMEDIES = {
+const FIXES = {
   noAcks: 'set acks=all. With acks=0, a send succeeds before the broker has the message',
-  ignoredRefusal: 'abort the transaction after an error, and go back to the committed offsets',
+  ignoredRejection: 'abort the transaction after an error, and go back to the committed offsets',
   earlyCommit: {
     kafkajs:
       'await each producer.send() inside the handler, and call commitOffsets() or ' +

@@ -28,11 +28,11 @@ export async function startBrokerInChild({ onLog, ...given }: Options): Promise<
   let ending: { readonly error?: SentError } | undefined;
   const child = startChild<ToChild, FromChild>(
     join(DIST, 'testing/runners/broker-process.js'),
-    (said) => {
-      if (said.type === 'started') started.resolve(said.fields);
-      else if (said.type === 'log') onLog?.(said.line);
-      else if (said.type === 'failed') failed.reject(errorOf(said.error));
-      else ending = said;
+    (message) => {
+      if (message.type === 'started') started.resolve(message.fields);
+      else if (message.type === 'log') onLog?.(message.line);
+      else if (message.type === 'failed') failed.reject(errorOf(message.error));
+      else ending = message;
     },
   );
   const ended = child.ended.then((reason) => {

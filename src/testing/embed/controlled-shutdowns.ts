@@ -3,7 +3,7 @@
  * over their partitions, because that needs a quorum of controllers.
  */
 export class ControlledShutdowns {
-  readonly #underWay = new Set<Promise<void>>();
+  readonly #inProgress = new Set<Promise<void>>();
 
   /** `hasMajority` returns whether a majority of the controllers is running. */
   constructor(private readonly hasMajority: () => boolean) {}
@@ -13,8 +13,8 @@ export class ControlledShutdowns {
     // Without a majority, no controller could choose new leaders.
     if (!this.hasMajority()) return;
     const handingOver = handOver();
-    this.#underWay.add(handingOver);
-    await handingOver.finally(() => this.#underWay.delete(handingOver));
-    await Promise.all(this.#underWay);
+    this.#inProgress.add(handingOver);
+    await handingOver.finally(() => this.#inProgress.delete(handingOver));
+    await Promise.all(this.#inProgress);
   }
 }

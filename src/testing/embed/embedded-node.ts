@@ -56,7 +56,7 @@ export class EmbeddedNode implements ClusterNode {
   #listeners: readonly BoundListener[] = [];
   #process: VirtualProcess | undefined;
   /** The process before this one. Its ports may not be free yet. */
-  #former: VirtualProcess | undefined;
+  #previous: VirtualProcess | undefined;
   #broker: KafkaNode | undefined;
   /** The node is stopping, but still votes in the quorum. */
   #isLeaving = false;
@@ -112,7 +112,7 @@ export class EmbeddedNode implements ClusterNode {
 
   get state(): ClusterNode['state'] {
     if (this.#broker === undefined || this.#process === undefined) return 'stopped';
-    return this.#process.isPaused ? 'frozen' : 'running';
+    return this.#process.isPaused ? 'paused' : 'running';
   }
 
   /** Whether the node still votes in the quorum, if it is a controller. */
@@ -123,9 +123,9 @@ export class EmbeddedNode implements ClusterNode {
   kill(): void {
     this.#cancelStart();
     this.#options.beforeOutage(this.nodeId);
-    this.#former = this.#process ?? this.#former;
+    this.#previous = this.#process ?? this.#previous;
     // This also ends a process that is still stopping.
-    this.#former?.kill();
+    this.#previous?.kill();
     this.#process = undefined;
     this.#broker = undefined;
   }
@@ -151,7 +151,7 @@ export class EmbeddedNode implements ClusterNode {
     this.#process = undefined;
     // A paused node could not stop.
     nodeProcess?.resume();
-    this.#former = nodeProcess ?? this.#former;
+    this.#previous = nodeProcess ?? this.#previous;
     if (broker !== undefined && nodeProcess !== undefined) {
       const killed = new Promise<void>((resolve) => nodeProcess.addListener({ killed: resolve }));
       this.#isLeaving = true;
@@ -199,7 +199,7 @@ export class EmbeddedNode implements ClusterNode {
     if (this.#stopCount !== stopCount) throw new OperatorError(message);
     if (this.#options.isStopped()) throw new OperatorError('Nothing can start again after stop().');
     const nodeProcess = new VirtualProcess(this.#options.base.clock);
-    const former = this.#former;
+    const former = this.#previous;
     this.#process = nodeProcess;
     try {
       const broker = await nodeProcess.runUnlessKilled(async () => {
@@ -214,7 +214,7 @@ export class EmbeddedNode implements ClusterNode {
       broker.failed.catch((error: unknown) => this.#onFailure(nodeProcess, error));
     } catch (error) {
       nodeProcess.kill();
-      this.#former = nodeProcess;
+      this.#previous = nodeProcess;
       if (this.#process === nodeProcess) this.#process = undefined;
       throw error;
     }

@@ -17,7 +17,7 @@ export async function freePorts(
     for (let attempt = 0; held.length < count; attempt++) {
       const port = FIRST + random.below(COUNT);
       try {
-        held.push(await network.listen({ host: '127.0.0.1', port }, refuse));
+        held.push(await network.listen({ host: '127.0.0.1', port }, rejectConnection));
       } catch (error) {
         if (attempt >= ATTEMPTS) throw error;
       }
@@ -28,6 +28,6 @@ export async function freePorts(
   }
 }
 
-function refuse(): never {
+function rejectConnection(): never {
   throw new Error('this port is only reserved');
 }

@@ -20,7 +20,7 @@ export class NetworkPartitions {
     this.#nodesByPort.set(port, node);
   }
 
-  seenFrom(own: NodeId): Reachability {
+  reachabilityOf(own: NodeId): Reachability {
     return {
       nodeAt: (port) => this.#nodesByPort.get(port),
       isCutOffFrom: (node) => this.#cuts.has(pairOf(own, node)),
@@ -34,15 +34,15 @@ export class NetworkPartitions {
   /** Delays all data between the two nodes until `heal`. */
   separate(one: NodeId, other: NodeId): void {
     if (one !== other) this.#cuts.add(pairOf(one, other));
-    this.#tell();
+    this.#notify();
   }
 
   heal(one: NodeId, other: NodeId): void {
     this.#cuts.delete(pairOf(one, other));
-    this.#tell();
+    this.#notify();
   }
 
-  #tell(): void {
+  #notify(): void {
     for (const listener of [...this.#listeners]) listener();
   }
 }

@@ -26,7 +26,7 @@ export type RegistryOption = boolean | { readonly port: number } | { readonly ur
 const CREATE_TIMEOUT_MS = 60_000;
 const IF_IT_EXISTS = 'Set ifNotExists, or call reset({ deleteTopics: true }) between tests.';
 const TOPICS = rule("an array like ['orders:6', { topic: 'invoices' }]", Array.isArray);
-const TOPIC_TEXT = rule("a text like 'orders' or 'orders:6'", (value) =>
+const TOPIC_STRING = rule("a text like 'orders' or 'orders:6'", (value) =>
   /^[^:]+(:0*[1-9]\d*)?$/.test(String(value)),
 );
 const SETTING = rule('a string, a number, true or false', (value) =>
@@ -56,7 +56,7 @@ export function topicOptions(topics: Topics): TopicOptions[] {
 }
 
 function parseTopic(text: string): TopicOptions {
-  check('topics', 'each topic', text, TOPIC_TEXT);
+  check('topics', 'each topic', text, TOPIC_STRING);
   const [topic = '', partitions] = text.split(':');
   return partitions === undefined ? { topic } : { topic, partitions: Number(partitions) };
 }
@@ -73,7 +73,7 @@ function checkSettings(method: string, settings: TopicOptions['settings'] = {}):
 export async function createTopics(node: KafkaNode, topics: Topics): Promise<void> {
   const newTopics = topicOptions(topics).map((topic) => ({
     ...topic,
-    settings: new Map(textEntries(topic.settings)),
+    settings: new Map(stringEntries(topic.settings)),
   }));
   if (newTopics.length === 0) return;
   const client = { toController: node.askController.bind(node), timeoutMs: CREATE_TIMEOUT_MS };
@@ -109,7 +109,7 @@ export function brokerSettings(
   };
   checkSettings('settings', settings);
   checkSettingNames(Object.keys(settings));
-  return resolvePlaceholders(new Map(textEntries(settings)), sources);
+  return resolvePlaceholders(new Map(stringEntries(settings)), sources);
 }
 
 function registrySettings(registry: RegistryOption = false): TopicOptions['settings'] {
@@ -126,7 +126,7 @@ export function checkSettingNames(names: readonly string[]): void {
   );
 }
 
-function textEntries(
+function stringEntries(
   settings: Readonly<Record<string, string | number | boolean>> = {},
 ): [string, string][] {
   return Object.entries(settings).map(([name, value]) => [name, String(value)]);

@@ -50,7 +50,7 @@ export const MILLISECONDS = integer(0, ' of milliseconds');
 export const WAIT_OPTIONS = { timeout: MILLISECONDS };
 
 /** The variable OTTLA_WAIT_TIMEOUT, if it is set. */
-export function timeoutVariable(): number | undefined {
+export function timeoutFromEnv(): number | undefined {
   const text = environmentVariable('OTTLA_WAIT_TIMEOUT');
   if (!text) return undefined;
   if (/^\d{1,15}$/.test(text)) return Number(text);

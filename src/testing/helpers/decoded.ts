@@ -28,7 +28,7 @@ export function fieldsOf(json: string): unknown {
 }
 
 /** Whether `kind` is that of a decimal or a time, and both are the same one. */
-export function meansTheSame(kind: string | undefined, actual: unknown, expected: unknown) {
+export function isSameLogicalValue(kind: string | undefined, actual: unknown, expected: unknown) {
   if (kind === undefined || !isLogical(kind) || typeof actual !== 'string') return false;
   if (typeof expected !== 'string' && !isNumber(expected)) return false;
   return compareNumbers(numberOf(kind, actual), numberOf(kind, String(expected))) === 0;

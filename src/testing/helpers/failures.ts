@@ -6,7 +6,7 @@ import { ApiError, Errors } from '../../protocol/errors';
 import { NotFoundError } from '../../tools/admin/cluster-client';
 
 /** With these errors, the broker rejects what it was given, whatever its state is. */
-const WRONG_INPUT: readonly number[] = [
+const INVALID_INPUT: readonly number[] = [
   Errors.INVALID_TOPIC_EXCEPTION,
   Errors.INVALID_CONFIG,
   Errors.INVALID_PARTITIONS,
@@ -16,10 +16,10 @@ const WRONG_INPUT: readonly number[] = [
   Errors.MESSAGE_TOO_LARGE,
 ];
 
-export function isWrongArgument(error: unknown): boolean {
-  if (error instanceof OperatorError) return isWrongArgument(error.cause);
+export function isInvalidArgument(error: unknown): boolean {
+  if (error instanceof OperatorError) return isInvalidArgument(error.cause);
   return error instanceof ApiError
-    ? WRONG_INPUT.includes(error.code)
+    ? INVALID_INPUT.includes(error.code)
     : error instanceof ArgumentError;
 }
 

@@ -23,23 +23,23 @@ import {
 import { PARTS, type Part } from '../../tools/schemas/frame';
 import { jsonIn, problemIn } from '../../tools/schemas/messages';
 import { isObject } from './arguments';
-import { fieldsOf, isNumber, meansTheSame, type ReadMessage } from './decoded';
+import { fieldsOf, isNumber, isSameLogicalValue, type ReadMessage } from './decoded';
 import type { Decoding, Message, MessagePattern, MessagesOptions } from './types';
 import {
   asInJson,
+  describeDecodeFailure,
   differences,
-  isForAnyText,
+  formatValue,
+  isAnyMatcher,
   isMatch,
   isMatcher,
   kindOf,
-  notDecoded,
   positionOf,
-  shown,
 } from './where';
 
 type Decode = (message: ReadMessage, as: Decoding | undefined) => Message<Decoding>;
-type Doubt = Steps<string | undefined>;
-type Suspect = (suspicion: string) => void;
+type MistakeSearch = Steps<string | undefined>;
+type Warn = (warning: string) => void;
 type Predicate = (message: Message<Decoding>) => unknown;
 
 /** The source of a function with `return`, or of an arrow function without braces. */
@@ -48,11 +48,11 @@ const RETURNS_A_VALUE = /\breturn\b|^[^{]*=>\s*[^\s{]|^\([^)]*\)\s*=>\s*[^\s{]/;
 const TIMES = ['timestamp', 'local timestamp', 'date'] as const;
 
 /** Says why, if a message might match `where` but cannot be decoded. */
-export function* whyUndecided(
+export function* findUndecodable(
   topic: string,
   messages: readonly ReadMessage[],
   { as, where = {} }: MessagesOptions,
-): Doubt {
+): MistakeSearch {
   if (typeof where === 'function') return undefined;
   const candidates = messages.filter((message) => PARTS.some((part) => problemIn(message, part)));
   const ignoresKeys = candidates.length > 0 && hasTextKeys(messages);
@@ -60,7 +60,8 @@ export function* whyUndecided(
     yield;
     const all = differences(message, where, as);
     if (all.some(({ path, problem }) => !problem || (path === 'key' && ignoresKeys))) continue;
-    if (all[0]?.problem) return `the ${notDecoded(topic, message, all[0].path, all[0].problem)}`;
+    if (all[0]?.problem)
+      return `the ${describeDecodeFailure(topic, message, all[0].path, all[0].problem)}`;
   }
   return undefined;
 }
@@ -70,28 +71,28 @@ const hasTextKeys = (messages: readonly ReadMessage[]): boolean =>
   messages.some(({ key, decoded }) => key !== null && !decoded?.key && !isBinary(key));
 
 /**
- * For `messages` of which none matches. Returns a mistake in `where`, or undefined. Calls `suspect`
+ * For `messages` of which none matches. Returns a mistake in `where`, or undefined. Calls `warn`
  * with what only looks like a mistake, and so must not fail a test.
  */
-export function* doubtAboutWhere(
+export function* findFilterMistake(
   topic: string,
   messages: readonly ReadMessage[],
   { as, where = {} }: MessagesOptions,
   decode: Decode,
-  suspect: Suspect,
-): Doubt {
+  warn: Warn,
+): MistakeSearch {
   if (messages.length === 0) return undefined;
   return yield* typeof where === 'function'
-    ? doubtAboutFunction(topic, messages, where, as, decode, suspect)
-    : doubtAboutFields(topic, messages, where, as, suspect);
+    ? findPredicateMistake(topic, messages, where, as, decode, warn)
+    : findPatternMistake(topic, messages, where, as, warn);
 }
 
-function* doubtAboutFields(
+function* findPatternMistake(
   topic: string,
   messages: readonly ReadMessage[],
   where: MessagePattern,
   as: Decoding | undefined,
-  suspect: Suspect,
+  warn: Warn,
 ) {
   // A matcher for all headers sees their texts.
   const seen = (value: Buffer | null) => (isMatcher(where.headers) ? value?.toString() : value);
@@ -99,19 +100,19 @@ function* doubtAboutFields(
     Object.entries(headers).flatMap(([name, all]) =>
       [all].flat().map((value) => ({ [name]: seen(value) })),
     );
-  const doubt = yield* firstOf(Object.entries(where), function* ([name, expected]) {
+  const mistake = yield* firstOf(Object.entries(where), function* ([name, expected]) {
     const field = (message: Message): unknown[] => [message[name as keyof Message]];
     const values = yield* flatMapping(messages, name === 'headers' ? headersOf : field);
     if (messages.some((message) => jsonIn(message, name as Part) !== undefined)) {
       const isForBytes = as === 'base64' && typeof expected === 'string';
       return isForBytes
         ? undefined
-        : yield* doubtAboutPart(name as Part, expected, messages, suspect);
+        : yield* findDecodedMistake(name as Part, expected, messages, warn);
     }
-    return as === 'base64' ? undefined : yield* doubtAbout(name, expected, values, suspect);
+    return as === 'base64' ? undefined : yield* findValueMistake(name, expected, values, warn);
   });
-  if (doubt !== undefined) return doubt;
-  // One broken message among JSON is no reason for doubt. Tests write those on purpose.
+  if (mistake !== undefined) return mistake;
+  // One malformed message among valid JSON is not a mistake. Tests write those on purpose.
   const hasJson = yield* finding(messages, ({ value, decoded }) => decoded?.value || parsed(value));
   for (const message of messages) {
     yield;
@@ -130,17 +131,17 @@ function* doubtAboutFields(
 }
 
 /** `all` has what the messages have at `path`: bytes, or parts of their JSON. */
-function* doubtAbout(
+function* findValueMistake(
   path: string,
   given: unknown,
   all: readonly unknown[],
-  suspect: Suspect,
-): Doubt {
+  warn: Warn,
+): MistakeSearch {
   const expected = partsOf(given);
   const values = all.filter((value) => value !== undefined && value !== null);
   const type = typeof expected;
-  if (types.isDate(expected)) return yield* doubtAbout(path, expected.toJSON(), values, suspect);
-  const aboutTime = type === 'string' && (yield* doubtAboutTime(path, String(expected), values));
+  if (types.isDate(expected)) return yield* findValueMistake(path, expected.toJSON(), values, warn);
+  const aboutTime = type === 'string' && (yield* findTimeMistake(path, String(expected), values));
   if (aboutTime) return aboutTime;
   const isScalar = ['string', 'number', 'boolean'].includes(type);
   const isNested = isObject(expected) || Array.isArray(expected);
@@ -148,10 +149,10 @@ function* doubtAbout(
   if (values.every((value) => Buffer.isBuffer(value))) {
     const wantsText = isScalar && !isBinary(Buffer.from(String(expected)));
     if (wantsText && !(yield* finding(values, (value) => !isBinary(value)))) {
-      return `each ${path} is binary, for example ${shown(values[0])}. Compare it with bytes`;
+      return `each ${path} is binary, for example ${formatValue(values[0])}. Compare it with bytes`;
     }
     if (type !== 'string') {
-      return yield* doubtAbout(path, expected, yield* mapping(values, parsed), suspect);
+      return yield* findValueMistake(path, expected, yield* mapping(values, parsed), warn);
     }
     const [texts, quoted] = [yield* mapping(values, String), JSON.stringify(expected)];
     const isQuoted = texts.includes(quoted) && !texts.includes(String(expected));
@@ -161,7 +162,7 @@ function* doubtAbout(
   if (Array.isArray(expected)) {
     const items = yield* flatMapping(arrays, (array) => array);
     return yield* firstOf(expected, (item, at) =>
-      doubtAbout(`${path}[${at}]`, item, items, suspect),
+      findValueMistake(`${path}[${at}]`, item, items, warn),
     );
   }
   if (arrays.length === values.length) return `${path} is an array in each message`;
@@ -170,9 +171,9 @@ function* doubtAbout(
     const names = yield* namesIn(objects);
     const others = names.filter((name) => !Object.hasOwn(expected, name));
     return yield* firstOf(Object.entries(expected), ([name, field]) => {
-      if (!names.includes(name)) checkName(`${path}.${name}`, name, others, suspect);
+      if (!names.includes(name)) checkName(`${path}.${name}`, name, others, warn);
       const fields = objects.map((object) => object[name]);
-      return doubtAbout(`${path}.${name}`, field, fields, suspect);
+      return findValueMistake(`${path}.${name}`, field, fields, warn);
     });
   }
   if (values.some((value) => typeof value === type)) return undefined;
@@ -181,14 +182,14 @@ function* doubtAbout(
     type === 'string' ? typeof parsed(expected) === typeof value : typeof parsed(value) === type;
   const found = yield* finding(values, (value) => typeof value !== 'object' && isMeant(value));
   if (found === undefined) return undefined;
-  return `${path} is ${shown(found)} in a message, not the ${type} ${shown(expected)}`;
+  return `${path} is ${formatValue(found)} in a message, not the ${type} ${formatValue(expected)}`;
 }
 
 /**
  * Without a schema that says it is a time, a Date only stands for its text in JSON. Other languages
  * send their times as such a text.
  */
-function* doubtAboutTime(path: string, text: string, values: readonly unknown[]) {
+function* findTimeMistake(path: string, text: string, values: readonly unknown[]) {
   const wanted = numberOf('timestamp', text);
   if (wanted === '') return undefined;
   const textOf = (value: unknown) =>
@@ -197,23 +198,23 @@ function* doubtAboutTime(path: string, text: string, values: readonly unknown[])
     value === Date.parse(text) || TIMES.some((kind) => numberOf(kind, textOf(value)) === wanted);
   if (yield* finding(values, (value) => textOf(value) === text)) return undefined;
   const found = yield* finding(values, isMeant);
-  return found === undefined ? undefined : insteadOf(path, found, text);
+  return found === undefined ? undefined : describeMismatch(path, found, text);
 }
 
-const insteadOf = (path: string, found: unknown, expected: unknown): string =>
-  `${path} is ${shown(found)} in a message, not ${shown(expected)}`;
+const describeMismatch = (path: string, found: unknown, expected: unknown): string =>
+  `${path} is ${formatValue(found)} in a message, not ${formatValue(expected)}`;
 
 /** For a key or a value that has a schema in some messages. */
-function* doubtAboutPart(
+function* findDecodedMistake(
   part: Part,
   given: unknown,
   messages: readonly ReadMessage[],
-  suspect: Suspect,
+  warn: Warn,
 ) {
   const isText = typeof given === 'string';
   const kind = kindOf(given);
   // A Buffer or a RegExp is also compared with the bytes or the JSON, so no schema rules it out.
-  if (kind === 'bytes' || (kind === 'text' && !isText && !isForAnyText(given))) return undefined;
+  if (kind === 'bytes' || (kind === 'text' && !isText && !isAnyMatcher(given))) return undefined;
   const all = yield* flatMapping(messages, ({ decoded }) => {
     const found = decoded?.[part];
     return found !== undefined && 'json' in found ? [found] : [];
@@ -228,45 +229,46 @@ function* doubtAboutPart(
     const meant = yield* finding(all, ({ json, type }) =>
       isMatch(fieldsOf(json), expected, [type]),
     );
-    if (meant !== undefined) return insteadOf(part, meant.json, given);
+    if (meant !== undefined) return describeMismatch(part, meant.json, given);
   }
   const values = yield* mapping(all, ({ json }) => JSON.parse(json));
-  const mistake = yield* doubtBySchema(part, expected, schemas, values, suspect);
+  const mistake = yield* findSchemaMistake(part, expected, schemas, values, warn);
   if (mistake === undefined) return undefined;
   // The pattern may be meant for messages without a schema, unless only a schema has its fields.
-  const rivals = yield* flatMapping(messages, ({ decoded, [part]: bytes }) =>
+  const schemaless = yield* flatMapping(messages, ({ decoded, [part]: bytes }) =>
     bytes !== null && !decoded?.[part] && (isText || parsed(bytes)) ? [bytes] : [],
   );
-  const names = yield* namesIn((yield* mapping(rivals, parsed)).filter(isObject));
+  const names = yield* namesIn((yield* mapping(schemaless, parsed)).filter(isObject));
   const isOfSchema = (name: string) => !names.includes(name) && typesAt(schemas, name).length > 0;
   const pattern = partsOf(given);
-  if (rivals.length === 0 || (isObject(pattern) && Object.keys(pattern).some(isOfSchema)))
+  if (schemaless.length === 0 || (isObject(pattern) && Object.keys(pattern).some(isOfSchema)))
     return mistake;
-  const doubt = yield* doubtAbout(part, given, rivals, suspect);
-  if (doubt === undefined) suspect(mistake);
-  return doubt;
+  const plainMistake = yield* findValueMistake(part, given, schemaless, warn);
+  if (plainMistake === undefined) warn(mistake);
+  return plainMistake;
 }
 
-/** A pattern that the schemas do not allow can never match. `all` is as for `doubtAbout`. */
-function* doubtBySchema(
+/** A pattern that the schemas do not allow can never match. `all` is as for `findValueMistake`. */
+function* findSchemaMistake(
   path: string,
   given: unknown,
   schemas: readonly ValueType[],
   all: readonly unknown[],
-  suspect: Suspect,
-): Doubt {
+  warn: Warn,
+): MistakeSearch {
   const forms = schemas.flatMap(formsOf);
-  if (forms.some(({ kind }) => kind === 'any')) return yield* doubtAbout(path, given, all, suspect);
+  if (forms.some(({ kind }) => kind === 'any'))
+    return yield* findValueMistake(path, given, all, warn);
   const expected = asInJson(partsOf(given) ?? given);
   if (!forms.some((form) => fits(form, expected))) {
     // A record can have what its schema does not name, such as a new number of an enum.
     if ((yield* finding(all, (value) => isMatch(value, given))) !== undefined) return undefined;
     const described = describeTypes(schemas, typeof expected === 'object' ? '' : String(expected));
-    return `${path} is ${described} in the schema, and never ${shown(expected)}`;
+    return `${path} is ${described} in the schema, and never ${formatValue(expected)}`;
   }
   const inner = (step: string | number, part: unknown, parts: readonly unknown[]) => {
     const at = typeof step === 'number' ? `${path}[${step}]` : `${path}.${step}`;
-    return doubtBySchema(at, part, typesAt(schemas, step), parts, suspect);
+    return findSchemaMistake(at, part, typesAt(schemas, step), parts, warn);
   };
   if (Array.isArray(expected)) {
     const items = yield* flatMapping(all, (value) => (Array.isArray(value) ? value : []));
@@ -284,13 +286,13 @@ function* doubtBySchema(
       if (!isKnown && typesAt(schemas, name).length === 0) {
         return `none has ${path}.${name}: ${path} is ${describeTypes(schemas)} in the schema`;
       }
-      if (!isKnown) checkName(`${path}.${name}`, name, others(present), suspect);
+      if (!isKnown) checkName(`${path}.${name}`, name, others(present), warn);
       const fields = objects.map((object) => object[name]);
       return yield* inner(name, field, fields);
     });
   }
   const isSameAs = (kinds: (string | undefined)[], value: unknown) =>
-    kinds.some((kind) => meansTheSame(kind, value, expected));
+    kinds.some((kind) => isSameLogicalValue(kind, value, expected));
   // Each version of a schema counts by itself, but in a union with a string only the text does.
   const versions = groupBy(schemas, ({ table }) => table).values();
   const known = [...new Set(Array.from(versions, kindOfStrings))];
@@ -303,8 +305,8 @@ function* doubtBySchema(
       isSameAs(possible, value) ||
       (isNumber(expected) && typeof value === 'string' && parsed(value) === expected),
   );
-  if (found !== undefined) return insteadOf(path, found, expected);
-  return types.isDate(given) ? yield* doubtAboutTime(path, given.toJSON(), all) : undefined;
+  if (found !== undefined) return describeMismatch(path, found, expected);
+  return types.isDate(given) ? yield* findTimeMistake(path, given.toJSON(), all) : undefined;
 }
 
 /** Whether a value of this form can match. It does not look into objects and arrays. */
@@ -335,9 +337,9 @@ function fits(form: Form, expected: unknown): boolean {
 }
 
 /** A field that no message has can be what the test expects. So only a similar name counts. */
-function checkName(path: string, name: string, names: readonly string[], suspect: Suspect): void {
+function checkName(path: string, name: string, names: readonly string[], warn: Warn): void {
   const meant = similarName(name, names);
-  if (meant !== undefined) suspect(`none has ${path}, and some have '${meant}'`);
+  if (meant !== undefined) warn(`none has ${path}, and some have '${meant}'`);
 }
 
 function similarName(name: string, names: readonly string[]): string | undefined {
@@ -358,11 +360,11 @@ function partsOf(pattern: unknown): unknown {
 export const isBinary = (bytes: Buffer): boolean =>
   !isUtf8(bytes) || bytes.some((byte) => byte < 9);
 
-/** It also looks at the items after a doubt, because they can have suspicions. */
-function* firstOf<T>(items: T[], doubt: (item: T, at: number) => Doubt): Doubt {
+/** Returns the first mistake, but checks all items, because later ones can add warnings. */
+function* firstOf<T>(items: T[], find: (item: T, at: number) => MistakeSearch): MistakeSearch {
   let first: string | undefined;
   for (const [at, item] of items.entries()) {
-    const found = yield* doubt(item, at);
+    const found = yield* find(item, at);
     first ??= found;
     yield;
   }
@@ -380,13 +382,13 @@ function* namesIn(objects: readonly object[]): Steps<string[]> {
 
 const parsed = (text: unknown): unknown => attempt(() => JSON.parse(String(text)));
 
-function* doubtAboutFunction(
+function* findPredicateMistake(
   topic: string,
   messages: readonly ReadMessage[],
   where: Predicate,
   as: Decoding | undefined,
   decode: Decode,
-  suspect: Suspect,
+  warn: Warn,
 ) {
   const missing = new Map<string, { name: string; names: string[] }>();
   const present = new Set<string>();
@@ -403,18 +405,20 @@ function* doubtAboutFunction(
   for (const part of PARTS) {
     const message = messages.find((candidate) => problemIn(candidate, part) !== undefined);
     if (message === undefined || (part === 'key' && hasTextKeys(messages))) continue;
-    const needsFields = as === 'json' ? present.has(part) : asksForFields(where, message, part);
+    const needsFields = as === 'json' ? present.has(part) : readsFields(where, message, part);
     if (needsFields)
-      return `the ${notDecoded(topic, message, part, problemIn(message, part) ?? '')}`;
+      return `the ${describeDecodeFailure(topic, message, part, problemIn(message, part) ?? '')}`;
   }
   const isSilent = results.every((result) => result === undefined);
   const unknownField = [...missing.keys()].find((path) => !path.includes('.'));
   if (isSilent && unknownField !== undefined) return `a message has no field '${unknownField}'`;
   for (const [path, { name, names }] of missing) {
-    if (!present.has(path)) checkName(path, name, names, suspect);
+    if (!present.has(path)) checkName(path, name, names, warn);
   }
   for (const other of as === undefined || isSilent ? (['string', 'json'] as const) : []) {
-    if (yield* finding(messages, (one) => attempt(() => where(withoutText(decode(one, other)))))) {
+    if (
+      yield* finding(messages, (one) => attempt(() => where(withoutToString(decode(one, other)))))
+    ) {
       return wouldMatch(other, as ? undefined : 'buffer');
     }
   }
@@ -424,7 +428,7 @@ function* doubtAboutFunction(
 }
 
 /** Whether the function reads something of the part that neither a Buffer nor a string has. */
-function asksForFields(where: Predicate, message: Message, part: Part): boolean {
+function readsFields(where: Predicate, message: Message, part: Part): boolean {
   let asks = false;
   const get = (_: object, name: string | symbol) => {
     asks ||=
@@ -442,7 +446,7 @@ const wouldMatch = (other: Decoding, present?: Decoding): string =>
   (present === undefined ? '' : `. If where is meant for { as: '${present}' }, give that option`);
 
 /** A function that turns the value into a text is not meant for JSON. It then fails. */
-function withoutText(message: Message<Decoding>): Message<Decoding> {
+function withoutToString(message: Message<Decoding>): Message<Decoding> {
   const { value } = message;
   if (isObject(value) || Array.isArray(value)) {
     Object.defineProperty(value, 'toString', { value: undefined });

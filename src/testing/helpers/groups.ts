@@ -18,7 +18,7 @@ function noneIfDisabled(error: unknown): Group[] {
   throw error;
 }
 
-/** Throws NotYet while a coordinator or a leader is not available. */
+/** Throws NotReadyError while a coordinator or a leader is not available. */
 export class GroupReader {
   constructor(
     private readonly nodes: Nodes,
@@ -60,13 +60,13 @@ export class GroupReader {
       endOffset: end,
     }));
     const { type, state, members } = group;
-    const failures = type === 'share' && { givenUp: await givenUpBy(client, groupId) };
+    const failures = type === 'share' && { archived: await countArchived(client, groupId) };
     const figures = { ...progress, ...failures, partitions };
     return [{ groupId, type, state, members: members.map(memberOf), ...figures }];
   }
 }
 
-async function givenUpBy(client: ClusterClient, groupId: string): Promise<number> {
+async function countArchived(client: ClusterClient, groupId: string): Promise<number> {
   const { answers } = await inspectAll(client, { kind: 'recordLocks', groupId });
   return answers.flatMap(({ answer }) => answer.givenUp).reduce((sum, { count }) => sum + count, 0);
 }

@@ -35,7 +35,7 @@ import {
   waitForMessages,
 } from './messages';
 import { GROUP_APIS, LEADER_APIS, moveLeader, TRANSACTION_APIS } from './move-leader';
-import { MissingTopic, Nodes, RESPONSE_TIMEOUT_MS } from './nodes';
+import { MissingTopicError, Nodes, RESPONSE_TIMEOUT_MS } from './nodes';
 import { readMessages, writeMessages } from './records';
 import type { Schemas } from './schemas';
 import type {
@@ -50,10 +50,10 @@ import type {
   SchemaOptions,
   WaitOptions,
 } from './types';
-import { groupSummary, listed, NotYet, type Wait, waitFor } from './wait';
+import { formatList, groupSummary, NotReadyError, type Wait, waitFor } from './wait';
 
 /** A Fetch may be from another group. `waitForGroup` waits this long for a second one. */
-const RIVAL_MS = 1000;
+const AMBIGUOUS_FETCH_MS = 1000;
 const METADATA = rule('Metadata', (value) => value === 'Metadata');
 const MOVE_OPTIONS = { to: integer(0), ...WAIT_OPTIONS };
 const NO_REGISTRY =
@@ -67,7 +67,7 @@ export class LocalHelpers implements MessageSource {
   readonly #schemas: Schemas | undefined;
   #delivery: Delivery | undefined;
   /** How many messages without a key each topic has got. */
-  readonly #turns = new Map<string, number>();
+  readonly #keylessCounts = new Map<string, number>();
   /** The topics to which `produce` has written during this test. */
   readonly #produced = new Set<string>();
   readonly #runningWrites = new Set<unknown>();
@@ -100,14 +100,14 @@ export class LocalHelpers implements MessageSource {
   }
 
   /** While groups get records twice, a look at topics or groups waits for the second delivery. */
-  #afterRepeats<T>(look: () => Promise<T>): Promise<T> {
-    return this.#delivery?.afterRepeats(look) ?? look();
+  #afterRepeats<T>(read: () => Promise<T>): Promise<T> {
+    return this.#delivery?.afterRepeats(read) ?? read();
   }
 
   onReset(): void {
     this.#delivery?.onReset();
     this.#faults.reset();
-    this.#turns.clear();
+    this.#keylessCounts.clear();
     this.#produced.clear();
     this.#schemas?.codec.forget();
   }
@@ -132,14 +132,14 @@ export class LocalHelpers implements MessageSource {
   async produce(topic: string, messages: readonly NewMessage[], options: ProduceOptions = {}) {
     const choices = schemaChoices(topic, options);
     const given = encodeMessages(messages, choices);
-    const nextInTurn = (): number => {
-      const turn = this.#turns.get(topic) ?? 0;
-      this.#turns.set(topic, turn + 1);
+    const nextRoundRobin = (): number => {
+      const turn = this.#keylessCounts.get(topic) ?? 0;
+      this.#keylessCounts.set(topic, turn + 1);
       return turn;
     };
     const wait = this.#wait(`produce('${topic}')`, options);
     const send = (encoded: typeof given) =>
-      writeMessages(this.#nodes, topic, encoded, nextInTurn, wait);
+      writeMessages(this.#nodes, topic, encoded, nextRoundRobin, wait);
     const hasSchema = (choices.key ?? choices.value) !== undefined;
     const write = hasSchema
       ? this.#schemasFor('produce').encode(choices, given, wait.timeout).then(send)
@@ -162,7 +162,7 @@ export class LocalHelpers implements MessageSource {
     checkMessagesOptions('messages', topic, options);
     const messages = await waitFor(this.#wait(`messages('${topic}')`, options), () =>
       this.read(topic, readOptions(options)).catch((error: unknown) => {
-        throw error instanceof MissingTopic ? new OperatorError(error.message) : error;
+        throw error instanceof MissingTopicError ? new OperatorError(error.message) : error;
       }),
     );
     return await inTurns(this.clock, selectMessages(topic, messages, options));
@@ -199,7 +199,10 @@ export class LocalHelpers implements MessageSource {
       if (stableSinceMs === undefined) return false;
       const stableMs = nowMs - stableSinceMs;
       // A consumer that starts at the latest offset would miss what the test produces next.
-      const hasFetched = this.cluster.traffic.reads.haveAllFetched(groupId, stableMs >= RIVAL_MS);
+      const hasFetched = this.cluster.traffic.reads.haveAllFetched(
+        groupId,
+        stableMs >= AMBIGUOUS_FETCH_MS,
+      );
       return (hasFetched && group.unread !== null) || isLast || stableMs >= firstFetchMs;
     });
   }
@@ -222,9 +225,9 @@ export class LocalHelpers implements MessageSource {
       // A write that happened while the group was described may be missing from its figures.
       const { own, ofClients, isWriting } = latest;
       latest = writes();
-      if (isWriting) throw new NotYet('a call of produce() has not ended');
+      if (isWriting) throw new NotReadyError('a call of produce() has not ended');
       if (group.unread === null || group.unread + group.skipped > maxLag) return false;
-      if (options.allowIdle !== true) checkHadWork(group, own, ofClients);
+      if (options.allowIdle !== true) checkReceivedInput(group, own, ofClients);
       return true;
     });
   }
@@ -350,7 +353,7 @@ export class LocalHelpers implements MessageSource {
     checkFields('moveLeader', 'options', options, MOVE_OPTIONS);
     const wait = this.#wait(`moveLeader('${topic}', ${partition})`, options);
     const to = await this.#move(`leader of ${topic}-${partition}`, topic, partition, wait);
-    this.#imitateMove({ topic, error: 'NOT_LEADER_OR_FOLLOWER' }, LEADER_APIS);
+    this.#simulateMove({ topic, error: 'NOT_LEADER_OR_FOLLOWER' }, LEADER_APIS);
     if (this.#nodes.isSingle) await this.#dropLocks(topic);
     return to;
   }
@@ -377,21 +380,21 @@ export class LocalHelpers implements MessageSource {
         ),
       );
       const partition = coordinators.partitionFor(key);
-      if (partition === undefined) throw new NotYet(`topic ${topic} could not be created`);
+      if (partition === undefined) throw new NotReadyError(`topic ${topic} could not be created`);
       return { topic, partition };
     });
     const to = await this.#move(`coordinator of ${key}`, topic, partition, wait);
     const error = 'NOT_COORDINATOR';
-    if (group === undefined) this.#imitateMove({ transactionalId: key, error }, TRANSACTION_APIS);
+    if (group === undefined) this.#simulateMove({ transactionalId: key, error }, TRANSACTION_APIS);
     else {
       const isSpared = this.#nodes.newest.settings.isLenient('move-spares-offset-fetch');
-      this.#imitateMove({ group, error }, isSpared ? GROUP_APIS : [...GROUP_APIS, 'OffsetFetch']);
+      this.#simulateMove({ group, error }, isSpared ? GROUP_APIS : [...GROUP_APIS, 'OffsetFetch']);
     }
     return to;
   }
 
   /** On a single broker nothing can move, but its clients get the error that a move causes. */
-  #imitateMove(fault: Fault, apis: readonly string[]): void {
+  #simulateMove(fault: Fault, apis: readonly string[]): void {
     if (this.#nodes.isSingle) this.#faults.addForOpenConnections(fault, apis);
   }
 
@@ -427,10 +430,10 @@ export class LocalHelpers implements MessageSource {
     return waitFor({ ...wait, explain }, async (isLast) => {
       const [group] = await describe();
       if (group !== undefined && isDone(group, isLast)) return group;
-      if (group !== undefined) throw new NotYet(groupSummary(group));
+      if (group !== undefined) throw new NotReadyError(groupSummary(group));
       const others = isLast ? await this.#groups.describe() : [];
-      const ids = listed(others.map((other) => other.groupId)) || 'none';
-      throw new NotYet(`group ${groupId} does not exist (groups: ${ids})`);
+      const ids = formatList(others.map((other) => other.groupId)) || 'none';
+      throw new NotReadyError(`group ${groupId} does not exist (groups: ${ids})`);
     });
   }
 
@@ -441,10 +444,15 @@ export class LocalHelpers implements MessageSource {
 }
 
 /**
- * A group that got nothing has no lag, so the wait would prove nothing. This throws NotYet, because
- * a service may still pass the test's messages on to the group. `own` are the topics of `produce`.
+ * A group that got nothing has no lag, so the wait would prove nothing. This throws NotReadyError,
+ * because a service may still pass the test's messages on to the group. `own` are the topics of
+ * `produce`.
  */
-function checkHadWork({ groupId, partitions }: Group, own: string[], ofClients: string[]): void {
+function checkReceivedInput(
+  { groupId, partitions }: Group,
+  own: string[],
+  ofClients: string[],
+): void {
   const topics = [...new Set(partitions.map(({ topic }) => topic))];
   const isSimilar = (name: string) =>
     !topics.includes(name) && topics.some((topic) => isTypo(name, topic));
@@ -458,8 +466,8 @@ function checkHadWork({ groupId, partitions }: Group, own: string[], ofClients: 
   // A client may be a service that writes without any input.
   const stray = [...own, ...ofClients.filter(isSimilar)];
   if (stray.length === 0) return;
-  throw new NotYet(
-    `the test has produced to ${listed(stray)}, but nothing was written to ${listed(topics)}. ` +
+  throw new NotReadyError(
+    `the test has produced to ${formatList(stray)}, but nothing was written to ${formatList(topics)}. ` +
       'If the group should read such a topic, check its name, and create it before the consumer ' +
       'starts. Otherwise add the option allowIdle, or call startTest() between tests',
   );

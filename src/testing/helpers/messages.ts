@@ -25,7 +25,7 @@ import {
 } from './arguments';
 import { fieldsOf, type ReadMessage } from './decoded';
 import { JsonText, stringifyExactly } from './exact-json';
-import { doubtAboutWhere, isBinary, whyUndecided } from './filter-mistakes';
+import { findFilterMistake, findUndecodable, isBinary } from './filter-mistakes';
 import type {
   Decoding,
   ExpectOptions,
@@ -36,16 +36,16 @@ import type {
   ProduceOptions,
   TestHelpers,
 } from './types';
-import { counted, groupSummary, listed, NotYet, TimeoutError, waitFor } from './wait';
+import { formatList, groupSummary, NotReadyError, pluralize, TimeoutError, waitFor } from './wait';
 import {
   asInJson,
   checkPattern,
   type Difference,
+  describeDecodeFailure,
   differences,
-  notDecoded,
+  formatValue,
   positionOf,
   readable,
-  shown,
 } from './where';
 
 const MAX_DEPTH = 500;
@@ -223,10 +223,11 @@ export function checkMessagesOptions(method: string, topic: string, options: Mes
   checkFields(method, 'options', options, OPTIONS);
   const { where = {} } = options;
   if (typeof where !== 'function') checkPattern(method, where);
-  else if (types.isAsyncFunction(where) || types.isGeneratorFunction(where)) throw notAtOnce();
+  else if (types.isAsyncFunction(where) || types.isGeneratorFunction(where))
+    throw asyncPredicateError();
 }
 
-const notAtOnce = () =>
+const asyncPredicateError = () =>
   new ArgumentError('The function in where must return true or false. It cannot be async.');
 
 /** Adds the partition of `where` to `from`, so that the read checks that it exists. */
@@ -245,14 +246,14 @@ export function* selectMessages(
   messages: readonly ReadMessage[],
   options: MessagesOptions,
 ): Steps<Message<Decoding>[]> {
-  const undecided = yield* whyUndecided(topic, messages, options);
-  if (undecided !== undefined) throw new OperatorError(`Cannot search ${topic}: ${undecided}.`);
+  const undecodable = yield* findUndecodable(topic, messages, options);
+  if (undecodable !== undefined) throw new OperatorError(`Cannot search ${topic}: ${undecodable}.`);
   const found = yield* matching(topic, messages, options);
   if (found.length > 0) return found;
-  const { mistake, suspicions } = yield* doubtsAbout(topic, messages, options);
+  const { mistake, warnings } = yield* diagnoseFilter(topic, messages, options);
   const start = `No message of ${topic} matches, but`;
   if (mistake !== undefined) throw new ArgumentError(`${start} ${mistake}.`);
-  for (const suspicion of suspicions) printWarning(`ottla: ${start} ${suspicion}.`);
+  for (const warning of warnings) printWarning(`ottla: ${start} ${warning}.`);
   return found;
 }
 
@@ -272,25 +273,30 @@ function matching(topic: string, messages: readonly ReadMessage[], options: Mess
     }
     const message = decode(read);
     const result = where(message);
-    if (typeof (result as PromiseLike<unknown> | null)?.then === 'function') throw notAtOnce();
+    if (typeof (result as PromiseLike<unknown> | null)?.then === 'function')
+      throw asyncPredicateError();
     return result ? [message] : [];
   });
 }
 
-function* doubtsAbout(topic: string, messages: readonly ReadMessage[], options: MessagesOptions) {
-  const suspicions: string[] = [];
+function* diagnoseFilter(
+  topic: string,
+  messages: readonly ReadMessage[],
+  options: MessagesOptions,
+) {
+  const warnings: string[] = [];
   const decode = (message: ReadMessage, as: Decoding | undefined) => decoded(topic, message, as);
-  const mistake = yield* doubtAboutWhere(topic, messages, options, decode, (text) =>
-    suspicions.push(text),
+  const mistake = yield* findFilterMistake(topic, messages, options, decode, (text) =>
+    warnings.push(text),
   );
-  return { mistake, suspicions };
+  return { mistake, warnings };
 }
 
 function decoded(topic: string, read: ReadMessage, as: Decoding = 'buffer'): Message<Decoding> {
   const { decoded: parts = {}, ...message } = read;
   if (as === 'buffer') {
-    mapContents(message, printedBriefly);
-    for (const part of PARTS) printedAsFields(message[part], jsonIn(read, part));
+    mapContents(message, addCompactToJson);
+    for (const part of PARTS) addFieldInspector(message[part], jsonIn(read, part));
     return message;
   }
   const encoding = as === 'base64' ? 'base64' : 'utf8';
@@ -303,14 +309,16 @@ function decoded(topic: string, read: ReadMessage, as: Decoding = 'buffer'): Mes
   if (parts.value !== undefined) {
     if ('json' in parts.value)
       return { ...message, ...texts, key, value: fieldsOf(parts.value.json) };
-    throw new OperatorError(`The ${notDecoded(topic, message, 'value', parts.value.problem)}.`);
+    throw new OperatorError(
+      `The ${describeDecodeFailure(topic, message, 'value', parts.value.problem)}.`,
+    );
   }
   const value = readable(message.value as Buffer);
   try {
     // No JSON is empty, so a binary value fails too.
     return { ...message, ...texts, key, value: JSON.parse(typeof value === 'string' ? value : '') };
   } catch {
-    const problem = `The value at ${positionOf(topic, message)} is not JSON: ${shown(value)}`;
+    const problem = `The value at ${positionOf(topic, message)} is not JSON: ${formatValue(value)}`;
     throw new OperatorError(`${problem}. Use { as: 'string' }, or { as: 'base64' } for bytes.`);
   }
 }
@@ -319,7 +327,7 @@ function decoded(topic: string, read: ReadMessage, as: Decoding = 'buffer'): Mes
  * Jest and Vitest print what `toJSON()` returns, which for a Buffer takes a line for each byte.
  * `JSON.stringify` passes an argument, and still gets the usual result.
  */
-function printedBriefly(bytes: Buffer): Buffer {
+function addCompactToJson(bytes: Buffer): Buffer {
   const toJSON = (key?: string) => {
     if (key !== undefined) return Buffer.prototype.toJSON.call(bytes);
     return isBinary(bytes) ? `<Buffer 0x${bytes.toString('hex')}>` : `<Buffer ${bytes}>`;
@@ -328,7 +336,7 @@ function printedBriefly(bytes: Buffer): Buffer {
 }
 
 /** Matchers and `console.log` then show the fields, and not the bytes. */
-function printedAsFields(bytes: Buffer | null, json: string | undefined): void {
+function addFieldInspector(bytes: Buffer | null, json: string | undefined): void {
   if (bytes === null || json === undefined) return;
   const text = `<Buffer with ${json.slice(0, MAX_SHOWN_LENGTH)}>`;
   Object.defineProperty(bytes, inspect.custom, { value: () => text, configurable: true });
@@ -338,8 +346,8 @@ function printedAsFields(bytes: Buffer | null, json: string | undefined): void {
 function* closestMessages(topic: string, others: readonly ReadMessage[], options: MessagesOptions) {
   const { as, where = {} } = options;
   const describe = ({ path, expected, actual, isNotJson }: Difference) => [
-    `    - ${path}: ${shown(expected)}`,
-    `    + ${path}: ${shown(actual)}${isNotJson ? ' (not JSON)' : ''}`,
+    `    - ${path}: ${formatValue(expected)}`,
+    `    + ${path}: ${formatValue(actual)}${isNotJson ? ' (not JSON)' : ''}`,
   ];
   let closest: { message: ReadMessage; all: Difference[]; distance: number }[] = [];
   for (const message of others) {
@@ -368,7 +376,7 @@ function lineOf(topic: string, message: Message<Decoding> & Pick<ReadMessage, 'd
     const isPlain = Buffer.isBuffer(content) && !Object.hasOwn(content, inspect.custom);
     return isPlain ? readable(content) : content;
   });
-  return `  ${positionOf(topic, message)}: key ${shown(key)}, value ${shown(value)}`;
+  return `  ${positionOf(topic, message)}: key ${formatValue(key)}, value ${formatValue(value)}`;
 }
 
 export type ReadOptions = Pick<MessagesOptions, 'isolation' | 'from'>;
@@ -377,7 +385,7 @@ export interface MessageSource extends Pick<TestHelpers, 'groups' | 'explain' | 
   messages(topic: string, options: MessagesOptions): Promise<Message<Decoding>[]>;
   readonly clock: Clock;
   readonly waitTimeout: number;
-  /** Throws NotYet if the topic cannot be read now. */
+  /** Throws NotReadyError if the topic cannot be read now. */
   read(topic: string, options: ReadOptions): Promise<ReadMessage[]>;
 }
 
@@ -400,7 +408,7 @@ export async function waitForMessages(
   const reader = new TopicReader(source, topic, from);
   let found: Message<Decoding>[] = [];
   let read: ReadMessage[] = [];
-  const progress = () => `${found.length} of ${counted(count, 'message')}`;
+  const progress = () => `${found.length} of ${pluralize(count, 'message')}`;
   const run = <Result>(steps: Steps<Result>) => inTurns(source.clock, steps);
   const explain = async () => {
     const [hidden, groups, explanations] = await Promise.all([
@@ -414,14 +422,14 @@ export async function waitForMessages(
     const others = await run(
       flatMapping(read, (one) => (matched.has(positionOf(topic, one)) ? [] : [one])),
     );
-    const { mistake = '', suspicions } = await run(
-      doubtsAbout(topic, found.length > 0 ? [] : read, options),
+    const { mistake = '', warnings } = await run(
+      diagnoseFilter(topic, found.length > 0 ? [] : read, options),
     );
     return [
-      listed(groups.map(groupSummary), '; '),
+      formatList(groups.map(groupSummary), '; '),
       hidden.length > 0 ? `${hidden.length} more in or behind an open or aborted transaction` : '',
-      (await run(whyUndecided(topic, others, options))) ?? mistake,
-      ...suspicions,
+      (await run(findUndecodable(topic, others, options))) ?? mistake,
+      ...warnings,
       ...explanations
         .filter(({ cause }) => !isOnlyState(cause))
         .sort((one, other) => +other.isProblem - +one.isProblem)
@@ -435,14 +443,16 @@ export async function waitForMessages(
   const { timeout = source.waitTimeout } = options;
   return await waitFor({ timeout, clock: source.clock, call, explain }, async () => {
     const { added, hasRestarted } = await reader.readNew(isolation).catch((error: unknown) => {
-      throw error instanceof NotYet ? new NotYet(`${progress()}; ${error.message}`) : error;
+      throw error instanceof NotReadyError
+        ? new NotReadyError(`${progress()}; ${error.message}`)
+        : error;
     });
     if (hasRestarted) [found, read] = [[], []];
     if (added.length > 0) {
       read = read.concat(added);
       found = found.concat(await run(matching(topic, added, options)));
     }
-    if (found.length < count) throw new NotYet(progress());
+    if (found.length < count) throw new NotReadyError(progress());
     return found.sort((one, other) => one.partition - other.partition);
   });
 }
@@ -504,7 +514,7 @@ class TopicReader {
       .read(topic, { from: this.#lastOffsetsPlus(0), isolation })
       .catch((error: unknown) => {
         // After a reset, the last offsets can be beyond the end. The read below reports the rest.
-        if (error instanceof NotYet && this.#last.size > 0) return [];
+        if (error instanceof NotReadyError && this.#last.size > 0) return [];
         throw error;
       });
     let added = read.filter((one) => {
@@ -531,11 +541,15 @@ class TopicReader {
  * Why a read cannot start at `from`, if it cannot. `endOffsets` has the high watermark of each
  * partition. Such a read must not look as if nothing was sent.
  */
-export function problemWithFrom(topic: string, from: ReadOptions['from'], endOffsets: number[]) {
+export function validateFromOffsets(
+  topic: string,
+  from: ReadOptions['from'],
+  endOffsets: number[],
+) {
   for (const [partition, offset] of Object.entries(from ?? {})) {
     const end = endOffsets[Number(partition)];
     if (end === undefined) {
-      const size = counted(endOffsets.length, 'partition');
+      const size = pluralize(endOffsets.length, 'partition');
       return `there is no partition ${partition}; topic ${topic} has ${size}`;
     }
     if (offset > end) return `'from' is ${offset}, but ${topic}-${partition} ends at offset ${end}`;
@@ -545,12 +559,12 @@ export function problemWithFrom(topic: string, from: ReadOptions['from'], endOff
 
 /** An explanation leaves out what it cannot find out. */
 export function noneIfUnavailable(error: unknown): never[] {
-  if (error instanceof NotYet || error instanceof TimeoutError) return [];
+  if (error instanceof NotReadyError || error instanceof TimeoutError) return [];
   throw error;
 }
 
 /** For the error of a wait. */
 export async function faultSummary(source: Pick<TestHelpers, 'faults'>): Promise<string[]> {
   const events = (await source.faults()).map(({ description }) => description);
-  return events.length === 0 ? [] : [`injected faults:\n  ${listed(events, '\n  ')}`];
+  return events.length === 0 ? [] : [`injected faults:\n  ${formatList(events, '\n  ')}`];
 }

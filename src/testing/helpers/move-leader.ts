@@ -3,7 +3,7 @@
 import { OperatorError } from '../../base/operator-error';
 import { electLeader } from '../../tools/admin/partitions';
 import type { Nodes } from './nodes';
-import { NotYet, type Wait, waitFor } from './wait';
+import { NotReadyError, type Wait, waitFor } from './wait';
 
 /** The requests in which a client notices that a leader or a coordinator has moved. */
 export const LEADER_APIS = ['Produce', 'Fetch', 'ListOffsets', 'ShareFetch', 'ShareAcknowledge'];
@@ -48,15 +48,16 @@ export function moveLeader(
     const isReady = (id: number) =>
       isr.includes(id) && nodes.running.some(({ nodeId }) => nodeId === id);
     to ??= replicas.find((id) => id !== leader && isReady(id));
-    if (to === undefined) throw new NotYet(`${name} has no other running in-sync replica`);
+    if (to === undefined) throw new NotReadyError(`${name} has no other running in-sync replica`);
     if (!replicas.includes(to)) {
       throw new OperatorError(`${wait.call}: only the nodes ${replicas.join(', ')} have ${name}.`);
     }
-    if (!isReady(to)) throw new NotYet(`node ${to} is not a running in-sync replica of ${name}`);
+    if (!isReady(to))
+      throw new NotReadyError(`node ${to} is not a running in-sync replica of ${name}`);
     const wanted = to;
     const state = { topic, partition: index, replicas };
     if (leader !== to) await nodes.attempt((client) => electLeader(client, state, wanted));
     if (nodes.readable(topic, index).leaderId === to) return to;
-    throw new NotYet(`node ${to} does not lead ${name} yet`);
+    throw new NotReadyError(`node ${to} does not lead ${name} yet`);
   });
 }

@@ -13,14 +13,14 @@ import type { Services } from '../../server/services';
 import { ClusterClient, isTemporary, NotFoundError } from '../../tools/admin/cluster-client';
 import type { Transport } from '../../tools/admin/transport';
 import type { TestCluster } from '../cluster';
-import { listed, NotYet } from './wait';
+import { formatList, NotReadyError } from './wait';
 
 /** A node that is killed or paused never responds. Then the next attempt asks another one. */
 export const RESPONSE_TIMEOUT_MS = 400;
 
-export class MissingTopic extends NotYet {}
+export class MissingTopicError extends NotReadyError {}
 
-/** All methods throw NotYet while what they need is not available. */
+/** All methods throw NotReadyError while what they need is not available. */
 export class Nodes {
   /** The real clock. */
   readonly clock: Clock;
@@ -36,7 +36,8 @@ export class Nodes {
   get running(): Services[] {
     if (this.cluster.isStopped) throw new OperatorError('The broker has been stopped with stop().');
     const running = this.cluster.running.map(({ services }) => services);
-    if (running.length === 0) throw new NotYet('no broker is running; call restart() or resume()');
+    if (running.length === 0)
+      throw new NotReadyError('no broker is running; call restart() or resume()');
     return running;
   }
 
@@ -58,8 +59,8 @@ export class Nodes {
     const names = [...image.topics()]
       .map((one) => one.name)
       .filter((one) => !/^__/.test(one) && one !== SCHEMAS_TOPIC);
-    const others = listed(names.sort()) || 'none';
-    throw new MissingTopic(`topic ${name} does not exist (topics: ${others})`);
+    const others = formatList(names.sort()) || 'none';
+    throw new MissingTopicError(`topic ${name} does not exist (topics: ${others})`);
   }
 
   /** The leader's replica. A new leader counts only when it knows the high watermark (KIP-207). */
@@ -68,9 +69,10 @@ export class Nodes {
     const partition = this.running
       .find(({ nodeId }) => nodeId === leaderId)
       ?.replicas.get(topic, index);
-    if (partition?.isLeader !== true) throw new NotYet(`${topic}-${index} has no running leader`);
+    if (partition?.isLeader !== true)
+      throw new NotReadyError(`${topic}-${index} has no running leader`);
     if (partition.highWatermark >= (partition.leaderState?.epochStartOffset ?? 0)) return partition;
-    throw new NotYet(`the new leader of ${topic}-${index} waits for its followers`);
+    throw new NotReadyError(`the new leader of ${topic}-${index} waits for its followers`);
   }
 
   /** `readable` for all partitions of a topic. */
@@ -84,10 +86,12 @@ export class Nodes {
     const find = (id: number): Services => {
       try {
         const node = id < 0 ? this.newest : this.running.find(({ nodeId }) => nodeId === id);
-        if (node === undefined) throw new NotYet(`node ${id} is not running`);
+        if (node === undefined) throw new NotReadyError(`node ${id} is not running`);
         return node;
       } catch (error) {
-        throw error instanceof NotYet ? new ChannelError('unreachable', error.message) : error;
+        throw error instanceof NotReadyError
+          ? new ChannelError('unreachable', error.message)
+          : error;
       }
     };
     const options: LocalOptions = {
@@ -106,13 +110,13 @@ export class Nodes {
     return new ClusterClient(this.cluster.platform, transport, timeoutMs);
   }
 
-  /** Runs `work` once, and throws NotYet if it can succeed later. */
+  /** Runs `work` once, and throws NotReadyError if it can succeed later. */
   async attempt<T>(work: (client: ClusterClient) => Promise<T>): Promise<T> {
     try {
       return await work(this.client(0));
     } catch (error) {
       const mayRecover = isTemporary(error) || error instanceof NotFoundError;
-      throw mayRecover ? new NotYet(errorMessage(error)) : error;
+      throw mayRecover ? new NotReadyError(errorMessage(error)) : error;
     }
   }
 }

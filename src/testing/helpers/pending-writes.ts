@@ -6,10 +6,10 @@ import { TRANSACTIONS_TOPIC } from '../../base/ids';
 import type { ClusterClient } from '../../tools/admin/cluster-client';
 import { ENDING_STATES, listTransactions } from '../../tools/admin/transactions';
 import type { Nodes } from './nodes';
-import { listed, NotYet } from './wait';
+import { formatList, NotReadyError } from './wait';
 
 /** After this time the attempt fails, so that the wait can end or find a new leader. */
-const PATIENCE_MS = 200;
+const ATTEMPT_TIMEOUT_MS = 200;
 
 /** The coordinator confirms a commit or an abort first, and writes the markers afterwards. */
 export async function waitForMarkers(nodes: Nodes, client: ClusterClient): Promise<void> {
@@ -43,10 +43,11 @@ async function waitUntilGone(
   problem: string,
   list: () => string[] | Promise<string[]>,
 ): Promise<void> {
-  const deadlineMs = clock.monotonicMs() + PATIENCE_MS;
+  const deadlineMs = clock.monotonicMs() + ATTEMPT_TIMEOUT_MS;
   let remaining = await list();
   while (remaining.length > 0) {
-    if (clock.monotonicMs() >= deadlineMs) throw new NotYet(`${problem}: ${listed(remaining)}`);
+    if (clock.monotonicMs() >= deadlineMs)
+      throw new NotReadyError(`${problem}: ${formatList(remaining)}`);
     await clock.sleep(1);
     const current = new Set(await list());
     remaining = remaining.filter((name) => current.has(name));

@@ -20,13 +20,13 @@ import {
   type EncodedMessage,
   headerList,
   headersByName,
-  problemWithFrom,
   type ReadOptions,
+  validateFromOffsets,
 } from './messages';
-import { MissingTopic, type Nodes } from './nodes';
+import { MissingTopicError, type Nodes } from './nodes';
 import { waitForWrites } from './pending-writes';
 import type { MessagePosition } from './types';
-import { NotYet, timedOut, type Wait, waitFor } from './wait';
+import { NotReadyError, timedOut, type Wait, waitFor } from './wait';
 
 /** About what the objects of a message and of a header take, besides their bytes. */
 const MESSAGE_BYTES = 400;
@@ -67,8 +67,8 @@ export function readMessages(
   const reading = nodes.attempt(async (client) => {
     await waitForWrites(nodes, client, topic);
     const endOffsets = nodes.leaders(topic).map(({ highWatermark }) => highWatermark);
-    const problem = problemWithFrom(topic, from, endOffsets);
-    if (problem !== undefined) throw new MissingTopic(problem);
+    const problem = validateFromOffsets(topic, from, endOffsets);
+    if (problem !== undefined) throw new MissingTopicError(problem);
     const batches = consume(client, {
       topic,
       partition: undefined,
@@ -77,7 +77,7 @@ export function readMessages(
       isReadCommitted: isolation !== 'read_uncommitted',
       check: budget.check,
       lostPosition: (partition, offset) => {
-        throw new NotYet(`${topic}-${partition} no longer has the offset ${offset}`);
+        throw new NotReadyError(`${topic}-${partition} no longer has the offset ${offset}`);
       },
     });
     const { clock } = client.platform;
@@ -93,12 +93,12 @@ export function readMessages(
   return reading.finally(budget.release);
 }
 
-/** `nextInTurn` counts the messages without a key. */
+/** `nextRoundRobin` counts the messages without a key. */
 export async function writeMessages(
   nodes: Nodes,
   topic: string,
   messages: readonly EncodedMessage[],
-  nextInTurn: () => number,
+  nextRoundRobin: () => number,
   wait: Wait,
 ): Promise<MessagePosition[]> {
   const client = nodes.client(wait.timeout);
@@ -114,11 +114,13 @@ export async function writeMessages(
     headers: headerList(headers),
   }));
   // The producer has no id, so that the test finds only the producers of its own clients.
-  return await new Producer(client, topic, leaders, nextInTurn).send(complete).catch((error) => {
-    if (isTemporary(error)) throw timedOut(wait, [errorMessage(error)]);
-    if (!isClusterFailure(error)) throw error;
-    throw new OperatorError(`produce: ${error.message}.`, { cause: error });
-  });
+  return await new Producer(client, topic, leaders, nextRoundRobin)
+    .send(complete)
+    .catch((error) => {
+      if (isTemporary(error)) throw timedOut(wait, [errorMessage(error)]);
+      if (!isClusterFailure(error)) throw error;
+      throw new OperatorError(`produce: ${error.message}.`, { cause: error });
+    });
 }
 
 async function createMissing(nodes: Nodes, topic: string): Promise<void> {

@@ -241,7 +241,7 @@ export interface Group {
    * Only for a share group: the records that were rejected or out of attempts. A node forgets its
    * count when it restarts.
    */
-  readonly givenUp?: number;
+  readonly archived?: number;
   /** Those with a commit, and all of the subscribed topics or, without members, the topics read. */
   readonly partitions: PartitionLag[];
 }
@@ -274,7 +274,7 @@ export interface PartitionLag {
   /** The messages that the group has passed over without receiving them. */
   readonly skipped: number;
   /** Why `unread` is null, for example `not fetched yet`. */
-  readonly unknownBecause?: string;
+  readonly unknownReason?: string;
 }
 
 /** A request matches if it has everything that is given here. */

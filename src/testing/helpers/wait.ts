@@ -5,7 +5,7 @@ import type { Group } from './types';
 const MAX_LISTED = 5;
 
 /** An attempt may succeed later. The message says what is there now, in lower case. */
-export class NotYet extends Error {}
+export class NotReadyError extends Error {}
 
 export class TimeoutError extends Error {
   override readonly name = 'TimeoutError';
@@ -22,8 +22,8 @@ export interface Wait {
 }
 
 /**
- * Calls `attempt` until it does not throw NotYet; `isLast` tells it that the time is over. Polls,
- * because that keeps working when leaders move and nodes restart.
+ * Calls `attempt` until it does not throw NotReadyError; `isLast` tells it that the time is over.
+ * Polls, because that keeps working when leaders move and nodes restart.
  */
 export async function waitFor<T>(
   wait: Wait,
@@ -39,7 +39,7 @@ export async function waitFor<T>(
     try {
       return await attempt(isLast);
     } catch (error) {
-      if (!(error instanceof NotYet)) throw error;
+      if (!(error instanceof NotReadyError)) throw error;
       if (isLast) throw timedOut(wait, [error.message, ...((await explain?.()) ?? [])]);
     }
     // Sleep as long as the attempt took, so that the clients in this process can also work.
@@ -56,10 +56,10 @@ export function timedOut({ call, timeout }: Wait, facts: readonly string[]) {
   return new TimeoutError(`${call} timed out after ${timeout} ms: ${text}`);
 }
 
-export const counted = (count: number, noun: string): string =>
+export const pluralize = (count: number, noun: string): string =>
   `${count} ${noun}${count === 1 ? '' : 's'}`;
 
-export function listed(items: readonly string[], separator = ', '): string {
+export function formatList(items: readonly string[], separator = ', '): string {
   const more = items.length > MAX_LISTED ? ` and ${items.length - MAX_LISTED} more` : '';
   return `${items.slice(0, MAX_LISTED).join(separator)}${more}`;
 }
@@ -73,17 +73,17 @@ export function groupSummary({
   skipped,
   partitions,
 }: Group): string {
-  const behind = listed(
+  const behind = formatList(
     partitions
       .filter((one) => one.unread !== 0)
-      .map((one) => `${one.topic}-${one.partition}: ${one.unread ?? one.unknownBecause}`),
+      .map((one) => `${one.topic}-${one.partition}: ${one.unread ?? one.unknownReason}`),
   );
-  const size = counted(members.length, 'member');
+  const size = pluralize(members.length, 'member');
   const rest = `unread ${unread ?? 'unknown'}${behind && ` (${behind})`}`;
   const summary = `group ${groupId} has ${size}, state ${state}, ${rest}`;
   if (skipped === 0) return summary;
-  const where = listed(
+  const where = formatList(
     partitions.filter((one) => one.skipped > 0).map((one) => `${one.topic}-${one.partition}`),
   );
-  return `${summary}, and has skipped ${counted(skipped, 'message')} of ${where}`;
+  return `${summary}, and has skipped ${pluralize(skipped, 'message')} of ${where}`;
 }

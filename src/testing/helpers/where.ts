@@ -18,7 +18,7 @@ import {
   type Rule,
   rule,
 } from './arguments';
-import { fieldsOf, isNumber, meansTheSame, type ReadMessage } from './decoded';
+import { fieldsOf, isNumber, isSameLogicalValue, type ReadMessage } from './decoded';
 import { parseWithBigInts } from './exact-json';
 import type { Decoding, Message, MessagePattern, MessagePosition } from './types';
 
@@ -174,7 +174,7 @@ function comparePart(path: 'key' | 'value', message: ReadMessage, given: unknown
     const isInside = isText(fields) && isMatch(fields, expected);
     return isInside ? [] : compareBytes(path, bytes, given, as);
   }
-  const isForText = kind === 'text' && typeof fields !== 'string' && !isForAnyText(expected);
+  const isForText = kind === 'text' && typeof fields !== 'string' && !isAnyMatcher(expected);
   if (isForText) return compare(path, decoded.json, expected);
   return compare(path, fields, expected, [decoded.type]);
 }
@@ -228,12 +228,12 @@ function compareBytes(path: string, bytes: Content, given: unknown, as?: Decodin
     return [{ path, expected, actual: text, isNotJson: true }];
   }
   // A pattern for a text never equals an object or a number, so it stands for their text.
-  const isForText = kind === 'text' && typeof parsed !== 'string' && !isForAnyText(expected);
+  const isForText = kind === 'text' && typeof parsed !== 'string' && !isAnyMatcher(expected);
   return compare(path, isForText ? text : parsed, expected);
 }
 
 /** Such a matcher asks for the type of the parsed value. */
-export const isForAnyText = (value: unknown): boolean =>
+export const isAnyMatcher = (value: unknown): boolean =>
   isMatcher(value) && String(value) === 'Any';
 
 const hasBigInt = (value: unknown): boolean =>
@@ -266,7 +266,7 @@ function compare(
   const expected = asInJson(given);
   const unless = (isEqual: boolean) => (isEqual ? [] : [{ path, expected, actual }]);
   const kind = typeof actual === 'string' ? kindOfStrings(schema) : undefined;
-  if (meansTheSame(kind, actual, expected)) return [];
+  if (isSameLogicalValue(kind, actual, expected)) return [];
   if (isMatcher(expected)) {
     if (schema.length > 0 && hasParts(expected)) {
       const sample = { value: bySchema(expected.sample, schema) };
@@ -323,15 +323,19 @@ export const readable = (bytes: Buffer): string | Buffer => (isUtf8(bytes) ? Str
 export const positionOf = (topic: string, { partition, offset }: MessagePosition): string =>
   `offset ${offset} of ${topic}-${partition}`;
 
-export const notDecoded = (topic: string, message: MessagePosition, part: string, why: string) =>
-  `${part} at ${positionOf(topic, message)} cannot be decoded. ${why.replace(/\.$/, '')}`;
+export const describeDecodeFailure = (
+  topic: string,
+  message: MessagePosition,
+  part: string,
+  why: string,
+) => `${part} at ${positionOf(topic, message)} cannot be decoded. ${why.replace(/\.$/, '')}`;
 
 /** One line, short enough for an error. */
-export function shown(value: unknown): string {
+export function formatValue(value: unknown): string {
   if (isMatcher(value)) {
     const { sample } = value;
     if (sample === undefined) return String(value);
-    return `${String(value)}(${typeof sample === 'function' ? sample.name : shown(sample)})`;
+    return `${String(value)}(${typeof sample === 'function' ? sample.name : formatValue(sample)})`;
   }
   const limits = { depth: 4, maxArrayLength: 10, maxStringLength: 200, breakLength: Infinity };
   return inspect(value, { ...limits, compact: true }).slice(0, 500);

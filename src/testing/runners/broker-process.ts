@@ -9,10 +9,10 @@ process.on('disconnect', () => process.exit());
 // Ctrl-C reaches all processes of a terminal, but the parent may still need its broker to clean up.
 process.on('SIGINT', () => undefined);
 process.on('message', (message: ToChild) => {
-  obey(message).catch((error: Error) => end({ error: plain(error) }));
+  handleMessage(message).catch((error: Error) => end({ error: plain(error) }));
 });
 
-async function obey(message: ToChild): Promise<void> {
+async function handleMessage(message: ToChild): Promise<void> {
   if (message.type === 'stop') {
     await broker?.stop();
     return end({});

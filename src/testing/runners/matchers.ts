@@ -114,7 +114,7 @@ async function track(
 ): Promise<Result> {
   const call = { text, test: state.currentConcurrentTestName?.() };
   running.add(call);
-  const [outcome] = await Promise.allSettled([whyNot(wait())]);
+  const [outcome] = await Promise.allSettled([failureMessageOf(wait())]);
   // If the call is gone, its test has already failed. A second failure would hit the next test.
   const isAwaited = running.delete(call);
   if (isAwaited && outcome.status === 'rejected') throw outcome.reason;
@@ -142,7 +142,7 @@ function optionsOf(text: string, given: WhereAndOptions, isNot = false): ExpectO
 }
 
 /** Undefined if the wait succeeds. Other errors than those about the count stay errors. */
-async function whyNot(wait: Promise<unknown>): Promise<string | undefined> {
+async function failureMessageOf(wait: Promise<unknown>): Promise<string | undefined> {
   try {
     await wait;
     return undefined;

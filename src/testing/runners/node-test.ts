@@ -2,7 +2,7 @@
 import { after, afterEach, beforeEach } from 'node:test';
 import { connectBroker, type RemoteBroker, type RunnerOptions } from '../../index';
 import { beginRun, endRun } from './redelivery-run';
-import { makeCurrent, prepareTest, RESET_TIMEOUT_MS, startTestBroker } from './test-broker';
+import { prepareTest, RESET_TIMEOUT_MS, setCurrentBroker, startTestBroker } from './test-broker';
 import { testChecks } from './test-checks';
 
 let checks: ReturnType<typeof testChecks> | undefined;
@@ -26,11 +26,11 @@ export async function useBroker(
   }
   if (options.shared) {
     const other = Object.keys(options).find((name) => name !== 'shared');
-    if (other === undefined) return makeCurrent(await connectBroker());
+    if (other === undefined) return setCurrentBroker(await connectBroker());
     throw new Error(`Remove the option '${other}': 'ottla exec' configures a shared broker.`);
   }
   const run = beginRun(options.redeliver);
-  const starting = startTestBroker(options, run).then(makeCurrent);
+  const starting = startTestBroker(options, run).then(setCurrentBroker);
   afterFile(async () => {
     if (run === undefined || (await endRun(run, await starting))) return;
     throw new Error(

@@ -7,7 +7,7 @@ import {
   startBroker,
 } from '../../index';
 import { joinRun, type RedeliveryRun } from './redelivery-run';
-import { mustBeAwaited, mustRepeat } from './test-checks';
+import { requireAwait, requireRedelivery } from './test-checks';
 
 /**
  * The timeout of the hooks that call `reset()`. A reset waits for stopped nodes and for Kafka
@@ -57,17 +57,17 @@ export const connectTo = (env: RemoteBroker['env'], { waitTimeout }: RunnerOptio
 const CURRENT = Symbol.for('ottla.broker');
 const globals = globalThis as { [CURRENT]?: RemoteBroker };
 
-/** The broker of this test file; undefined before `makeCurrent`. */
+/** The broker of this test file; undefined before `setCurrentBroker`. */
 export const currentBroker = (): RemoteBroker | undefined => globals[CURRENT];
 
 /** Makes the broker known to the tests, and through `process.env` to the application. */
-export function makeCurrent<Broker extends RemoteBroker>(broker: Broker): Broker {
-  broker.redeliver = mustRepeat(broker);
+export function setCurrentBroker<Broker extends RemoteBroker>(broker: Broker): Broker {
+  broker.redeliver = requireRedelivery(broker);
   for (const name of WAITS) {
     const wait = broker[name] as (...values: unknown[]) => Promise<never>;
     broker[name] = (...values: unknown[]) => {
       const subject = typeof values[0] === 'string' ? `'${values[0]}'` : '';
-      return mustBeAwaited(`${name}(${subject})`, wait(...values));
+      return requireAwait(`${name}(${subject})`, wait(...values));
     };
   }
   globals[CURRENT] = broker;

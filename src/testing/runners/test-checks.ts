@@ -36,12 +36,12 @@ async function runAll(checks: Check[]): Promise<void> {
   const problems = outcomes
     .flatMap((outcome): Error[] => (outcome.status === 'rejected' ? [outcome.reason] : []))
     // The test has stopped a broker in another process, which has then printed its unused faults.
-    .filter(({ name }) => name !== 'NoAnswerError');
+    .filter(({ name }) => name !== 'NoResponseError');
   if (problems.length > 0) throw new Error(problems.map(({ message }) => message).join('\n'));
 }
 
 /** Returns the same result as `wait`. The test fails if it never uses that result. */
-export function mustBeAwaited<Result>(call: string, wait: Promise<Result>): Promise<Result> {
+export function requireAwait<Result>(call: string, wait: Promise<Result>): Promise<Result> {
   let isAwaited = false;
   // `await` calls `then` only for a subclass.
   class Watched<Value> extends Promise<Value> {
@@ -65,7 +65,10 @@ export function mustBeAwaited<Result>(call: string, wait: Promise<Result>): Prom
  * Returns a `redeliver` that fails the test if the group has got nothing twice by its end.
  * `checkFaults()` knows that too, but would also judge the faults of `beforeAll` and other workers.
  */
-export function mustRepeat({ redeliver, redeliveries }: RemoteBroker): RemoteBroker['redeliver'] {
+export function requireRedelivery({
+  redeliver,
+  redeliveries,
+}: RemoteBroker): RemoteBroker['redeliver'] {
   return async (group, options) => {
     const count = async () => (await redeliveries()).find((one) => one.group === group)?.repeated;
     const before = await count();

@@ -5,7 +5,7 @@
 import { inspect } from 'node:util';
 import { ArgumentError } from '../../base/argument-error';
 import { parseDurationMs } from '../../base/times';
-import { changeAll, obstacleOf, type StatePart } from './part';
+import { changeAll, findBlocker, type StatePart } from './part';
 import type { RunningNodes } from './running-nodes';
 
 const MAX_DURATION_MS = 1000 * 365 * 86_400_000;
@@ -26,22 +26,22 @@ export async function advanceTime(
   durationMs: number,
   endsSessions: boolean,
 ): Promise<void> {
-  const obstacle = () => obstacleOf(parts);
+  const blocker = () => findBlocker(parts);
   /** Advances to the next deadline, but at most by `maxMs`. Returns the time that has passed. */
   const step = async (maxMs: number): Promise<number> => {
     let stepMs = maxMs;
-    await nodes.when(obstacle, () => {
+    await nodes.when(blocker, () => {
       for (const dueMs of parts.flatMap((part) => [...(part.deadlines?.(endsSessions) ?? [])])) {
         stepMs = Math.min(stepMs, Math.max(dueMs, 1));
       }
       return changeAll(parts, (part) => part.advance?.(stepMs, endsSessions));
     });
-    for (const part of parts) await nodes.when(obstacle, () => part.runDueTasks?.());
+    for (const part of parts) await nodes.when(blocker, () => part.runDueTasks?.());
     return stepMs;
   };
   // Work that is already due must happen before the clock moves.
   await step(0);
-  await nodes.when(obstacle, () => changeAll(parts, (part) => part.advanceOnce?.(durationMs)));
+  await nodes.when(blocker, () => changeAll(parts, (part) => part.advanceOnce?.(durationMs)));
   // Connections close before sessions end. A member whose session has ended looks for its
   // coordinator at once, and kafkajs stops for good if the connection closes during that.
   if (endsSessions) closeIdleConnections(nodes, durationMs);

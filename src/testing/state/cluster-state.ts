@@ -11,11 +11,11 @@ import { keepProcessAlive } from '../../platform/keep-alive';
 import type { TestCluster } from '../cluster';
 import { BOOLEAN, checkFields, rule } from '../helpers/arguments';
 import { advanceTime, parseDuration } from './advance-time';
-import { groupsOf, removeAwaitedAtJoin } from './coordinated-groups';
-import { Recall } from './forced-rejoin';
-import { changeAll, type KeepsTopic, obstacleOf, type StatePart } from './part';
+import { groupsOf, removeReconnectingOnJoin } from './coordinated-groups';
+import { ForcedRejoin } from './forced-rejoin';
+import { changeAll, findBlocker, type KeepsTopic, type StatePart } from './part';
 import { createParts } from './parts';
-import { type Obstacle, RunningNodes } from './running-nodes';
+import { type Blocker, RunningNodes } from './running-nodes';
 import type { AdvanceTimeOptions, ResetOptions, Snapshot, StateHelpers } from './types';
 
 const MAX_SNAPSHOTS = 100;
@@ -68,7 +68,7 @@ export class ClusterState implements StateHelpers {
 
   async snapshot(): Promise<Snapshot> {
     const id = this.cluster.platform.random.bytes(8).toString('hex');
-    const save = () => this.#nodes.when(this.#obstacle, () => this.#save());
+    const save = () => this.#nodes.when(this.#blocker, () => this.#save());
     this.#keep(id, await this.#inOrder(save));
     return { id };
   }
@@ -95,42 +95,44 @@ export class ClusterState implements StateHelpers {
   /** Without a snapshot, this is a reset. */
   async #restore(snapshot: SavedState | undefined, keepsTopic: KeepsTopic): Promise<void> {
     const { clients, traffic, platform } = this.cluster;
-    await this.#untilClosesAreSeen();
-    clients.returning = traffic.readers.topicsOfAwaited;
+    await this.#waitForPendingCloses();
+    clients.returning = traffic.consumers.topicsOfReconnecting;
     // All replicas get their new logs in the same turn, so every node must take part.
     await this.cluster.repair();
     // This removes the injected faults, which could keep the members of groups from joining again.
     traffic.reset();
-    await this.#nodes.until(() => fencedNode(this.#nodes) ?? this.#obstacle());
+    await this.#nodes.until(() => fencedNode(this.#nodes) ?? this.#blocker());
     const running = groupsOf(this.#nodes, this.cluster).filter((group) => group.running.length > 0);
-    removeAwaitedAtJoin(running, this.cluster);
+    removeReconnectingOnJoin(running, this.cluster);
     // Kafka Streams must drop its stores. The broker itself has the positions of a share group.
-    const recalled = running.filter((group) =>
+    const rejoining = running.filter((group) =>
       snapshot ? group.type !== 'share' : group.isKafkaStreams,
     );
-    const recall = new Recall(recalled, platform.clock, traffic.reads);
-    if (recalled.length > 0) traffic.addStage(recall);
+    const rejoin = new ForcedRejoin(rejoining, platform.clock, traffic.reads);
+    if (rejoining.length > 0) traffic.addStage(rejoin);
     try {
-      await recall.run(() => this.#replaceState(snapshot, keepsTopic));
+      await rejoin.run(() => this.#replaceState(snapshot, keepsTopic));
     } finally {
-      traffic.removeStage(recall);
+      traffic.removeStage(rejoin);
     }
     // The next test must not find the requests that clients have sent in the meantime.
     traffic.journal.clear();
   }
 
   /** A client that the test has just disconnected must not count as running. */
-  async #untilClosesAreSeen(): Promise<void> {
+  async #waitForPendingCloses(): Promise<void> {
     const { traffic, platform } = this.cluster;
     const readSockets = async () => {
       for (let turn = 0; turn < TURNS_TO_CLOSE; turn++) await nextTurn(platform.clock);
     };
     await readSockets();
-    let { uncertain } = traffic.readers;
+    let { uncertain } = traffic.consumers;
     if (uncertain.length === 0) return;
     for (let ms = 0; uncertain.length > 0 && ms < MAX_FETCH_WAIT_MS; ms++) {
       await platform.clock.sleep(1);
-      uncertain = traffic.readers.uncertain.filter((connection) => uncertain.includes(connection));
+      uncertain = traffic.consumers.uncertain.filter((connection) =>
+        uncertain.includes(connection),
+      );
     }
     await readSockets();
   }
@@ -141,14 +143,14 @@ export class ClusterState implements StateHelpers {
     const savedOf = (part: StatePart) => (snapshot ? snapshot.byPart.get(part) : part.initial);
     for (const part of parts) await part.prepare?.(savedOf(part), keepsTopic);
     await nodes.when(
-      () => obstacleOf(parts, true) ?? laggingReplica(nodes),
+      () => findBlocker(parts, true) ?? laggingReplica(nodes),
       () => changeAll(parts, (part) => part.restore(savedOf(part))),
     );
     // The coordinators still have to read their new logs.
-    await nodes.until(this.#obstacle);
+    await nodes.until(this.#blocker);
   }
 
-  readonly #obstacle = (): Obstacle => obstacleOf(this.#parts);
+  readonly #blocker = (): Blocker => findBlocker(this.#parts);
 
   #save(): SavedState {
     const sizeInBytes = this.#nodes.usedTopicLogs.reduce((sum, log) => sum + log.sizeInBytes, 0);
@@ -181,12 +183,12 @@ export class ClusterState implements StateHelpers {
   }
 }
 
-function fencedNode({ all, image }: RunningNodes): Obstacle {
+function fencedNode({ all, image }: RunningNodes): Blocker {
   const fenced = all.find(({ nodeId }) => image.broker(nodeId)?.isFenced !== false);
   return fenced && `node ${fenced.nodeId} is fenced`;
 }
 
-function laggingReplica(nodes: RunningNodes): Obstacle {
+function laggingReplica(nodes: RunningNodes): Blocker {
   const lagging = nodes.replicas.find(
     ({ registration }) => registration?.isr.length !== registration?.replicas.length,
   );

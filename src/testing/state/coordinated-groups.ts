@@ -19,8 +19,8 @@ const KAFKAJS_ASSIGNOR = 'RoundRobinAssigner';
 
 /** All groups, also those without running members. */
 export function groupsOf(nodes: RunningNodes, { traffic }: TestCluster): CoordinatedGroup[] {
-  const { connected, awaited } = traffic.readers.members;
-  const keys = new Set([...connected, ...awaited]);
+  const { connected, reconnecting } = traffic.consumers.members;
+  const keys = new Set([...connected, ...reconnecting]);
   return nodes.groupCoordinators.flatMap((term) =>
     Array.from(
       term.decider.state.groupIds(),
@@ -39,7 +39,7 @@ export function findGroup(cluster: TestCluster, groupId: string): CoordinatedGro
 /** The topics in which a running client has a position, or is about to get one. */
 export const topicsInUse = (nodes: RunningNodes, cluster: TestCluster): Set<string> =>
   new Set([
-    ...cluster.traffic.readers.topics,
+    ...cluster.traffic.consumers.topics,
     ...[...cluster.clients.returning.values()].flatMap((topics) => [...topics]),
     ...groupsOf(nodes, cluster).flatMap(({ topics }) => topics),
   ]);
@@ -48,7 +48,7 @@ export const topicsInUse = (nodes: RunningNodes, cluster: TestCluster): Set<stri
  * A client may have ended while an outage had cut it off. So that its member does not hold up the
  * next test, the first join after the reset removes the members of its group that are not back.
  */
-export function removeAwaitedAtJoin(
+export function removeReconnectingOnJoin(
   groups: readonly CoordinatedGroup[],
   { clients, traffic }: TestCluster,
 ): void {
@@ -57,10 +57,10 @@ export function removeAwaitedAtJoin(
     const group = byId.get(groupId);
     if (group === undefined) return;
     byId.delete(groupId);
-    const { connected, awaited } = traffic.readers.members;
+    const { connected, reconnecting } = traffic.consumers.members;
     for (const memberId of group.running) {
       const key = memberKey({ groupId, memberId });
-      if (awaited.has(key) && !connected.has(key))
+      if (reconnecting.has(key) && !connected.has(key))
         removeMember(group.coordinator, { groupId, memberId });
     }
   };

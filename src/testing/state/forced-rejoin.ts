@@ -23,11 +23,11 @@ const MEMBER_APIS = /^(JoinGroup|SyncGroup|(\w+Group)?Heartbeat)$/;
 interface Member extends MemberIds {
   readonly group: CoordinatedGroup;
   /** It has got the error that makes it give up its partitions. */
-  isTold: boolean;
+  isFenced: boolean;
   isJoining: boolean;
 }
 
-export class Recall implements Stage {
+export class ForcedRejoin implements Stage {
   readonly type = 'rejoin';
   /** The members that are not back yet, by `memberKey`. */
   readonly #members = new Map<string, Member>();
@@ -43,7 +43,7 @@ export class Recall implements Stage {
       const joined = coordinator.decider.live.classicGroup(groupId)?.members;
       for (const memberId of group.running) {
         const isJoining = joined?.get(memberId)?.awaitingJoin !== undefined;
-        const member = { groupId, memberId, group, isJoining, isTold: false };
+        const member = { groupId, memberId, group, isJoining, isFenced: false };
         this.#members.set(memberKey(member), member);
       }
     }
@@ -62,9 +62,9 @@ export class Recall implements Stage {
     } finally {
       this.#hold.resolve();
     }
-    const unsettled = () => this.groups.filter((group) => !this.#isSettled(group));
-    await this.#until(ASSIGNMENT_MS, () => unsettled().length === 0);
-    for (const { groupId } of unsettled()) warn(`group ${groupId}`, 'got no assignment');
+    const unstable = () => this.groups.filter((group) => !this.#isStable(group));
+    await this.#until(ASSIGNMENT_MS, () => unstable().length === 0);
+    for (const { groupId } of unstable()) warn(`group ${groupId}`, 'got no assignment');
     await this.#until(FIRST_FETCH_MS, () =>
       this.groups.every(({ groupId }) => this.reads.haveAllFetched(groupId, true)),
     );
@@ -83,8 +83,8 @@ export class Recall implements Stage {
     if (api === 'JoinGroup' || memberEpoch === 0) {
       member.isJoining = true;
       await this.#hold.promise;
-    } else if (!member.isTold || !member.isJoining) {
-      member.isTold = true;
+    } else if (!member.isFenced || !member.isJoining) {
+      member.isFenced = true;
       // After REBALANCE_IN_PROGRESS, a cooperative member would keep its partitions.
       const error = memberEpoch ? Errors.FENCED_MEMBER_EPOCH : Errors.ILLEGAL_GENERATION;
       return handler.api.errorResponse(body, error, apiVersion);
@@ -101,7 +101,7 @@ export class Recall implements Stage {
     );
   }
 
-  #isSettled({ groupId, coordinator }: CoordinatedGroup): boolean {
+  #isStable({ groupId, coordinator }: CoordinatedGroup): boolean {
     if (this.#missing.some((member) => member.groupId === groupId)) return false;
     const state = coordinator.decider.live.find(groupId)?.state ?? 'Empty';
     // A streams group is not ready as long as a source topic is missing.

@@ -1,5 +1,5 @@
 /** What each kind of state must implement for `reset`, `snapshot`, `restore` and `advanceTime`. */
-import type { Obstacle } from './running-nodes';
+import type { Blocker } from './running-nodes';
 
 /** Whether a topic stays although the saved state does not have it. */
 export type KeepsTopic = (name: string) => boolean;
@@ -14,9 +14,9 @@ export interface StatePart<Saved = unknown> {
   /** What `reset` restores. */
   readonly initial: Saved;
   /** Why this part cannot be saved, restored or advanced yet. */
-  obstacle?(): Obstacle;
+  blocker?(): Blocker;
   /** Why it cannot be restored yet, although it could be saved or advanced. */
-  obstacleToRestore?(): Obstacle;
+  restoreBlocker?(): Blocker;
   save(): Saved;
   /** Runs before any part is restored, and may take several turns. See `ResetOptions`. */
   prepare?(saved: Saved, keepsTopic: KeepsTopic): Promise<void>;
@@ -34,11 +34,11 @@ export interface StatePart<Saved = unknown> {
   runDueTasks?(): void | Promise<void>;
 }
 
-/** The first obstacle that a part reports. */
-export function obstacleOf(parts: readonly StatePart[], isRestoring = false): Obstacle {
+/** The first blocker that a part reports. */
+export function findBlocker(parts: readonly StatePart[], isRestoring = false): Blocker {
   for (const part of parts) {
-    const obstacle = part.obstacle?.() ?? (isRestoring ? part.obstacleToRestore?.() : undefined);
-    if (obstacle !== undefined) return obstacle;
+    const blocker = part.blocker?.() ?? (isRestoring ? part.restoreBlocker?.() : undefined);
+    if (blocker !== undefined) return blocker;
   }
   return undefined;
 }

@@ -17,7 +17,7 @@ const EAGER_TURNS = 200;
 const PAUSE_MS = 10;
 
 /** What an operation has to wait for, as a sentence; undefined if there is nothing. */
-export type Obstacle = string | undefined;
+export type Blocker = string | undefined;
 
 export class RunningNodes {
   constructor(
@@ -64,22 +64,22 @@ export class RunningNodes {
     return this.transactionCoordinators.flatMap(({ decider }) => [...decider.context.state.all()]);
   }
 
-  /** Waits until there is no obstacle, and calls `act` before anything else can happen. */
-  async when<T>(findObstacle: () => Obstacle, act: () => T | Promise<T>): Promise<T> {
+  /** Waits until there is no blocker, and calls `act` before anything else can happen. */
+  async when<T>(getBlocker: () => Blocker, act: () => T | Promise<T>): Promise<T> {
     const { clock } = this;
     const deadlineMs = clock.monotonicMs() + TIMEOUT_MS;
     for (let turn = 0; ; turn++) {
-      const obstacle = findObstacle();
-      if (obstacle === undefined) return act();
+      const blocker = getBlocker();
+      if (blocker === undefined) return act();
       if (clock.monotonicMs() > deadlineMs) {
-        throw new OperatorError(`The brokers were not ready within ${TIMEOUT_MS} ms: ${obstacle}.`);
+        throw new OperatorError(`The brokers were not ready within ${TIMEOUT_MS} ms: ${blocker}.`);
       }
       await (turn < EAGER_TURNS ? nextTurn(clock) : clock.sleep(PAUSE_MS));
     }
   }
 
-  until(findObstacle: () => Obstacle): Promise<void> {
-    return this.when(findObstacle, () => undefined);
+  until(getBlocker: () => Blocker): Promise<void> {
+    return this.when(getBlocker, () => undefined);
   }
 
   /** Waits for the work. Rejects if a node is killed or paused, because its work never ends. */

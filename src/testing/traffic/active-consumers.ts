@@ -1,15 +1,15 @@
 /**
  * Which members are running, and which topics running clients have a position in. A client runs
- * until it closes its connection. If a test has cut the connection, the client will come back.
+ * until it closes its connection. If a test has dropped the connection, the client will come back.
  */
 import type { Session } from '../../server/session';
 import { memberKey, type PartitionNotes } from '../../tools/observer/consumer-tracker';
 import type { GroupReads } from '../../tools/observer/group-reads';
 import type { ClientConnection } from './client-connection';
 
-export class Readers {
-  /** By client id, what cut connections had. An item stays until that client uses it again. */
-  readonly #awaited = new Map<string, Record<'topics' | 'members', Set<string>>>();
+export class ActiveConsumers {
+  /** By client id, what dropped connections had. An item stays until that client uses it again. */
+  readonly #reconnecting = new Map<string, Record<'topics' | 'members', Set<string>>>();
 
   constructor(
     private readonly open: ReadonlyMap<Session, ClientConnection>,
@@ -17,30 +17,30 @@ export class Readers {
   ) {}
 
   /** The `memberKey` of those that have an open connection, and of those that are expected back. */
-  get members(): Record<'connected' | 'awaited', Set<string>> {
-    const cut = [...this.#awaited.values()].flatMap(({ members }) => [...members]);
+  get members(): Record<'connected' | 'reconnecting', Set<string>> {
+    const dropped = [...this.#reconnecting.values()].flatMap(({ members }) => [...members]);
     const fetching = [...this.reads.assigned()].filter(({ isFetched }) => isFetched);
     return {
       connected: new Set([...this.open.values()].flatMap(membersOf)),
       // After an error or a timeout, a client closes only the connection to its coordinator.
-      awaited: new Set([...cut, ...fetching.map(memberKey)]),
+      reconnecting: new Set([...dropped, ...fetching.map(memberKey)]),
     };
   }
 
   /** By group id, the topics of the members that have no connection but are expected back. */
-  get topicsOfAwaited(): Map<string, Set<string>> {
-    const { connected, awaited } = this.members;
+  get topicsOfReconnecting(): Map<string, Set<string>> {
+    const { connected, reconnecting } = this.members;
     const topics = new Map<string, Set<string>>();
     for (const { topic, ...ids } of this.reads.assigned()) {
-      if (connected.has(memberKey(ids)) || !awaited.has(memberKey(ids))) continue;
+      if (connected.has(memberKey(ids)) || !reconnecting.has(memberKey(ids))) continue;
       topics.set(ids.groupId, (topics.get(ids.groupId) ?? new Set<string>()).add(topic));
     }
     return topics;
   }
 
   get topics(): string[] {
-    const awaited = [...this.#awaited.values()].flatMap(({ topics }) => [...topics]);
-    return [...awaited, ...[...this.open.values()].flatMap((open) => topicsOf(open))];
+    const reconnecting = [...this.#reconnecting.values()].flatMap(({ topics }) => [...topics]);
+    return [...reconnecting, ...[...this.open.values()].flatMap((open) => topicsOf(open))];
   }
 
   /**
@@ -55,32 +55,34 @@ export class Readers {
   }
 
   /** An outage or an injected fault ends the connection. */
-  onCut(connection: ClientConnection): void {
-    const { topics = [], members = [] } = this.#awaited.get(connection.clientId) ?? {};
+  onDropped(connection: ClientConnection): void {
+    const { topics = [], members = [] } = this.#reconnecting.get(connection.clientId) ?? {};
     const isOutsideGroups = (at: PartitionNotes) => this.reads.groupsOf(at).length === 0;
-    this.#awaited.set(connection.clientId, {
+    this.#reconnecting.set(connection.clientId, {
       // A member may leave and never fetch again. Until then, its subscription keeps its topics.
       topics: new Set([...topics, ...topicsOf(connection, isOutsideGroups)]),
       members: new Set([...members, ...membersOf(connection)]),
     });
-    connection.wasCut = true;
+    connection.wasDropped = true;
   }
 
   onRequest(connection: ClientConnection): void {
-    const awaited = this.#awaited.get(connection.clientId);
-    if (awaited === undefined) return;
-    for (const topic of topicsOf(connection)) awaited.topics.delete(topic);
-    for (const member of membersOf(connection)) awaited.members.delete(member);
-    if (awaited.topics.size + awaited.members.size === 0) this.#awaited.delete(connection.clientId);
+    const reconnecting = this.#reconnecting.get(connection.clientId);
+    if (reconnecting === undefined) return;
+    for (const topic of topicsOf(connection)) reconnecting.topics.delete(topic);
+    for (const member of membersOf(connection)) reconnecting.members.delete(member);
+    if (reconnecting.topics.size + reconnecting.members.size === 0)
+      this.#reconnecting.delete(connection.clientId);
   }
 }
 
-const membersOf = ({ notes, wasCut }: ClientConnection) => (wasCut ? [] : (notes?.members ?? []));
+const membersOf = ({ notes, wasDropped }: ClientConnection) =>
+  wasDropped ? [] : (notes?.members ?? []);
 
 const topicsOf = (
-  { notes, wasCut }: ClientConnection,
+  { notes, wasDropped }: ClientConnection,
   counts = (_at: PartitionNotes) => true,
 ): string[] =>
-  [...(notes === undefined || wasCut ? [] : notes.topics)].flatMap(([topic, partitions]) =>
+  [...(notes === undefined || wasDropped ? [] : notes.topics)].flatMap(([topic, partitions]) =>
     [...partitions.values()].some((at) => at.hasPosition && counts(at)) ? topic : [],
   );

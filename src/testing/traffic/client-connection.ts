@@ -14,9 +14,9 @@ interface SharePartition {
 
 export class ClientConnection {
   /** An outage or an injected fault ends the connection, so its client has not closed it. */
-  wasCut = false;
+  wasDropped = false;
   /** A fault has taken partitions out of the broker's copy of the share session. */
-  isShareSessionCut = false;
+  isShareSessionTrimmed = false;
   /** The client's copy, by `partitionKey`. */
   readonly #shareSession = new Map<string, SharePartition>();
 
@@ -49,8 +49,8 @@ export class ClientConnection {
     for (const { topicId, partitions } of request.forgottenTopicsData) {
       for (const partition of partitions) session.delete(partitionKey({ topicId, partition }));
     }
-    if (!this.isShareSessionCut) return;
-    this.isShareSessionCut = false;
+    if (!this.isShareSessionTrimmed) return;
+    this.isShareSessionTrimmed = false;
     const missing = this.sharePartitions(image)
       .filter((id) => !named.has(partitionKey(id)))
       .map(({ topicId, partition }) => ({

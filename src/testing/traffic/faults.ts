@@ -11,12 +11,12 @@ import { errorResponse } from '../../server/dispatch';
 import { withThrottleTime } from '../../server/quotas/throttle-time';
 import type { Services } from '../../server/services';
 import type { Fault, FaultEffects, FaultEvent, JournalEntry } from '../helpers/types';
-import { discard, failedResponse, keepBytes, truncated } from './faulty-responses';
+import { copyBuffers, discard, failedResponse, truncated } from './faulty-responses';
 import { matches } from './journal';
 import type { ClientRequest, Stage, Traffic } from './traffic';
 
 const MAX_FAULTS = 1000;
-const MAX_REMEMBERED = 10_000;
+const MAX_TRACKED_IDS = 10_000;
 const MAX_EVENTS = 10_000;
 
 /** If several faults hit a request, those further down act on the result of those above. */
@@ -73,7 +73,7 @@ export class Faults implements Stage {
     const seed = String(fault.seed ?? `${this.seed} ${id - this.#lastIdBeforeReset}`);
     const active = new ActiveFault(id, fault, seed, context);
     if (context.selects === undefined) this.#byId.set(id, active);
-    this.#byId.delete(id - MAX_REMEMBERED);
+    this.#byId.delete(id - MAX_TRACKED_IDS);
     this.#faults.push(active);
     this.#faults.sort((one, other) => EFFECTS.indexOf(one.effect) - EFFECTS.indexOf(other.effect));
     this.traffic.addStage(this);
@@ -130,7 +130,7 @@ export class Faults implements Stage {
   /** For tests that never call `check`. */
   printUnused(): void {
     for (const fault of this.#unused) {
-      if (fault.id > this.#lastPrintedId) printWarning(`ottla: ${neverHit(fault)}`);
+      if (fault.id > this.#lastPrintedId) printWarning(`ottla: ${describeUnused(fault)}`);
     }
     this.#lastPrintedId = this.#lastId;
   }
@@ -142,7 +142,7 @@ export class Faults implements Stage {
       fault.isChecked = true;
       this.remove(fault.id);
     }
-    if (unused.length > 0) throw new OperatorError(unused.map(neverHit).join('\n'));
+    if (unused.length > 0) throw new OperatorError(unused.map(describeUnused).join('\n'));
   }
 
   reset(): void {
@@ -163,11 +163,11 @@ export class Faults implements Stage {
 
   #apply(call: ClientRequest, run: Run): unknown {
     const { entry, services } = call;
-    let disturbed = run;
+    let wrapped = run;
     for (const fault of this.#faults) {
       if (!fault.hits(call)) continue;
-      const inner = disturbed;
-      disturbed = () => fault.apply(call, inner);
+      const inner = wrapped;
+      wrapped = () => fault.apply(call, inner);
       entry.fault = entry.fault === null ? fault.name : `${entry.fault}, ${fault.name}`;
       services.activity.consumers.onFault(call.request, fault);
       const names = [...entry.groups, ...entry.topics].slice(0, 10).join(', ');
@@ -175,11 +175,11 @@ export class Faults implements Stage {
       const description = `${fault.name}: ${request} from ${entry.clientId} on node ${entry.node}`;
       this.record({ timestamp: services.clock.wallMs(), id: fault.id, description });
     }
-    return disturbed(services);
+    return wrapped(services);
   }
 }
 
-function neverHit({ fault, matchCount }: ActiveFault): string {
+function describeUnused({ fault, matchCount }: ActiveFault): string {
   const kind = fault.hold ? 'hold' : 'fault';
   const matched = matchCount === 0 ? '' : ` (only ${matchCount} matched)`;
   return (
@@ -285,7 +285,7 @@ class ActiveFault {
       }
       case 'hold':
         if (this.held.length < MAX_EVENTS) this.held.push(entry);
-        keepBytes(request.body);
+        copyBuffers(request.body);
         await this.#delay(call, Infinity);
         if (!this.dropsHeld && call.traffic.connections.has(request.session)) return respond();
         if (entry.api === 'Fetch') discard(call, await respond());
@@ -295,19 +295,19 @@ class ActiveFault {
         break;
       case 'resetConnection':
         if (entry.api === 'Fetch') discard(call, await respond());
-        call.traffic.readers.onCut(call.connection);
+        call.traffic.consumers.onDropped(call.connection);
         request.resetConnection();
         break;
       case 'truncateResponse':
         if (hasResponse) {
           // Now, so that no response to a later request follows the half one.
-          call.traffic.readers.onCut(call.connection);
+          call.traffic.consumers.onDropped(call.connection);
           request.closeAfterResponse();
           return truncated(call, await respond());
         }
         await respond();
     }
-    call.traffic.readers.onCut(call.connection);
+    call.traffic.consumers.onDropped(call.connection);
     throw new CloseConnection(`a test has injected the fault ${this.name}`);
   }
 

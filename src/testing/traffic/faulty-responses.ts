@@ -126,11 +126,11 @@ export function truncated(call: ClientRequest, response: unknown): EncodedRespon
 }
 
 /** The bytes in a request belong to the buffer of its connection. Call this before it waits. */
-export function keepBytes(part: unknown): void {
+export function copyBuffers(part: unknown): void {
   if (typeof part !== 'object' || part === null) return;
   for (const [name, value] of Object.entries(part)) {
     if (types.isUint8Array(value)) Reflect.set(part, name, Buffer.from(value));
-    else keepBytes(value);
+    else copyBuffers(value);
   }
 }
 

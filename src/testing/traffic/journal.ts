@@ -41,7 +41,7 @@ export class Journal {
     while (this.#weight > this.limit) {
       const oldest = this.#entries[this.#first++] as JournalEntry;
       this.#weight -= weightOf(oldest);
-      this.#rememberDropped(oldest);
+      this.#recordDropped(oldest);
     }
     if (this.#first * 4 < this.#entries.length) return;
     this.#entries = this.#entries.slice(this.#first);
@@ -62,7 +62,7 @@ export class Journal {
     return [...this.#dropped.values()].some((entry) => matches(entry, filter));
   }
 
-  #rememberDropped(entry: JournalEntry): void {
+  #recordDropped(entry: JournalEntry): void {
     const { api, node, clientId, transactionalId, topics, groups } = entry;
     if (this.#droppedApis.has(api)) return;
     const key = JSON.stringify([api, node, clientId, transactionalId, topics, groups]);

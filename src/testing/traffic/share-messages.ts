@@ -46,7 +46,7 @@ export async function failedShareResponse(
   Object.assign(body, { topics: body.topics.filter((one) => !isHit(one)) });
   if (fetched.length > 0) {
     // A ShareFetch reads all partitions of its session. The next one adds these again.
-    connection.isShareSessionCut = true;
+    connection.isShareSessionTrimmed = true;
     const cut = fetched.map(({ topicId, partition }) => ({ topicId, partitions: [partition] }));
     const forgotten = body.shareSessionEpoch > 0 ? [...body.forgottenTopicsData, ...cut] : [];
     Object.assign(body, { forgottenTopicsData: forgotten, maxWaitMs: 0 });

@@ -13,7 +13,7 @@ const MAX_LISTED = 10;
 const CONSUMER_APIS = ['Fetch', 'Heartbeat', 'JoinGroup', 'SyncGroup', 'OffsetCommit'];
 
 /** The line that lists the connected clients. Undefined if there are none. */
-export async function remainingClients(traffic: Traffic, clock: Clock) {
+export async function describeConnectedClients(traffic: Traffic, clock: Clock) {
   await untilNone(traffic, clock, CLOSING_MS, () => true);
   const groupsByClient = new Map<string, string[]>();
   for (const { clientId, notes } of traffic.connections.values()) {
@@ -35,7 +35,7 @@ export async function remainingClients(traffic: Traffic, clock: Clock) {
  * only gives up after an error that is not retriable. Sends such an error, and waits for the
  * consumers to leave their groups.
  */
-export async function dismissConsumers(traffic: Traffic, clock: Clock): Promise<void> {
+export async function stopKafkaJsConsumers(traffic: Traffic, clock: Clock): Promise<void> {
   // KafkaJS is the only current client for Node.js that does not report its name (KIP-511).
   // Others may report it on only one of their connections.
   const others = [...traffic.connections.values()]

@@ -15,7 +15,7 @@ import type { Services } from '../../server/services';
 import type { Session } from '../../server/session';
 import { type Coordinators, GroupReads } from '../../tools/observer/group-reads';
 import { topicName } from '../../tools/observer/request-names';
-import { Readers } from './active-consumers';
+import { ActiveConsumers } from './active-consumers';
 import { ClientConnection } from './client-connection';
 import { Journal, newEntry, type OpenEntry } from './journal';
 
@@ -47,7 +47,7 @@ export class Traffic implements RequestInterceptor {
   readonly reads: GroupReads;
   /** The open connections on which a client has sent a request. */
   readonly connections = new Map<Session, ClientConnection>();
-  readonly readers: Readers;
+  readonly consumers: ActiveConsumers;
   /** The topics to which clients have sent records in this test. A failed write may have some. */
   readonly writtenTopics = new Set<string>();
   /** The topics that existed at the last `startTest()`. A reset does not change this. */
@@ -64,7 +64,7 @@ export class Traffic implements RequestInterceptor {
 
   constructor(readonly coordinators: Coordinators) {
     this.reads = new GroupReads(coordinators);
-    this.readers = new Readers(this.connections, this.reads);
+    this.consumers = new ActiveConsumers(this.connections, this.reads);
   }
 
   /** Among stages of the same type, the newest runs first. Adding a stage twice has no effect. */
@@ -84,7 +84,7 @@ export class Traffic implements RequestInterceptor {
     const entry = newEntry(request, services);
     const call = { request, services, connection, entry, traffic: this };
     this.#onRequest(call);
-    this.readers.onRequest(connection);
+    this.consumers.onRequest(connection);
     this.journal.add(entry);
     if (entry.api === 'Produce') for (const name of entry.topics) this.writtenTopics.add(name);
     const result = this.#run(call);

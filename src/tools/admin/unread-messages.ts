@@ -23,7 +23,7 @@ export interface PartitionProgress extends TopicPartition {
   /** More than 1 MiB of unread messages is not counted exactly: the number is an upper bound. */
   readonly unread: number | null;
   /** Why `unread` is null. */
-  readonly unknownBecause?: string;
+  readonly unknownReason?: string;
   /** The messages that the group has passed over without receiving them. */
   readonly skipped: number;
 }
@@ -89,8 +89,8 @@ export async function unreadOf(
       };
       skipped += await countMessages(client, state, range, logEnd, group.readsAborted);
     }
-    const unknown = (unknownBecause: string) =>
-      partitions.push({ ...figures, unread: null, unknownBecause, skipped });
+    const unknown = (unknownReason: string) =>
+      partitions.push({ ...figures, unread: null, unknownReason, skipped });
     const from = committed ?? startsByName.get(name)?.offset;
     const shareLag = isShare && lag !== null ? lag + logEnd - figures.end : undefined;
     const place = { committed: from ?? null, start, end: logEnd, shareLag };

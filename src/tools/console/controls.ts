@@ -15,7 +15,7 @@ const MAX_EVENTS = 50;
 export interface ControlStatus {
   readonly nodes: readonly {
     readonly nodeId: number;
-    readonly state: 'running' | 'frozen' | 'stopped';
+    readonly state: 'running' | 'paused' | 'stopped';
   }[];
   readonly faults: readonly {
     readonly id: number;

@@ -19,7 +19,7 @@ export const SECRET = { OTTLA_ZOOKEEPER_SECRET: 'sixteen or more characters' };
 export const ACLS = { 'authorizer.class.name': 'kafka.security.authorizer.AclAuthorizer' };
 export const ALICE = { user: 'alice', mechanism: 'SCRAM-SHA-256', password: 'secret' } as const;
 const NEVER = Number.POSITIVE_INFINITY;
-export const PATIENT = { missing: NEVER, silent: NEVER, needsOthers: NEVER, lost: NEVER };
+export const LONG_TIMEOUT = { missing: NEVER, silent: NEVER, needsOthers: NEVER, lost: NEVER };
 export const IMPATIENT: typeof PATIENCE = { missing: 0, silent: 0, needsOthers: 0, lost: NEVER };
 
 export let dir: string;
@@ -77,7 +77,7 @@ export async function standIn(index = 0, count = 1, data = `zk${index}`): Promis
 export async function broker(
   data: string,
   settings: Texts = {},
-  patience = PATIENT,
+  patience = LONG_TIMEOUT,
   address = connect,
 ) {
   const own = platform();

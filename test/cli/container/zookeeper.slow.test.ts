@@ -22,8 +22,8 @@ import {
   IMPATIENT,
   id,
   imageOf,
+  LONG_TIMEOUT,
   next,
-  PATIENT,
   platform,
   ports,
   running,
@@ -79,7 +79,7 @@ test.each(['has lost its data', 'is gone'])(
     await stop(before, first);
     if (problem !== 'is gone') await standIn(0, 1, 'new');
     for (const next of ['invoices', 'payments']) {
-      const after = await broker('a', {}, problem === 'is gone' ? IMPATIENT : PATIENT);
+      const after = await broker('a', {}, problem === 'is gone' ? IMPATIENT : LONG_TIMEOUT);
       expect(imageOf(after).topicByName('orders')?.id).toBe(topic.id);
       await createTopic(after, next);
       await stop(after);
@@ -118,8 +118,8 @@ test('the only broker starts again without its data, and with the id that it had
 
 test('each chroot path has a cluster of its own', async () => {
   await standIn();
-  const one = await broker('a', id(1), PATIENT, `${connect}/one`);
-  const two = await broker('b', id(1), PATIENT, `${connect}/two`);
+  const one = await broker('a', id(1), LONG_TIMEOUT, `${connect}/one`);
+  const two = await broker('b', id(1), LONG_TIMEOUT, `${connect}/two`);
   await createTopic(one, 'orders');
   await createTopic(two, 'invoices');
   expect(imageOf(two).topicByName('orders')).toBeUndefined();
@@ -140,7 +140,7 @@ test.each(['the stand-in', 'the container of the broker'])(
       next.variables = { OTTLA_READY_FILE: join(dir, 'ready'), KAFKA_LISTENERS: 'A://:1' };
     else await standIn();
     expect(await leavePasswords(connect, [ALICE], next.variables)).toBe(true);
-    const one = await broker('a', {}, isLocal ? IMPATIENT : PATIENT);
+    const one = await broker('a', {}, isLocal ? IMPATIENT : LONG_TIMEOUT);
     await eventually(async () => (await asClient(one, (client) => listUsers(client)))[0]?.user);
   },
 );
@@ -150,13 +150,16 @@ test.each([{}, SECRET])('an ensemble of three works without any one server: %j',
   const first = await standIn(0, 3);
   expect(await word('srvr')).toContain('not currently serving');
   await standIn(1, 3);
-  const one = await broker('a', id(1), PATIENT, `127.0.0.1:${ports[1]}`);
+  const one = await broker('a', id(1), LONG_TIMEOUT, `127.0.0.1:${ports[1]}`);
   await standIn(2, 3);
   await eventually(async () => /Mode: (leader|follower)/.test(await word('srvr', 2)));
   await stop(first);
   await createTopic(one, 'orders');
   await stop(one);
-  await createTopic(await broker('a', id(1), PATIENT, `${connect},127.0.0.1:${ports[2]}`), 'more');
+  await createTopic(
+    await broker('a', id(1), LONG_TIMEOUT, `${connect},127.0.0.1:${ports[2]}`),
+    'more',
+  );
 });
 
 test('the stand-in answers health checks, and survives what it does not understand', async () => {

@@ -2,7 +2,7 @@ import { setImmediate } from 'node:timers/promises';
 import { type Admin, Kafka, logLevel } from 'kafkajs';
 import { connectBroker, startBroker } from '../../../src';
 import { deferred } from '../../../src/base/deferred';
-import { atEnd, oneBroker, PATIENT, type Target, threeBrokers } from '../state/support';
+import { atEnd, LONG_TIMEOUT, oneBroker, type Target, threeBrokers } from '../state/support';
 import { atomic, awaitsSend, type Handler, order, startService, TOPICS, values } from './services';
 
 jest.setTimeout(180_000);
@@ -32,10 +32,10 @@ describe.each(TARGETS)('redelivery on %s', (_, start) => {
     await broker.startRedelivery();
     const { received } = await startService(broker, awaitsSend);
     await order(broker, 'a', 'b');
-    const invoices = await broker.waitForMessages('invoices', 1, PATIENT);
+    const invoices = await broker.waitForMessages('invoices', 1, LONG_TIMEOUT);
     expect(values(invoices)).toEqual(['a', 'b', 'a', 'b']);
     await order(broker, 'c');
-    await broker.waitForLag('billing', PATIENT);
+    await broker.waitForLag('billing', LONG_TIMEOUT);
     expect(received).toEqual(['a', 'b', 'a', 'b', 'c', 'c']);
     expect(await broker.redeliveries()).toEqual([{ group: 'billing', repeated: 3, aborted: 0 }]);
   });
@@ -45,9 +45,9 @@ describe.each(TARGETS)('redelivery on %s', (_, start) => {
     await broker.startRedelivery();
     const { received } = await startService(broker, atomic, { autoCommit: false });
     await order(broker, 'a', 'b');
-    await broker.waitForLag('billing', PATIENT);
+    await broker.waitForLag('billing', LONG_TIMEOUT);
     expect(received).toEqual(['a', 'a', 'b', 'b']);
-    expect(values(await broker.messages('invoices', PATIENT))).toEqual(['a', 'b']);
+    expect(values(await broker.messages('invoices', LONG_TIMEOUT))).toEqual(['a', 'b']);
     expect(await broker.redeliveries()).toEqual([{ group: 'billing', repeated: 2, aborted: 2 }]);
   });
 });
@@ -58,8 +58,8 @@ test('only the chosen groups get records twice, also if they share a client id',
   const billing = await startService(broker, () => undefined);
   const other = await startService(broker, () => undefined, { groupId: 'other' });
   await order(broker, 'a');
-  await broker.waitForLag('billing', PATIENT);
-  await broker.waitForLag('other', PATIENT);
+  await broker.waitForLag('billing', LONG_TIMEOUT);
+  await broker.waitForLag('other', LONG_TIMEOUT);
   expect([billing.received, other.received]).toEqual([['a', 'a'], ['a']]);
 });
 
@@ -72,7 +72,7 @@ test('each member of a group gets its records again', async () => {
     { value: 'a', partition: 0 },
     { value: 'b', partition: 1 },
   ]);
-  await broker.waitForLag('billing', PATIENT);
+  await broker.waitForLag('billing', LONG_TIMEOUT);
   const all = [...first.received, ...second.received];
   for (const value of 'ab') expect(all.filter((one) => one === value).length).toBeGreaterThan(1);
   expect(await broker.redeliveries()).toEqual([{ group: 'billing', repeated: 2, aborted: 0 }]);
@@ -84,7 +84,7 @@ test('a wait covers the groups that read the output of another group', async () 
   await startService(broker, awaitsSend);
   await startService(broker, ({ send }) => send('audit'), { groupId: 'log', topics: ['invoices'] });
   await order(broker, 'a');
-  expect((await broker.waitForMessages('audit', 1, PATIENT)).length).toBeGreaterThanOrEqual(4);
+  expect((await broker.waitForMessages('audit', 1, LONG_TIMEOUT)).length).toBeGreaterThanOrEqual(4);
 });
 
 test('a service that commits by hand keeps running, and a reset keeps the redelivery', async () => {
@@ -93,7 +93,7 @@ test('a service that commits by hand keeps running, and a reset keeps the redeli
   const { received } = await startService(broker, ({ commit }) => commit(), { autoCommit: false });
   for (const value of 'ab') {
     await order(broker, value);
-    await broker.waitForLag('billing', PATIENT);
+    await broker.waitForLag('billing', LONG_TIMEOUT);
     await broker.reset();
   }
   expect(received).toEqual(['a', 'a', 'b', 'b']);
@@ -108,7 +108,7 @@ test('a slow service keeps its session until it has committed its last record', 
   };
   const { received } = await startService(broker, slow, { autoCommit: false });
   await order(broker, 'a', 'b');
-  await broker.waitForLag('billing', PATIENT);
+  await broker.waitForLag('billing', LONG_TIMEOUT);
   expect(received).toEqual(['a', 'b', 'a', 'b']);
   expect(await broker.redeliveries()).toEqual([{ group: 'billing', repeated: 2, aborted: 0 }]);
 });
@@ -121,7 +121,7 @@ test('a service that keeps its offsets elsewhere is not said to have got anythin
     consumer.seek({ topic: 'orders', partition: 0, offset: `${received.length}` }),
   );
   await order(broker, 'a');
-  await broker.waitForLag('billing', PATIENT);
+  await broker.waitForLag('billing', LONG_TIMEOUT);
   expect([received, await broker.redeliveries()]).toEqual([['a'], []]);
 });
 
@@ -137,7 +137,7 @@ test('nobody waits for records that the service has deleted after its commit', a
   };
   const { received } = await startService(broker, deletes, { autoCommit: false });
   await order(broker, 'a');
-  await broker.waitForLag('billing', PATIENT);
+  await broker.waitForLag('billing', LONG_TIMEOUT);
   expect([received, await broker.redeliveries()]).toEqual([['a'], []]);
 });
 
@@ -154,7 +154,7 @@ test('a wait outlasts a commit that comes before the second delivery is processe
   };
   await startService(broker, commitsAgain, { autoCommit: false });
   await order(broker, 'a');
-  await broker.waitForLag('billing', PATIENT);
+  await broker.waitForLag('billing', LONG_TIMEOUT);
   expect(processed).toEqual(['a', 'a']);
 });
 
@@ -185,7 +185,7 @@ test('a service that dies of its second delivery fails the wait', async () => {
   );
   const hold = await broker.hold({ api: 'OffsetCommit', times: 1 });
   await order(broker, 'a');
-  await hold.waitForRequests(1, PATIENT);
+  await hold.waitForRequests(1, LONG_TIMEOUT);
   const wait = broker.redeliveries({ timeout: 3000 });
   await expect(Promise.all([wait, hold.release()])).rejects.toThrow(
     'billing had to process orders-0 from offset 0 a second time, but has not committed that',
@@ -209,11 +209,11 @@ test.each(NEW_STARTS)('a new consumer %s gets no earlier record again', async (_
   );
   await order(broker, 'a');
   await stopped.promise;
-  await broker.waitForLag('billing', PATIENT);
+  await broker.waitForLag('billing', LONG_TIMEOUT);
   await startAnew(broker, admin);
   const { received } = await startService(broker, awaitsSend);
   await order(broker, 'b');
-  await broker.waitForMessages('invoices', 1, PATIENT);
+  await broker.waitForMessages('invoices', 1, LONG_TIMEOUT);
   expect(received).toEqual(['b', 'b']);
 });
 
@@ -224,7 +224,7 @@ test('a test is warned if records came twice after its last wait', async () => {
   await broker.startRedelivery();
   await startService(broker, awaitsSend);
   await order(broker, 'a');
-  await broker.waitForLag('billing', PATIENT);
+  await broker.waitForLag('billing', LONG_TIMEOUT);
   await broker.startTest();
   expect(printed).not.toHaveBeenCalled();
   await order(broker, 'b');
@@ -259,7 +259,7 @@ test('the waits of another process wait for the second delivery', async () => {
   await remote.startRedelivery();
   await startService(local, awaitsSend);
   await order(local, 'a');
-  await expect(remote.expectMessages('invoices', 1, PATIENT)).rejects.toThrow('but found 2');
+  await expect(remote.expectMessages('invoices', 1, LONG_TIMEOUT)).rejects.toThrow('but found 2');
 });
 
 test('with the option redeliver, stop() rejects if nothing was repeated, and still stops', async () => {
@@ -274,14 +274,14 @@ describe('redeliver(group)', () => {
     const broker = await oneBroker(TOPICS);
     const { received } = await startService(broker, awaitsSend);
     await order(broker, 'earlier');
-    await broker.waitForLag('billing', PATIENT);
+    await broker.waitForLag('billing', LONG_TIMEOUT);
     await broker.startTest();
     await order(broker, 'a');
-    await broker.waitForLag('billing', PATIENT);
-    await broker.redeliver('billing', PATIENT);
+    await broker.waitForLag('billing', LONG_TIMEOUT);
+    await broker.redeliver('billing', LONG_TIMEOUT);
     expect(received).toEqual(['earlier', 'a', 'a']);
     await order(broker, 'b');
-    await broker.waitForLag('billing', PATIENT);
+    await broker.waitForLag('billing', LONG_TIMEOUT);
     expect(received).toEqual(['earlier', 'a', 'a', 'b']);
   });
 
@@ -290,17 +290,17 @@ describe('redeliver(group)', () => {
     const { received } = await startService(broker, awaitsSend);
     const hold = await broker.hold({ api: 'OffsetCommit', times: 1 });
     await order(broker, 'a');
-    await hold.waitForRequests(1, PATIENT);
-    await Promise.all([broker.redeliver('billing', PATIENT), hold.release()]);
+    await hold.waitForRequests(1, LONG_TIMEOUT);
+    await Promise.all([broker.redeliver('billing', LONG_TIMEOUT), hold.release()]);
     expect(received).toEqual(['a', 'a']);
   });
 
   test('before the input, it applies to the rest of the test, which fails without any', async () => {
     const broker = await oneBroker(TOPICS);
     const { received } = await startService(broker, atomic, { autoCommit: false });
-    await broker.redeliver('billing', PATIENT);
+    await broker.redeliver('billing', LONG_TIMEOUT);
     await expect(broker.checkFaults()).rejects.toThrow('billing has got no record twice');
-    await broker.redeliver('billing', PATIENT);
+    await broker.redeliver('billing', LONG_TIMEOUT);
     await order(broker, 'a');
     await broker.checkFaults();
     expect(received).toEqual(['a', 'a']);
@@ -310,8 +310,8 @@ describe('redeliver(group)', () => {
     const broker = await oneBroker(TOPICS);
     const { received } = await startService(broker, atomic, { autoCommit: false });
     await order(broker, 'a');
-    await broker.waitForLag('billing', PATIENT);
-    await expect(broker.redeliver('billing', PATIENT)).rejects.toThrow('before you produce');
+    await broker.waitForLag('billing', LONG_TIMEOUT);
+    await expect(broker.redeliver('billing', LONG_TIMEOUT)).rejects.toThrow('before you produce');
     expect(received).toEqual(['a']);
   });
 
@@ -327,33 +327,33 @@ describe.each(TARGETS)('the building blocks on %s', (_, start) => {
     await startService(broker, awaitsSend);
     const hold = await broker.hold({ api: 'Produce', topic: 'invoices' });
     await order(broker, 'a');
-    expect(await hold.waitForRequests(1, PATIENT)).toMatchObject([{ topics: ['invoices'] }]);
-    expect(await broker.messages('invoices', PATIENT)).toEqual([]);
+    expect(await hold.waitForRequests(1, LONG_TIMEOUT)).toMatchObject([{ topics: ['invoices'] }]);
+    expect(await broker.messages('invoices', LONG_TIMEOUT)).toEqual([]);
     await hold.release();
     await hold.release();
-    await broker.waitForLag('billing', PATIENT);
-    expect(values(await broker.messages('invoices', PATIENT))).toEqual(['a']);
+    await broker.waitForLag('billing', LONG_TIMEOUT);
+    expect(values(await broker.messages('invoices', LONG_TIMEOUT))).toEqual(['a']);
   });
 
   test('a dropped commit and a rebalance bring a record again', async () => {
     const broker = await start(TOPICS);
     const { received } = await startService(broker, awaitsSend);
     await order(broker, 'a');
-    await broker.waitForLag('billing', PATIENT);
+    await broker.waitForLag('billing', LONG_TIMEOUT);
     const hold = await broker.hold({ api: 'OffsetCommit', group: 'billing' });
     await order(broker, 'b');
-    await hold.waitForRequests(1, PATIENT);
+    await hold.waitForRequests(1, LONG_TIMEOUT);
     await broker.rebalance('billing', { wait: false });
     await hold.drop();
-    await broker.waitForLag('billing', PATIENT);
+    await broker.waitForLag('billing', LONG_TIMEOUT);
     expect(received).toEqual(['a', 'b', 'b']);
   });
 
   test('after a rebalance, the member has a new session', async () => {
     const broker = await start(TOPICS);
     await startService(broker, awaitsSend);
-    const before = await broker.waitForGroup('billing', PATIENT);
-    const { members } = await broker.rebalance('billing', PATIENT);
+    const before = await broker.waitForGroup('billing', LONG_TIMEOUT);
+    const { members } = await broker.rebalance('billing', LONG_TIMEOUT);
     expect(members).toMatchObject([{ assignment: { orders: [0] } }]);
     expect(members[0]?.memberId).not.toBe(before.members[0]?.memberId);
   });
@@ -374,7 +374,7 @@ test('while a hold keeps a member busy, the errors say what to do about a hold',
   const hold = await broker.hold({ api: 'OffsetCommit' });
   atEnd(hold.release);
   await order(broker, 'a');
-  await hold.waitForRequests(1, PATIENT);
+  await hold.waitForRequests(1, LONG_TIMEOUT);
   const now = { timeout: 0 };
   await expect(broker.waitForLag('billing', now)).rejects.toThrow(/A hold .* release\(\)/);
   await expect(broker.rebalance('billing', now)).rejects.toThrow('{ wait: false }');

@@ -7,7 +7,7 @@ import {
   Partitioners,
   type RetryOptions,
 } from 'kafkajs';
-import { atEnd, PATIENT, type Target } from '../state/support';
+import { atEnd, LONG_TIMEOUT, type Target } from '../state/support';
 
 export const TOPICS = { topics: ['orders', 'invoices', 'audit', 'dead'] };
 
@@ -87,7 +87,7 @@ export async function startService(
       await handler({ consumer, send, commit, transaction }, payload);
     },
   });
-  await target.waitForGroup(groupId, { ...PATIENT, members });
+  await target.waitForGroup(groupId, { ...LONG_TIMEOUT, members });
   return { consumer, received, stop };
 }
 
@@ -95,7 +95,7 @@ export const order = (target: Target, ...values: string[]) =>
   target.produce(
     'orders',
     values.map((value) => ({ value })),
-    PATIENT,
+    LONG_TIMEOUT,
   );
 
 export const values = (messages: readonly { value: unknown }[]) =>

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { connectBroker, startBroker } from '../../../src';
 
 const DIST = JSON.stringify(join(__dirname, '../../../dist'));
-const PATIENT = { timeout: 60_000 };
+const LONG_TIMEOUT = { timeout: 60_000 };
 
 const fork = jest.spyOn(childProcess, 'fork');
 const lastChild = (): ChildProcess => fork.mock.results.at(-1)?.value;
@@ -42,14 +42,16 @@ test('it answers while this process is blocked, and keeps its data across kill a
   const script = `require(${DIST}).connectBroker().then((broker) =>
     broker.produce('orders', [{ value: 'tea' }], { timeout: 60000 }))`;
   const env = { ...process.env, ...broker.env };
-  expect(spawnSync(process.execPath, ['-e', script], { env, ...PATIENT }).status).toBe(0);
+  expect(spawnSync(process.execPath, ['-e', script], { env, ...LONG_TIMEOUT }).status).toBe(0);
   await broker.kill();
   await broker.restart();
   await broker.stop();
   expect(JSON.parse(lines[0] ?? '')).toHaveProperty('level');
 
   const again = await startBroker({ process: true, dataDir });
-  expect(await again.messages('orders', PATIENT)).toMatchObject([{ value: Buffer.from('tea') }]);
+  expect(await again.messages('orders', LONG_TIMEOUT)).toMatchObject([
+    { value: Buffer.from('tea') },
+  ]);
   await again.stop();
   rmSync(dataDir, { recursive: true });
 });

@@ -6,16 +6,16 @@ import { inSync, liveBrokers, others } from './cluster-requests';
 import '../../support/mend-kafkajs';
 
 describe('a cluster in this process', () => {
-  test('fences a frozen or disconnected broker until it is back', async () => {
+  test('fences a paused or disconnected broker until it is back', async () => {
     await using cluster = await startCluster({ settings: { 'broker.session.timeout.ms': 2500 } });
     const controller = await eventually(() => cluster.activeController);
-    const [frozen, cut] = others(cluster, controller.nodeId);
-    frozen?.pause();
-    expect(frozen?.state).toBe('frozen');
+    const [paused, cut] = others(cluster, controller.nodeId);
+    paused?.pause();
+    expect(paused?.state).toBe('paused');
     await eventually(
-      async () => !(await liveBrokers(controller.port)).includes(frozen?.nodeId as number),
+      async () => !(await liveBrokers(controller.port)).includes(paused?.nodeId as number),
     );
-    frozen?.resume();
+    paused?.resume();
     await eventually(async () => (await liveBrokers(controller.port)).length === 3);
     cut?.partition();
     await eventually(

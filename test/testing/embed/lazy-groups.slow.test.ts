@@ -16,7 +16,7 @@ import {
   StreamsGroupHeartbeat,
 } from '../../../src/protocol/apis';
 import { sourceMatcher } from '../../support/source-patterns';
-import { consume, PATIENT, producerOf, withValues } from '../helpers/support';
+import { consume, LONG_TIMEOUT, producerOf, withValues } from '../helpers/support';
 import { ask } from './cluster-requests';
 
 /** Every broker needs these to answer ApiVersions: the layouts, and the lists of handlers. */
@@ -62,12 +62,12 @@ test('a broker loads no code of a kind of group before a client uses that kind',
     const transaction = await producer.transaction();
     await transaction.send({ topic: 't', messages: withValues('a') });
     await transaction.commit();
-    await broker.waitForLag('classic', 0, PATIENT);
+    await broker.waitForLag('classic', 0, LONG_TIMEOUT);
     const join = { memberId: 'A', memberEpoch: 0, rebalanceTimeoutMs: 1000 };
     const subscription = { subscribedTopicNames: ['t'], topicPartitions: [] };
     await ask(port, ConsumerGroupHeartbeat, { groupId: 'consumer', ...join, ...subscription });
     expect((await ask(port, ListGroups, {})).groups).toHaveLength(2);
-    expect(await broker.groups(PATIENT)).toHaveLength(2);
+    expect(await broker.groups(LONG_TIMEOUT)).toHaveLength(2);
     await expect(broker.waitForGroup('unknown', { timeout: 0 })).rejects.toThrow('does not exist');
     await broker.explain();
     await broker.moveLeader('t');
@@ -86,7 +86,7 @@ test('a broker loads no code of a kind of group before a client uses that kind',
     expect([...loaded(isShare), ...loaded(isStreams)]).toEqual([]);
 
     // This part proves that the test would see the files.
-    await broker.moveCoordinator({ group: 'share', ...PATIENT });
+    await broker.moveCoordinator({ group: 'share', ...LONG_TIMEOUT });
     await ask(port, ShareGroupHeartbeat, { groupId: 'share', ...join, ...subscription });
     expect(loaded(isShare)).toContain('group/share/group.ts');
     expect(loaded(isStreams)).toEqual([]);

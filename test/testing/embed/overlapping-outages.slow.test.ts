@@ -1,6 +1,6 @@
 import { connect } from 'node:net';
 import { connectBroker, startBroker, startCluster } from '../../../src';
-import { PATIENT } from '../helpers/support';
+import { LONG_TIMEOUT } from '../helpers/support';
 
 const acceptsConnections = (port: number) =>
   new Promise<boolean>((resolve) => {
@@ -11,15 +11,15 @@ const acceptsConnections = (port: number) =>
 test('restarts at the same time all resolve, whether the broker runs or not', async () => {
   await using broker = await startBroker({ control: true });
   const remote = await connectBroker(broker.controlUrl, { token: broker.controlToken });
-  await broker.produce('orders', [{ value: 'tea' }], PATIENT);
+  await broker.produce('orders', [{ value: 'tea' }], LONG_TIMEOUT);
   for (const before of ['resume', 'kill', 'pause'] as const) {
     await broker[before]();
     await Promise.all([broker.restart(), broker.restart(), remote.restart(), remote.restart()]);
-    expect(await broker.messages('orders', PATIENT)).toHaveLength(1);
+    expect(await broker.messages('orders', LONG_TIMEOUT)).toHaveLength(1);
   }
   await Promise.all([broker.restart(), broker.reset(), broker.restart()]);
   await Promise.all([broker.reset(), broker.restart()]);
-  expect(await broker.messages('orders', PATIENT)).toEqual([]);
+  expect(await broker.messages('orders', LONG_TIMEOUT)).toEqual([]);
 });
 
 test('of three overlapping calls on a node, the last one decides its state', async () => {
@@ -61,7 +61,7 @@ test('a kill ends a node that waits for its controlled shutdown', async () => {
 
 test('all nodes of a running cluster can restart twice at the same time', async () => {
   await using cluster = await startCluster();
-  await cluster.produce('orders', [{ value: 'tea' }], PATIENT);
+  await cluster.produce('orders', [{ value: 'tea' }], LONG_TIMEOUT);
   await Promise.all([...cluster.nodes, ...cluster.nodes].map((node) => node.restart()));
-  expect(await cluster.waitForMessages('orders', 1, PATIENT)).toHaveLength(1);
+  expect(await cluster.waitForMessages('orders', 1, LONG_TIMEOUT)).toHaveLength(1);
 });

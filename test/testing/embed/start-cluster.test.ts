@@ -118,7 +118,7 @@ describe('a cluster in this process', () => {
     }
   });
 
-  test('can stop a frozen node, and its stop() waits for all nodes', async () => {
+  test('can stop a paused node, and its stop() waits for all nodes', async () => {
     const cluster = await startCluster({ brokers: 1 });
     const node = cluster.node(1);
     node.pause();

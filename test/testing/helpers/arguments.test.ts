@@ -1,6 +1,6 @@
 import { connectBroker, type RunningBroker, startBroker, type TestHelpers } from '../../../src';
 import { Metadata } from '../../../src/protocol/apis/metadata';
-import { channelTo, PATIENT } from './support';
+import { channelTo, LONG_TIMEOUT } from './support';
 
 let broker: RunningBroker;
 
@@ -65,8 +65,8 @@ describe.each(['in this process', 'over the control port'])('%s', (place) => {
   test('produce accepts dates, toJSON, null and missing fields', async () => {
     const tags = Object.assign(new Set(['x']), { toJSON: () => ['x'] });
     const value = { at: new Date(0), tags, none: null, missing: undefined };
-    await helpers.produce('a', [{ value }], PATIENT);
-    const messages = await helpers.messages('a', { as: 'string', ...PATIENT });
+    await helpers.produce('a', [{ value }], LONG_TIMEOUT);
+    const messages = await helpers.messages('a', { as: 'string', ...LONG_TIMEOUT });
     expect(messages).toMatchObject([{ value: JSON.stringify(value) }]);
   });
 });

@@ -1,6 +1,6 @@
 /** The helpers run on the broker's thread, so no turn of theirs may look into all messages. */
 import { type MessagesOptions, type RunningBroker, startBroker } from '../../../src';
-import { ONCE, PATIENT } from './support';
+import { LONG_TIMEOUT, ONCE } from './support';
 
 /** More than fit into a turn, whatever the clock says. */
 const COUNT = 4500;
@@ -17,11 +17,11 @@ const MESSAGES = Array.from({ length: COUNT }, () => ({ value: { note: 'tea', ta
 let broker: RunningBroker;
 
 beforeAll(async () => {
-  broker = await startBroker({ registry: true, control: true, waitTimeout: PATIENT.timeout });
+  broker = await startBroker({ registry: true, control: true, waitTimeout: LONG_TIMEOUT.timeout });
   await broker.registerSchema('avro-value', SCHEMA);
   await broker.produce('avro', MESSAGES, { schema: true });
   await broker.produce('json', MESSAGES);
-}, PATIENT.timeout);
+}, LONG_TIMEOUT.timeout);
 
 afterAll(() => broker.stop());
 

@@ -10,8 +10,8 @@ import {
   channelTo,
   consume,
   fetchOf,
+  LONG_TIMEOUT,
   ONCE,
-  PATIENT,
   producerOf,
   valuesOf,
   withValues,
@@ -80,7 +80,7 @@ test.each<Fault>([
   await broker.produce(topic, withValues('a'));
   const { id } = await broker.inject({ ...fault, times: 2 });
   const { values } = await consume(broker, topic, topic);
-  await broker.waitForLag(topic, 0, PATIENT);
+  await broker.waitForLag(topic, 0, LONG_TIMEOUT);
   expect(values).toEqual(['a']);
   expect((await broker.faults()).filter((event) => event.id === id)).toHaveLength(2);
 });
@@ -128,7 +128,7 @@ test.each<Fault>([{ latency: HOUR_MS }, { throttle: HOUR_MS }])(
     const channel = await channelTo(broker);
     const fault = await broker.inject({ api: 'Produce', nth: 1, ...effect });
     const responses = Promise.all([1, 2].map(() => channel.request(Produce, 9, produceTo(topic))));
-    await broker.waitForMessages(topic, 1, PATIENT);
+    await broker.waitForMessages(topic, 1, LONG_TIMEOUT);
     await expect(broker.waitForMessages(topic, 2, { timeout: 30 })).rejects.toThrow('1 of 2');
     await fault.remove();
     expect((await responses).map((one) => one.throttleTimeMs)).toEqual([effect.throttle ?? 0, 0]);
@@ -179,7 +179,7 @@ test('a move on a single broker gives each connected client one error, from whic
   const { values } = await consume(broker, 'moved', topic);
   const exchange = async (value: string) => {
     await producer.send({ topic, messages: [{ value }] });
-    await broker.waitForLag('moved', 0, PATIENT);
+    await broker.waitForLag('moved', 0, LONG_TIMEOUT);
   };
   const errorsOf = async (filter: object) =>
     (await broker.requests(filter)).filter(({ fault }) => fault).map(({ error }) => error);

@@ -12,7 +12,7 @@ import {
   SyncGroup,
 } from '../../../src/protocol/apis';
 import { encodeAssignment, encodeSubscription } from '../../../src/protocol/consumer-protocol';
-import { channelTo, ONCE, PATIENT, withValues } from './support';
+import { channelTo, LONG_TIMEOUT, ONCE, withValues } from './support';
 
 let broker: RunningBroker;
 let count = 0;
@@ -21,7 +21,7 @@ let topic = '';
 
 beforeAll(async () => {
   broker = await startBroker({ settings: { 'offsets.topic.num.partitions': 1 } });
-  await broker.moveCoordinator({ group: 'creates the topic for offsets', ...PATIENT });
+  await broker.moveCoordinator({ group: 'creates the topic for offsets', ...LONG_TIMEOUT });
 });
 afterAll(() => broker.stop());
 beforeEach(async () => {

@@ -1,6 +1,6 @@
 import { CompressionTypes } from 'kafkajs';
 import { connectBroker, type RunningBroker, startBroker, type TestHelpers } from '../../../src';
-import { consume, ONCE, PATIENT, producerOf, valuesOf, withValues } from './support';
+import { consume, LONG_TIMEOUT, ONCE, producerOf, valuesOf, withValues } from './support';
 
 let broker: RunningBroker;
 let topic = '';
@@ -50,7 +50,7 @@ describe.each(['in this process', 'over the control port'])('%s, with TLS and AC
 
   test('a wait sees a topic that is created later, decodes JSON and filters', async () => {
     const waiting = helpers.waitForMessages(topic, 2, {
-      ...PATIENT,
+      ...LONG_TIMEOUT,
       as: 'json',
       where: ({ value }) => value.n > 1,
     });
@@ -75,7 +75,7 @@ describe.each(['in this process', 'over the control port'])('%s, with TLS and AC
       });
       if (end !== 'open') await transaction[end]();
     }
-    expect(valuesOf(await helpers.waitForMessages(topic, 1, PATIENT))).toEqual(['commit']);
+    expect(valuesOf(await helpers.waitForMessages(topic, 1, LONG_TIMEOUT))).toEqual(['commit']);
     expect(valuesOf(await helpers.messages(topic, { isolation: 'read_uncommitted' }))).toEqual([
       'abort',
       'commit',
@@ -166,26 +166,28 @@ test('more messages than fit into a batch or a read stay in order', async () => 
 test('a stable group has its assignment, and gets what is produced next', async () => {
   await broker.createTopics([{ topic, partitions: 2 }]);
   const both = await Promise.all([1, 2].map(() => consume(broker, topic, topic)));
-  const { members } = await broker.waitForGroup(topic, { members: 2, ...PATIENT });
+  const { members } = await broker.waitForGroup(topic, { members: 2, ...LONG_TIMEOUT });
   expect(members.map(({ assignment }) => assignment[topic]).sort()).toEqual([[0], [1]]);
   await broker.produce(topic, withValues('a', 'b'));
-  await broker.waitForLag(topic, 0, PATIENT);
+  await broker.waitForLag(topic, 0, LONG_TIMEOUT);
   expect(both.map(({ values }) => values).sort()).toEqual([['a'], ['b']]);
   await Promise.all(both.map(({ consumer }) => consumer.disconnect()));
-  expect(await broker.waitForGroup(topic, { members: 0, ...PATIENT })).toMatchObject({ lag: 0 });
+  expect(await broker.waitForGroup(topic, { members: 0, ...LONG_TIMEOUT })).toMatchObject({
+    lag: 0,
+  });
 });
 
 describe('lag', () => {
   test('is unknown until the group fetches, even if another with its client id does', async () => {
     await broker.createTopics([topic]);
     await consume(broker, 'active', topic);
-    await broker.waitForLag('active', 0, PATIENT);
+    await broker.waitForLag('active', 0, LONG_TIMEOUT);
     const { consumer } = await consume(broker, topic, topic, { isPaused: true });
     await expect(broker.waitForLag(topic, 0, { timeout: 150 })).rejects.toThrow(
       `${topic}-0: not fetched yet`,
     );
     consumer.resume([{ topic }]);
-    await broker.waitForLag(topic, 0, PATIENT);
+    await broker.waitForLag(topic, 0, LONG_TIMEOUT);
   });
 
   test('counts from the first fetch, also for groups that start together', async () => {
@@ -198,7 +200,9 @@ describe('lag', () => {
     );
     const lags = () =>
       Promise.all(
-        groups.map(async (id) => (await broker.waitForLag(id, { maxLag: 99, ...PATIENT })).unread),
+        groups.map(
+          async (id) => (await broker.waitForLag(id, { maxLag: 99, ...LONG_TIMEOUT })).unread,
+        ),
       );
     expect(await lags()).toEqual([3, 0]);
     await broker.produce(topic, withValues('d'));
@@ -215,7 +219,9 @@ describe('lag', () => {
     const { consumer } = await consume(broker, topic, topic, { autoCommit: false });
     for (const offset of [1, 2]) {
       await consumer.commitOffsets([{ topic, partition: 0, offset: String(offset) }]);
-      expect((await broker.waitForLag(topic, { maxLag: 9, ...PATIENT })).unread).toBe(2 - offset);
+      expect((await broker.waitForLag(topic, { maxLag: 9, ...LONG_TIMEOUT })).unread).toBe(
+        2 - offset,
+      );
     }
   });
 });

@@ -5,7 +5,7 @@ import {
   FindCoordinator,
   Metadata,
 } from '../../../src/protocol/apis';
-import { channelTo, consume, fetchOf, PATIENT, withValues } from './support';
+import { channelTo, consume, fetchOf, LONG_TIMEOUT, withValues } from './support';
 
 const OPTIONS = { topics: ['orders'], settings: { 'offsets.topic.num.partitions': 1 } };
 let printed: jest.SpyInstance;
@@ -27,9 +27,9 @@ test('an empty Fetch does not wait for an hour, and a clean stop prints nothing'
 test('stop() names the connected clients once, ends waits, and makes KafkaJS give up', async () => {
   const broker = await startBroker(OPTIONS);
   const { consumer } = await consume(broker, 'billing', 'orders');
-  await broker.waitForLag('billing', 0, PATIENT);
+  await broker.waitForLag('billing', 0, LONG_TIMEOUT);
   const crash = new Promise((resolve) => consumer.on('consumer.crash', resolve));
-  const waiting = broker.waitForMessages('orders', 1, PATIENT).catch(String);
+  const waiting = broker.waitForMessages('orders', 1, LONG_TIMEOUT).catch(String);
   await Promise.all([broker.stop(), broker.stop()]);
   expect(printed.mock.calls).toEqual([
     [expect.stringMatching(/^ottla: .*"shop" \(group "billing"\).*\n$/)],
@@ -64,7 +64,7 @@ test('a KIP-848 group has a lag from its first fetch on, also after a restart', 
   const channel = await channelTo(broker);
   await broker.produce('orders', withValues('a', 'b'));
   await channel.request(FindCoordinator, 0, { key: 'billing' });
-  expect(await broker.groups(PATIENT)).toEqual([]);
+  expect(await broker.groups(LONG_TIMEOUT)).toEqual([]);
   await channel.request(ConsumerGroupHeartbeat, 1, {
     groupId: 'billing',
     memberId: 'a',
@@ -73,11 +73,11 @@ test('a KIP-848 group has a lag from its first fetch on, also after a restart', 
     subscribedTopicNames: ['orders'],
     topicPartitions: [],
   });
-  expect(await broker.groups(PATIENT)).toMatchObject([{ type: 'consumer', unread: null }]);
+  expect(await broker.groups(LONG_TIMEOUT)).toMatchObject([{ type: 'consumer', unread: null }]);
   await channel.request(Fetch, 12, fetchOf('orders'));
   await remote.kill(1);
   await expect(broker.messages('orders', { timeout: 0 })).rejects.toThrow('no broker is running');
-  const waiting = broker.waitForGroup('billing', PATIENT);
+  const waiting = broker.waitForGroup('billing', LONG_TIMEOUT);
   await remote.restart(1);
   expect(await waiting).toMatchObject({ unread: 2, members: [{ assignment: { orders: [0] } }] });
   await broker.stop();

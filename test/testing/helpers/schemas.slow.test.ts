@@ -10,7 +10,7 @@ import {
 } from '../../../src';
 import { postLocally } from '../../../src/platform/local-post';
 import '../../../src/testing/runners/jest/matchers';
-import { ONCE, PATIENT } from './support';
+import { LONG_TIMEOUT, ONCE } from './support';
 
 const NOW = { during: 0 };
 const BIG = 9007199254740993n;
@@ -36,7 +36,7 @@ let local: RunningBroker;
 let bare: RunningBroker;
 let orderBytes: Buffer;
 const start = (options: object) =>
-  startBroker({ control: true, waitTimeout: PATIENT.timeout, ...options });
+  startBroker({ control: true, waitTimeout: LONG_TIMEOUT.timeout, ...options });
 const remoteOf = ({ controlUrl, controlToken }: RunningBroker) =>
   connectBroker(controlUrl, { token: controlToken });
 
@@ -280,7 +280,7 @@ test('the control API takes and returns the fields as exact JSON', async () => {
 test('a cluster decodes with an external registry, and says when that is gone', async () => {
   const owner = await start({ registry: true });
   const registry = { url: String(owner.registryUrl) };
-  await using cluster = await startCluster({ registry, waitTimeout: PATIENT.timeout });
+  await using cluster = await startCluster({ registry, waitTimeout: LONG_TIMEOUT.timeout });
   await cluster.registerSchema('orders-value', ORDER);
   await cluster.produce('orders', [{ value: order }], { schema: true });
   await expect(cluster).toHaveMessage('orders', { value: order });

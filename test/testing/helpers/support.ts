@@ -14,7 +14,7 @@ import '../../support/mend-kafkajs';
 type Target = Pick<RunningBroker, 'brokers' | 'security'>;
 
 /** For waits that must succeed, also on a very busy machine. */
-export const PATIENT = { timeout: 60_000 };
+export const LONG_TIMEOUT = { timeout: 60_000 };
 /** For waits that must fail. */
 export const ONCE = { timeout: 0 };
 
@@ -76,7 +76,10 @@ export const valuesOf = (messages: readonly { value: unknown }[]) =>
 const { clock, network } = nodePlatform();
 
 export async function channelTo({ port }: { readonly port: number }): Promise<Channel> {
-  const timeouts = { connectTimeoutMs: PATIENT.timeout, requestTimeoutMs: PATIENT.timeout };
+  const timeouts = {
+    connectTimeoutMs: LONG_TIMEOUT.timeout,
+    requestTimeoutMs: LONG_TIMEOUT.timeout,
+  };
   const channel = await Channel.connect(
     { clock, network, buffers: channelBuffers() },
     { host: '127.0.0.1', port, clientId: 'raw', ...timeouts },

@@ -11,7 +11,7 @@ import { encodeAssignment, encodeSubscription } from '../../../src/protocol/cons
 import type { ClusterClient } from '../../../src/tools/admin/cluster-client';
 import { commitOffsets } from '../../../src/tools/admin/offsets';
 import { addPartitions } from '../../../src/tools/admin/topics';
-import { channelTo, ONCE, PATIENT, producerOf, withValues } from './support';
+import { channelTo, LONG_TIMEOUT, ONCE, producerOf, withValues } from './support';
 
 let broker: RunningBroker;
 let client: ClusterClient;
@@ -90,7 +90,7 @@ test.each<[string, () => Promise<unknown>]>([
   await join();
   await broker.produce(`other-${later}`, withValues('a'));
   const { partitions } =
-    (await broker.groups(PATIENT)).find(({ groupId }) => groupId === name) ?? {};
+    (await broker.groups(LONG_TIMEOUT)).find(({ groupId }) => groupId === name) ?? {};
   expect(partitions).toMatchObject([{ topic: name, unread: 0 }]);
   await broker.produce(later, withValues('a'));
   await expectWait(`${later}-0: not assigned yet`);
@@ -98,7 +98,7 @@ test.each<[string, () => Promise<unknown>]>([
 
 test('a partition counts that is added after the assignment', async () => {
   await subscribeClassic([name]);
-  await broker.waitForLag(name, 0, PATIENT);
+  await broker.waitForLag(name, 0, LONG_TIMEOUT);
   await addPartitions(client, name, 2);
   await expectWait(`${name}-1: not assigned yet`);
 });
@@ -107,7 +107,7 @@ test('nothing is certain during a rebalance', async () => {
   const sync = await joinClassic(encodeSubscription({ topics: [name] }));
   await expectWait('state CompletingRebalance, unread unknown');
   await sync();
-  await broker.waitForLag(name, 0, PATIENT);
+  await broker.waitForLag(name, 0, LONG_TIMEOUT);
 });
 
 test('a topic that only earlier members have read has a lag, but nobody waits for it', async () => {
@@ -115,7 +115,7 @@ test('a topic that only earlier members have read has a lag, but nobody waits fo
   await commit(1, later);
   await expectWait(`${later}-0: 1`);
   await subscribeClassic([name]);
-  expect(await broker.waitForLag(name, 0, PATIENT)).toMatchObject({ lag: 1, unread: 0 });
+  expect(await broker.waitForLag(name, 0, LONG_TIMEOUT)).toMatchObject({ lag: 1, unread: 0 });
 });
 
 test('an offset beyond the end does not count as progress', async () => {
@@ -130,7 +130,7 @@ test('an offset in an open transaction is waited for', async () => {
   await transaction.sendOffsets({ consumerGroupId: name, topics });
   await expectWait('its offset is in an open transaction');
   await transaction.commit();
-  await broker.waitForLag(name, 0, PATIENT);
+  await broker.waitForLag(name, 0, LONG_TIMEOUT);
 });
 
 test('messages behind an open transaction count, but not those in it', async () => {
@@ -140,15 +140,15 @@ test('messages behind an open transaction count, but not those in it', async () 
     return transaction;
   };
   const open = await begin(name);
-  expect(await broker.waitForLag(name, 0, PATIENT)).toMatchObject({ lag: 2, unread: 0 });
+  expect(await broker.waitForLag(name, 0, LONG_TIMEOUT)).toMatchObject({ lag: 2, unread: 0 });
   await broker.produce(name, withValues('c'));
   await (await begin(later)).commit();
-  expect(await broker.waitForLag(name, { maxLag: 9, ...PATIENT })).toMatchObject({
+  expect(await broker.waitForLag(name, { maxLag: 9, ...LONG_TIMEOUT })).toMatchObject({
     lag: 6,
     unread: 3,
   });
   await open.abort();
-  expect(await broker.waitForLag(name, { maxLag: 9, ...PATIENT })).toMatchObject({
+  expect(await broker.waitForLag(name, { maxLag: 9, ...LONG_TIMEOUT })).toMatchObject({
     lag: 7,
     unread: 3,
   });
@@ -159,7 +159,7 @@ test('a transaction that is larger than one read counts with all its messages', 
   const messages = withValues('x'.repeat(200_000));
   for (let sent = 0; sent < 3; sent++) await transaction.send({ topic: name, messages });
   await transaction.commit();
-  expect(await broker.waitForLag(name, { maxLag: 9, ...PATIENT })).toMatchObject({
+  expect(await broker.waitForLag(name, { maxLag: 9, ...LONG_TIMEOUT })).toMatchObject({
     lag: 4,
     unread: 3,
   });
@@ -167,7 +167,7 @@ test('a transaction that is larger than one read counts with all its messages', 
 
 test('the group with the empty id, which old clients use, is listed like any other', async () => {
   await commitOffsets(client, '', [{ topic: name, partition: 0, newOffset: 0 }]);
-  expect((await broker.groups(PATIENT))[0]).toMatchObject({ groupId: '', lag: 0, unread: 0 });
+  expect((await broker.groups(LONG_TIMEOUT))[0]).toMatchObject({ groupId: '', lag: 0, unread: 0 });
 });
 
 test('no quota applies to the helpers', async () => {
@@ -175,6 +175,8 @@ test('no quota applies to the helpers', async () => {
   const ops = [{ key: 'consumer_byte_rate', value: 1, remove: false }];
   await client.toController(AlterClientQuotas, { entries: [{ entity, ops }], validateOnly: false });
   await broker.produce(name, withValues('a'.repeat(1000)));
-  expect(await broker.messages(name, PATIENT)).toHaveLength(1);
-  expect(await broker.waitForLag(name, { maxLag: 1, ...PATIENT })).toMatchObject({ unread: 1 });
+  expect(await broker.messages(name, LONG_TIMEOUT)).toHaveLength(1);
+  expect(await broker.waitForLag(name, { maxLag: 1, ...LONG_TIMEOUT })).toMatchObject({
+    unread: 1,
+  });
 });

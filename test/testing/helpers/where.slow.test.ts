@@ -5,7 +5,7 @@ import {
   startBroker,
   type TestHelpers,
 } from '../../../src';
-import { ONCE, PATIENT } from './support';
+import { LONG_TIMEOUT, ONCE } from './support';
 
 let broker: RunningBroker;
 const at = new Date(0);
@@ -176,7 +176,11 @@ describe.each(['in this process', 'over the control port'])('%s', (place) => {
     const [bob] = await helpers.messages('orders', { where: { key: 'bob' } });
     const [position] = await helpers.produce('copies', [{ value: '', headers: bob?.headers }]);
     const from = { 0: position?.offset ?? 0 };
-    const [copy] = await helpers.waitForMessages('copies', 1, { ...PATIENT, as: 'string', from });
+    const [copy] = await helpers.waitForMessages('copies', 1, {
+      ...LONG_TIMEOUT,
+      as: 'string',
+      from,
+    });
     expect(copy?.headers).toEqual({ via: ['x', 'y'] });
   });
 

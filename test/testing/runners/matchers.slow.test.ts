@@ -1,27 +1,27 @@
 import { type RunningBroker, startBroker } from '../../../src';
 import '../../../src/testing/runners/jest/matchers';
 import { checkAllAwaited } from '../../../src/testing/runners/matchers';
-import { ONCE, PATIENT, withValues } from '../helpers/support';
+import { LONG_TIMEOUT, ONCE, withValues } from '../helpers/support';
 
 const NOW = { during: 0 };
 let broker: RunningBroker;
 
 beforeEach(async () => {
   broker = await startBroker({ topics: ['orders', 'empty'] });
-  await broker.produce('orders', [{ key: 'a', value: { amount: 6 } }], PATIENT);
+  await broker.produce('orders', [{ key: 'a', value: { amount: 6 } }], LONG_TIMEOUT);
 });
 afterEach(() => broker.stop());
 
 test('toHaveMessage waits for a message, also of a topic that is created later', async () => {
-  const waiting = expect(broker).toHaveMessage('later', { value: /^t/ }, PATIENT);
-  await broker.produce('later', withValues('cake', 'tea'), PATIENT);
+  const waiting = expect(broker).toHaveMessage('later', { value: /^t/ }, LONG_TIMEOUT);
+  await broker.produce('later', withValues('cake', 'tea'), LONG_TIMEOUT);
   await waiting;
   await expect(broker).toHaveMessage('orders');
 });
 
 test('a function can have a type for JSON values', async () => {
   type Order = { amount: number };
-  const json = { as: 'json', ...PATIENT, ...NOW } as const;
+  const json = { as: 'json', ...LONG_TIMEOUT, ...NOW } as const;
   await expect(broker).toHaveMessage<Order>('orders', ({ value }) => value.amount === 6, json);
   // @ts-expect-error an order has no price
   await expect(broker).toHaveMessageCount<Order>('orders', 0, ({ value }) => value.price > 0, json);
@@ -34,19 +34,19 @@ test('a failure shows how the closest message differs', async () => {
 });
 
 test('a message that arrives while a matcher watches makes it fail', async () => {
-  const watch = { during: PATIENT.timeout };
+  const watch = { during: LONG_TIMEOUT.timeout };
   const failures = Promise.all([
     expect(expect(broker).not.toHaveMessage('orders', { key: 'b' }, watch)).rejects.toThrow(
       "found 1:\n  offset 1 of orders-0: key 'b', value 'late'",
     ),
     expect(expect(broker).toHaveMessageCount('orders', 1, {}, watch)).rejects.toThrow('found 2'),
   ]);
-  await broker.produce('orders', [{ key: 'b', value: 'late' }], PATIENT);
+  await broker.produce('orders', [{ key: 'b', value: 'late' }], LONG_TIMEOUT);
   await failures;
 });
 
 test('a failed comparison prints each Buffer in one line, and JSON stays the same', async () => {
-  await broker.produce('orders', [{ value: Buffer.from([0, 255]) }], PATIENT);
+  await broker.produce('orders', [{ value: Buffer.from([0, 255]) }], LONG_TIMEOUT);
   const messages = await broker.messages('orders');
   expect(() => expect(messages).toEqual([])).toThrow(/<Buffer a>.*<Buffer 0x00ff>/s);
   expect(messages[0]?.key).toStrictEqual(Buffer.from('a'));

@@ -10,9 +10,9 @@ import {
   atEnd,
   consumerOf,
   contents,
+  LONG_TIMEOUT,
   messages,
   oneBroker,
-  PATIENT,
   producerOf,
   TARGETS,
   toT,
@@ -125,7 +125,7 @@ test('live members, their offsets and connections survive, unless sessions end',
   atEnd(() => channel.close());
   await consumerOf(broker);
   await broker.produce('t', messages('a'));
-  const { members } = await broker.waitForLag('g', 0, PATIENT);
+  const { members } = await broker.waitForLag('g', 0, LONG_TIMEOUT);
   await broker.advanceTime('8d');
   await broker.advanceTime(1, { sessions: true });
   expect(await broker.groups()).toMatchObject([{ members, partitions: [{ committedOffset: 1 }] }]);
@@ -136,7 +136,7 @@ test('live members, their offsets and connections survive, unless sessions end',
   expect(await broker.groups()).toEqual([]);
   await expect(channel.request(Metadata, 9, { topics: [] })).rejects.toThrow();
   await broker.removeFaults();
-  await broker.waitForGroup('g', PATIENT);
+  await broker.waitForGroup('g', LONG_TIMEOUT);
   // The consumer has a new member id now. A reset must not wait for its old one.
   const printed = jest.spyOn(process.stderr, 'write').mockReturnValue(true);
   atEnd(() => printed.mockRestore());
@@ -148,7 +148,7 @@ test('offsets expire seven days after the last member has left', async () => {
   const broker = await oneBroker();
   const { consumer } = await consumerOf(broker);
   await broker.produce('t', messages('a'));
-  await broker.waitForLag('g', 0, PATIENT);
+  await broker.waitForLag('g', 0, LONG_TIMEOUT);
   await broker.advanceTime('3d');
   await consumer.disconnect();
   await broker.advanceTime('6d');

@@ -1,6 +1,6 @@
 /** Seeded sequences against kafkajs. compat-tests/reset/random.ts has them for other clients. */
 import { runRandomResets, type Service } from '../../support/random-resets';
-import { consumerOf, oneBroker, PATIENT, type Target, threeBrokers } from './support';
+import { consumerOf, LONG_TIMEOUT, oneBroker, type Target, threeBrokers } from './support';
 
 async function serviceOf(
   target: Target,
@@ -11,7 +11,7 @@ async function serviceOf(
   const members = await Promise.all(
     Array.from({ length: size }, () => consumerOf(target, { fromBeginning, autoCommit })),
   );
-  await target.waitForGroup('g', { members: size, ...PATIENT });
+  await target.waitForGroup('g', { members: size, ...LONG_TIMEOUT });
   const seen = () => members.flatMap(({ received }) => received);
   const commit = async () => void (await Promise.all(members.map((one) => one.commit())));
   return (autoCommit ? { seen } : { seen, commit }) satisfies Service;

@@ -20,9 +20,9 @@ import {
   adminOf,
   consumerOf,
   contents,
+  LONG_TIMEOUT,
   messages,
   oneBroker,
-  PATIENT,
   producerOf,
   TARGETS,
   threeBrokers,
@@ -43,7 +43,7 @@ describe.each(TARGETS)('on %s', (_name, start) => {
     const { received } = await consumerOf(target);
     const exchange = async (...values: string[]) => {
       await producer.send(toT(...values));
-      await target.waitForLag('g', 0, PATIENT);
+      await target.waitForLag('g', 0, LONG_TIMEOUT);
       expect(received.splice(0).sort()).toEqual(values);
     };
     for (const round of ['ab', 'cdefgh', 'ij']) {
@@ -67,7 +67,7 @@ describe('after a reset', () => {
     const broker = await oneBroker();
     await broker.produce('t', messages(...'ab'));
     const where = jest.fn(() => true);
-    const waiting = broker.waitForMessages('t', 3, { as: 'string', where, ...PATIENT });
+    const waiting = broker.waitForMessages('t', 3, { as: 'string', where, ...LONG_TIMEOUT });
     await eventually(async () => where.mock.calls.length === 2);
     await broker.reset();
     await broker.produce('t', messages(...'cde'));
@@ -136,8 +136,8 @@ describe('after a reset', () => {
     expect(await inSync(cluster, 't')).toBe(3);
     await cluster.produce('t', messages('d'));
     for (const _ of cluster.nodes) {
-      await cluster.moveLeader('t', 0, PATIENT);
-      await cluster.waitForMessages('t', 1, PATIENT);
+      await cluster.moveLeader('t', 0, LONG_TIMEOUT);
+      await cluster.waitForMessages('t', 1, LONG_TIMEOUT);
       expect(await contents(cluster)).toEqual(['0:d']);
     }
   });

@@ -13,7 +13,7 @@ import { NO_BYTES } from '../../../src/protocol/schema';
 import { requestBytes } from '../../server/support/raw-client';
 import { eventually } from '../../support/eventually';
 import { ask, connect } from '../embed/cluster-requests';
-import { adminOf, atEnd, consumerOf, contents, messages, oneBroker, PATIENT } from './support';
+import { adminOf, atEnd, consumerOf, contents, LONG_TIMEOUT, messages, oneBroker } from './support';
 
 /** A consumer without a group. It returns the values, or else the name of the error. */
 async function fetcherOf(port: number, topic = 't') {
@@ -115,6 +115,6 @@ test('after a reset, the commit of a member is stored even if it is beyond the e
   const { consumer } = await consumerOf(broker);
   await broker.reset();
   await consumer.commitOffsets([{ topic: 't', partition: 0, offset: '7' }]);
-  const [group] = await broker.groups(PATIENT);
+  const [group] = await broker.groups(LONG_TIMEOUT);
   expect(group?.partitions).toMatchObject([{ committedOffset: 7 }]);
 });

@@ -14,9 +14,9 @@ import {
   atEnd,
   consumerOf,
   contents,
+  LONG_TIMEOUT,
   messages,
   oneBroker,
-  PATIENT,
   producerOf,
   TARGETS,
   type Target,
@@ -27,8 +27,8 @@ const LATEST = { fromBeginning: false };
 const ONCE = { timeout: 0 };
 
 async function exchange(target: Target, received: string[], values: string): Promise<void> {
-  await target.produce('t', messages(...values), PATIENT);
-  expect(await target.waitForLag('g', PATIENT)).toMatchObject({ unread: 0, skipped: 0 });
+  await target.produce('t', messages(...values), LONG_TIMEOUT);
+  expect(await target.waitForLag('g', LONG_TIMEOUT)).toMatchObject({ unread: 0, skipped: 0 });
   expect(received.splice(0).sort()).toEqual([...values]);
 }
 
@@ -45,7 +45,7 @@ describe.each(TARGETS)('on %s', (_name, start) => {
     await consumer.run({
       eachMessage: async ({ message }) => void received.push(`${message.value}`),
     });
-    const { members } = await target.waitForGroup('g', PATIENT);
+    const { members } = await target.waitForGroup('g', LONG_TIMEOUT);
     errors.length = 0;
     for (const round of ['abcdef', 'gh', 'ijklmnop']) {
       await exchange(target, received, round);
@@ -59,19 +59,19 @@ describe.each(TARGETS)('on %s', (_name, start) => {
   test('a member with a backlog gets the new records, and none of the removed ones', async () => {
     const target = await start();
     const { consumer, received, errors } = await consumerOf(target, LATEST);
-    await target.waitForGroup('g', PATIENT);
+    await target.waitForGroup('g', LONG_TIMEOUT);
     await exchange(target, received, 'a');
     consumer.pause([{ topic: 't' }]);
     // The Fetch that is under way may still bring the first record.
-    await target.produce('t', messages('x'), PATIENT);
+    await target.produce('t', messages('x'), LONG_TIMEOUT);
     await target.reset();
-    await target.produce('t', messages(...'yz'), PATIENT);
+    await target.produce('t', messages(...'yz'), LONG_TIMEOUT);
     await target.reset();
     errors.length = 0;
-    await target.produce('t', messages(...'bc'), PATIENT);
+    await target.produce('t', messages(...'bc'), LONG_TIMEOUT);
     await expect(target.waitForLag('g', ONCE)).rejects.toThrow('unread 2');
     consumer.resume([{ topic: 't' }]);
-    expect(await target.waitForLag('g', PATIENT)).toMatchObject({ skipped: 0 });
+    expect(await target.waitForLag('g', LONG_TIMEOUT)).toMatchObject({ skipped: 0 });
     expect([received.filter((value) => value !== 'x'), errors]).toEqual([[...'bc'], []]);
   });
 
@@ -89,12 +89,12 @@ describe.each(TARGETS)('on %s', (_name, start) => {
       const topics = [{ topic: 't', partitions: [{ partition: 0, offset: '1' }] }];
       await open.sendOffsets({ consumerGroupId: 'g', topics });
       await target.reset();
-      await target.produce('t', messages('plain'), PATIENT);
+      await target.produce('t', messages('plain'), LONG_TIMEOUT);
       expect(await contents(target)).toEqual(['0:plain']);
       await open.send(toT('more'));
       await open[end]();
       const expected = end === 'commit' ? ['0:plain', '1:more'] : ['0:plain'];
-      expect([await contents(target), await target.groups(PATIENT)]).toEqual([expected, []]);
+      expect([await contents(target), await target.groups(LONG_TIMEOUT)]).toEqual([expected, []]);
     }
   });
 });
@@ -118,7 +118,7 @@ test('a member that is stuck in its handler loses nothing, although it commits a
   const blocked = deferred();
   const stuck = await consumerOf(broker, { ...LATEST, handler: () => blocked.promise });
   atEnd(blocked.resolve);
-  await broker.waitForGroup('g', PATIENT);
+  await broker.waitForGroup('g', LONG_TIMEOUT);
   await broker.produce('t', messages('a'));
   await eventually(() => stuck.received.splice(0).length === 1);
   await broker.produce('t', messages(...'xy'));
@@ -130,7 +130,7 @@ test('a member that is stuck in its handler loses nothing, although it commits a
   await stuck.consumer.disconnect();
   await broker.produce('t', messages('b'));
   const { received } = await consumerOf(broker, LATEST);
-  expect(await broker.waitForLag('g', PATIENT)).toMatchObject({ skipped: 0 });
+  expect(await broker.waitForLag('g', LONG_TIMEOUT)).toMatchObject({ skipped: 0 });
   expect(received).toEqual(['b']);
 });
 
@@ -150,7 +150,9 @@ describe('a member of a KIP-848 group', () => {
     return { channel, heartbeat, epoch };
   }
   const memberIds = async (target: Target) =>
-    (await target.groups(PATIENT)).flatMap(({ members }) => members.map((each) => each.memberId));
+    (await target.groups(LONG_TIMEOUT)).flatMap(({ members }) =>
+      members.map((each) => each.memberId),
+    );
 
   test('that has not looked up the latest offset yet starts before the new records', async () => {
     const broker = await oneBroker({ settings: { 'connections.max.idle.ms': 2 ** 30 } });
@@ -207,7 +209,7 @@ describe('a member of a KIP-848 group', () => {
     await broker.restart();
     const channel = await connect(broker.port);
     atEnd(() => channel.close());
-    await broker.groups(PATIENT);
+    await broker.groups(LONG_TIMEOUT);
     // The reset calls this after it has begun, and before it changes anything.
     const { until } = RunningNodes.prototype;
     jest.spyOn(RunningNodes.prototype, 'until').mockImplementationOnce(async function (
@@ -244,7 +246,7 @@ describe('a member of a KIP-848 group', () => {
 test('a member that an outage has disconnected reads each new record once', async () => {
   const broker = await oneBroker();
   const { received } = await consumerOf(broker, LATEST);
-  await broker.waitForGroup('g', PATIENT);
+  await broker.waitForGroup('g', LONG_TIMEOUT);
   await exchange(broker, received, 'a');
   await broker.kill();
   await broker.reset();
@@ -266,7 +268,7 @@ test.each([false, true])(
   async (hasOutage) => {
     const broker = await oneBroker();
     const { consumer, received } = await consumerOf(broker, LATEST);
-    await broker.waitForGroup('g', PATIENT);
+    await broker.waitForGroup('g', LONG_TIMEOUT);
     await exchange(broker, received, 'a');
     if (hasOutage) {
       // So it does not fetch again after the outage.
@@ -286,7 +288,7 @@ test('a restore takes back what a busy handler still writes', async () => {
   let restored: Promise<void> | undefined;
   const handler = async () => {
     restored = broker.restore(snapshot);
-    await broker.groups(PATIENT);
+    await broker.groups(LONG_TIMEOUT);
     await broker.produce('out', messages('late'));
   };
   await consumerOf(broker, { handler });

@@ -10,9 +10,9 @@ import { adminOf } from '../../tools/metrics/admin';
 import {
   atEnd,
   contents,
+  LONG_TIMEOUT,
   messages,
   oneBroker,
-  PATIENT,
   producerOf,
   TARGETS,
   type Target,
@@ -77,17 +77,18 @@ async function memberOf(target: Helpers, topics = ['t']) {
     return received;
   }
   const early = await fetch();
-  if (early.length === 0) early.push(...(await fetchDuring(target.waitForGroup('g', PATIENT))));
+  if (early.length === 0)
+    early.push(...(await fetchDuring(target.waitForGroup('g', LONG_TIMEOUT))));
   return { consumer, fetch, receive, fetchDuring, early };
 }
 
-const unread = async (target: Helpers) => (await target.groups(PATIENT))[0]?.unread;
+const unread = async (target: Helpers) => (await target.groups(LONG_TIMEOUT))[0]?.unread;
 
 describe.each(ALL)('on %s', (_, start) => {
   test('waitForLag waits for each record that is available, locked or released', async () => {
     const target = await start();
     const { consumer, receive } = await memberOf(target);
-    expect(await target.waitForGroup('g', PATIENT)).toMatchObject({
+    expect(await target.waitForGroup('g', LONG_TIMEOUT)).toMatchObject({
       type: 'share',
       members: [{ assignment: { t: [0] } }],
     });
@@ -100,12 +101,12 @@ describe.each(ALL)('on %s', (_, start) => {
     await consumer.acknowledge([a], 'release');
     await expect(target.waitForLag('g', 0, ONCE)).rejects.toThrow('unread 1 (t-0: 1)');
     await consumer.acknowledge(await receive(), 'accept');
-    expect(await target.waitForLag('g', 0, PATIENT)).toMatchObject({ lag: 0, skipped: 0 });
+    expect(await target.waitForLag('g', 0, LONG_TIMEOUT)).toMatchObject({ lag: 0, skipped: 0 });
     await consumer.close();
-    await target.waitForGroup('g', { members: 0, ...PATIENT });
+    await target.waitForGroup('g', { members: 0, ...LONG_TIMEOUT });
   });
 
-  test('givenUp counts the records that no member has accepted, until a reset', async () => {
+  test('archived counts the records that no member has accepted, until a reset', async () => {
     const target = await start();
     await configure(target, 'share.delivery.count.limit', '2');
     const { consumer, receive, fetchDuring } = await memberOf(target);
@@ -115,17 +116,17 @@ describe.each(ALL)('on %s', (_, start) => {
       ['release', 2, 2],
       ['expire', 2, 3],
     ] as const;
-    for (const [ending, attempts, givenUp] of endings) {
+    for (const [ending, attempts, archived] of endings) {
       await target.produce('t', messages(ending));
       for (let attempt = 0; attempt < attempts; attempt++) {
         const deliveries = await receive();
         if (ending === 'expire') await target.advanceTime('11m');
         else await consumer.acknowledge(deliveries, ending);
       }
-      expect(await target.waitForLag('g', 0, PATIENT)).toMatchObject({ givenUp });
+      expect(await target.waitForLag('g', 0, LONG_TIMEOUT)).toMatchObject({ archived });
     }
     await fetchDuring(target.reset());
-    expect(await target.waitForLag('g', 0, PATIENT)).toMatchObject({ givenUp: 0 });
+    expect(await target.waitForLag('g', 0, LONG_TIMEOUT)).toMatchObject({ archived: 0 });
   });
 
   test('after a reset, a member gets each new record once, and its old locks are gone', async () => {
@@ -142,11 +143,11 @@ describe.each(ALL)('on %s', (_, start) => {
     const deliveries = await receive();
     expect(named(deliveries)).toEqual(['a#1', 'b#1']);
     await consumer.acknowledge(deliveries, 'accept');
-    await target.waitForLag('g', 0, PATIENT);
+    await target.waitForLag('g', 0, LONG_TIMEOUT);
 
     await consumer.close();
     await target.reset();
-    expect(await target.groups(PATIENT)).toEqual([]);
+    expect(await target.groups(LONG_TIMEOUT)).toEqual([]);
   });
 
   test('a snapshot has the states and the counts of records, but not their locks', async () => {
@@ -164,14 +165,16 @@ describe.each(ALL)('on %s', (_, start) => {
       while (deliveries.length < 2) deliveries.push(...(await receive()));
       expect(named(deliveries)).toEqual(['locked#1', 'released#2']);
       await consumer.acknowledge(deliveries, 'accept');
-      await target.waitForLag('g', 0, PATIENT);
+      await target.waitForLag('g', 0, LONG_TIMEOUT);
     }
     await consumer.close();
     await target.restore(snapshot);
-    expect(await target.groups(PATIENT)).toMatchObject([{ type: 'share', members: [], unread: 2 }]);
+    expect(await target.groups(LONG_TIMEOUT)).toMatchObject([
+      { type: 'share', members: [], unread: 2 },
+    ]);
     const group = { group: 'g', type: 'share' } as const;
     await setOffsets(clientOf(target), group, [{ topic: 't', partition: 0, newOffset: 3 }]);
-    await target.waitForLag('g', 0, PATIENT);
+    await target.waitForLag('g', 0, LONG_TIMEOUT);
   });
 
   test('advanceTime lets a lock expire once, and keeps the member and its session', async () => {
@@ -188,11 +191,11 @@ describe.each(ALL)('on %s', (_, start) => {
     expect(named(await fetch())).toEqual(['a#2']);
     const again = await fetchDuring(target.advanceTime('1d'));
     expect(named([...again, ...(await fetch())])).toEqual(['a#3']);
-    expect((await target.groups(PATIENT))[0]?.members).toHaveLength(1);
+    expect((await target.groups(LONG_TIMEOUT))[0]?.members).toHaveLength(1);
 
     await target.advanceTime('2m', { sessions: true });
-    expect((await target.groups(PATIENT))[0]?.members).toEqual([]);
-    await fetchDuring(target.waitForGroup('g', PATIENT));
+    expect((await target.groups(LONG_TIMEOUT))[0]?.members).toEqual([]);
+    await fetchDuring(target.waitForGroup('g', LONG_TIMEOUT));
   });
 
   test('a member goes on after its leader and its coordinator have moved', async () => {
@@ -200,13 +203,13 @@ describe.each(ALL)('on %s', (_, start) => {
     const { consumer, receive } = await memberOf(target);
     await target.produce('t', messages('a'));
     await receive();
-    await target.moveLeader('t', 0, PATIENT);
-    await target.moveCoordinator({ group: 'g', ...PATIENT });
+    await target.moveLeader('t', 0, LONG_TIMEOUT);
+    await target.moveCoordinator({ group: 'g', ...LONG_TIMEOUT });
     // The lock is lost with the leader, and so is the count.
     const deliveries = await receive();
     expect(named(deliveries)).toEqual(['a#1']);
     await consumer.acknowledge(deliveries, 'accept');
-    await target.waitForLag('g', 0, PATIENT);
+    await target.waitForLag('g', 0, LONG_TIMEOUT);
   });
 });
 
@@ -250,7 +253,7 @@ test('a group that starts at the earliest offset has skipped nothing', async () 
   await broker.produce('t', messages('a'));
   const { consumer, early } = await memberOf(broker);
   await consumer.acknowledge(early, 'accept');
-  await broker.waitForLag('g', 0, PATIENT);
+  await broker.waitForLag('g', 0, LONG_TIMEOUT);
 });
 
 test('when advanceTime resolves, a record without attempts has its dead letter', async () => {

@@ -8,7 +8,7 @@ import { describeConfigs } from '../../../src/tools/admin/configs';
 import { commitOffsets, committedOffsets } from '../../../src/tools/admin/offsets';
 import { eventually } from '../../support/eventually';
 import { adminOf } from '../../tools/metrics/admin';
-import { atEnd, messages, PATIENT, TARGETS, type Target } from './support';
+import { atEnd, LONG_TIMEOUT, messages, TARGETS, type Target } from './support';
 
 const CHANGELOG = {
   name: 'g-changelog',
@@ -77,12 +77,12 @@ describe.each(TARGETS)('on %s', (_, start) => {
   test('waitForLag waits for the commit, and reset and restore keep the application running', async () => {
     const target = await start();
     const { state, client } = applicationOf(target);
-    expect(await target.waitForGroup('g', PATIENT)).toMatchObject({
+    expect(await target.waitForGroup('g', LONG_TIMEOUT)).toMatchObject({
       type: 'streams',
       members: [{ assignment: { t: [0] } }],
     });
     await target.produce('t', messages('committed'));
-    await target.waitForLag('g', 0, PATIENT);
+    await target.waitForLag('g', 0, LONG_TIMEOUT);
     state.isCommitting = false;
     await target.produce('t', messages('open'));
     await eventually(() => state.received.length === 2);
@@ -92,31 +92,31 @@ describe.each(TARGETS)('on %s', (_, start) => {
 
     await target.reset();
     await target.produce('t', messages('new'));
-    await target.waitForLag('g', 0, PATIENT);
+    await target.waitForLag('g', 0, LONG_TIMEOUT);
     expect(
       JSON.stringify(await describeConfigs(client, { type: 'topic', name: CHANGELOG.name })),
     ).toMatch(/"cleanup.policy","value":"compact"/);
     await target.restore(snapshot);
-    await target.waitForLag('g', 0, PATIENT);
+    await target.waitForLag('g', 0, LONG_TIMEOUT);
     expect(state.received).toEqual(['committed', 'open', 'new', 'open']);
   });
 
   test('the member survives advanceTime and a move, and returns after its session', async () => {
     const target = await start({ settings: { 'log.retention.ms': -1 } });
     const { state } = applicationOf(target);
-    await target.waitForGroup('g', PATIENT);
+    await target.waitForGroup('g', LONG_TIMEOUT);
     const { joins } = state;
     await target.advanceTime('30d');
-    await target.moveCoordinator({ group: 'g', ...PATIENT });
+    await target.moveCoordinator({ group: 'g', ...LONG_TIMEOUT });
     const filter = { api: 'StreamsGroupHeartbeat', group: 'g' } as const;
     const fault = await target.inject({ ...filter, times: 1, error: 'COORDINATOR_NOT_AVAILABLE' });
     await eventually(async () => (await fault.hits()) === 1);
     await target.produce('t', messages('a'));
-    await target.waitForLag('g', 0, PATIENT);
+    await target.waitForLag('g', 0, LONG_TIMEOUT);
     expect(state.joins).toBe(joins);
 
     await target.advanceTime('30d', { sessions: true });
     await eventually(() => state.joins > joins);
-    await target.waitForGroup('g', PATIENT);
+    await target.waitForGroup('g', LONG_TIMEOUT);
   });
 });

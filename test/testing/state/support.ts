@@ -22,7 +22,7 @@ export type Target = RunningBroker | RunningCluster;
 type Options = Pick<StartClusterOptions, 'topics' | 'settings' | 'dataDir' | 'strict'>;
 
 /** For waits on a busy machine. */
-export const PATIENT = { timeout: 120_000 };
+export const LONG_TIMEOUT = { timeout: 120_000 };
 
 const cleanUps: (() => unknown)[] = [];
 export const atEnd = (cleanUp: () => unknown): void => void cleanUps.unshift(cleanUp);

@@ -5,7 +5,7 @@ import type { AdminCommand } from '../../../src/cli/admin/command';
 import { CONSUME } from '../../../src/cli/admin/consume';
 import { GROUPS } from '../../../src/cli/admin/groups';
 import { runAdmin } from '../../../src/cli/admin/run';
-import { consume, PATIENT, producerOf, withValues } from '../../testing/helpers/support';
+import { consume, LONG_TIMEOUT, producerOf, withValues } from '../../testing/helpers/support';
 
 const ROUNDS = 10;
 let cluster: RunningCluster;
@@ -55,9 +55,9 @@ describe.each(['a commit', 'a write with acks=1'])('right after %s', (kind) => {
   test.each<[string, (name: string) => Promise<number | null>]>([
     [
       'waitForLag',
-      async (name) => (await cluster.waitForLag(name, { maxLag: 99, ...PATIENT })).unread,
+      async (name) => (await cluster.waitForLag(name, { maxLag: 99, ...LONG_TIMEOUT })).unread,
     ],
-    ['messages', async (name) => (await cluster.messages(name, PATIENT)).length],
+    ['messages', async (name) => (await cluster.messages(name, LONG_TIMEOUT)).length],
   ])('%s sees the message', async (helper, countIn) => {
     const name = `${helper}-${kind.length}`;
     const write = await writerOf(name);
@@ -71,7 +71,7 @@ describe.each(['a commit', 'a write with acks=1'])('right after %s', (kind) => {
 test('commands and helpers give the same figures for the same cluster', async () => {
   const [group, topic] = ['billing', 'orders'];
   await cluster.createTopics([{ topic, partitions: 3 }, 'former']);
-  await cluster.produce('former', withValues('a', 'b'), PATIENT);
+  await cluster.produce('former', withValues('a', 'b'), LONG_TIMEOUT);
   await run(GROUPS.reset, { group, topic: ['former'], to: '1', execute: true });
   const producer = await producerOf(cluster, { transactionalId: 'pay' });
   const begin = async () => {
@@ -81,7 +81,7 @@ test('commands and helpers give the same figures for the same cluster', async ()
     return transaction;
   };
   const expectSame = async (figures: { lag: number; unread: number }) => {
-    const helper = await cluster.waitForLag(group, { maxLag: figures.unread, ...PATIENT });
+    const helper = await cluster.waitForLag(group, { maxLag: figures.unread, ...LONG_TIMEOUT });
     const [command] = await run(GROUPS.describe, { group });
     expect(helper).toMatchObject(figures);
     expect(command).toMatchObject({
@@ -101,7 +101,7 @@ test('commands and helpers give the same figures for the same cluster', async ()
     });
     const printed = await run(CONSUME, { topic });
     printed.sort((one, other) => one.partition - other.partition);
-    expect(printed).toMatchObject(await cluster.messages(topic, { as: 'string', ...PATIENT }));
+    expect(printed).toMatchObject(await cluster.messages(topic, { as: 'string', ...LONG_TIMEOUT }));
   };
   const { consumer } = await consume(cluster, group, topic, { autoCommit: false });
   await (await begin()).commit();

@@ -10,7 +10,7 @@ import {
 import { type RunningBroker, type RunningCluster, startBroker, startCluster } from '../../../src';
 import '../../support/mend-kafkajs';
 
-export const PATIENT = { timeout: 60_000 };
+export const LONG_TIMEOUT = { timeout: 60_000 };
 const USERS = { admin: 'admin-secret', bob: 'bob-secret' };
 const SETTINGS = {
   'offsets.topic.num.partitions': 1,
@@ -96,7 +96,7 @@ export class Scene<Broker extends Target = Target> implements AsyncDisposable {
 
   produce(topic: string, count = 2) {
     const messages = Array.from({ length: count }, (_, at) => ({ value: `${at}` }));
-    return this.broker.produce(topic, messages, PATIENT);
+    return this.broker.produce(topic, messages, LONG_TIMEOUT);
   }
 
   /** Like `produce`, but with a real producer. */

@@ -9,7 +9,7 @@ import type { Phrase } from '../../../src/tools/explain/sentence';
 import { Workplace } from '../../cli/command';
 import { eventually } from '../../support/eventually';
 import { callerOf } from '../console/topics-support';
-import { oneBroker, PATIENT, type Scene, threeBrokers } from './broken-consumers';
+import { LONG_TIMEOUT, oneBroker, type Scene, threeBrokers } from './broken-consumers';
 
 const place = new Workplace();
 afterAll(() => place.end());
@@ -54,7 +54,7 @@ type Expected = readonly [Explanation['cause'], isProblem: boolean | undefined, 
 /** Waits until the consumers have got that far. */
 async function explained({ broker }: Scene, [cause, isProblem, text]: Expected, group = 'billing') {
   return eventually(async () => {
-    const [found] = await broker.explain(group, PATIENT);
+    const [found] = await broker.explain(group, LONG_TIMEOUT);
     expect(found).toMatchObject({
       cause,
       sentence: expect.stringMatching(text),
@@ -138,9 +138,9 @@ const SET_UPS: Record<string, [(scene: Scene) => Promise<unknown>, ...Expected]>
   'a start at the latest offset that gets newer records': [
     async (scene) => {
       await scene.consume('orders', { fromBeginning: false });
-      await scene.broker.waitForGroup('billing', PATIENT);
+      await scene.broker.waitForGroup('billing', LONG_TIMEOUT);
       await scene.produce('orders');
-      await scene.broker.waitForLag('billing', { maxLag: 2, ...PATIENT });
+      await scene.broker.waitForLag('billing', { maxLag: 2, ...LONG_TIMEOUT });
     },
     'starts-at-latest',
     false,
@@ -149,7 +149,7 @@ const SET_UPS: Record<string, [(scene: Scene) => Promise<unknown>, ...Expected]>
   'a restart after the latest offset was committed': [
     async (scene) => {
       const first = await scene.consume('orders', { fromBeginning: false });
-      await scene.broker.waitForGroup('billing', PATIENT);
+      await scene.broker.waitForGroup('billing', LONG_TIMEOUT);
       await first.commitOffsets([{ topic: 'orders', partition: 0, offset: '2' }]);
       await first.disconnect();
       await scene.consume('orders');
@@ -376,12 +376,12 @@ test('a consumer that resumes at the end, and one after a reset, are not blamed'
   await using scene = await oneBroker();
   await scene.produce('orders');
   const first = await scene.consume('orders');
-  await scene.broker.waitForLag('billing', 0, PATIENT);
+  await scene.broker.waitForLag('billing', 0, LONG_TIMEOUT);
   await first.disconnect();
   await scene.consume('orders', { fromBeginning: false, groupId: 'late' });
   await explained(scene, ['starts-at-latest', true, /skipped/], 'late');
   await scene.consume('orders', { fromBeginning: false });
-  await scene.broker.waitForGroup('billing', PATIENT);
+  await scene.broker.waitForGroup('billing', LONG_TIMEOUT);
   await explained(scene, ['all-consumed', false, /is at the end/]);
   await scene.broker.reset();
   await scene.produce('orders');
@@ -436,7 +436,7 @@ test('in a cluster, it joins what the nodes know, and names a partition without 
   const other = [1, 2, 3].find((id) => id !== topics[0]?.partitions[0]?.leader) ?? 0;
   // This consumer stays in its group, because it does not notice the failure.
   await scene.consume('orders', { groupId: 'stuck', eachMessage: () => scene.never });
-  await broker.waitForGroup('stuck', PATIENT);
+  await broker.waitForGroup('stuck', LONG_TIMEOUT);
   await broker.node(other).stop();
   await explained(scene, ['offline-partition', true, /of orders, which has no leader/], 'stuck');
 });

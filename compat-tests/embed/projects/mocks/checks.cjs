@@ -5,7 +5,7 @@ const http = require('node:http');
 const { Kafka, logLevel } = require('kafkajs');
 const { connectBroker, startBroker } = require('ottla');
 
-const PATIENT = { timeout: 60_000 };
+const LONG_TIMEOUT = { timeout: 60_000 };
 
 function forbidHttp(loaded) {
   const nock = loaded.default ?? loaded;
@@ -23,7 +23,7 @@ async function send(brokers, value) {
 }
 
 async function expectOnly(broker, value) {
-  const messages = await broker.waitForMessages('orders', 1, { as: 'string', ...PATIENT });
+  const messages = await broker.waitForMessages('orders', 1, { as: 'string', ...LONG_TIMEOUT });
   assert.equal(messages.map((message) => message.value).join(), value);
 }
 
@@ -47,7 +47,7 @@ const checks = {
   'a child of spawnSync reaches the broker': async (broker) => {
     const { status, stderr } = spawnSync(process.execPath, [__filename], {
       env: process.env,
-      ...PATIENT,
+      ...LONG_TIMEOUT,
     });
     assert.equal(status, 0, `${stderr}`);
     await expectOnly(broker, 'from the child');

@@ -14,7 +14,7 @@ import {
   send,
 } from './support.mjs';
 
-const PATIENT = { as: 'string', timeout: 60_000 };
+const LONG_TIMEOUT = { as: 'string', timeout: 60_000 };
 
 /** Fails the test if the broker logs an error. */
 async function brokerOn(t, dataDir, options = {}) {
@@ -29,7 +29,7 @@ async function brokerOn(t, dataDir, options = {}) {
 }
 
 const valuesOf = async (broker, topic) =>
-  (await broker.messages(topic, PATIENT)).map(({ value }) => value);
+  (await broker.messages(topic, LONG_TIMEOUT)).map(({ value }) => value);
 
 test('records survive a crash and a clean stop, and the directory is locked', async (t) => {
   const dir = newDir();

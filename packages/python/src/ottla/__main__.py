@@ -13,13 +13,13 @@ def main() -> None:
     if "NODE_OPTIONS" in os.environ:  # Only the command of `ottla exec` gets the variable back.
         os.environ["OTTLA_EXEC_NODE_OPTIONS"] = os.environ.pop("NODE_OPTIONS")
     try:
-        words = command(*sys.argv[1:])
+        argv = command(*sys.argv[1:])
         if sys.platform != "win32":
-            os.execv(words[0], words)
+            os.execv(argv[0], argv)
         # Windows cannot replace a process. Ctrl-C reaches Node.js too, which decides when to end.
         for name in ("SIGINT", "SIGBREAK"):
             signal.signal(getattr(signal, name), lambda *_: None)
-        sys.exit(subprocess.call(words))
+        sys.exit(subprocess.call(argv))
     except (NotRunningError, OSError) as error:
         sys.exit(f"ottla: {error}")
 

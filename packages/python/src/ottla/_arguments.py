@@ -18,18 +18,18 @@ from ._types import Message, message
 
 __tracebackhide__ = True
 _BYTES = (bytes, bytearray, memoryview)
-_NOT_AT_ONCE = "The function in where must return True or False, and cannot be async."
+_NOT_A_PREDICATE = "The function in where must return True or False, and cannot be async."
 
 
-def milliseconds(name: str, duration: object, most: float = 600) -> int | None:
-    """A number above `most` is probably in milliseconds, as in the settings of Kafka's clients."""
+def milliseconds(name: str, duration: object, limit: float = 600) -> int | None:
+    """A number above `limit` is probably in milliseconds, as in the settings of Kafka's clients."""
     if duration is None:
         return None
     if isinstance(duration, timedelta):
-        duration, most = duration.total_seconds(), math.inf
+        duration, limit = duration.total_seconds(), math.inf
     if not isinstance(duration, (int, float)) or duration is True or not 0 <= duration < math.inf:
         raise ArgumentError(f"{name} must be seconds or a timedelta, at least 0, not {duration!r}.")
-    if duration > most:
+    if duration > limit:
         advice = f"Write {name}={duration / 1000:g}, or timedelta(seconds={duration}) to mean it."
         raise ArgumentError(
             f"{name} is in seconds, but {duration} looks like milliseconds. {advice}"
@@ -134,15 +134,15 @@ class _StrictBytes(_Strict, bytes):
 def selector(where: Callable[[Message], object]) -> Callable[[dict[str, Any]], bool]:
     kinds = inspect.iscoroutinefunction, inspect.isasyncgenfunction, inspect.isgeneratorfunction
     if any(is_kind(where) for is_kind in kinds):
-        raise ArgumentError(_NOT_AT_ONCE)
+        raise ArgumentError(_NOT_A_PREDICATE)
 
     def matches(given: dict[str, Any]) -> bool:
-        answer = where(message(given, _StrictBytes))
-        if inspect.iscoroutine(answer):
-            answer.close()
-        is_late = inspect.isawaitable(answer) or inspect.isgenerator(answer) or callable(answer)
-        if answer is None or is_late:
-            raise ArgumentError(f"{_NOT_AT_ONCE} It has returned {answer!r}.")
-        return bool(answer)
+        result = where(message(given, _StrictBytes))
+        if inspect.iscoroutine(result):
+            result.close()
+        is_late = inspect.isawaitable(result) or inspect.isgenerator(result) or callable(result)
+        if result is None or is_late:
+            raise ArgumentError(f"{_NOT_A_PREDICATE} It has returned {result!r}.")
+        return bool(result)
 
     return matches

@@ -53,7 +53,7 @@ Isolation = Literal["read_committed", "read_uncommitted"]
 _API_VERSION = 1
 _ERRORS = {400: ArgumentError, 409: FailedError, 413: ArgumentError, 504: WaitTimeoutError}
 # These go on as long as a service makes progress, for example with its second deliveries.
-_WITHOUT_LIMIT = (
+_WITHOUT_TIMEOUT = (
     *("messages", "waitForMessages", "expectMessages", "waitForLag", "checkFaults"),
     *("redeliver", "redeliveries", "rebalance", "startCheck", "continueCheck"),
 )
@@ -110,7 +110,7 @@ class Broker:
     ) -> Broker:
         """Starts a broker in memory. Use it in `with`, or call `stop()`. Raises NotRunningError.
 
-        The options are those of `ottla exec --help`, and `args` takes any of them as words.
+        The options are those of `ottla exec --help`, and `args` takes any of them as command-line arguments.
         `topics` are texts like "orders:6". `registry` can be the URL of another schema registry.
         `users` are names, which get passwords. `export` names more variables for `env`.
         `redeliver` gives all groups, or the named ones, each record twice. `stop()` then prints
@@ -132,13 +132,13 @@ class Broker:
         for name, value in (settings or {}).items():
             text = value if isinstance(value, str) else to_json(value, name)
             values.append(("set", f"{name}={text}"))
-        words = [*_listed(args), *(f"--{name}" for name, is_on in flags.items() if is_on)]
+        argv = [*_listed(args), *(f"--{name}" for name, is_on in flags.items() if is_on)]
         # Only `ottla exec` around this process would notice if such a broker repeated nothing.
-        has_flag = any(word.startswith("--redeliver") for word in words)
+        has_flag = any(arg.startswith("--redeliver") for arg in argv)
         if has_flag and "OTTLA_EXEC_REDELIVERY" not in os.environ:
             raise ArgumentError("Use redeliver=... or --ottla-redeliver instead of --redeliver.")
         own_run = Run.from_argument(redeliver)
-        process = Process(words + [f"--{name}={one}" for name, one in values if one is not None])
+        process = Process(argv + [f"--{name}={one}" for name, one in values if one is not None])
         broker = cls(process.ready["controlUrl"], process.ready["controlToken"], _process=process)
         if timeout is not None:
             broker.wait_timeout = timedelta(milliseconds=timeout)
@@ -160,7 +160,7 @@ class Broker:
 
     def stop(self) -> None:
         """Ends a broker that this process has started. Then raises as `check_faults()` does."""
-        if self._process and self._process.is_mine:
+        if self._process and self._process.is_owned:
             try:
                 if Run.current:
                     Run.current.collect(self)
@@ -173,7 +173,7 @@ class Broker:
 
     def _judge_at_exit(self) -> None:
         """Tests often share a broker that nobody stops. Only `_exit` can still change the code."""
-        if self._own_run and self._process and self._process.is_mine:
+        if self._own_run and self._process and self._process.is_owned:
             line, is_failure = self._own_run.judge()
             print(line, file=sys.stderr, flush=True)
             if is_failure:
@@ -332,7 +332,7 @@ class Broker:
         `wait_for_lag()` first. Then `during=0` is enough.
         """
         _must_not_block("expect_messages")
-        pause = milliseconds("during", during, most=60)
+        pause = milliseconds("during", during, limit=60)
         read = self._reader(topic, where, isolation, from_offsets)
         if not callable(where) or count < 0:
             return read("expectMessages", count=count, during=pause, timeout=timeout)
@@ -404,8 +404,8 @@ class Broker:
         fault = self._call(
             "inject",
             error=error,
-            latency=milliseconds("latency", latency, most=30),
-            throttle=milliseconds("throttle", throttle, most=30),
+            latency=milliseconds("latency", latency, limit=30),
+            throttle=milliseconds("throttle", throttle, limit=30),
             lose_response=lose_response or None,
             truncate_response=truncate_response or None,
             reset_connection=reset_connection or None,
@@ -607,7 +607,7 @@ class Broker:
         body = to_json(_fields(**fields), "").encode()
         # The broker ends each wait itself. This limit is only for one that hangs.
         limit = (fields.get("timeout", 0) + (fields.get("during") or 0)) / 1000 + 120
-        if method in _WITHOUT_LIMIT:
+        if method in _WITHOUT_TIMEOUT:
             limit = None
         url, headers = urlsplit(self.control_url), {"Authorization": f"Bearer {self.control_token}"}
         try:
@@ -615,14 +615,14 @@ class Broker:
             with closing(HTTPConnection(url.netloc, timeout=limit)) as connection:
                 connection.request("POST", f"{url.path.rstrip('/')}/{method}", body, headers)
                 response = connection.getresponse()
-                answer = json.load(response)
+                payload = json.load(response)
         except (OSError, HTTPException, ValueError) as error:
-            ending = self._process and self._process.ending(wait=1)
+            exit_reason = self._process and self._process.exit_reason(wait=1)
             problem = f"No control port of ottla answers at {self.control_url}: {error}"
-            raise NotRunningError(ending or problem) from None
+            raise NotRunningError(exit_reason or problem) from None
         if response.status != 200:
-            raise _ERRORS.get(response.status, OttlaError)(answer.get("error", answer))
-        return answer
+            raise _ERRORS.get(response.status, OttlaError)(payload.get("error", payload))
+        return payload
 
 
 class Fault:

@@ -41,15 +41,15 @@ class Process:
         self._owner = os.getpid()
         self._lock = threading.Lock()
         self._log = ""
-        words = command("start", "--test", *options)
+        argv = command("start", "--test", *options)
         env = {name: value for name, value in os.environ.items() if name != "NODE_OPTIONS"}
         # Unlike a pipe, a file never fills, and has each line as soon as the broker has written it.
         with tempfile.NamedTemporaryFile(prefix="ottla-") as log:
             pipe = subprocess.PIPE
             try:
-                self._child = subprocess.Popen(words, stdin=pipe, stdout=pipe, stderr=log, env=env)
+                self._child = subprocess.Popen(argv, stdin=pipe, stdout=pipe, stderr=log, env=env)
             except OSError as error:
-                raise NotRunningError(f"Cannot run {words[0]}: {error}") from None
+                raise NotRunningError(f"Cannot run {argv[0]}: {error}") from None
             # Windows opens a temporary file a second time only with this flag.
             flags = os.O_RDONLY | getattr(os, "O_TEMPORARY", 0)
             self._reader = open(os.open(log.name, flags), encoding="utf-8", errors="replace")
@@ -58,7 +58,7 @@ class Process:
         try:
             line = self._child.stdout.readline().decode(errors="replace")
             if not line.startswith('{"ready":true'):
-                problem = self.ending(wait=5) or "It has not said that it is ready."
+                problem = self.exit_reason(wait=5) or "It has not said that it is ready."
                 raise NotRunningError(f"ottla could not start. {problem}\n{line}".strip())
         except BaseException:
             self.stop()
@@ -67,11 +67,11 @@ class Process:
 
     def log(self) -> str:
         with self._lock:
-            if self.is_mine:
+            if self.is_owned:
                 self._log += self._reader.read()
             return self._log
 
-    def ending(self, wait: float = 0) -> str | None:
+    def exit_reason(self, wait: float = 0) -> str | None:
         """Says how the broker has ended. Returns None if it still runs after `wait` seconds."""
         if os.getpid() != self._owner:
             return None
@@ -86,13 +86,13 @@ class Process:
         return f"The broker has ended with {how}." + (f" Its log ends with:\n{log}" if log else "")
 
     @property
-    def is_mine(self) -> bool:
+    def is_owned(self) -> bool:
         """False after a stop, and in a forked child, whose parent still needs the broker."""
         return os.getpid() == self._owner and not self._reader.closed
 
     def stop(self) -> None:
         with self._lock:
-            if not self.is_mine:
+            if not self.is_owned:
                 return
             atexit.unregister(self.stop)
             if os.name != "nt":  # A forked child may keep the broker's standard input open.

@@ -77,8 +77,8 @@ class Message:
             return None if content is None else json.loads(content.decode(), **options)
         except ValueError:
             problem = decoded.get("problem", f"It is not JSON: {content!r:.200}")
-        place = f"offset {self.offset} of partition {self.partition}"
-        raise FailedError(f"The {part} at {place} cannot be decoded. {problem}")
+        position = f"offset {self.offset} of partition {self.partition}"
+        raise FailedError(f"The {part} at {position} cannot be decoded. {problem}")
 
 
 @dataclass(frozen=True)
@@ -96,7 +96,7 @@ class Member:
 
 @dataclass(frozen=True)
 class PartitionLag:
-    """The figures of `Group` for one partition. `unknown_because` says why `unread` is None."""
+    """The figures of `Group` for one partition. `unknown_reason` says why `unread` is None."""
 
     topic: str
     partition: int
@@ -105,14 +105,14 @@ class PartitionLag:
     lag: int | None
     unread: int | None
     skipped: int
-    unknown_because: str | None
+    unknown_reason: str | None
 
 
 @dataclass(frozen=True)
 class Group:
     """`unread` counts the messages that the group still has to process, if that is certain.
 
-    `skipped` counts those it has passed over, and `given_up` those a share group has rejected.
+    `skipped` counts those it has passed over, and `archived` those a share group has rejected.
     `lag` is Kafka's figure, which includes the markers of transactions.
     """
 
@@ -124,7 +124,7 @@ class Group:
     lag: int | None
     unread: int | None
     skipped: int
-    given_up: int | None
+    archived: int | None
 
 
 @dataclass(frozen=True)
@@ -211,9 +211,9 @@ def message(given: dict[str, Any], kind: type[bytes] = bytes) -> Message:
         return kind(part.encode() if isinstance(part, str) else _with_bytes(part))
 
     headers = {name: content(value) for name, value in given["headers"].items()}
-    place = given["partition"], given["offset"], given["timestamp"]
+    position = given["partition"], given["offset"], given["timestamp"]
     key, value = content(given["key"]), content(given["value"])
-    return Message(key, value, headers, *place, given.get("decoded", {}))
+    return Message(key, value, headers, *position, given.get("decoded", {}))
 
 
 def _with_bytes(part: dict[str, Any]) -> Any:

@@ -8,7 +8,7 @@ export class ProcessClock implements Clock {
   /** On the base clock, they would keep a killed process in memory until they are due. */
   readonly #timers = new Set<Timer>();
   #pausedAtMs: MonotonicMs | undefined;
-  #leftOutMs = 0;
+  #skippedMs = 0;
 
   constructor(
     private readonly base: Clock,
@@ -25,7 +25,7 @@ export class ProcessClock implements Clock {
   }
 
   monotonicMs(): MonotonicMs {
-    return monotonicMs((this.#pausedAtMs ?? this.base.monotonicMs()) - this.#leftOutMs);
+    return monotonicMs((this.#pausedAtMs ?? this.base.monotonicMs()) - this.#skippedMs);
   }
 
   preciseMs(): number {
@@ -93,7 +93,7 @@ export class ProcessClock implements Clock {
     const pausedMs = this.base.monotonicMs() - this.#pausedAtMs;
     this.#pausedAtMs = undefined;
     if (pausedMs <= TOLERATED_LATENESS_MS) return;
-    this.#leftOutMs += pausedMs - TOLERATED_LATENESS_MS;
+    this.#skippedMs += pausedMs - TOLERATED_LATENESS_MS;
     this.#reportGap(pausedMs);
   }
 

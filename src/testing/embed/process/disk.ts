@@ -58,7 +58,7 @@ function processFile(
   file: DiskFile,
   nodeProcess: VirtualProcess,
   ifAlive: <Value>(act: () => Value) => Value,
-  forget: () => void,
+  onRelease: () => void,
 ): DiskFile {
   return {
     path: file.path,
@@ -70,7 +70,7 @@ function processFile(
     length: () => ifAlive(() => file.length()),
     sync: () => later(nodeProcess, () => file.sync()),
     close: () => {
-      forget();
+      onRelease();
       file.close();
     },
   };

@@ -17,7 +17,7 @@ export class ProcessLink implements Link, LinkOwner {
   constructor(
     private readonly nodeProcess: VirtualProcess,
     private readonly isBlocked: () => boolean,
-    private readonly forget: () => void,
+    private readonly onRelease: () => void,
   ) {}
 
   /** Connects as soon as the link is not blocked. */
@@ -61,7 +61,7 @@ export class ProcessLink implements Link, LinkOwner {
     this.#isKilled = true;
     this.#held = [];
     this.#base?.destroy();
-    this.forget();
+    this.onRelease();
   }
 
   get remoteAddress(): string {
@@ -148,7 +148,7 @@ export class ProcessLink implements Link, LinkOwner {
   #closedOnce(error: Error | undefined): void {
     const owner = this.#owner;
     this.#owner = undefined;
-    if (this.#held.length === 0) this.forget();
+    if (this.#held.length === 0) this.onRelease();
     if (!this.#isKilled) owner?.closed(error);
   }
 

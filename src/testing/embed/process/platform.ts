@@ -21,7 +21,11 @@ export function processPlatform(
     disk: processDisk(base.disk, nodeProcess),
     files: base.files,
     variables: base.variables,
-    network: new ProcessNetwork(base.network, nodeProcess, networkPartitions.seenFrom(nodeId)),
+    network: new ProcessNetwork(
+      base.network,
+      nodeProcess,
+      networkPartitions.reachabilityOf(nodeId),
+    ),
     offload: processOffload(base.offload, nodeProcess),
     log: createLogger(base.log.log, clock, base.log.levels).with({ nodeId }),
   };

@@ -1,6 +1,6 @@
 /** Connects a test file to the broker of its worker, before Jest loads the application. */
 import type { RunnerOptions } from '../../../index';
-import { connectTo, makeCurrent, resetForFile } from '../test-broker';
+import { connectTo, resetForFile, setCurrentBroker } from '../test-broker';
 
 // Jest waits for a set-up file only if the whole module is a function.
 module.exports = async (): Promise<void> => {
@@ -15,6 +15,6 @@ module.exports = async (): Promise<void> => {
         "call the default export of 'ottla/jest/global-setup' in it, with both arguments.",
     );
   }
-  const broker = makeCurrent(await connectTo(env, options));
+  const broker = setCurrentBroker(await connectTo(env, options));
   if (!options?.shared) await resetForFile(broker, options);
 };

@@ -2,7 +2,7 @@
 import { test as base, inject, type TestAPI } from 'vitest';
 import type { RemoteBroker, RunnerOptions } from '../../../index.js';
 import { outerRun, type RedeliveryRun, report } from '../redelivery-run.js';
-import { currentBroker, makeCurrent, startTestBroker } from '../test-broker.js';
+import { currentBroker, setCurrentBroker, startTestBroker } from '../test-broker.js';
 
 // Loading this file adds the matchers, also without the plugin.
 export { addMatchers, type BrokerMatchers, type MatcherOptions } from './matchers.mjs';
@@ -27,7 +27,7 @@ export const test: TestAPI<{ broker: RemoteBroker }> = base.extend<{ broker: Rem
   broker: async ({}, use) => {
     // The plugin's broker reports after each file. Without the plugin, there is no such hook.
     const run = inject('ottlaOptions') === undefined ? outerRun() : undefined;
-    const broker = currentBroker() ?? makeCurrent(await startTestBroker({}, run));
+    const broker = currentBroker() ?? setCurrentBroker(await startTestBroker({}, run));
     await use(broker);
     await report(run, broker);
   },

@@ -4,10 +4,10 @@ import type { RemoteBroker } from '../../../index.js';
 import { report } from '../redelivery-run.js';
 import {
   connectTo,
-  makeCurrent,
   prepareTest,
   RESET_TIMEOUT_MS,
   resetForFile,
+  setCurrentBroker,
   startTestBroker,
 } from '../test-broker.js';
 import { testChecks } from '../test-checks.js';
@@ -18,7 +18,7 @@ addMatchers();
 const options = inject('ottlaOptions');
 const run = inject('ottlaRun');
 const shared = options.shared ? inject('ottla') : undefined;
-const broker = makeCurrent(await (shared ? connectTo(shared.env, options) : brokerOfWorker()));
+const broker = setCurrentBroker(await (shared ? connectTo(shared.env, options) : brokerOfWorker()));
 const checks = testChecks();
 
 // Nobody can tell which of several concurrent tests has made a call. So their file fails.

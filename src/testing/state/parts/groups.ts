@@ -34,7 +34,7 @@ type SavedGroups = ReadonlyMap<string, readonly GroupRecord[]>;
 export const groupsPart = (nodes: RunningNodes, cluster: TestCluster): StatePart<SavedGroups> => ({
   initial: new Map(),
 
-  obstacle() {
+  blocker() {
     const loading = nodes.all.find(({ brokerRole }) => !brokerRole.groups.isLoaded);
     return loading && `node ${loading.nodeId} is loading its groups`;
   },
@@ -43,7 +43,7 @@ export const groupsPart = (nodes: RunningNodes, cluster: TestCluster): StatePart
     const saved = new Map<string, readonly GroupRecord[]>();
     for (const { state } of nodes.groupCoordinators.map(({ decider }) => decider)) {
       for (const groupId of state.groupIds())
-        saved.set(groupId, [...lastingRecords(state, groupId)]);
+        saved.set(groupId, [...persistentRecords(state, groupId)]);
     }
     return saved;
   },
@@ -128,7 +128,7 @@ function clear({ coordinator, groupId, running, gone }: CoordinatedGroup): Promi
   const writes = write(coordinator, removeAllOffsets(decider.state.offsets, groupId));
   if (running.length === 0) {
     const removal = decider.handlerOf(groupId).remove(groupId, 'a test has reset the group', {});
-    writes.push(carryOut(coordinator, removal));
+    writes.push(applyDecision(coordinator, removal));
   } else if (decider.live.find(groupId)?.state === 'Stable')
     decider.live.rebalances.forget(groupId);
   return writes;
@@ -138,13 +138,13 @@ function write(coordinator: Coordinator, all: readonly GroupRecord[]): Promise<u
   const writes = [];
   for (let at = 0; at < all.length; at += MAX_RECORDS_PER_WRITE) {
     const records = all.slice(at, at + MAX_RECORDS_PER_WRITE);
-    writes.push(carryOut(coordinator, { ...emptyDecision, records }));
+    writes.push(applyDecision(coordinator, { ...emptyDecision, records }));
   }
   return writes;
 }
 
 /** Changes the state at once, and resolves when the records are committed. */
-async function carryOut({ runner }: Coordinator, decision: GroupDecision): Promise<void> {
+async function applyDecision({ runner }: Coordinator, decision: GroupDecision): Promise<void> {
   const result = await runner.request((ticket) => combine([decision, respond(ticket, undefined)]));
   if (result.kind === 'response') return;
   throw new OperatorError(`A group coordinator cannot write: ${result.rejection}.`);
@@ -159,7 +159,7 @@ const commitAtStart = (groupId: string, log: Log, commitTimestampMs: WallMs): Gr
   });
 
 /** What remains of a group without its members. */
-function* lastingRecords(state: GroupState, groupId: string): Iterable<GroupRecord> {
+function* persistentRecords(state: GroupState, groupId: string): Iterable<GroupRecord> {
   for (const [topic, partitions] of state.offsets.ofGroup(groupId)) {
     for (const [index, offset] of partitions) yield offsetRecord(groupId, topic, index, offset);
   }

@@ -9,7 +9,7 @@ import { clockPart } from './clock';
 import { groupsPart } from './groups';
 import { logsPart } from './logs';
 import { metadataPart } from './metadata';
-import { deliveriesPart } from './share-state';
+import { shareStatePart } from './share-state';
 import { transactionsPart } from './transactions';
 
 /**
@@ -23,7 +23,7 @@ const PARTS = {
   transactions: transactionsPart,
   logs: logsPart,
   groups: groupsPart,
-  deliveries: deliveriesPart,
+  shareState: shareStatePart,
   reads: (_nodes, { traffic: { reads } }): StatePart<SavedReads> => ({
     initial: [],
     save: () => reads.save(),
@@ -59,7 +59,7 @@ export function createParts(nodes: RunningNodes, cluster: TestCluster): StatePar
 // biome-ignore format: a table
 ({
   clock: 'clock', groups: 'groups', transactions: 'transactions', quotas: 'quotas',
-  replicas: 'logs', purgatory: 'logs', activity: 'activity', share: 'deliveries',
+  replicas: 'logs', purgatory: 'logs', activity: 'activity', share: 'shareState',
   image: 'metadata', settings: 'metadata', authorizer: 'metadata', listeners: 'metadata',
   clientMetrics: 'metadata', features: 'metadata', topicsById: 'metadata',
   topicIdsByName: 'metadata', overridesByResource: 'metadata', quotasByEntity: 'metadata',

@@ -38,7 +38,7 @@ export type SavedLogs = ReadonlyMap<string, SavedLog>;
 export const logsPart = (nodes: RunningNodes, cluster: TestCluster): StatePart<SavedLogs> => ({
   initial: new Map(),
 
-  obstacle() {
+  blocker() {
     const { all, image } = nodes;
     for (const { name, partitions } of image.topics()) {
       for (let index = 0; index < partitions.length; index++) {
@@ -49,7 +49,7 @@ export const logsPart = (nodes: RunningNodes, cluster: TestCluster): StatePart<S
     return undefined;
   },
 
-  obstacleToRestore() {
+  restoreBlocker() {
     const busy = nodes.replicas.find(({ log }) => log && log.reportedEndOffset < log.endOffset);
     return busy && `${busy.topic}-${busy.index} is being written`;
   },

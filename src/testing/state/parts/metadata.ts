@@ -29,7 +29,7 @@ export const metadataPart = (
 ): StatePart<SavedMetadata> => ({
   initial: cluster.initialMetadata,
 
-  obstacle() {
+  blocker() {
     const { all, image } = nodes;
     const other = all.find(({ quorum }) => quorum.metadata.image.offset !== image.offset);
     return other && `node ${other.nodeId} has other metadata`;

@@ -21,7 +21,7 @@ type Stored = readonly Pick<StoredPartition, 'key' | 'value'>[];
 const coordinatorKey: typeof Persister.coordinatorKey = (key) =>
   (require('../../../share/persister') as typeof Persister).coordinatorKey(key);
 
-export function deliveriesPart(nodes: RunningNodes, cluster: TestCluster): StatePart<Stored> {
+export function shareStatePart(nodes: RunningNodes, cluster: TestCluster): StatePart<Stored> {
   const inUse = () =>
     nodes.all.flatMap(({ nodeId, replicas, brokerRole: { loadedShare: share } }) =>
       share === undefined ? [] : { nodeId, replicas, share },
@@ -35,13 +35,13 @@ export function deliveriesPart(nodes: RunningNodes, cluster: TestCluster): State
   return {
     initial: [],
 
-    obstacle() {
+    blocker() {
       const loading = inUse().find(({ share }) => !share.coordinator.isLoaded);
       return loading && `node ${loading.nodeId} is loading the state of share groups`;
     },
 
     // A write that is on its way would change the restored state.
-    obstacleToRestore() {
+    restoreBlocker() {
       const busy = inUse().find(
         ({ share: { leader, persister, groupStates } }) =>
           !leader.isIdle || !persister.isIdle || !groupStates.isIdle,
@@ -67,8 +67,8 @@ export function deliveriesPart(nodes: RunningNodes, cluster: TestCluster): State
         share.leader.givenUp.clear();
         for (const led of share.leader.partitions) {
           // In an emptied log it moves to the start by itself, and accepts old acknowledgements.
-          const goesOn = running.has(led.key.groupId) && emptyLogs.has(partitionKey(led.key));
-          if (!goesOn) led.close(Errors.NONE);
+          const continues = running.has(led.key.groupId) && emptyLogs.has(partitionKey(led.key));
+          if (!continues) led.close(Errors.NONE);
         }
       }
       const savedValues = new Map(saved.map(({ key, value }) => [coordinatorKey(key), value]));

@@ -9,7 +9,7 @@ import { isEnding, NO_PARTITIONS, type Transaction } from '../../../transaction/
 import { TransactionUpdate } from '../../../transaction/update';
 import type { TestCluster } from '../../cluster';
 import type { StatePart } from '../part';
-import { finishSearch, type Obstacle, type RunningNodes } from '../running-nodes';
+import { type Blocker, finishSearch, type RunningNodes } from '../running-nodes';
 
 /** The reset removes the records of the transaction, so it needs no abort markers. */
 const ABORTED = { status: 'CompleteAbort', partitions: NO_PARTITIONS, clientVersion: 0 } as const;
@@ -20,7 +20,7 @@ export const transactionsPart = (
 ): StatePart<undefined> => ({
   initial: undefined,
 
-  obstacle() {
+  blocker() {
     const loading = nodes.all.find((node) => !node.brokerRole.transactions.coordinator.isLoaded);
     if (loading !== undefined) return `node ${loading.nodeId} is loading its transactions`;
     const ending = nodes.transactions.find(isEnding);
@@ -63,12 +63,12 @@ export const transactionsPart = (
 
   runDueTasks() {
     // An id can expire only after the markers of its last transaction have been written.
-    return nodes.until(() => expire(nodes) ?? this.obstacle?.());
+    return nodes.until(() => expire(nodes) ?? this.blocker?.());
   },
 });
 
 /** Removes the ids that have expired, and begins to abort the transactions that have timed out. */
-function expire(nodes: RunningNodes): Obstacle {
+function expire(nodes: RunningNodes): Blocker {
   for (const { decider, runner, nowMs } of nodes.transactionCoordinators) {
     const { live } = decider.context;
     finishSearch(runner.timers, EXPIRATION_TIMER, () => live.expiration);

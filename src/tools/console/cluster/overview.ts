@@ -110,7 +110,7 @@ export const onePartition = read('/cluster/partition', async ({ client }, { quer
 
 export type ClusterOverview = Awaited<ReturnType<typeof overview.handle>>;
 
-const PROCESS_STATES = { running: undefined, frozen: 'paused', stopped: 'stopped' } as const;
+const PROCESS_STATES = { running: undefined, paused: 'paused', stopped: 'stopped' } as const;
 
 /** Undefined if no broker answers, but the test controls can start one. */
 async function lookAtBrokers({ client, controls }: ConsoleContext, query: PartitionQuery) {

@@ -55,7 +55,7 @@ class Nodes {
   }
 }
 
-describe('a frozen process', () => {
+describe('a paused process', () => {
   test('has a stopped clock, and its timers do not fire', async () => {
     const { world, one, lives } = new Nodes();
     const fired: number[] = [];
@@ -155,12 +155,12 @@ describe('a killed process', () => {
     file.write([Buffer.from('kept')], 0);
     lives[0].kill();
     expect(() => file.write([Buffer.from('lost')], 0)).toThrow('the node was killed');
-    let isTold = false;
+    let isFenced = false;
     void file.sync().then(() => {
-      isTold = true;
+      isFenced = true;
     });
     await world.advance(100);
-    expect(isTold).toBe(false);
+    expect(isFenced).toBe(false);
     expect(other.disk.readFile('/data/file').toString()).toBe('kept');
     expect(other.disk.lock('/data/.lock')).toBeDefined();
   });

@@ -32,7 +32,7 @@ final class Cache {
     private static final String CHECKSUM = "checksum";
     /** Brokers save V8's compiled code next to their files, and check it themselves. */
     private static final String CODE_CACHE = ".cache";
-    private static final String REMEDY =
+    private static final String ADVICE =
             "To use another cache, name a directory that only you can write to in ottla.cache or OTTLA_CACHE.";
 
     final FileTrust trust = new FileTrust();
@@ -89,7 +89,7 @@ final class Cache {
             }
             return directory;
         }
-        throw new IOException("It has no usable cache.\n" + problems + REMEDY);
+        throw new IOException("It has no usable cache.\n" + problems + ADVICE);
     }
 
     private void publish(Path fresh, Path directory) throws IOException {
@@ -99,7 +99,7 @@ final class Cache {
             Files.writeString(checksum, checksum(fresh));
             install(fresh, directory);
         } catch (IOException error) {
-            throw new IOException("It cannot write " + directory + ": " + error + "\nDelete that directory. " + REMEDY, error);
+            throw new IOException("It cannot write " + directory + ": " + error + "\nDelete that directory. " + ADVICE, error);
         }
     }
 

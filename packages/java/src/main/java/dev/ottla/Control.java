@@ -17,9 +17,9 @@ import java.util.Set;
 final class Control {
     private static final int API_VERSION = 1;
     /** How much longer than its own timeout a method may take before we give up on the broker. */
-    private static final int PATIENCE_MS = 60_000;
+    private static final int GRACE_PERIOD_MS = 60_000;
     /** These go on as long as a service makes progress, for example with its second deliveries. */
-    private static final Set<String> WITHOUT_LIMIT = Set.of("messages", "waitForMessages", "expectMessages", "waitForLag",
+    private static final Set<String> WITHOUT_TIMEOUT = Set.of("messages", "waitForMessages", "expectMessages", "waitForLag",
             "checkFaults", "redeliver", "redeliveries", "rebalance", "startCheck", "continueCheck");
 
     /** Null if somebody else has started the broker. */
@@ -70,8 +70,8 @@ final class Control {
         byte[] body = arguments.toString().getBytes(UTF_8);
         var http = (HttpURLConnection) URI.create(url + "/" + method).toURL().openConnection(Proxy.NO_PROXY);
         long waits = (info == null ? 0 : info.waitTimeout()) + millis(arguments, "timeout") + millis(arguments, "during");
-        http.setConnectTimeout(PATIENCE_MS);
-        http.setReadTimeout(WITHOUT_LIMIT.contains(method) ? 0 : (int) Math.min(waits + PATIENCE_MS, Integer.MAX_VALUE));
+        http.setConnectTimeout(GRACE_PERIOD_MS);
+        http.setReadTimeout(WITHOUT_TIMEOUT.contains(method) ? 0 : (int) Math.min(waits + GRACE_PERIOD_MS, Integer.MAX_VALUE));
         http.setRequestProperty("Authorization", "Bearer " + token);
         // Without a fixed length, Java silently repeats a POST whose connection breaks. Since it now
         // repeats nothing, it must not reuse a connection that the broker may be closing.

@@ -42,37 +42,37 @@ final class OttlaExtension
     /** Tests with equal keys can use the same broker. */
     private record Key(List<String> flags, boolean redeliver, List<String> redeliverGroups) {}
 
-    /** Only the test that has the turn may use the broker. */
-    private record Loan(Ottla broker, Semaphore turn) {}
+    /** Only the test that holds the lock may use the broker. */
+    private record Lease(Ottla broker, Semaphore lock) {}
 
     @Override
     public void beforeAll(ExtensionContext context) throws Exception {
-        if (!options(context).resetBeforeEach()) loan(context);
+        if (!options(context).resetBeforeEach()) lease(context);
         fill(context, context.getRequiredTestClass(), null);
         fillInstances(context);
     }
 
     @Override
     public void beforeEach(ExtensionContext context) throws Exception {
-        boolean isShared = existingLoan(context) != null;
-        var loan = loan(context);
-        loan.turn.acquire();
-        atEnd(context, loan.turn::release);
+        boolean isShared = existingLease(context) != null;
+        var lease = lease(context);
+        lease.lock.acquire();
+        atEnd(context, lease.lock::release);
         if (isShared && options(context).resetBeforeEach()) {
             // The reset would silently remove a fault from @BeforeAll.
-            loan.broker.checkFaults();
-            loan.broker.reset();
+            lease.broker.checkFaults();
+            lease.broker.reset();
         } else if (isShared) {
-            loan.broker.startTest();
+            lease.broker.startTest();
         }
         fillInstances(context);
     }
 
     @Override
     public void afterEach(ExtensionContext context) {
-        var loan = existingLoan(context);
+        var lease = existingLease(context);
         try {
-            if (loan != null) loan.broker.checkFaults();
+            if (lease != null) lease.broker.checkFaults();
         } catch (AssertionError unused) {
             // A test that was aborted by an assumption must stay aborted.
             context.getExecutionException().orElseThrow(() -> unused).addSuppressed(unused);
@@ -92,7 +92,7 @@ final class OttlaExtension
 
     @Override
     public Object resolveParameter(ParameterContext parameter, ExtensionContext context) {
-        return loan(context).broker;
+        return lease(context).broker;
     }
 
     /** The nearest annotation counts: that of the method, of its class, or of an outer class. */
@@ -109,15 +109,15 @@ final class OttlaExtension
     }
 
     /** A store also finds what the stores of the classes around it have. */
-    private static Loan existingLoan(ExtensionContext context) {
-        return context.getStore(NAMESPACE).get(key(context), Loan.class);
+    private static Lease existingLease(ExtensionContext context) {
+        return context.getStore(NAMESPACE).get(key(context), Lease.class);
     }
 
-    private static Loan loan(ExtensionContext context) {
-        return context.getStore(NAMESPACE).getOrComputeIfAbsent(key(context), key -> borrow(context, key), Loan.class);
+    private static Lease lease(ExtensionContext context) {
+        return context.getStore(NAMESPACE).getOrComputeIfAbsent(key(context), key -> borrow(context, key), Lease.class);
     }
 
-    private static Loan borrow(ExtensionContext context, Key key) {
+    private static Lease borrow(ExtensionContext context, Key key) {
         // The store closes in reverse order, so the judgment comes after all brokers have reported.
         new RedeliveryRun.AtEnd().beforeAll(context);
         var idle = IDLE.computeIfAbsent(key, unused -> new ConcurrentLinkedQueue<>());
@@ -130,7 +130,7 @@ final class OttlaExtension
         // An idle broker must not keep a fixed port from a broker with other options.
         boolean hasPort = key.flags.stream().anyMatch(flag -> flag.matches("--(.*-)?port(=.*)?|--file.*|listeners=.*"));
         atEnd(context, hasPort ? broker::close : () -> idle.add(broker));
-        return new Loan(broker, new Semaphore(1));
+        return new Lease(broker, new Semaphore(1));
     }
 
     private static void fillInstances(ExtensionContext context) throws IllegalAccessException {
@@ -145,7 +145,7 @@ final class OttlaExtension
             if (Modifier.isStatic(field.getModifiers()) != (instance == null)) continue;
             field.setAccessible(true);
             if (field.get(instance) != null && !FILLED_STATIC_FIELDS.containsKey(field)) continue;
-            Ottla broker = loan(context).broker;
+            Ottla broker = lease(context).broker;
             Ottla earlier = instance == null ? FILLED_STATIC_FIELDS.putIfAbsent(field, broker) : null;
             if (earlier == broker) continue;
             if (earlier != null) {

@@ -23,18 +23,18 @@ public final class Results {
 
     /**
      * A classic, consumer, share or streams group. {@code unread} counts the messages that it still
-     * has to process, {@code skipped} those that it passed over, and {@code givenUp} those that a share
+     * has to process, {@code skipped} those that it passed over, and {@code archived} those that a share
      * group rejected. {@code lag} is Kafka's figure, which includes transaction markers.
      */
     public record Group(String groupId, String type, String state, List<Member> members, Long lag, Long unread,
-            long skipped, Long givenUp, List<PartitionLag> partitions) {}
+            long skipped, Long archived, List<PartitionLag> partitions) {}
 
     /** A member of a group, with its partitions by topic. */
     public record Member(String memberId, String clientId, Map<String, List<Integer>> assignment) {}
 
-    /** The figures of a group for one partition. {@code unknownBecause} says why {@code unread} is null. */
+    /** The figures of a group for one partition. {@code unknownReason} says why {@code unread} is null. */
     public record PartitionLag(String topic, int partition, Long committedOffset, long endOffset, Long lag,
-            Long unread, long skipped, String unknownBecause) {}
+            Long unread, long skipped, String unknownReason) {}
 
     /** The most important finding about a group, further findings, and what the broker has seen. */
     public record Explanation(String group, String cause, boolean isProblem, String sentence, List<Finding> others,

@@ -30,7 +30,7 @@ final class TestBroker {
     private static final String KAFKA_TEST = "org.springframework.kafka.test.";
     private static final String EMBEDDED_BROKERS = "spring.embedded.kafka.brokers";
     /** The settings for directories, ZooKeeper and the controller, and the old `port`, which Kafka ignores too. */
-    private static final String WITHOUT_EFFECT =
+    private static final String IGNORED_SETTINGS =
             "port|(broker|node)\\.id|process\\.roles|(metadata\\.)?log\\.dirs?|(zookeeper|controller)\\..*";
     private static final String CONTROLLER_LISTENER = ",\\s*CONTROLLER:[^,]*|^CONTROLLER:[^,]*,";
     private static final List<String> LISTENERS = List.of("listeners", "advertised.listeners");
@@ -94,7 +94,7 @@ final class TestBroker {
                     .forEach((name, text) -> settings.put(name, resolve.apply((String) text)));
         }
         for (String line : options.brokerProperties()) settings.load(new StringReader(resolve.apply(line)));
-        settings.keySet().removeIf(name -> name.toString().matches(WITHOUT_EFFECT));
+        settings.keySet().removeIf(name -> name.toString().matches(IGNORED_SETTINGS));
         // @EmbeddedKafka with KRaft wants a listener CONTROLLER, and knows the protocol of EXTERNAL.
         for (String name : LISTENERS) {
             settings.computeIfPresent(name, (key, list) -> list.toString().replaceAll(CONTROLLER_LISTENER, ""));

@@ -55,7 +55,7 @@ final class WithContext implements ContextCustomizerFactory, TestExecutionListen
             var source = new MapPropertySource("ottla", broker.properties);
             context.getEnvironment().getPropertySources()
                     .addBefore(StandardEnvironment.SYSTEM_PROPERTIES_PROPERTY_SOURCE_NAME, source);
-            if (broker.foreignPort != 0) refuseForeignPort(broker, context.getEnvironment());
+            if (broker.foreignPort != 0) rejectForeignPort(broker, context.getEnvironment());
 
             var beans = (DefaultListableBeanFactory) context.getBeanFactory();
             // Spring destroys beans in reverse order, so all clients can still say goodbye.
@@ -71,7 +71,7 @@ final class WithContext implements ContextCustomizerFactory, TestExecutionListen
     }
 
     /** The other program may be a real Kafka. A test must neither write to it, nor pass because of it. */
-    private static void refuseForeignPort(TestBroker broker, ConfigurableEnvironment environment) {
+    private static void rejectForeignPort(TestBroker broker, ConfigurableEnvironment environment) {
         var address = Pattern.compile("(localhost|127\\.0\\.0\\.1):" + broker.foreignPort + "\\b");
         var seen = new HashSet<String>();
         for (var source : environment.getPropertySources()) {
