@@ -41,6 +41,9 @@ function hashOfSources(paths, root) {
   return hash.digest('hex');
 }
 
+/** The test helpers recognize a schema id also if there is no registry. */
+const IN_ADMIN_PART = ['src/tools/schemas/frame.ts', 'src/tools/schemas/messages.ts'];
+
 /**
  * The part for a module that not every start needs. Each module of src/ has a part, because V8
  * must parse a whole file, even if only one function is needed.
@@ -50,8 +53,7 @@ function lazyPartOf(path) {
   if (top !== 'src') return dir ?? 'package';
   const isInSubdir = rest.length > 0;
   if (dir === 'cli') return isInSubdir ? `cli-${below}` : 'cli';
-  // The test helpers recognize a schema id also if there is no registry.
-  if (/^src\/tools\/schemas\/(frame|messages)\.ts$/.test(path)) return 'admin';
+  if (IN_ADMIN_PART.includes(path)) return 'admin';
   if (isInSubdir && (dir === 'tools' || below === 'embed')) return below;
   return /\/(share|streams)\//.exec(path)?.[1] ?? dir;
 }

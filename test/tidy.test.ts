@@ -10,6 +10,7 @@ import { CLIENT_METRICS_SETTINGS } from '../src/settings/client-metrics-settings
 import { GROUP_SETTINGS } from '../src/settings/group-settings';
 import { TOPIC_SETTINGS } from '../src/settings/topic-settings';
 import { ROOT } from './support/root';
+import { sourceMatcher } from './support/source-patterns';
 import {
   forbiddenUses,
   parse,
@@ -48,6 +49,11 @@ const sources: readonly SourceFile[] = filesBelow('src')
   .filter((path) => /\.m?ts$/.test(path))
   .map((path) => parse(path, read(path)));
 
+function sourcesExcept(...patterns: Parameters<typeof sourceMatcher>): SourceFile[] {
+  const matches = sourceMatcher(...patterns);
+  return sources.filter(({ path }) => !matches(path.replace('src/', '')));
+}
+
 describe('every module', () => {
   const { forbidden } = require('../.dependency-cruiser.js') as {
     readonly forbidden: readonly { readonly name: string }[];
@@ -67,12 +73,9 @@ describe('every module', () => {
 });
 
 describe('sources', () => {
-  /** Files that mostly contain tables may be longer. */
-  const TABLES = ['src/settings/broker-settings.ts'];
-
   test('have at most 600 lines, except tables', () => {
-    const long = sources.filter(
-      ({ text, path }) => lineCount(text) > 600 && !TABLES.includes(path),
+    const long = sourcesExcept('settings/broker-settings.ts').filter(
+      ({ text }) => lineCount(text) > 600,
     );
     expect(long.map(({ path }) => path)).toEqual([]);
   });
@@ -88,21 +91,19 @@ describe('sources', () => {
   });
 
   test('start with a comment that says what the file is for, except message definitions', () => {
-    const silent = sources.filter(
-      ({ path, text }) => !/^(#!.*\n)?\/\*\*/.test(text) && !path.startsWith('src/protocol/apis/'),
+    const silent = sourcesExcept('protocol/apis/').filter(
+      ({ text }) => !/^(#!.*\n)?\/\*\*/.test(text),
     );
     expect(silent.map(({ path }) => path)).toEqual([]);
   });
 
   test('use the operating system, clocks and random numbers only in platform, http, commands and runners', () => {
-    const inside = sources.filter(
-      ({ path }) => !/^src\/(platform|tools\/http|cli|testing\/runners)\//.test(path),
-    );
+    const inside = sourcesExcept('platform/', 'tools/http/', 'cli/', 'testing/runners/');
     expect(inside.flatMap(forbiddenUses)).toEqual([]);
   });
 
   test('use private parts of Node.js only in one file', () => {
-    const others = sources.filter(({ path }) => path !== 'src/platform/node-internals.ts');
+    const others = sourcesExcept('platform/node-internals.ts');
     // These belong to the packages cross-spawn and Jest.
     expect(others.flatMap(privateUses)).toEqual([
       'src/cli/windows-command.ts _parse',
@@ -135,11 +136,11 @@ describe('sources', () => {
 
   // The control port answers any other error with status 500, as a bug.
   test('of the test helpers throw ArgumentError or OperatorError, not TypeError or Error', () => {
-    const plain = sources.filter(
-      ({ path, text }) =>
-        /^src\/testing\/(?!control\/client\.ts|embed|runners)/.test(path) &&
-        /new (Type)?Error\(/.test(text),
+    const helpers = sourcesExcept(
+      /^(?!testing\/)/,
+      /^testing\/(control\/client\.ts|embed|runners)/,
     );
+    const plain = helpers.filter(({ text }) => /new (Type)?Error\(/.test(text));
     expect(plain.map(({ path }) => path)).toEqual([]);
   });
 
@@ -179,7 +180,6 @@ test('every API of Kafka has a handler', () => {
 
 describe('every setting', () => {
   const tables = [BROKER_SETTINGS, TOPIC_SETTINGS, GROUP_SETTINGS, CLIENT_METRICS_SETTINGS];
-  const isTable = (path: string) => /^src\/settings\/[a-z-]+-settings\.ts$/.test(path);
 
   test('has a documentation', () => {
     const all = tables.flatMap(({ definitions }) => definitions);
@@ -188,7 +188,7 @@ describe('every setting', () => {
   });
 
   test('that is not marked as ignored has an effect', () => {
-    const used = new Set(sources.filter(({ path }) => !isTable(path)).flatMap(textsIn));
+    const used = new Set(sourcesExcept(/^settings\/[a-z-]+-settings\.ts$/).flatMap(textsIn));
     const supported = ({ definitions }: (typeof tables)[number]) =>
       definitions.filter(({ isIgnored }) => isIgnored !== true);
     for (const { synonyms = [] } of supported(TOPIC_SETTINGS)) {

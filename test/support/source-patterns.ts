@@ -4,8 +4,8 @@ import { ROOT } from './root';
 
 /**
  * Returns a predicate for paths relative to `src/`, with forward slashes. A string matches as a
- * prefix. Throws if a pattern matches no source file, so that a move cannot silently disable a
- * test. Pass alternatives as separate patterns, so that each one is checked.
+ * prefix. Throws if a pattern or one of its alternatives matches no source file, so that a move
+ * cannot silently disable a test.
  */
 export function sourceMatcher(...patterns: (string | RegExp)[]): (path: string) => boolean {
   const matches = (pattern: string | RegExp, path: string) =>
@@ -13,7 +13,21 @@ export function sourceMatcher(...patterns: (string | RegExp)[]): (path: string) 
   const files = readdirSync(join(ROOT, 'src'), { recursive: true, encoding: 'utf8' })
     .filter((path) => /\.m?ts$/.test(path))
     .map((path) => path.replaceAll(sep, '/'));
-  const unmatched = patterns.filter((pattern) => !files.some((path) => matches(pattern, path)));
+  const alternatives = patterns.flatMap<string | RegExp>((pattern) =>
+    typeof pattern === 'string'
+      ? pattern
+      : alternativesOf(pattern.source).map((one) => RegExp(one)),
+  );
+  const unmatched = alternatives.filter((pattern) => !files.some((path) => matches(pattern, path)));
   if (unmatched.length > 0) throw new Error(`No file in src/ matches ${unmatched.join(', ')}.`);
   return (path) => patterns.some((pattern) => matches(pattern, path));
+}
+
+/** Turns `a/(b|c)` into `a/b` and `a/c`. Groups that begin with `?`, such as lookaheads, stay. */
+export function alternativesOf(pattern: string): string[] {
+  const group = /\((?!\?)([^()]*\|[^()]*)\)/.exec(pattern);
+  if (group === null) return [pattern];
+  const choices = (group[1] ?? '').split('|');
+  const all = choices.flatMap((choice) => alternativesOf(pattern.replace(group[0], () => choice)));
+  return [...new Set(all)];
 }
