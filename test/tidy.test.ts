@@ -18,7 +18,7 @@ import {
   realmChecks,
   type SourceFile,
   textsIn,
-} from './support/source-words';
+} from './support/source-rules';
 
 const PROJECT = ['src', 'web', 'test', 'compat-tests', 'bench', 'scripts', 'docs', '.ci'];
 

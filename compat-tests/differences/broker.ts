@@ -11,7 +11,7 @@ import {
 import { untilOpen } from '../support/apache-kafka';
 import { batchOf, checked, Node, nameOf, type Texts, until } from './client';
 import type { Claim, Probe } from './probe';
-import type { Subject } from './subject';
+import type { Subject } from './target';
 
 const UNKNOWN = 'UNKNOWN_TOPIC_OR_PARTITION';
 

@@ -9,7 +9,7 @@ import {
   QUORUM_TIMEOUT_MS,
   type Subject,
   VISIBLE_TIMEOUT_MS,
-} from './subject';
+} from './target';
 
 /** The first node is the active controller. */
 type Nodes = readonly [ClusterNode, ClusterNode, ClusterNode];

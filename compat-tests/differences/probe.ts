@@ -1,6 +1,6 @@
 /** What the suite knows about one claim of docs/reference/differences.md. */
 import type { Leniency, PermanentDifference } from '../../src/settings/differences';
-import type { Subject } from './subject';
+import type { Subject } from './target';
 
 /** The setting of a fast default, the name of another row, or `same` if ottla must not differ. */
 export type Row = `${string}.${string}` | Leniency | PermanentDifference | 'same';

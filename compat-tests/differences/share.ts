@@ -16,7 +16,7 @@ import {
 import { MAX_WAIT_MS } from './fetch';
 import { intervalProbes, ShareMember } from './members';
 import type { Claim, Probe } from './probe';
-import { MAX_SHARE_SESSIONS } from './subject';
+import { MAX_SHARE_SESSIONS } from './target';
 
 const ACCEPT = 1;
 /** So many ranges of record states exceed the `message.max.bytes` of the special node. */

@@ -10,7 +10,7 @@ import type { ClientTestsSuite } from '../support/suite';
 import { CLAIMS } from './claims';
 import { closeConnections } from './client';
 import type { Claim, Probe } from './probe';
-import { Subject } from './subject';
+import { Subject } from './target';
 
 const titleOf = ({ row, claim }: Claim): string => `${row}: ${claim}`;
 

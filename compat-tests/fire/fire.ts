@@ -8,7 +8,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { Kafka, logLevel } from 'kafkajs';
 import { CreateTopics } from '../../src/protocol/apis/create-topics';
 import { UpdateFeatures } from '../../src/protocol/apis/update-features';
-import { seededNumbers } from '../../test/support/seeded-numbers';
+import { seededNumbers } from '../../test/support/seeded-random';
 import { LocalCluster } from '../support/local-cluster';
 import { stressOptions } from '../support/ottla';
 import { check, type Verdict } from './check';

@@ -2,7 +2,7 @@
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Kafka } from 'kafkajs';
-import { seededNumbers } from '../../test/support/seeded-numbers';
+import { seededNumbers } from '../../test/support/seeded-random';
 import type { LocalCluster } from '../support/local-cluster';
 import type { FireClient, WorkerCommand } from './clients';
 import { Feed } from './feed';

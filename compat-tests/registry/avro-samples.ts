@@ -1,5 +1,5 @@
 /** Random Avro schemas, changes of them, and values. The same seed gives the same ones. */
-import { seededNumbers } from '../../test/support/seeded-numbers';
+import { seededNumbers } from '../../test/support/seeded-random';
 
 /** A schema, and ways to make values of it. */
 export interface Sample {

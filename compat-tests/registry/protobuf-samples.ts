@@ -1,7 +1,7 @@
 /** Seeded .proto files that protoc accepts, and records for them. */
 import { type DescField, type DescMessage, ScalarType } from '@bufbuild/protobuf';
 import { FeatureSet_FieldPresence as Presence } from '@bufbuild/protobuf/wkt';
-import { seededNumbers } from '../../test/support/seeded-numbers';
+import { seededNumbers } from '../../test/support/seeded-random';
 
 /** A value in Protobuf's text format, and as the JSON that ottla must make of it. */
 type Sample = readonly [text: string, json: string];

@@ -3,7 +3,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import type { Server } from 'node:net';
 import { join } from 'node:path';
 import { createCa, createCertificate } from './certificates';
-import { delayRequests } from './delay';
+import { delayRequests } from './delay-proxy';
 import { freePort } from './free-port';
 import { formatOttla, startOttlaNode } from './ottla';
 

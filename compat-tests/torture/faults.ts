@@ -1,5 +1,5 @@
 /** Chooses faults with a seed, and applies them to the nodes. */
-import { seededNumbers } from '../../test/support/seeded-numbers';
+import { seededNumbers } from '../../test/support/seeded-random';
 import type { Links } from './links';
 import type { StormNode } from './nodes';
 import { activeController } from './watch';

@@ -1,4 +1,4 @@
-import { startSoleNode } from '../support/sole-node';
+import { startSoleNode } from '../support/single-node';
 import { TestWorld } from '../support/world';
 
 /** The simulated network assigns its ports in this order. */

@@ -10,7 +10,7 @@ import { createTopics } from '../../src/testing/embed/topics';
 import { decodeRawResponse, RawClient } from '../server/support/raw-client';
 import { Machine } from '../simulation/engine/machine';
 import type { SimulatedDisk } from '../simulation/engine/simulated-disk';
-import { startSoleNode } from '../support/sole-node';
+import { startSoleNode } from '../support/single-node';
 import { TestWorld } from '../support/world';
 
 export class DurableNode {

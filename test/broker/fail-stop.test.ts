@@ -11,7 +11,7 @@ import { Errors } from '../../src/protocol/errors';
 import { buildBatch } from '../../src/protocol/records/builder';
 import { createTopics } from '../../src/testing/embed/topics';
 import { RawClient } from '../server/support/raw-client';
-import { startSoleNode } from '../support/sole-node';
+import { startSoleNode } from '../support/single-node';
 import { TestWorld } from '../support/world';
 
 interface BreakableDisk {

@@ -4,7 +4,7 @@ import type { KafkaNode } from '../../src/broker/node';
 import { createTopics } from '../../src/testing/embed/topics';
 import { FaultyDisk } from '../storage/faulty-disk';
 import { batchOf, range } from '../storage/support';
-import { startSoleNode } from '../support/sole-node';
+import { startSoleNode } from '../support/single-node';
 import { TestWorld } from '../support/world';
 
 /** Small segments, so that the metadata log needs a new file for each topic. */

@@ -1,6 +1,6 @@
 /** How many fsyncs the start of a node needs. */
 import { memoryDisk } from '../../src/platform/memory-disk';
-import { startSoleNode } from '../support/sole-node';
+import { startSoleNode } from '../support/single-node';
 import { TestWorld } from '../support/world';
 
 /** Every fsync takes this simulated time, so the time of a start counts those in a row. */

@@ -3,8 +3,8 @@ import { startNode } from '../../src/broker/start-node';
 import { silentLogger } from '../../src/platform/logger';
 import { Machine } from '../simulation/engine/machine';
 import type { CrashKind } from '../simulation/engine/simulated-disk';
+import { startSoleNode } from '../support/single-node';
 import { singleNodeProperties } from '../support/single-node-properties';
-import { startSoleNode } from '../support/sole-node';
 import { TestWorld } from '../support/world';
 
 test.each<CrashKind>(['process-crash', 'power-loss'])(

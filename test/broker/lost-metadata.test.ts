@@ -4,7 +4,7 @@ import { OperatorError } from '../../src/base/operator-error';
 import { memoryDisk } from '../../src/platform/memory-disk';
 import type { Disk } from '../../src/platform/platform';
 import { createTopics } from '../../src/testing/embed/topics';
-import { startSoleNode } from '../support/sole-node';
+import { startSoleNode } from '../support/single-node';
 import { TestWorld } from '../support/world';
 
 const METADATA = '/data/__cluster_metadata-0';

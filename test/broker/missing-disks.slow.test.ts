@@ -22,7 +22,7 @@ import { createTopics } from '../../src/testing/embed/topics';
 import { WholeNode } from '../server/support/whole-node';
 import { namesIn } from '../storage/support';
 import { BrokerCluster } from '../support/broker-cluster';
-import { startSoleNode } from '../support/sole-node';
+import { startSoleNode } from '../support/single-node';
 import { TestWorld } from '../support/world';
 
 type Properties = Record<string, string>;

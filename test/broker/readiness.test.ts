@@ -1,5 +1,5 @@
 import type { KafkaNode } from '../../src/broker/node';
-import { startSoleNode } from '../support/sole-node';
+import { startSoleNode } from '../support/single-node';
 import { TestWorld } from '../support/world';
 
 test('a node is not ready until it has recovered its logs, nor once it begins to stop', async () => {

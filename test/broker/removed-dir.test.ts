@@ -7,7 +7,7 @@ import { DeleteTopics } from '../../src/protocol/apis/delete-topics';
 import { Errors } from '../../src/protocol/errors';
 import { createTopics } from '../../src/testing/embed/topics';
 import { RawClient } from '../server/support/raw-client';
-import { startSoleNode } from '../support/sole-node';
+import { startSoleNode } from '../support/single-node';
 import { TestWorld } from '../support/world';
 
 /** Far less than any timeout of a node or a client. */

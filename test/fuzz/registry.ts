@@ -6,7 +6,7 @@ import { Produce } from '../../src/protocol/apis/produce';
 import { type ClusterClient, checked } from '../../src/tools/admin/cluster-client';
 import { HttpError } from '../../src/tools/http/types';
 import { Api } from '../../src/tools/registry/api';
-import { startSoleNode } from '../support/sole-node';
+import { startSoleNode } from '../support/single-node';
 import { type TestMachine, TestWorld } from '../support/world';
 import { avro, clientOf } from '../tools/registry/support';
 

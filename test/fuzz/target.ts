@@ -20,7 +20,7 @@ import type { Values } from '../server/support/plain-requests';
 import { RawClient, requestBytes } from '../server/support/raw-client';
 import { SASL_SETTINGS } from '../server/support/sasl-node';
 import type { HostileRequest } from '../support/hostile-requests';
-import { startSoleNode } from '../support/sole-node';
+import { startSoleNode } from '../support/single-node';
 import { type TestMachine, TestWorld } from '../support/world';
 
 /** The port of each way, and how many steps of the login come first. */

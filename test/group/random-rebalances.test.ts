@@ -6,7 +6,7 @@ import { Groups } from '../../src/group/groups';
 import { LiveGroups } from '../../src/group/state';
 import { imageOf, registered } from '../metadata/record-builders';
 import { replayCompacted } from '../support/consumer-story';
-import { DrivenGroup, type Wishes } from '../support/driven-group';
+import { DrivenGroup, type Wishes } from '../support/group-driver';
 
 const NAMES = ['t0', 't1', 'u'];
 const name = fc.constantFrom(...NAMES);

@@ -2,7 +2,7 @@
 import { GROUP_RECORDS } from '../../src/group/records';
 import { MetadataImage } from '../../src/metadata/image/image';
 import { recordCodec } from '../../src/state-machine/record-codec';
-import { DrivenGroup, type Wishes } from '../support/driven-group';
+import { DrivenGroup, type Wishes } from '../support/group-driver';
 
 const codec = recordCodec(GROUP_RECORDS);
 

@@ -8,7 +8,7 @@ import {
   READ_BYTES,
   SharedBuffer,
 } from '../../src/protocol/frame-assembler';
-import { seededNumbers } from '../support/seeded-numbers';
+import { seededNumbers } from '../support/seeded-random';
 
 const MAX_FRAME_BYTES = 100 * 1024 * 1024;
 

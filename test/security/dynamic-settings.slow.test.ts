@@ -13,7 +13,7 @@ import { errorName } from '../../src/protocol/errors';
 import { createTopics } from '../../src/testing/embed/topics';
 import { RawClient } from '../server/support/raw-client';
 import { SERVER } from '../support/certificates';
-import { startSoleNode } from '../support/sole-node';
+import { startSoleNode } from '../support/single-node';
 import { type TestMachine, TestWorld } from '../support/world';
 
 type Texts = Readonly<Record<string, string | null>>;

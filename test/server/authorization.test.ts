@@ -38,7 +38,7 @@ import { encodeAddress, encodePrincipal } from '../../src/server/forwarding/enve
 import { handlers } from '../../src/server/handlers';
 import { servedVersions } from '../../src/server/registry';
 import { createTopics } from '../../src/testing/embed/topics';
-import { startSoleNode } from '../support/sole-node';
+import { startSoleNode } from '../support/single-node';
 import { streamsJoin } from '../support/topologies';
 import { type TestMachine, TestWorld } from '../support/world';
 import { request, VALID, VALID_FOR } from './support/plain-requests';

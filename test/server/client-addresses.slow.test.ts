@@ -2,7 +2,7 @@ import type { AnyApi, ResponseOf } from '../../src/protocol/api';
 import { DescribeCluster, ListGroups, Metadata } from '../../src/protocol/apis';
 import { FindCoordinator } from '../../src/protocol/apis/find-coordinator';
 import { withDefaults } from '../../src/protocol/codec/codec';
-import { startSoleNode } from '../support/sole-node';
+import { startSoleNode } from '../support/single-node';
 import { TestWorld } from '../support/world';
 import { RawClient } from './support/raw-client';
 

@@ -7,8 +7,8 @@ import { DescribeConfigs, OffsetFetch } from '../../src/protocol/apis';
 import { encodeBytes } from '../../src/protocol/codec/codec';
 import { writeRequestFrame } from '../../src/protocol/header';
 import { connect } from '../testing/embed/cluster-requests';
-import '../support/mend-kafkajs';
-import { startSoleNode } from '../support/sole-node';
+import '../support/patch-kafkajs';
+import { startSoleNode } from '../support/single-node';
 import { TestWorld } from '../support/world';
 import { RawClient } from './support/raw-client';
 

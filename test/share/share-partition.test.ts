@@ -7,7 +7,7 @@ import type { StateBatch } from '../../src/share/persister';
 import { ACKNOWLEDGE_TYPES, type AcknowledgeType } from '../../src/share/record-state';
 import type { ShareRules } from '../../src/share/rules';
 import { type AcquireRequest, type LogSpan, SharePartition } from '../../src/share/share-partition';
-import { seededNumbers } from '../support/seeded-numbers';
+import { seededNumbers } from '../support/seeded-random';
 
 const RULES: ShareRules = {
   deliveryCountLimit: 5,

@@ -1,5 +1,5 @@
 /** Random runs of transactional clients against the model of a transaction coordinator. */
-import { seededNumbers } from '../support/seeded-numbers';
+import { seededNumbers } from '../support/seeded-random';
 import { type ModelOptions, TransactionModel } from '../support/transaction-model';
 
 const STEPS = 300;

@@ -6,7 +6,7 @@
 import { deepStrictEqual } from 'node:assert/strict';
 import type { RunningBroker, RunningCluster, Snapshot } from '../../src';
 import { eventually } from './eventually';
-import { seededNumbers } from './seeded-numbers';
+import { seededNumbers } from './seeded-random';
 
 export interface Service {
   /** The values that its handler has seen so far, with repeats. */

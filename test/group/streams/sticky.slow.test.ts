@@ -5,7 +5,7 @@ import {
   type StickyMember,
 } from '../../../src/group/streams/sticky';
 import { tasksOf } from '../../../src/group/streams/tasks';
-import { seededNumbers } from '../../support/seeded-numbers';
+import { seededNumbers } from '../../support/seeded-random';
 
 const memberOf = (memberId: string, processId = memberId): StickyMember => ({
   memberId,

@@ -4,7 +4,7 @@ import type { AnyMessage } from '../../../src/protocol/api';
 import { decodeMessage, encodeMessage } from '../../../src/protocol/codec/codec';
 import { valuesOf } from '../../support/message-values';
 import { ALL_MESSAGES, versionsOf } from '../../support/messages';
-import { slowDecode, slowEncode } from '../../support/slow-codec';
+import { slowDecode, slowEncode } from '../../support/reference-codec';
 
 /** Few runs per message and version, because there are about 850 of them. */
 const RUNS = { numRuns: 8, seed: 11 };

@@ -6,7 +6,7 @@ import { MalformedFrameError } from '../../../src/protocol/errors';
 import { readRequestHeader } from '../../../src/protocol/header';
 import { valuesOf } from '../../support/message-values';
 import { ALL_MESSAGES, versionsOf } from '../../support/messages';
-import { seededNumbers } from '../../support/seeded-numbers';
+import { seededNumbers } from '../../support/seeded-random';
 
 const reader = new Reader();
 

@@ -4,7 +4,7 @@ import { silentLogger } from '../../../src/platform/logger';
 import { OPERATIONS, PATTERN_TYPES, PERMISSIONS, RESOURCES } from '../../../src/protocol/acl-codes';
 import { StandardAuthorizer } from '../../../src/security/authorizer/authorizer';
 import type { AclOperation, Resource } from '../../../src/security/authorizer/operations';
-import { seededNumbers } from '../../support/seeded-numbers';
+import { seededNumbers } from '../../support/seeded-random';
 
 let nextId = 0;
 

@@ -7,7 +7,7 @@ import { Errors } from '../../../src/protocol/errors';
 import { buildBatch } from '../../../src/protocol/records/builder';
 import type { Partition } from '../../../src/replication/partition/partition';
 import { appendTransactionMarker } from '../../../src/replication/partition/transaction-marker';
-import { seededNumbers } from '../../support/seeded-numbers';
+import { seededNumbers } from '../../support/seeded-random';
 import { DataBroker, idOf, NODE_ID } from '../support/data-broker';
 import type { RawClient } from '../support/raw-client';
 

@@ -1,4 +1,6 @@
-/** Sends the smallest and largest numbers in every numeric field of every request to a real node. */
+/**
+ * Sends the smallest and largest numbers in every numeric field of every request to a real node.
+ */
 import type { KafkaNode } from '../../../src/broker/node';
 import type { AnyApi, ApiListener, RequestDraft, ResponseOf } from '../../../src/protocol/api';
 import { AddOffsetsToTxn } from '../../../src/protocol/apis/add-offsets-to-txn';
@@ -16,7 +18,7 @@ import { isPresent, type Shape } from '../../../src/protocol/schema';
 import { handlers } from '../../../src/server/handlers';
 import { servedVersions } from '../../../src/server/registry';
 import { TOPIC_SETTINGS } from '../../../src/settings/topic-settings';
-import { startSoleNode } from '../../support/sole-node';
+import { startSoleNode } from '../../support/single-node';
 import { type TestMachine, TestWorld } from '../../support/world';
 import { EXTREMES, request, VALID, VALID_FOR, type Values } from '../support/plain-requests';
 import { RawClient } from '../support/raw-client';

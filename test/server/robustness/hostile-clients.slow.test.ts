@@ -12,7 +12,7 @@ import { Produce } from '../../../src/protocol/apis/produce';
 import { buildBatch } from '../../../src/protocol/records/builder';
 import { type RunningBroker, startBroker } from '../../../src/testing/embed/start-broker';
 import { eventually } from '../../support/eventually';
-import { seededNumbers } from '../../support/seeded-numbers';
+import { seededNumbers } from '../../support/seeded-random';
 import { decodeRawResponse, requestBytes } from '../support/raw-client';
 
 const V = 12;

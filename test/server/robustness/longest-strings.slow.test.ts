@@ -8,7 +8,7 @@ import { writeRequestFrame } from '../../../src/protocol/header';
 import { handlers } from '../../../src/server/handlers';
 import { servedVersions } from '../../../src/server/registry';
 import { valuesOf } from '../../support/message-values';
-import { startSoleNode } from '../../support/sole-node';
+import { startSoleNode } from '../../support/single-node';
 import { TestWorld } from '../../support/world';
 import { decodeRawResponse, RawClient } from '../support/raw-client';
 

@@ -22,7 +22,7 @@ import { DEFAULT_MAX_ITEMS, maxBytesFor } from '../../../src/protocol/codec/budg
 import { Errors } from '../../../src/protocol/errors';
 import { buildBatch } from '../../../src/protocol/records/builder';
 import { encodeAddress, encodePrincipal } from '../../../src/server/forwarding/envelope';
-import { startSoleNode } from '../../support/sole-node';
+import { startSoleNode } from '../../support/single-node';
 import { TestWorld } from '../../support/world';
 import { RawClient, requestBytes } from '../support/raw-client';
 

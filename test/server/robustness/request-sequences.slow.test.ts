@@ -11,8 +11,8 @@ import { buildBatch } from '../../../src/protocol/records/builder';
 import { type FieldType, isNullable, isPresent, type Shape } from '../../../src/protocol/schema';
 import { handlers } from '../../../src/server/handlers';
 import { servedVersions } from '../../../src/server/registry';
-import { seededNumbers } from '../../support/seeded-numbers';
-import { startSoleNode } from '../../support/sole-node';
+import { seededNumbers } from '../../support/seeded-random';
+import { startSoleNode } from '../../support/single-node';
 import { type LogLine, TestWorld } from '../../support/world';
 import { decodeRawResponse, RawClient } from '../support/raw-client';
 

@@ -1,7 +1,7 @@
 /** A node whose listener SASL needs authentication, and raw clients that connect to it. */
 import { SaslAuthenticate } from '../../../src/protocol/apis/sasl-authenticate';
 import { SaslHandshake } from '../../../src/protocol/apis/sasl-handshake';
-import { startSoleNode } from '../../support/sole-node';
+import { startSoleNode } from '../../support/single-node';
 import { type LogLine, TestWorld } from '../../support/world';
 import { RawClient } from './raw-client';
 

@@ -5,7 +5,7 @@ import type { Disk } from '../../../src/platform/platform';
 import type { AnyApi, RequestDraft, ResponseOf } from '../../../src/protocol/api';
 import { CreateTopics } from '../../../src/protocol/apis/create-topics';
 import { withDefaults } from '../../../src/protocol/codec/codec';
-import { startSoleNode } from '../../support/sole-node';
+import { startSoleNode } from '../../support/single-node';
 import { type TestMachine, TestWorld } from '../../support/world';
 import { RawClient } from './raw-client';
 

@@ -3,7 +3,7 @@ import { Kafka, logLevel } from 'kafkajs';
 import { startCluster } from '../../../src/testing/embed/start-cluster';
 import { eventually } from '../../support/eventually';
 import { inSync, liveBrokers, others } from './cluster-requests';
-import '../../support/mend-kafkajs';
+import '../../support/patch-kafkajs';
 
 describe('a cluster in this process', () => {
   test('fences a paused or disconnected broker until it is back', async () => {

@@ -9,7 +9,7 @@ import {
 import type { RunningBroker } from '../../../src';
 import { Channel, channelBuffers } from '../../../src/client/channel';
 import { nodePlatform } from '../../../src/platform/node';
-import '../../support/mend-kafkajs';
+import '../../support/patch-kafkajs';
 
 type Target = Pick<RunningBroker, 'brokers' | 'security'>;
 

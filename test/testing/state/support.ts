@@ -16,7 +16,7 @@ import {
   startBroker,
   startCluster,
 } from '../../../src';
-import '../../support/mend-kafkajs';
+import '../../support/patch-kafkajs';
 
 export type Target = RunningBroker | RunningCluster;
 type Options = Pick<StartClusterOptions, 'topics' | 'settings' | 'dataDir' | 'strict'>;

@@ -8,7 +8,7 @@ import {
   Partitioners,
 } from 'kafkajs';
 import { type RunningBroker, type RunningCluster, startBroker, startCluster } from '../../../src';
-import '../../support/mend-kafkajs';
+import '../../support/patch-kafkajs';
 
 export const LONG_TIMEOUT = { timeout: 60_000 };
 const USERS = { admin: 'admin-secret', bob: 'bob-secret' };

@@ -3,7 +3,7 @@ import { parseAvro } from '../../../../src/tools/schemas/formats/avro';
 import { varint } from '../../../../src/tools/schemas/formats/avro/numbers';
 import { DataError, SchemaError } from '../../../../src/tools/schemas/formats/format';
 import { parseJson } from '../../../../src/tools/schemas/formats/json';
-import { seededNumbers } from '../../../support/seeded-numbers';
+import { seededNumbers } from '../../../support/seeded-random';
 import { arrayOf, decoded, encoded, mapOf, ROLES, record, schemaOf } from './support';
 
 const hex = (number: number): string => varint(number).toString('hex');
