@@ -11,7 +11,7 @@ const ERRORS = {
   [STATUS.wrongArgument]: 'An argument is wrong or unknown.',
   401: 'The token is missing or wrong.',
   [STATUS.failed]: 'The method has failed, for example because the topic does not exist.',
-  [STATUS.timedOut]: 'A wait has timed out. The text says what was there.',
+  [STATUS.timedOut]: 'A wait has timed out. The message describes the state at that time.',
 };
 
 type Schema = Record<string, unknown>;

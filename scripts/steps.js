@@ -2,7 +2,7 @@
  * Runs the steps of `.ci/run` and `npm run check`, and prints `N passed, N failed, N skipped` at
  * the end. Any step that fails or crashes makes the whole run fail.
  *
- * A step has a `name`, a `command` as a list of words, and `counts`:
+ * A step has a `name`, a `command` as an array of arguments, and `counts`:
  *
  * - `printed`: it ends with such a line itself. Without one it has not run to its end.
  * - `skippable`: the same, but it may skip all its tests, because it needs other tools.

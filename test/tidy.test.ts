@@ -17,7 +17,7 @@ import {
   privateUses,
   realmChecks,
   type SourceFile,
-  textsIn,
+  stringsIn,
 } from './support/source-rules';
 
 const PROJECT = ['src', 'web', 'test', 'compat-tests', 'bench', 'scripts', 'docs', '.ci'];
@@ -188,7 +188,7 @@ describe('every setting', () => {
   });
 
   test('that is not marked as ignored has an effect', () => {
-    const used = new Set(sourcesExcept(/^settings\/[a-z-]+-settings\.ts$/).flatMap(textsIn));
+    const used = new Set(sourcesExcept(/^settings\/[a-z-]+-settings\.ts$/).flatMap(stringsIn));
     const supported = ({ definitions }: (typeof tables)[number]) =>
       definitions.filter(({ isIgnored }) => isIgnored !== true);
     for (const { synonyms = [] } of supported(TOPIC_SETTINGS)) {

@@ -26,7 +26,7 @@ export const suite: OwnBrokersSuite = {
   missing: missingKafka,
   cases: [
     {
-      name: 'topics are made, led, moved and led by whom is preferred, whichever node is asked',
+      name: 'topics are created and reassigned, and preferred leaders are elected, through any node',
       run: () => withCluster(moveTopics),
     },
     {
@@ -173,7 +173,7 @@ function directoryOf(dir: string, nodeId: string): string {
 async function until(condition: () => Promise<boolean>): Promise<void> {
   const untilMs = Date.now() + 30_000;
   while (!(await condition())) {
-    ok(Date.now() < untilMs, `it came true in time: ${condition}`);
+    ok(Date.now() < untilMs, `timed out waiting for ${condition}`);
     await setTimeout(20);
   }
 }

@@ -94,7 +94,7 @@ async function steps(address: string, explanation: RegExp): Promise<void> {
   await prints('topics delete 1.0 automatic', /^Deleted topic automatic\.$/m);
 }
 
-/** The count of the helpers must also work with any cluster. */
+/** The helpers' count of unread records must also work with any cluster. */
 async function expectUnread(address: string, groupId: string, expected: object): Promise<void> {
   const client = clientOf({ bootstrapServer: address, timeout: '60' });
   try {

@@ -85,7 +85,7 @@ export class History {
     await this.#produce(channel, this.#gate);
     // That batch may have closed a segment. The cleaner must not race with the next ones.
     await broker.until('the cleaner is idle', () => broker.isCompacted(this.topic));
-    // Older producers retire, and leave their last batches behind.
+    // Older producers stop writing, so their last batches stay in the log.
     for (const isTransactional of [false, true, true]) {
       this.#producers.push(newProducer(100 + this.#producers.length, isTransactional));
     }

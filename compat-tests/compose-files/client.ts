@@ -89,7 +89,7 @@ async function useAs(task: Task, login: Login | undefined): Promise<Outcome> {
     socketFactory,
     logLevel: logLevel.NOTHING,
     connectionTimeout: 20_000,
-    // With its default, kafkajs logs in for ever if sessions last only ten seconds.
+    // With its default, kafkajs authenticates endlessly if sessions last only ten seconds.
     reauthenticationThreshold: 1000,
     ...(login && { sasl: saslOf(login) }),
   });

@@ -1,4 +1,4 @@
-/** Runs one compose file with ottla's image, and checks that it does what it promises. */
+/** Runs one compose file with ottla's image, and checks that its services work. */
 import { chmodSync, existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -6,9 +6,9 @@ import { run, runWell } from '../support/process';
 import { eventually, type Outcome, type Task, useClusters } from './client';
 import {
   attemptsOf,
+  type ClientLocation,
   clusterOf,
   commandOf,
-  type Place,
   roleOf,
   type Service,
   textOf,
@@ -97,7 +97,7 @@ export class Project {
     writeFileSync(this.#file, JSON.stringify(model, undefined, 2));
   }
 
-  /** A stranger's file must not mount this machine's directories, or its Docker socket. */
+  /** An untrusted file must not mount this machine's directories, or its Docker socket. */
   #confine(source: string, { image = '' }: Service): string {
     const path = source.startsWith(`${this.#dir}/`) ? source : join(this.#dir, 'root', source);
     if (existsSync(path)) return path;
@@ -172,7 +172,7 @@ export class Project {
     return [`registry:${port}`];
   }
 
-  async #use(place: Place, broker: Container, tasks: readonly Task[]): Promise<Outcome[]> {
+  async #use(place: ClientLocation, broker: Container, tasks: readonly Task[]): Promise<Outcome[]> {
     if (place === 'host') return useClusters(tasks);
     const { image, client } = this.#setup;
     const network =
@@ -200,7 +200,7 @@ export class Project {
     return JSON.parse(stdout);
   }
 
-  /** Waits until all nodes are healthy and all tools have ended well. */
+  /** Waits until all nodes are healthy and all tools have exited with 0. */
   async #settle(): Promise<Container[]> {
     for (const end = Date.now() + TIMEOUT_MS; ; await sleep(2000)) {
       const containers = await this.#containers();
@@ -222,7 +222,7 @@ export class Project {
       if (Status === 'exited' || (container.RestartCount > 0 && !isTool)) {
         const { stdout, stderr } = await run('docker', ['logs', container.Id]);
         const output = `${stdout}${stderr}`.trim();
-        // A script goes on after a command that has failed.
+        // A script continues after a command that has failed.
         const complaint = TOOL_FAILED.exec(output)?.[0];
         if (isTool && ExitCode === 0 && complaint === undefined) continue;
         throw new Error(

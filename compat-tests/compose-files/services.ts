@@ -1,6 +1,6 @@
 /**
- * Says what the services of a compose file promise with the original images. It shares no code with
- * ottla's own reading of the variables, so that a mistake there cannot hide itself.
+ * Derives how the services of a compose file behave with the original images. It shares no code
+ * with ottla's own reading of the variables, so that it does not repeat a bug of that code.
  */
 import { readdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
@@ -188,14 +188,14 @@ function loginsOf(broker: Service, services: readonly Service[]): Login[] {
 }
 
 /** Where a client runs: on the host, in another container, or in the broker's own. */
-export type Place = 'host' | 'network' | 'broker';
+export type ClientLocation = 'host' | 'network' | 'broker';
 
 /** Every way in which a client reaches this broker with the original image. */
 export function attemptsOf(
   name: string,
   service: Service,
   services: readonly Service[],
-): (Attempt & { place: Place })[] {
+): (Attempt & { place: ClientLocation })[] {
   const aliases = Object.values(service.networks ?? {}).flatMap((each) => each?.aliases ?? []);
   const names = [name, service.hostname, service.container_name, ...aliases, ''];
   const attempts = listenersOf(name, service).map(({ host, port, socket, protocol }) => {
@@ -203,7 +203,7 @@ export function attemptsOf(
     const isPublished = service.ports?.some(
       ({ target, published }) => target === socket.port && Number(published) === port,
     );
-    const places: Place[] = [];
+    const places: ClientLocation[] = [];
     if (service.network_mode === 'host' || (isOpen && isPublished && host !== ''))
       places.push('host');
     if (isOpen && names.includes(host) && port === socket.port && service.networks)

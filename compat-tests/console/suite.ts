@@ -17,7 +17,7 @@ offsets.topic.num.partitions=1
 transaction.state.log.num.partitions=1
 `;
 
-/** For each route, the texts that it must show after `fill`. */
+/** For each route, the strings that it must show after `fill`. */
 const VIEWS: Readonly<Record<string, readonly string[]>> = {
   '#/messages': ['9223372036854775807', 'tea'],
   '#/messages?search=tea': ['tea'],
@@ -35,7 +35,7 @@ export const suite: OwnBrokersSuite = {
   missing: async () => (findChromium() === undefined ? 'Chromium is missing' : missingKafka()),
   cases: [
     {
-      name: 'the console works with Apache Kafka, without the inside views',
+      name: 'the console works with Apache Kafka, without the views that need ottla',
       run: () => withNewKafka(MORE_SETTINGS, check),
     },
   ],
@@ -48,7 +48,7 @@ async function check(address: string): Promise<void> {
     await server.until(/consoleUrl.*\n/);
     const { consoleUrl } = JSON.parse(server.stdout) as { consoleUrl: string };
     await fill(consoleUrl, address);
-    await look(consoleUrl);
+    await checkViews(consoleUrl);
     assert.equal(server.stderr, '');
   } finally {
     await server.stop();
@@ -110,7 +110,7 @@ async function fill(link: string, address: string): Promise<void> {
   }
 }
 
-async function look(link: string): Promise<void> {
+async function checkViews(link: string): Promise<void> {
   const browser = await chromium.launch({ executablePath: String(findChromium()) });
   try {
     const page = await browser.newPage();

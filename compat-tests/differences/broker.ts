@@ -9,13 +9,13 @@ import {
   saltedPassword,
 } from '../../src/security/sasl/scram-credentials';
 import { untilOpen } from '../support/apache-kafka';
-import { batchOf, checked, Node, nameOf, type Texts, until } from './client';
+import { batchOf, checked, Node, nameOf, type Properties, until } from './client';
 import type { Claim, Probe } from './probe';
-import type { Subject } from './target';
+import type { Target } from './target';
 
 const UNKNOWN = 'UNKNOWN_TOPIC_OR_PARTITION';
 
-/** What the Metadata request that creates a topic hears after this version of ApiVersions. */
+/** The response to a Metadata request that creates a topic, after this version of ApiVersions. */
 async function createByMetadata(node: Node, name: string, version: number, after?: number) {
   const connection = await node.open();
   const software = { clientSoftwareName: 'probe', clientSoftwareVersion: '1' };
@@ -26,8 +26,8 @@ async function createByMetadata(node: Node, name: string, version: number, after
 }
 
 /** `starts`, or `refuses` if the process ends with this reason. */
-async function startOf(subject: Subject, settings: Texts, reason: RegExp): Promise<string> {
-  const { server, port } = await subject.launch(settings);
+async function startOf(target: Target, settings: Properties, reason: RegExp): Promise<string> {
+  const { server, port } = await target.launch(settings);
   return untilOpen(port, server).then(
     () => 'starts',
     () => server.ended.then(() => (reason.test(server.output) ? 'refuses' : server.output)),
@@ -37,8 +37,8 @@ async function startOf(subject: Subject, settings: Texts, reason: RegExp): Promi
 const partitionsOf = (row: Probe['row'], topic: string, keyType: number): Probe => ({
   row,
   claim: `${topic} has 50 partitions`,
-  async observe(subject) {
-    const node = await subject.node();
+  async observe(target) {
+    const node = await target.node();
     await node.coordinator(keyType, 'group:AAAAAAAAAAAAAAAAAAAAAg:0');
     return until(async () => (await node.describe(topic))?.partitions.length || undefined);
   },
@@ -72,8 +72,8 @@ export const BROKER_CLAIMS: readonly Claim[] = [
   {
     row: 'new-topic-at-once',
     claim: 'the Metadata request of kafkajs does not get the topic that it creates',
-    async observe(subject, name) {
-      const node = await subject.node();
+    async observe(target, name) {
+      const node = await target.node();
       return [
         await createByMetadata(node, name, 6, 2),
         await createByMetadata(node, `${name}b`, 6),
@@ -85,8 +85,8 @@ export const BROKER_CLAIMS: readonly Claim[] = [
   {
     row: 'same',
     claim: 'nor does that of ruby-kafka, kafka-go or librdkafka',
-    async observe(subject, name) {
-      const node = await subject.node();
+    async observe(target, name) {
+      const node = await target.node();
       return Promise.all([
         createByMetadata(node, `${name}ruby`, 1),
         createByMetadata(node, `${name}go`, 6, 0),
@@ -99,23 +99,23 @@ export const BROKER_CLAIMS: readonly Claim[] = [
   {
     row: 'coordinator-at-once',
     claim: 'the first FindCoordinator for a group and for a transaction fails',
-    observe: async (subject) => (await subject.newNode()).coordinators,
+    observe: async (target) => (await target.newNode()).coordinators,
     kafka: ['COORDINATOR_NOT_AVAILABLE', 'COORDINATOR_NOT_AVAILABLE'],
     ottla: ['NONE', 'NONE'],
   },
   {
     row: 'intervals-beyond-limits',
     claim: 'a broker does not start with an interval below the default of its limit',
-    observe: (subject) =>
-      startOf(subject, { 'group.consumer.heartbeat.interval.ms': '100' }, /min\.heartbeat/),
+    observe: (target) =>
+      startOf(target, { 'group.consumer.heartbeat.interval.ms': '100' }, /min\.heartbeat/),
     kafka: 'refuses',
     ottla: 'starts',
   },
   {
     row: 'retention-from-append',
     claim: 'the default retention deletes a new record with an old timestamp',
-    async observe(subject, name) {
-      const { node } = await subject.specialNode();
+    async observe(target, name) {
+      const { node } = await target.specialNode();
       await node.createTopic(name);
       await node.write(name, batchOf(200, 1));
       // The first check may have passed this topic before the write.
@@ -128,8 +128,8 @@ export const BROKER_CLAIMS: readonly Claim[] = [
   {
     row: 'removed-versions',
     claim: 'a removed version closes the connection, and ApiVersions 2 does not list it',
-    async observe(subject) {
-      const connection = await (await subject.node()).open();
+    async observe(target) {
+      const connection = await (await target.node()).open();
       const { apiKeys } = await connection.ask(apis.ApiVersions, {}, 2);
       const answer = await connection.ask(apis.DescribeConfigs, {}, 0).then(
         () => 'answers',
@@ -148,8 +148,8 @@ export const BROKER_CLAIMS: readonly Claim[] = [
     ([setting, value]): Probe => ({
       row: 'removed-topic-settings',
       claim: `a topic cannot have ${setting}`,
-      observe: async (subject, name) =>
-        nameOf(await (await subject.node()).tryToCreate(name, [[1]], { [setting]: value })),
+      observe: async (target, name) =>
+        nameOf(await (await target.node()).tryToCreate(name, [[1]], { [setting]: value })),
       kafka: 'INVALID_CONFIG',
       ottla: 'NONE',
     }),
@@ -157,8 +157,8 @@ export const BROKER_CLAIMS: readonly Claim[] = [
   {
     row: 'offsets-without-transaction',
     claim: 'versions 2 and 3 of TxnOffsetCommit refuse an unknown producer, and store nothing',
-    async observe(subject, name) {
-      const node = await subject.node();
+    async observe(target, name) {
+      const node = await target.node();
       await node.createTopic(name);
       const partitions = [{ partitionIndex: 0, committedOffset: 5n, committedMetadata: null }];
       const producer = { transactionalId: name, producerId: 999_999n, producerEpoch: 9 };
@@ -177,8 +177,8 @@ export const BROKER_CLAIMS: readonly Claim[] = [
   {
     row: 'null-error-message',
     claim: 'versions 3 and 4 of DescribeConfigs have an empty error message',
-    async observe(subject) {
-      const node = await subject.node();
+    async observe(target) {
+      const node = await target.node();
       const resources = [{ resourceType: 4, resourceName: '1', configurationKeys: ['node.id'] }];
       const message = async (version: number) =>
         (await node.ask(apis.DescribeConfigs, { resources }, version)).results[0]?.errorMessage;
@@ -191,8 +191,8 @@ export const BROKER_CLAIMS: readonly Claim[] = [
     ([feature, maxVersionLevel]): Probe => ({
       row: 'upgrade-to-older-level',
       claim: `an upgrade to ${feature}=${maxVersionLevel} fails, and the level stays higher`,
-      async observe(subject) {
-        const node = await subject.node();
+      async observe(target) {
+        const node = await target.node();
         const featureUpdates = [{ feature, maxVersionLevel }];
         const error = nameOf(await node.ask(apis.UpdateFeatures, { featureUpdates }));
         const software = { clientSoftwareName: 'probe', clientSoftwareVersion: '1' };
@@ -207,8 +207,8 @@ export const BROKER_CLAIMS: readonly Claim[] = [
   {
     row: 'schemas-topic',
     claim: 'an auto-created _schemas is not compacted',
-    async observe(subject) {
-      const node = await subject.node();
+    async observe(target) {
+      const node = await target.node();
       await createByMetadata(node, '_schemas', 12);
       const configurationKeys = ['cleanup.policy'];
       const resources = [{ resourceType: 2, resourceName: '_schemas', configurationKeys }];
@@ -220,8 +220,8 @@ export const BROKER_CLAIMS: readonly Claim[] = [
   {
     row: 'repeated-nonce',
     claim: 'SCRAM accepts the nonce, but not if its first part is repeated',
-    async observe(subject, name) {
-      const { node, sasl } = await subject.specialNode();
+    async observe(target, name) {
+      const { node, sasl } = await target.specialNode();
       const salt = Buffer.from('salt');
       const salted = saltedPassword(SCRAM_MECHANISMS[0] as ScramMechanism, 'secret', salt, 4096);
       const upsertions = [{ name, mechanism: 1, iterations: 4096, salt, saltedPassword: salted }];
@@ -247,8 +247,8 @@ export const BROKER_CLAIMS: readonly Claim[] = [
   {
     row: 'replicas-fit-cluster',
     claim: 'a single node with default settings gets no transaction coordinator',
-    async observe(subject) {
-      const { node } = await subject.specialNode();
+    async observe(target) {
+      const { node } = await target.specialNode();
       await node.coordinator(1, 'a');
       await node.caughtUp();
       await node.caughtUp();
@@ -260,15 +260,15 @@ export const BROKER_CLAIMS: readonly Claim[] = [
   {
     row: 'transactions-wait',
     claim: 'the first InitProducerId fails, because the broker has no ids yet',
-    observe: async (subject) => (await subject.newNode()).producerId,
+    observe: async (target) => (await target.newNode()).producerId,
     kafka: 'COORDINATOR_LOAD_IN_PROGRESS',
     ottla: 'NONE',
   },
   {
     row: 'transactions-wait',
     claim: 'some of many simultaneous requests for one transaction fail',
-    async observe(subject, name) {
-      const node = await subject.node();
+    async observe(target, name) {
+      const node = await target.node();
       const replicas = Array.from({ length: 10 }, () => [1]);
       await node.createTopic(name, replicas);
       const connections = await Promise.all(replicas.map(() => node.connect()));
@@ -296,8 +296,8 @@ export const BROKER_CLAIMS: readonly Claim[] = [
   {
     row: 'earlier-background-work',
     claim: 'retention begins 30 s after the start, whatever its interval is',
-    async observe(subject, name) {
-      const { node, ageMs } = await subject.specialNode();
+    async observe(target, name) {
+      const { node, ageMs } = await target.specialNode();
       await untilRetentionRan(node, name);
       return ageMs() >= 30_000;
     },
@@ -317,15 +317,15 @@ export const BROKER_CLAIMS: readonly Claim[] = [
   {
     row: 'formatting-and-keys',
     claim: 'a broker does not start with an empty directory',
-    observe: (subject) => startOf(subject, {}, /meta\.properties/),
+    observe: (target) => startOf(target, {}, /meta\.properties/),
     kafka: 'refuses',
     ottla: 'starts',
   },
   {
     row: 'formatting-and-keys',
     claim: 'OAUTHBEARER accepts a known key, but not the first token with a new one',
-    async observe(subject) {
-      const { sasl, keys } = await subject.specialNode();
+    async observe(target) {
+      const { sasl, keys } = await target.specialNode();
       const isAccepted = async (token: string) => {
         const say = await login(sasl, 'OAUTHBEARER');
         // A refusal is a challenge with the reason (RFC 7628).
@@ -342,11 +342,11 @@ export const BROKER_CLAIMS: readonly Claim[] = [
   {
     row: 'same',
     claim: 'a node with a properties file has the defaults of Kafka',
-    async observe(subject) {
+    async observe(target) {
       const names = ['group.initial.rebalance.delay.ms', 'group.consumer.heartbeat.interval.ms'];
       const valuesOf = (node: Node) => Promise.all(names.map((name) => node.setting(name)));
-      if (subject.kind === 'kafka') return valuesOf(await subject.node());
-      const { server, port } = await subject.launch({});
+      if (target.kind === 'kafka') return valuesOf(await target.node());
+      const { server, port } = await target.launch({});
       await untilOpen(port, server);
       return valuesOf(new Node(port));
     },
@@ -356,8 +356,8 @@ export const BROKER_CLAIMS: readonly Claim[] = [
   {
     row: 'same',
     claim: 'a record that is too large after decompression is invalid',
-    async observe(subject, name) {
-      const node = await subject.node();
+    async observe(target, name) {
+      const node = await target.node();
       await node.createTopic(name, [[1]], { 'max.decompressed.message.bytes': '1000' });
       await node.caughtUp();
       const records = [{ timestamp: Date.now(), value: Buffer.alloc(2000) }];

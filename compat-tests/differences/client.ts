@@ -8,7 +8,7 @@ import { withDefaults } from '../../src/protocol/codec/codec';
 import { errorName } from '../../src/protocol/errors';
 import { buildBatch } from '../../src/protocol/records/builder';
 
-export type Texts = Readonly<Record<string, string>>;
+export type Properties = Readonly<Record<string, string>>;
 export type Draft<A extends AnyApi> = Partial<RequestDraft<A>>;
 
 /** Only for probes that hang. */
@@ -38,7 +38,7 @@ export async function until<T>(attempt: () => Promise<T | undefined | false>): P
     if (result !== undefined && result !== false) return result;
     await sleep(100);
   }
-  throw new Error(`this did not happen: ${attempt}`);
+  throw new Error(`timed out waiting for ${attempt}`);
 }
 
 export function stopwatch(): () => number {
@@ -104,7 +104,7 @@ export class Node {
   }
 
   /** Returns the error. `replicas` has the brokers of each partition, the leader first. */
-  async tryToCreate(name: string, replicas: number[][] = [[this.id]], settings: Texts = {}) {
+  async tryToCreate(name: string, replicas: number[][] = [[this.id]], settings: Properties = {}) {
     const configs = Object.entries(settings).map(([name, value]) => ({ name, value }));
     const assignments = replicas.map((brokerIds, partitionIndex) => ({
       partitionIndex,
@@ -115,7 +115,7 @@ export class Node {
   }
 
   /** Returns the id of the topic when this node leads all its partitions. */
-  async createTopic(name: string, replicas: number[][] = [[this.id]], settings: Texts = {}) {
+  async createTopic(name: string, replicas: number[][] = [[this.id]], settings: Properties = {}) {
     const { topicId } = checked(await this.tryToCreate(name, replicas, settings));
     const partitions = replicas.map((_, partitionIndex) => ({ partitionIndex, timestamp: -1n }));
     await until(async () => {

@@ -7,16 +7,16 @@ import {
   type ClusterNode,
   FOLLOWER_WAIT_MS,
   QUORUM_TIMEOUT_MS,
-  type Subject,
+  type Target,
   VISIBLE_TIMEOUT_MS,
 } from './target';
 
 /** The first node is the active controller. */
 type Nodes = readonly [ClusterNode, ClusterNode, ClusterNode];
 
-const inTurn = <T>(subject: Subject, use: (nodes: Nodes) => Promise<T>): Promise<T> =>
-  subject.inTurn('cluster', async () => {
-    const nodes = await subject.cluster();
+const inTurn = <T>(target: Target, use: (nodes: Nodes) => Promise<T>): Promise<T> =>
+  target.inTurn('cluster', async () => {
+    const nodes = await target.cluster();
     const leaderId = await until(() => controllerOf(nodes[0] as Node));
     const isLeader = ({ id }: Node) => Number(id === leaderId);
     return use([...nodes].sort((a, b) => isLeader(b) - isLeader(a)) as unknown as Nodes);
@@ -67,13 +67,13 @@ async function crash([victim, survivor]: Nodes) {
   return { electionMs, leaderMs, described };
 }
 
-const crashes = new WeakMap<Subject, ReturnType<typeof crash>>();
+const crashes = new WeakMap<Target, ReturnType<typeof crash>>();
 
 const afterCrash =
   (see: (result: Awaited<ReturnType<typeof crash>>) => unknown): Probe['observe'] =>
-  (subject) => {
-    const result = crashes.get(subject) ?? inTurn(subject, crash);
-    crashes.set(subject, result);
+  (target) => {
+    const result = crashes.get(target) ?? inTurn(target, crash);
+    crashes.set(target, result);
     return result.then(see);
   };
 
@@ -81,8 +81,8 @@ export const CLUSTER_CLAIMS: readonly Claim[] = [
   {
     row: 'replicas-fit-cluster',
     claim: 'on three nodes, a topic has one replica, and one must be in sync',
-    observe: (subject, name) =>
-      inTurn(subject, async ([node]) => {
+    observe: (target, name) =>
+      inTurn(target, async ([node]) => {
         const { replicationFactor, configs } = checked(await node.tryToCreate(name, []));
         const minIsr = configs?.find((setting) => setting.name === 'min.insync.replicas');
         return [replicationFactor, minIsr?.value];
@@ -93,8 +93,8 @@ export const CLUSTER_CLAIMS: readonly Claim[] = [
   {
     row: 'changes-visible-at-once',
     claim: 'CreateTopics does not wait for a broker that is paused',
-    observe: (subject, name) =>
-      inTurn(subject, async ([, node, paused]) => {
+    observe: (target, name) =>
+      inTurn(target, async ([, node, paused]) => {
         paused.signal('pause');
         const create = async () => checked(await node.tryToCreate(name));
         return takes(VISIBLE_TIMEOUT_MS, create).finally(() => paused.signal('resume'));
@@ -105,7 +105,7 @@ export const CLUSTER_CLAIMS: readonly Claim[] = [
   {
     row: 'move-spares-offset-fetch',
     claim: 'OffsetFetch fails on the connection to the former coordinator',
-    async observe(subject, groupId) {
+    async observe(target, groupId) {
       const afterMove = async (node: Node, move: () => Promise<unknown>) => {
         const connection = await node.connect();
         await connection.ask(apis.Heartbeat, { groupId, memberId: 'A', generationId: 1 });
@@ -113,13 +113,13 @@ export const CLUSTER_CLAIMS: readonly Claim[] = [
         const groups = [{ groupId, topics: null }];
         return nameOf((await connection.ask(apis.OffsetFetch, { groups }, 8)).groups[0]);
       };
-      if (subject.kind !== 'kafka') {
-        const broker = await subject.startBroker();
+      if (target.kind !== 'kafka') {
+        const broker = await target.startBroker();
         const node = new Node(broker.port);
         await node.groupsLoaded();
         return afterMove(node, () => broker.moveCoordinator({ group: groupId }));
       }
-      return inTurn(subject, async ([former, next]) => {
+      return inTurn(target, async ([former, next]) => {
         await takeGroups(former);
         return afterMove(former, () => takeGroups(next).then(() => former.caughtUp()));
       });
@@ -130,8 +130,8 @@ export const CLUSTER_CLAIMS: readonly Claim[] = [
   {
     row: 'stale-share-state',
     claim: 'after an offset reset, a share partition shows leader epoch 0',
-    observe: (subject, name) =>
-      inTurn(subject, async ([other, node]) => {
+    observe: (target, name) =>
+      inTurn(target, async ([other, node]) => {
         await takeGroups(node);
         const queue = await Queue.create(node, name);
         await moveTo(other, name);
@@ -154,8 +154,8 @@ export const CLUSTER_CLAIMS: readonly Claim[] = [
   {
     row: 'earlier-background-work',
     claim: 'the first write to a new partition waits for the current Fetch of the follower',
-    observe: (subject, name) =>
-      inTurn(subject, async ([leader, follower]) => {
+    observe: (target, name) =>
+      inTurn(target, async ([leader, follower]) => {
         const replicas = [[leader.id, follower.id]];
         await leader.createTopic(name, replicas);
         await leader.write(name);

@@ -32,8 +32,8 @@ const withBacklog = (
 ): Probe => ({
   row: 'same',
   claim: `despite a backlog, a Fetch ${expected} if ${condition}`,
-  async observe(subject, name) {
-    const node = await subject.node();
+  async observe(target, name) {
+    const node = await target.node();
     const replicas = logs.map(() => [1]);
     await node.createTopic(name, replicas, { 'segment.ms': '60000' });
     for (const [index, sizes] of logs.entries()) {
@@ -57,8 +57,8 @@ export const FETCH_CLAIMS: readonly Claim[] = [
   {
     row: 'ottla.fetch.max.wait.ms',
     claim: 'a Fetch that finds nothing waits as long as it has asked',
-    async observe(subject, name) {
-      const node = await subject.node();
+    async observe(target, name) {
+      const node = await target.node();
       await node.createTopic(name);
       return waits(node, name, [0n], {});
     },
@@ -77,8 +77,8 @@ export const FETCH_CLAIMS: readonly Claim[] = [
   {
     row: 'same',
     claim: 'a read_committed Fetch beyond the last stable offset does not wait',
-    async observe(subject, name) {
-      const node = await subject.node();
+    async observe(target, name) {
+      const node = await target.node();
       await node.createTopic(name);
       const { producerId, producerEpoch } = await node.producer(name);
       const producer = { producerId, producerEpoch, baseSequence: 0, isTransactional: true };

@@ -25,8 +25,8 @@ export const GROUP_CLAIMS: readonly Claim[] = [
   {
     row: 'group.initial.rebalance.delay.ms',
     claim: 'the first JoinGroup waits 3 s',
-    async observe(subject, name) {
-      const node = await subject.node();
+    async observe(target, name) {
+      const node = await target.node();
       const connection = await node.connect();
       const join = async () => checked(await connection.ask(apis.JoinGroup, classicJoin(name), 3));
       return [await node.setting(this.row), await takes(3000, join)];
@@ -37,8 +37,8 @@ export const GROUP_CLAIMS: readonly Claim[] = [
   {
     row: 'regex-at-once',
     claim: 'the first heartbeat with a pattern gets epoch 1 and no topic',
-    async observe(subject, name) {
-      const member = new Consumer(await subject.node(), name);
+    async observe(target, name) {
+      const member = new Consumer(await target.node(), name);
       await member.node.createTopic(name);
       const first = await member.heartbeat(byPattern(name));
       if (member.assignedIn(first) === 0) await member.untilAssigned();
@@ -50,8 +50,8 @@ export const GROUP_CLAIMS: readonly Claim[] = [
   {
     row: 'regex-at-once',
     claim: 'a pattern finds a new topic 10 s after its last search',
-    async observe(subject, name) {
-      const member = new Consumer(await subject.node(), name);
+    async observe(target, name) {
+      const member = new Consumer(await target.node(), name);
       const elapsedMs = stopwatch();
       await member.heartbeat(byPattern(name));
       await member.node.createTopic(name);
@@ -63,8 +63,8 @@ export const GROUP_CLAIMS: readonly Claim[] = [
   {
     row: 'regex-at-once',
     claim: "a second member's pattern waits for the same 10 s",
-    async observe(subject, name) {
-      const node = await subject.node();
+    async observe(target, name) {
+      const node = await target.node();
       await node.createTopic(name);
       const elapsedMs = stopwatch();
       await new Consumer(node, name).heartbeat(byPattern('nothing'));
@@ -77,8 +77,8 @@ export const GROUP_CLAIMS: readonly Claim[] = [
   {
     row: 'regex-at-once',
     claim: 'the next heartbeat does not notice a new ACL',
-    async observe(subject, name) {
-      const node = await subject.node();
+    async observe(target, name) {
+      const node = await target.node();
       await node.createTopic(name);
       const acl = { resourceType: 2, resourceName: name, resourcePatternType: 3, host: '*' };
       const allow = async (principal: string) => {
@@ -106,8 +106,8 @@ export const GROUP_CLAIMS: readonly Claim[] = [
   {
     row: 'hidden-unknown-group',
     claim: 'a member whose session has ended, and whose group was deleted, gets a fatal error',
-    async observe(subject, name) {
-      const { node } = await subject.specialNode();
+    async observe(target, name) {
+      const { node } = await target.specialNode();
       const member = new Consumer(node, name);
       await member.heartbeat();
       await until(async () => {
@@ -122,8 +122,8 @@ export const GROUP_CLAIMS: readonly Claim[] = [
   {
     row: 'static-member-rejoins',
     claim: 'a static consumer cannot join again, with its own member id or with another',
-    async observe(subject, name) {
-      const node = await subject.node();
+    async observe(target, name) {
+      const node = await target.node();
       const join = async (id: string) =>
         nameOf(await new Consumer(node, name, id).tryHeartbeat({ instanceId: 'i' }));
       return [await join('A'), await join('A'), await join('B')];
@@ -134,8 +134,8 @@ export const GROUP_CLAIMS: readonly Claim[] = [
   {
     row: 'slow-sync',
     claim: 'a member without SyncGroup is removed after the rebalance timeout',
-    async observe(subject, groupId) {
-      const node = await subject.node();
+    async observe(target, groupId) {
+      const node = await target.node();
       const join = { ...classicJoin(groupId), rebalanceTimeoutMs: 500 };
       const { memberId, generationId } = checked(await node.ask(apis.JoinGroup, join, 3));
       await sleep(4000);
@@ -147,8 +147,8 @@ export const GROUP_CLAIMS: readonly Claim[] = [
   {
     row: 'unused-member-ids',
     claim: 'the second rebalance waits for the session of an unused member id',
-    async observe(subject, groupId) {
-      const connection = await (await subject.node()).connect();
+    async observe(target, groupId) {
+      const connection = await (await target.node()).connect();
       const request = { ...classicJoin(groupId), sessionTimeoutMs: 12_000 };
       const join = (fields = {}) => connection.ask(apis.JoinGroup, { ...request, ...fields }, 5);
       return takes(request.sessionTimeoutMs, async () => {
@@ -164,8 +164,8 @@ export const GROUP_CLAIMS: readonly Claim[] = [
   {
     row: 'large-assignments',
     claim: 'SyncGroup fails with an assignment of 1.5 MB',
-    async observe(subject, groupId) {
-      const node = await subject.node();
+    async observe(target, groupId) {
+      const node = await target.node();
       const { memberId, generationId } = await node.ask(apis.JoinGroup, classicJoin(groupId), 3);
       const assignments = [{ memberId, assignment: Buffer.alloc(1_500_000) }];
       const request = { groupId, memberId, generationId, assignments };
@@ -177,8 +177,8 @@ export const GROUP_CLAIMS: readonly Claim[] = [
   {
     row: 'cooperative-upgrade',
     claim: "a KIP-848 member cannot join a group whose assignments have librdkafka's user data",
-    async observe(subject, name) {
-      const node = await subject.node();
+    async observe(target, name) {
+      const node = await target.node();
       await node.createTopic(name);
       const metadata = encodeSubscription({ topics: [name], ownedPartitions: [] });
       const protocols = [{ name: 'cooperative-sticky', metadata }];

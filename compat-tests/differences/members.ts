@@ -38,7 +38,9 @@ abstract class Member<Response extends Heartbeat = Heartbeat, Fields = never> {
     await until(async () => this.assignedIn(await this.heartbeat()) > 0);
   }
 
-  /** Whether the next heartbeat gets an assignment, or only one after `elapsedMs` has reached `ms`. */
+  /**
+   * Whether the next heartbeat gets an assignment, or only one after `elapsedMs` has reached `ms`.
+   */
   async whenAssigned(ms: number, elapsedMs: () => number, fields?: Fields): Promise<string> {
     if (this.assignedIn(await this.heartbeat(fields)) > 0) return 'at once';
     await this.untilAssigned();
@@ -133,8 +135,8 @@ export function intervalProbes(kind: GroupKind): Probe[] {
     {
       row: `group.${kind}.heartbeat.interval.ms`,
       claim: 'members are told to send a heartbeat every 5 s',
-      async observe(subject, name) {
-        const node = await subject.node();
+      async observe(target, name) {
+        const node = await target.node();
         await node.createTopic(name);
         return (await memberOf(node, name).heartbeat()).heartbeatIntervalMs;
       },
@@ -144,8 +146,8 @@ export function intervalProbes(kind: GroupKind): Probe[] {
     {
       row: `group.${kind}.assignment.interval.ms`,
       claim: 'members that join within the interval of 1 s share an assignment',
-      async observe(subject, name) {
-        const node = await subject.node();
+      async observe(target, name) {
+        const node = await target.node();
         await node.createTopic(name);
         await memberOf(node, name).untilAssigned();
         const joins = [...'BCDEFGHI'].map((id) => memberOf(node, name, id).heartbeat());

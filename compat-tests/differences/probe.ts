@@ -1,6 +1,6 @@
 /** What the suite knows about one claim of docs/reference/differences.md. */
 import type { Leniency, PermanentDifference } from '../../src/settings/differences';
-import type { Subject } from './target';
+import type { Target } from './target';
 
 /** The setting of a fast default, the name of another row, or `same` if ottla must not differ. */
 export type Row = `${string}.${string}` | Leniency | PermanentDifference | 'same';
@@ -10,7 +10,7 @@ export interface Probe {
   readonly row: Row;
   readonly claim: string;
   /** Runs at the same time as other probes. `name` is for its own topic and group. */
-  observe(subject: Subject, name: string): Promise<unknown>;
+  observe(target: Target, name: string): Promise<unknown>;
   readonly kafka: unknown;
   readonly ottla: unknown;
 }

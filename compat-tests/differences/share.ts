@@ -85,7 +85,7 @@ class Session {
     return { groupId, memberId: this.memberId, shareSessionEpoch: this.epoch++, topics };
   }
 
-  /** Returns the errors and the acquired offsets, like `0-9`, or an empty text. */
+  /** Returns the errors and the acquired offsets, like `0-9`, or an empty string. */
   async fetch(more: Draft<typeof apis.ShareFetch> = {}, partitions = [0]): Promise<string> {
     const limits = { maxWaitMs: 2000, minBytes: 1, maxRecords: 500, batchSize: 500 };
     const request = { ...this.#fields(partitions), ...limits, ...more };
@@ -121,8 +121,8 @@ class Session {
 const withMinBytes = (expected: 'waits' | 'returns', full: number[]): Probe => ({
   row: 'same',
   claim: `a ShareFetch for 3/4 of its limit ${expected} if ${full.length} of 2 partitions are full`,
-  async observe(subject, name) {
-    const queue = await Queue.create(await subject.node(), name, 'earliest', [[1], [1]]);
+  async observe(target, name) {
+    const queue = await Queue.create(await target.node(), name, 'earliest', [[1], [1]]);
     const session = await queue.session();
     // Both partitions are loaded when they have delivered a record.
     for (const index of [0, 1]) {
@@ -144,8 +144,8 @@ export const SHARE_CLAIMS: readonly Claim[] = [
   {
     row: 'share-assignment-at-once',
     claim: 'the first heartbeat of a new group gets no partitions',
-    async observe(subject, name) {
-      const member = new ShareMember(await subject.node(), name);
+    async observe(target, name) {
+      const member = new ShareMember(await target.node(), name);
       await member.node.createTopic(name);
       return member.assignedIn(await member.heartbeat());
     },
@@ -155,8 +155,8 @@ export const SHARE_CLAIMS: readonly Claim[] = [
   {
     row: 'share-start-at-assignment',
     claim: 'with latest, a record between the assignment and the first fetch is skipped',
-    async observe(subject, name) {
-      const queue = await Queue.create(await subject.node(), name, 'latest');
+    async observe(target, name) {
+      const queue = await Queue.create(await target.node(), name, 'latest');
       await queue.write(1);
       const session = await queue.session();
       const first = await until(async () => {
@@ -172,8 +172,8 @@ export const SHARE_CLAIMS: readonly Claim[] = [
   {
     row: 'share-start-offsets',
     claim: 'with latest, a fetch does not store the start offset',
-    async observe(subject, name) {
-      const queue = await Queue.create(await subject.node(), name, 'latest');
+    async observe(target, name) {
+      const queue = await Queue.create(await target.node(), name, 'latest');
       const session = await queue.session();
       await until(async () => {
         await queue.write(1);
@@ -187,8 +187,8 @@ export const SHARE_CLAIMS: readonly Claim[] = [
   {
     row: 'share-start-offsets',
     claim: 'an offset reset is ignored while a connection stays open',
-    async observe(subject, name) {
-      const queue = await Queue.create(await subject.node(), name);
+    async observe(target, name) {
+      const queue = await Queue.create(await target.node(), name);
       await queue.write(3);
       const session = await queue.session();
       await session.untilFetched();
@@ -202,8 +202,8 @@ export const SHARE_CLAIMS: readonly Claim[] = [
   {
     row: 'share-deliveries',
     claim: 'a member that holds an earlier record gets the deleted records of a batch',
-    async observe(subject, name) {
-      const queue = await Queue.create(await subject.node(), name);
+    async observe(target, name) {
+      const queue = await Queue.create(await target.node(), name);
       const session = await queue.session();
       await queue.write(1);
       await session.untilFetched();
@@ -224,8 +224,8 @@ export const SHARE_CLAIMS: readonly Claim[] = [
   {
     row: 'share-deliveries',
     claim: 'a fetch above the quota locks records that nobody gets',
-    async observe(subject, name) {
-      const queue = await Queue.create(await subject.node(), name);
+    async observe(target, name) {
+      const queue = await Queue.create(await target.node(), name);
       const other = await queue.session('B');
       await queue.write(1);
       await other.untilFetched();
@@ -243,8 +243,8 @@ export const SHARE_CLAIMS: readonly Claim[] = [
   {
     row: 'share-deliveries',
     claim: 'the locks of a forgotten partition outlive the session',
-    async observe(subject, name) {
-      const queue = await Queue.create(await subject.node(), name);
+    async observe(target, name) {
+      const queue = await Queue.create(await target.node(), name);
       await queue.write(1);
       const [session, other] = [await queue.session(), await queue.session('B')];
       await session.untilFetched();
@@ -259,8 +259,8 @@ export const SHARE_CLAIMS: readonly Claim[] = [
   {
     row: 'share-deliveries',
     claim: 'by_duration fails while no record is young enough',
-    async observe(subject, name) {
-      const queue = await Queue.create(await subject.node(), name, 'by_duration:PT1H');
+    async observe(target, name) {
+      const queue = await Queue.create(await target.node(), name, 'by_duration:PT1H');
       await queue.write(1, Date.now() - 7_200_000);
       const session = await queue.session();
       return (await session.fetch()) || (await session.fetch()) || session.fetch();
@@ -271,9 +271,9 @@ export const SHARE_CLAIMS: readonly Claim[] = [
   {
     row: 'share-write-failures',
     claim: 'acknowledgements fail when the snapshot has outgrown max.message.bytes',
-    observe: (subject, name) =>
-      subject.inTurn('share sessions', async () => {
-        const queue = await Queue.create((await subject.specialNode()).node, name);
+    observe: (target, name) =>
+      target.inTurn('share sessions', async () => {
+        const queue = await Queue.create((await target.specialNode()).node, name);
         await queue.write(SNAPSHOT_RANGES * 2);
         const session = await queue.session();
         await session.untilFetched();
@@ -290,9 +290,9 @@ export const SHARE_CLAIMS: readonly Claim[] = [
   {
     row: 'fair-share-sessions',
     claim: 'one connection can take all share sessions',
-    observe: (subject, name) =>
-      subject.inTurn('share sessions', async () => {
-        const queue = await Queue.create((await subject.specialNode()).node, name);
+    observe: (target, name) =>
+      target.inTurn('share sessions', async () => {
+        const queue = await Queue.create((await target.specialNode()).node, name);
         const connection = await queue.node.connect();
         for (let index = 0; index < MAX_SHARE_SESSIONS; index++) {
           await new Session(queue, connection, `greedy-${index}`).fetch({ maxWaitMs: 0 });
@@ -305,8 +305,8 @@ export const SHARE_CLAIMS: readonly Claim[] = [
   {
     row: 'share-offsets-in-range',
     claim: 'AlterShareGroupOffsets accepts -5, and 100 in an empty partition',
-    async observe(subject, name) {
-      const queue = await Queue.create(await subject.node(), name);
+    async observe(target, name) {
+      const queue = await Queue.create(await target.node(), name);
       await queue.member.leave();
       return [await queue.alter(-5n), await queue.alter(100n)];
     },

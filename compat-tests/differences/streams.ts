@@ -16,8 +16,8 @@ export const STREAMS_CLAIMS: readonly Claim[] = [
   {
     row: 'group.streams.initial.rebalance.delay.ms',
     claim: 'the first tasks come after 3 s',
-    async observe(subject, name) {
-      const node = await subject.node();
+    async observe(target, name) {
+      const node = await target.node();
       await node.createTopic(name);
       const when = await new StreamsMember(node, name).whenAssigned(3000, stopwatch());
       return [await node.setting(this.row), when];
@@ -28,8 +28,8 @@ export const STREAMS_CLAIMS: readonly Claim[] = [
   {
     row: 'static-member-rejoins',
     claim: 'a static member of a streams group cannot join again',
-    async observe(subject, name) {
-      const node = await subject.node();
+    async observe(target, name) {
+      const node = await target.node();
       const join = async (id: string) =>
         nameOf(await new StreamsMember(node, name, id).tryHeartbeat({ instanceId: 'i' }));
       return [await join('A'), await join('A'), await join('B')];
@@ -40,8 +40,8 @@ export const STREAMS_CLAIMS: readonly Claim[] = [
   {
     row: 'internal-topics-at-once',
     claim: 'the heartbeat that creates the internal topics gets no tasks, but a later one does',
-    async observe(subject, name) {
-      const member = await promptMember(await subject.node(), name);
+    async observe(target, name) {
+      const member = await promptMember(await target.node(), name);
       await member.node.createTopic(name);
       const first = await member.heartbeat({ topology: topologyOf(name, [`${name}store`]) });
       if (member.assignedIn(first) === 0) await member.untilAssigned();
@@ -53,8 +53,8 @@ export const STREAMS_CLAIMS: readonly Claim[] = [
   {
     row: 'late-source-topics',
     claim: 'a short heartbeat interval also applies while a source topic is missing',
-    async observe(subject, name) {
-      const { node } = await subject.specialNode();
+    async observe(target, name) {
+      const { node } = await target.specialNode();
       return (await new StreamsMember(node, name).heartbeat()).heartbeatIntervalMs;
     },
     kafka: 100,
@@ -68,8 +68,8 @@ export const STREAMS_CLAIMS: readonly Claim[] = [
   {
     row: 'tasks-again',
     claim: 'a member that lists no tasks does not get its tasks again',
-    async observe(subject, name) {
-      const member = await promptMember(await subject.node(), name);
+    async observe(target, name) {
+      const member = await promptMember(await target.node(), name);
       await member.node.createTopic(name);
       await member.untilAssigned();
       return member.assignedIn(await member.heartbeat(NO_TASKS));
@@ -80,8 +80,8 @@ export const STREAMS_CLAIMS: readonly Claim[] = [
   {
     row: 'streams-faults',
     claim: 'a member that has missed the response with its tasks does not get them again',
-    async observe(subject, name) {
-      const member = await promptMember(await subject.node(), name);
+    async observe(target, name) {
+      const member = await promptMember(await target.node(), name);
       await member.heartbeat();
       await member.node.createTopic(name);
       const before = await until(async () => {
@@ -96,8 +96,8 @@ export const STREAMS_CLAIMS: readonly Claim[] = [
   {
     row: 'streams-faults',
     claim: 'a member is not told that the endpoint of another one is gone',
-    async observe(subject, name) {
-      const node = await subject.node();
+    async observe(target, name) {
+      const node = await target.node();
       const [member, other] = [await promptMember(node, name), new StreamsMember(node, name, 'B')];
       await node.setForGroup(name, 'streams.assignment.interval.ms', '0');
       await node.createTopic(name);
@@ -124,8 +124,8 @@ export const STREAMS_CLAIMS: readonly Claim[] = [
   {
     row: 'streams-faults',
     claim: 'a member with an endpoint gets an error while a source topic is missing',
-    async observe(subject, name) {
-      const member = await promptMember(await subject.node(), name);
+    async observe(target, name) {
+      const member = await promptMember(await target.node(), name);
       const first = await member.tryHeartbeat(endpoint(1));
       const again = { ...endpoint(1), endpointInformationEpoch: -1 };
       return nameOf(first.errorCode === 0 ? await member.tryHeartbeat(again) : first);

@@ -10,7 +10,7 @@ import type { ClientTestsSuite } from '../support/suite';
 import { CLAIMS } from './claims';
 import { closeConnections } from './client';
 import type { Claim, Probe } from './probe';
-import { Subject } from './target';
+import { Target } from './target';
 
 const titleOf = ({ row, claim }: Claim): string => `${row}: ${claim}`;
 
@@ -19,7 +19,7 @@ export const suites: readonly ClientTestsSuite[] = [
   suiteOf('differences-kafka', ['kafka']),
 ];
 
-function suiteOf(name: string, kinds: Subject['kind'][]): ClientTestsSuite {
+function suiteOf(name: string, kinds: Target['kind'][]): ClientTestsSuite {
   const say = (line: string) => process.stdout.write(`${name}: ${line}\n`);
   const runTests: ClientTestsSuite['runTests'] = async ({ only = '' }) => {
     const claims = CLAIMS.filter((claim) => new RegExp(only).test(titleOf(claim)));
@@ -41,25 +41,25 @@ function suiteOf(name: string, kinds: Subject['kind'][]): ClientTestsSuite {
 }
 
 /** Runs all probes at the same time. Returns the problems of each. */
-async function problemsWith(kinds: Subject['kind'][], probes: Probe[]): Promise<string[][]> {
-  const subjects = kinds.map((kind) => new Subject(kind));
+async function problemsWith(kinds: Target['kind'][], probes: Probe[]): Promise<string[][]> {
+  const targets = kinds.map((kind) => new Target(kind));
   const results = probes.map(async (probe, index) => {
-    const all = subjects.map((subject) => problemsOf(probe, subject, `p${index}-`));
+    const all = targets.map((target) => problemsOf(probe, target, `p${index}-`));
     return (await Promise.all(all)).flat();
   });
   const problems = await Promise.all(results);
   closeConnections();
-  await Promise.all(subjects.map((subject) => subject.stop()));
+  await Promise.all(targets.map((target) => target.stop()));
   return problems;
 }
 
-async function problemsOf(probe: Probe, subject: Subject, name: string): Promise<string[]> {
-  const { kind } = subject;
+async function problemsOf(probe: Probe, target: Target, name: string): Promise<string[]> {
+  const { kind } = target;
   const isAsKafka =
     kind === 'kafka' || (kind === 'strict' && !(probe.row in PERMANENT_DIFFERENCES));
   const expected = isAsKafka ? probe.kafka : probe.ottla;
   try {
-    const seen = await probe.observe(subject, name);
+    const seen = await probe.observe(target, name);
     if (isDeepStrictEqual(seen, expected)) return [];
     return [`${kind}: expected ${inspect(expected)}, but saw ${inspect(seen)}`];
   } catch (error) {

@@ -1,4 +1,4 @@
-/** The brokers that probes ask. Each starts when the first probe needs it. */
+/** The brokers that the probes run against. Each starts when the first probe needs it. */
 import { randomBytes } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -8,7 +8,7 @@ import { formatKafka, startKafka, untilOpen } from '../support/apache-kafka';
 import { freePort, freePorts } from '../support/free-port';
 import { COMMAND, temporaryDir } from '../support/ottla';
 import { Server } from '../support/process';
-import { Node, nameOf, stopwatch, type Texts } from './client';
+import { Node, nameOf, type Properties, stopwatch } from './client';
 import { KeyServer } from './key-server';
 
 export interface ClusterNode extends Node {
@@ -57,7 +57,7 @@ function once<T>(make: () => Promise<T>): () => Promise<T> {
   };
 }
 
-export class Subject {
+export class Target {
   readonly #dir = temporaryDir();
   readonly #stops: (() => unknown)[] = [];
   readonly #turns = new Map<string, Promise<unknown>>();
@@ -65,7 +65,7 @@ export class Subject {
 
   constructor(readonly kind: 'kafka' | 'ottla' | 'strict') {}
 
-  /** A node with default settings, and what it answered before it had internal topics. */
+  /** A node with default settings, and its responses before it had internal topics. */
   readonly newNode = once(async () => {
     const node = await this.#startNode(ACLS, { ...ONE_REPLICA, ...ONE_TRANSACTION_REPLICA });
     const coordinators = [await node.coordinator(0, 'a'), await node.coordinator(1, 'a')];
@@ -130,7 +130,7 @@ export class Subject {
   }
 
   /** An ottla with one broker, for the helpers that Kafka does not have. */
-  async startBroker(settings: Texts = {}, port = 0): Promise<Ottla.RunningBroker> {
+  async startBroker(settings: Properties = {}, port = 0): Promise<Ottla.RunningBroker> {
     const strict = this.kind === 'strict';
     const broker = await ottla().startBroker({
       settings,
@@ -144,7 +144,7 @@ export class Subject {
   }
 
   /** Starts a process with a properties file of Kafka. Its directory is not formatted. */
-  async launch(settings: Texts): Promise<{ readonly server: Server; readonly port: number }> {
+  async launch(settings: Properties): Promise<{ readonly server: Server; readonly port: number }> {
     const [port = 0, controllerPort = 0] = await freePorts(2);
     const file = this.#properties(1, port, [controllerPort], settings);
     const strict = this.kind === 'strict' ? ['--strict'] : [];
@@ -162,8 +162,8 @@ export class Subject {
   }
 
   async #startNode(
-    settings: Texts,
-    onlyForKafka: Texts,
+    settings: Properties,
+    onlyForKafka: Properties,
     { saslPort = 0, java = [] as string[] } = {},
   ): Promise<Node> {
     const [port = 0, controllerPort = 0] = await freePorts(2);
@@ -177,7 +177,7 @@ export class Subject {
     return new Node(port);
   }
 
-  async #startKafkaCluster(settings: Texts): Promise<ClusterNode[]> {
+  async #startKafkaCluster(settings: Properties): Promise<ClusterNode[]> {
     const [ports, controllerPorts] = [await freePorts(3), await freePorts(3)];
     const clusterId = `A${randomBytes(16).toString('base64url').slice(1)}`;
     const signals = { kill: 'SIGKILL', pause: 'SIGSTOP', resume: 'SIGCONT' };
@@ -190,7 +190,7 @@ export class Subject {
     return Promise.all(ports.map(start));
   }
 
-  async #startOttlaCluster(shared: Texts): Promise<ClusterNode[]> {
+  async #startOttlaCluster(shared: Properties): Promise<ClusterNode[]> {
     const settings = { ...shared, 'ottla.metadata.visible.timeout.ms': VISIBLE_TIMEOUT_MS };
     const strict = this.kind === 'strict';
     const cluster = await ottla().startCluster({
@@ -214,7 +214,7 @@ export class Subject {
     return server;
   }
 
-  #properties(id: number, port: number, controllerPorts: number[], settings: Texts): string {
+  #properties(id: number, port: number, controllerPorts: number[], settings: Properties): string {
     const dir = join(this.#dir.path, `node-${++this.#files}`);
     const voters = controllerPorts.map((each, index) => `${index + 1}@localhost:${each}`);
     const all = {
@@ -232,7 +232,7 @@ export class Subject {
   }
 }
 
-function listeners(port: number, controllerPort: number, saslPort?: number): Texts {
+function listeners(port: number, controllerPort: number, saslPort?: number): Properties {
   const sasl = saslPort === undefined ? '' : `,SASL://localhost:${saslPort}`;
   return {
     listeners: `PLAINTEXT://localhost:${port},CONTROLLER://localhost:${controllerPort}${sasl}`,

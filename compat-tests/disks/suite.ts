@@ -24,7 +24,7 @@ export const suite: OwnBrokersSuite = {
   ],
 };
 
-interface Place {
+interface Disks {
   /** A directory on the usual disk. */
   readonly plain: string;
   /** The mount point of a file system of 512 KiB. */
@@ -32,7 +32,7 @@ interface Place {
   start(...dirs: readonly string[]): Promise<OttlaProcess>;
 }
 
-function on(body: (place: Place) => Promise<void>): () => Promise<void> {
+function on(body: (place: Disks) => Promise<void>): () => Promise<void> {
   return async () => {
     const dir = temporaryDir();
     const small = join(dir.path, 'small');
@@ -57,7 +57,7 @@ function on(body: (place: Place) => Promise<void>): () => Promise<void> {
 const topicOf = (node: OttlaProcess, partitions: number) =>
   new TopicClient(node.bootstrapServers, 't', partitions);
 
-async function fullDisk({ small, start }: Place): Promise<void> {
+async function fullDisk({ small, start }: Disks): Promise<void> {
   const node = await start(small);
   const topic = topicOf(node, 1);
   await topic.create();
@@ -78,14 +78,14 @@ async function fullDisk({ small, start }: Place): Promise<void> {
 /**
  * Leaves partition 0 in the plain directory and partition 1 on the small disk, each with a record.
  */
-async function fillBoth({ plain, small, start }: Place): Promise<void> {
+async function fillBoth({ plain, small, start }: Disks): Promise<void> {
   const node = await start(plain, small);
   await topicOf(node, 2).create();
   await topicOf(node, 2).writeToAll('kept');
   await node.stop();
 }
 
-async function unmountedDisk(place: Place): Promise<void> {
+async function unmountedDisk(place: Disks): Promise<void> {
   const { plain, small, start } = place;
   await fillBoth(place);
   // A tmpfs loses its files when it is unmounted. So an empty one hides it instead.
@@ -99,7 +99,7 @@ async function unmountedDisk(place: Place): Promise<void> {
   deepStrictEqual(await topicOf(await start(plain, small), 2).countPartitionsWith('kept'), 2);
 }
 
-async function readOnlyDisk(place: Place): Promise<void> {
+async function readOnlyDisk(place: Disks): Promise<void> {
   const { plain, small, start } = place;
   await fillBoth(place);
   await runWell('mount', ['-o', 'remount,ro', small]);

@@ -8,7 +8,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { Kafka, logLevel } from 'kafkajs';
 import { CreateTopics } from '../../src/protocol/apis/create-topics';
 import { UpdateFeatures } from '../../src/protocol/apis/update-features';
-import { seededNumbers } from '../../test/support/seeded-random';
+import { seededRandom } from '../../test/support/seeded-random';
 import { LocalCluster } from '../support/local-cluster';
 import { stressOptions } from '../support/ottla';
 import { check, type Verdict } from './check';
@@ -135,7 +135,7 @@ async function underFire(
   loads: readonly Load[],
   { seconds, seed, say }: FireOptions,
 ): Promise<Storm> {
-  const pick = seededNumbers(`${seed} storm`);
+  const pick = seededRandom(`${seed} storm`);
   const transactionalIds = loads.flatMap((load) => load.transactionalIds);
   const storm = new Storm({ cluster, transactionalIds, pick, say });
   const [feeding, harming] = [new AbortController(), new AbortController()];

@@ -2,7 +2,7 @@
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Kafka } from 'kafkajs';
-import { seededNumbers } from '../../test/support/seeded-random';
+import { seededRandom } from '../../test/support/seeded-random';
 import type { LocalCluster } from '../support/local-cluster';
 import type { FireClient, WorkerCommand } from './clients';
 import { Feed } from './feed';
@@ -55,7 +55,7 @@ export class Load {
     this.input = `${name}-input`;
     this.output = `${name}-output`;
     this.group = `${name}-group`;
-    this.#pick = seededNumbers(`${seed} ${name}`);
+    this.#pick = seededRandom(`${seed} ${name}`);
     const [topic, partitions] = [this.input, PARTITIONS];
     this.reader = new Reader(cluster, this.output, PARTITIONS);
     const done = () => this.reader.count;

@@ -1,4 +1,4 @@
-/** What the image promises, whatever it replaces. */
+/** What the image guarantees, whichever image it replaces. */
 import { deepStrictEqual, match, ok, strictEqual } from 'node:assert';
 import { chmodSync } from 'node:fs';
 import { dirname, join } from 'node:path';

@@ -46,9 +46,9 @@ export const suites: readonly OwnBrokersSuite[] = CASES.map((one) => ({
   end,
 }));
 
-/** Returns what the machine lacks. The build is no part of this: if it fails, the cases fail. */
+/** Returns what the machine lacks. The build is not part of this: if it fails, the cases fail. */
 async function prepare(): Promise<string | undefined> {
-  let lack = 'no Docker engine answers';
+  let lack = 'no Docker engine responds';
   try {
     engine = await findEngine();
     lack = 'the base image cannot be pulled';

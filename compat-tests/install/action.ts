@@ -15,12 +15,12 @@ import { COMMAND, temporaryDir } from '../support/ottla';
 import { type Finished, run, runWell } from '../support/process';
 import type { OwnBrokersSuite } from '../support/suite';
 
-type Texts = Readonly<Record<string, string>>;
+type Strings = Readonly<Record<string, string>>;
 
 interface Step extends Finished {
   readonly workspace: string;
-  readonly variables: Texts;
-  readonly outputs: Texts;
+  readonly variables: Strings;
+  readonly outputs: Strings;
 }
 
 export const actionCases: OwnBrokersSuite['cases'] = [
@@ -104,11 +104,11 @@ function runnerTemp(): string {
 }
 
 /** Like the runner, this waits until the step has closed its output, and ends the broker last. */
-async function afterAction(inputs: Texts, jobEnv: Texts, use: (step: Step) => Promise<void>) {
+async function afterAction(inputs: Strings, jobEnv: Strings, use: (step: Step) => Promise<void>) {
   const action = parse(readFileSync(join(ROOT, 'action.yml'), 'utf8'));
   const [{ run: script, env: stepEnv }] = action.runs.steps;
   doesNotMatch(script, /\$\{\{/);
-  for (const name of Object.keys(inputs)) ok(name in action.inputs, `${name} is no input`);
+  for (const name of Object.keys(inputs)) ok(name in action.inputs, `${name} is not an input`);
   const empty = Object.fromEntries(Object.keys(action.inputs).map((name) => [name, '']));
   const json = JSON.stringify({ ...empty, ...inputs }, undefined, 2);
   const evaluated = Object.entries<string>(stepEnv).map(([name, value]) => [
@@ -131,7 +131,7 @@ async function afterAction(inputs: Texts, jobEnv: Texts, use: (step: Step) => Pr
   }
 }
 
-function entriesIn(file: string): Texts {
+function entriesIn(file: string): Strings {
   const entries = readFileSync(file, 'utf8').matchAll(/^([^\n]+?)<<([^\n]+)\n(.*?)\n\2$/gms);
   return Object.fromEntries([...entries].map(([, name, , value]) => [name, value]));
 }

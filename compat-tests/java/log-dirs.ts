@@ -66,7 +66,7 @@ export const dirCases: readonly ForeignCase[] = [
       }),
   },
   {
-    name: 'Apache Kafka serves every record and committed offset of a directory of ours',
+    name: 'Apache Kafka serves every record and committed offset of a log directory that ottla wrote',
     run: () =>
       withWrittenDir('SIGTERM', (dir) =>
         withKafka(dir, async (bootstrap) => {
@@ -77,7 +77,7 @@ export const dirCases: readonly ForeignCase[] = [
       ),
   },
   {
-    name: 'we go on where Apache Kafka stopped on the same directory',
+    name: 'ottla continues in a log directory that Apache Kafka has used',
     isLong: true,
     run: () =>
       withWrittenDir('SIGTERM', async (dir) => {

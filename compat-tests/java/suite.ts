@@ -16,7 +16,7 @@ export const suite: ForeignSuite = {
   missing: missingKafka,
   cases: [
     {
-      name: 'a topic is made by producing to it, and read by a group',
+      name: 'a topic is created by producing to it, and read by a group',
       run: async ({ bootstrapServers }) => {
         const topic = unique('auto');
         await produce(bootstrapServers, topic, values(100));
@@ -24,7 +24,7 @@ export const suite: ForeignSuite = {
       },
     },
     {
-      name: 'a group goes on where it committed',
+      name: 'a group continues at its committed offsets',
       run: async ({ bootstrapServers }) => {
         const [topic, group] = [unique('grouped'), unique('group')];
         await produce(bootstrapServers, topic, values(10));
@@ -80,7 +80,7 @@ export const suite: ForeignSuite = {
       },
     },
     {
-      name: 'the settings of a topic are altered, and a wrong value is refused with the reason',
+      name: 'the settings of a topic are altered, and an invalid value is rejected with the reason',
       run: async ({ bootstrapServers }) => {
         const topic = unique('configured');
         await topics(bootstrapServers, '--create', '--topic', topic);
@@ -144,7 +144,7 @@ export const suite: ForeignSuite = {
       },
     },
     {
-      name: 'the quorum, the features, the cluster id and the versions are told',
+      name: 'the quorum, the features, the cluster id and the API versions are described',
       run: async ({ bootstrapServers, controllerServers, clusterId }) => {
         const status = ['describe', '--status'];
         match(await tool('MetadataQuorumCommand', bootstrapServers, ...status), /LeaderId:\s+1/);

@@ -1,9 +1,9 @@
 /** Controls producers and consumers of the Java client step by step (TransactionSteps.java). */
-import { lastingTool } from '../support/apache-kafka';
+import { runInLongLivedJvm } from '../support/apache-kafka';
 import { unique } from '../support/suite';
 
 /** Rejects with the name of the Java exception. */
-const step = (...args: string[]): Promise<string> => lastingTool('TransactionSteps', args);
+const step = (...args: string[]): Promise<string> => runInLongLivedJvm('TransactionSteps', args);
 
 /** The clients of one test. */
 export class Clients {

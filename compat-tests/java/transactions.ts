@@ -5,7 +5,7 @@
 import { deepStrictEqual, match, ok, rejects } from 'node:assert';
 import { readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { lastingTool } from '../support/apache-kafka';
+import { runInLongLivedJvm } from '../support/apache-kafka';
 import { freePort } from '../support/free-port';
 import { startOttla, startOttlaCluster, temporaryDir } from '../support/ottla';
 import { type ForeignCase, unique } from '../support/suite';
@@ -14,12 +14,12 @@ import { dumpDir, dumpLogs, tool, topics } from './tools';
 import { Clients } from './transaction-steps';
 
 /** How often the coordinator looks for expired transactions. */
-const SOON = 'transaction.abort.timed.out.transaction.cleanup.interval.ms=200';
+const FREQUENT_TIMEOUT_CHECKS = 'transaction.abort.timed.out.transaction.cleanup.interval.ms=200';
 /**
  * The exception of a producer that commits a transaction after it was aborted because of its
  * timeout.
  */
-const LATE = { 2: /InvalidTxnStateException/, 1: /ProducerFencedException/ };
+const EXCEPTION_AFTER_TIMEOUT = { 2: /InvalidTxnStateException/, 1: /ProducerFencedException/ };
 
 type Level = 1 | 2;
 
@@ -30,8 +30,8 @@ const lowered = (server: string): Promise<string> =>
   feature(server, 'downgrade', '--feature', 'transaction.version=1');
 
 /** Kafka's `kafka-transactions`. It does not close its clients. */
-const mend = (server: string, ...args: string[]): Promise<string> =>
-  lastingTool('org.apache.kafka.tools.TransactionsCommand', [
+const transactionsTool = (server: string, ...args: string[]): Promise<string> =>
+  runInLongLivedJvm('org.apache.kafka.tools.TransactionsCommand', [
     ...['--bootstrap-server', server],
     ...args,
   ]);
@@ -42,7 +42,7 @@ async function withNode(
   body: (clients: Clients, server: string) => Promise<void>,
 ): Promise<void> {
   const dir = temporaryDir();
-  const node = await startOttla(dir.path, ['--set', SOON]);
+  const node = await startOttla(dir.path, ['--set', FREQUENT_TIMEOUT_CHECKS]);
   const clients = new Clients(node.bootstrapServers);
   try {
     if (level === 1) await lowered(node.bootstrapServers);
@@ -148,12 +148,12 @@ async function takeTooLong(clients: Clients, server: string, level: Level): Prom
     await producer.begin();
     await producer.send('t', 'late');
     const aborted = new RegExp(`^${transactionalId}\\s.*CompleteAbort`, 'm');
-    await until(async () => aborted.test(await mend(server, 'list')));
+    await until(async () => aborted.test(await transactionsTool(server, 'list')));
     return producer;
   };
-  await rejects((await late('committing')).commit(), LATE[level]);
+  await rejects((await late('committing')).commit(), EXCEPTION_AFTER_TIMEOUT[level]);
   const aborting = await late('aborting');
-  if (level === 1) await rejects(aborting.abort(), LATE[level]);
+  if (level === 1) await rejects(aborting.abort(), EXCEPTION_AFTER_TIMEOUT[level]);
   else await aborting.abort();
   const next = level === 1 ? await clients.producer('aborting') : aborting;
   if (level === 1) await next.init();
@@ -180,8 +180,8 @@ const atEachLevel: readonly ForeignCase[] = ([2, 1] as const).flatMap((level) =>
   {
     name:
       level === 1
-        ? 'transaction.version 1: who takes too long is fenced'
-        : 'transaction.version 2: who takes too long is aborted, and goes on after an abort',
+        ? 'transaction.version 1: a producer whose transaction times out is fenced'
+        : 'transaction.version 2: a transaction that times out is aborted, and its producer can continue',
     run: () => withNode(level, (clients, server) => takeTooLong(clients, server, level)),
   },
 ]);
@@ -200,11 +200,14 @@ async function hang(): Promise<void> {
     await producer.init();
     await producer.begin();
     await producer.send('t', 'kept open');
-    match(await mend(server, 'list'), /payments\s+1\s+\d+\s+Ongoing/);
-    match(await mend(server, 'describe', '--transactional-id', 'payments'), /Ongoing.*t-0/);
+    match(await transactionsTool(server, 'list'), /payments\s+1\s+\d+\s+Ongoing/);
+    match(
+      await transactionsTool(server, 'describe', '--transactional-id', 'payments'),
+      /Ongoing.*t-0/,
+    );
     const about = ['--topic', 't', '--partition', '0'];
     const find = () =>
-      mend(server, 'find-hanging', ...about, '--max-transaction-timeout', '0').then(
+      transactionsTool(server, 'find-hanging', ...about, '--max-transaction-timeout', '0').then(
         (printed) => /^t\s+0\s+\d+/m.exec(printed)?.[0],
       );
     deepStrictEqual(await find(), undefined);
@@ -217,8 +220,8 @@ async function hang(): Promise<void> {
     const after = await startOttla(dir.path, ['--set', 'ottla.lost.log.dirs=*'], port);
     try {
       ok((await find()) !== undefined);
-      match(await mend(server, 'describe-producers', ...about), /\s0\s*$/m);
-      await mend(server, 'abort', ...about, '--start-offset', '0');
+      match(await transactionsTool(server, 'describe-producers', ...about), /\s0\s*$/m);
+      await transactionsTool(server, 'abort', ...about, '--start-offset', '0');
       deepStrictEqual(await find(), undefined);
       const next = await clients.producer('orders');
       await next.init();
@@ -354,7 +357,7 @@ async function onThreeNodes(): Promise<void> {
     await commitAndAbort(clients);
     await transform(clients);
     for (const server of [one, two, three]) {
-      match(await mend(server, 'list'), /payments\s+\d\s+\d+\s+CompleteCommit/);
+      match(await transactionsTool(server, 'list'), /payments\s+\d\s+\d+\s+CompleteCommit/);
     }
     await lowered(two);
     await transform(clients);
@@ -367,7 +370,7 @@ async function onThreeNodes(): Promise<void> {
 
 async function until(condition: () => Promise<boolean>): Promise<void> {
   const untilMs = Date.now() + 30_000;
-  while (!(await condition())) ok(Date.now() < untilMs, `it came true in time: ${condition}`);
+  while (!(await condition())) ok(Date.now() < untilMs, `timed out waiting for ${condition}`);
 }
 
 export const transactionCases: readonly ForeignCase[] = [
@@ -385,7 +388,7 @@ export const transactionCases: readonly ForeignCase[] = [
     run: dumpTransactions,
   },
   {
-    name: 'a transaction goes from us to Apache Kafka on the same directory, and back',
+    name: 'an open transaction moves from ottla to Apache Kafka on the same directory, and back',
     isLong: true,
     run: handOver,
   },

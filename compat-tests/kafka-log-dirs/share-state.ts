@@ -1,6 +1,6 @@
 /**
  * The share coordinators of Apache Kafka and ottla get the same random requests. Then they swap
- * their directories and go on. All responses must be the same.
+ * their directories and continue. All responses must be the same.
  */
 import { deepStrictEqual, ok } from 'node:assert';
 import { cpSync, writeFileSync } from 'node:fs';

@@ -6,7 +6,7 @@ const TOPIC_ID = /TopicId: \S+/g;
 
 export const TOPICS: readonly Scenario[] = [
   {
-    name: 'kafka-topics changes topics and refuses wrong options as the original does',
+    name: 'kafka-topics changes topics and rejects invalid options as the original does',
     // It also limits how long ottla's tool waits for more brokers.
     files: { 'short.properties': 'default.api.timeout.ms=2000\nrequest.timeout.ms=2000\n' },
     steps: [

@@ -2,11 +2,11 @@ import type { Consumer, ConsumerConfig } from 'kafkajs';
 import {
   collect,
   createTopic,
-  type Got,
   joined,
+  type Received,
   type Setup,
   setUp,
-  toGot,
+  toReceived,
   unexpected,
   unique,
 } from './support';
@@ -51,11 +51,11 @@ async function committed(groupId: string, topic: string): Promise<string[]> {
 }
 
 /** Starts a consumer that records its messages. Resolves when it has an assignment. */
-async function runMember(member: Consumer, into: Got[], onGot: () => void = () => undefined) {
+async function runMember(member: Consumer, into: Received[], onGot: () => void = () => undefined) {
   const assignment = joined(member);
   await member.run({
     eachMessage: async (payload) => {
-      into.push(toGot(payload));
+      into.push(toReceived(payload));
       onGot();
     },
   });
@@ -86,7 +86,7 @@ test('two members share the partitions, and one takes over when the other leaves
   const groupId = unique('group');
   await createTopic(setup, topic, { numPartitions: 4 });
 
-  const got: Got[] = [];
+  const got: Received[] = [];
   const stays = await consumer({ groupId }, topic);
   setup.atStop(() => stays.disconnect());
   const alone = await runMember(stays, got);
@@ -114,7 +114,7 @@ test('each message is processed by one member while members join and leave', asy
       partition,
     );
   }
-  const got: Got[] = [];
+  const got: Received[] = [];
   const members: Consumer[] = [];
   let note = (): void => undefined;
   const readAll = new Promise<void>((resolve) => {
@@ -168,7 +168,7 @@ test('a paused partition returns no messages until it is resumed', async () => {
   await createTopic(setup, topic, { numPartitions: 2 });
   const reader = await consumer({ groupId: unique('group') }, topic);
   setup.atStop(() => reader.disconnect());
-  const got: Got[] = [];
+  const got: Received[] = [];
   let note = (): void => undefined;
   await runMember(reader, got, () => note());
   reader.pause([{ topic, partitions: [0] }]);

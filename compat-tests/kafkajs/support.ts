@@ -13,7 +13,7 @@ import { type RunningBroker, type StartBrokerOptions, startBroker } from '../../
 process.env.KAFKAJS_NO_PARTITIONER_WARNING = '1';
 
 /** A consumed message, as strings. */
-export interface Got {
+export interface Received {
   readonly topic: string;
   readonly partition: number;
   readonly offset: string;
@@ -69,10 +69,14 @@ export function unexpected(warnings: readonly string[]): string[] {
 }
 
 /** Runs the consumer and collects its messages. Resolves after `count` messages. */
-export function collect(consumer: Consumer, count: number, into: Got[] = []): Promise<Got[]> {
+export function collect(
+  consumer: Consumer,
+  count: number,
+  into: Received[] = [],
+): Promise<Received[]> {
   return new Promise((resolve, reject) => {
     const eachMessage = async (payload: EachMessagePayload): Promise<void> => {
-      into.push(toGot(payload));
+      into.push(toReceived(payload));
       if (into.length === count) resolve(into);
     };
     consumer.run({ eachMessage }).catch(reject);
@@ -80,7 +84,7 @@ export function collect(consumer: Consumer, count: number, into: Got[] = []): Pr
   });
 }
 
-export function toGot({ topic, partition, message }: EachMessagePayload): Got {
+export function toReceived({ topic, partition, message }: EachMessagePayload): Received {
   return {
     topic,
     partition,

@@ -31,7 +31,7 @@ export const suite: ForeignSuite = {
   missing: async () => ((await isInstalled('kcat')) ? undefined : 'kcat is not installed'),
   cases: [
     {
-      name: 'a topic that does not exist is made by producing to it, without a warning',
+      name: 'a topic that does not exist is created by producing to it, without a warning',
       run: async ({ bootstrapServers }) => {
         const topic = unique('auto');
         await produce(bootstrapServers, topic, lines(100));
@@ -39,7 +39,7 @@ export const suite: ForeignSuite = {
       },
     },
     {
-      name: 'the metadata name the broker and its topics',
+      name: 'the metadata lists the broker and its topics',
       run: async ({ bootstrapServers }) => {
         const topic = unique('listed');
         await produce(bootstrapServers, topic, 'x\n');
@@ -63,7 +63,7 @@ export const suite: ForeignSuite = {
       },
     })),
     ...([0, 1, -1] as const).map((acks) => ({
-      name: `records sent with acks=${acks} are there`,
+      name: `records sent with acks=${acks} can be read`,
       run: async ({ bootstrapServers }: { bootstrapServers: string }) => {
         const topic = unique('acks');
         await produce(bootstrapServers, topic, lines(50), '-X', `acks=${acks}`);
@@ -111,7 +111,7 @@ export const suite: ForeignSuite = {
       },
     },
     {
-      name: 'a group reads all, commits, and goes on after what it read',
+      name: 'a group reads all records, commits, and continues at its committed offsets',
       run: async ({ bootstrapServers }) => {
         const topic = unique('grouped');
         const group = unique('group');
@@ -127,7 +127,7 @@ export const suite: ForeignSuite = {
       },
     },
     {
-      name: 'a consumer of a topic that does not exist is told so, not left waiting',
+      name: 'a consumer of a topic that does not exist gets an error instead of waiting',
       run: async ({ bootstrapServers }) => {
         const { exitCode, stderr } = await run('kcat', [
           ...['-b', bootstrapServers, '-C', '-t', unique('missing'), '-e'],

@@ -25,7 +25,7 @@ export const suite: OwnBrokersSuite = {
   missing: missingKafka,
   cases: [
     {
-      name: 'brokers of both kinds copy from each other, survive each other, and hand over',
+      name: 'ottla and Kafka replicate from each other, fail over to each other, and reassign replicas',
       run: async () => {
         const dir = temporaryDir();
         const cluster = new MixedCluster(dir.path);

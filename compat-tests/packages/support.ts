@@ -95,7 +95,7 @@ function withoutHiddenPrograms(dir: string): string {
 
 let pathWithoutNode: string | undefined;
 
-/** Changes to the variables of this process. `undefined` removes a variable. */
+/** Changes to the environment variables of this process. `undefined` removes a variable. */
 type Variables = NonNullable<RunOptions['env']>;
 
 function variablesWithoutNode(): Variables {

@@ -162,7 +162,7 @@ async function startLoad({ bootstrapServers }: LocalCluster): Promise<() => Prom
 }
 
 /** Prometheus needs some scrapes. Rejects with the last failure of `check`. */
-async function soon(check: () => Promise<void>): Promise<void> {
+async function eventually(check: () => Promise<void>): Promise<void> {
   for (const untilMs = Date.now() + 90_000; ; await sleep(500)) {
     try {
       return await check();
@@ -206,7 +206,7 @@ async function hasAllData({ prometheus }: Monitored): Promise<void> {
     'ottla_consumergroup_lag_seconds{consumergroup="behind"}',
   ].map((query) => `${query} > 0`);
   for (const query of [...mustRise, ...dashboardQueries(), ...names]) {
-    await soon(async () => {
+    await eventually(async () => {
       const samples = await prometheus.query(query);
       ok(
         samples.some(({ value }) => Number.isFinite(value)),
@@ -248,7 +248,7 @@ async function countsOnce({ prometheus }: Monitored, brokers = 3): Promise<void>
     'sum(kafka_server_brokertopicmetrics_failedproducerequests_total)': 0,
     'count(kafka_consumergroup_members)': 4,
   };
-  await soon(async () => {
+  await eventually(async () => {
     for (const [query, value] of Object.entries(expected)) {
       strictEqual((await prometheus.query(query))[0]?.value, value, query);
     }
@@ -262,7 +262,7 @@ async function hasExactLag({ cluster, prometheus }: Monitored): Promise<void> {
     partitions: { partition: number; lag: number }[];
   };
   strictEqual(described.lag, 39);
-  await soon(async () => {
+  await eventually(async () => {
     const lags = await prometheus.query('kafka_consumergroup_lag{consumergroup="behind"}');
     deepStrictEqual(
       new Map(lags.map(({ labels, value }) => [Number(labels.partition), value])),
@@ -290,9 +290,11 @@ async function alerts(monitored: Monitored): Promise<void> {
       ({ labels }) => labels.alertname,
     );
   await monitored.stopLoad();
-  await soon(async () => deepStrictEqual(await firing(), []));
+  await eventually(async () => deepStrictEqual(await firing(), []));
   await monitored.cluster.killNode(1);
-  await soon(async () => ok((await firing()).includes('UnderReplicatedPartitions'), 'no alert'));
+  await eventually(async () =>
+    ok((await firing()).includes('UnderReplicatedPartitions'), 'no alert'),
+  );
   await countsOnce(monitored, 2);
   await hasExactLag(monitored);
 }
@@ -314,7 +316,7 @@ async function scrapeController(): Promise<void> {
   await formatOttla(file, 'MkU3OEVBNTcwNTJENDM2Qg');
   const server = await startOttlaNode(file);
   try {
-    await soon(async () => {
+    await eventually(async () => {
       const all = await scrape({ httpUrl: httpUrlOf(server.stdout) });
       deepStrictEqual(valuesOf(all, 'kafka_controller_kafkacontroller_activecontrollercount'), [1]);
       deepStrictEqual(valuesOf(all, 'kafka_server_raftmetrics_current_leader'), [1]);

@@ -1,5 +1,5 @@
 /** Random Avro schemas, changes of them, and values. The same seed gives the same ones. */
-import { seededNumbers } from '../../test/support/seeded-random';
+import { seededRandom } from '../../test/support/seeded-random';
 
 /** A schema, and ways to make values of it. */
 export interface Sample {
@@ -45,7 +45,7 @@ export class Samples {
   /** Java accepts a default of any branch of a union, but can use only one of the first. */
   constructor(seed: number, hasAnyDefaults = true) {
     this.#hasAnyDefaults = hasAnyDefaults;
-    this.below = seededNumbers(seed);
+    this.below = seededRandom(seed);
   }
 
   pick<Item>(items: readonly Item[]): Item {

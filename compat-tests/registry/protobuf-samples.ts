@@ -1,7 +1,7 @@
 /** Seeded .proto files that protoc accepts, and records for them. */
 import { type DescField, type DescMessage, ScalarType } from '@bufbuild/protobuf';
 import { FeatureSet_FieldPresence as Presence } from '@bufbuild/protobuf/wkt';
-import { seededNumbers } from '../../test/support/seeded-random';
+import { seededRandom } from '../../test/support/seeded-random';
 
 /** A value in Protobuf's text format, and as the JSON that ottla must make of it. */
 type Sample = readonly [text: string, json: string];
@@ -83,7 +83,7 @@ export class Samples {
   #isProto3 = false;
 
   constructor(seed: number) {
-    this.#below = seededNumbers(`protobuf ${seed}`);
+    this.#below = seededRandom(`protobuf ${seed}`);
   }
 
   #pick<Item>(items: readonly Item[]): Item {

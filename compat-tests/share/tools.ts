@@ -7,11 +7,11 @@ import { Errors } from '../../src/protocol/errors';
 import { kafkaTool } from '../support/apache-kafka';
 import { TopicClient } from '../support/topic-client';
 
-const PATIENCE_MS = 120_000;
+const TIMEOUT_MS = 120_000;
 const SHARE_GROUPS = 'consumer.group.ShareGroupCommand';
 const STREAMS_GROUPS = 'streams.StreamsGroupCommand';
 
-/** Rejects if a tool fails, or if it prints something else than Apache Kafka 4.4 makes it print. */
+/** Rejects if a tool fails, or if its output differs from that with Apache Kafka 4.4. */
 export async function useTools(server: string): Promise<void> {
   await useShareTools(server);
   await useStreamsTool(server);
@@ -140,7 +140,7 @@ const JOIN = {
 
 async function fill(topic: TopicClient, ...values: string[]): Promise<void> {
   await topic.create();
-  // Kafka answers before the partitions have their leader.
+  // Kafka responds before the partitions have their leader.
   await eventually(() => topic.countPartitionsWith(''));
   for (const value of values) await topic.writeToAll(value);
 }
@@ -149,7 +149,7 @@ async function fill(topic: TopicClient, ...values: string[]): Promise<void> {
 function toolOf(server: string, name: string, common = '') {
   const run = async (line: string): Promise<string> => {
     const args = `--bootstrap-server ${server} ${common} ${line}`.split(/ +/);
-    const options = { toleratesWarnings: true, timeoutMs: PATIENCE_MS };
+    const options = { toleratesWarnings: true, timeoutMs: TIMEOUT_MS };
     const printed = await kafkaTool(`org.apache.kafka.tools.${name}`, args, options);
     return printed
       .replace(/[ \t]+/g, ' ')
@@ -165,7 +165,7 @@ function toolOf(server: string, name: string, common = '') {
 
 /** Repeats the step until it succeeds. Rejects with its last failure if that takes too long. */
 async function eventually(step: () => Promise<unknown>): Promise<void> {
-  for (const deadline = Date.now() + PATIENCE_MS; ; await sleep(200)) {
+  for (const deadline = Date.now() + TIMEOUT_MS; ; await sleep(200)) {
     try {
       await step();
       return;

@@ -30,7 +30,7 @@ const FLAGS = [
 ].flatMap((setting) => ['--set', setting]);
 
 /** A broker and one Java application. */
-class Stage {
+class Deployment {
   #ottla: OttlaProcess | undefined;
   #application: Server | undefined;
 
@@ -111,11 +111,11 @@ class Stage {
   }
 }
 
-async function streams(stage: Stage): Promise<void> {
+async function streams(deployment: Deployment): Promise<void> {
   const counts = new Map<string, number>();
   const expected: string[] = [];
   const send = async (...words: string[]): Promise<void> => {
-    const kafka = new Kafka({ brokers: [stage.server], logLevel: logLevel.NOTHING });
+    const kafka = new Kafka({ brokers: [deployment.server], logLevel: logLevel.NOTHING });
     const producer = kafka.producer({ createPartitioner: Partitioners.DefaultPartitioner });
     await producer.connect();
     await producer.send({ topic: 'words', messages: words.map((key) => ({ key, value: key })) });
@@ -127,29 +127,39 @@ async function streams(stage: Stage): Promise<void> {
   };
   // The count of this word will exist only in a compacted segment.
   await send('early', 'early');
-  stage.startApplication('Counter', stage.server, join(stage.root, 'state'), 'classic');
-  await stage.untilCompacted('counter-store-changelog', () => send('a', 'b', 'a'));
-  await stage.killBoth();
-  await stage.startBroker();
+  deployment.startApplication(
+    'Counter',
+    deployment.server,
+    join(deployment.root, 'state'),
+    'classic',
+  );
+  await deployment.untilCompacted('counter-store-changelog', () => send('a', 'b', 'a'));
+  await deployment.killBoth();
+  await deployment.startBroker();
   await send('early', 'a', 'b', 'last');
-  stage.startApplication('Counter', stage.server, join(stage.root, 'empty-state'), 'classic');
-  await stage.until('all words are counted', () => stage.output.includes('counted last'));
-  await stage.expectCommitted('counts', expected);
+  deployment.startApplication(
+    'Counter',
+    deployment.server,
+    join(deployment.root, 'empty-state'),
+    'classic',
+  );
+  await deployment.until('all words are counted', () => deployment.output.includes('counted last'));
+  await deployment.expectCommitted('counts', expected);
 }
 
-async function connect(stage: Stage): Promise<void> {
+async function connect(deployment: Deployment): Promise<void> {
   const [source, sink, worker] = ['source.txt', 'sink.txt', 'worker.properties'].map((name) =>
-    join(stage.root, name),
+    join(deployment.root, name),
   ) as [string, string, string];
   const url = `http://localhost:${await freePort()}`;
-  writeFileSync(worker, workerProperties(stage.server, url));
+  writeFileSync(worker, workerProperties(deployment.server, url));
   const lines: string[] = [];
   const addLine = (): void => {
     lines.push(`line ${lines.length}`);
     appendFileSync(source, `${lines.at(-1)}\n`);
   };
   const call = (method: string, path: string, body?: object) =>
-    stage.until(`${method} ${path} succeeds`, async () => {
+    deployment.until(`${method} ${path} succeeds`, async () => {
       const headers = { 'content-type': 'application/json' };
       const response = await fetch(`${url}/connectors/${path}`, {
         method,
@@ -160,10 +170,10 @@ async function connect(stage: Stage): Promise<void> {
       return true;
     });
   const startWorker = () =>
-    stage.startApplication('org.apache.kafka.connect.cli.ConnectDistributed', worker);
+    deployment.startApplication('org.apache.kafka.connect.cli.ConnectDistributed', worker);
   const toFile = { 'connector.class': 'Lines$Sink', topics: 'lines' };
 
-  await installConnectors(stage.root);
+  await installConnectors(deployment.root);
   addLine();
   startWorker();
   await call('PUT', 'deleted/config', { ...toFile, file: `${sink}.deleted` });
@@ -172,21 +182,21 @@ async function connect(stage: Stage): Promise<void> {
     'connector.class': 'Lines$Source',
     file: source,
   });
-  await stage.untilCompacted('connect-offset', addLine);
-  await stage.untilCompacted('connect-config', () =>
+  await deployment.untilCompacted('connect-offset', addLine);
+  await deployment.untilCompacted('connect-config', () =>
     call('PUT', 'sink/config', { ...toFile, file: sink }),
   );
-  await stage.killBoth();
-  await stage.startBroker();
+  await deployment.killBoth();
+  await deployment.startBroker();
   addLine();
   startWorker();
-  await stage.until('the sink has all lines', () => {
+  await deployment.until('the sink has all lines', () => {
     const written = readFileSync(sink, 'utf8').split('\n');
     return lines.every((line) => written.includes(line));
   });
   const connectors = (await (await fetch(`${url}/connectors`)).json()) as string[];
   deepStrictEqual(connectors.sort(), ['sink', 'source']);
-  await stage.expectCommitted('lines', lines);
+  await deployment.expectCommitted('lines', lines);
 }
 
 async function installConnectors(classPath: string): Promise<void> {
@@ -216,17 +226,18 @@ const workerProperties = (server: string, url: string): string =>
     ]),
   ].join('\n');
 
-const onStage = (body: (stage: Stage) => Promise<void>) => async (): Promise<void> => {
-  const root = temporaryDir();
-  const stage = new Stage(root.path, await freePort(), await compileCounter(root.path));
-  try {
-    await stage.startBroker();
-    await body(stage);
-  } finally {
-    await stage.killBoth();
-    root.end();
-  }
-};
+const withDeployment =
+  (body: (deployment: Deployment) => Promise<void>) => async (): Promise<void> => {
+    const root = temporaryDir();
+    const deployment = new Deployment(root.path, await freePort(), await compileCounter(root.path));
+    try {
+      await deployment.startBroker();
+      await body(deployment);
+    } finally {
+      await deployment.killBoth();
+      root.end();
+    }
+  };
 
 export const suite: OwnBrokersSuite = {
   name: 'streams-connect',
@@ -235,11 +246,11 @@ export const suite: OwnBrokersSuite = {
   cases: [
     {
       name: 'Kafka Streams restores a state store from its compacted changelog',
-      run: onStage(streams),
+      run: withDeployment(streams),
     },
     {
       name: 'Kafka Connect restores connectors and offsets from compacted topics',
-      run: onStage(connect),
+      run: withDeployment(connect),
     },
   ],
 };

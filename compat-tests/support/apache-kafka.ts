@@ -91,8 +91,8 @@ export async function kafkaTool(
   if (toleratesWarnings) return stdout;
   const warnings = stderr.split('\n').filter((line) => / (WARN|ERROR|FATAL) /.test(line));
   const expected = warnings.findIndex((line) => CREATES_TOPIC.test(line));
-  const complaints = warnings.filter((_, at) => at !== expected);
-  if (complaints.length > 0) throw new Error(`${className} warned:\n${complaints.join('\n')}`);
+  const unexpected = warnings.filter((_, at) => at !== expected);
+  if (unexpected.length > 0) throw new Error(`${className} warned:\n${unexpected.join('\n')}`);
   return stdout;
 }
 
@@ -103,7 +103,7 @@ const newTools = (): JavaTools =>
   new JavaTools(javaArguments(['-Xmx256m'], resolve(__dirname, '../java/ToolRunner.java'), []));
 
 const tools = newTools();
-const lasting = newTools();
+const longLived = newTools();
 
 /**
  * Some tools leave a client open. Once its broker is gone, its warnings would fail other tools,
@@ -111,15 +111,18 @@ const lasting = newTools();
  */
 export function stopKafkaTools(): void {
   tools.stop();
-  lasting.stop();
+  longLived.stop();
 }
 
 /**
  * Runs a class of Kafka or of `compat-tests/java` in a separate process. Its clients stay open
  * until the suite ends, and warnings are allowed. Returns the output.
  */
-export async function lastingTool(className: string, args: readonly string[]): Promise<string> {
-  return wellFinished(await lasting.run(className, args, {}), className, args).stdout;
+export async function runInLongLivedJvm(
+  className: string,
+  args: readonly string[],
+): Promise<string> {
+  return wellFinished(await longLived.run(className, args, {}), className, args).stdout;
 }
 
 /** Formats the directories of these properties, by default for a new cluster. */

@@ -20,13 +20,14 @@ export function commandLine<T>(usage: string, read: (args: readonly string[]) =>
 /** Returns the value of a numeric option. Throws if it is not a number above 0. */
 export function numberOf(name: string, text: string): number {
   const value = Number(text);
-  if (!(value > 0)) throw new Error(`--${name} is a number above 0, not '${text}'`);
+  if (!(value > 0)) throw new Error(`--${name} must be a number above 0, not '${text}'`);
   return value;
 }
 
 /** Returns the value of an option. Throws if it is not one of the allowed ones. */
 export function oneOf<T extends string>(name: string, all: readonly T[], text: string): T {
   const found = all.find((one) => one === text);
-  if (found === undefined) throw new Error(`--${name} is one of ${all.join(', ')}, not '${text}'`);
+  if (found === undefined)
+    throw new Error(`--${name} must be one of ${all.join(', ')}, not '${text}'`);
   return found;
 }

@@ -1,7 +1,7 @@
 /**
  * Ports for servers that need to know them before they start.
  *
- * A port that the system has assigned to a probe is no good: the system can assign it again, to a
+ * A port that the system has assigned to a probe is unsafe: the system can assign it again, to a
  * listener with port 0 or to a client, before the server opens it. So these ports are below the
  * ones that systems assign, and below the ones that ottla chooses for its clusters.
  */

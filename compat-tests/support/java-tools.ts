@@ -14,7 +14,7 @@ export class JavaTools {
   #child: ChildProcess | undefined;
   #waiting: Waiting | undefined;
   #received = Buffer.alloc(0);
-  #complaints = '';
+  #stderr = '';
   #turn: Promise<unknown> = Promise.resolve();
 
   constructor(command: readonly string[]) {
@@ -59,27 +59,27 @@ export class JavaTools {
     const child = spawn('java', this.#command, { stdio: 'pipe' });
     this.#child = child;
     this.#received = Buffer.alloc(0);
-    this.#complaints = '';
+    this.#stderr = '';
     child.unref();
     for (const stream of [child.stdin, child.stdout, child.stderr]) {
       (stream as unknown as { unref(): void }).unref();
     }
     child.stdin.on('error', () => undefined);
     child.stderr.on('data', (chunk: Buffer) => {
-      this.#complaints += chunk;
+      this.#stderr += chunk;
     });
     child.stdout.on('data', (chunk: Buffer) => {
       this.#received = Buffer.concat([this.#received, chunk]);
-      this.#look();
+      this.#parseOutput();
     });
     child.on('error', (error) => this.#ended(child, error));
     child.on('close', () => {
-      this.#ended(child, new Error(`the tools ended unasked:\n${this.#complaints}`));
+      this.#ended(child, new Error(`the Java process exited unexpectedly:\n${this.#stderr}`));
     });
     return child;
   }
 
-  #look(): void {
+  #parseOutput(): void {
     const received = this.#received;
     if (received.length < 8) return;
     const outputEnd = 8 + received.readInt32BE(4);

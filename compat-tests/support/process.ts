@@ -12,7 +12,7 @@ export interface RunOptions {
   readonly input?: string | Buffer;
   /** After this time, the process is killed and the promise rejects. The default is 120 s. */
   readonly timeoutMs?: number;
-  /** Changes to the variables of this process. `undefined` removes a variable. */
+  /** Changes to the environment variables of this process. `undefined` removes a variable. */
   readonly env?: Readonly<Record<string, string | undefined>>;
   readonly cwd?: string;
 }
@@ -67,7 +67,7 @@ export function wellFinished(
   throw new Error(`${program} ${args.join(' ')} ended with ${finished.exitCode}:\n${printed}`);
 }
 
-/** Returns whether a program is in the PATH. */
+/** Returns whether a program is on the PATH. */
 export async function isInstalled(program: string): Promise<boolean> {
   return (await run('sh', ['-c', `command -v ${program}`])).exitCode === 0;
 }

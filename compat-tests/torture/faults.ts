@@ -1,5 +1,5 @@
 /** Chooses faults with a seed, and applies them to the nodes. */
-import { seededNumbers } from '../../test/support/seeded-random';
+import { seededRandom } from '../../test/support/seeded-random';
 import type { Links } from './links';
 import type { StormNode } from './nodes';
 import { activeController } from './watch';
@@ -32,7 +32,7 @@ export interface Fault {
 
 /** Generates endless random faults. The same seed gives the same faults. */
 export function* drawFaults(seed: string, longestMs: number): Generator<Fault, never> {
-  const below = seededNumbers(seed);
+  const below = seededRandom(seed);
   const urn = Object.entries(KINDS).flatMap(([kind, share]) =>
     Array.from({ length: share }, () => kind as FaultKind),
   );

@@ -32,9 +32,9 @@ describe.each([
 test.each([
   ['--against floor --only Produce', "Unknown option '--only'"],
   ['--against floor --goals', "Unknown option '--goals'"],
-  ['--against flor', "--against is one of kafka, floor, not 'flor'"],
-  ['--against=', "--against is one of kafka, floor, not ''"],
-  ['--failover --against floor', "--against is one of kafka, not 'floor'"],
+  ['--against flor', "--against must be one of kafka, floor, not 'flor'"],
+  ['--against=', "--against must be one of kafka, floor, not ''"],
+  ['--failover --against floor', "--against must be one of kafka, not 'floor'"],
   ['--embedded --repetitions 1.5', "--repetitions is a whole number, not '1.5'"],
   ['--console --baseline no-such-file.js', '--baseline names a file that does not exist'],
 ])('the benchmark refuses %s', (line, message) => {

@@ -1,4 +1,4 @@
-import { startSoleNode } from '../support/single-node';
+import { startSingleNode } from '../support/single-node';
 import { TestWorld } from '../support/world';
 
 /** The simulated network assigns its ports in this order. */
@@ -9,7 +9,7 @@ test.each([
   ['for clients', `PLAINTEXT://one:${FIRST},OTHER://one:0,CONTROLLER://one:9093`],
 ])('a listener %s with port 0 does not get the port of another one', async (_, listeners) => {
   const world = new TestWorld();
-  const node = await startSoleNode(world, world.machine('one'), {
+  const node = await startSingleNode(world, world.machine('one'), {
     listeners,
     'advertised.listeners': listeners,
     'listener.security.protocol.map': 'PLAINTEXT:PLAINTEXT,OTHER:PLAINTEXT,CONTROLLER:PLAINTEXT',

@@ -10,7 +10,7 @@ import { createTopics } from '../../src/testing/embed/topics';
 import { decodeRawResponse, RawClient } from '../server/support/raw-client';
 import { Machine } from '../simulation/engine/machine';
 import type { SimulatedDisk } from '../simulation/engine/simulated-disk';
-import { startSoleNode } from '../support/single-node';
+import { startSingleNode } from '../support/single-node';
 import { TestWorld } from '../support/world';
 
 export class DurableNode {
@@ -45,7 +45,7 @@ export class DurableNode {
     const durable = { 'log.flush.interval.messages': '1', ...settings };
     this.failure = undefined;
     this.#clock = platform.clock;
-    this.#node = await startSoleNode(this.world, { ...platform, lines: [] }, durable);
+    this.#node = await startSingleNode(this.world, { ...platform, lines: [] }, durable);
     this.#node.failed.catch((error: unknown) => {
       this.failure = error;
     });

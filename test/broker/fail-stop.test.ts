@@ -11,7 +11,7 @@ import { Errors } from '../../src/protocol/errors';
 import { buildBatch } from '../../src/protocol/records/builder';
 import { createTopics } from '../../src/testing/embed/topics';
 import { RawClient } from '../server/support/raw-client';
-import { startSoleNode } from '../support/single-node';
+import { startSingleNode } from '../support/single-node';
 import { TestWorld } from '../support/world';
 
 interface BreakableDisk {
@@ -67,7 +67,7 @@ function breakableDisk(
 
 async function startOn(world: TestWorld, disk: Disk, others: Record<string, string> = {}) {
   const machine = world.machine('one', disk);
-  return { broker: await startSoleNode(world, machine, others), machine };
+  return { broker: await startSingleNode(world, machine, others), machine };
 }
 
 test('a bug in the metadata log closes all connections, and `failed` rejects', async () => {

@@ -4,7 +4,7 @@ import type { KafkaNode } from '../../src/broker/node';
 import { createTopics } from '../../src/testing/embed/topics';
 import { FaultyDisk } from '../storage/faulty-disk';
 import { batchOf, range } from '../storage/support';
-import { startSoleNode } from '../support/single-node';
+import { startSingleNode } from '../support/single-node';
 import { TestWorld } from '../support/world';
 
 /** Small segments, so that the metadata log needs a new file for each topic. */
@@ -31,7 +31,7 @@ test.each([0, 1, 2, 3, 5, 8])(
   async (left) => {
     const world = new TestWorld();
     const disk = new FaultyDisk();
-    const broker = await startSoleNode(world, world.machine('one', disk), SETTINGS);
+    const broker = await startSingleNode(world, world.machine('one', disk), SETTINGS);
     await world.outcome(create(broker, 'before'));
 
     disk.openLimit = left;
@@ -57,7 +57,7 @@ test.each([0, 1, 2, 3, 5, 8])(
     }
     await world.outcome(broker.stop());
 
-    const again = await startSoleNode(world, world.machine('one', disk), SETTINGS);
+    const again = await startSingleNode(world, world.machine('one', disk), SETTINGS);
     expect(append(again, 'during')).toEqual(ALL_APPENDED);
     await world.outcome(again.stop());
   },
@@ -71,7 +71,7 @@ test.each([
   const disk = new FaultyDisk();
   disk.descriptorLimit = limit;
   const machine = world.machine('one', disk);
-  const broker = await startSoleNode(world, machine, settings);
+  const broker = await startSingleNode(world, machine, settings);
   const ofMetadataLog = disk.openHandles;
   const topics = ['a', 'b', 'c', 'd'];
   for (const topic of topics) await world.outcome(create(broker, topic));

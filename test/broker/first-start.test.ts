@@ -1,6 +1,6 @@
 /** How many fsyncs the start of a node needs. */
 import { memoryDisk } from '../../src/platform/memory-disk';
-import { startSoleNode } from '../support/single-node';
+import { startSingleNode } from '../support/single-node';
 import { TestWorld } from '../support/world';
 
 /** Every fsync takes this simulated time, so the time of a start counts those in a row. */
@@ -22,7 +22,7 @@ test('the first start and a later one need exactly the documented fsyncs', async
   const countStart = async () => {
     all = 0;
     const startMs = world.simulation.nowMs;
-    const node = await startSoleNode(world, { ...machine, disk });
+    const node = await startSingleNode(world, { ...machine, disk });
     const counts = { all, inARow: Math.round((world.simulation.nowMs - startMs) / SYNC_MS) };
     await world.outcome(node.stop());
     return counts;

@@ -3,7 +3,7 @@ import { startNode } from '../../src/broker/start-node';
 import { silentLogger } from '../../src/platform/logger';
 import { Machine } from '../simulation/engine/machine';
 import type { CrashKind } from '../simulation/engine/simulated-disk';
-import { startSoleNode } from '../support/single-node';
+import { startSingleNode } from '../support/single-node';
 import { singleNodeProperties } from '../support/single-node-properties';
 import { TestWorld } from '../support/world';
 
@@ -32,7 +32,7 @@ test.each<CrashKind>(['process-crash', 'power-loss'])(
         machine.disk?.crashAt(Number.POSITIVE_INFINITY, () => undefined);
         machine.crash(kind);
       }
-      const node = await startSoleNode(world, {
+      const node = await startSingleNode(world, {
         ...machine.boot(silentLogger).platform,
         lines: [],
       });

@@ -4,12 +4,12 @@ import { OperatorError } from '../../src/base/operator-error';
 import { memoryDisk } from '../../src/platform/memory-disk';
 import type { Disk } from '../../src/platform/platform';
 import { createTopics } from '../../src/testing/embed/topics';
-import { startSoleNode } from '../support/single-node';
+import { startSingleNode } from '../support/single-node';
 import { TestWorld } from '../support/world';
 
 const METADATA = '/data/__cluster_metadata-0';
 
-const start = (world: TestWorld, disk: Disk) => startSoleNode(world, world.machine('one', disk));
+const start = (world: TestWorld, disk: Disk) => startSingleNode(world, world.machine('one', disk));
 
 /** The disk after a clean shutdown. */
 async function stopped(topics: readonly string[]) {

@@ -22,7 +22,7 @@ import { createTopics } from '../../src/testing/embed/topics';
 import { WholeNode } from '../server/support/whole-node';
 import { namesIn } from '../storage/support';
 import { BrokerCluster } from '../support/broker-cluster';
-import { startSoleNode } from '../support/single-node';
+import { startSingleNode } from '../support/single-node';
 import { TestWorld } from '../support/world';
 
 type Properties = Record<string, string>;
@@ -273,7 +273,7 @@ test.each([
     if (path === marker) await new Promise<void>((done) => platform.clock.setTimer(3000, done));
     return replace(path, bytes);
   });
-  await startSoleNode(world, platform, { ...TWO, 'log.dirs': '/a,/b,/c' });
+  await startSingleNode(world, platform, { ...TWO, 'log.dirs': '/a,/b,/c' });
   expect(disk.exists(marker)).toBe(true);
 });
 

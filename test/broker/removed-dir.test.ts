@@ -7,7 +7,7 @@ import { DeleteTopics } from '../../src/protocol/apis/delete-topics';
 import { Errors } from '../../src/protocol/errors';
 import { createTopics } from '../../src/testing/embed/topics';
 import { RawClient } from '../server/support/raw-client';
-import { startSoleNode } from '../support/single-node';
+import { startSingleNode } from '../support/single-node';
 import { TestWorld } from '../support/world';
 
 /** Far less than any timeout of a node or a client. */
@@ -21,7 +21,7 @@ const emptied = (disk: Disk, path: string): void => {
 async function running(settings: Readonly<Record<string, string>> = {}) {
   const world = new TestWorld();
   const disk = memoryDisk();
-  const broker = await startSoleNode(world, world.machine('one', disk), settings);
+  const broker = await startSingleNode(world, world.machine('one', disk), settings);
   await world.outcome(createTopics(broker, [{ topic: 'old', partitions: 2 }]));
   const client = new RawClient(world.machine('client').network, 'one', 9092);
   const ask = async <A extends AnyApi>(

@@ -1,4 +1,4 @@
-/** No runner of tests may hide a failure. */
+/** No test runner may hide a failure. */
 
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
@@ -187,7 +187,7 @@ describe("librdkafka's tests", () => {
 });
 
 describe('a free port', () => {
-  test('is none that the system assigns, and none that another test has got', async () => {
+  test('is none that the system assigns, and none that another test has reserved', async () => {
     const ports = await freePorts(50);
     expect(new Set(ports).size).toBe(50);
     expect(Math.max(...ports)).toBeLessThan(32_768);

@@ -1,6 +1,6 @@
 /**
- * `npm run fuzz` sends hostile requests for every API and version to a simulated node, on every way
- * that leads into it. It fails if one of them causes a bug, keeps a healthy client from being
+ * `npm run fuzz` sends hostile requests for every API and version to a simulated node, through each
+ * of its entry points. It fails if one of them causes a bug, keeps a healthy client from being
  * served, or costs too much. See README.md.
  */
 import { inspect, parseArgs } from 'node:util';
@@ -12,7 +12,7 @@ import { SchemaTarget } from '../support/schema-target';
 import { meter, startMeter } from './meter';
 import { problemsOfAttack, type RegistryAttack } from './registry';
 import { SCHEMAS_RECORDS } from './schemas-records';
-import { Target, type Way, waysOf } from './target';
+import { type EntryPoint, entryPointsOf, Target } from './target';
 
 const MIB = 1024 * 1024;
 /** About 100 ms: a Fetch of 900,000 steps took 71 ms. A lower limit of items lowers this too. */
@@ -30,7 +30,7 @@ interface Round {
   /** The number of topics, and of the partitions of one more. */
   readonly size: number;
   readonly requests: readonly HostileRequest[];
-  readonly ways: (request: HostileRequest, index: number) => readonly Way[];
+  readonly ways: (request: HostileRequest, index: number) => readonly EntryPoint[];
 }
 
 interface Cost {
@@ -45,7 +45,7 @@ const print = (line: string): void => void process.stdout.write(`${line}\n`);
 function rounds(isFull: boolean): readonly Round[] {
   const full = hostileRequests(FULL_SIZES);
   const defaults = { name: 'default limits', maxItems: DEFAULT_MAX_ITEMS, size: 200 };
-  if (isFull) return [{ ...defaults, requests: full, ways: waysOf }];
+  if (isFull) return [{ ...defaults, requests: full, ways: entryPointsOf }];
   const small = hostileRequests({ counts: [190, 990], bytes: 100_000 });
   const newest = new Map(small.map(({ api, version }) => [api, version]));
   return [
@@ -56,9 +56,9 @@ function rounds(isFull: boolean): readonly Round[] {
       requests: small.filter(
         ({ api, version, isVariant }) => !isVariant || newest.get(api) === version,
       ),
-      // Each request takes the main way, and one of the others in turn.
+      // Each request uses the main entry point, and one of the others in turn.
       ways: (request, index) => {
-        const [main = 'broker', ...others] = waysOf(request);
+        const [main = 'broker', ...others] = entryPointsOf(request);
         return request.isVariant ? [main] : [main, others[index % others.length] ?? main];
       },
     },
@@ -86,7 +86,7 @@ const AT_FULL_SIZE = new RegExp(
   ].join('|'),
 );
 
-async function send(target: Target, way: Way, frame: Buffer): Promise<Cost> {
+async function send(target: Target, way: EntryPoint, frame: Buffer): Promise<Cost> {
   const { simulation } = target.world;
   const { lines } = target.machine;
   const { attacker, bytes } = await target.prepare(way, frame);
@@ -152,7 +152,7 @@ async function run(round: Round, only: RegExp, top: number) {
       hasPassed.set(api, problems.length === 0 && hasPassed.get(api) !== false);
       costs.push({ name, steps: cost.steps });
       // The next request must not pay for this one, or miss what this one has deleted.
-      if (problems.length > 0 || target.isWornOut) target = undefined;
+      if (problems.length > 0 || target.needsRestart) target = undefined;
     }
   }
   print(`${round.name}: ${costs.length} requests. Steps in the longest turn of the costliest:`);

@@ -6,7 +6,7 @@ import { Produce } from '../../src/protocol/apis/produce';
 import { type ClusterClient, checked } from '../../src/tools/admin/cluster-client';
 import { HttpError } from '../../src/tools/http/types';
 import { Api } from '../../src/tools/registry/api';
-import { startSoleNode } from '../support/single-node';
+import { startSingleNode } from '../support/single-node';
 import { type TestMachine, TestWorld } from '../support/world';
 import { avro, clientOf } from '../tools/registry/support';
 
@@ -77,7 +77,7 @@ function liveHeapBytes(): number {
 export async function problemsOfAttack(attack: RegistryAttack): Promise<string[]> {
   const world = new TestWorld();
   const broker = world.machine('one');
-  await startSoleNode(world, broker);
+  await startSingleNode(world, broker);
   const target = new RegistryTarget(world);
   const problems: string[] = [];
   const expectSuccess = async (request: string, body?: object) => {

@@ -20,11 +20,11 @@ import type { Values } from '../server/support/plain-requests';
 import { RawClient, requestBytes } from '../server/support/raw-client';
 import { SASL_SETTINGS } from '../server/support/sasl-node';
 import type { HostileRequest } from '../support/hostile-requests';
-import { startSoleNode } from '../support/single-node';
+import { startSingleNode } from '../support/single-node';
 import { type TestMachine, TestWorld } from '../support/world';
 
-/** The port of each way, and how many steps of the login come first. */
-const WAYS = {
+/** The port of each entry point, and how many steps of the login come first. */
+const ENTRY_POINTS = {
   broker: { port: 9092, steps: 0 },
   controller: { port: 9093, steps: 0 },
   envelope: { port: 9093, steps: 0 },
@@ -33,9 +33,9 @@ const WAYS = {
   'without ACLs': { port: 9094, steps: 2 },
 } as const;
 
-export type Way = keyof typeof WAYS;
+export type EntryPoint = keyof typeof ENTRY_POINTS;
 
-export function waysOf({ api, listeners }: HostileRequest): readonly Way[] {
+export function entryPointsOf({ api, listeners }: HostileRequest): readonly EntryPoint[] {
   return [
     ...listeners,
     ...(api.isForwardable ? (['envelope'] as const) : []),
@@ -109,7 +109,7 @@ export class Target {
   static async start(size: number, settings: Readonly<Record<string, string>>): Promise<Target> {
     const world = new TestWorld();
     const machine = world.machine('one');
-    const node = await startSoleNode(world, machine, { ...SETTINGS, ...settings });
+    const node = await startSingleNode(world, machine, { ...SETTINGS, ...settings });
     const target = new Target(world, machine, node);
     await target.#fill(size);
     return target;
@@ -128,13 +128,13 @@ export class Target {
     private readonly node: KafkaNode,
   ) {
     this.#clients = world.machine('client');
-    this.#healthy = new RawClient(this.#clients.network, 'one', WAYS.broker.port);
+    this.#healthy = new RawClient(this.#clients.network, 'one', ENTRY_POINTS.broker.port);
     node.failed.catch((error) => this.#failures.push(error));
   }
 
-  /** Connects, and returns the bytes that carry the frame on this way. */
-  async prepare(way: Way, frame: Buffer): Promise<{ attacker: Attacker; bytes: Buffer }> {
-    const { port, steps } = WAYS[way];
+  /** Connects, and returns the bytes that carry the frame through this entry point. */
+  async prepare(way: EntryPoint, frame: Buffer): Promise<{ attacker: Attacker; bytes: Buffer }> {
+    const { port, steps } = ENTRY_POINTS[way];
     const attacker = new Attacker(this.#clients, port);
     for (const step of LOGIN.slice(0, steps)) {
       attacker.receivedBytes = 0;
@@ -172,7 +172,7 @@ export class Target {
   }
 
   /** Whether requests have changed so much that the next one needs a new node. */
-  get isWornOut(): boolean {
+  get needsRestart(): boolean {
     const { image } = this.node.quorum.metadata;
     return (
       this.isFenced || this.changes > 100 || image.topicByName('topic')?.id !== this.known.topicId

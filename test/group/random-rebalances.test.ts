@@ -6,7 +6,7 @@ import { Groups } from '../../src/group/groups';
 import { LiveGroups } from '../../src/group/state';
 import { imageOf, registered } from '../metadata/record-builders';
 import { replayCompacted } from '../support/consumer-story';
-import { DrivenGroup, type Wishes } from '../support/group-driver';
+import { GroupDriver, type MemberOptions } from '../support/group-driver';
 
 const NAMES = ['t0', 't1', 'u'];
 const name = fc.constantFrom(...NAMES);
@@ -32,7 +32,7 @@ const step = fc.oneof(
 type Step = typeof step extends fc.Arbitrary<infer Value> ? Value : never;
 
 /** Before each input, a second coordinator loads the compacted log, and must decide the same. */
-class CheckedGroup extends DrivenGroup {
+class CheckedGroup extends GroupDriver {
   rejectsNext = false;
 
   constructor(assignor: string, intervalMs: number) {
@@ -63,7 +63,7 @@ class CheckedGroup extends DrivenGroup {
   }
 
   #act(id: string, next: Extract<Step, { who: number }>): void {
-    const wishes: Wishes = 'subscription' in next ? next.subscription : {};
+    const wishes: MemberOptions = 'subscription' in next ? next.subscription : {};
     // Half of the members are static.
     const instanceId = next.who % 2 === 0 ? id : null;
     if (!this.clients.has(id)) {
@@ -75,7 +75,7 @@ class CheckedGroup extends DrivenGroup {
   }
 
   /** A member loses a topic at once if it unsubscribes, however old its target is. */
-  override heartbeat(id: string, wishes: Wishes = {}): void {
+  override heartbeat(id: string, wishes: MemberOptions = {}): void {
     const known = this.records.length;
     super.heartbeat(id, wishes);
     const { group } = this;
@@ -125,7 +125,7 @@ test.each(['uniform', 'range'])(
   },
 );
 
-function expectAllAssigned(driven: DrivenGroup, isBalanced: boolean): void {
+function expectAllAssigned(driven: GroupDriver, isBalanced: boolean): void {
   const { image } = driven.now();
   const members = Array.from(driven.clients, ([id, { owned }]) => {
     const { subscribedTopicNames: names, subscribedTopicRegex: regex } =

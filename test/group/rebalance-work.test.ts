@@ -2,14 +2,14 @@
 import { GROUP_RECORDS } from '../../src/group/records';
 import { MetadataImage } from '../../src/metadata/image/image';
 import { recordCodec } from '../../src/state-machine/record-codec';
-import { DrivenGroup, type Wishes } from '../support/group-driver';
+import { GroupDriver, type MemberOptions } from '../support/group-driver';
 
 const codec = recordCodec(GROUP_RECORDS);
 
 afterEach(() => jest.restoreAllMocks());
 
 /** Encodes each record as a log would. All lists of partitions in the records count their reads. */
-class CountingGroup extends DrivenGroup {
+class CountingGroup extends GroupDriver {
   #reads = 0;
   readonly #counting = new WeakMap<object, object>();
   readonly #seen = new WeakSet<object>();
@@ -24,7 +24,7 @@ class CountingGroup extends DrivenGroup {
   }
 
   /** Also counts the heartbeats of all members until the group is stable again. */
-  workOf(change: (group: DrivenGroup) => void): number {
+  workOf(change: (group: GroupDriver) => void): number {
     this.settle();
     const racks = jest.spyOn(MetadataImage.prototype, 'broker').mockClear();
     const [reads, epoch] = [this.#reads, this.group?.epoch];
@@ -58,7 +58,7 @@ class CountingGroup extends DrivenGroup {
   }
 }
 
-const CHANGES: Readonly<Record<string, (group: DrivenGroup, wishes: Wishes) => void>> = {
+const CHANGES: Readonly<Record<string, (group: GroupDriver, wishes: MemberOptions) => void>> = {
   'a join': (group, wishes) => group.join('new', wishes),
   'a leave': (group) => group.leave('m0'),
   'a session timeout': (group) => group.timeOut('m0'),

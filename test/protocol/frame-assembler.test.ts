@@ -8,7 +8,7 @@ import {
   READ_BYTES,
   SharedBuffer,
 } from '../../src/protocol/frame-assembler';
-import { seededNumbers } from '../support/seeded-random';
+import { seededRandom } from '../support/seeded-random';
 
 const MAX_FRAME_BYTES = 100 * 1024 * 1024;
 
@@ -64,7 +64,7 @@ test('delivers all frames unchanged, wherever the stream is split or delivery is
   );
   fc.assert(
     fc.property(fc.array(sizes, { minLength: 1, maxLength: 12 }), fc.nat(), (lengths, seed) => {
-      const below = seededNumbers(seed);
+      const below = seededRandom(seed);
       const bodies = lengths.map((length) => body(length));
       const stream = Buffer.concat(bodies.map(framed));
       const harness = new Harness();

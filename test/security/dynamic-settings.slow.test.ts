@@ -13,7 +13,7 @@ import { errorName } from '../../src/protocol/errors';
 import { createTopics } from '../../src/testing/embed/topics';
 import { RawClient } from '../server/support/raw-client';
 import { SERVER } from '../support/certificates';
-import { startSoleNode } from '../support/single-node';
+import { startSingleNode } from '../support/single-node';
 import { type TestMachine, TestWorld } from '../support/world';
 
 type Texts = Readonly<Record<string, string | null>>;
@@ -63,7 +63,7 @@ class Target {
       variables: { SHARED: 'hunter2', PRIVATE: 'hunter2' },
       network: Object.assign(base.network, { download }),
     };
-    this.node = await startSoleNode(this.world, this.machine, { ...PROPERTIES, ...settings });
+    this.node = await startSingleNode(this.world, this.machine, { ...PROPERTIES, ...settings });
     return this;
   }
 

@@ -38,7 +38,7 @@ import { encodeAddress, encodePrincipal } from '../../src/server/forwarding/enve
 import { handlers } from '../../src/server/handlers';
 import { servedVersions } from '../../src/server/registry';
 import { createTopics } from '../../src/testing/embed/topics';
-import { startSoleNode } from '../support/single-node';
+import { startSingleNode } from '../support/single-node';
 import { streamsJoin } from '../support/topologies';
 import { type TestMachine, TestWorld } from '../support/world';
 import { request, VALID, VALID_FOR } from './support/plain-requests';
@@ -59,7 +59,7 @@ class Cluster {
 
   static async start(world: TestWorld, disk = memoryDisk(), settings = {}): Promise<Cluster> {
     const machine = world.machine('one', disk);
-    const broker = await startSoleNode(world, machine, { ...AUTHORIZER, ...settings });
+    const broker = await startSingleNode(world, machine, { ...AUTHORIZER, ...settings });
     return new Cluster(world, machine, broker);
   }
 

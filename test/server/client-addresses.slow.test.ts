@@ -2,7 +2,7 @@ import type { AnyApi, ResponseOf } from '../../src/protocol/api';
 import { DescribeCluster, ListGroups, Metadata } from '../../src/protocol/apis';
 import { FindCoordinator } from '../../src/protocol/apis/find-coordinator';
 import { withDefaults } from '../../src/protocol/codec/codec';
-import { startSoleNode } from '../support/single-node';
+import { startSingleNode } from '../support/single-node';
 import { TestWorld } from '../support/world';
 import { RawClient } from './support/raw-client';
 
@@ -28,7 +28,7 @@ async function start(settings: Record<string, string>, container: Container = {}
   const world = new TestWorld();
   const machine = world.machine(OWN);
   const readFile = (path: string) => Buffer.from(path === '/proc/net/route' ? ROUTES : kernel);
-  await startSoleNode(
+  await startSingleNode(
     world,
     { ...machine, variables, files: { ...machine.files, readFile } },
     {

@@ -11,7 +11,7 @@ import {
 } from '../../src/protocol/apis';
 import { FindCoordinator } from '../../src/protocol/apis/find-coordinator';
 import { withDefaults } from '../../src/protocol/codec/codec';
-import { startSoleNode } from '../support/single-node';
+import { startSingleNode } from '../support/single-node';
 import { TestWorld } from '../support/world';
 import { RawClient, requestBytes } from './support/raw-client';
 
@@ -45,7 +45,7 @@ test.each([
       machine.clock,
       new LogLevels('warn'),
     );
-    await startSoleNode(
+    await startSingleNode(
       world,
       { ...machine, log },
       {

@@ -8,7 +8,7 @@ import { encodeBytes } from '../../src/protocol/codec/codec';
 import { writeRequestFrame } from '../../src/protocol/header';
 import { connect } from '../testing/embed/cluster-requests';
 import '../support/patch-kafkajs';
-import { startSoleNode } from '../support/single-node';
+import { startSingleNode } from '../support/single-node';
 import { TestWorld } from '../support/world';
 import { RawClient } from './support/raw-client';
 
@@ -28,7 +28,7 @@ describe('a node with a log', () => {
       machine.clock,
       new LogLevels('warn'),
     );
-    await startSoleNode(world, { ...machine, log }, {});
+    await startSingleNode(world, { ...machine, log }, {});
     const { network } = world.machine('client');
     for (const bytes of requests) {
       const { link } = new RawClient(network, 'one', 9092);

@@ -7,7 +7,7 @@ import type { StateBatch } from '../../src/share/persister';
 import { ACKNOWLEDGE_TYPES, type AcknowledgeType } from '../../src/share/record-state';
 import type { ShareRules } from '../../src/share/rules';
 import { type AcquireRequest, type LogSpan, SharePartition } from '../../src/share/share-partition';
-import { seededNumbers } from '../support/seeded-random';
+import { seededRandom } from '../support/seeded-random';
 
 const RULES: ShareRules = {
   deliveryCountLimit: 5,
@@ -233,7 +233,7 @@ interface ModelRecord {
 test('random runs agree with a model that has one entry for each record', () => {
   for (let seed = 0; seed < 60; seed++) {
     try {
-      runAgainstModel(seededNumbers(seed));
+      runAgainstModel(seededRandom(seed));
     } catch (error) {
       throw new Error(`seed ${seed}: ${error}`, { cause: error });
     }
@@ -400,7 +400,7 @@ test('acknowledgements cannot split a huge batch into any number of ranges', () 
 });
 
 test('stored batches that make no sense break no rule of the window', () => {
-  const random = seededNumbers(7);
+  const random = seededRandom(7);
   const offsets = [-5, -1, 0, 1, 2, 5, 9, 10, 30, 2 ** 53 - 1, 2 ** 53, 2 ** 63];
   const anyOffset = () => offsets[random(offsets.length)] ?? 0;
   for (let round = 0; round < 300; round++) {

@@ -1,5 +1,5 @@
 /** Random runs of transactional clients against the model of a transaction coordinator. */
-import { seededNumbers } from '../support/seeded-random';
+import { seededRandom } from '../support/seeded-random';
 import { type ModelOptions, TransactionModel } from '../support/transaction-model';
 
 const STEPS = 300;
@@ -54,7 +54,7 @@ export async function searchTransactions(options: ModelOptions, seeds: number, f
 }
 
 async function run(options: ModelOptions, seed: number): Promise<TransactionModel> {
-  const next = seededNumbers(seed);
+  const next = seededRandom(seed);
   const model = new TransactionModel(options);
   for (let step = 0; step < STEPS; step++) await model.step(next(1_000_000));
   await model.heal();

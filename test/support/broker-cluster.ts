@@ -207,7 +207,7 @@ export class BrokerCluster {
     const startMs = this.simulation.nowMs;
     while (!condition()) {
       if (this.simulation.nowMs - startMs > limitMs) {
-        throw new Error(`it did not come true within ${limitMs} ms: ${condition}`);
+        throw new Error(`the condition was not met within ${limitMs} ms: ${condition}`);
       }
       await this.advance(5);
     }

@@ -63,7 +63,7 @@ AT97s33+fg4N7qO6JmZqeP3P/xH7y+Ypq7h/JXPA1A==
 };
 
 /** Signed by itself, not by the authority. */
-export const STRANGER: Identity = {
+export const UNTRUSTED: Identity = {
   key: `-----BEGIN PRIVATE KEY-----
 MIGHAgEAMBMGByqGSM49AgEGCCqGSM49AwEHBG0wawIBAQQg1gErkkTJJOe3r+qT
 84X6XOpPZkQwk3+jeRyqlyPaoPGhRANCAATybzxW61bW/fdWWBjOY8zIuKfWw3Yf
@@ -105,7 +105,7 @@ cIVkAlWb
 };
 
 /** Has no subject, only the alternative name spiffe://test/app. Its CA is not in this file. */
-export const NAMELESS: Identity = {
+export const WITHOUT_SUBJECT: Identity = {
   key: `-----BEGIN PRIVATE KEY-----
 MIGHAgEAMBMGByqGSM49AgEGCCqGSM49AwEHBG0wawIBAQQg6eyJSf4psUgGYAlP
 3xtEeeoYZ7OW9sBexR1aiqj8DyyhRANCAAQ71cdWIm2bhmnoaacykhpELNmiKLfr

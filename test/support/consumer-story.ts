@@ -77,7 +77,7 @@ export class ConsumerStory {
     const base = this.#base;
     const seen = base.log.entries.length;
     this.#lines = [];
-    await this.#carryOut(input);
+    await this.#execute(input);
     await settled();
     const records = base.log.entries.flatMap(({ record }) => record ?? []);
     if (this.#showsRecords) this.#lines.push(...records.slice(seen).map(formatRecord));
@@ -92,14 +92,14 @@ export class ConsumerStory {
     expect(base.context.failures).toEqual([]);
     const owners = base.machine.decider.consumer.find(groupId)?.owned.values() ?? [];
     expect(owners.filter((count) => count > 1)).toEqual([]);
-    // The cleaner may have come to any point of the log.
+    // The cleaner may have reached any point of the log.
     for (const end of records.length > seen ? [seen >> 1, seen, records.length] : []) {
       expect(this.#stored(replayCompacted(records, end))).toBe(this.#stored(base.machine.state));
     }
     return this.#lines;
   };
 
-  async #carryOut(input: string): Promise<void> {
+  async #execute(input: string): Promise<void> {
     const words = wordsOf(input);
     const [who = '', verb = '', rest = ''] = words.plain;
     if (['time', 'set', 'log', 'coordinator'].includes(who)) await this.#base.runInput(input);

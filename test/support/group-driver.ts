@@ -17,7 +17,7 @@ import { testCaller } from './group-story';
 import { testSettings } from './settings';
 
 export type Decide = (groups: Groups, now: GroupNow) => GroupDecision;
-export type Wishes = Partial<ConsumerHeartbeatRequest>;
+export type MemberOptions = Partial<ConsumerHeartbeatRequest>;
 
 interface Client {
   readonly instanceId: string | null;
@@ -28,7 +28,7 @@ interface Client {
 
 const groupId = 'g';
 
-export class DrivenGroup {
+export class GroupDriver {
   waitedMs = 0;
   readonly settings;
   readonly machine: GroupMachine;
@@ -78,7 +78,7 @@ export class DrivenGroup {
     this.changeImage([metadataRecord('RemoveTopicRecord', 0, { topicId })]);
   }
 
-  join(memberId: string, wishes: Wishes): void {
+  join(memberId: string, wishes: MemberOptions): void {
     const client = {
       instanceId: wishes.instanceId ?? null,
       epoch: 0,
@@ -90,7 +90,7 @@ export class DrivenGroup {
     }
   }
 
-  heartbeat(memberId: string, wishes: Wishes = {}): void {
+  heartbeat(memberId: string, wishes: MemberOptions = {}): void {
     this.#send(memberId, this.clients.get(memberId) as Client, wishes);
   }
 
@@ -102,7 +102,7 @@ export class DrivenGroup {
 
   timeOut(memberId: string): void {
     const timer = sessionTimer(groupId, memberId);
-    if (this.#carryOut((groups, now) => groups.onTimer(timer, now))) this.clients.delete(memberId);
+    if (this.#execute((groups, now) => groups.onTimer(timer, now))) this.clients.delete(memberId);
   }
 
   /** Enough rounds to notice a change, to revoke, to confirm that, and to get what is free. */
@@ -112,7 +112,7 @@ export class DrivenGroup {
     }
   }
 
-  #send(memberId: string, client: Client, wishes: Wishes): boolean {
+  #send(memberId: string, client: Client, wishes: MemberOptions): boolean {
     const request: ConsumerHeartbeatRequest = {
       groupId,
       memberId,
@@ -126,7 +126,7 @@ export class DrivenGroup {
       topicPartitions: client.mustConfirm ? client.owned : null,
       ...wishes,
     };
-    const decision = this.#carryOut((groups, now) =>
+    const decision = this.#execute((groups, now) =>
       groups.consumer.consumerHeartbeat(request, testCaller(memberId, 1), 1 as Ticket, now),
     );
     const effect = decision?.effects.find((one) => one.kind === 'respond');
@@ -139,7 +139,7 @@ export class DrivenGroup {
     return true;
   }
 
-  #carryOut(decide: Decide): GroupDecision | undefined {
+  #execute(decide: Decide): GroupDecision | undefined {
     const { decider, state, soft } = this.machine;
     const decision = decide(decider, this.now());
     if (!this.accepts(decision, decide)) return undefined;

@@ -21,7 +21,7 @@ import type { StoryRunner } from './stories';
 
 type Decide = (groups: Groups, ticket: Ticket, now: GroupNow) => GroupDecision;
 
-/** What a real client would remember. */
+/** The state that a real client would keep. */
 interface Client {
   memberId: string;
   generation: number;
@@ -81,7 +81,7 @@ export class GroupStory {
     return async (input) => {
       this.#lines = [];
       const words = wordsOf(input);
-      await this.#carryOut(words);
+      await this.#execute(words);
       await settled();
       this.#showRecords();
       this.#showGroups();
@@ -90,7 +90,7 @@ export class GroupStory {
     };
   }
 
-  async #carryOut(words: Words): Promise<void> {
+  async #execute(words: Words): Promise<void> {
     const [who = '', verb = ''] = words.plain;
     switch (who) {
       case 'time':
@@ -357,7 +357,7 @@ function durationMs(text: string): number {
   const [, count, unit] = /^(\d+)(ms|s|min|h|d)$/.exec(text) ?? [];
   const factors: Record<string, number> = { ms: 1, s: 1e3, min: 6e4, h: 3.6e6, d: 8.64e7 };
   const factor = factors[unit ?? ''];
-  if (factor === undefined) throw new Error(`"${text}" is no duration`);
+  if (factor === undefined) throw new Error(`"${text}" is not a duration`);
   return Number(count) * factor;
 }
 

@@ -74,21 +74,21 @@ interface Attack {
   /** The length of the array at each path. Other arrays have one element. */
   readonly lengths?: Readonly<Record<string, number>>;
   /** The value of a scalar inside the `index`th element, or undefined for the plain value. */
-  readonly value?: (field: Place, index: number, plain: unknown) => unknown;
+  readonly value?: (field: FieldLocation, index: number, plain: unknown) => unknown;
   readonly isVariant?: true;
   readonly clientId?: string;
   readonly rewrite?: (frame: Buffer) => Buffer;
 }
 
 /** A field. For an array, `kind` is that of its elements. */
-interface Place {
+interface FieldLocation {
   readonly path: string;
   readonly kind: FieldType['kind'];
   readonly isArray: boolean;
   readonly maxLength?: number | undefined;
 }
 
-function placesIn(shape: Shape, version: number, parent = ''): Place[] {
+function fieldsIn(shape: Shape, version: number, parent = ''): FieldLocation[] {
   return Object.entries(shape).flatMap(([name, { spec }]) => {
     if (!isPresent(spec, version)) return [];
     const type = spec.type.kind === 'array' ? spec.type.element : spec.type;
@@ -98,7 +98,7 @@ function placesIn(shape: Shape, version: number, parent = ''): Place[] {
       isArray: type !== spec.type,
       maxLength: spec.maxLength,
     };
-    return [place, ...(type.kind === 'struct' ? placesIn(type.shape, version, place.path) : [])];
+    return [place, ...(type.kind === 'struct' ? fieldsIn(type.shape, version, place.path) : [])];
   });
 }
 
@@ -119,7 +119,7 @@ const LONGEST = 'x'.repeat(MAX_STRING_BYTES);
 const nameOf = (index: number, length: number): string => String(index).padStart(length, 'x');
 
 function* attacksOn(api: AnyApi, version: number, sizes: HostileSizes): Generator<Attack> {
-  const places = placesIn(api.request.shape, version);
+  const places = fieldsIn(api.request.shape, version);
   yield { name: 'longest client id', clientId: LONGEST };
   yield { name: 'longest strings', value: ({ kind }) => (kind === 'string' ? LONGEST : undefined) };
   for (const extreme of [0, 1, 2, 3]) {
@@ -134,7 +134,7 @@ function* attacksOn(api: AnyApi, version: number, sizes: HostileSizes): Generato
     rewrite: (frame) => joined(frame, Buffer.alloc(sizes.bytes)),
   };
   for (const place of places) {
-    const only = (value: () => unknown) => (field: Place) =>
+    const only = (value: () => unknown) => (field: FieldLocation) =>
       field.path === place.path ? value() : undefined;
     if (place.kind === 'string')
       yield { name: `longest ${place.path}`, value: only(() => LONGEST) };
@@ -149,7 +149,7 @@ function* attacksOn(api: AnyApi, version: number, sizes: HostileSizes): Generato
 
 function* attacksOnArray(
   path: string,
-  places: readonly Place[],
+  places: readonly FieldLocation[],
   sizes: HostileSizes,
 ): Generator<Attack> {
   /** The fields of the elements, without those of arrays inside them. */
@@ -158,7 +158,7 @@ function* attacksOnArray(
   );
   const key = own.find(({ kind }) => ['string', 'uuid', 'int32'].includes(kind));
   const hasNames = own.some(({ kind }) => kind === 'string');
-  const distinct = (length: number) => (field: Place, index: number, plain: unknown) => {
+  const distinct = (length: number) => (field: FieldLocation, index: number, plain: unknown) => {
     if (!own.some((place) => place.path === field.path)) return undefined;
     if (field.kind === 'string' && (plain !== null || field.path === key?.path))
       return nameOf(index, length);

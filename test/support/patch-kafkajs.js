@@ -1,5 +1,5 @@
 /**
- * Mends a bug of KafkaJS 2.2.4. Import this file wherever a node stops while a consumer runs.
+ * Patches a bug of KafkaJS 2.2.4. Import this file wherever a node stops while a consumer runs.
  *
  * When the list of brokers changes, a consumer stops its fetchers and starts new ones. If it is
  * disconnected between these two steps, nothing stops the new fetchers. Each of their fetches then

@@ -1,12 +1,12 @@
 /**
  * A random sequence of writes, commits, resets, snapshots, restores and waits, while a real
- * consumer of the group `g` reads the topic `t`. It checks what the helpers promise about that
+ * consumer of the group `g` reads the topic `t`. It checks what the helpers guarantee about that
  * consumer.
  */
 import { deepStrictEqual } from 'node:assert/strict';
 import type { RunningBroker, RunningCluster, Snapshot } from '../../src';
 import { eventually } from './eventually';
-import { seededNumbers } from './seeded-random';
+import { seededRandom } from './seeded-random';
 
 export interface Service {
   /** The values that its handler has seen so far, with repeats. */
@@ -21,14 +21,14 @@ const STEPS = [
   ...['reset', 'snapshot', 'restore', 'restore'],
 ] as const;
 
-/** Rejects with the steps so far if a promise is broken. */
+/** Rejects with the steps so far if a guarantee is violated. */
 export async function runRandomResets(
   target: RunningBroker | RunningCluster,
   service: Service,
   seed: string,
   stepCount: number,
 ): Promise<void> {
-  const random = seededNumbers(seed);
+  const random = seededRandom(seed);
   const snapshots: { snapshot: Snapshot; isProcessed: boolean }[] = [];
   const done: string[] = [];
   /** The values since the last reset or restore. */

@@ -13,11 +13,11 @@ interface Context {
   readonly keepsUnknownTags: boolean;
 }
 
-export function slowEncode(message: AnyMessage, version: number, value: unknown): Buffer {
+export function referenceEncode(message: AnyMessage, version: number, value: unknown): Buffer {
   return struct(message.shape, value as Struct, contextOf(message, version));
 }
 
-export function slowDecode(message: AnyMessage, version: number, bytes: Buffer): unknown {
+export function referenceDecode(message: AnyMessage, version: number, bytes: Buffer): unknown {
   const input = new Input(bytes);
   const value = readStruct(message.shape, input, contextOf(message, version));
   if (input.rest.length > 0) throw new Error(`${input.rest.length} bytes left over`);

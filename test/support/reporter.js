@@ -1,10 +1,11 @@
 /**
  * A Jest reporter. At the end, it names the files that took more than their share of the time, and
- * prints `N passed, N failed, N skipped`. A long file is no failure, because the machine may be busy.
+ * prints `N passed, N failed, N skipped`. A long file is no failure, because the machine may be
+ * busy.
  */
 const { relative } = require('node:path');
 
-/** `npm test` has 120 s, and a single file may use a twentieth of that. */
+/** `npm test` has 100 s, and a single file may use 6 s. */
 const SHARE_MS = 6_000;
 const SLOW_SHARE_MS = 60_000;
 

@@ -1,5 +1,5 @@
-/** Whole numbers below a bound, the same for the same seed (mulberry32). */
-export function seededNumbers(seed: string | number): (bound: number) => number {
+/** Integers below a bound, the same for the same seed (mulberry32). */
+export function seededRandom(seed: string | number): (bound: number) => number {
   let state = [...String(seed)].reduce((hash, letter) => hash * 31 + letter.charCodeAt(0), 7) | 0;
   return (bound) => {
     state = (state + 0x6d2b79f5) | 0;

@@ -10,7 +10,7 @@ import { zeroCopy } from './zero-copy';
 /**
  * The node uses host `one` with ports 9092 (clients) and 9093 (controllers), and directory /data.
  */
-export function startSoleNode(
+export function startSingleNode(
   world: TestWorld,
   machine: TestMachine,
   settings: Readonly<Record<string, string>> = {},

@@ -15,7 +15,7 @@ export const parse = (path: string, text: string): SourceFile => ({
 });
 
 /** Returns all string literals and the fixed parts of template literals. */
-export function textsIn({ tree }: SourceFile): string[] {
+export function stringsIn({ tree }: SourceFile): string[] {
   const texts: string[] = [];
   visit(tree, (node) => {
     if (ts.isStringLiteralLike(node)) texts.push(node.text);
@@ -24,7 +24,7 @@ export function textsIn({ tree }: SourceFile): string[] {
 }
 
 /** Globals for time, random numbers and the operating system. */
-const FOREIGN_GLOBALS = new Set([
+const FORBIDDEN_GLOBALS = new Set([
   ...['Date', 'performance', 'process', 'fetch', 'crypto', 'FinalizationRegistry'],
   ...['setTimeout', 'setInterval', 'setImmediate', 'queueMicrotask'],
   ...['clearTimeout', 'clearInterval', 'clearImmediate'],
@@ -33,7 +33,7 @@ const FOREIGN_GLOBALS = new Set([
 const FORBIDDEN_MODULES =
   /^(node:)?(fs|net|tls|dns|dgram|worker_threads|timers|perf_hooks|child_process|cluster|https?|os|process)(\/|$)/;
 /** The allowed exports of modules that are only partly allowed. */
-const LAWFUL: Readonly<Record<string, RegExp>> = {
+const ALLOWED_EXPORTS: Readonly<Record<string, RegExp>> = {
   'node:zlib': /(Sync|^constants|^crc32)$/,
   'node:crypto':
     /^(createHash|createHmac|timingSafeEqual|pbkdf2Sync|hash|createPrivateKey|KeyObject|X509Certificate)$/,
@@ -44,15 +44,15 @@ export function forbiddenUses({ path, tree }: SourceFile): string[] {
   const found: string[] = [];
   const own = declaredNames(tree);
   const namespaces = new Map<string, RegExp>();
-  const note = (node: ts.Node, what: string): void => {
+  const report = (node: ts.Node, what: string): void => {
     const { line } = tree.getLineAndCharacterOfPosition(node.getStart());
     found.push(`${path}:${line + 1} ${what}`);
   };
   visit(tree, (node) => {
-    if (ts.isImportDeclaration(node)) noteImport(node, namespaces, note);
-    else if (ts.isCallExpression(node)) noteCall(node, note);
-    else if (ts.isPropertyAccessExpression(node)) noteAccess(node, namespaces, note);
-    else if (ts.isIdentifier(node) && isForbiddenGlobal(node, own)) note(node, node.text);
+    if (ts.isImportDeclaration(node)) checkImport(node, namespaces, report);
+    else if (ts.isCallExpression(node)) checkCall(node, report);
+    else if (ts.isPropertyAccessExpression(node)) checkAccess(node, namespaces, report);
+    else if (ts.isIdentifier(node) && isForbiddenGlobal(node, own)) report(node, node.text);
   });
   return found;
 }
@@ -75,14 +75,14 @@ export function realmChecks({ path, tree }: SourceFile): string[] {
   return found;
 }
 
-const WAYS_INSIDE = /^(getOwnPropertySymbols|binding|internalBinding|moduleLoadList)$/;
+const INTERNAL_MEMBERS = /^(getOwnPropertySymbols|binding|internalBinding|moduleLoadList)$/;
 
-/** Finds members whose names look private, and other ways into Node.js, as `path name`. */
+/** Finds members whose names look private, and other uses of Node.js internals, as `path name`. */
 export function privateUses({ path, tree }: SourceFile): string[] {
   const found: string[] = [];
   visit(tree, (node) => {
     const name = memberName(node) ?? '';
-    if (/^_[a-z]/.test(name) || WAYS_INSIDE.test(name)) found.push(`${path} ${name}`);
+    if (/^_[a-z]/.test(name) || INTERNAL_MEMBERS.test(name)) found.push(`${path} ${name}`);
   });
   return [...new Set(found)];
 }
@@ -100,16 +100,16 @@ function memberName(node: ts.Node): string | undefined {
   return key && ts.isStringLiteralLike(key) ? key.text : undefined;
 }
 
-type Note = (node: ts.Node, what: string) => void;
+type Report = (node: ts.Node, what: string) => void;
 
-function noteImport(
+function checkImport(
   { moduleSpecifier, importClause }: ts.ImportDeclaration,
   namespaces: Map<string, RegExp>,
-  note: Note,
+  report: Report,
 ): void {
   const module = ts.isStringLiteral(moduleSpecifier) ? moduleSpecifier.text : '';
-  if (FORBIDDEN_MODULES.test(module)) note(moduleSpecifier, module);
-  const allowed = LAWFUL[module];
+  if (FORBIDDEN_MODULES.test(module)) report(moduleSpecifier, module);
+  const allowed = ALLOWED_EXPORTS[module];
   const bindings = importClause?.namedBindings;
   if (allowed === undefined || bindings === undefined) return;
   if (ts.isNamespaceImport(bindings)) {
@@ -118,29 +118,29 @@ function noteImport(
   }
   for (const { name, propertyName } of bindings.elements) {
     const imported = (propertyName ?? name).text;
-    if (!allowed.test(imported)) note(name, `${imported} of ${module}`);
+    if (!allowed.test(imported)) report(name, `${imported} of ${module}`);
   }
 }
 
-function noteCall({ expression, arguments: [first] }: ts.CallExpression, note: Note): void {
-  if (expression.kind === ts.SyntaxKind.ImportKeyword) note(expression, 'import()');
+function checkCall({ expression, arguments: [first] }: ts.CallExpression, report: Report): void {
+  if (expression.kind === ts.SyntaxKind.ImportKeyword) report(expression, 'import()');
   const isRequire = ts.isIdentifier(expression) && expression.text === 'require';
   if (isRequire && first !== undefined && ts.isStringLiteral(first)) {
-    if (FORBIDDEN_MODULES.test(first.text)) note(first, first.text);
+    if (FORBIDDEN_MODULES.test(first.text)) report(first, first.text);
   }
 }
 
-function noteAccess(
+function checkAccess(
   node: ts.PropertyAccessExpression,
   namespaces: ReadonlyMap<string, RegExp>,
-  note: Note,
+  report: Report,
 ): void {
   const { expression, name } = node;
   if (!ts.isIdentifier(expression)) return;
-  if (expression.text === 'Math' && name.text === 'random') note(node, 'Math.random');
+  if (expression.text === 'Math' && name.text === 'random') report(node, 'Math.random');
   const allowed = namespaces.get(expression.text);
   if (allowed !== undefined && !allowed.test(name.text)) {
-    note(node, `${expression.text}.${name.text}`);
+    report(node, `${expression.text}.${name.text}`);
   }
 }
 
@@ -162,7 +162,7 @@ function declaredNames(tree: ts.SourceFile): ReadonlySet<string> {
 }
 
 function isForbiddenGlobal(node: ts.Identifier, own: ReadonlySet<string>): boolean {
-  if (!FOREIGN_GLOBALS.has(node.text) || own.has(node.text)) return false;
+  if (!FORBIDDEN_GLOBALS.has(node.text) || own.has(node.text)) return false;
   const { parent } = node;
   // A property or member with the same name is not the global.
   if (ts.isPropertyAccessExpression(parent)) {

@@ -6,7 +6,7 @@
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 
-/** Carries out one input and returns its results, one per line. */
+/** Executes one input and returns its results, one per line. */
 export type StoryRunner = (input: string) => Promise<readonly string[]>;
 
 /**

@@ -54,7 +54,7 @@ export class StreamsStory {
     const { log } = this.#base;
     const seen = log.entries.length;
     this.#lines = [];
-    await this.#carryOut(input);
+    await this.#execute(input);
     await settled();
     const { context, machine } = this.#base;
     const records = log.entries.flatMap(({ record }) => record ?? []);
@@ -64,14 +64,14 @@ export class StreamsStory {
     if (text !== this.#shown) this.#lines.push(`g is ${text}`);
     this.#shown = text;
     expect(context.failures).toEqual([]);
-    // The cleaner may have come to any point of the log.
+    // The cleaner may have reached any point of the log.
     for (const end of records.length > seen ? [seen >> 1, seen, records.length] : []) {
       expect(formatGroup(replayCompacted(records, end))).toBe(text);
     }
     return this.#lines;
   };
 
-  async #carryOut(input: string): Promise<void> {
+  async #execute(input: string): Promise<void> {
     const base = this.#base;
     const words = wordsOf(input);
     const [who = '', verb = '', rest = ''] = words.plain;

@@ -149,7 +149,7 @@ export class TransactionModel {
     this.clients = options.clients.map((id, index) => new ModelClient(this, `c${index}`, id));
   }
 
-  /** Carries out one of the possible steps. */
+  /** Executes one of the possible steps. */
   async step(choice: number): Promise<void> {
     const step = chosen(this.#steps(), choice);
     this.trace.push(step.what);
@@ -190,7 +190,7 @@ export class TransactionModel {
     for (const [index, of] of outcomes.entries()) {
       const seen = new Set<string>();
       for (const { value, outcome } of of) {
-        if (outcome === 'open') problems.push(`${value} in ${index} is open for ever`);
+        if (outcome === 'open') problems.push(`${value} in ${index} stays open forever`);
         if (outcome !== 'commit') continue;
         if (seen.has(value)) problems.push(`${value} in ${index} is committed twice`);
         seen.add(value);
@@ -341,7 +341,7 @@ interface Pending {
 }
 
 /** The error codes after which a client retries. */
-const PASSING: ReadonlySet<number> = new Set([
+const RETRIABLE: ReadonlySet<number> = new Set([
   Errors.CONCURRENT_TRANSACTIONS,
   Errors.NOT_COORDINATOR,
   Errors.NOT_ENOUGH_REPLICAS,
@@ -439,7 +439,7 @@ export class ModelClient {
 
   #answered(pending: Pending, code: number): void {
     if (this.#pending !== pending) return;
-    if (PASSING.has(code)) {
+    if (RETRIABLE.has(code)) {
       pending.copies -= 1;
       return;
     }

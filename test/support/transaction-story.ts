@@ -37,7 +37,7 @@ type TransactionDecide = (
   now: TransactionNow,
 ) => TransactionDecision;
 
-/** What a real producer would remember. */
+/** The state that a real producer would keep. */
 interface Producer {
   producerId: number;
   producerEpoch: number;
@@ -100,7 +100,7 @@ export class TransactionStory {
       this.#lines = [];
       const linesBefore = this.context.lines.length;
       const { lines } = this.context;
-      await this.#carryOut(wordsOf(input));
+      await this.#execute(wordsOf(input));
       await settled();
       this.#showRecords();
       this.#showSends();
@@ -121,7 +121,7 @@ export class TransactionStory {
     send.done(result);
   }
 
-  async #carryOut(words: Words): Promise<void> {
+  async #execute(words: Words): Promise<void> {
     const [who = '', verb = '', ...rest] = words.plain;
     switch (who) {
       case 'time':
@@ -344,7 +344,7 @@ function durationMs(text: string): number {
   const [, count, unit] = /^(-?\d+)(ms|s|min|h|d)?$/.exec(text) ?? [];
   const factors: Record<string, number> = { ms: 1, s: 1e3, min: 6e4, h: 3.6e6, d: 8.64e7 };
   const factor = factors[unit ?? 'ms'];
-  if (factor === undefined || count === undefined) throw new Error(`"${text}" is no duration`);
+  if (factor === undefined || count === undefined) throw new Error(`"${text}" is not a duration`);
   return Number(count) * factor;
 }
 

@@ -64,7 +64,7 @@ export class WindowsMachine {
     lock: (path) => this.#memory.lock(this.#place(path)),
   };
 
-  /** What ottla makes of it. */
+  /** ottla's `Disk` on top of `system`. */
   readonly disk: Disk = windowsDisk(this.system, (ms) => {
     this.pausedMs += ms;
   });
@@ -88,7 +88,7 @@ export class WindowsMachine {
     try {
       return this.#memory.list(place).map(({ name }) => name);
     } catch {
-      // It is no directory. The operation itself reports that.
+      // It is not a directory. The operation itself reports that.
       return [];
     }
   }

@@ -12,7 +12,7 @@ const IMAGE = 'ottla-compat:8.0.0';
 const timeoutMs = 1_200_000;
 
 /**
- * Pulls the default base image, or makes a similar one if no registry answers. Returns the
+ * Pulls the default base image, or makes a similar one if no registry responds. Returns the
  * options for `docker build`. Throws if neither is possible.
  */
 export async function provideBase({ env }: Engine): Promise<string[]> {

@@ -56,7 +56,7 @@ export class Docker {
   }
 
   /**
-   * Runs a program where the engine answers and published ports are on localhost. It may not
+   * Runs a program where the engine is reachable and published ports are on localhost. It may not
    * reach any registry there.
    */
   onHost(program: string, args: readonly string[], options: RunOptions = {}): Promise<Finished> {
@@ -194,6 +194,6 @@ export class Container {
       if (await isReached()) return;
       if (!isRunning) throw new Error(`the container has ended before ${what}`);
     }
-    throw new Error(`waited in vain for ${what}`);
+    throw new Error(`timed out waiting for ${what}`);
   }
 }

@@ -5,7 +5,7 @@ import {
   type StickyMember,
 } from '../../../src/group/streams/sticky';
 import { tasksOf } from '../../../src/group/streams/tasks';
-import { seededNumbers } from '../../support/seeded-random';
+import { seededRandom } from '../../support/seeded-random';
 
 const memberOf = (memberId: string, processId = memberId): StickyMember => ({
   memberId,
@@ -72,7 +72,7 @@ test('a standby ranks before state on disk, and then the higher offset', () => {
 });
 
 test('random groups are balanced, have all standbys (KAFKA-20899) and move few tasks', () => {
-  const below = seededNumbers('sticky');
+  const below = seededRandom('sticky');
   for (let round = 0; round < 40; round++) {
     const subtopologies = Array.from({ length: 1 + below(3) }, (_, id) => ({
       id: `s_${id}`,

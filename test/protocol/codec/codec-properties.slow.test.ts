@@ -4,7 +4,7 @@ import type { AnyMessage } from '../../../src/protocol/api';
 import { decodeMessage, encodeMessage } from '../../../src/protocol/codec/codec';
 import { valuesOf } from '../../support/message-values';
 import { ALL_MESSAGES, versionsOf } from '../../support/messages';
-import { slowDecode, slowEncode } from '../../support/reference-codec';
+import { referenceDecode, referenceEncode } from '../../support/reference-codec';
 
 /** Few runs per message and version, because there are about 850 of them. */
 const RUNS = { numRuns: 8, seed: 11 };
@@ -27,10 +27,10 @@ test.each(rows)('%s survives encoding and decoding in every version', (_name, me
  */
 function expectRoundTrip(message: AnyMessage, version: number, value: unknown): void {
   const bytes = encodeMessage(message, version, value);
-  const slowly = slowEncode(message, version, value);
+  const slowly = referenceEncode(message, version, value);
   if (!bytes.equals(slowly)) expect(bytes.toString('hex')).toBe(slowly.toString('hex'));
   const decoded = decodeMessage(message, version, bytes);
   if (!isDeepStrictEqual(decoded, value)) expect(decoded).toEqual(value);
-  const decodedSlowly = slowDecode(message, version, bytes);
+  const decodedSlowly = referenceDecode(message, version, bytes);
   if (!isDeepStrictEqual(decodedSlowly, value)) expect(decodedSlowly).toEqual(value);
 }

@@ -6,7 +6,7 @@ import { MalformedFrameError } from '../../../src/protocol/errors';
 import { readRequestHeader } from '../../../src/protocol/header';
 import { valuesOf } from '../../support/message-values';
 import { ALL_MESSAGES, versionsOf } from '../../support/messages';
-import { seededNumbers } from '../../support/seeded-random';
+import { seededRandom } from '../../support/seeded-random';
 
 const reader = new Reader();
 
@@ -26,7 +26,7 @@ function tryDecode(message: AnyMessage, version: number, bytes: Buffer): 'value'
 test.each(ALL_MESSAGES.map((message) => [message.name, message] as const))(
   '%s: modified bytes are decoded or rejected with MalformedFrameError',
   (_name, message) => {
-    const below = seededNumbers(message.name);
+    const below = seededRandom(message.name);
     for (const version of versionsOf(message)) {
       const [value] = fc.sample(valuesOf(message, version), { numRuns: 1, seed: version });
       const whole = encodeMessage(message, version, value);
@@ -55,7 +55,7 @@ test('an incomplete message is rejected, unless only optional fields are missing
 });
 
 test('random bytes as a header are decoded or rejected with MalformedFrameError', () => {
-  const below = seededNumbers('header');
+  const below = seededRandom('header');
   for (let i = 0; i < 20_000; i++) {
     const noise = Buffer.from(Array.from({ length: below(30) }, () => below(256)));
     if (below(2) === 0 && noise.length > 1) noise.writeInt16BE(below(100), 0);

@@ -4,7 +4,7 @@ import { silentLogger } from '../../../src/platform/logger';
 import { OPERATIONS, PATTERN_TYPES, PERMISSIONS, RESOURCES } from '../../../src/protocol/acl-codes';
 import { StandardAuthorizer } from '../../../src/security/authorizer/authorizer';
 import type { AclOperation, Resource } from '../../../src/security/authorizer/operations';
-import { seededNumbers } from '../../support/seeded-random';
+import { seededRandom } from '../../support/seeded-random';
 
 let nextId = 0;
 
@@ -179,7 +179,7 @@ function decideSlowly(
 }
 
 test('the index finds the same answers as a search through all ACLs, while ACLs come and go', () => {
-  const next = seededNumbers('acls');
+  const next = seededRandom('acls');
   const pick = <T>(values: readonly T[]): T => values[next(values.length)] as T;
   const names = ['*', 'a', 'ab', 'abc', 'abd', 'b', 'ba', ''];
   const users = ['alice', 'bob', '*'];

@@ -13,7 +13,7 @@ import {
   type ListenerName,
   ListenersProcess,
 } from '../../server/support/listeners-process';
-import { CLIENT, NAMELESS, STRANGER } from '../../support/certificates';
+import { CLIENT, UNTRUSTED, WITHOUT_SUBJECT } from '../../support/certificates';
 
 const place = new Workplace();
 let broker: ListenersProcess;
@@ -67,8 +67,8 @@ describe.each(['TLSv1.2', 'TLSv1.3'] as const)('with %s', (maxVersion) => {
   };
 
   test.each([
-    ['signed by itself', STRANGER],
-    ['of an unknown CA', NAMELESS],
+    ['signed by itself', UNTRUSTED],
+    ['of an unknown CA', WITHOUT_SUBJECT],
     ['that has expired', expired()],
     ['with a wrong signature', withWrongSignature()],
   ])('a certificate %s closes only its own connection', async (_what, identity) => {
@@ -99,7 +99,7 @@ describe.each(['TLSv1.2', 'TLSv1.3'] as const)('with %s', (maxVersion) => {
 
   test.each([0, 1])('garbage after flight %i closes the connection', async (flight) => {
     const garbage = Buffer.concat([Buffer.from('1703030020', 'hex'), Buffer.alloc(32)]);
-    for (const identity of [CLIENT, STRANGER, {}]) {
+    for (const identity of [CLIENT, UNTRUSTED, {}]) {
       const { raw } = connect('REQUESTED', identity, (bytes, index) =>
         index === flight ? Buffer.concat([bytes, garbage]) : bytes,
       );
@@ -134,7 +134,7 @@ test('the broker stops cleanly during handshakes', async () => {
   const onlyHello = tampered(halfway, (bytes, index) => (index === 0 ? bytes : Buffer.alloc(0)));
   broker.connectTls('REQUESTED', { socket: onlyHello });
   await once(halfway, 'data');
-  const others = Array.from({ length: 20 }, () => broker.connectTls('REQUESTED', STRANGER));
+  const others = Array.from({ length: 20 }, () => broker.connectTls('REQUESTED', UNTRUSTED));
   const closed = Promise.all([silent, halfway, ...others].map(closeOf));
   await broker.server.stop();
   await closed;

@@ -1,12 +1,12 @@
 /** What happens to clients that do not connect as the listener expects. */
 import { connect as connectPlain, type Socket } from 'node:net';
 import { connect as connectTls } from 'node:tls';
-import { AUTHORITY, CLIENT, NAMELESS, STRANGER, WEAK } from '../../support/certificates';
+import { AUTHORITY, CLIENT, UNTRUSTED, WEAK, WITHOUT_SUBJECT } from '../../support/certificates';
 import { eventually } from '../../support/eventually';
 import { TlsNode } from './tls-node';
 
 const node = new TlsNode();
-node.files.set('/ca.pem', `${AUTHORITY}\n${NAMELESS.cert}\n`);
+node.files.set('/ca.pem', `${AUTHORITY}\n${WITHOUT_SUBJECT.cert}\n`);
 beforeAll(() => node.start({ 'listener.name.ssl.ssl.client.auth': 'required' }));
 afterAll(() => node.stop());
 beforeEach(() => void node.lines.splice(0));
@@ -32,7 +32,7 @@ test.each([
   ],
   ['HTTP', () => sendPlain(node.port(), 'GET / HTTP/1.1\r\n\r\n'), /speaks HTTP/],
   ['no certificate', overTls({}), /has no certificate, but ssl\.client\.auth=required/],
-  ['a certificate of another CA', overTls(STRANGER), /does not trust: add its CA/],
+  ['a certificate of another CA', overTls(UNTRUSTED), /does not trust: add its CA/],
   [
     'an old version of TLS',
     overTls({ ...CLIENT, maxVersion: 'TLSv1.1', minVersion: 'TLSv1', ciphers: 'ALL@SECLEVEL=0' }),
@@ -67,7 +67,7 @@ test('a client that repeats its mistake causes one line', async () => {
 });
 
 test('a certificate in the trust store needs neither its CA nor a subject', async () => {
-  await useBroker(NAMELESS);
+  await useBroker(WITHOUT_SUBJECT);
   expect(node.closedConnections).toEqual([]);
 });
 

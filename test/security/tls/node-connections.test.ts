@@ -6,7 +6,7 @@ import type { LogFields, TlsSettings } from '../../../src/platform/platform';
 import { ApiVersions } from '../../../src/protocol/apis';
 import type { ListenerTls } from '../../../src/security/tls/listener-tls';
 import { Settings } from '../../../src/settings/settings';
-import { AUTHORITY, STRANGER } from '../../support/certificates';
+import { AUTHORITY, UNTRUSTED } from '../../support/certificates';
 import { TlsNode } from './tls-node';
 
 let node: TlsNode;
@@ -53,7 +53,7 @@ test('nodes with valid certificates connect', async () => {
 
 test('an untrusted certificate of another node causes one line', async () => {
   await node.start();
-  expect(await connect({ ca: STRANGER.cert })).toEqual([
+  expect(await connect({ ca: UNTRUSTED.cert })).toEqual([
     expect.objectContaining({
       host: 'localhost',
       reason: expect.stringMatching(/add its CA there/),
@@ -62,12 +62,12 @@ test('an untrusted certificate of another node causes one line', async () => {
 });
 
 test('the certificate of another node must contain its host name, unless the check is off', async () => {
-  node.files.set('/server.pem', `${STRANGER.key}\n${STRANGER.cert}`);
+  node.files.set('/server.pem', `${UNTRUSTED.key}\n${UNTRUSTED.cert}`);
   await node.start();
-  expect(await connect({ ca: STRANGER.cert })).toEqual([
+  expect(await connect({ ca: UNTRUSTED.cert })).toEqual([
     expect.objectContaining({ reason: expect.stringMatching(/does not contain this host name/) }),
   ]);
-  expect(await connect({ ca: STRANGER.cert, checksHostName: false })).toEqual([]);
+  expect(await connect({ ca: UNTRUSTED.cert, checksHostName: false })).toEqual([]);
 });
 
 test('a missing client certificate causes one line', async () => {

@@ -1,7 +1,7 @@
 import { Channel, channelBuffers } from '../../../src/client/channel';
 import { nodePlatform } from '../../../src/platform/node';
 import { AlterConfigs } from '../../../src/protocol/apis/alter-configs';
-import { AUTHORITY, RENEWED_SERVER, SERVER, STRANGER } from '../../support/certificates';
+import { AUTHORITY, RENEWED_SERVER, SERVER, UNTRUSTED } from '../../support/certificates';
 import { TlsNode } from './tls-node';
 
 const LOCATION = 'listener.name.ssl.ssl.keystore.location';
@@ -38,7 +38,7 @@ const pem = ({ key, cert }: typeof SERVER): string => `${key}\n${cert}\n`;
 
 /** The certificate that a new connection gets. */
 async function presented(): Promise<string | undefined> {
-  const socket = await node.connect({ ca: [AUTHORITY, RENEWED_SERVER.cert, STRANGER.cert] });
+  const socket = await node.connect({ ca: [AUTHORITY, RENEWED_SERVER.cert, UNTRUSTED.cert] });
   const certificate = socket.getPeerX509Certificate()?.toString().trim();
   socket.destroy();
   return certificate;
@@ -69,7 +69,7 @@ test('the old path is used again only if its certificate has all names of the ne
 
 test.each([
   ['a damaged file', 'nothing', /contains no private key/],
-  ['a certificate with another name', pem(STRANGER), /ssl\.allow\.dn\.changes=true/],
+  ['a certificate with another name', pem(UNTRUSTED), /ssl\.allow\.dn\.changes=true/],
 ])('%s is rejected, and the old certificate stays in use', async (_what, text, reason) => {
   node.files.set('/server.pem', text);
   expect(await alter({ [LOCATION]: '/server.pem' })).toMatch(reason);

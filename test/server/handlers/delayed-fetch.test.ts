@@ -7,7 +7,7 @@ import { Errors } from '../../../src/protocol/errors';
 import { buildBatch } from '../../../src/protocol/records/builder';
 import type { Partition } from '../../../src/replication/partition/partition';
 import { appendTransactionMarker } from '../../../src/replication/partition/transaction-marker';
-import { seededNumbers } from '../../support/seeded-random';
+import { seededRandom } from '../../support/seeded-random';
 import { DataBroker, idOf, NODE_ID } from '../support/data-broker';
 import type { RawClient } from '../support/raw-client';
 
@@ -149,7 +149,7 @@ describe.each(READERS)('a waiting Fetch of $name', (reader) => {
     ['without a session', false],
     ['in a session', true],
   ])('%s completes as soon as min_bytes are available', async (_, hasSession) => {
-    const draw = seededNumbers(`${reader.name} ${hasSession}`);
+    const draw = seededRandom(`${reader.name} ${hasSession}`);
     const replicas = [NODE_ID, FOLLOWER];
     const broker = await DataBroker.start([{ name: 't', partitions: PARTITIONS, replicas }]);
     const all = Array.from({ length: PARTITIONS }, (_, index) => {

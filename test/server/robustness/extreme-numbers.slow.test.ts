@@ -18,7 +18,7 @@ import { isPresent, type Shape } from '../../../src/protocol/schema';
 import { handlers } from '../../../src/server/handlers';
 import { servedVersions } from '../../../src/server/registry';
 import { TOPIC_SETTINGS } from '../../../src/settings/topic-settings';
-import { startSoleNode } from '../../support/single-node';
+import { startSingleNode } from '../../support/single-node';
 import { type TestMachine, TestWorld } from '../../support/world';
 import { EXTREMES, request, VALID, VALID_FOR, type Values } from '../support/plain-requests';
 import { RawClient } from '../support/raw-client';
@@ -40,7 +40,7 @@ class Node {
   static async start(): Promise<Node> {
     const world = new TestWorld();
     const machine = world.machine('one');
-    const broker = await startSoleNode(world, machine);
+    const broker = await startSingleNode(world, machine);
     const node = new Node(world, machine, broker);
     broker.failed.catch((error) => node.failures.push(error));
     return node;

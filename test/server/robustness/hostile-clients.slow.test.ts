@@ -12,7 +12,7 @@ import { Produce } from '../../../src/protocol/apis/produce';
 import { buildBatch } from '../../../src/protocol/records/builder';
 import { type RunningBroker, startBroker } from '../../../src/testing/embed/start-broker';
 import { eventually } from '../../support/eventually';
-import { seededNumbers } from '../../support/seeded-random';
+import { seededRandom } from '../../support/seeded-random';
 import { decodeRawResponse, requestBytes } from '../support/raw-client';
 
 const V = 12;
@@ -98,7 +98,7 @@ const isClosed = (socket: net.Socket): boolean => socket.closed || socket.readab
 
 test('garbage closes only the connection that sent it', async () => {
   const good = await connect();
-  const random = seededNumbers(7);
+  const random = seededRandom(7);
   const bad = await connectMany(100);
   for (const socket of bad) {
     const bytes = Buffer.from(Array.from({ length: 64 }, () => random(256)));
@@ -114,7 +114,7 @@ test('garbage closes only the connection that sent it', async () => {
 
 test('requests with changed, missing and added bytes do not stop the broker', async () => {
   const good = await connect();
-  const random = seededNumbers(11);
+  const random = seededRandom(11);
   const requests = [
     requestBytes(ApiVersions, 4, { clientSoftwareName: 'x', clientSoftwareVersion: '1' }),
     requestBytes(Metadata, 9, { topics: [{ name: 't' }], allowAutoTopicCreation: false }),

@@ -8,7 +8,7 @@ import { writeRequestFrame } from '../../../src/protocol/header';
 import { handlers } from '../../../src/server/handlers';
 import { servedVersions } from '../../../src/server/registry';
 import { valuesOf } from '../../support/message-values';
-import { startSoleNode } from '../../support/single-node';
+import { startSingleNode } from '../../support/single-node';
 import { TestWorld } from '../../support/world';
 import { decodeRawResponse, RawClient } from '../support/raw-client';
 
@@ -17,7 +17,7 @@ const LONGEST = ['x'.repeat(32_767), '\uFFFD'.repeat(10_922)];
 async function node() {
   const world = new TestWorld();
   const machine = world.machine('one');
-  return { world, machine, broker: await startSoleNode(world, machine) };
+  return { world, machine, broker: await startSingleNode(world, machine) };
 }
 
 const PORTS: Readonly<Record<ApiListener, number>> = { broker: 9092, controller: 9093 };

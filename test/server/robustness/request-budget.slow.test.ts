@@ -22,7 +22,7 @@ import { DEFAULT_MAX_ITEMS, maxBytesFor } from '../../../src/protocol/codec/budg
 import { Errors } from '../../../src/protocol/errors';
 import { buildBatch } from '../../../src/protocol/records/builder';
 import { encodeAddress, encodePrincipal } from '../../../src/server/forwarding/envelope';
-import { startSoleNode } from '../../support/single-node';
+import { startSingleNode } from '../../support/single-node';
 import { TestWorld } from '../../support/world';
 import { RawClient, requestBytes } from '../support/raw-client';
 
@@ -33,7 +33,7 @@ async function start(settings: Readonly<Record<string, string>> = {}) {
   const world = new TestWorld();
   const machine = world.machine('one');
   const { network } = world.machine('client');
-  const node = await startSoleNode(world, machine, settings);
+  const node = await startSingleNode(world, machine, settings);
   /** Undefined if the node closes the connection. */
   async function ask<A extends AnyApi>(
     api: A,

@@ -11,8 +11,8 @@ import { buildBatch } from '../../../src/protocol/records/builder';
 import { type FieldType, isNullable, isPresent, type Shape } from '../../../src/protocol/schema';
 import { handlers } from '../../../src/server/handlers';
 import { servedVersions } from '../../../src/server/registry';
-import { seededNumbers } from '../../support/seeded-random';
-import { startSoleNode } from '../../support/single-node';
+import { seededRandom } from '../../support/seeded-random';
+import { startSingleNode } from '../../support/single-node';
 import { type LogLine, TestWorld } from '../../support/world';
 import { decodeRawResponse, RawClient } from '../support/raw-client';
 
@@ -158,10 +158,10 @@ test.each(cases)(
       'transaction.state.log.num.partitions': '1',
       'num.partitions': '2',
     };
-    const node = await startSoleNode(world, machine, settings);
+    const node = await startSingleNode(world, machine, settings);
     const failures: unknown[] = [];
     node.failed.catch((error) => failures.push(error));
-    const below = seededNumbers(`${area} ${seed}`);
+    const below = seededRandom(`${area} ${seed}`);
     const requests = new Requests(below);
     requests.learn({ clusterId: node.clusterId });
     const { network } = world.machine('client');

@@ -1,7 +1,7 @@
 /** A node whose listener SASL needs authentication, and raw clients that connect to it. */
 import { SaslAuthenticate } from '../../../src/protocol/apis/sasl-authenticate';
 import { SaslHandshake } from '../../../src/protocol/apis/sasl-handshake';
-import { startSoleNode } from '../../support/single-node';
+import { startSingleNode } from '../../support/single-node';
 import { type LogLine, TestWorld } from '../../support/world';
 import { RawClient } from './raw-client';
 
@@ -17,7 +17,7 @@ export async function startSaslNode(settings: Readonly<Record<string, string>> =
   const world = new TestWorld();
   const machine = world.machine('one');
   const clients = world.machine('client');
-  const node = await startSoleNode(world, machine, { ...SASL_SETTINGS, ...settings });
+  const node = await startSingleNode(world, machine, { ...SASL_SETTINGS, ...settings });
   return {
     world,
     node,

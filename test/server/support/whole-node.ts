@@ -5,7 +5,7 @@ import type { Disk } from '../../../src/platform/platform';
 import type { AnyApi, RequestDraft, ResponseOf } from '../../../src/protocol/api';
 import { CreateTopics } from '../../../src/protocol/apis/create-topics';
 import { withDefaults } from '../../../src/protocol/codec/codec';
-import { startSoleNode } from '../../support/single-node';
+import { startSingleNode } from '../../support/single-node';
 import { type TestMachine, TestWorld } from '../../support/world';
 import { RawClient } from './raw-client';
 
@@ -32,7 +32,7 @@ export class WholeNode {
     startsOn.set(disk, seed);
     const world = new TestWorld(seed);
     const machine = world.machine('one', disk);
-    const node = await startSoleNode(world, machine, settings);
+    const node = await startSingleNode(world, machine, settings);
     const client = new RawClient(world.machine('client').network, 'one', 9092);
     return new WholeNode(world, machine, node, client);
   }

@@ -3,7 +3,7 @@ import { parseAvro } from '../../../../src/tools/schemas/formats/avro';
 import { varint } from '../../../../src/tools/schemas/formats/avro/numbers';
 import { DataError, SchemaError } from '../../../../src/tools/schemas/formats/format';
 import { parseJson } from '../../../../src/tools/schemas/formats/json';
-import { seededNumbers } from '../../../support/seeded-random';
+import { seededRandom } from '../../../support/seeded-random';
 import { arrayOf, decoded, encoded, mapOf, ROLES, record, schemaOf } from './support';
 
 const hex = (number: number): string => varint(number).toString('hex');
@@ -45,7 +45,7 @@ describe('bytes', () => {
   });
 
   test('that are random give JSON or a DataError', () => {
-    const below = seededNumbers(1);
+    const below = seededRandom(1);
     const names = ['date', 'time-micros', 'timestamp-millis', 'timestamp-nanos', 'big-decimal'];
     const schemas = names.flatMap((logicalType) =>
       ['int', 'long', 'bytes'].map((type) => schemaOf(['float', { type, logicalType }])),
