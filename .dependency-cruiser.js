@@ -188,8 +188,8 @@ module.exports = {
       name: 'no-development-package-in-the-product',
       severity: 'error',
       from: { path: '^src/', pathNot: '^src/testing/runners/vitest/' },
-      // The build puts jose into the bundle, so users need not install it.
-      to: { dependencyTypes: ['npm-dev'], pathNot: 'node_modules/jose/' },
+      // The build bundles these, so users need not install them.
+      to: { dependencyTypes: ['npm-dev'], pathNot: 'node_modules/(jose|unbash)/' },
     },
   ],
   options: {

@@ -12,9 +12,9 @@ const swc = [
 const common = {
   testEnvironment: '<rootDir>/test/support/environment.js',
   roots: ['<rootDir>/test', '<rootDir>/compat-tests/kafkajs'],
-  // jose is an ES module, which Jest cannot load unchanged.
-  transform: { '^.+\\.ts$': swc, '/node_modules/jose/.+\\.js$': swc },
-  transformIgnorePatterns: ['/node_modules/(?!jose/)'],
+  // These packages are ES modules, which Jest cannot load unchanged.
+  transform: { '^.+\\.ts$': swc, '/node_modules/(jose|unbash)/.+\\.js$': swc },
+  transformIgnorePatterns: ['/node_modules/(?!(jose|unbash)/)'],
   setupFiles: ['<rootDir>/test/support/fixed-seed.ts'],
   setupFilesAfterEnv: ['<rootDir>/test/support/equal-bytes.js'],
   // Each use of a global is slow in Jest's sandbox. These become local variables of every module.

@@ -14,7 +14,7 @@ const manifest = require('../package.json');
 
 /** What build.js reads and loads. The other development packages would triple the time. */
 const SOURCES = ['src', 'web', 'scripts', 'tsconfig.json', 'package-lock.json'];
-const BUILD_PACKAGES = ['esbuild', 'jose', 'preact', '@preact/signals'];
+const BUILD_PACKAGES = ['esbuild', 'jose', 'unbash', 'preact', '@preact/signals'];
 const SECRETS = ['OTTLA_TOKEN', 'KAFKA_SASL_PASSWORD'];
 const START_TIMEOUT_MS = 120_000;
 /** The command of `ottla exec`. It prints its variables, and lives as long as the broker. */

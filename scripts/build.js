@@ -31,8 +31,8 @@ const bundled = {
   bundle: true,
   format: 'cjs',
   packages: 'external',
-  // An ES module, which Jest cannot load. A path is not a package, so it is bundled.
-  alias: { jose: require.resolve('jose') },
+  // ES modules, which Jest cannot load. A path is not a package, so it is bundled.
+  alias: { jose: require.resolve('jose'), unbash: require.resolve('unbash') },
   // Names stay as they are, so that stack traces are readable.
   minifyWhitespace: true,
   lineLimit: 200,
@@ -103,12 +103,12 @@ async function main() {
       outExtension: { '.js': '.mjs' },
     }),
   ]);
-  // The bundle contains jose, so the package must contain its license.
-  const license = {
-    path: join(dir, 'jose-license.txt'),
-    text: readFileSync(join(root, 'node_modules/jose/LICENSE.md'), 'utf8'),
-  };
-  for (const file of [...files.flat(), license, stamp]) write(file);
+  // The bundle contains these packages, so dist/ must contain their licenses.
+  const licenses = ['jose/LICENSE.md', 'unbash/LICENSE'].map((file) => ({
+    path: join(dir, `${dirname(file)}-license.txt`),
+    text: readFileSync(join(root, 'node_modules', file), 'utf8'),
+  }));
+  for (const file of [...files.flat(), ...licenses, stamp]) write(file);
   // The names of parts and of the page's files change, so those of earlier builds would pile up.
   const written = new Set(files.flat().map(({ path }) => path));
   const pathsIn = (parent) => readdirSync(parent).map((name) => join(parent, name));

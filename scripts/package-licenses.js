@@ -43,7 +43,7 @@ function thirdPartyLicenses(root, paths) {
   const packagesOfFiles = paths.flatMap(
     (path) => path.match(/.*node_modules\/(@[^/]+\/)?[^/]+/)?.[0] ?? [],
   );
-  const dirs = [...new Set([...packagesOfFiles, 'node_modules/jose'])];
+  const dirs = [...new Set([...packagesOfFiles, 'node_modules/jose', 'node_modules/unbash'])];
 
   function textsOf(dir) {
     const { name, os } = manifestOf(dir);

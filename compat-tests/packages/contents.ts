@@ -29,7 +29,7 @@ function checkVersionAndLicenses(dir: string): void {
     (path) => path.match(/node_modules\/((?:@[^/]+\/)?[^@/]+)$/)?.[1] ?? [],
   );
   ok(installed.includes('yargs'), `${dir} has no packages`);
-  const missing = [...installed, 'jose', 'preact'].filter(
+  const missing = [...installed, 'jose', 'unbash', 'preact'].filter(
     (name) => !RegExp(`^${name}( \\d.*)?$`, 'm').test(licenses),
   );
   deepEqual(missing, []);
@@ -127,6 +127,7 @@ export const parts = [
       equal(JSON.parse(read(at, 'package.json')).version, VERSION);
       match(read(at, 'LICENSE'), /Apache License/);
       match(read(at, 'dist/jose-license.txt'), /MIT/);
+      match(read(at, 'dist/unbash-license.txt'), /Permission to use, copy, modify/);
       match(read(at, 'dist/console/licenses.txt'), /^preact$/m);
       const dirs = readdirSync(at, { withFileTypes: true }).filter((one) => one.isDirectory());
       deepEqual(dirs.map(({ name }) => name).sort(), ['dist', 'docs']);

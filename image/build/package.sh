@@ -7,7 +7,7 @@ node scripts/build.js
 npm prune --omit=dev --ignore-scripts --no-audit --no-fund --offline
 
 mkdir -p "$target/dist"
-cp dist/{ottla.js,{command,offload-worker}{,.*}.js,jose-license.txt} "$target/dist"
+cp dist/{ottla.js,{command,offload-worker}{,.*}.js,*-license.txt} "$target/dist"
 cp -r dist/console "$target/dist"
 cp -r LICENSE package.json node_modules "$target"
 
@@ -23,10 +23,16 @@ rm -r @bufbuild/protobuf/dist/esm re2js/build/index.js fast-copy/dist/{es,umd}
 find yargs/locales -type f ! -name en.json -delete
 # Only the command of pino-pretty needs these.
 rm -r help-me joycon minimist pino-pretty/{bin.js,help}
+# Scripts and build files of the maintainers.
+rm -r @pinojs/redact/scripts @toondepauw/node-zstd/Cargo.toml asn1/Jenkinsfile \
+  fs-native-extensions/CMakeLists.txt pino/{CNAME,inc-version.sh} snappyjs/{bower.json,TODO} \
+  yaml/{bin.mjs,dist/cli.mjs}
 # Tests, documents, types and what only a build needs. The licenses stay.
 find . -type d \( -name test -o -name tests -o -name docs -o -name 'example*' \
   -o -name 'benchmark*' -o -name coverage -o -name '.?*' \) -prune -exec rm -r {} +
 find . -type f ! -iname '*licen[sc]e*' ! -iname 'notice*' \( -name '*.md' -o -name '*.map' \
   -o -name '*.ts' -o -name '*.[cm]ts' -o -name '*.bare' -o -name '*.png' -o -name '.*' \
-  -o -name '*.test.js' -o -name '*.tsbuildinfo' -o -name '*.c' \) -delete
+  -o -name '*.test.js' -o -name '*.tsbuildinfo' -o -name '*.[ch]' -o -name '*.rs' \
+  -o -name 'test.js' -o -name 'tests.js' -o -name 'test-*.js' -o -name 'benchmark*.js' \
+  -o -name 'tsconfig*.json' -o -name 'eslint.config.js' -o -name '*.ico' -o -name '*.html' \) -delete
 find . -type d -empty -delete

@@ -1,4 +1,5 @@
-/** Splits shell text into words and operators, and replaces the variables in words. */
+/** Expands the variables in the words of a shell script. */
+import type { ParameterExpansionPart, ParameterOperation, Word, WordPart } from 'unbash';
 
 /** Stands for text that only a running shell knows, such as the output of a command. */
 export const UNKNOWN = '\0';
@@ -6,22 +7,10 @@ export const UNKNOWN = '\0';
 /** The values of a variable. Only an array has several. Undefined if it is not set. */
 export type Lookup = (name: string) => readonly string[] | undefined;
 
-const SINGLE = /'[^']*'/.source;
-/** `$(…)` or `${…}` with one more level of nesting, or backticks. */
-const DOLLAR = /\$\((?:[^()]|\([^()]*\))*\)|\$\{(?:[^{}]|\{[^{}]*\})*\}|`[^`]*`/.source;
-const DOUBLE = `"(?:\\\\[^]|${DOLLAR}|\\$(?![({])|[^"\\\\$\`])*"`;
-const WORD = `(?:${SINGLE}|${DOUBLE}|${DOLLAR}|\\\\[^]|[^\\s'"\\\\;&|()<>])+`;
-const OPERATOR = /\d*(?:<<<|<<-?|[<>]&|&?>>?|<)|&&|\|\||;;|[;&|()\n]/.source;
-const TOKEN = new RegExp(`(?:[^\\S\\n]|\\\\\\n)+|#.*|(${OPERATOR}|${WORD})`, 'y');
-const PART = new RegExp(
-  `${SINGLE}|${DOUBLE}|${DOLLAR}|\\$(?:[A-Za-z_]\\w*|[\\d@*#?!$])|\\\\[^]|[^]`,
-  'g',
-);
-const QUOTED_PART = new RegExp(`${DOLLAR}|\\$(?:[A-Za-z_]\\w*|[\\d@*#?!$])|\\\\["\\\\$\`\\n]`, 'g');
-/** Separates the words that one word becomes. */
+/** Separates the fields that a word expands to. */
 const BREAK = '\u0001';
 
-/** Splits a `command` as Docker Compose does. It knows quotes, but no variables and operators. */
+/** Splits a `command` as Docker Compose does. It handles quotes, but not variables or operators. */
 export function splitWords(text: string): string[] {
   const words = text.replaceAll('\\\n', '').match(/(?:'[^']*'|"(?:\\.|[^"\\])*"|\\.|[^\s'"\\])+/gs);
   return (words ?? []).map((word) =>
@@ -32,78 +21,61 @@ export function splitWords(text: string): string[] {
   );
 }
 
-/**
- * Words keep their quotes. Comments, redirections and here-documents are left out. Undefined if
- * a quote does not end.
- */
-export function tokensOf(script: string): string[] | undefined {
-  const tokens: string[] = [];
-  let redirection = '';
-  let endOfDocument: string | undefined;
-  for (let at = 0; at < script.length; ) {
-    TOKEN.lastIndex = at;
-    const [all, token] = TOKEN.exec(script) ?? [];
-    if (all === undefined) return undefined;
-    at += all.length;
-    if (token === undefined) continue;
-    if (/^(\d*[<>]|&>)/.test(token)) redirection = token;
-    else if (redirection === '' || token === '(') tokens.push(token);
-    else if (/^<<-?$/.test(redirection)) endOfDocument = token.replace(/['"\\]/g, '');
-    if (token !== redirection) redirection = '';
-    if (token !== '\n' || endOfDocument === undefined) continue;
-    const lines = script.slice(at).split('\n');
-    const count = lines.findIndex((line) => line.trim() === endOfDocument) + 1 || lines.length;
-    at += lines.slice(0, count).join('\n').length;
-    endOfDocument = undefined;
-  }
-  return tokens;
-}
-
-/** The words that a shell makes of one word. The value of an assignment is not split. */
-export function expandWord(word: string, lookup: Lookup, isSplit = true): string[] {
-  const text = word.replace(PART, (part) => {
-    if (part.length === 1) return part;
-    if (part.startsWith("'")) return part.slice(1, -1);
-    if (part.startsWith('\\')) return part === '\\\n' ? '' : part.slice(1);
-    if (part.startsWith('"')) return expandQuoted(part.slice(1, -1), lookup);
-    const value = referredTo(part, lookup);
-    return isSplit ? value.replace(/\s+/g, BREAK) : value;
-  });
+/** The fields that a word expands to. The value of an assignment is not split. */
+export function expandWord({ parts, value }: Word, lookup: Lookup, isSplit = true): string[] {
+  const text = parts?.map((part) => expandPart(part, lookup, isSplit)).join('') ?? value;
   if (!isSplit) return [text.replaceAll(BREAK, ' ')];
-  return text === '' && /['"]/.test(word) ? [''] : text.split(BREAK).filter(Boolean);
+  const hasQuotes = parts?.some(({ type }) => type.endsWith('Quoted'));
+  return text === '' && hasQuotes ? [''] : text.split(BREAK).filter(Boolean);
 }
 
-const expandQuoted = (text: string, lookup: Lookup): string =>
-  text.replace(QUOTED_PART, (part) =>
-    part.startsWith('\\') ? part.slice(1).replace('\n', '') : referredTo(part, lookup),
-  );
+function expandPart(part: WordPart, lookup: Lookup, isSplit: boolean): string {
+  if ('value' in part) return part.value;
+  const split = (value: string) => (isSplit ? value.replace(/\s+/g, BREAK) : value);
+  switch (part.type) {
+    case 'DoubleQuoted':
+    case 'LocaleString':
+      return part.parts.map((inner) => expandPart(inner, lookup, false)).join('');
+    case 'BraceExpansion':
+    case 'ExtendedGlob':
+      return part.text.includes('$') ? UNKNOWN : part.text;
+    case 'SimpleExpansion':
+      return split(expandParameter({ parameter: part.text.slice(1) }, lookup));
+    case 'ParameterExpansion':
+      return part.prefix === undefined ? split(expandParameter(part, lookup)) : UNKNOWN;
+    default:
+      return UNKNOWN;
+  }
+}
 
-/** Knows `$a`, `${a[@]}`, `${a[1]}`, `${a:-default}`, `${a%%:*}`, `${a#*:}` and `${a//,/ }`. */
-function referredTo(reference: string, lookup: Lookup): string {
-  const [, name, index = '0', rest = ''] =
-    /^\$\{?(\w+|[@*])(?:\[([@*]|\d+)\])?(.*?)\}?$/s.exec(reference) ?? [];
-  if (name === undefined) return UNKNOWN;
-  const values = lookup(name);
-  const isList = /[@*]/.test(name + index);
-  const value = isList ? values?.join(BREAK) : values?.[Number(index)];
-  const [, colon, fallback] = /^(:?)[-=](.*)$/s.exec(rest) ?? [];
-  if (fallback !== undefined) {
-    const isSet = colon ? Boolean(value) : value !== undefined;
-    return isSet ? (value ?? '') : expandWord(fallback, lookup, false).join('');
+/** Supports `$a`, `${a[@]}`, `${a[1]}`, `${a:-default}`, `${a%%:*}`, `${a#*:}` and `${a//,/ }`. */
+function expandParameter(part: Partial<ParameterExpansionPart>, lookup: Lookup): string {
+  const { parameter = '', operation } = part;
+  const index = part.index?.text ?? '0';
+  if (!/^([@*]|\d+)$/.test(index)) return UNKNOWN;
+  const values = lookup(parameter);
+  const value = /[@*]/.test(parameter + index) ? values?.join(BREAK) : values?.[Number(index)];
+  if (operation?.type === 'Default' && /[-=]/.test(operation.operator)) {
+    const isSet = operation.operator.startsWith(':') ? Boolean(value) : value !== undefined;
+    return isSet ? (value ?? '') : expandWord(operation.operand, lookup, false).join('');
   }
   // The image may define a variable that the file does not.
   if (value === undefined) return UNKNOWN;
-  if (rest === '' || /^:?\?/.test(rest)) return value;
-  return value.includes(UNKNOWN) ? UNKNOWN : edited(value, rest);
+  if (operation === undefined || operation.operator.endsWith('?')) return value;
+  return value.includes(UNKNOWN) ? UNKNOWN : applyOperation(value, operation);
 }
 
-function edited(value: string, operation: string): string {
-  const [, from, to = ''] = /^\/\/([,;:])\/([ \w]?)$/.exec(operation) ?? [];
-  if (from !== undefined) return value.replaceAll(from, to);
-  const [, kind, separator] = /^(%%?|##?)\*?([:,;=|])\*?$/.exec(operation) ?? [];
-  if (kind === undefined || separator === undefined || !operation.includes('*')) return UNKNOWN;
-  const at =
-    kind === '%%' || kind === '#' ? value.indexOf(separator) : value.lastIndexOf(separator);
+function applyOperation(value: string, operation: ParameterOperation): string {
+  if (operation.type === 'Replace' && operation.operator === '//') {
+    const [from, to] = [operation.pattern.text, operation.replacement.text];
+    return /^[,;:]$/.test(from) && /^[ \w]?$/.test(to) ? value.replaceAll(from, to) : UNKNOWN;
+  }
+  if (operation.type !== 'Remove') return UNKNOWN;
+  const { operator, operand } = operation;
+  if (!/^(\*[:,;=|]|[:,;=|]\*)$/.test(operand.text)) return UNKNOWN;
+  const separator = operand.text.replace('*', '');
+  const isFirst = operator === '%%' || operator === '#';
+  const at = isFirst ? value.indexOf(separator) : value.lastIndexOf(separator);
   if (at < 0) return value;
-  return kind.startsWith('%') ? value.slice(0, at) : value.slice(at + 1);
+  return operator.startsWith('%') ? value.slice(0, at) : value.slice(at + 1);
 }

@@ -1,26 +1,28 @@
 /**
- * Finds out which programs a service would run, by reading its shell text. Nothing is ever run.
- * It follows variables, `for` loops, functions and mounted scripts. It cannot know the result of a
- * condition, so it reads each branch once and marks its calls, and a variable that a branch changes
- * becomes unknown. It assumes that the script does not fail.
+ * Finds the programs that a service would run, by evaluating the syntax tree of its shell script.
+ * Nothing is executed. It follows variables, `for` loops, functions and mounted scripts. The result
+ * of a condition is unknown, so it visits each branch once and marks its calls, and a variable that
+ * a branch changes becomes unknown. It assumes that the script does not fail.
  */
 import { existsSync, readFileSync, statSync } from 'node:fs';
 import { posix } from 'node:path';
+import type * as Ast from 'unbash';
+import { forEachChild, parse } from 'unbash';
 import type { Service } from './file';
 import { mountedPath } from './mounts';
-import { expandWord, tokensOf, UNKNOWN } from './shell-words';
+import { expandWord, UNKNOWN } from './shell-words';
 import type { Variables } from './variables';
 
 export interface Call {
-  /** Without its directory and `.sh`. UNKNOWN for a broken script, whose text is then in `args`. */
+  /** Without its directory and `.sh`. UNKNOWN for a syntax error, with the source in `args`. */
   readonly program: string;
-  /** The program as the script writes it. */
+  /** The program as written in the script. */
   readonly path: string;
   /** They can contain UNKNOWN. */
   readonly args: readonly string[];
   /** The variables that the script has exported or set for this call. */
   readonly exported: Variables;
-  /** Empty if the call is sure to run. */
+  /** Empty if the call always runs. */
   readonly conditions: readonly Condition[];
 }
 
@@ -31,19 +33,14 @@ interface Scope {
   readonly conditions: readonly Condition[];
   readonly values: Map<string, readonly string[]>;
   readonly exported: Set<string>;
-  /** What the `local` variables of the current function were before it. */
-  readonly hidden: Map<string, readonly string[] | undefined>;
-  readonly functions: Map<string, readonly string[]>;
+  /** The outer values of the `local` variables of the current function. */
+  readonly shadowed: Map<string, readonly string[] | undefined>;
+  readonly functions: Map<string, Ast.Function['body']>;
   /** `$0`, `$1` and so on. */
   readonly args: string[];
   readonly depth: number;
 }
 
-const SEPARATORS = new Set([';', ';;', '\n', '&', '&&', '||', '|', '(', ')']);
-/** A command can follow these words. */
-const KEYWORDS = new Set(['if', 'then', 'elif', 'else', 'while', 'until', 'do', '!', '{']);
-const BLOCK_STARTS = new Set(['if', 'while', 'until', 'for', 'case', '{']);
-const BLOCK_ENDS = new Set(['fi', 'done', 'esac', '}']);
 /** What follows these words does not run, until the end of their script, function or loop. */
 const JUMPS = new Set(['exit', 'return', 'break', 'continue']);
 /** Scripts call these programs to choose a branch. Other programs before `&&` should succeed. */
@@ -52,15 +49,14 @@ const SHELLS = new Set(['sh', 'bash', 'ash', 'dash', 'zsh']);
 /** These run the rest of their arguments. */
 const WRAPPERS = new Set(['exec', 'env', 'nohup', 'time', 'timeout', 'command', 'sudo']);
 const DECLARATIONS = new Set(['export', 'local', 'declare', 'readonly']);
-const ASSIGNMENT = /^([A-Za-z_]\w*)(\+?)=(.*)$/s;
-/** A word such as `output=$(kafka-topics --create …)`. */
-const CREATES_INSIDE = /^[^'`(]*(?:\$\(|`).*(?:\s--create|topic create)\b/s;
+const ASSIGNMENT = /^([A-Za-z_]\w*)=(.*)$/s;
+const CREATES_TOPIC = /(\s--create|topic create)\b/;
 /** A redirection into a file with the settings of a broker. */
 const SETTINGS_FILE = />\s*["']?([\w./-]*\b(?:server|kafka|broker)\.properties)/g;
-/** These limits end a script that calls itself, or that has huge loops or values. */
+/** These limits stop the evaluation of endless recursion, and of huge loops or values. */
 const MAX_DEPTH = 30;
 const MAX_JUMPS = 100;
-const MAX_STEPS = 25_000;
+const MAX_STEPS = 12_500;
 const MAX_BYTES = 256 * 1024;
 
 /** The calls of one command of the service, in their order. */
@@ -73,7 +69,7 @@ export function callsOf(service: Service, command: readonly string[]): Call[] {
     conditions: [],
     values: new Map(values),
     exported: new Set(),
-    hidden: new Map(),
+    shadowed: new Map(),
     functions: new Map(),
     args: [],
     depth: 0,
@@ -97,15 +93,17 @@ class ScriptReader {
     const body = scope.functions.get(path);
     if (scope.depth > MAX_DEPTH) this.#add(path, args, scope);
     else if (body !== undefined) {
-      const hidden: Scope['hidden'] = new Map();
-      this.#ending(['return'], () => this.#read(body, { ...inner([path, ...args]), hidden }));
-      for (const [name, value] of hidden) {
+      const shadowed: Scope['shadowed'] = new Map();
+      this.#catchJumps(['return'], () =>
+        this.#command(body, { ...inner([path, ...args]), shadowed }),
+      );
+      for (const [name, value] of shadowed) {
         if (value === undefined) scope.values.delete(name);
         else scope.values.set(name, value);
       }
     } else if (WRAPPERS.has(program)) {
       const start = args.findIndex((word) => !/^(-|\d+[smh]?$)/.test(word));
-      if (start >= 0) this.#simpleCommand(args.slice(start).map(quoted), scope);
+      if (start >= 0) this.#wrappedCommand(args.slice(start), scope);
     } else if (path === 'source' || path === '.') this.call(args, scope, true);
     else if (SHELLS.has(program)) {
       const start = args.findIndex(
@@ -138,8 +136,8 @@ class ScriptReader {
     }
   }
 
-  /** Reads a script, a function or a loop, at whose end these jumps arrive. */
-  #ending(words: readonly string[], read: () => void): void {
+  /** Reads a script, a function or a loop. These jumps have no effect beyond its end. */
+  #catchJumps(words: readonly string[], read: () => void): void {
     const count = this.#jumps.length;
     read();
     this.#jumps = this.#jumps.filter(({ word }, at) => at < count || !words.includes(word));
@@ -157,104 +155,115 @@ class ScriptReader {
   }
 
   #script(text: string, scope: Scope, isSourced = false): void {
-    const tokens = tokensOf(text);
-    if (tokens === undefined) this.#add(UNKNOWN, [text], scope);
-    else if (isSourced) this.#ending(['return'], () => this.#read(tokens, scope));
-    else this.#ending([...JUMPS], () => this.#read(tokens, copyOf(scope)));
+    const { commands, errors } = parse(text);
+    // Like a shell, stop at the first syntax error.
+    const valid = commands.filter(({ end }) => end < (errors?.[0]?.pos ?? Infinity));
+    if (isSourced) this.#catchJumps(['return'], () => this.#read(valid, scope));
+    else this.#catchJumps([...JUMPS], () => this.#read(valid, copyOf(scope)));
+    if (errors?.length) this.#add(UNKNOWN, [text.slice(valid.at(-1)?.end)], scope);
     for (const [, file = ''] of text.matchAll(SETTINGS_FILE)) this.#add('>', [file], scope);
   }
 
-  /** Reads a script, or the inside of a block. */
-  #read(tokens: readonly string[], outer: Scope): void {
-    let scope = outer;
-    // The calls from this index on belong to the test of an `if` or `while`.
-    let startOfTest = this.calls.length;
-    for (let at = 0; at < tokens.length; ) {
-      const token = tokens[at] ?? '';
+  /** Returns the calls that the statements add. */
+  #read(statements: readonly Ast.Statement[], scope: Scope): Call[] {
+    const count = this.calls.length;
+    for (const { command } of statements) {
       if (this.#steps++ === MAX_STEPS) this.#add(UNKNOWN, [], scope);
-      if (this.#steps > MAX_STEPS) return;
-      if (token === 'then' || token === 'do') {
-        const test = this.calls.slice(startOfTest);
-        const isEndless =
-          token === 'do' && test.length === 1 && /^(true|:)$/.test(test[0]?.path ?? '');
-        if (!isEndless) scope = under(scope, test);
-      } else if (token === 'elif') startOfTest = this.calls.length;
-      if (token === ';;') at = afterPattern(tokens, at);
-      else if (startsCommand(token)) at = this.#list(tokens, at, scope);
-      else at += 1;
+      if (this.#steps > MAX_STEPS) return [];
+      if (command.type === 'AndOr') this.#list(command.commands, command.operators, scope);
+      else this.#list([command], [], scope);
     }
+    return this.calls.slice(count);
   }
 
-  /** Reads commands with `&&`, `||` or `|` between them. Returns where the next command starts. */
-  #list(tokens: readonly string[], start: number, scope: Scope): number {
+  /** Reads pipelines with `&&` or `||` between them. */
+  #list(pipelines: readonly Ast.PipelineNode[], operators: readonly string[], scope: Scope): void {
     const first = this.calls.length;
     let isTested = false;
-    let condition: Condition | undefined;
-    for (let at = start; ; ) {
-      const read = (inner: Scope): void => {
-        at = this.#commandOrBlock(tokens, at, inner);
-      };
-      const count = this.calls.length;
-      if (condition === undefined) read(scope);
-      else {
-        const inner = under(scope, condition);
-        // Without a test, only a failure leads here, as in `cd /data || exit`.
-        const isFailure = !condition.some(({ program }) => TESTS.test(program));
-        this.#ending(isFailure ? ['exit'] : [], () => this.#branch(inner, read));
+    for (const [at, pipeline] of pipelines.entries()) {
+      const isConditional = operators[at - 1] === '||' || isTested;
+      const condition = isConditional ? this.calls.slice(first) : undefined;
+      for (const command of pipeline.type === 'Pipeline' ? pipeline.commands : [pipeline]) {
+        const read = (inner: Scope) => this.#command(command, inner);
+        const count = this.calls.length;
+        if (condition === undefined) read(scope);
+        else {
+          const inner = withCondition(scope, condition);
+          // Without a test, only a failure leads here, as in `cd /data || exit`.
+          const isFailure = !condition.some(({ program }) => TESTS.test(program));
+          this.#catchJumps(isFailure ? ['exit'] : [], () => this.#branch(inner, read));
+        }
+        isTested ||= this.calls.length > count && TESTS.test(this.calls.at(-1)?.program ?? '');
       }
-      const operator = tokens[at];
-      if (operator !== '&&' && operator !== '||' && operator !== '|') return at;
-      isTested ||= this.calls.length > count && TESTS.test(this.calls.at(-1)?.program ?? '');
-      if (operator !== '|') {
-        condition = operator === '||' || isTested ? this.calls.slice(first) : undefined;
-      }
-      at += 1;
-      while (tokens[at] === '\n' || tokens[at] === '!') at += 1;
     }
   }
 
-  /** Returns where it ends. */
-  #commandOrBlock(tokens: readonly string[], at: number, scope: Scope): number {
-    const token = tokens[at] ?? '';
-    const isFunction =
-      token === 'function' ||
-      (tokens[at + 1] === '(' && tokens[at + 2] === ')' && !token.endsWith('='));
-    if (isFunction) {
-      const start = tokens.indexOf('{', at);
-      const end = start < 0 ? tokens.length : endOfBlock(tokens, start);
-      const name = tokens[token === 'function' ? at + 1 : at] ?? '';
-      scope.functions.set(name, tokens.slice(start + 1, end));
-      return end + 1;
-    }
-    if (!BLOCK_STARTS.has(token) && token !== '(') return this.#command(tokens, at, scope);
-    const end = endOfBlock(tokens, at);
-    const inside = tokens.slice(at + 1, end);
-    const inner = { ...scope, depth: scope.depth + 1 };
-    const read = (branch: Scope) => this.#read(inside, branch);
-    if (inner.depth > MAX_DEPTH) this.#add(UNKNOWN, inside, scope);
-    // `(( … ))` is a test of numbers.
-    else if (token === '(' && inside[0] === '(') {
-      if (/\+\+|--|(?<![=!])=(?!=)/.test(inside.join(' '))) forget(inside, scope);
-      this.#add('test', inside, scope);
-    } else if (token === '{' || token === '(') read(token === '(' ? copyOf(inner) : inner);
-    else if (token === 'if') this.#branch(inner, read);
-    else if (token === 'case') {
-      this.#branch(under(inner, []), (branch) => this.#read([';;', ...inside], branch));
-    } else if (token === 'for') this.#ending(['break'], () => this.#loop(inside, inner));
-    else this.#ending(['break', 'continue'], () => this.#branch(inner, read));
-    return end + 1;
+  #command(node: Ast.CommandNode | Ast.CompoundList, scope: Scope): void {
+    if (node.type === 'Command') this.#simpleCommand(node, scope);
+    else if (node.type === 'CompoundList') this.#read(node.commands, scope);
+    else if (node.type === 'Function') {
+      const { name, body } = node;
+      scope.functions.set(name.value, body.type === 'BraceGroup' ? body.body : body);
+    } else if (node.type === 'Redirected') {
+      this.#command(node.command, scope);
+      for (const redirect of node.redirects) this.#substitutions(redirect, scope);
+    } else if (node.type === 'Coproc' || scope.depth >= MAX_DEPTH) this.#add(UNKNOWN, [], scope);
+    else this.#block(node, { ...scope, depth: scope.depth + 1 });
   }
 
-  #loop([name = '', ...rest]: readonly string[], scope: Scope): void {
-    const start = rest.indexOf('do');
-    const list = rest.slice(1, start).filter((word) => !SEPARATORS.has(word));
-    const itemsOf = (word: string) => numbersOf(word, scope) ?? expand(word, scope);
-    const values = rest[0] === 'in' ? list.flatMap(itemsOf) : [UNKNOWN];
-    // The loop `for ((i = 0; …))` sets a variable too.
-    const variable = name === '(' ? (ASSIGNMENT.exec(rest[1] ?? '')?.[1] ?? '') : name;
-    for (const value of values) {
-      scope.values.set(variable, [value]);
-      this.#ending(['continue'], () => this.#read(rest.slice(start + 1), scope));
+  #block(node: Ast.CompoundCommand, scope: Scope): void {
+    switch (node.type) {
+      case 'BraceGroup':
+      case 'Subshell':
+        this.#read(node.body.commands, node.type === 'Subshell' ? copyOf(scope) : scope);
+        break;
+      case 'TestCommand':
+        this.#substitutions(node, scope);
+        this.#add('[[', [], scope);
+        break;
+      case 'ArithmeticCommand':
+        if (/\+\+|--|(?<![=!])=(?!=)/.test(node.body)) markUnknown([node.body], scope);
+        this.#add('test', [], scope);
+        break;
+      case 'If':
+        this.#branch(scope, () => this.#if(node, scope));
+        break;
+      case 'Case':
+        this.#branch(withCondition(scope, []), (inner) => {
+          for (const { body } of node.items) this.#read(body.commands, inner);
+        });
+        break;
+      case 'While':
+        this.#catchJumps(['break', 'continue'], () =>
+          this.#branch(scope, () => this.#while(node, scope)),
+        );
+        break;
+      default:
+        this.#catchJumps(['break'], () => this.#for(node, scope));
+    }
+  }
+
+  #if(node: Ast.If, outer: Scope): void {
+    let scope = outer;
+    for (const { clause, then } of [node, ...node.elif]) {
+      scope = withCondition(scope, this.#read(clause.commands, scope));
+      this.#read(then.commands, scope);
+    }
+    this.#read(node.else?.commands ?? [], scope);
+  }
+
+  #while({ clause, body }: Ast.While, scope: Scope): void {
+    const test = this.#read(clause.commands, scope);
+    const isEndless = test.length === 1 && /^(true|:)$/.test(test[0]?.path ?? '');
+    this.#read(body.commands, isEndless ? scope : withCondition(scope, test));
+  }
+
+  #for(node: Ast.For | Ast.Select | Ast.ArithmeticFor, scope: Scope): void {
+    const list = node.type === 'For' ? node.wordlist : undefined;
+    const values = list?.flatMap((word) => expandRange(word, scope) ?? expand(word, scope));
+    for (const value of values ?? [UNKNOWN]) {
+      scope.values.set(loopVariable(node), [value]);
+      this.#catchJumps(['continue'], () => this.#read(node.body.commands, scope));
     }
   }
 
@@ -266,98 +275,76 @@ class ScriptReader {
     }
   }
 
-  /** Returns where it ends. */
-  #command(tokens: readonly string[], start: number, scope: Scope): number {
-    // `[[ a && b ]]` is one command.
-    let end = tokens[start] === '[[' ? Math.max(start, tokens.indexOf(']]', start)) : start;
-    while (end < tokens.length && !SEPARATORS.has(tokens[end] ?? '')) end += 1;
-    const [, name, plus, value] = ASSIGNMENT.exec(tokens[end - 1] ?? '') ?? [];
-    if (name === undefined || value !== '' || tokens[end] !== '(') {
-      this.#simpleCommand(tokens.slice(start, end), scope);
-      return end;
+  #substitutions(node: Ast.SyntaxNode, scope: Scope): void {
+    if (node.type === 'ProcessSubstitution') this.#read(node.script?.commands ?? [], copyOf(scope));
+    else if (node.type !== 'CommandExpansion') {
+      forEachChild(node, (child) => this.#substitutions(child, scope));
+    } else if (CREATES_TOPIC.test(node.text)) {
+      // Commands in `$(…)` are not evaluated, so the user needs a warning about this topic.
+      this.#add(UNKNOWN, [node.text.replace(/[\s\\()`"]+/g, ' ')], scope);
     }
-    const close = tokens.includes(')', end) ? tokens.indexOf(')', end) : tokens.length;
-    const items = tokens.slice(end + 1, close).filter((word) => word !== '\n');
-    const former = plus ? (scope.values.get(name) ?? []) : [];
-    scope.values.set(name, [...former, ...items.flatMap((word) => expand(word, scope))]);
-    return close + 1;
   }
 
-  #simpleCommand(words: readonly string[], scope: Scope): void {
-    const [first = '', ...rest] = words;
-    // Commands in `$(…)` are not read, so the user must hear of a topic in them.
-    for (const word of words.filter((word) => CREATES_INSIDE.test(word))) {
-      this.#add(UNKNOWN, [word.replace(/[\s\\()`"]+/g, ' ')], scope);
+  #simpleCommand(node: Ast.Command, scope: Scope): void {
+    this.#substitutions(node, scope);
+    const { name, args } = node;
+    const assignments = node.prefix.filter((item) => item.type === 'Assignment');
+    if (name === undefined) for (const assignment of assignments) assign(assignment, scope);
+    else if (DECLARATIONS.has(name.text))
+      for (const arg of args) declareVariable(name.text, arg, scope);
+    else {
+      const command = [name, ...args].flatMap((arg) =>
+        arg.type === 'Word' ? expand(arg, scope) : arg.text,
+      );
+      const own = assignments.length === 0 ? scope : copyOf(scope);
+      for (const assignment of assignments) declareVariable('export', assignment, own);
+      if (/^(read|unset|let)$/.test(command[0] ?? '')) markUnknown(command.slice(1), scope);
+      else this.call(command, own);
+      if (command[0] === 'shift') scope.args.splice(1, Number(command[1] ?? 1));
     }
-    if (DECLARATIONS.has(first)) {
-      for (const word of rest) {
-        const name = word.replace(/\+?=.*/s, '');
-        if (first === 'local' && !scope.hidden.has(name)) {
-          scope.hidden.set(name, scope.values.get(name));
-        }
-        assign(word, scope, first === 'export');
-      }
-      return;
+  }
+
+  /**
+   * The arguments of a wrapper such as `env` are already expanded, and can start with variables.
+   */
+  #wrappedCommand([first = '', ...rest]: readonly string[], scope: Scope): void {
+    const [, name, value = ''] = ASSIGNMENT.exec(first) ?? [];
+    if (name === undefined) this.call([first, ...rest], scope);
+    else if (rest.length > 0) {
+      const own = copyOf(scope);
+      own.values.set(name, [value]);
+      own.exported.add(name);
+      this.#wrappedCommand(rest, own);
     }
-    const start = words.findIndex((word) => !ASSIGNMENT.test(word));
-    if (start < 0) {
-      for (const word of words) assign(word, scope, false);
-      return;
-    }
-    const command = words.slice(start).flatMap((word) => expand(word, scope));
-    if (command[0] === 'read' || command[0] === 'unset' || command[0] === 'let') {
-      forget(command.slice(1), scope);
-      return;
-    }
-    if (command[0] === 'shift') scope.args.splice(1, Number(command[1] ?? 1));
-    const own = start === 0 ? scope : copyOf(scope);
-    for (const word of words.slice(0, start)) assign(word, own, true);
-    this.call(command, own);
   }
 }
 
-const under = (scope: Scope, condition: Condition): Scope => ({
+const withCondition = (scope: Scope, condition: Condition): Scope => ({
   ...scope,
   conditions: [...scope.conditions, condition],
 });
 
-/** For another process, whose changes of variables do not come back. */
+/** For a child process, which cannot change the variables of its parent. */
 const copyOf = (scope: Scope): Scope => ({
   ...scope,
   values: new Map(scope.values),
   exported: new Set(scope.exported),
 });
 
-/** Makes the variables unknown that these words name. */
-function forget(words: readonly string[], { values }: Scope): void {
+/** Marks each variable that these words mention as unknown. */
+function markUnknown(words: readonly string[], { values }: Scope): void {
   for (const name of words.join(' ').match(/(?<![\w-])[A-Za-z_]\w*/g) ?? []) {
     values.set(name, [UNKNOWN]);
   }
 }
 
-const startsCommand = (token: string): boolean =>
-  BLOCK_STARTS.has(token) ||
-  token === '(' ||
-  !(SEPARATORS.has(token) || KEYWORDS.has(token) || BLOCK_ENDS.has(token));
-
-/** Where the commands of the next branch of a `case` start. */
-const afterPattern = (tokens: readonly string[], at: number): number =>
-  tokens.indexOf(')', at) + 1 || tokens.length;
-
-/** The index of the word that ends the block which starts at `start`. */
-function endOfBlock(tokens: readonly string[], start: number): number {
-  const isSubshell = tokens[start] === '(';
-  let depth = 1;
-  for (let at = start + 1; at < tokens.length; at++) {
-    const [before = '', token = ''] = tokens.slice(at - 1, at + 1);
-    if (!isSubshell && !SEPARATORS.has(before) && !KEYWORDS.has(before)) continue;
-    if (isSubshell ? token === '(' : BLOCK_STARTS.has(token)) depth += 1;
-    if ((isSubshell ? token === ')' : BLOCK_ENDS.has(token)) && --depth === 0) return at;
-  }
-  return tokens.length;
+function loopVariable(node: Ast.For | Ast.Select | Ast.ArithmeticFor): string {
+  if (node.type !== 'ArithmeticFor') return node.name.value;
+  const target = node.initialize?.type === 'ArithmeticBinary' ? node.initialize.left : undefined;
+  return target?.type === 'ArithmeticWord' ? target.value : '';
 }
 
-function expand(word: string, { values, args }: Scope, isSplit = true): string[] {
+function expand(word: Ast.Word, { values, args }: Scope, isSplit = true): string[] {
   const lookup = (name: string) => {
     if (name === '@' || name === '*') return args.slice(1);
     return /^\d+$/.test(name) ? args.slice(Number(name), Number(name) + 1) : values.get(name);
@@ -367,29 +354,41 @@ function expand(word: string, { values, args }: Scope, isSplit = true): string[]
 }
 
 /** The numbers of `{1..3}`, `$(seq 3)` or `$(seq 1 $N)`. Undefined for any other word. */
-function numbersOf(word: string, scope: Scope): string[] | undefined {
+function expandRange({ text }: Ast.Word, scope: Scope): string[] | undefined {
+  const seq = /^(?:\$\(|`)(seq \S+(?: \S+)?)[)`]$/.exec(text)?.[1] ?? '';
+  const command = parse(seq).commands[0]?.command;
+  const words =
+    command?.type === 'Command' ? command.args.filter((arg) => arg.type === 'Word') : [];
   const limits =
-    /^\{(\d+)\.\.(\d+)\}$/.exec(word)?.slice(1) ??
-    /^(?:\$\(|`)seq (?:(\S+) )?(\S+)[)`]$/.exec(word)?.slice(1);
-  const [first = '', last = ''] = limits?.map((one = '1') => expand(one, scope).join(' ')) ?? [];
+    /^\{(\d+)\.\.(\d+)\}$/.exec(text)?.slice(1) ??
+    words.map((word) => expand(word, scope).join(' '));
+  const [first = '', last = ''] = limits.length === 1 ? ['1', ...limits] : limits;
   const length = Number(last) - Number(first) + 1;
   if (length < 1 || ![first, last].every((one) => /^(0|[1-9]\d{0,2})$/.test(one))) return undefined;
   return Array.from({ length }, (_none, at) => `${Number(first) + at}`);
 }
 
-function assign(word: string, scope: Scope, isExported: boolean): void {
-  const [, name = word, plus, value] = ASSIGNMENT.exec(word) ?? [];
-  if (value !== undefined)
-    scope.values.set(name, expand(plus ? `\${${name}}${value}` : value, scope, false));
-  if (isExported) scope.exported.add(name);
+function assign({ name, value, append, index }: Ast.Assignment, scope: Scope): void {
+  const former = append ? scope.values.get(name) : [];
+  if (index !== undefined) scope.values.set(name, [UNKNOWN]);
+  else if (value.type === 'ArrayValue') {
+    const items = value.elements.flatMap((word) => expand(word, scope));
+    scope.values.set(name, [...(former ?? []), ...items]);
+  } else {
+    const text = (append ? (former?.[0] ?? UNKNOWN) : '') + expand(value, scope, false).join('');
+    scope.values.set(name, [text.length > MAX_BYTES ? UNKNOWN : text]);
+  }
+}
+
+/** Applies one argument of `export`, `local`, `declare` or `readonly`. */
+function declareVariable(keyword: string, arg: Ast.CommandArgument, scope: Scope): void {
+  const name = arg.type === 'Word' ? arg.text : arg.name;
+  if (keyword === 'local' && !scope.shadowed.has(name)) {
+    scope.shadowed.set(name, scope.values.get(name));
+  }
+  if (arg.type === 'Assignment') assign(arg, scope);
+  if (keyword === 'export') scope.exported.add(name);
 }
 
 const exportedIn = ({ exported, values }: Scope): Variables =>
   Object.fromEntries([...exported].map((name) => [name, values.get(name)?.[0] ?? UNKNOWN]));
-
-/** Protects a word from a second expansion. An assignment stays one. */
-const quoted = (word: string): string =>
-  word.replace(
-    /^([A-Za-z_]\w*=)?(.*)$/s,
-    (_all, name = '', rest) => `${name}'${rest.replaceAll("'", "'\\''")}'`,
-  );
