@@ -72,7 +72,7 @@ link "$image/scripts/sh" /usr/local/bin/sh
 # Apache
 copy_script apache/run /etc/kafka/docker/run
 copy_script scripts/run /etc/kafka/docker/launch
-copy_script scripts/no-step /etc/kafka/docker/{configure,configureDefaults}
+copy_script scripts/noop /etc/kafka/docker/{configure,configureDefaults}
 copy confluent/bash-config /etc/kafka/docker/bash-config
 copy_script scripts/entrypoint /__cacert_entrypoint.sh
 
@@ -80,13 +80,13 @@ copy_script scripts/entrypoint /__cacert_entrypoint.sh
 for script in run configure bash-config; do
   copy_script "confluent/$script" "/etc/confluent/docker/$script"
 done
-copy_script scripts/no-step /etc/confluent/docker/ensure
+copy_script scripts/noop /etc/confluent/docker/ensure
 copy_script scripts/run /etc/confluent/docker/launch
 
 # Bitnami
 link /opt/kafka/bin /opt/bitnami/kafka/bin
 copy_script scripts/entrypoint /opt/bitnami/scripts/{kafka,zookeeper}/entrypoint.sh /entrypoint.sh
-copy_script scripts/no-step /opt/bitnami/scripts/{kafka,zookeeper}/setup.sh
+copy_script scripts/noop /opt/bitnami/scripts/{kafka,zookeeper}/setup.sh
 copy_script scripts/run /opt/bitnami/scripts/{kafka,zookeeper}/run.sh /run.sh
 
 # wurstmeister

@@ -3,7 +3,7 @@ import { workerFile } from '../../src/broker/worker-file';
 import { runAdmin } from '../../src/cli/admin/run';
 import { TOPICS } from '../../src/cli/admin/topics';
 import type { StartOptions } from '../../src/cli/commands/start-options';
-import { firstScreen } from '../../src/cli/start/first-screen';
+import { firstScreen } from '../../src/cli/start/banner';
 import { createLogger } from '../../src/platform/logger';
 import { memoryDisk } from '../../src/platform/memory-disk';
 import { nodePlatform } from '../../src/platform/node';

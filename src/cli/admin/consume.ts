@@ -21,7 +21,7 @@ import {
 import { type DecodedMessage, type FieldArgs, FieldReader } from './consume-fields';
 import { REGISTRY_OPTIONS } from './registry';
 
-const sharing = (): typeof import('./consume-shared') => require('./consume-shared');
+const sharing = (): typeof import('./consume-share-group') => require('./consume-share-group');
 
 interface ConsumeArgs extends FieldArgs {
   shareGroup?: string;

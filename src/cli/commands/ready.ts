@@ -9,8 +9,8 @@ import { writeRequestFrame } from '../../protocol/header';
 import { text } from '../admin/command';
 import { COMMON_OPTIONS } from '../admin/run';
 import { parseAddress } from '../shared/connect';
-import { keepTrying } from '../shared/keep-trying';
 import { ExitError, FAILED, printLine, USAGE } from '../shared/output';
+import { keepTrying } from '../shared/retry';
 import { wholeNumber } from '../shared/values';
 
 export interface ReadyOptions {

@@ -76,7 +76,7 @@ async function setupsOf(options: StartOptions, platform: Platform): Promise<Node
   return composeSetups(await composeOf(options, variables, platform.log), options, platform);
 }
 
-const screens = (): typeof import('../start/first-screen') => require('../start/first-screen');
+const screens = (): typeof import('../start/banner') => require('../start/banner');
 
 const urlsOf = ({ host }: RunningNode): HttpUrls => ({
   httpUrl: host.httpPort?.url,

@@ -11,8 +11,8 @@ import { addressesOf, isThisMachine } from '../../platform/host-names';
 import { type Endpoint, isWildcardAddress } from '../../settings/listeners';
 import type { ComposeNode } from './brokers';
 import type { Service } from './file';
-import { blaming } from './mistakes';
 import { publicationsOf, takesPort } from './ports';
+import { blaming } from './validation';
 
 export interface PlacedNode extends ComposeNode {
   /** The listener for applications on this machine. Undefined for a controller. */

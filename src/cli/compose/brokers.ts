@@ -13,10 +13,10 @@ import { translate } from '../container/translate';
 import { readProperties } from '../shared/properties-file';
 import { settingsOf } from '../shared/values';
 import type { Service } from './file';
-import { blaming, checkIdentity, checkUnset } from './mistakes';
 import { mountedPath } from './mounts';
 import { type Call, callsOf } from './shell';
 import { UNKNOWN } from './shell-words';
+import { blaming, checkIdentity, checkUnset } from './validation';
 import type { Variables } from './variables';
 
 export interface ComposeNode {

@@ -12,7 +12,7 @@ import {
 } from '../../broker/plan/node-plan';
 import { DEFAULT_CLUSTER_ID } from '../container/translate';
 import { closedToOthers, type PlacedNode } from './addresses';
-import { blaming } from './mistakes';
+import { blaming } from './validation';
 
 export interface Resources {
   /** Returns another free port each time. */

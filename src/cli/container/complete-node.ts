@@ -21,8 +21,8 @@ import {
 import { nodeDisk } from '../../platform/node-disk';
 import type { Logger } from '../../platform/platform';
 import { readMetaProperties } from '../../storage/log-dir/meta-properties';
+import { isOwnAddress } from './adapt-to-host';
 import { dataDir, prepareDataDirs } from './data-dir';
-import { isOwnAddress } from './outside-container';
 import { readMounts } from './volumes';
 
 /**

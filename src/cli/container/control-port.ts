@@ -25,7 +25,7 @@ import { completeNode } from './complete-node';
 import { httpDefaults, httpLogLines } from './http-port';
 import { logLine, readyLines } from './log-lines';
 import { withoutReplicas } from './topics';
-import { storeLeftPasswords } from './zookeeper/early-passwords';
+import { storeLeftPasswords } from './zookeeper/pending-passwords';
 
 /** Whoever guesses the token can read and delete everything. */
 const TOKEN = /^[!-~]{16,}$/;

@@ -5,7 +5,7 @@ import { splitList } from '../../base/split-list';
 import { systemErrorCode } from '../../base/system-error';
 import type { Logger } from '../../platform/platform';
 import type { Properties } from '../../settings/settings';
-import { usableDirs, whyNotWritable } from './used-volumes';
+import { usableDirs, whyNotWritable } from './existing-data';
 import { isOfUser, KAFKA_VOLUME, type Mounts, mountOf } from './volumes';
 
 const DEFAULT_DIR = KAFKA_VOLUME;

@@ -11,7 +11,7 @@ import { completeNode } from './complete-node';
 import { logLine } from './log-lines';
 import { ZooKeeperBroker, type ZooKeeperBrokerOptions } from './zookeeper/broker';
 import { readRole } from './zookeeper/role';
-import { StandIn } from './zookeeper/stand-in';
+import { StandIn } from './zookeeper/substitute';
 
 export interface TopologyOptions extends Omit<ZooKeeperBrokerOptions, 'connect'> {
   /** The value of `zookeeper.connect`. */

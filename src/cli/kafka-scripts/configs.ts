@@ -12,7 +12,7 @@ import {
 import { listGroupsUnsorted } from '../../tools/admin/groups';
 import { readProperties } from '../shared/properties-file';
 import { type Arguments, flag, integerOf, text, UsageError } from './arguments';
-import { alterClients, CLIENT_TYPES, describeClients, type Entity } from './configs-of-clients';
+import { alterClients, CLIENT_TYPES, describeClients, type Entity } from './client-configs';
 import { CONNECTION_OPTIONS, ZOOKEEPER_OPTION } from './connection';
 import { byCodeUnits, inHashOrder } from './java-order';
 import type { Tool, ToolContext } from './tool';

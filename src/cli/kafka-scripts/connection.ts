@@ -5,8 +5,8 @@ import type { ClusterClient } from '../../tools/admin/cluster-client';
 import type { Transport } from '../../tools/admin/transport';
 import { clientOf } from '../shared/connect';
 import { withJaasLogin } from '../shared/jaas-file';
-import { keepTrying } from '../shared/keep-trying';
 import { readProperties } from '../shared/properties-file';
+import { keepTrying } from '../shared/retry';
 import { type Arguments, integerOf, text, UsageError } from './arguments';
 import type { Terminal } from './tool';
 

@@ -3,7 +3,7 @@ import { ZERO_UUID } from '../../base/ids';
 import { ApiError, Errors } from '../../protocol/errors';
 import type { ClusterClient } from '../../tools/admin/cluster-client';
 import { addPartitions, createTopics, deleteTopic, type NewTopic } from '../../tools/admin/topics';
-import { keepTrying } from '../shared/keep-trying';
+import { keepTrying } from '../shared/retry';
 import { type Arguments, flag, text, UsageError } from './arguments';
 import { CONNECTION_OPTIONS, ZOOKEEPER_OPTION } from './connection';
 import { describeTopics, PARTITION_FILTERS } from './describe-topics';

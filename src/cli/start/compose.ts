@@ -23,10 +23,10 @@ import { freePorts } from '../../testing/embed/free-ports';
 import type * as Access from '../../tools/endpoints/registry-access';
 import { registryFlags, type StartOptions, topicsOf } from '../commands/start-options';
 import { closedToOthers, type PlacedNode } from '../compose/addresses';
-import { checkNode, explainStart } from '../compose/mistakes';
 import { formCluster } from '../compose/quorum';
 import { about, type Compose, inFile, readCompose } from '../compose/read';
-import { outsideContainer } from '../container/outside-container';
+import { checkNode, explainStart } from '../compose/validation';
+import { outsideContainer } from '../container/adapt-to-host';
 import { ExitError, printError, USAGE } from '../shared/output';
 import { settingsOf, wholeNumber } from '../shared/values';
 import {

@@ -132,7 +132,7 @@ export async function readSources(
   const { translate }: typeof import('../container/translate') = require('../container/translate');
   const {
     outsideContainer,
-  }: typeof import('../container/outside-container') = require('../container/outside-container');
+  }: typeof import('../container/adapt-to-host') = require('../container/adapt-to-host');
   // No port is published here, so the old settings for one listener mean the advertised port.
   const own = { ...variables, KAFKA_PORT: variables.KAFKA_ADVERTISED_PORT };
   const container = { variables: own, locate: (path: string) => path, file: inFile };

@@ -7,7 +7,7 @@ import { startNode } from '../../../src/broker/start-node';
 import { ZooKeeperBroker } from '../../../src/cli/container/zookeeper/broker';
 import { exchange, type PATIENCE } from '../../../src/cli/container/zookeeper/messages';
 import type { Role } from '../../../src/cli/container/zookeeper/role';
-import { StandIn } from '../../../src/cli/container/zookeeper/stand-in';
+import { StandIn } from '../../../src/cli/container/zookeeper/substitute';
 import { clientOf } from '../../../src/cli/shared/connect';
 import { nodePlatform } from '../../../src/platform/node';
 import type { ClusterClient } from '../../../src/tools/admin/cluster-client';

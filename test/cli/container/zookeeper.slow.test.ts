@@ -5,8 +5,8 @@ import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { planOf } from '../../../src/broker/plan/node-plan';
 import { startInTopology } from '../../../src/cli/container/topology';
-import { leavePasswords } from '../../../src/cli/container/zookeeper/early-passwords';
 import { bootstrapServersBehind } from '../../../src/cli/container/zookeeper/find-brokers';
+import { leavePasswords } from '../../../src/cli/container/zookeeper/pending-passwords';
 import { listUsers } from '../../../src/tools/admin/users';
 import { eventually } from '../../support/eventually';
 import {

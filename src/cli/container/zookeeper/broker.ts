@@ -19,7 +19,6 @@ import { type Properties, Settings } from '../../../settings/settings';
 import { isProtected } from '../../../tools/endpoints/options';
 import { CLUSTER_DEFAULTS } from '../cluster-node';
 import { completeNode } from '../complete-node';
-import { storeLeftPasswords } from './early-passwords';
 import {
   type Address,
   type Admission,
@@ -32,6 +31,7 @@ import {
   type RunningBroker,
 } from './messages';
 import { brokerProperties, settingsForController } from './node-properties';
+import { storeLeftPasswords } from './pending-passwords';
 import { zooKeeperSecurity } from './role';
 import { SET_SECRET, secretOf } from './secret';
 import { discardData, hasRecords, readStoredData, type StoredData } from './stored-data';

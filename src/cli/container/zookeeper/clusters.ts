@@ -17,7 +17,6 @@ import { startNode } from '../../../broker/start-node';
 import { generateCertificate } from '../../../platform/generate-certificate';
 import type { Platform } from '../../../platform/platform';
 import { isWildcardAddress } from '../../../settings/listeners';
-import { storePasswords } from './early-passwords';
 import {
   ask,
   type Cluster,
@@ -28,6 +27,7 @@ import {
   MAX_REQUEST_BYTES,
 } from './messages';
 import { CONTROLLER_NAME, controllerProperties } from './node-properties';
+import { storePasswords } from './pending-passwords';
 import type { Role, Server } from './role';
 import { keyFor, SET_SECRET } from './secret';
 

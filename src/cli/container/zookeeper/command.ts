@@ -7,7 +7,7 @@ import { exitOnFailure, stopOnSignals } from '../../shared/signals';
 import { logLine } from '../log-lines';
 import { hasBrokerVariables, mayHaveLogins, readRole } from './role';
 import { makeLocalSecret } from './secret';
-import { StandIn } from './stand-in';
+import { StandIn } from './substitute';
 
 /** Resolves when it listens. `file` is a `zookeeper.properties`. Rejects with an OperatorError. */
 export async function standInCommand(variables: NodeJS.ProcessEnv, file?: string): Promise<void> {

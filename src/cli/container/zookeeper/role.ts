@@ -6,7 +6,7 @@ import { OperatorError } from '../../../base/operator-error';
 import type { Logger } from '../../../platform/platform';
 import type { Properties } from '../../../settings/settings';
 import { readProperties } from '../../shared/properties-file';
-import { commandToOwn } from '../used-volumes';
+import { commandToOwn } from '../existing-data';
 import { isOfUser, readMounts, WURSTMEISTER_VOLUME, ZOOKEEPER_VOLUME } from '../volumes';
 
 /** Of cp-zookeeper, bitnami/zookeeper and zookeeper. Kubernetes adds others with `ZOOKEEPER_`. */

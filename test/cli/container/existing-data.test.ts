@@ -1,6 +1,6 @@
 /** Volumes that another image has written. The image suite runs the commands as other users. */
 import { existsSync, mkdirSync, readdirSync, rmSync } from 'node:fs';
-import { commandToOwn, usableDirs } from '../../../src/cli/container/used-volumes';
+import { commandToOwn, usableDirs } from '../../../src/cli/container/existing-data';
 import { nodePlatform } from '../../../src/platform/node';
 import { Workplace } from '../command';
 

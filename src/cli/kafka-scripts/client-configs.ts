@@ -15,7 +15,7 @@ import {
   type NewPassword,
   setPassword,
 } from '../../tools/admin/users';
-import { leavePasswords } from '../container/zookeeper/early-passwords';
+import { leavePasswords } from '../container/zookeeper/pending-passwords';
 import { UsageError } from './arguments';
 import { ToolError } from './java-errors';
 import { inHashOrder } from './java-order';
