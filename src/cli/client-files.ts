@@ -64,7 +64,7 @@ export function clientAccess(
   const { user: users = [], 'users-file': usersFile, tls = false } = options;
   if (users.length === 0 && usersFile === undefined && !tls) return undefined;
   const properties = toSettings(plan);
-  refuseContradictions(options, properties);
+  rejectConflicts(options, properties);
   const dir = dirOfFiles(options, properties);
   const { random } = platform;
   const given = usersFile === undefined ? [] : readProperties(usersFile);
@@ -113,22 +113,19 @@ export function writeClientFiles(
   };
 }
 
-function refuseContradictions(
-  { user: users = [], tls }: StartOptions,
-  properties: Properties,
-): void {
-  const refuse = (reason: string): ExitError => new ExitError(USAGE, `ottla: ${reason}`);
+function rejectConflicts({ user: users = [], tls }: StartOptions, properties: Properties): void {
+  const usageError = (reason: string): ExitError => new ExitError(USAGE, `ottla: ${reason}`);
   const store = [...properties.keys()].find((name) => /\bssl\.(key|trust)store\./.test(name));
   if (tls === true && store !== undefined) {
-    throw refuse(`--tls generates its own certificates: remove either --tls or ${store}.`);
+    throw usageError(`--tls generates its own certificates: remove either --tls or ${store}.`);
   }
   const invalid = users.find((user) => !/^[\w.@-]+$/.test(user));
   if (invalid !== undefined) {
-    throw refuse(`--user needs a name of letters, digits and . @ _ -, not '${invalid}'.`);
+    throw usageError(`--user needs a name of letters, digits and . @ _ -, not '${invalid}'.`);
   }
   // On Windows and macOS such users would share a file, and then a password.
   if (new Set(users.map((user) => user.toLowerCase())).size < new Set(users).size) {
-    throw refuse('the names of --user must differ in more than upper and lower case.');
+    throw usageError('the names of --user must differ in more than upper and lower case.');
   }
 }
 

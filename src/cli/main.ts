@@ -46,11 +46,11 @@ async function run(args: readonly string[], importYargs: ImportYargs): Promise<v
   if (args[0] === 'exec') {
     const {
       execCommand,
-      questionIn,
+      findHelpOrVersion,
     }: typeof import('./commands/exec') = require('./commands/exec');
-    const question = questionIn(args.slice(1));
-    if (question === undefined) return execCommand(args.slice(1));
-    return withYargs(['exec', question], importYargs);
+    const infoFlag = findHelpOrVersion(args.slice(1));
+    if (infoFlag === undefined) return execCommand(args.slice(1));
+    return withYargs(['exec', infoFlag], importYargs);
   }
   const name = args[0]?.replace(/\.sh$/, '') ?? '';
   const loadTool = KAFKA_TOOLS[name];

@@ -71,9 +71,9 @@ export class Supervisor {
     failed: (error: Error) => void,
   ): void {
     const { nodeId, child } = running;
-    let lastWords = '';
+    let lastOutput = '';
     eachLine(child.stderr, (line) => {
-      lastWords = line;
+      lastOutput = line;
       printError(`[node ${nodeId}] ${line}`);
     });
     eachLine(child.stdout, (line) => {
@@ -86,19 +86,19 @@ export class Supervisor {
     child.on('error', (error) => failed(error));
     child.on('close', (exitCode, signal) => {
       if (this.#isStopping) this.#ended(nodeId);
-      else if (running.hasServed) this.#startAgain(running, signal ?? `exit code ${exitCode}`);
+      else if (running.hasServed) this.#restart(running, signal ?? `exit code ${exitCode}`);
       else {
         this.#nodes.delete(nodeId);
         // When all nodes have ended, this process exits with the error below.
         this.#kill();
         failed(
-          new ExitError(exitCode ?? USAGE, `ottla: node ${nodeId} did not start: ${lastWords}`),
+          new ExitError(exitCode ?? USAGE, `ottla: node ${nodeId} did not start: ${lastOutput}`),
         );
       }
     });
   }
 
-  #startAgain(running: Running, why: string): void {
+  #restart(running: Running, why: string): void {
     const { nodeId, file } = running;
     printError(`ottla: node ${nodeId} stopped unexpectedly (${why}) and is restarted`);
     setTimeout(() => {

@@ -23,7 +23,7 @@ export function spawnOnWindows(
   const plan = crossSpawn._parse(program, args, options);
   // This fails with ENOENT, as on other systems. cross-spawn would ask cmd.exe.
   if (plan.file === undefined) return spawn(program, args, options);
-  if (plan.options.windowsVerbatimArguments === true && !survivesBatchFile(args)) {
+  if (plan.options.windowsVerbatimArguments === true && !isSafeForBatchFile(args)) {
     throw new ExitError(
       USAGE,
       `ottla: cmd.exe runs ${program}, and would misread a line break, or one of & | < > ^ after ` +
@@ -37,13 +37,13 @@ export function spawnOnWindows(
  * A batch file passes on its arguments with `%*`, and cmd.exe then reads them a second time. Each
  * is in quotes, but a quote in an argument ends those, and `&` would start another command.
  */
-export function survivesBatchFile(args: readonly string[]): boolean {
+export function isSafeForBatchFile(args: readonly string[]): boolean {
   const line = args.map((arg) => `"${arg}"`).join(' ');
   return !/[\r\n]/.test(line) && !/[&|<>^]/.test(line.replace(/"[^"]*"/g, ''));
 }
 
 /** `child.kill()` would end only cmd.exe, and leave the programs that it has started. */
-export function endWithChildren(child: ChildProcess): void {
+export function killProcessTree(child: ChildProcess): void {
   const args = ['/pid', String(child.pid), '/t', '/f'];
   if (spawnSync('taskkill', args, { stdio: 'ignore' }).status !== 0) child.kill();
 }

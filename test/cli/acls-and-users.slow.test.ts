@@ -13,9 +13,9 @@ import { KAFKA_TOOLS } from '../../src/cli/kafka-scripts';
 import { runTool } from '../../src/cli/kafka-scripts/run';
 import type { Tool } from '../../src/cli/kafka-scripts/tool';
 import type { CommonArgs } from '../../src/cli/shared/connect';
-import { COMMAND, Workplace } from './command';
+import { COMMAND, Sandbox } from './command';
 
-const place = new Workplace();
+const place = new Sandbox();
 let broker: RunningBroker;
 
 beforeAll(async () => {

@@ -13,9 +13,9 @@ import { runAdmin } from '../../src/cli/admin/run';
 import { TOPICS } from '../../src/cli/admin/topics';
 import { TRANSACTIONS } from '../../src/cli/admin/transactions';
 import type { CommonArgs } from '../../src/cli/shared/connect';
-import { Workplace } from './command';
+import { Sandbox } from './command';
 
-const place = new Workplace();
+const place = new Sandbox();
 let cluster: RunningCluster;
 let kafka: Kafka;
 const TRUST = `ssl.ca.location=${place.path('ca.pem')}`;

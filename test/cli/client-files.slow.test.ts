@@ -3,11 +3,11 @@ import { readFileSync, statSync } from 'node:fs';
 import { Kafka, logLevel } from 'kafkajs';
 import { passwordIn } from '../../src/broker/plan/client-access';
 import { readProperties } from '../../src/cli/shared/properties-file';
-import { readyOf, Workplace } from './command';
+import { readyOf, Sandbox } from './command';
 
-let place: Workplace;
+let place: Sandbox;
 beforeEach(() => {
-  place = new Workplace();
+  place = new Sandbox();
 });
 afterEach(() => place.end());
 

@@ -2,7 +2,7 @@ import { existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { Kafka, logLevel } from 'kafkajs';
 import type { Server } from '../../compat-tests/support/process';
 import { eventually } from '../support/eventually';
-import { Workplace } from './command';
+import { Sandbox } from './command';
 
 interface ReadyCluster {
   readonly clusterId: string;
@@ -10,9 +10,9 @@ interface ReadyCluster {
   readonly nodes: readonly { readonly nodeId: number; readonly pid: number }[];
 }
 
-let place: Workplace;
+let place: Sandbox;
 beforeEach(() => {
-  place = new Workplace();
+  place = new Sandbox();
 });
 afterEach(() => place.end());
 

@@ -10,7 +10,7 @@ export const COMMAND = resolve(__dirname, '../../dist/ottla.js');
 export const ENV = { NODE_EXTRA_CA_CERTS: '', OTTLA_HTTP_PORT: '-1' };
 
 /** A temporary directory for one test. At the end, servers that still run are killed. */
-export class Workplace {
+export class Sandbox {
   readonly dir = mkdtempSync(join(tmpdir(), 'ottla-cli-'));
   readonly #servers: Server[] = [];
   readonly #clusters: Server[] = [];

@@ -1,9 +1,9 @@
 import { Server } from '../../compat-tests/support/process';
 import { startBroker } from '../../src';
 import { tokenIn } from '../../src/tools/console/link';
-import { COMMAND, ENV, Workplace } from './command';
+import { COMMAND, ENV, Sandbox } from './command';
 
-const place = new Workplace();
+const place = new Sandbox();
 const servers: Server[] = [];
 afterAll(async () => {
   for (const server of servers) await server.stop('SIGKILL');

@@ -4,9 +4,9 @@ import { Kafka, type KafkaConfig, logLevel } from 'kafkajs';
 import { freePort, reserve } from '../../compat-tests/support/free-port';
 import { Server } from '../../compat-tests/support/process';
 import { connectBroker } from '../../src';
-import { COMMAND, ENV, isOpen, Workplace } from './command';
+import { COMMAND, ENV, isOpen, Sandbox } from './command';
 
-const place = new Workplace();
+const place = new Sandbox();
 afterAll(() => place.end());
 jest.setTimeout(120_000);
 

@@ -4,9 +4,9 @@ import { Kafka, logLevel } from 'kafkajs';
 import { temporaryDir } from '../../compat-tests/support/ottla';
 import { run, Server } from '../../compat-tests/support/process';
 import { connectBroker, startBroker } from '../../src';
-import { COMMAND, ENV, Workplace } from './command';
+import { COMMAND, ENV, Sandbox } from './command';
 
-const place = new Workplace();
+const place = new Sandbox();
 afterAll(() => place.end());
 
 const exec = (script: string, ...options: readonly string[]): string[] => [

@@ -6,11 +6,11 @@ import { existsSync, writeFileSync } from 'node:fs';
 import { type Admin, Kafka, logLevel } from 'kafkajs';
 import { startBroker } from '../../src';
 import { eventually } from '../support/eventually';
-import { logLines, portOf, Workplace } from './command';
+import { logLines, portOf, Sandbox } from './command';
 
-let place: Workplace;
+let place: Sandbox;
 beforeEach(() => {
-  place = new Workplace();
+  place = new Sandbox();
 });
 afterEach(() => place.end());
 

@@ -9,9 +9,9 @@ import { batchPositions } from '../../src/protocol/records/batches';
 import { crc32c } from '../../src/protocol/records/crc32c';
 import { downConvertTask } from '../../src/protocol/records/message-set';
 import { batchOf } from '../storage/support';
-import { readyOf, Workplace } from './command';
+import { readyOf, Sandbox } from './command';
 
-const place = new Workplace();
+const place = new Sandbox();
 const FIRST = 'orders-0/00000000000000000000';
 const SETTINGS = [
   'offsets.topic.num.partitions=1',

@@ -1,9 +1,9 @@
 /** Other users of the machine cannot read the files in which ottla keeps secrets. */
 import { chmodSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
-import { Workplace } from './command';
+import { Sandbox } from './command';
 
-const place = new Workplace();
+const place = new Sandbox();
 afterAll(() => place.end());
 
 const pathsIn = (dir: string): string[] =>

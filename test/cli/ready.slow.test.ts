@@ -4,9 +4,9 @@ import { freePort } from '../../compat-tests/support/free-port';
 import { readyCommand } from '../../src/cli/commands/ready';
 import { Metadata } from '../../src/protocol/apis';
 import { ask } from '../testing/embed/cluster-requests';
-import { Workplace } from './command';
+import { Sandbox } from './command';
 
-const place = new Workplace();
+const place = new Sandbox();
 afterAll(() => place.end());
 jest.setTimeout(120_000);
 

@@ -11,9 +11,9 @@ import type { RegistryArgs } from '../../src/cli/admin/registry';
 import { runAdmin } from '../../src/cli/admin/run';
 import { SCHEMAS } from '../../src/cli/admin/schemas';
 import { register } from '../tools/console/schemas-support';
-import { Workplace } from './command';
+import { Sandbox } from './command';
 
-const place = new Workplace();
+const place = new Sandbox();
 const FIELDS = [
   { name: 'id', type: 'long' },
   { name: 'item', type: 'string' },

@@ -15,9 +15,9 @@ import { ShareGroupHeartbeat } from '../../src/protocol/apis/share-group-heartbe
 import { checked } from '../../src/tools/admin/cluster-client';
 import { eventually } from '../support/eventually';
 import { GroupClient, LONG_SESSIONS } from '../tools/console/groups-support';
-import { COMMAND, ENV, Workplace } from './command';
+import { COMMAND, ENV, Sandbox } from './command';
 
-const place = new Workplace();
+const place = new Sandbox();
 let cluster: RunningCluster;
 
 beforeAll(async () => {

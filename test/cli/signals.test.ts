@@ -47,7 +47,7 @@ describe('a signal during the start', () => {
     const starting = signals.stopOnSignals();
     process.emit('SIGTERM');
     const { broker, stopped } = slowNode();
-    starting.nodeRuns(broker);
+    starting.onNodeStarted(broker);
     jest.advanceTimersByTime(60_000);
     expect(exits).toEqual([]);
     stopped();

@@ -3,19 +3,19 @@ import { workerFile } from '../../src/broker/worker-file';
 import { runAdmin } from '../../src/cli/admin/run';
 import { TOPICS } from '../../src/cli/admin/topics';
 import type { StartOptions } from '../../src/cli/commands/start-options';
-import { firstScreen } from '../../src/cli/start/banner';
+import { startupBanner } from '../../src/cli/start/banner';
 import { createLogger } from '../../src/platform/logger';
 import { memoryDisk } from '../../src/platform/memory-disk';
 import { nodePlatform } from '../../src/platform/node';
 import { readListeners } from '../../src/settings/listeners';
 import { Settings } from '../../src/settings/settings';
-import { Workplace } from './command';
+import { Sandbox } from './command';
 import { propertiesOf } from './properties';
 
 // No name of a container resolves, whatever the DNS of this machine says.
 jest.mock('node:dns/promises', () => ({ lookup: () => Promise.reject(new Error('ENOTFOUND')) }));
 
-const place = new Workplace();
+const place = new Sandbox();
 afterAll(() => place.end());
 
 let warnings: object[] = [];
@@ -186,7 +186,7 @@ test('a file from the ZooKeeper era works without the lines that the error names
 test('the first screen names the directory, and commands with the address of the broker', async () => {
   const settings = new Settings(await propertiesOf({ port: '1234' }, {}, log));
   const listeners = readListeners(settings, () => 'here');
-  expect(firstScreen({ listeners, dirs: ['/data'], files: undefined, command: 'ottla' })).toMatch(
+  expect(startupBanner({ listeners, dirs: ['/data'], files: undefined, command: 'ottla' })).toMatch(
     /\/data\n.*Ctrl-C\n.*echo hello \| ottla produce greetings -b localhost:1234\n/s,
   );
 });

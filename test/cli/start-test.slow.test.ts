@@ -2,9 +2,9 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { createInterface } from 'node:readline';
 import { connectBroker } from '../../src';
-import { COMMAND, ENV, isOpen, Workplace } from './command';
+import { COMMAND, ENV, isOpen, Sandbox } from './command';
 
-const place = new Workplace();
+const place = new Sandbox();
 afterAll(() => place.end());
 
 const { version } = require('../../package.json');

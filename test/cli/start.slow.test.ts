@@ -1,11 +1,11 @@
 import { closeSync, existsSync, openSync, readdirSync, writeFileSync } from 'node:fs';
 import { networkInterfaces } from 'node:os';
 import { Kafka, logLevel } from 'kafkajs';
-import { isOpen, logLines, portOf, readyOf, Workplace } from './command';
+import { isOpen, logLines, portOf, readyOf, Sandbox } from './command';
 
-let place: Workplace;
+let place: Sandbox;
 beforeEach(() => {
-  place = new Workplace();
+  place = new Sandbox();
 });
 afterEach(() => place.end());
 

@@ -5,15 +5,15 @@ import { connect } from 'node:net';
 import { COMMAND } from '../../compat-tests/support/ottla';
 import { Server } from '../../compat-tests/support/process';
 import { TopicClient } from '../../compat-tests/support/topic-client';
-import { logLines, readyOf, Workplace } from './command';
+import { logLines, readyOf, Sandbox } from './command';
 
 jest.setTimeout(120_000);
 
-let place: Workplace;
+let place: Sandbox;
 let server: Server;
 
 beforeEach(() => {
-  place = new Workplace();
+  place = new Sandbox();
 });
 
 afterEach(async () => {

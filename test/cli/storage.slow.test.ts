@@ -1,12 +1,12 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { Kafka, logLevel } from 'kafkajs';
 import { freePort } from '../../compat-tests/support/free-port';
-import { portOf, Workplace } from './command';
+import { portOf, Sandbox } from './command';
 
-let place: Workplace;
+let place: Sandbox;
 let controllerPort: number;
 beforeEach(async () => {
-  place = new Workplace();
+  place = new Sandbox();
   controllerPort = await freePort();
 });
 afterEach(() => place.end());

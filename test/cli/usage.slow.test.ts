@@ -1,7 +1,7 @@
 /** What the command says about a command line that it does not understand. */
-import { Workplace } from './command';
+import { Sandbox } from './command';
 
-const place = new Workplace();
+const place = new Sandbox();
 afterAll(() => place.end());
 
 test.each([

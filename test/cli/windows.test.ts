@@ -1,13 +1,13 @@
 /** The parts of the command that exist for Windows. `npm run compat -- windows` runs them there. */
 import { writeFileSync } from 'node:fs';
 import { readProperties, writeProperties } from '../../src/cli/shared/properties-file';
-import { survivesBatchFile } from '../../src/cli/windows-command';
-import { Workplace } from './command';
+import { isSafeForBatchFile } from '../../src/cli/windows-command';
+import { Sandbox } from './command';
 
 describe('a properties file', () => {
-  let place: Workplace;
+  let place: Sandbox;
   beforeEach(() => {
-    place = new Workplace();
+    place = new Sandbox();
   });
   afterEach(() => place.end());
 
@@ -61,5 +61,5 @@ test.each([
   [['{"a":"x|y"}'], false],
   [['one\ntwo'], false],
 ])('whether the arguments %j are safe for a batch file: %s', (args, isSafe) => {
-  expect(survivesBatchFile(args)).toBe(isSafe);
+  expect(isSafeForBatchFile(args)).toBe(isSafe);
 });

@@ -7,10 +7,10 @@ import { composeOf, composeSetups } from '../../src/cli/start/compose';
 import { startBroker, startCluster } from '../../src/index';
 import { nodeFiles, nodePlatform } from '../../src/platform/node';
 import { resolvePlaceholders } from '../../src/settings/config-providers';
-import { Workplace } from '../cli/command';
+import { Sandbox } from '../cli/command';
 import { propertiesOf } from '../cli/properties';
 
-const place = new Workplace();
+const place = new Sandbox();
 const platform = nodePlatform({ keepsProcessAlive: false });
 beforeAll(() => {
   for (const dir of ['allowed', 'allowed-not']) mkdirSync(place.path(dir));

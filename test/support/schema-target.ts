@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { runWell, type Server } from '../../compat-tests/support/process';
 import { systemErrorCode } from '../../src/base/system-error';
 import { withSchemaId } from '../../src/tools/schemas/frame';
-import { COMMAND, Workplace } from '../cli/command';
+import { COMMAND, Sandbox } from '../cli/command';
 import type { HostileSchema } from './hostile-schemas';
 
 const TOKEN = 'a-token-for-the-console';
@@ -20,14 +20,14 @@ export class SchemaTarget {
   readonly #ready: { bootstrapServers: string; registryUrl: string; httpUrl: string };
 
   private constructor(
-    private readonly place: Workplace,
+    private readonly place: Sandbox,
     private readonly server: Server,
   ) {
     this.#ready = JSON.parse(server.stdout);
   }
 
   static async start(): Promise<SchemaTarget> {
-    const place = new Workplace();
+    const place = new Sandbox();
     const ports = ['--port=0', '--registry-port=0', '--http-port=0'];
     const token = `--set=ottla.console.token=${TOKEN}`;
     return new SchemaTarget(place, await place.start('--json', '--console', token, ...ports));

@@ -14,7 +14,7 @@ import {
 } from '../../tools/admin/acls';
 import { NotFoundError } from '../../tools/admin/cluster-client';
 import { ExitError, USAGE } from '../shared/output';
-import { type AdminCommand, flag, table, text, texts } from './command';
+import { type AdminCommand, flag, string, strings, table } from './command';
 
 interface ResourceArgs {
   topic?: string[];
@@ -26,16 +26,16 @@ interface ResourceArgs {
 type Resource = Pick<Acl, 'resourceType' | 'name' | 'patternType'>;
 
 const RESOURCE_OPTIONS = {
-  topic: texts("a name, a prefix ('app-*') or all ('*'); can be repeated"),
-  group: texts('the same for groups'),
-  'transactional-id': texts('the same for transactional ids'),
+  topic: strings("a name, a prefix ('app-*') or all ('*'); can be repeated"),
+  group: strings('the same for groups'),
+  'transactional-id': strings('the same for transactional ids'),
   cluster: flag('the cluster itself'),
 };
 
 const list: AdminCommand<ResourceArgs & { user?: string }> = {
   usage: 'list',
   describe: 'list the ACLs, or those that apply to a resource',
-  options: { ...RESOURCE_OPTIONS, user: text('only the ACLs that name this user') },
+  options: { ...RESOURCE_OPTIONS, user: string('only the ACLs that name this user') },
   async run(args, { client, print }) {
     const principal = args.user === undefined ? undefined : principalOf(args.user);
     const filters = orEverything(resourcesOf(args)).map(
@@ -55,7 +55,7 @@ const add = (
 ): AdminCommand<ResourceArgs & { user: string; operations: string[]; host?: string[] }> => ({
   usage: `${permission} <user> <operations..>`,
   describe: `${permission} operations (read, write, all, …) or those of a producer or consumer`,
-  options: { ...RESOURCE_OPTIONS, host: texts('only from this IP address; can be repeated') },
+  options: { ...RESOURCE_OPTIONS, host: strings('only from this IP address; can be repeated') },
   async run(args, { client, print }) {
     const principal = principalOf(args.user);
     const resources = resourcesOf(args);
@@ -83,7 +83,7 @@ const remove: AdminCommand<
 > = {
   usage: 'delete <user> [operations..]',
   describe: 'delete the ACLs that name a user, or some of them',
-  options: { ...RESOURCE_OPTIONS, host: texts('only the ACLs that name this host') },
+  options: { ...RESOURCE_OPTIONS, host: strings('only the ACLs that name this host') },
   async run(args, { client, print }) {
     const { operations = [], host: hosts = [undefined] } = args;
     const principal = principalOf(args.user);

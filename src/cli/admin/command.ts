@@ -27,8 +27,8 @@ export interface AdminContext {
   print(json: unknown, ...paragraphs: readonly string[]): Promise<void>;
 }
 
-export const text = (describe: string): Options => ({ type: 'string', nargs: 1, describe });
-export const texts = (describe: string): Options => ({ ...text(describe), array: true });
+export const string = (describe: string): Options => ({ type: 'string', nargs: 1, describe });
+export const strings = (describe: string): Options => ({ ...string(describe), array: true });
 export const flag = (describe: string): Options => ({ type: 'boolean', describe });
 
 /** The columns of the rows, aligned. `firstOffset` gets the heading FIRST-OFFSET. */

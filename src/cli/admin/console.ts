@@ -5,8 +5,8 @@ import { prepareZstd } from '../../protocol/records/compression/zstd';
 import { HTTP_PORT, REGISTRY_URL } from '../../settings/http-port';
 import { bootstrapServersOf, type CommonArgs, clientOf, clientProperties } from '../shared/connect';
 import { onStop } from '../shared/signals';
-import { wholeNumber } from '../shared/values';
-import { type AdminCommand, flag, text, texts } from './command';
+import { parseInteger } from '../shared/values';
+import { type AdminCommand, flag, string, strings } from './command';
 
 interface Args extends CommonArgs {
   httpPort?: string;
@@ -20,11 +20,11 @@ export const CONSOLE: AdminCommand<Args> = {
   usage: 'console',
   describe: 'open the web console for any Kafka cluster',
   options: {
-    'http-port': text('port of the console (a free one)'),
-    'http-host': text('address to listen on (127.0.0.1)'),
-    'allow-host': texts('a public host name of the console, or the origin of a proxy'),
+    'http-port': string('port of the console (a free one)'),
+    'http-host': string('address to listen on (127.0.0.1)'),
+    'allow-host': strings('a public host name of the console, or the origin of a proxy'),
     'read-only': flag('refuse everything that changes the cluster'),
-    'registry-url': text('schema registry that decodes records (SCHEMA_REGISTRY_URL)'),
+    'registry-url': string('schema registry that decodes records (SCHEMA_REGISTRY_URL)'),
   },
   async run(args, { client, print }) {
     const properties = portProperties(args);
@@ -50,7 +50,7 @@ export const CONSOLE: AdminCommand<Args> = {
 function portProperties(args: Args) {
   const { httpPort = '0', httpHost, allowHost = [], readOnly, registryUrl = '' } = args;
   const properties = new Map([
-    [HTTP_PORT, String(wholeNumber('--http-port', httpPort, 65_535))],
+    [HTTP_PORT, String(parseInteger('--http-port', httpPort, 65_535))],
     ['ottla.http.allowed.hosts', allowHost.join(',')],
     ['ottla.console.read.only', String(readOnly === true)],
     [REGISTRY_URL, registryUrl],

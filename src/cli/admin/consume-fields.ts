@@ -25,7 +25,7 @@ import {
 } from '../../tools/schemas/messages';
 import { ExitError, FAILED, printError, USAGE } from '../shared/output';
 import { cell } from './command';
-import { ASK_FOR_REGISTRY, type RegistryArgs, registryOf } from './registry';
+import { REGISTRY_HINT, type RegistryArgs, registryOf } from './registry';
 
 export interface FieldArgs extends RegistryArgs {
   topic: string;
@@ -45,14 +45,14 @@ export class FieldReader {
   readonly #problems = new Map<Part, string>();
   #hasTextKeys = false;
   /** Why no message so far can fit a condition. Undefined if one can. */
-  readonly #misfits = new Map<Condition, string | undefined>();
+  readonly #mismatches = new Map<Condition, string | undefined>();
   readonly #reported = new Set<Condition>();
 
   constructor(
     private readonly args: FieldArgs,
     private readonly clock: StepClock,
   ) {
-    this.#codec = registryOf(args)?.codec ?? `It seems to have a schema id. ${ASK_FOR_REGISTRY}`;
+    this.#codec = registryOf(args)?.codec ?? `It seems to have a schema id. ${REGISTRY_HINT}`;
     try {
       this.#conditions = (args.where ?? []).map(parseCondition);
     } catch (error) {
@@ -69,17 +69,17 @@ export class FieldReader {
     const isFiltering = Boolean(search) || filter.conditions.length > 0;
     if (encoding !== undefined && !isFiltering) return given;
     const all = await decodeWithSchemas(this.clock, this.#codec, given);
-    for (const message of all) this.#noteProblems(message);
+    for (const message of all) this.#recordProblems(message);
     if (!isFiltering) return all;
     const found = all.filter((message) => {
-      this.#noteMisfits(message);
+      this.#recordMismatches(message);
       return this.#matches(message, filter);
     });
     // With --follow there is no end, at which `checkComplete` could say it.
-    for (const [condition, misfit] of this.#misfits) {
-      if (misfit === undefined || this.#reported.has(condition)) continue;
+    for (const [condition, mismatch] of this.#mismatches) {
+      if (mismatch === undefined || this.#reported.has(condition)) continue;
       this.#reported.add(condition);
-      printError(`ottla: in the messages so far, ${cell(misfit)}`);
+      printError(`ottla: in the messages so far, ${cell(mismatch)}`);
     }
     return found;
   }
@@ -89,22 +89,24 @@ export class FieldReader {
     return new Matcher(filter, message.partition, formats).matches(recordOf(message));
   }
 
-  #noteMisfits(message: DecodedMessage): void {
+  #recordMismatches(message: DecodedMessage): void {
     for (const condition of this.#conditions) {
       const part = PARTS.find((name) => name === condition.field.source);
       if (part === undefined || message[part] === null) continue;
-      if (this.#misfits.has(condition) && this.#misfits.get(condition) === undefined) continue;
+      if (this.#mismatches.has(condition) && this.#mismatches.get(condition) === undefined)
+        continue;
       const found = message.decoded?.[part];
-      const misfit = found && 'type' in found ? misfitOf(condition, found.type) : undefined;
+      const mismatch =
+        found && 'type' in found ? findSchemaMismatch(condition, found.type) : undefined;
       // A record can have what its schema does not name, such as a new number of an enum.
       const operator = OPPOSITES[condition.operator] ?? condition.operator;
       const isReal =
-        misfit && !this.#matches(message, { conditions: [{ ...condition, operator }] });
-      this.#misfits.set(condition, isReal ? misfit : undefined);
+        mismatch && !this.#matches(message, { conditions: [{ ...condition, operator }] });
+      this.#mismatches.set(condition, isReal ? mismatch : undefined);
     }
   }
 
-  #noteProblems(message: DecodedMessage): void {
+  #recordProblems(message: DecodedMessage): void {
     const { key, decoded, offset, partition } = message;
     this.#hasTextKeys ||= key !== null && decoded?.key === undefined && isText(key);
     for (const part of PARTS) {
@@ -127,7 +129,7 @@ export class FieldReader {
     if (this.#problems.has('key') && isSearched('key') && !this.#hasTextKeys) {
       throw new ExitError(FAILED, `ottla: ${this.#problems.get('key')}`);
     }
-    const [impossible] = [...this.#misfits].find(([, misfit]) => misfit) ?? [];
+    const [impossible] = [...this.#mismatches].find(([, mismatch]) => mismatch) ?? [];
     if (impossible === undefined) return;
     const field = cell(fieldText(impossible.field));
     throw new ExitError(FAILED, `ottla: the condition on ${field} fits no schema of the messages.`);
@@ -135,7 +137,7 @@ export class FieldReader {
 }
 
 /** Says why, if the schema does not have the field, or does not allow what it is compared with. */
-function misfitOf({ field, operator, operand, isQuoted }: Condition, type: ValueType) {
+function findSchemaMismatch({ field, operator, operand, isQuoted }: Condition, type: ValueType) {
   const typesOf = (length: number) => typesAtPath([type], field.path.slice(0, length));
   const sentence = (length: number, end: string) => {
     const name = fieldText({ ...field, path: field.path.slice(0, length) });

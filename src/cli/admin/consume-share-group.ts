@@ -31,22 +31,26 @@ export function checkShareOptions(
   args: { topic: string; from?: string; partition?: string; uncommitted?: boolean },
 ): void {
   const { topic, from, partition, uncommitted } = args;
-  const refuse = (option: string, reason: string) =>
+  const usageError = (option: string, reason: string) =>
     new ExitError(USAGE, `ottla: ${option} does not work with --share-group, because ${reason}`);
   if (group === '') throw new ExitError(USAGE, 'ottla: --share-group needs the name of a group.');
   if (from !== undefined) {
     const command = `${rewind(group, topic, from)} --share`;
-    throw refuse('--from', `all members have one position. To move it, run: ${command}`);
+    throw usageError('--from', `all members have one position. To move it, run: ${command}`);
   }
-  if (partition !== undefined) throw refuse('--partition', 'the broker assigns the partitions.');
+  if (partition !== undefined)
+    throw usageError('--partition', 'the broker assigns the partitions.');
   if (uncommitted) {
     const command = setting(group, 'share.isolation.level=read_uncommitted');
-    throw refuse('--uncommitted', `that is a setting of the group, and its default: ${command}`);
+    throw usageError(
+      '--uncommitted',
+      `that is a setting of the group, and its default: ${command}`,
+    );
   }
 }
 
 /** Each message that it locks uses up an attempt. So it never asks for more than it will print. */
-export async function consumeShared(
+export async function consumeShareGroup(
   { client, onStop }: AdminContext,
   { group, topic, max, follows, print }: Options,
 ): Promise<void> {

@@ -7,15 +7,15 @@ import { headersByName } from '../../tools/admin/message-json';
 import { PARTS } from '../../tools/schemas/frame';
 import { jsonIn } from '../../tools/schemas/messages';
 import { printError } from '../shared/output';
-import { optionalNumber } from '../shared/values';
+import { parseOptionalInteger } from '../shared/values';
 import {
   type AdminCommand,
   cell,
   flag,
   POSITIONS,
   positionOf,
-  text,
-  texts,
+  string,
+  strings,
   timeOf,
 } from './command';
 import { type DecodedMessage, type FieldArgs, FieldReader } from './consume-fields';
@@ -44,27 +44,30 @@ export const CONSUME: AdminCommand<ConsumeArgs> = {
   usage: 'consume <topic>',
   describe: 'print the messages of a topic',
   options: {
-    'share-group': text('take the messages from this share group (a queue), and accept them'),
-    from: text(`${POSITIONS}; earliest by default`),
+    'share-group': string('take the messages from this share group (a queue), and accept them'),
+    from: string(`${POSITIONS}; earliest by default`),
     follow: { ...flag('wait for new messages instead of stopping at the end'), alias: 'f' },
-    partition: { ...text('only this partition'), alias: 'p' },
-    max: { ...text('stop after this many messages'), alias: ['n', 'max-messages'] },
+    partition: { ...string('only this partition'), alias: 'p' },
+    max: { ...string('stop after this many messages'), alias: ['n', 'max-messages'] },
     uncommitted: flag('also print messages of open and aborted transactions'),
     table: { ...flag('also print partition, offset, time and key'), conflicts: 'json' },
-    encoding: { ...text('of keys, values and headers (utf8)'), choices: ['utf8', 'base64', 'hex'] },
+    encoding: {
+      ...string('of keys, values and headers (utf8)'),
+      choices: ['utf8', 'base64', 'hex'],
+    },
     where: {
-      ...texts("only messages with this field: 'value.total >= 10'"),
+      ...strings("only messages with this field: 'value.total >= 10'"),
       conflicts: 'share-group',
     },
-    search: { ...text('only messages that contain this text'), conflicts: 'share-group' },
+    search: { ...string('only messages that contain this text'), conflicts: 'share-group' },
     ...REGISTRY_OPTIONS,
   },
   async run(args, context) {
     const { client, isJson, write } = context;
     const { topic, shareGroup } = args;
     if (shareGroup !== undefined) sharing().checkShareOptions(shareGroup, args);
-    let remaining = optionalNumber('--max', args.max, 1) ?? Number.POSITIVE_INFINITY;
-    const partition = optionalNumber('--partition', args.partition);
+    let remaining = parseOptionalInteger('--max', args.max, 1) ?? Number.POSITIVE_INFINITY;
+    const partition = parseOptionalInteger('--partition', args.partition);
     const from = positionOf('--from', args.from ?? 'earliest');
     const fields = new FieldReader(args, client.platform.clock);
     const print = (messages: readonly Printed[]) =>
@@ -73,7 +76,7 @@ export const CONSUME: AdminCommand<ConsumeArgs> = {
     if (args.table === true) await write(`${row(Object.keys(COLUMNS))}\n`);
     if (shareGroup !== undefined) {
       const follows = args.follow === true;
-      return sharing().consumeShared(context, {
+      return sharing().consumeShareGroup(context, {
         group: shareGroup,
         topic,
         max: remaining,
@@ -106,8 +109,8 @@ function lineOf(message: Printed, { topic, table, encoding }: ConsumeArgs, isJso
   // Whoever chooses an encoding wants the bytes.
   const [keyJson, valueJson] = encoding ? [] : PARTS.map((part) => jsonIn(message, part));
   if (table === true) {
-    const texts = [keyJson ?? textOf(key), valueJson ?? textOf(value)];
-    return Buffer.from(row([partition, offset, timeOf(timestamp), ...texts]));
+    const strings = [keyJson ?? textOf(key), valueJson ?? textOf(value)];
+    return Buffer.from(row([partition, offset, timeOf(timestamp), ...strings]));
   }
   if (!isJson && valueJson !== undefined) return Buffer.from(valueJson);
   if (!isJson) return encoding ? Buffer.from(textOf(value) ?? '') : (value ?? NO_BYTES);

@@ -1,7 +1,7 @@
 /** `ottla features`: enables what an older data directory lacks, for example share groups. */
 import { checked } from '../../tools/admin/cluster-client';
 import { describeFeatures, updateFeatures } from '../../tools/admin/features';
-import { settingsOf, wholeNumber } from '../shared/values';
+import { parseInteger, settingsOf } from '../shared/values';
 import { type AdminCommand, table } from './command';
 
 const MAX_LEVEL = 2 ** 15 - 1;
@@ -21,7 +21,9 @@ const upgrade: AdminCommand<{ levels: string[] }> = {
   describe: 'raise the levels of features: share.version=2',
   async run(args, { client, print }) {
     const given = [...settingsOf(args.levels, 'features upgrade')];
-    const levels = new Map(given.map(([name, text]) => [name, wholeNumber(name, text, MAX_LEVEL)]));
+    const levels = new Map(
+      given.map(([name, text]) => [name, parseInteger(name, text, MAX_LEVEL)]),
+    );
     const before = await client.retry(() => describeFeatures(client));
     const results = await client.retry(() => updateFeatures(client, levels));
     for (const result of results) checked(result, `feature ${result.feature}`);

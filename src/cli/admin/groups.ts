@@ -30,9 +30,9 @@ import {
   flag,
   POSITIONS,
   positionOf,
+  string,
+  strings,
   table,
-  text,
-  texts,
   timeOf,
 } from './command';
 
@@ -146,8 +146,8 @@ const reset: AdminCommand<ResetArgs> = {
   usage: 'reset <group>',
   describe: 'show new offsets for a group, and commit them with --execute',
   options: {
-    to: { ...text(POSITIONS), demandOption: true },
-    topic: texts("name or name:0,1 for some partitions; can be repeated (the group's topics)"),
+    to: { ...string(POSITIONS), demandOption: true },
+    topic: strings("name or name:0,1 for some partitions; can be repeated (the group's topics)"),
     execute: flag('commit the offsets'),
     share: flag('if the group does not exist yet, make it a share group'),
   },

@@ -11,8 +11,8 @@ import { PARTS, schemaHeaderOf } from '../../tools/schemas/frame';
 import type { SchemaChoices } from '../../tools/schemas/messages';
 import { linesOf } from '../shared/input';
 import { ExitError, USAGE } from '../shared/output';
-import { optionalNumber, settingsOf } from '../shared/values';
-import { type AdminCommand, flag, table, text, texts } from './command';
+import { parseOptionalInteger, settingsOf } from '../shared/values';
+import { type AdminCommand, flag, string, strings, table } from './command';
 import { REGISTRY_OPTIONS, type RegistryArgs, requiredRegistry } from './registry';
 
 interface ProduceArgs extends RegistryArgs {
@@ -36,18 +36,21 @@ export const PRODUCE: AdminCommand<ProduceArgs> = {
   usage: 'produce <topic> [values..]',
   describe: 'write messages: the arguments, or the lines of standard input',
   options: {
-    key: { ...text('the key of all messages'), alias: 'k' },
-    'key-separator': { ...text('each line is key, separator, value'), conflicts: 'key' },
-    header: { ...texts('a header, key=value; can be repeated'), alias: 'H' },
-    partition: { ...text('the partition (chosen by the key)'), alias: 'p' },
-    input: { ...text('json: lines as from `consume --json` (lines)'), choices: ['lines', 'json'] },
-    encoding: { ...text('of the strings in JSON (utf8)'), choices: ['utf8', 'base64', 'hex'] },
+    key: { ...string('the key of all messages'), alias: 'k' },
+    'key-separator': { ...string('each line is key, separator, value'), conflicts: 'key' },
+    header: { ...strings('a header, key=value; can be repeated'), alias: 'H' },
+    partition: { ...string('the partition (chosen by the key)'), alias: 'p' },
+    input: {
+      ...string('json: lines as from `consume --json` (lines)'),
+      choices: ['lines', 'json'],
+    },
+    encoding: { ...string('of the strings in JSON (utf8)'), choices: ['utf8', 'base64', 'hex'] },
     schema: flag('encode the values, which are JSON, with the schema of <topic>-value'),
-    subject: text('the same with another schema: subject[:version]'),
-    message: text('the message of Protobuf (the first)'),
+    subject: string('the same with another schema: subject[:version]'),
+    message: string('the message of Protobuf (the first)'),
     'key-schema': flag('encode the keys with the schema of <topic>-key'),
-    'key-subject': text('as --subject, for the keys'),
-    'key-message': text('as --message, for the keys'),
+    'key-subject': string('as --subject, for the keys'),
+    'key-message': string('as --message, for the keys'),
     ...REGISTRY_OPTIONS,
   },
   async run(args, { client, input, print }) {
@@ -55,7 +58,7 @@ export const PRODUCE: AdminCommand<ProduceArgs> = {
     const choices = schemaChoices(args);
     const parse = parser(args, choices);
     const encode = encoder(args, choices);
-    const only = optionalNumber('--partition', args.partition);
+    const only = parseOptionalInteger('--partition', args.partition);
     // Opening can create the topic, so a wrong subject must fail before that.
     await encode([]);
     const producer = await Producer.open(client, topic, { only });
@@ -82,7 +85,7 @@ function schemaChoices(args: ProduceArgs): SchemaChoices {
   const choice = (part: string, isAsked?: boolean, given?: string, message?: string) => {
     if (!isAsked && given === undefined && message === undefined) return undefined;
     const [subject = '', version] = (given ?? `${args.topic}-${part}`).split(/:(?=\d+$)/);
-    return { subject, version: optionalNumber('the version', version, 1), message };
+    return { subject, version: parseOptionalInteger('the version', version, 1), message };
   };
   const key = choice('key', args.keySchema, args.keySubject, args.keyMessage);
   const value = choice('value', args.schema, args.subject, args.message);

@@ -4,25 +4,26 @@ import { httpSend, RegistryClient, withSendTimeout } from '../../tools/schemas/c
 import { RecordCodec } from '../../tools/schemas/records';
 import type { CommonArgs } from '../shared/connect';
 import { ExitError, USAGE } from '../shared/output';
-import { wholeNumber } from '../shared/values';
-import { text } from './command';
+import { parseInteger } from '../shared/values';
+import { string } from './command';
 
 export interface RegistryArgs extends CommonArgs {
   registryUrl?: string;
 }
 
 export const REGISTRY_OPTIONS = {
-  'registry-url': text('schema registry, http://[user:password@]host:port ($SCHEMA_REGISTRY_URL)'),
+  'registry-url': string(
+    'schema registry, http://[user:password@]host:port ($SCHEMA_REGISTRY_URL)',
+  ),
 };
-export const ASK_FOR_REGISTRY =
-  'Give a schema registry with --registry-url or SCHEMA_REGISTRY_URL.';
+export const REGISTRY_HINT = 'Give a schema registry with --registry-url or SCHEMA_REGISTRY_URL.';
 
 /** Undefined if the user has named none. */
 export function registryOf(args: RegistryArgs) {
   const url = args.registryUrl ?? process.env.SCHEMA_REGISTRY_URL;
   if (!url) return undefined;
   const { network, clock, offload } = nodePlatform({ keepsProcessAlive: false });
-  const timeoutMs = 1000 * wholeNumber('--timeout', args.timeout ?? '15', 86_400, 1);
+  const timeoutMs = 1000 * parseInteger('--timeout', args.timeout ?? '15', 86_400, 1);
   const send = httpSend(network, withLoginOfExec(url));
   const client = new RegistryClient(withSendTimeout(send, clock, timeoutMs));
   return { client, codec: new RecordCodec(client, offload) };
@@ -30,7 +31,7 @@ export function registryOf(args: RegistryArgs) {
 
 export function requiredRegistry(args: RegistryArgs) {
   const registry = registryOf(args);
-  if (registry === undefined) throw new ExitError(USAGE, `ottla: ${ASK_FOR_REGISTRY}`);
+  if (registry === undefined) throw new ExitError(USAGE, `ottla: ${REGISTRY_HINT}`);
   return registry;
 }
 

@@ -4,15 +4,15 @@ import { keepProcessAlive } from '../../platform/keep-alive';
 import type * as Registry from '../../tools/schemas/client';
 import { type CommonArgs, clientOf, explain } from '../shared/connect';
 import { ExitError, FAILED } from '../shared/output';
-import { type AdminCommand, type AdminContext, cell, flag, text } from './command';
+import { type AdminCommand, type AdminContext, cell, flag, string } from './command';
 
 export const COMMON_OPTIONS = {
   'bootstrap-server': {
-    ...text('host:port,… ($KAFKA_BOOTSTRAP_SERVERS, or else localhost:9092)'),
+    ...string('host:port,… ($KAFKA_BOOTSTRAP_SERVERS, or else localhost:9092)'),
     alias: 'b',
   },
-  'command-config': text('properties file with TLS and SASL settings ($KAFKA_COMMAND_CONFIG)'),
-  timeout: text('seconds to wait for the cluster (15)'),
+  'command-config': string('properties file with TLS and SASL settings ($KAFKA_COMMAND_CONFIG)'),
+  timeout: string('seconds to wait for the cluster (15)'),
   json: flag('print JSON'),
 };
 

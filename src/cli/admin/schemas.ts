@@ -8,8 +8,8 @@ import { textOf } from '../../settings/text-file';
 import { type RegistryClient, RegistryError, subjectPath } from '../../tools/schemas/client';
 import { SCHEMA_TYPES, type SchemaType } from '../../tools/schemas/formats/format';
 import { ExitError, FAILED, USAGE } from '../shared/output';
-import { optionalNumber } from '../shared/values';
-import { type AdminCommand, cell, flag, table, text, texts } from './command';
+import { parseOptionalInteger } from '../shared/values';
+import { type AdminCommand, cell, flag, string, strings, table } from './command';
 import { REGISTRY_OPTIONS, type RegistryArgs, requiredRegistry } from './registry';
 
 interface FileArgs extends RegistryArgs {
@@ -27,8 +27,8 @@ const TYPES: Readonly<Record<string, SchemaType>> = {
   '.json': 'JSON',
 };
 const FILE_OPTIONS = {
-  type: { ...text('the format (by the name: .avsc, .proto, .json)'), choices: SCHEMA_TYPES },
-  reference: texts('a schema that it uses, name=subject[:version]; can be repeated'),
+  type: { ...string('the format (by the name: .avsc, .proto, .json)'), choices: SCHEMA_TYPES },
+  reference: strings('a schema that it uses, name=subject[:version]; can be repeated'),
   normalize: flag('let the registry normalize the schema'),
   ...REGISTRY_OPTIONS,
 };
@@ -54,7 +54,7 @@ const describe: AdminCommand<RegistryArgs & { subject: string; number?: string }
   async run(args, { print }) {
     const { client } = requiredRegistry(args);
     const { subject, number = 'latest' } = args;
-    const wanted = number === 'latest' ? undefined : optionalNumber('the version', number, 1);
+    const wanted = number === 'latest' ? undefined : parseOptionalInteger('the version', number, 1);
     const found = await client.version(subject, wanted ?? 'latest');
     const { type } = await client.sourceOf(found);
     const { version, id, schema, references = [], metadata } = found;
@@ -137,7 +137,7 @@ async function bodyOf(client: RegistryClient, { file, type, reference = [] }: Fi
   }
   const references = reference.map((given) => {
     const [, name, subject, version] = /^([^=]+)=(.+?)(?::(\d+))?$/.exec(given) ?? [];
-    if (name && subject) return { name, subject, version: optionalNumber(given, version, 1) };
+    if (name && subject) return { name, subject, version: parseOptionalInteger(given, version, 1) };
     throw new ExitError(USAGE, `ottla: --reference needs name=subject[:version], not '${given}'.`);
   });
   return { schema, schemaType, references: await client.pinned(references) };

@@ -13,8 +13,8 @@ import {
 } from '../../tools/admin/topics';
 import { topicsOf } from '../commands/start-options';
 import { ExitError, FAILED, printError } from '../shared/output';
-import { optionalNumber, settingsOf, wholeNumber } from '../shared/values';
-import { type AdminCommand, flag, table, text, texts } from './command';
+import { parseInteger, parseOptionalInteger, settingsOf } from '../shared/values';
+import { type AdminCommand, flag, string, strings, table } from './command';
 
 const list: AdminCommand<{ internal?: boolean }> = {
   usage: 'list',
@@ -65,17 +65,17 @@ const create: AdminCommand<CreateArgs> = {
   usage: 'create <topics..>',
   describe: 'create topics: name or name:partitions',
   options: {
-    partitions: text("number of partitions (the broker's default)"),
-    'replication-factor': text("number of replicas (the broker's default)"),
-    set: { ...texts('a topic setting, key=value; can be repeated'), alias: 'config' },
+    partitions: string("number of partitions (the broker's default)"),
+    'replication-factor': string("number of replicas (the broker's default)"),
+    set: { ...strings('a topic setting, key=value; can be repeated'), alias: 'config' },
     'if-not-exists': flag('it is no error if a topic exists'),
   },
   async run(args, { client, print }) {
     const factor = args.replicationFactor;
     const topics = topicsOf(args.topics).map(({ topic, partitions }) => ({
       topic,
-      partitions: partitions ?? optionalNumber('--partitions', args.partitions, 1),
-      replicationFactor: factor ? wholeNumber('--replication-factor', factor, 2 ** 15 - 1, 1) : -1,
+      partitions: partitions ?? parseOptionalInteger('--partitions', args.partitions, 1),
+      replicationFactor: factor ? parseInteger('--replication-factor', factor, 2 ** 15 - 1, 1) : -1,
       settings: settingsOf(args.set ?? []),
       ifNotExists: args.ifNotExists,
     }));
@@ -91,9 +91,9 @@ const create: AdminCommand<CreateArgs> = {
 const alter: AdminCommand<{ topic: string; partitions: string }> = {
   usage: 'alter <topic>',
   describe: 'add partitions to a topic',
-  options: { partitions: { ...text('the new number of partitions'), demandOption: true } },
+  options: { partitions: { ...string('the new number of partitions'), demandOption: true } },
   async run({ topic, partitions }, { client, print }) {
-    const count = wholeNumber('--partitions', partitions, 2 ** 31 - 1, 1);
+    const count = parseInteger('--partitions', partitions, 2 ** 31 - 1, 1);
     await client.retry(() => addPartitions(client, topic, count));
     await print({ topic, partitions: count }, `The topic ${topic} now has ${count} partitions.`);
   },
@@ -102,9 +102,9 @@ const alter: AdminCommand<{ topic: string; partitions: string }> = {
 const empty: AdminCommand<{ topic: string; partition?: string }> = {
   usage: 'empty <topic>',
   describe: 'delete all messages of a topic, and keep the topic',
-  options: { partition: text('only this partition') },
+  options: { partition: string('only this partition') },
   async run({ topic, partition }, { client, print }) {
-    const only = optionalNumber('--partition', partition, 0);
+    const only = parseOptionalInteger('--partition', partition, 0);
     await emptyTopic(client, topic, only, (undo) =>
       printError(
         `The topic is compacted, so its settings change for a moment. If this stops, run: ${undo}`,

@@ -12,10 +12,10 @@ import {
   setPassword,
 } from '../../tools/admin/users';
 import { ExitError, printError, USAGE } from '../shared/output';
-import { optionalNumber } from '../shared/values';
-import { type AdminCommand, type AdminContext, table, text } from './command';
+import { parseOptionalInteger } from '../shared/values';
+import { type AdminCommand, type AdminContext, string, table } from './command';
 
-const MECHANISM = text(`only ${MECHANISMS.join(' or ')} (both)`);
+const MECHANISM = string(`only ${MECHANISMS.join(' or ')} (both)`);
 
 const list: AdminCommand<object> = {
   usage: 'list',
@@ -41,24 +41,27 @@ const set: AdminCommand<SetArgs> = {
   usage: 'set <user>',
   describe: 'create a user or change a password; reads it from standard input by default',
   options: {
-    'password-file': text('file with the password'),
+    'password-file': string('file with the password'),
     password: {
-      ...text('the password; other users of this machine can see it'),
+      ...string('the password; other users of this machine can see it'),
       conflicts: 'password-file',
     },
     mechanism: MECHANISM,
-    iterations: text('rounds of the hash, from 4096 to 16384 (4096)'),
+    iterations: string('rounds of the hash, from 4096 to 16384 (4096)'),
   },
   async run(args, { client, input, print }) {
     const { user } = args;
     const mechanisms = mechanismsOf(args.mechanism);
-    const iterations = optionalNumber('--iterations', args.iterations);
+    const iterations = parseOptionalInteger('--iterations', args.iterations);
     const password = args.password ?? (await readPassword(args, input));
     if (password === '') throw new ExitError(USAGE, 'ottla: the password is empty.');
     for (const mechanism of mechanisms) {
       await client.retry(() => setPassword(client, user, { mechanism, password, iterations }));
     }
-    await print({ user, mechanisms }, `Set the password of ${user} for ${inWords(mechanisms)}.`);
+    await print(
+      { user, mechanisms },
+      `Set the password of ${user} for ${joinMechanisms(mechanisms)}.`,
+    );
   },
 };
 
@@ -76,7 +79,7 @@ const remove: AdminCommand<{ users: string[]; mechanism?: string }> = {
       if (mechanisms.length === 0)
         throw new NotFoundError(`${user} has no ${only ?? 'SCRAM'} password`);
       for (const one of mechanisms) await client.retry(() => deletePassword(client, user, one));
-      const sentence = `Deleted the password of ${user} for ${inWords(mechanisms)}.`;
+      const sentence = `Deleted the password of ${user} for ${joinMechanisms(mechanisms)}.`;
       await print({ user, mechanisms }, sentence);
     }
   },
@@ -84,7 +87,7 @@ const remove: AdminCommand<{ users: string[]; mechanism?: string }> = {
 
 export const USERS = { list, set, delete: remove };
 
-const inWords = (mechanisms: readonly Mechanism[]): string => mechanisms.join(' and ');
+const joinMechanisms = (mechanisms: readonly Mechanism[]): string => mechanisms.join(' and ');
 
 function mechanismsOf(given: string | undefined): readonly Mechanism[] {
   const name = given?.toUpperCase();

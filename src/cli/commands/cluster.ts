@@ -20,15 +20,15 @@ import type * as Relay from '../../tools/endpoints/relay';
 import {
   consoleLine,
   type HttpUrls,
-  isForPerson,
+  isInteractive,
   metricsNote,
   registryLines,
-  warnIfClosed,
+  warnIfUnavailable,
 } from '../shared/http-port';
 import { ExitError, printLine, USAGE } from '../shared/output';
 import { readProperties, writeProperties } from '../shared/properties-file';
 import { stopAtEof } from '../shared/signals';
-import { settingsOf, wholeNumber } from '../shared/values';
+import { parseInteger, settingsOf } from '../shared/values';
 import { type ReadyNode, Supervisor } from '../supervisor';
 import { httpFlags, type OptionsOf, registryFlags, START_OPTIONS } from './start-options';
 
@@ -63,7 +63,7 @@ export const CLUSTER_OPTIONS = {
   'stop-at-eof': START_OPTIONS['stop-at-eof'],
 } as const;
 
-const MOST_NODES = 100;
+const MAX_NODES = 100;
 /** Describes the cluster in the directory, including the ports of its nodes. */
 const CLUSTER_FILE = 'cluster.json';
 
@@ -83,7 +83,7 @@ export async function clusterCommand(options: ClusterOptions): Promise<void> {
   const portsOf = (flag: string, first = '0') =>
     portsFrom(flag, first, cluster.nodes.length + 1, taken, platform);
   const hasHttp =
-    !disablesHttpPort(settings) && (enablesHttpPort(settings) || isForPerson(options));
+    !disablesHttpPort(settings) && (enablesHttpPort(settings) || isInteractive(options));
   // Each node keeps its ports when it restarts. One more port of each kind outlives the nodes.
   const httpPorts = hasHttp ? await portsOf('--http-port', settings.get(HTTP_PORT)) : [];
   const [registryPort, ...registryPorts] = settings.has(REGISTRY_PORT)
@@ -121,7 +121,7 @@ export async function clusterCommand(options: ClusterOptions): Promise<void> {
     const { openRelay }: typeof Relay = require('../../tools/endpoints/relay');
     const links = nodes.flatMap((node) => node.consoleUrl ?? []);
     const relay = openRelay(platform, withHttpPort(nodes.length), links, addressesOf(cluster));
-    consoleUrl = (await warnIfClosed(relay, platform.log))?.consoleUrl ?? consoleUrl;
+    consoleUrl = (await warnIfUnavailable(relay, platform.log))?.consoleUrl ?? consoleUrl;
   }
   printLine(readyLines(cluster, nodes, { consoleUrl, registryUrl }, options.json === true));
   if (options['stop-at-eof'] === true) stopAtEof(supervisor);
@@ -138,7 +138,7 @@ async function portsFrom(
   taken: (number | undefined)[],
   { network, random }: Platform,
 ): Promise<number[]> {
-  const first = wholeNumber(flag, text, 65_536 - count);
+  const first = parseInteger(flag, text, 65_536 - count);
   const free = first > 0 ? [] : await freePorts(network, random, count + taken.length);
   const ports =
     first > 0
@@ -154,17 +154,17 @@ async function clusterIn(dir: string, options: ClusterOptions): Promise<LocalClu
   const dataDir = (nodeId: number) => join(dir, `node-${nodeId}`);
   if (existsSync(file)) {
     const held = JSON.parse(readFileSync(file, 'utf8')) as LocalCluster;
-    refuseOther(dir, held, options);
+    rejectChangedLayout(dir, held, options);
     return {
       ...held,
       nodes: held.nodes.map((node) => ({ ...node, dataDir: dataDir(node.nodeId) })),
     };
   }
-  const nodes = wholeNumber('--nodes', options.nodes ?? '3', MOST_NODES, 1);
+  const nodes = parseInteger('--nodes', options.nodes ?? '3', MAX_NODES, 1);
   const usual = String(defaultControllerCount(nodes));
-  const controllers = wholeNumber('--controllers', options.controllers ?? usual, nodes, 1);
+  const controllers = parseInteger('--controllers', options.controllers ?? usual, nodes, 1);
   const { network, random } = nodePlatform();
-  const first = wholeNumber('--port', options.port ?? '9092', 65_535 - 2 * nodes);
+  const first = parseInteger('--port', options.port ?? '9092', 65_535 - 2 * nodes);
   const ports =
     first === 0
       ? await freePorts(network, random, 2 * nodes)
@@ -180,7 +180,7 @@ const withoutDirs = (key: string, value: unknown): unknown =>
   key === 'dataDir' ? undefined : value;
 
 /** An existing cluster keeps its nodes and ports. */
-function refuseOther(dir: string, held: LocalCluster, options: ClusterOptions): void {
+function rejectChangedLayout(dir: string, held: LocalCluster, options: ClusterOptions): void {
   const holds = {
     nodes: held.nodes.length,
     controllers: held.nodes.filter(({ isController }) => isController).length,

@@ -12,7 +12,7 @@ import { startForTests } from '../exec/broker';
 import { firstUser } from '../exec/variables';
 import { ExitError, FAILED, printError, reportCrash, USAGE } from '../shared/output';
 import { onStop, onStopSignal } from '../shared/signals';
-import { endWithChildren, spawnOnWindows } from '../windows-command';
+import { killProcessTree, spawnOnWindows } from '../windows-command';
 import { EXEC_OPTIONS, logFileWriter } from './exec-options';
 import { logLevelOf } from './start-options';
 
@@ -76,7 +76,7 @@ export async function execCommand(args: readonly string[]): Promise<void> {
 }
 
 /** The option that asks for the help or the version. Those after the command belong to it. */
-export function questionIn(args: readonly string[]): string | undefined {
+export function findHelpOrVersion(args: readonly string[]): string | undefined {
   const config = { args: [...args], options: EXEC_OPTIONS, strict: false, tokens: true } as const;
   for (const token of parseArgs(config).tokens) {
     if (token.kind !== 'option') {
@@ -143,7 +143,7 @@ function run(command: readonly string[], env: NodeJS.ProcessEnv, hint: string): 
   const [program = '', ...args] = command;
   const isWindows = process.platform === 'win32';
   const forward = (signal: NodeJS.Signals): void => {
-    if (isWindows) endWithChildren(child);
+    if (isWindows) killProcessTree(child);
     else child.kill(signal);
   };
   onStopSignal((signal, isFirst) => {

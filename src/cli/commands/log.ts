@@ -7,7 +7,7 @@ import { prepareZstd } from '../../protocol/records/compression/zstd';
 import type { DumpOptions } from '../log/dump';
 import { printError, printLine } from '../shared/output';
 
-const DAMAGED = 1;
+const CORRUPT = 1;
 
 export function logCommands(yargs: Argv): Argv {
   return yargs
@@ -39,7 +39,7 @@ async function dumpCommand(files: readonly string[], options: DumpOptions): Prom
     statSync(file);
     const report = (problem: string): void => {
       printError(`${file}: ${problem}`);
-      process.exitCode = DAMAGED;
+      process.exitCode = CORRUPT;
     };
     for (const text of dumpFile(file, options, report)) {
       if (!process.stdout.write(`${text}\n`)) await once(process.stdout, 'drain');
@@ -51,7 +51,7 @@ async function verifyCommand(dir: string, isJson: boolean): Promise<void> {
   const { verify }: typeof import('../log/verify') = require('../log/verify');
   await prepare();
   const { checked, problems } = verify(dir);
-  if (problems.length > 0) process.exitCode = DAMAGED;
+  if (problems.length > 0) process.exitCode = CORRUPT;
   if (isJson) {
     printLine(JSON.stringify({ ...checked, problems }));
     return;

@@ -6,12 +6,12 @@ import { errorMessage, systemErrorCode } from '../../base/system-error';
 import { ApiVersions } from '../../protocol/apis/api-versions';
 import { encodeBytes } from '../../protocol/codec/codec';
 import { writeRequestFrame } from '../../protocol/header';
-import { text } from '../admin/command';
+import { string } from '../admin/command';
 import { COMMON_OPTIONS } from '../admin/run';
 import { parseAddress } from '../shared/connect';
 import { ExitError, FAILED, printLine, USAGE } from '../shared/output';
-import { keepTrying } from '../shared/retry';
-import { wholeNumber } from '../shared/values';
+import { retryUntilTimeout } from '../shared/retry';
+import { parseInteger } from '../shared/values';
 
 export interface ReadyOptions {
   readonly bootstrapServer?: string;
@@ -20,7 +20,7 @@ export interface ReadyOptions {
 
 export const READY_OPTIONS = {
   'bootstrap-server': COMMON_OPTIONS['bootstrap-server'],
-  timeout: text('seconds to wait (60)'),
+  timeout: string('seconds to wait (60)'),
 };
 
 const MIN_ATTEMPT_MS = 50;
@@ -36,7 +36,7 @@ const request = () =>
 
 /** Resolves when all addresses answer. Rejects with an ExitError after the timeout. */
 export async function readyCommand({ bootstrapServer, timeout }: ReadyOptions): Promise<void> {
-  const seconds = wholeNumber('--timeout', String(timeout ?? '60'), 86_400, 1);
+  const seconds = parseInteger('--timeout', String(timeout ?? '60'), 86_400, 1);
   const deadlineMs = performance.now() + 1000 * seconds;
   const servers = bootstrapServer ?? (process.env.KAFKA_BOOTSTRAP_SERVERS || 'localhost:9092');
   const addresses = splitList(String(servers)).map((name) => ({ name, ...parseAddress(name) }));
@@ -52,7 +52,7 @@ export async function readyCommand({ bootstrapServer, timeout }: ReadyOptions): 
       );
     };
     const isNotReady = (error: unknown) => error instanceof ExitError;
-    await keepTrying(deadlineMs - performance.now(), () => undefined, attempt, isNotReady);
+    await retryUntilTimeout(deadlineMs - performance.now(), () => undefined, attempt, isNotReady);
   }
   printLine(`ready on ${addresses.map(({ name }) => name).join(',')}`);
 }
@@ -61,24 +61,24 @@ type Address = ReturnType<typeof parseAddress>;
 
 /** Resolves with undefined if the broker answers. */
 async function problemOf({ host, port }: Address, deadlineMs: number): Promise<string | undefined> {
-  const problem = await ask(connect({ host, port }), deadlineMs);
-  if (problem !== NO_ANSWER) return problem;
+  const problem = await sendProbe(connect({ host, port }), deadlineMs);
+  if (problem !== NO_RESPONSE) return problem;
   // The listener may need TLS. Its certificate does not matter, because no secret is sent.
   const socket = connectTls({ host, port, rejectUnauthorized: false });
-  return (await ask(socket, deadlineMs)) && problem;
+  return (await sendProbe(socket, deadlineMs)) && problem;
 }
 
-const NO_ANSWER = 'the port is open, but no broker answers';
+const NO_RESPONSE = 'the port is open, but no broker answers';
 
 /** An open port proves nothing: Docker and other proxies accept connections before the broker. */
-function ask(socket: Socket, deadlineMs: number): Promise<string | undefined> {
+function sendProbe(socket: Socket, deadlineMs: number): Promise<string | undefined> {
   const timeoutMs = Math.min(ATTEMPT_MS, Math.max(MIN_ATTEMPT_MS, deadlineMs - performance.now()));
   let problem = 'the connection timed out';
   let received = Buffer.alloc(0);
   let isReady = false;
   socket.setTimeout(timeoutMs, () => socket.destroy());
   socket.once('connect', () => {
-    problem = NO_ANSWER;
+    problem = NO_RESPONSE;
   });
   socket.on('data', (data: Buffer) => {
     received = Buffer.concat([received, data]);
@@ -90,7 +90,7 @@ function ask(socket: Socket, deadlineMs: number): Promise<string | undefined> {
     const code = systemErrorCode(error) ?? errorMessage(error);
     // A listener that demands a client certificate is running. It would never answer the request.
     isReady ||= /CERTIFICATE_REQUIRED/.test(code);
-    if (problem !== NO_ANSWER) problem = code;
+    if (problem !== NO_RESPONSE) problem = code;
   });
   socket.write(request());
   return new Promise((resolve) =>

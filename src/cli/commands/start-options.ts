@@ -12,7 +12,7 @@ import {
   REGISTRY_URL,
 } from '../../settings/http-port';
 import { ExitError, USAGE } from '../shared/output';
-import { MOST_PARTITIONS, wholeNumber } from '../shared/values';
+import { MAX_PARTITIONS, parseInteger } from '../shared/values';
 
 type Value<Option> = Option extends { type: 'boolean' }
   ? boolean
@@ -89,7 +89,7 @@ export const isComposeFile = (file = ''): boolean => /\.ya?ml$/i.test(file);
 export function httpFlags(options: StartOptions): Map<string, string> {
   const { 'http-port': port, 'no-http': isRefused, console: hasConsole } = options;
   const properties = new Map<string, string>();
-  if (port !== undefined) properties.set(HTTP_PORT, `${wholeNumber('--http-port', port, 65_535)}`);
+  if (port !== undefined) properties.set(HTTP_PORT, `${parseInteger('--http-port', port, 65_535)}`);
   if (hasConsole === true) properties.set(CONSOLE_ENABLE, 'true');
   if (isRefused !== true) return properties;
   if (properties.size === 0) return new Map([[HTTP_PORT, NO_HTTP_PORT]]);
@@ -104,7 +104,7 @@ export function registryFlags(options: StartOptions): Map<string, string> {
   if (url !== undefined) {
     throw new ExitError(USAGE, 'ottla: use either --registry-url or a registry of its own.');
   }
-  const properties = new Map([[REGISTRY_PORT, `${wholeNumber('--registry-port', port, 65_535)}`]]);
+  const properties = new Map([[REGISTRY_PORT, `${parseInteger('--registry-port', port, 65_535)}`]]);
   return host === undefined ? properties : properties.set(REGISTRY_HOST, host);
 }
 
@@ -116,7 +116,7 @@ export function topicsOf(lists: readonly string[] = []): PlannedTopic[] {
   return lists.flatMap(splitList).map((item) => {
     const [topic = '', ...rest] = item.split(':');
     if (rest.length === 0) return { topic, ifNotExists: true };
-    const partitions = wholeNumber(`--topics ${topic}:`, rest.join(':'), MOST_PARTITIONS, 1);
+    const partitions = parseInteger(`--topics ${topic}:`, rest.join(':'), MAX_PARTITIONS, 1);
     return { topic, partitions, ifNotExists: true };
   });
 }

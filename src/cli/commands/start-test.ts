@@ -12,7 +12,7 @@ import { infoOf } from '../../testing/control/methods';
 import { endRun } from '../../testing/runners/redelivery-run';
 import { startForTests } from '../exec/broker';
 import { ExitError, FAILED, printError, printLine, reportFailure, USAGE } from '../shared/output';
-import { exitOnFailure, onEndOfParent, onStopSignal } from '../shared/signals';
+import { exitOnFailure, onParentExit, onStopSignal } from '../shared/signals';
 import { EXEC_OPTIONS, logFileWriter } from './exec-options';
 import { logLevelOf, START_OPTIONS } from './start-options';
 
@@ -79,7 +79,7 @@ function onEnd(listener: () => void): void {
   // Many languages give a child an empty file by default. Its end is no request to stop.
   const hasPipe = !input.isCharacterDevice() && !input.isFile();
   if (hasPipe) process.stdin.on('end', listener).on('error', listener).resume();
-  onEndOfParent(listener);
+  onParentExit(listener);
   onStopSignal((signal) => {
     // Ctrl-C reaches all processes of a terminal, but the parent may need its broker to clean up.
     if (!hasPipe || signal !== 'SIGINT') listener();

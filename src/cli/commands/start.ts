@@ -12,7 +12,7 @@ import { disablesHttpPort } from '../../settings/http-port';
 import { advertisedAddresses, hostAndPort, type ListenerConfig } from '../../settings/listeners';
 import { type Properties, Settings } from '../../settings/settings';
 import { type ClientFiles, shortPath, writeClientFiles } from '../client-files';
-import { type HttpUrls, httpLines, isForPerson, warnIfClosed } from '../shared/http-port';
+import { type HttpUrls, httpLines, isInteractive, warnIfUnavailable } from '../shared/http-port';
 import { printLine } from '../shared/output';
 import { writeReadyFile } from '../shared/ready-file';
 import { exitOnFailure, stopAtEof, stopOnSignals } from '../shared/signals';
@@ -29,34 +29,34 @@ export async function startCommand(options: StartOptions): Promise<void> {
   if (options['stop-at-eof'] === true) stopAtEof(signals);
   const running = await startAndKeepAlive(() => run(setups, options, platform));
   exitOnFailure(running);
-  const openForPerson = async () => {
-    if (!isForPerson(options)) return;
+  const openIfInteractive = async () => {
+    if (!isInteractive(options)) return;
     const mayOpen = (properties: Properties) => !disablesHttpPort(properties);
-    await warnIfClosed(running.openHttpPorts(mayOpen), log);
+    await warnIfUnavailable(running.openHttpPorts(mayOpen), log);
   };
   const [node, ...others] = running.clusters.flat() as [RunningNode, ...RunningNode[]];
   if (others.length > 0) {
-    await openForPerson();
-    printLine(screens().clusterLines(running, options.json === true));
+    await openIfInteractive();
+    printLine(banner().clusterLines(running, options.json === true));
   } else {
     const { access } = running;
     const listeners = clientListeners(node);
     const files =
       access && writeClientFiles(options, access, advertisedAddresses(listeners).join());
     printLine(readyLine(node, running, options.json === true, files));
-    await openForPerson();
+    await openIfInteractive();
     const http = httpLines(urlsOf(node));
-    if (isForPerson(options)) {
+    if (isInteractive(options)) {
       const settings = new Settings(toSettings(node.setup.plan));
       const dirs = options.memory === true ? [] : logDirs(platform.disk, settings).all;
       const command = process.env.npm_command === undefined ? 'ottla' : 'npx ottla';
-      printLine(screens().firstScreen({ listeners, dirs, files, command, http }));
+      printLine(banner().startupBanner({ listeners, dirs, files, command, http }));
     } else if (options.json !== true) {
       for (const line of http) printLine(line);
     }
     void warnOfUnknownHosts(node.listeners, log);
   }
-  signals.nodeRuns(running);
+  signals.onNodeStarted(running);
   // For the health check of the image. If the container has a node already, that one counts.
   const { OTTLA_READY_FILE: readyFile } = process.env;
   if (readyFile && !existsSync(readyFile)) writeReadyFile(readyFile);
@@ -76,7 +76,7 @@ async function setupsOf(options: StartOptions, platform: Platform): Promise<Node
   return composeSetups(await composeOf(options, variables, platform.log), options, platform);
 }
 
-const screens = (): typeof import('../start/banner') => require('../start/banner');
+const banner = (): typeof import('../start/banner') => require('../start/banner');
 
 const urlsOf = ({ host }: RunningNode): HttpUrls => ({
   httpUrl: host.httpPort?.url,

@@ -12,7 +12,7 @@ import { type Endpoint, isWildcardAddress } from '../../settings/listeners';
 import type { ComposeNode } from './brokers';
 import type { Service } from './file';
 import { publicationsOf, takesPort } from './ports';
-import { blaming } from './validation';
+import { withServiceContext } from './validation';
 
 export interface PlacedNode extends ComposeNode {
   /** The listener for applications on this machine. Undefined for a controller. */
@@ -43,7 +43,7 @@ export async function placeNodes(
   for (const { node, listeners } of all) {
     for (const { port = 0 } of listeners.flatMap(({ published }) => published ?? [])) {
       const owner = owners.get(port);
-      blaming(node.service, () => {
+      withServiceContext(node.service, () => {
         if (port > 0 && owner !== undefined && owner !== node.service)
           throw new Error(`ports has ${port}, which ${owner.name} publishes too.`);
       });
@@ -163,7 +163,7 @@ function mainOf(
  * Other machines cannot use a listener that is advertised as `localhost`, so it does not stay open
  * to them, even if Docker published its port.
  */
-export function closedToOthers(plan: NodePlan): NodePlan {
+export function restrictToLoopback(plan: NodePlan): NodePlan {
   const listeners = plan.listeners.map((one) => {
     const host = named(plan.advertised, one.name)?.host ?? 'localhost';
     return isLoopback(host) && !isLoopback(one.host)

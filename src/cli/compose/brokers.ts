@@ -7,7 +7,7 @@ import { splitList } from '../../base/split-list';
 import { type NodePlan, toSettings, withoutSettings } from '../../broker/plan/node-plan';
 import type { Logger } from '../../platform/platform';
 import { REGISTRY_PORT } from '../../settings/http-port';
-import { redpandaNode, rpkWords, startFlags } from '../container/redpanda/settings';
+import { redpandaNode, splitRpkArgs, startFlags } from '../container/redpanda/settings';
 import { isRegistry } from '../container/registry/settings';
 import { translate } from '../container/translate';
 import { readProperties } from '../shared/properties-file';
@@ -16,7 +16,7 @@ import type { Service } from './file';
 import { mountedPath } from './mounts';
 import { type Call, callsOf } from './shell';
 import { UNKNOWN } from './shell-words';
-import { blaming, checkIdentity, checkUnset } from './validation';
+import { checkIdentity, checkUnset, withServiceContext } from './validation';
 import type { Variables } from './variables';
 
 export interface ComposeNode {
@@ -88,14 +88,14 @@ function redpandaFlags(service: Service): string[] | undefined {
   if (command.length === 0) return isRedpanda ? [] : undefined;
   return callsOf(service, command)
     .map(({ program, args }) => (program === 'entrypoint' ? args : [program, ...args]))
-    .filter((words) => isRedpanda || rpkWords(words).includes('redpanda'))
+    .filter((words) => isRedpanda || splitRpkArgs(words).includes('redpanda'))
     .map(startFlags)
     .find((flags) => flags !== undefined);
 }
 
 /** `overriding` are variables of the shell. Throws an Error that names the service. */
 export function readNode(service: Service, overriding: Variables, log: Logger): ComposeNode {
-  return blaming(service, () => {
+  return withServiceContext(service, () => {
     const [problem] = service.problems;
     if (problem !== undefined) throw new Error(problem);
     const locate = (path: string) => mountedPath(service.mounts, path);

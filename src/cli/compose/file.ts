@@ -42,14 +42,14 @@ interface Source {
 }
 
 /** Files and services that refer to each other more deeply than this form a circle. */
-const MOST_DEPTH = 20;
+const MAX_DEPTH = 20;
 /** Large files use anchors in each of their many services. */
-const MOST_ALIASES = 100_000;
+const MAX_ALIASES = 100_000;
 const HOST_BINDING = 'com.docker.network.bridge.host_binding_ipv4';
 
 /** `shell` has the values for `${NAME}`. Throws an Error that names the service and the field. */
 export function readServices(path: string, shell: Variables, depth = 0): Service[] {
-  if (depth > MOST_DEPTH) throw new Error('its files include each other.');
+  if (depth > MAX_DEPTH) throw new Error('its files include each other.');
   const dotEnv = join(dirname(path), '.env');
   const outside = { ...(existsSync(dotEnv) ? readVariables(dotEnv, shell) : {}), ...shell };
   const source = readSource(path, outside);
@@ -73,7 +73,7 @@ function readSource(path: string, outside: Variables): Source {
     merge: true,
     intAsBigInt: true,
     uniqueKeys: false,
-    maxAliasCount: MOST_ALIASES,
+    maxAliasCount: MAX_ALIASES,
     logLevel: 'error',
   } as const;
   return { path, top: mapOf('the file', parse(readFileSync(path, 'utf8'), options)), outside };
@@ -88,7 +88,7 @@ function servicesIn({ top }: Source): Fields {
 }
 
 function readService(name: string, source: Source, depth: number): Service {
-  if (depth > MOST_DEPTH) throw new Error('it refers to itself.');
+  if (depth > MAX_DEPTH) throw new Error('it refers to itself.');
   const { top, outside } = source;
   const dir = dirname(source.path);
   const problems: string[] = [];
@@ -188,7 +188,7 @@ function networksOf({ networks = ['default'] }: Fields, top: Fields) {
 
 /** The fields of a service, together with those of the service that it `extends`. */
 function fieldsOf(name: string, source: Source, depth: number): Fields {
-  if (depth > MOST_DEPTH) throw new Error('it extends itself.');
+  if (depth > MAX_DEPTH) throw new Error('it extends itself.');
   const services = servicesIn(source);
   if (!(name in services))
     throw new Error(`it refers to the service ${name}, which does not exist.`);

@@ -11,8 +11,8 @@ import {
   withSettings,
 } from '../../broker/plan/node-plan';
 import { DEFAULT_CLUSTER_ID } from '../container/translate';
-import { closedToOthers, type PlacedNode } from './addresses';
-import { blaming } from './validation';
+import { type PlacedNode, restrictToLoopback } from './addresses';
+import { withServiceContext } from './validation';
 
 export interface Resources {
   /** Returns another free port each time. */
@@ -33,7 +33,7 @@ export function formCluster(
     nodes.map(({ plan }) => plan.settings.get(CLUSTER_ID)).find(Boolean) ?? DEFAULT_CLUSTER_ID;
   const ids = nodes.map(({ plan }) => (idOf(plan) === '-1' ? undefined : idOf(plan)));
   const plans = nodes.map(({ service, plan: given }, index) =>
-    blaming(service, () => {
+    withServiceContext(service, () => {
       const id = ids[index];
       const plan = withDefaults(
         withoutSettings(given, ['node.id', 'broker.id', 'controller.quorum.auto.join.enable']),
@@ -70,7 +70,7 @@ export function formCluster(
     const advertised = plan.advertised.filter(({ name }) => !plan.controllerNames.includes(name));
     return {
       ...(nodes[index] as PlacedNode),
-      plan: closedToOthers(withoutHostChecks({ ...plan, advertised })),
+      plan: restrictToLoopback(withoutHostChecks({ ...plan, advertised })),
     };
   });
 }

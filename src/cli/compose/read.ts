@@ -51,8 +51,8 @@ export async function readCompose(
     ...topicsOf(service, needsBroker(service, nodes)),
   }));
   const notes = [
-    ...nodes.flatMap(({ service, notes }) => about(service, notes)),
-    ...[...ofRegistries, ...created].flatMap(({ service, notes }) => about(service, notes)),
+    ...nodes.flatMap(({ service, notes }) => serviceNotes(service, notes)),
+    ...[...ofRegistries, ...created].flatMap(({ service, notes }) => serviceNotes(service, notes)),
   ];
   const [first, ...others] = clustersOf(nodes).map((members, index): ComposeCluster => {
     const brokers = members.filter(({ plan }) => isBroker(plan));
@@ -97,7 +97,7 @@ export async function readCompose(
   return { file, isSingleNode: nodes.length === 1, clusters: [first, ...others], notes };
 }
 
-export const about = ({ name }: Service, notes: readonly string[]): string[] =>
+export const serviceNotes = ({ name }: Service, notes: readonly string[]): string[] =>
   notes.map((note) => `service ${name}: ${note}`);
 
 /** Adds the name of the file to an OperatorError of `work`. */

@@ -6,7 +6,7 @@ import { isDeepStrictEqual, parseArgs } from 'node:util';
 import { errorMessage } from '../../base/system-error';
 import type { PlannedTopic } from '../../broker/plan/node-plan';
 import { RPK_OPTIONS } from '../container/redpanda/rpk-options';
-import { rpkWords } from '../container/redpanda/settings';
+import { splitRpkArgs } from '../container/redpanda/settings';
 import { settingsOf } from '../shared/values';
 import { hasKafkaImage, START_PROGRAM } from './brokers';
 import type { Service } from './file';
@@ -116,7 +116,7 @@ class CreatedTopics {
       if (first === undefined) this.#first.set(key, { topic, isInBranch });
       const isClear =
         first === undefined
-          ? conditions.every((condition) => looksFor(condition, topic.topic))
+          ? conditions.every((condition) => checksForTopic(condition, topic.topic))
           : !first.isInBranch || isDeepStrictEqual(first.topic, topic);
       if (!isClear) this.#unclear.add(key);
     }
@@ -135,15 +135,15 @@ const isUnderstood = ({ program, path, args }: Call): boolean =>
   // A script of the user can have the same name as one of an image.
   (isStart(program, args) && (path === program || !/^(run|launch|entrypoint)$/.test(program))) ||
   path === '/entrypoint.sh' ||
-  onlyLooks(program, args);
+  isReadOnly(program, args);
 
-function onlyLooks(program: string, args: readonly string[]): boolean {
+function isReadOnly(program: string, args: readonly string[]): boolean {
   if (program === 'rpk') return !args.some((word) => RPK_CHANGE.test(word));
   if (program === 'sed' || program === 'tee') {
     return !args.some((word) => /^-[a-z]*i|^--in-place|\.properties$/.test(word));
   }
-  const hasLook = args.includes('--list') || args.includes('--describe');
-  return HARMLESS.has(program) || (program.startsWith('kafka-') && hasLook);
+  const isQuery = args.includes('--list') || args.includes('--describe');
+  return HARMLESS.has(program) || (program.startsWith('kafka-') && isQuery);
 }
 
 function notRun({ program, path, args }: Call): string {
@@ -165,7 +165,7 @@ function notRun({ program, path, args }: Call): string {
 }
 
 /** A script that first looks for a topic creates it if it is missing, as ottla does. */
-const looksFor = (condition: Condition, topic: string): boolean =>
+const checksForTopic = (condition: Condition, topic: string): boolean =>
   !condition.some(({ program }) => /^(\[\[?|test)$/.test(program)) &&
   condition.some(
     ({ program, args }, at) =>
@@ -182,7 +182,7 @@ const printsKnownText = (call: Call | undefined): boolean =>
 
 /** Undefined if the call creates no topic. Throws if it does, but is not clear. */
 function requestOf({ program, args }: Call): Request | undefined {
-  const words = rpkWords([program, ...args]).filter((word, at) => at > 0 || word !== 'rpk');
+  const words = splitRpkArgs([program, ...args]).filter((word, at) => at > 0 || word !== 'rpk');
   if (program === 'kafka-topics') {
     if (words.includes('--alter') || words.includes('--delete'))
       throw new Error('ottla only creates topics');
@@ -200,7 +200,7 @@ function requestOf({ program, args }: Call): Request | undefined {
   }
   const creates = /kafka-topics.* --create|^\0.* --create|(^|rpk .*)topic create/;
   const isText = program === 'echo' || program === 'printf';
-  if (isText || !creates.test(rpkWords([program, ...args]).join(' '))) return undefined;
+  if (isText || !creates.test(splitRpkArgs([program, ...args]).join(' '))) return undefined;
   if (program !== 'rpk' && words[0] !== 'topic')
     throw new Error('it cannot tell how that command is run');
   const { values, positionals } = parse(words, RPK_OPTIONS);

@@ -34,23 +34,23 @@ function variablesIn(message: string, { variables, unset }: Service): string {
 }
 
 /** Adds the service and its variables to an error of `work`. */
-export function blaming<T>(service: Service, work: () => T): T {
+export function withServiceContext<T>(service: Service, work: () => T): T {
   try {
     return work();
   } catch (error) {
     if (error instanceof InvariantError) throw error;
-    throw blamed(service, error);
+    throw serviceError(service, error);
   }
 }
 
-function blamed(service: Service, error: unknown): OperatorError {
+function serviceError(service: Service, error: unknown): OperatorError {
   const message = errorMessage(error).replace(/^ottla: /, '');
   return new OperatorError(`service ${service.name}: ${message}${variablesIn(message, service)}`);
 }
 
 /** The same for an error during the start of a node, such as a wrong password of a key store. */
-export const explainStart = (service: Service, error: unknown): unknown =>
-  error instanceof OperatorError ? blamed(service, error) : error;
+export const explainStartupError = (service: Service, error: unknown): unknown =>
+  error instanceof OperatorError ? serviceError(service, error) : error;
 
 /** Throws if a setting is invalid without its `${NAME}`. Returns a note for each other one. */
 export function checkUnset({ variables, unset }: Service): string[] {
@@ -87,7 +87,7 @@ export function checkNode(service: Service, plan: NodePlan, brokers: number): st
       ? [`${name} is ${factor}, but the file has only ${count}: lower it.`]
       : [];
   };
-  return blaming(service, () => {
+  return withServiceContext(service, () => {
     const settings = new Settings(properties);
     readListeners(settings, () => 'localhost');
     checkSettings(settings);

@@ -20,7 +20,7 @@ import { isWildcardAddress } from '../../settings/listeners';
 import { warnOfClosedPorts } from './closed-ports';
 
 /** Changes only single nodes, because other nodes rely on the addresses of a cluster. */
-export async function outsideContainer(given: NodePlan, log: Logger): Promise<NodePlan> {
+export async function adaptToHost(given: NodePlan, log: Logger): Promise<NodePlan> {
   await warnOfClosedPorts(given, log);
   if (hasOtherNodes(given)) {
     await warnOfUnknownControllers(given, log);

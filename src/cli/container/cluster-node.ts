@@ -13,7 +13,7 @@ import { readMetaProperties } from '../../storage/log-dir/meta-properties';
 const RETRY_MS = 100;
 const CONNECT_TIMEOUT_MS = 1_000;
 /** Controllers that were started together with this one have opened their ports by then. */
-const FOUNDER_WAIT_MS = 2_000;
+const BOOTSTRAP_WAIT_MS = 2_000;
 
 /** Defaults for a node whose container can be replaced, and can start long before the others. */
 export const CLUSTER_DEFAULTS: Properties = new Map([
@@ -43,7 +43,7 @@ export async function prepareClusterNode(
     const own = readListeners(settings, localHost).find((one) => one.isForControllers)?.advertised;
     const initial = initialControllers
       ? ({ kind: 'initial', controllers: parseInitialControllers(initialControllers) } as const)
-      : await foundOrJoin(settings, own?.port, platform);
+      : await bootstrapOrJoin(settings, own?.port, platform);
     await formatController(platform, settings, initial);
   }
   if (initialControllers) return properties;
@@ -54,7 +54,11 @@ export async function prepareClusterNode(
  * A new controller opens its port only after another one has, except for the first. So if the first
  * finds an open port, the cluster exists already, and only this container is new.
  */
-async function foundOrJoin(settings: Settings, ownPort: number | undefined, platform: Platform) {
+async function bootstrapOrJoin(
+  settings: Settings,
+  ownPort: number | undefined,
+  platform: Platform,
+) {
   const { clock, log } = platform;
   const servers = bootstrapServers(settings);
   const [first = { host: 'localhost', port: ownPort ?? 0 }] = servers;
@@ -63,7 +67,7 @@ async function foundOrJoin(settings: Settings, ownPort: number | undefined, plat
   const startMs = clock.monotonicMs();
   for (;;) {
     if ((await Promise.all(others.map(isOpen))).includes(true)) return { kind: 'none' } as const;
-    const hasWaited = clock.monotonicMs() - startMs > FOUNDER_WAIT_MS;
+    const hasWaited = clock.monotonicMs() - startMs > BOOTSTRAP_WAIT_MS;
     if (isFirst && (hasWaited || others.length === 0)) {
       return { kind: 'standalone', ...first } as const;
     }

@@ -31,15 +31,15 @@ import { settingsOf } from '../shared/values';
 import { warnOfBitnamiPort, warnOfClosedPorts } from './closed-ports';
 import { completeNode } from './complete-node';
 import { httpLogLines, openContainerPort, registryProperties, registrySettings } from './http-port';
-import { logLevelIn, logLine, readyLines, warnOfMissingParts } from './log-lines';
+import { logLevelIn, logLine, readyLines, warnOfUnsupportedFeatures } from './log-lines';
 import { isRegistry } from './registry/settings';
-import { runInitScripts, withResultsOfCommands } from './scripts';
+import { runInitScripts, withCommandOutputs } from './scripts';
 import { createTopics, createTopicsLater, withoutReplicas } from './topics';
 import { startInTopology, type TopologyOptions } from './topology';
 import { type Container, translate } from './translate';
 import { variablesAsSettings } from './variables';
 import { explainVolume } from './volumes';
-import { standInCommand } from './zookeeper/command';
+import { substituteCommand } from './zookeeper/command';
 import { isZooKeeper } from './zookeeper/role';
 
 const USAGE_LINE = 'ottla container [FILE.properties] [--override key=value …] [--write FILE]';
@@ -56,7 +56,7 @@ export async function containerCommand(
     const loaded: typeof import('./registry/command') = require('./registry/command');
     return loaded.registryCommand(environment);
   }
-  if (isPlainStart && isZooKeeper(environment)) return standInCommand(environment);
+  if (isPlainStart && isZooKeeper(environment)) return substituteCommand(environment);
   const platform = nodePlatform({
     // The start that follows `--write` has the same warnings.
     level: target === undefined ? logLevelIn(environment) : 'error',
@@ -67,7 +67,7 @@ export async function containerCommand(
   const signals = stopOnSignals();
   // If nobody reads the lines any more, they are lost, but the broker goes on.
   process.stdout.on('error', () => undefined);
-  const variables = await withResultsOfCommands(environment, log);
+  const variables = await withCommandOutputs(environment, log);
   const containerNow = (): Container => ({
     variables,
     locate: (path) => path,
@@ -81,7 +81,7 @@ export async function containerCommand(
   // A container that is restarted can still have the file of its last run.
   if (readyFile) rmSync(readyFile, { force: true });
   await runInitScripts(variables);
-  warnOfMissingParts(variables, log);
+  warnOfUnsupportedFeatures(variables, log);
   const { plan: given, zookeeper } = translate(containerNow(), log);
   warnOfBitnamiPort(given, variables, log);
   // The start does not wait for a name server.
@@ -104,7 +104,7 @@ export async function containerCommand(
   exitOnFailure(running);
   printLine(running.lines.join('\n'));
   if (readyFile) writeReadyFile(readyFile);
-  signals.nodeRuns(running);
+  signals.onNodeStarted(running);
 }
 
 /** Also opens the HTTP port and the schema registries. `lines` tell the log that all is ready. */

@@ -18,14 +18,14 @@ import { clientSecurity } from '../../testing/embed/client-security';
 import { EmbeddedCluster } from '../../testing/embed/embedded-cluster';
 import { runningBroker } from '../../testing/embed/start-broker';
 import { JOURNAL_SIZE, withHelpers } from '../../testing/with-helpers';
-import { warnIfClosed } from '../shared/http-port';
+import { warnIfUnavailable } from '../shared/http-port';
 import { ExitError, USAGE } from '../shared/output';
-import { wholeNumber } from '../shared/values';
+import { parseInteger } from '../shared/values';
 import { completeNode } from './complete-node';
 import { httpDefaults, httpLogLines } from './http-port';
 import { logLine, readyLines } from './log-lines';
 import { withoutReplicas } from './topics';
-import { storeLeftPasswords } from './zookeeper/pending-passwords';
+import { storeQueuedPasswords } from './zookeeper/pending-passwords';
 
 /** Whoever guesses the token can read and delete everything. */
 const TOKEN = /^[!-~]{16,}$/;
@@ -40,7 +40,7 @@ export async function startWithControlPort(
   platform: Platform,
 ) {
   const { OTTLA_CONTROL_PORT: portText = '', OTTLA_CONTROL_TOKEN: token = '' } = platform.variables;
-  const port = wholeNumber('OTTLA_CONTROL_PORT', portText, 65_535);
+  const port = parseInteger('OTTLA_CONTROL_PORT', portText, 65_535);
   if (!TOKEN.test(token)) {
     throw new ExitError(
       USAGE,
@@ -63,12 +63,12 @@ export async function startWithControlPort(
   if (hasZooKeeper) {
     // A reset returns to the state at the end of `start`, which must have these passwords.
     await cluster.repair();
-    await storeLeftPasswords(cluster.running[0] as KafkaNode, platform);
+    await storeQueuedPasswords(cluster.running[0] as KafkaNode, platform);
   }
   const isChosen = given.settings.has(HTTP_PORT);
   await cluster.start(withoutReplicas(given.topics), (all) => isChosen && enablesHttpPort(all));
   // Containers can share their ports with the host or with each other.
-  await warnIfClosed(cluster.openHttpPorts(enablesHttpPort), platform.log);
+  await warnIfUnavailable(cluster.openHttpPorts(enablesHttpPort), platform.log);
 
   const { listeners, nodeHost, broker: node } = cluster.runningNode;
   const advertised = listeners.map(({ name, advertised }) => ({ ...advertised, name }));

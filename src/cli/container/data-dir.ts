@@ -6,7 +6,7 @@ import { systemErrorCode } from '../../base/system-error';
 import type { Logger } from '../../platform/platform';
 import type { Properties } from '../../settings/settings';
 import { usableDirs, whyNotWritable } from './existing-data';
-import { isOfUser, KAFKA_VOLUME, type Mounts, mountOf } from './volumes';
+import { isUserMount, KAFKA_VOLUME, type Mounts, mountOf } from './volumes';
 
 const DEFAULT_DIR = KAFKA_VOLUME;
 /** The image has these empty directories, so that volumes can be mounted on them. */
@@ -37,14 +37,14 @@ export function dataDir(properties: Properties, mounts: Mounts): string {
   ].find((paths) => paths.some(isMounted))?.[0];
   // In most images `log.dirs` has a default, so `log.dir` must not take the data out of a volume.
   const named = properties.get('log.dir') ?? DEFAULT_DIR;
-  return found ?? (mounts.ofImage.length === 0 || isOfUser(named, mounts) ? named : DEFAULT_DIR);
+  return found ?? (mounts.ofImage.length === 0 || isUserMount(named, mounts) ? named : DEFAULT_DIR);
 }
 
 /**
  * People mount `/var/lib/kafka`, but the image's anonymous volume hides `data` in it. Returns the
  * directory that takes the place of one in that volume, or else the directory itself.
  */
-export function inVolumeOfUser(given: string, mounts: Mounts, log: Logger): string {
+export function inUserVolume(given: string, mounts: Mounts, log: Logger): string {
   if (!mounts.ofImage.includes(KAFKA_VOLUME)) return given;
   const path = posix.resolve(given);
   // A new data directory must be empty, and nobody can remove the volume from this one.
@@ -82,7 +82,7 @@ export function prepareDataDirs(
   const names = ['log.dirs', 'metadata.log.dir'].filter((name) => properties.has(name));
   const given = names.flatMap((name) => splitList(properties.get(name)));
   const usable = usableDirs(
-    given.map((dir) => inVolumeOfUser(dir, mounts, log)),
+    given.map((dir) => inUserVolume(dir, mounts, log)),
     log,
   );
   for (const dir of usable) removeMountPointsIn(dir);

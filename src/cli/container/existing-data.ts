@@ -47,7 +47,7 @@ export function usableDirs(given: readonly string[], log: Logger, mounts = readM
     throw new OperatorError(
       `${old} has topics of a broker with ZooKeeper. ottla cannot serve them, because their ` +
         'settings and ACLs are in ZooKeeper. To leave them as they are and start without them, ' +
-        `run this and start again:\n  ${commandToOwn(dirs, mounts)}`,
+        `run this and start again:\n  ${chownCommand(dirs, mounts)}`,
     );
   }
   const isOnVolume = mountOf(first.dir, [...mounts.keys()]) !== undefined;
@@ -58,7 +58,7 @@ export function usableDirs(given: readonly string[], log: Logger, mounts = readM
   }
   throw new OperatorError(
     `${cannotWrite} It belongs to another user. To give it to the user of this container, run ` +
-      `this and start again:\n  ${commandToOwn(dirs, mounts)}`,
+      `this and start again:\n  ${chownCommand(dirs, mounts)}`,
   );
 }
 
@@ -82,7 +82,7 @@ function oldTopicDirs(dir: string): string[] {
  * A command for the host that creates these directories, or gives them to the user of this process.
  * Outside Docker and Podman, root has to run it where the volumes are mounted.
  */
-export function commandToOwn(dirs: readonly string[], mounts = readMountSources()): string {
+export function chownCommand(dirs: readonly string[], mounts = readMountSources()): string {
   const idIn = (target: string, pattern: RegExp) => pattern.exec(mounts.get(target) ?? '')?.[1];
   const container = idIn('/etc/hostname', /containers\/([\da-f]{12})/);
   const options = dirs.map((dir) => {

@@ -14,7 +14,7 @@ import type { Address } from '../../settings/listeners';
 import { merge } from '../../settings/merge';
 import type { Properties } from '../../settings/settings';
 import type { NodeHost } from '../../tools/endpoints/node-host';
-import { warnIfClosed } from '../shared/http-port';
+import { warnIfUnavailable } from '../shared/http-port';
 import { ExitError, USAGE } from '../shared/output';
 import { logLine } from './log-lines';
 
@@ -62,7 +62,7 @@ export async function openContainerPort(host: NodeHost, plan: NodePlan, platform
   if (defaults.size === 0) return;
   const opening = host.openHttpPort({ platform, properties: merge(defaults, given) });
   // Containers can share their ports with the host or with each other.
-  await (given.has(HTTP_PORT) ? opening : warnIfClosed(opening, platform.log));
+  await (given.has(HTTP_PORT) ? opening : warnIfUnavailable(opening, platform.log));
 }
 
 export const registrySettings = ({ host, port }: Address): (readonly [string, string])[] => [

@@ -10,7 +10,7 @@ import {
   withProtocol,
 } from '../../broker/plan/node-plan';
 import { isKnownSetting, type Properties } from '../../settings/settings';
-import { wholeNumber } from '../shared/values';
+import { parseInteger } from '../shared/values';
 import { take } from './container';
 
 /** The ports of confluentinc/confluent-local, whatever it advertises. */
@@ -30,7 +30,7 @@ export function translateListeners(given: Properties, usesAdvertisedPorts: boole
     properties.has('process.roles') ? undefined : take(properties, name)?.trim();
   const portIn = (name: string): number | undefined => {
     const text = textIn(name);
-    return text === undefined ? undefined : wholeNumber(name, text, 65_535);
+    return text === undefined ? undefined : parseInteger(name, text, 65_535);
   };
   const [host, advertisedHost] = [textIn('host.name'), textIn('advertised.host.name')];
   const [port, advertisedPort] = [portIn('port'), portIn('advertised.port')];
@@ -85,7 +85,7 @@ export function translateListeners(given: Properties, usesAdvertisedPorts: boole
  * In a variable, people write `SASL_SSL` or `SCRAM_SHA_256` with single underscores, which become
  * dots. Returns the name of the setting that they mean.
  */
-export function meantSetting(name: string, listeners: readonly string[]): string {
+export function intendedSetting(name: string, listeners: readonly string[]): string {
   const prefixOf = (listener: string): string => `listener.name.${listener.toLowerCase()}.`;
   if (!name.startsWith('listener.name.')) return name;
   const written = name.replace(/\.scram[._]sha[._](256|512)\./, '.scram-sha-$1.');

@@ -41,7 +41,7 @@ export function logLevelIn(variables: NodeJS.ProcessEnv): LogLevel | 'silent' {
 }
 
 /** Somebody may wait for the port of JMX, of a Java agent or of the REST proxy. */
-export function warnOfMissingParts(variables: NodeJS.ProcessEnv, log: Logger): void {
+export function warnOfUnsupportedFeatures(variables: NodeJS.ProcessEnv, log: Logger): void {
   const names = Object.keys(variables).filter(
     (name) =>
       /^(KAFKA_)?JMX_PORT$|^KAFKA_(CONFLUENT|REST)_|^CONFLUENT_METRICS_/.test(name) ||

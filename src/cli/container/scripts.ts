@@ -16,7 +16,7 @@ const COMMANDS = [
 ] as const;
 
 /** Adds the results of `HOSTNAME_COMMAND` and its relatives. Rejects with ExitError. */
-export async function withResultsOfCommands(given: Variables, log: Logger): Promise<Variables> {
+export async function withCommandOutputs(given: Variables, log: Logger): Promise<Variables> {
   const variables = { ...given };
   const resultOf = async (name: string, fallback?: string): Promise<string> => {
     const { output } = await run(['-c', given[name] ?? ''], given, 'pipe');

@@ -4,9 +4,9 @@ import type { KafkaNode } from '../../broker/node';
 import type { PlannedTopic } from '../../broker/plan/node-plan';
 import type { Logger, Platform } from '../../platform/platform';
 import { ApiError, Errors } from '../../protocol/errors';
-import { MOST_PARTITIONS, wholeNumber } from '../shared/values';
+import { MAX_PARTITIONS, parseInteger } from '../shared/values';
 
-const MOST_REPLICAS = 2 ** 15 - 1;
+const MAX_REPLICAS = 2 ** 15 - 1;
 const CREATE_TIMEOUT_MS = 60_000;
 const RETRY_MS = 250;
 
@@ -31,10 +31,10 @@ export function topicsToCreate(variables: NodeJS.ProcessEnv): PlannedTopic[] {
     const flag = `KAFKA_CREATE_TOPICS ${name}:`;
     return {
       topic: name,
-      partitions: wholeNumber(flag, partitions || '1', MOST_PARTITIONS, 1),
+      partitions: parseInteger(flag, partitions || '1', MAX_PARTITIONS, 1),
       ifNotExists: true,
       settings,
-      ...(replicas ? { replicationFactor: wholeNumber(flag, replicas, MOST_REPLICAS, 1) } : {}),
+      ...(replicas ? { replicationFactor: parseInteger(flag, replicas, MAX_REPLICAS, 1) } : {}),
     };
   });
 }

@@ -11,7 +11,7 @@ import { completeNode } from './complete-node';
 import { logLine } from './log-lines';
 import { ZooKeeperBroker, type ZooKeeperBrokerOptions } from './zookeeper/broker';
 import { readRole } from './zookeeper/role';
-import { StandIn } from './zookeeper/substitute';
+import { ZooKeeperSubstitute } from './zookeeper/substitute';
 
 export interface TopologyOptions extends Omit<ZooKeeperBrokerOptions, 'connect'> {
   /** The value of `zookeeper.connect`. */
@@ -38,30 +38,33 @@ export async function startInTopology(options: TopologyOptions): Promise<Running
     properties = await prepareClusterNode(properties, initialControllers, platform, localHost);
   }
   // Some images of ZooKeeper need no variable. Any setting shows that this is not one of them.
-  const standIn =
-    toSettings(given).size > 0 || options.isBroker ? undefined : await standInIfPossible(options);
+  const substitute =
+    toSettings(given).size > 0 || options.isBroker ? undefined : await tryStartSubstitute(options);
   const node = await start(properties).catch(async (error: unknown) => {
-    await standIn?.stop();
+    await substitute?.stop();
     throw error;
   });
   return {
     node,
     properties,
-    failed: Promise.race([node.failed, standIn?.failed ?? node.failed]),
-    stop: (progress) => Promise.all([node.stop(progress), standIn?.stop()]).then(() => undefined),
+    failed: Promise.race([node.failed, substitute?.failed ?? node.failed]),
+    stop: (progress) =>
+      Promise.all([node.stop(progress), substitute?.stop()]).then(() => undefined),
   };
 }
 
 /** Most such containers are only brokers, so they must start even if the port is in use. */
-async function standInIfPossible({ platform }: TopologyOptions): Promise<StandIn | undefined> {
+async function tryStartSubstitute({
+  platform,
+}: TopologyOptions): Promise<ZooKeeperSubstitute | undefined> {
   try {
     const role = { ...readRole(platform.variables), adminPort: undefined };
-    const standIn = await StandIn.start(role, platform);
+    const substitute = await ZooKeeperSubstitute.start(role, platform);
     const line =
       `This container has no settings, so it also replaces ZooKeeper on port ${role.clientPort}. ` +
       'Set KAFKA_NODE_ID=1 for only a broker, or ZOO_PORT=2181 for only ZooKeeper.';
     printLine(logLine('info', line));
-    return standIn;
+    return substitute;
   } catch (error) {
     platform.log.warn('this container cannot replace ZooKeeper', { reason: errorMessage(error) });
     return undefined;

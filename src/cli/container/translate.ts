@@ -20,7 +20,7 @@ import { ExitError, USAGE } from '../shared/output';
 import { readProperties } from '../shared/properties-file';
 import { type Container, findFile, take } from './container';
 import { httpVariables } from './http-port';
-import { meantSetting, translateListeners } from './listeners';
+import { intendedSetting, translateListeners } from './listeners';
 import { translateOtherVersions } from './other-versions';
 import { translateSasl } from './sasl';
 import { translateTls } from './tls';
@@ -80,7 +80,7 @@ export function translate(
     properties.set('ottla.format.cluster.id', clusterId);
   }
   for (const name of ofVariables.keys()) {
-    const meant = meantSetting(name, listenerNames(plan));
+    const meant = intendedSetting(name, listenerNames(plan));
     const value = meant === name ? undefined : take(properties, name);
     if (value !== undefined && !properties.has(meant)) properties.set(meant, value);
   }

@@ -7,7 +7,7 @@ import { type Container, findFile, readText } from './container';
 type Variables = NodeJS.ProcessEnv;
 
 /** Variables for Java, for Confluent's additions and for the scripts of an image. */
-const NO_SETTINGS = [
+const NOT_SETTINGS = [
   /_(OPTS|COMMAND)$/,
   /^KAFKA_(JMX|LOG4J|TOOLS|REST|CONFLUENT|CREATE_TOPICS)(_|$)/,
   /^KAFKA_(VERSION|HOME|DEBUG|LOG|ENABLE_KRAFT|SKIP_KRAFT_STORAGE_INIT|INITIAL_CONTROLLERS)$/,
@@ -43,7 +43,7 @@ const MAY_BE_EMPTY = /_(IDENTIFICATION_ALGORITHM|KEYSTORE_PASSWORD)$/;
  * The main variables of bitnami/kafka that are set, and whether the node needs each one. It does
  * not if variables without `CFG_` tell another image the same.
  */
-function mainOfBitnami(variables: Variables): { name: string; isNeeded: boolean }[] {
+function bitnamiCoreVariables(variables: Variables): { name: string; isNeeded: boolean }[] {
   const has = (name: string): boolean => Boolean(variables[`KAFKA_${name}`]?.trim());
   const hasCluster = has('ZOOKEEPER_CONNECT') || has('PROCESS_ROLES');
   // Files for bitnami/kafka often still have the host name of wurstmeister/kafka.
@@ -67,11 +67,11 @@ function mainOfBitnami(variables: Variables): { name: string; isNeeded: boolean 
  */
 export const isForBitnami = (variables: Variables): boolean =>
   variables.BITNAMI_APP_NAME === 'kafka' ||
-  mainOfBitnami(variables).some(({ isNeeded }) => isNeeded);
+  bitnamiCoreVariables(variables).some(({ isNeeded }) => isNeeded);
 
 /** The main variables of bitnami/kafka in a file for another image, which ignores them. */
 export const strayVariables = (variables: Variables): string[] =>
-  isForBitnami(variables) ? [] : mainOfBitnami(variables).map(({ name }) => name);
+  isForBitnami(variables) ? [] : bitnamiCoreVariables(variables).map(({ name }) => name);
 
 /** The variables that are settings, and the name of each setting. Later entries win. */
 export function settingNames(variables: Variables): ReadonlyMap<string, string> {
@@ -80,7 +80,7 @@ export function settingNames(variables: Variables): ReadonlyMap<string, string> 
   const isSetting = (name: string, value = ''): boolean =>
     name.startsWith('KAFKA_') &&
     (value.trim() !== '' || MAY_BE_EMPTY.test(name)) &&
-    !NO_SETTINGS.some((other) => other.test(name)) &&
+    !NOT_SETTINGS.some((other) => other.test(name)) &&
     !(isBitnami && NOT_IN_BITNAMI.test(name)) &&
     !stray.includes(name) &&
     !INJECTED.test(name) &&

@@ -44,14 +44,14 @@ export const mountOf = (dir: string, points: readonly string[]): string | undefi
     .sort((first, second) => second.length - first.length)[0];
 
 /** Whether files in the directory go to something that the user has mounted. */
-export const isOfUser = (dir: string, { ofUser, ofImage }: Mounts): boolean =>
+export const isUserMount = (dir: string, { ofUser, ofImage }: Mounts): boolean =>
   ofUser.includes(mountOf(dir, [...ofUser, ...ofImage]) ?? '');
 
 /** Nobody expects old data in a container without a volume, so an error about it says more. */
 export function explainVolume(error: unknown, mounts = readMounts()): unknown {
   if (!(error instanceof OperatorError)) return error;
   const volume = (error.message.match(/(?<!\S)\/[\w/-]+/g) ?? [])
-    .filter((path) => !isOfUser(path, mounts))
+    .filter((path) => !isUserMount(path, mounts))
     .map((path) => mountOf(path, mounts.ofImage))
     .find((path) => path !== undefined);
   if (volume !== undefined) {

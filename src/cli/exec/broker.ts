@@ -12,7 +12,7 @@ import { beginRun, joinRun, outerRun, promiseReport } from '../../testing/runner
 import { clientAccess, writeClientFiles } from '../client-files';
 import { isComposeFile, type StartOptions } from '../commands/start-options';
 import { ExitError, USAGE } from '../shared/output';
-import { settingsOf, wholeNumber } from '../shared/values';
+import { parseInteger, settingsOf } from '../shared/values';
 import { run } from '../start/run';
 import type { Running } from '../start/run-embedded';
 import { type Defaults, flagProperties, nodePlan, readSources, type Sources } from '../start/setup';
@@ -29,17 +29,17 @@ interface TestOptions extends StartOptions {
 }
 
 /** Like the lists of a plan, these settings describe one node. */
-const OF_ONE_NODE = [
+const PER_NODE_SETTINGS = [
   /^(node\.id|broker\.id|broker\.rack|(metadata\.)?log\.dirs?|ottla\.format\..*)$/,
   /listener|^security\.inter\.broker\.protocol$/,
 ];
 const DEFAULTS: Defaults = { use: 'tests with one broker in memory', port: '0' };
-const MOST_NODES = 100;
+const MAX_NODES = 100;
 
 /** Rejects with an ExitError or OperatorError that says which option or setting is wrong. */
 export async function startForTests(options: TestOptions, platform: Platform) {
   const nodes =
-    options.nodes === undefined ? undefined : wholeNumber('--nodes', options.nodes, MOST_NODES, 1);
+    options.nodes === undefined ? undefined : parseInteger('--nodes', options.nodes, MAX_NODES, 1);
   checkExports(options);
   const redelivery = beginRun(chosenGroups(options) ?? options.redeliver);
   const { broker, failed, access } = await keepProcessAlive(() => start(options, nodes, platform));
@@ -103,11 +103,11 @@ async function startSeveral(
     throw new ExitError(USAGE, 'ottla: with --nodes the host is localhost: remove the host.');
   }
   const shared = [...existing.settings].filter(
-    ([name]) => !OF_ONE_NODE.some((of) => of.test(name)),
+    ([name]) => !PER_NODE_SETTINGS.some((of) => of.test(name)),
   );
   const merged = merge(new Map(shared), set, flagProperties({ ...options, memory: false }));
   const settings = isForKafka ? merged : withFastDefaults(merged, 'tests');
-  const port = wholeNumber('--port', options.port ?? '0', 65_536 - brokers);
+  const port = parseInteger('--port', options.port ?? '0', 65_536 - brokers);
   const access = clientAccess(options, planOf(settings), platform, () => 'localhost');
   const layout = { brokers, port, topics: existing.topics, control: true };
   const broker = await startNodes(platform, layout, settings, access);

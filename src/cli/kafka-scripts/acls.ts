@@ -14,7 +14,7 @@ import {
   ROLES,
 } from '../../tools/admin/acls';
 import { type ClusterClient, ResponseError } from '../../tools/admin/cluster-client';
-import { type Arguments, flag, optionalText, text, UsageError } from './arguments';
+import { type Arguments, flag, optionalString, string, UsageError } from './arguments';
 import { CONNECTION_OPTIONS } from './connection';
 import { javaException, javaMessage, ToolError } from './java-errors';
 import type { Tool, ToolContext } from './tool';
@@ -40,27 +40,27 @@ export const ACLS: Tool = {
   summary: 'lists, adds and removes ACLs. Resources, operations, principals and hosts can repeat',
   options: {
     ...CONNECTION_OPTIONS,
-    'authorizer-properties': text('instead of --bootstrap-server: zookeeper.connect=host:port'),
+    'authorizer-properties': string('instead of --bootstrap-server: zookeeper.connect=host:port'),
     list: flag('list the ACLs of the resources, or all'),
     add: flag('add ACLs'),
     remove: flag('remove ACLs; without a principal, all of the resources'),
     force: flag('do not ask before removing'),
-    topic: text("a topic, or '*' for all"),
-    group: text("a group, or '*' for all"),
+    topic: string("a topic, or '*' for all"),
+    group: string("a group, or '*' for all"),
     cluster: flag('the cluster itself'),
-    'transactional-id': text("a transactional id, or '*' for all"),
-    'delegation-token': text("a delegation token, or '*' for all"),
-    'user-principal': text('a user as the owner of delegation tokens'),
-    'resource-pattern-type': text('literal (default) or prefixed; to list or remove: any, match'),
-    operation: text('for example Read, Write or DescribeConfigs (All)'),
+    'transactional-id': string("a transactional id, or '*' for all"),
+    'delegation-token': string("a delegation token, or '*' for all"),
+    'user-principal': string('a user as the owner of delegation tokens'),
+    'resource-pattern-type': string('literal (default) or prefixed; to list or remove: any, match'),
+    operation: string('for example Read, Write or DescribeConfigs (All)'),
     producer: flag('the operations that a producer needs'),
     idempotent: flag('with --producer: also IdempotentWrite on the cluster'),
     consumer: flag('the operations that a consumer needs'),
-    'allow-principal': text('for example User:alice'),
-    'deny-principal': text('for example User:alice'),
-    'allow-host': text('an IP address of the allowed principals (all)'),
-    'deny-host': text('an IP address of the denied principals (all)'),
-    principal: optionalText('with --list: only the ACLs of this principal'),
+    'allow-principal': string('for example User:alice'),
+    'deny-principal': string('for example User:alice'),
+    'allow-host': string('an IP address of the allowed principals (all)'),
+    'deny-host': string('an IP address of the denied principals (all)'),
+    principal: optionalString('with --list: only the ACLs of this principal'),
   },
   unsupported: ['bootstrap-controller', 'authorizer', 'zk-tls-config-file'],
   async run(args, context) {
@@ -185,7 +185,7 @@ function changesOf(args: Arguments): Change[] {
 }
 
 function patternsOf(args: Arguments): Pattern[] {
-  const given = args.text('resource-pattern-type') ?? 'literal';
+  const given = args.string('resource-pattern-type') ?? 'literal';
   const patternType = PATTERN_TYPES.find((type) => type === given.toLowerCase());
   if (patternType === undefined) {
     throw new ToolError(`Cannot parse argument '${given}' of option resource-pattern-type`);

@@ -14,7 +14,7 @@ export const API_VERSIONS: Tool = {
     const client = open();
     if ((await client.metadata([])).brokers.length === 0) await waitForBrokers(client, 1, warn);
     const { brokers } = await client.metadata([]);
-    const texts = inHashMapOrder(brokers, hashOf, tableSize(brokers.length, 16)).map(
+    const strings = inHashMapOrder(brokers, hashOf, tableSize(brokers.length, 16)).map(
       async ({ nodeId, host, port, rack }) => {
         const versions = await client.toBroker(nodeId, ApiVersions, SOFTWARE).then(
           (response) => versionsText(checked(response, `broker ${nodeId}`).apiKeys),
@@ -27,7 +27,7 @@ export const API_VERSIONS: Tool = {
         return `${host}:${port} (id: ${nodeId} rack: ${rack} isFenced: false) -> ${versions}`;
       },
     );
-    await print(...(await Promise.all(texts)));
+    await print(...(await Promise.all(strings)));
   },
 };
 

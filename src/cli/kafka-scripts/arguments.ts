@@ -17,11 +17,11 @@ const option =
   (takes: Option['takes']) =>
   (describe: string, ...aliases: string[]): Option => ({ describe, takes, aliases });
 export const flag = option('nothing');
-export const text = option('value');
-export const optionalText = option('optional');
+export const string = option('value');
+export const optionalString = option('optional');
 
 export interface Syntax {
-  /** By name, without dashes. If this is missing, all words are in `Arguments.words`. */
+  /** By name, without dashes. If this is missing, all words are in `Arguments.positionals`. */
   readonly options?: Readonly<Record<string, Option>>;
   /** Options of the original that ottla does not have. The error message says so. */
   readonly unsupported?: readonly string[];
@@ -35,21 +35,21 @@ export interface Syntax {
 /** Options are named without dashes, and never by an alias. All methods can throw a UsageError. */
 export class Arguments {
   /** The words that belong to no option. */
-  readonly words: string[] = [];
+  readonly positionals: string[] = [];
   /** The names of the options in the order of the command line, with repetitions. */
   readonly order: string[] = [];
   readonly #given = new Map<string, string[]>();
 
   constructor(
-    words: readonly string[],
+    argv: readonly string[],
     private readonly syntax: Syntax,
   ) {
-    const rest = [...words];
+    const rest = [...argv];
     for (let word = rest.shift(); word !== undefined; word = rest.shift()) {
-      if (syntax.options === undefined) this.words.push(word);
-      else if (word === '--') this.words.push(...rest.splice(0));
+      if (syntax.options === undefined) this.positionals.push(word);
+      else if (word === '--') this.positionals.push(...rest.splice(0));
       else if (isOption(word)) this.#read(word, rest);
-      else this.words.push(word);
+      else this.positionals.push(word);
     }
   }
 
@@ -67,20 +67,20 @@ export class Arguments {
     return this.#given.get(name) ?? [];
   }
 
-  text(name: string): string | undefined {
+  string(name: string): string | undefined {
     const values = this.all(name);
     if (values.length <= 1 || this.syntax.isArgparse) return values.at(-1);
     throw new UsageError(`--${name} can be used only once`);
   }
 
   required(name: string): string {
-    const value = this.text(name);
+    const value = this.string(name);
     if (value === undefined) throw new UsageError(`Missing required argument "[${name}]"`);
     return value;
   }
 
   integer(name: string): number | undefined {
-    const value = this.text(name);
+    const value = this.string(name);
     return value === undefined ? undefined : integerOf(`--${name}`, value);
   }
 

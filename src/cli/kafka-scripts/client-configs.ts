@@ -15,7 +15,7 @@ import {
   type NewPassword,
   setPassword,
 } from '../../tools/admin/users';
-import { leavePasswords } from '../container/zookeeper/pending-passwords';
+import { queuePasswords } from '../container/zookeeper/pending-passwords';
 import { UsageError } from './arguments';
 import { ToolError } from './java-errors';
 import { inHashOrder } from './java-order';
@@ -96,7 +96,7 @@ export async function alterClients(
   const steps = mechanisms.map((one) => [one, passwordOf(one, changes.get(one) ?? null)] as const);
   const added = steps.flatMap(([, password]) => (password ? [{ ...password, user }] : []));
   const onlyAdds = added.length === steps.length;
-  if (zookeeper && onlyAdds && (await leavePasswords(zookeeper, added, env))) return;
+  if (zookeeper && onlyAdds && (await queuePasswords(zookeeper, added, env))) return;
   const client = await connect();
   for (const [mechanism, password] of steps) {
     await client.retry(() =>

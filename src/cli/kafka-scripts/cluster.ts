@@ -4,15 +4,15 @@ import { ApiError, Errors } from '../../protocol/errors';
 import { hostAndPort } from '../../settings/listeners';
 import { describeControllers, describeQuorum, type Quorum } from '../../tools/admin/quorum';
 import { readProperties } from '../shared/properties-file';
-import { keepTrying } from '../shared/retry';
-import { type Arguments, flag, text, UsageError } from './arguments';
+import { retryUntilTimeout } from '../shared/retry';
+import { type Arguments, flag, string, UsageError } from './arguments';
 import { CONNECTION_OPTIONS } from './connection';
 import type { Tool, ToolContext } from './tool';
 
 const OPTIONS = {
-  'bootstrap-server': text(CONNECTION_OPTIONS['bootstrap-server'].describe, 'b'),
-  'bootstrap-controller': text('controllers to ask instead of brokers: host:port,…', 'C'),
-  'command-config': text(CONNECTION_OPTIONS['command-config'].describe, 'config', 'c'),
+  'bootstrap-server': string(CONNECTION_OPTIONS['bootstrap-server'].describe, 'b'),
+  'bootstrap-controller': string('controllers to ask instead of brokers: host:port,…', 'C'),
+  'command-config': string(CONNECTION_OPTIONS['command-config'].describe, 'config', 'c'),
 };
 
 export const CLUSTER: Tool = {
@@ -21,7 +21,7 @@ export const CLUSTER: Tool = {
   options: OPTIONS,
   async run(args, context) {
     checkCommand(args, 'cluster-id');
-    await context.print(`Cluster ID: ${(await reach(args, context)).clusterId}`);
+    await context.print(`Cluster ID: ${(await waitForCluster(args, context)).clusterId}`);
   },
 };
 
@@ -40,8 +40,10 @@ export const QUORUM: Tool = {
     if (!args.has('status') && !args.has('replication')) {
       throw new UsageError('describe needs --status or --replication');
     }
-    const { clusterId, client } = await reach(args, context);
-    const quorum = await keepTrying(client.timeoutMs, context.warn, () => describeQuorum(client));
+    const { clusterId, client } = await waitForCluster(args, context);
+    const quorum = await retryUntilTimeout(client.timeoutMs, context.warn, () =>
+      describeQuorum(client),
+    );
     const lines = args.has('status')
       ? statusOf(clusterId, quorum)
       : replicationOf(quorum, args.has('human-readable'));
@@ -49,24 +51,26 @@ export const QUORUM: Tool = {
   },
 };
 
-function checkCommand({ words }: Arguments, supported: string): void {
-  if (words.join(' ') === supported) return;
-  throw new UsageError(`ottla supports only the command ${supported}, not '${words.join(' ')}'`);
+function checkCommand({ positionals }: Arguments, supported: string): void {
+  if (positionals.join(' ') === supported) return;
+  throw new UsageError(
+    `ottla supports only the command ${supported}, not '${positionals.join(' ')}'`,
+  );
 }
 
 /** Waits for a broker, or for the active controller. */
-export async function reach(args: Arguments, { connect, open, warn }: ToolContext) {
+export async function waitForCluster(args: Arguments, { connect, open, warn }: ToolContext) {
   args.forbid('bootstrap-controller', 'bootstrap-server');
-  const controllers = args.text('bootstrap-controller');
+  const controllers = args.string('bootstrap-controller');
   if (controllers === undefined) {
     const client = await connect();
     return { client, clusterId: `${(await client.retry(() => client.metadata([]))).clusterId}` };
   }
-  const file = args.text('command-config');
+  const file = args.string('command-config');
   const given = file === undefined ? [] : readProperties(file);
   const clientAt = (servers: string) => open(new Map([...given, ['bootstrap.servers', servers]]));
   const first = clientAt(controllers);
-  return keepTrying(first.timeoutMs, warn, async () => {
+  return retryUntilTimeout(first.timeoutMs, warn, async () => {
     const { clusterId, controllerId, brokers } = await describeControllers(first);
     const active = brokers.find(({ brokerId }) => brokerId === controllerId);
     if (active !== undefined) return { client: clientAt(hostAndPort(active)), clusterId };

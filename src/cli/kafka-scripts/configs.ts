@@ -11,7 +11,7 @@ import {
 } from '../../tools/admin/configs';
 import { listGroupsUnsorted } from '../../tools/admin/groups';
 import { readProperties } from '../shared/properties-file';
-import { type Arguments, flag, integerOf, text, UsageError } from './arguments';
+import { type Arguments, flag, integerOf, string, UsageError } from './arguments';
 import { alterClients, CLIENT_TYPES, describeClients, type Entity } from './client-configs';
 import { CONNECTION_OPTIONS, ZOOKEEPER_OPTION } from './connection';
 import { byCodeUnits, inHashOrder } from './java-order';
@@ -53,16 +53,16 @@ export const CONFIGS: Tool = {
     describe: flag('show the settings that were changed while the cluster ran'),
     all: flag('with --describe: show all settings'),
     alter: flag('change settings'),
-    'add-config': text('key=value,key=[a,b],… or SCRAM-SHA-512=[password=…]'),
-    'add-config-file': text('a properties file with the new values'),
-    'delete-config': text('key,…'),
-    'entity-type': text(ENTITY_TYPES.join(', ')),
-    'entity-name': text('the name or id'),
+    'add-config': string('key=value,key=[a,b],… or SCRAM-SHA-512=[password=…]'),
+    'add-config-file': string('a properties file with the new values'),
+    'delete-config': string('key,…'),
+    'entity-type': string(ENTITY_TYPES.join(', ')),
+    'entity-name': string('the name or id'),
     'entity-default': flag('instead of a name: the default of all'),
     ...Object.fromEntries([
       ...ENTITY_TYPES.map((type) => [
         shortOption(type),
-        text(`short for --entity-type ${type} --entity-name`),
+        string(`short for --entity-type ${type} --entity-name`),
       ]),
       ...TYPES_WITH_DEFAULTS.map((type) => [
         defaultsOption(type),
@@ -126,9 +126,9 @@ function changesOf(args: Arguments): Map<string, string | null> {
   if (args.among('add-config', 'add-config-file', 'delete-config').length === 0) {
     throw new UsageError('--alter needs --add-config, --add-config-file or --delete-config');
   }
-  const file = args.text('add-config-file');
+  const file = args.string('add-config-file');
   const changes = new Map<string, string | null>(file === undefined ? [] : readProperties(file));
-  for (const pair of splitOutsideBrackets(args.text('add-config'), ',').filter(Boolean)) {
+  for (const pair of splitOutsideBrackets(args.string('add-config'), ',').filter(Boolean)) {
     const [key = '', value, surplus] = splitOutsideBrackets(pair, '=');
     if (value === undefined || surplus !== undefined || !/^[\w$.-]+$/.test(key.trim())) {
       throw new UsageError('--add-config needs key=value,… or key=[a,b],…');

@@ -6,25 +6,27 @@ import type { Transport } from '../../tools/admin/transport';
 import { clientOf } from '../shared/connect';
 import { withJaasLogin } from '../shared/jaas-file';
 import { readProperties } from '../shared/properties-file';
-import { keepTrying } from '../shared/retry';
-import { type Arguments, integerOf, text, UsageError } from './arguments';
+import { retryUntilTimeout } from '../shared/retry';
+import { type Arguments, integerOf, string, UsageError } from './arguments';
 import type { Terminal } from './tool';
 
 export const CONNECTION_OPTIONS = {
-  'bootstrap-server': text('the brokers to ask first: host:port,…'),
-  'command-config': text('a properties file with the settings of the client, such as TLS and SASL'),
+  'bootstrap-server': string('the brokers to ask first: host:port,…'),
+  'command-config': string(
+    'a properties file with the settings of the client, such as TLS and SASL',
+  ),
 };
 
 /** For the tools that had it before Kafka 3. `connect` of the context turns it into brokers. */
 export const ZOOKEEPER_OPTION = {
-  zookeeper: text('instead of --bootstrap-server: the zookeeper.connect of the brokers'),
+  zookeeper: string('instead of --bootstrap-server: the zookeeper.connect of the brokers'),
 };
 
 /** `kafka-acls` has the address among the properties of its authorizer. */
 export const zookeeperOf = (args: Arguments): string | undefined =>
   args.has('bootstrap-server')
     ? undefined
-    : (args.text('zookeeper') ?? args.pairs('authorizer-properties').get('zookeeper.connect'));
+    : (args.string('zookeeper') ?? args.pairs('authorizer-properties').get('zookeeper.connect'));
 
 const DEFAULT_TIMEOUT_MS = '60000';
 
@@ -33,7 +35,7 @@ export function clientProperties(
   args: Arguments,
   servers = args.required('bootstrap-server'),
 ): Map<string, string> {
-  const file = args.text('command-config');
+  const file = args.string('command-config');
   return new Map([
     ...(file === undefined ? [] : readProperties(file)),
     ...args.pairs('command-property'),
@@ -53,9 +55,9 @@ export function openClient(
   return clientOf({}, withJaasLogin(properties, env), timeoutMs, adapt);
 }
 
-/** Resolves when the cluster has this many brokers. Rejects like `keepTrying`. */
+/** Resolves when the cluster has this many brokers. Rejects like `retryUntilTimeout`. */
 export const waitForBrokers = (client: ClusterClient, count: number, warn: Terminal['warn']) =>
-  keepTrying(client.timeoutMs, warn, async () => {
+  retryUntilTimeout(client.timeoutMs, warn, async () => {
     const { length } = (await client.metadata([])).brokers;
     if (length >= count) return;
     throw new ApiError(Errors.LEADER_NOT_AVAILABLE, `${length} of ${count} brokers are running`);

@@ -2,7 +2,7 @@
 import { randomInt } from 'node:crypto';
 import type { Properties } from '../../settings/settings';
 import { Subscriber, type SubscriberOptions } from '../../tools/admin/subscriber';
-import { type Arguments, flag, integerOf, text, UsageError } from './arguments';
+import { type Arguments, flag, integerOf, string, UsageError } from './arguments';
 import { isTrue, warnOfUnused } from './console-options';
 import { consumerOptions, consumerProperties, groupOf, printMessages } from './console-reader';
 import type { Tool } from './tool';
@@ -18,12 +18,12 @@ export const CONSUMER: Tool = {
   summary: 'prints the messages of topics',
   options: {
     ...consumerOptions(OLD_CONFIG),
-    include: text('a regular expression for the topics to read', 'whitelist'),
-    group: text('the group to join; its offsets are committed'),
+    include: string('a regular expression for the topics to read', 'whitelist'),
+    group: string('the group to join; its offsets are committed'),
     'from-beginning': flag('without a committed offset, start with the first message'),
-    partition: text('read only this partition, without a group'),
-    offset: text('where to start in that partition: earliest, latest or a number'),
-    'isolation-level': text('read_uncommitted or read_committed'),
+    partition: string('read only this partition, without a group'),
+    offset: string('where to start in that partition: earliest, latest or a number'),
+    'isolation-level': string('read_uncommitted or read_committed'),
     'skip-message-on-error': flag('go on if a deserializer refuses a message'),
   },
   unsupported: ['enable-systest-events', 'blacklist', 'new-consumer'],
@@ -45,13 +45,13 @@ function subscriptionOf(args: Arguments, properties: Properties): Omit<Subscribe
   args.forbid('include', 'topic', 'partition');
   args.forbid('offset', 'from-beginning');
   if (args.has('offset')) args.required('partition');
-  const include = args.text('include');
+  const include = args.string('include');
   const given = properties.get('auto.offset.reset')?.trim();
   if (args.has('from-beginning') && (given ?? 'earliest') !== 'earliest') {
     throw new UsageError(`--from-beginning contradicts auto.offset.reset=${given}`);
   }
   const start = args.has('from-beginning') ? 'earliest' : 'latest';
-  const isolation = args.text('isolation-level') ?? properties.get('isolation.level')?.trim();
+  const isolation = args.string('isolation-level') ?? properties.get('isolation.level')?.trim();
   const level = oneOf('the isolation level', isolation, 'read_uncommitted', 'read_committed');
   return {
     topics: include === undefined ? args.required('topic') : wholePattern(include),
@@ -71,7 +71,7 @@ function sourceOf(
   const partition = args.integer('partition');
   if (partition !== undefined) {
     if (group !== undefined) throw new UsageError('--partition cannot be used with a group');
-    const offset = args.text('offset')?.toLowerCase() ?? start;
+    const offset = args.string('offset')?.toLowerCase() ?? start;
     if (/^\d{1,15}$/.test(offset)) return { partition, offset: Number(offset) };
     return {
       partition,

@@ -9,7 +9,7 @@ import { NotFoundError } from '../../tools/admin/cluster-client';
 import type { NewMessage } from '../../tools/admin/messages';
 import { Producer } from '../../tools/admin/producer';
 import { linesOf } from '../shared/input';
-import { type Arguments, flag, integerOf, optionalText, text, UsageError } from './arguments';
+import { type Arguments, flag, integerOf, optionalString, string, UsageError } from './arguments';
 import { CONNECTION_OPTIONS, waitForBrokers } from './connection';
 import { deprecatedAmong, fileOf, pairsOf, type Renamed, warnOfUnused } from './console-options';
 import { LineReader } from './line-reader';
@@ -33,19 +33,19 @@ export const PRODUCER: Tool = {
   summary: 'writes each line of standard input to a topic',
   options: {
     ...CONNECTION_OPTIONS,
-    'bootstrap-server': text(CONNECTION_OPTIONS['bootstrap-server'].describe, 'broker-list'),
-    topic: text('the topic to write to'),
-    'reader-property': text('how to read a line, such as parse.key=true; can be repeated'),
-    'reader-config': text('a file with such properties'),
-    'command-property': text('a setting of the client, name=value; can be repeated'),
-    'compression-codec': optionalText(`${COMPRESSION_TYPES.join(', ')}; without a value, gzip`),
+    'bootstrap-server': string(CONNECTION_OPTIONS['bootstrap-server'].describe, 'broker-list'),
+    topic: string('the topic to write to'),
+    'reader-property': string('how to read a line, such as parse.key=true; can be repeated'),
+    'reader-config': string('a file with such properties'),
+    'command-property': string('a setting of the client, name=value; can be repeated'),
+    'compression-codec': optionalString(`${COMPRESSION_TYPES.join(', ')}; without a value, gzip`),
     sync: flag('send one message at a time, and fail with the first that is not written'),
-    'batch-size': text('how many bytes to send at a time'),
-    'max-block-ms': text('how long to wait for the cluster and the topic (60000)'),
-    property: text('the old name of --reader-property'),
-    'producer-property': text('the old name of --command-property'),
-    'producer.config': text('the old name of --command-config'),
-    ...Object.fromEntries(TUNING.map((name) => [name, text('has no effect')])),
+    'batch-size': string('how many bytes to send at a time'),
+    'max-block-ms': string('how long to wait for the cluster and the topic (60000)'),
+    property: string('the old name of --reader-property'),
+    'producer-property': string('the old name of --command-property'),
+    'producer.config': string('the old name of --command-config'),
+    ...Object.fromEntries(TUNING.map((name) => [name, string('has no effect')])),
   },
   unsupported: ['line-reader', 'max-partition-memory-bytes'],
   async run(args, context) {
@@ -111,7 +111,7 @@ async function sender(topic: string, args: Arguments, { open, warn }: ToolContex
     ...pairsOf(args, PROPERTY),
     ['bootstrap.servers', args.required('bootstrap-server')],
   ]);
-  const maxBlockMs = args.text('max-block-ms') ?? properties.get('max.block.ms') ?? '60000';
+  const maxBlockMs = args.string('max-block-ms') ?? properties.get('max.block.ms') ?? '60000';
   properties.set('default.api.timeout.ms', `${integerOf('max.block.ms', maxBlockMs.trim())}`);
   const unused = [...properties.keys()].filter((name) => UNUSED_PROPERTIES.test(name));
   warnOfUnused([...args.among(...TUNING).map((name) => `--${name}`), ...unused], warn);
@@ -140,7 +140,7 @@ async function sender(topic: string, args: Arguments, { open, warn }: ToolContex
 }
 
 function compressionOf(args: Arguments): CompressionType {
-  const name = args.has('compression-codec') ? args.text('compression-codec') || 'gzip' : 'none';
+  const name = args.has('compression-codec') ? args.string('compression-codec') || 'gzip' : 'none';
   const type = COMPRESSION_TYPES.find((known) => known === name);
   if (type !== undefined) return type;
   throw new UsageError(`--compression-codec must be one of ${COMPRESSION_TYPES.join(', ')}`);

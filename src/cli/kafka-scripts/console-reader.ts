@@ -5,7 +5,7 @@ import { prepareZstd } from '../../protocol/records/compression/zstd';
 import type { Properties } from '../../settings/settings';
 import type { ClusterClient } from '../../tools/admin/cluster-client';
 import { explain } from '../shared/connect';
-import { type Arguments, text, UsageError } from './arguments';
+import { type Arguments, string, UsageError } from './arguments';
 import { CONNECTION_OPTIONS } from './connection';
 import { deprecatedAmong, fileOf, pairsOf, type Renamed } from './console-options';
 import { ToolError } from './java-errors';
@@ -42,18 +42,18 @@ interface Consumer<Message> {
 
 export const consumerOptions = (oldConfig: string) => ({
   ...CONNECTION_OPTIONS,
-  topic: text('the topic to read'),
-  'max-messages': text('stop after this many messages'),
-  'timeout-ms': text('stop if no message arrives for this long'),
-  'formatter-property': text('what to print, such as print.key=true; can be repeated'),
-  'formatter-config': text('a file with such properties'),
-  formatter: text('only DefaultMessageFormatter'),
-  'key-deserializer': text("one of Kafka's classes for strings, UUIDs and whole numbers"),
-  'value-deserializer': text('the same for values'),
-  'command-property': text('a setting of the client, name=value; can be repeated'),
-  property: text('the old name of --formatter-property'),
-  'consumer-property': text('the old name of --command-property'),
-  [oldConfig]: text('the old name of --command-config'),
+  topic: string('the topic to read'),
+  'max-messages': string('stop after this many messages'),
+  'timeout-ms': string('stop if no message arrives for this long'),
+  'formatter-property': string('what to print, such as print.key=true; can be repeated'),
+  'formatter-config': string('a file with such properties'),
+  formatter: string('only DefaultMessageFormatter'),
+  'key-deserializer': string("one of Kafka's classes for strings, UUIDs and whole numbers"),
+  'value-deserializer': string('the same for values'),
+  'command-property': string('a setting of the client, name=value; can be repeated'),
+  property: string('the old name of --formatter-property'),
+  'consumer-property': string('the old name of --command-property'),
+  [oldConfig]: string('the old name of --command-config'),
 });
 
 export const consumerProperties = (args: Arguments, clientId: string, oldConfig: string) =>
@@ -65,7 +65,7 @@ export const consumerProperties = (args: Arguments, clientId: string, oldConfig:
   ]);
 
 export function groupOf(args: Arguments, properties: Properties): string | undefined {
-  const named = [args.text('group'), properties.get('group.id')];
+  const named = [args.string('group'), properties.get('group.id')];
   const [group, other] = new Set(named.filter((name) => name !== undefined));
   if (other === undefined) return group;
   throw new UsageError(`--group ${group} contradicts group.id=${other}`);
@@ -141,7 +141,7 @@ export async function printMessages<Message extends Printed>(
 
 /** The function returns undefined for a message that is skipped. */
 function formatOf(args: Arguments, skipsErrors: boolean, warn: ToolContext['warn']) {
-  const formatter = args.text('formatter');
+  const formatter = args.string('formatter');
   if (formatter !== undefined && !formatter.endsWith('.DefaultMessageFormatter')) {
     throw new UsageError(`ottla does not support the formatter ${formatter}`);
   }

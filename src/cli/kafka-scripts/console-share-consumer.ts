@@ -13,7 +13,7 @@ import {
   type Delivery,
   ShareConsumer,
 } from '../../tools/admin/share-consumer';
-import { flag, text, UsageError } from './arguments';
+import { flag, string, UsageError } from './arguments';
 import { isTrue } from './console-options';
 import {
   consumerOptions,
@@ -27,7 +27,7 @@ import type { Tool } from './tool';
 const NAME = 'console-share-consumer';
 const OLD_CONFIG = 'consumer-config';
 /** Java's share consumer refuses these too. */
-const REFUSED_PROPERTIES = [
+const UNSUPPORTED_PROPERTIES = [
   ...['auto.offset.reset', 'enable.auto.commit', 'isolation.level', 'interceptor.classes'],
   ...['group.instance.id', 'group.protocol', 'group.remote.assignor'],
   ...['partition.assignment.strategy', 'session.timeout.ms', 'heartbeat.interval.ms'],
@@ -40,7 +40,7 @@ export const SHARE_CONSUMER: Tool = {
   summary: 'prints the messages that a share group hands out, and accepts them',
   options: {
     ...consumerOptions(OLD_CONFIG),
-    group: text(`the share group to join (${NAME})`),
+    group: string(`the share group to join (${NAME})`),
     reject: flag('reject the messages instead, so that nobody gets them again'),
     release: flag('release the messages instead, so that they are delivered again'),
     'reject-message-on-error': flag('if a deserializer refuses a message, reject it and go on'),
@@ -49,7 +49,7 @@ export const SHARE_CONSUMER: Tool = {
   async run(args, context) {
     args.forbid('reject', 'release');
     const properties = consumerProperties(args, NAME, OLD_CONFIG);
-    const refused = REFUSED_PROPERTIES.filter((name) => properties.has(name));
+    const refused = UNSUPPORTED_PROPERTIES.filter((name) => properties.has(name));
     if (refused.length > 0) {
       throw new UsageError(
         `a share consumer cannot set ${refused.join(', ')}. ` +

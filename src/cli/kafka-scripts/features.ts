@@ -10,9 +10,9 @@ import {
 import { isRequestError, orError } from '../../tools/admin/cluster-client';
 import { describeFeatures, updateFeatures } from '../../tools/admin/features';
 import { FAILED } from '../shared/output';
-import { wholeNumber } from '../shared/values';
-import { type Arguments, flag, text, UsageError } from './arguments';
-import { reach } from './cluster';
+import { parseInteger } from '../shared/values';
+import { type Arguments, flag, string, UsageError } from './arguments';
+import { waitForCluster } from './cluster';
 import { CONNECTION_OPTIONS } from './connection';
 import { errorIn, javaMessage } from './java-errors';
 import { byCodeUnits } from './java-order';
@@ -21,10 +21,10 @@ import type { Tool, ToolContext } from './tool';
 const MAX_LEVEL = 2 ** 15 - 1;
 
 const OPTIONS = {
-  'node-id': text('with describe: the broker to ask'),
-  feature: text('name=level, or for disable only the name; can be repeated'),
-  'release-version': text('instead of --feature: all levels of a release of Kafka, such as 4.4'),
-  metadata: text('the old way to name a release for metadata.version alone'),
+  'node-id': string('with describe: the broker to ask'),
+  feature: string('name=level, or for disable only the name; can be repeated'),
+  'release-version': string('instead of --feature: all levels of a release of Kafka, such as 4.4'),
+  metadata: string('the old way to name a release for metadata.version alone'),
   unsafe: flag('downgrade or disable even if that can destroy metadata'),
   'dry-run': flag('only check whether the change is possible'),
 };
@@ -42,11 +42,11 @@ export const FEATURE_TOOL: Tool = {
   isArgparse: true,
   options: {
     ...CONNECTION_OPTIONS,
-    'bootstrap-controller': text('controllers to ask instead of brokers: host:port,…'),
+    'bootstrap-controller': string('controllers to ask instead of brokers: host:port,…'),
     ...OPTIONS,
   },
   async run(args, context) {
-    const command = args.words.join(' ');
+    const command = args.positionals.join(' ');
     const own = OPTIONS_OF_COMMANDS.get(command);
     if (own === undefined) throw new UsageError(`ottla supports ${COMMANDS}, not '${command}'`);
     const foreign = args.among(...Object.keys(OPTIONS)).find((name) => !own.includes(name));
@@ -63,7 +63,7 @@ async function describe(args: Arguments, context: ToolContext): Promise<void> {
   if (broker !== undefined && (broker < 0 || args.has('bootstrap-controller'))) {
     throw new UsageError('ottla supports --node-id only for a broker, with --bootstrap-server');
   }
-  const { client } = await reach(args, context);
+  const { client } = await waitForCluster(args, context);
   const { features, epoch } = await client.retry(() => describeFeatures(client, broker));
   for (const { feature, level, minLevel, maxLevel } of features) {
     const cell = (value: number) =>
@@ -77,7 +77,7 @@ async function describe(args: Arguments, context: ToolContext): Promise<void> {
 }
 
 function mappingOf(args: Arguments): string[] {
-  const release = args.text('release-version') ?? releaseAt(LATEST_METADATA_VERSION);
+  const release = args.string('release-version') ?? releaseAt(LATEST_METADATA_VERSION);
   return levelsOfRelease(release).map(
     ([name, level]) => `${name}=${level}${name === METADATA_VERSION ? ` (${release})` : ''}`,
   );
@@ -92,7 +92,7 @@ async function update(command: string, args: Arguments, context: ToolContext): P
   const downgrade = args.has('unsafe') ? 'unsafe downgrade' : 'safe downgrade';
   const isDryRun = args.has('dry-run');
   const results = await orError(async () => {
-    const { client } = await reach(args, context);
+    const { client } = await waitForCluster(args, context);
     const { features } = await client.retry(() => describeFeatures(client));
     const type = command === 'upgrade' ? command : downgrade;
     const all = await client.retry(() => updateFeatures(client, levels, type, isDryRun));
@@ -122,7 +122,7 @@ async function update(command: string, args: Arguments, context: ToolContext): P
 }
 
 function levelsOf(command: string, args: Arguments): Map<string, number> {
-  const [release, metadata] = [args.text('release-version'), args.text('metadata')];
+  const [release, metadata] = [args.string('release-version'), args.string('metadata')];
   const least = command === 'upgrade' ? 1 : 0;
   if (release !== undefined) {
     return new Map(levelsOfRelease(release).filter(([, level]) => level >= least));
@@ -132,7 +132,7 @@ function levelsOf(command: string, args: Arguments): Map<string, number> {
     const [name = '', level = ''] =
       command === 'disable' ? [given, '0'] : given.split(/=(.*)/s).map((part) => part.trim());
     if (levels.has(name)) throw new UsageError(`the feature ${name} is given more than once`);
-    levels.set(name, wholeNumber(`--feature ${name}=`, level, MAX_LEVEL, least));
+    levels.set(name, parseInteger(`--feature ${name}=`, level, MAX_LEVEL, least));
   }
   if (levels.size === 0) throw new UsageError(`${command} needs --feature`);
   return levels;

@@ -2,7 +2,7 @@
 import type { TopicPartition } from '../../base/ids';
 import { partitionName } from '../../tools/admin/cluster-client';
 import { listOffsets, partitionsOfAll } from '../../tools/admin/partitions';
-import { type Arguments, flag, integerOf, text, UsageError } from './arguments';
+import { type Arguments, flag, integerOf, string, UsageError } from './arguments';
 import { CONNECTION_OPTIONS } from './connection';
 import { ToolError } from './java-errors';
 import { byCodeUnits } from './java-order';
@@ -23,15 +23,15 @@ export const GET_OFFSETS: Tool = {
   summary: 'prints offsets of partitions, as topic:partition:offset',
   options: {
     ...CONNECTION_OPTIONS,
-    'bootstrap-server': text(CONNECTION_OPTIONS['bootstrap-server'].describe, 'broker-list'),
-    topic: text('a regular expression (all topics)'),
-    partitions: text('numbers with commas between them (all partitions)'),
-    'topic-partitions': text('instead of those two: a:1,b:2-5,:0,c'),
-    time: text(`milliseconds since 1970, or ${[...TIMES.keys()].join(', ')}`),
+    'bootstrap-server': string(CONNECTION_OPTIONS['bootstrap-server'].describe, 'broker-list'),
+    topic: string('a regular expression (all topics)'),
+    partitions: string('numbers with commas between them (all partitions)'),
+    'topic-partitions': string('instead of those two: a:1,b:2-5,:0,c'),
+    time: string(`milliseconds since 1970, or ${[...TIMES.keys()].join(', ')}`),
     'exclude-internal-topics': flag('leave out the topics of Kafka itself'),
   },
   async run(args, { connect, print, warn }) {
-    const time = args.text('time') ?? 'latest';
+    const time = args.string('time') ?? 'latest';
     const timestamp = TIMES.get(time) ?? integerOf('--time', time);
     const isWanted = filterOf(args);
     const client = await connect();
@@ -57,10 +57,10 @@ export const GET_OFFSETS: Tool = {
 
 function filterOf(args: Arguments): (one: TopicPartition) => boolean {
   args.forbid('topic-partitions', 'topic', 'partitions');
-  const rules = args.text('topic-partitions')?.split(',').map(ruleOf);
+  const rules = args.string('topic-partitions')?.split(',').map(ruleOf);
   if (rules !== undefined) return (one) => rules.some((matches) => matches(one));
-  const pattern = topicPattern(args.text('topic') ?? '.*');
-  const written = args.text('partitions');
+  const pattern = topicPattern(args.string('topic') ?? '.*');
+  const written = args.string('partitions');
   const numbers = written ? written.split(',').map((one) => integerOf('--partitions', one)) : null;
   return ({ topic, partition }) => pattern.test(topic) && (numbers?.includes(partition) ?? true);
 }

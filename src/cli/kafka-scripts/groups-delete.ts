@@ -6,7 +6,14 @@ import { deleteGroup } from '../../tools/admin/groups';
 import { deleteOffsets } from '../../tools/admin/offsets';
 import { partitionsOf } from '../../tools/admin/partitions';
 import type { topicSelections } from '../shared/values';
-import { columns, errorLine, GROWING, groupsOfKind, type Kind, refusal } from './groups-shared';
+import {
+  asResponseError,
+  columns,
+  errorLine,
+  GROWING,
+  groupsOfType,
+  type Kind,
+} from './groups-shared';
 import { errorIn, javaException, javaMessage } from './java-errors';
 import { byCodeUnits, inHashOrder } from './java-order';
 import type { ToolContext } from './tool';
@@ -17,13 +24,13 @@ const ERRORS = 'org.apache.kafka.common.errors';
  * Why some of the groups must not be deleted, by group. DeleteGroups would also delete a group of
  * another kind.
  */
-export async function obstaclesOf(
+export async function deletionErrors(
   client: ClusterClient,
   kind: 'share' | 'streams',
   groups: readonly string[],
 ): Promise<Map<string, string>> {
   const states = new Map(
-    (await groupsOfKind(client, kind)).map(({ group, state }) => [group, state]),
+    (await groupsOfType(client, kind)).map(({ group, state }) => [group, state]),
   );
   const obstacleOf = (group: string): string => {
     if (states.has(group)) {
@@ -72,7 +79,7 @@ async function failureToDelete(client: ClusterClient, group: string): Promise<st
     .retry(() => deleteGroup(client, group))
     .then(
       (isDeleted) => (isDeleted ? undefined : errorIn({ errorCode: Errors.NON_EMPTY_GROUP })),
-      refusal,
+      asResponseError,
     );
   return error && javaException(error, 'deleteConsumerGroups');
 }
@@ -89,12 +96,14 @@ export async function deleteCommittedOffsets(
   for (const { topic, only } of selections) {
     const found =
       only === undefined
-        ? await client.retry(() => partitionsOf(client, topic)).catch(refusal)
+        ? await client.retry(() => partitionsOf(client, topic)).catch(asResponseError)
         : [{ topic, partition: only }];
     if (found instanceof ResponseError) rows.push({ topic, error: found });
     else partitions.push(...found);
   }
-  const results = await client.retry(() => deleteOffsets(client, group, partitions)).catch(refusal);
+  const results = await client
+    .retry(() => deleteOffsets(client, group, partitions))
+    .catch(asResponseError);
   let summary = `Request succeeded for deleting offsets from group ${group}.`;
   if (results instanceof ResponseError) {
     summary = errorLine(javaMessage(results, 'deleteConsumerGroupOffsets'));

@@ -10,7 +10,7 @@ import { describeGroupOfType } from '../../tools/admin/groups';
 import { committedOffsets, planOffsets } from '../../tools/admin/offsets';
 import { type PartitionState, type Position, partitionsOf } from '../../tools/admin/partitions';
 import { topicSelections } from '../shared/values';
-import { type Arguments, flag, integerOf, text, UsageError } from './arguments';
+import { type Arguments, flag, integerOf, string, UsageError } from './arguments';
 import { columns, errorLine, GROWING, type Kind } from './groups-shared';
 import { javaMessage, ToolError } from './java-errors';
 import { inHashOrder, partitionHash } from './java-order';
@@ -20,15 +20,15 @@ const TARGETS = {
   'to-earliest': flag('to the first offset'),
   'to-latest': flag('to the end'),
   'to-current': flag('to the committed offset, or else to the end'),
-  'to-offset': text('to this offset'),
-  'to-datetime': text('to a time, by default in UTC: 2026-01-31T12:00:00.000'),
-  'from-file': text('to the offsets in a file that --export wrote'),
+  'to-offset': string('to this offset'),
+  'to-datetime': string('to a time, by default in UTC: 2026-01-31T12:00:00.000'),
+  'from-file': string('to the offsets in a file that --export wrote'),
 };
 
 /** `kafka-share-groups` does not have these. */
 export const RELATIVE_TARGETS = {
-  'shift-by': text('by this distance, which can be negative'),
-  'by-duration': text('to a time so long ago: P1DT2H30M'),
+  'shift-by': string('by this distance, which can be negative'),
+  'by-duration': string('to a time so long ago: P1DT2H30M'),
 };
 
 export const ALL_TOPICS_OPTION = flag('all partitions in which the group has an offset');
@@ -156,7 +156,7 @@ function positionPlanner(kind: Kind, args: Arguments, print: ToolContext['print'
 
 function positionOf(args: Arguments): Position {
   const [offset, distance] = [args.integer('to-offset'), args.integer('shift-by')];
-  const [time, duration] = [args.text('to-datetime'), args.text('by-duration')];
+  const [time, duration] = [args.string('to-datetime'), args.string('by-duration')];
   if (offset !== undefined) return { kind: 'offset', value: offset };
   if (distance !== undefined) return { kind: 'relative', value: distance };
   if (time === undefined && duration === undefined) {

@@ -11,7 +11,7 @@ import {
   type Member,
 } from '../../tools/admin/groups';
 import { topicsWithPartitions } from '../../tools/admin/partitions';
-import { type Arguments, flag, optionalText, text, UsageError } from './arguments';
+import { type Arguments, flag, optionalString, string, UsageError } from './arguments';
 import { CONNECTION_OPTIONS, clientProperties } from './connection';
 import { ToolError } from './java-errors';
 import { inHashOrder } from './java-order';
@@ -25,11 +25,11 @@ export type GroupAction = (client: ClusterClient, groups: readonly string[]) => 
 
 export const GROUP_OPTIONS = {
   ...CONNECTION_OPTIONS,
-  timeout: text('milliseconds to wait for the cluster (30000)'),
-  group: text('a group; can be repeated'),
+  timeout: string('milliseconds to wait for the cluster (30000)'),
+  group: string('a group; can be repeated'),
   'all-groups': flag('all groups of this kind'),
   list: flag('list the groups'),
-  state: optionalText('show the states; with --list, a value selects some: stable,empty'),
+  state: optionalString('show the states; with --list, a value selects some: stable,empty'),
   describe: flag('show the offsets and the lag, or --members, or --state'),
   offsets: flag('with --describe: show the offsets, which is the default'),
   members: flag('with --describe: show the members'),
@@ -37,7 +37,7 @@ export const GROUP_OPTIONS = {
   delete: flag('delete groups with their offsets'),
   'delete-offsets': flag('delete the offsets of a group in the topics'),
 };
-export const TOPIC_OPTION = text('name or name:0,1 for some partitions; can be repeated');
+export const TOPIC_OPTION = string('name or name:0,1 for some partitions; can be repeated');
 
 const ACTIONS = ['list', 'describe', 'delete', 'reset-offsets', 'delete-offsets'];
 
@@ -54,7 +54,7 @@ export function checkGroupOptions(args: Arguments): void {
   args.forbid('group', 'all-groups', 'list');
   args.forbid('members', 'offsets', 'state');
   args.forbid('offsets', 'state');
-  if (args.has('describe') && args.text('state') !== undefined) {
+  if (args.has('describe') && args.string('state') !== undefined) {
     throw new UsageError('with --describe, --state takes no value');
   }
 }
@@ -69,12 +69,12 @@ export async function runOnGroups(
   const timeoutMs = String(args.integer('timeout') ?? 30_000);
   const client = await connect(clientProperties(args).set('default.api.timeout.ms', timeoutMs));
   const groups = args.has('all-groups')
-    ? (await groupsOfKind(client, kind)).map(({ group }) => group)
+    ? (await groupsOfType(client, kind)).map(({ group }) => group)
     : [...new Set(args.all('group'))];
   await action(client, groups);
 }
 
-export async function groupsOfKind(client: ClusterClient, kind: Kind) {
+export async function groupsOfType(client: ClusterClient, kind: Kind) {
   const groups = (await client.retry(() => listGroupsUnsorted(client))).filter((listed) =>
     kind === 'consumer'
       ? ['classic', kind].includes(listed.type) && isOfConsumers(listed)
@@ -84,8 +84,12 @@ export async function groupsOfKind(client: ClusterClient, kind: Kind) {
 }
 
 /** The values of `--state` or `--type`, spelled as in `all`. */
-export function chosen(args: Arguments, option: string, all: readonly string[]): readonly string[] {
-  const given = args.text(option);
+export function selectedValues(
+  args: Arguments,
+  option: string,
+  all: readonly string[],
+): readonly string[] {
+  const given = args.string(option);
   if (!given) return all;
   return given.split(',').map((word) => {
     const found = all.find((name) => name.toLowerCase() === word.trim().toLowerCase());
@@ -101,9 +105,9 @@ export function listOf(
   args: Arguments,
   { print }: ToolContext,
 ): GroupAction {
-  const states = chosen(args, 'state', allStates);
+  const states = selectedValues(args, 'state', allStates);
   return async (client) => {
-    const groups = await groupsOfKind(client, kind);
+    const groups = await groupsOfType(client, kind);
     if (!args.has('state')) return print(...groups.map(({ group }) => group));
     const rows = groups.filter(({ state }) => states.includes(state));
     await print(
@@ -176,7 +180,7 @@ export const failureLine = (kind: Kind, reason: string): string =>
   errorLine(`Executing ${kind} group command failed due to ${reason}`);
 
 /** Returns an error with which a broker has refused one item, so that the others go on. */
-export function refusal(error: unknown): ResponseError {
+export function asResponseError(error: unknown): ResponseError {
   if (error instanceof ResponseError) return error;
   if (!(error instanceof NotFoundError)) throw error;
   return new ResponseError(Errors.UNKNOWN_TOPIC_OR_PARTITION, error.message, undefined);

@@ -1,7 +1,7 @@
 /** `kafka-consumer-groups`: its options, and how it lists and resets. */
 import { isRequestError } from '../../tools/admin/cluster-client';
 import { topicSelections } from '../shared/values';
-import { type Arguments, optionalText } from './arguments';
+import { type Arguments, optionalString } from './arguments';
 import { deleteCommittedOffsets, deleteGroups } from './groups-delete';
 import { describeGroups } from './groups-describe';
 import {
@@ -16,14 +16,14 @@ import {
 } from './groups-reset';
 import {
   checkGroupOptions,
-  chosen,
   columns,
   consumerGroup,
   failureLine,
   GROUP_OPTIONS,
   type GroupAction,
-  groupsOfKind,
+  groupsOfType,
   runOnGroups,
+  selectedValues,
   TOPIC_OPTION,
 } from './groups-shared';
 import { javaException, ToolError } from './java-errors';
@@ -40,7 +40,7 @@ export const GROUPS: Tool = {
   summary: 'lists, describes and deletes consumer groups, and changes their offsets',
   options: {
     ...GROUP_OPTIONS,
-    type: optionalText('with --list: show the types; a value selects some: classic,consumer'),
+    type: optionalString('with --list: show the types; a value selects some: classic,consumer'),
     topic: TOPIC_OPTION,
     'all-topics': ALL_TOPICS_OPTION,
     ...RESET_OPTIONS,
@@ -84,10 +84,13 @@ function reasonOf(error: unknown, args: Arguments): string {
 }
 
 function listOf(args: Arguments, { print }: ToolContext): GroupAction {
-  const [states, types] = [chosen(args, 'state', STATES), chosen(args, 'type', TYPES)];
+  const [states, types] = [
+    selectedValues(args, 'state', STATES),
+    selectedValues(args, 'type', TYPES),
+  ];
   const shown = (['type', 'state'] as const).filter((column) => args.has(column));
   return async (client) => {
-    const groups = await groupsOfKind(client, 'consumer');
+    const groups = await groupsOfType(client, 'consumer');
     if (shown.length === 0) return print(...groups.map(({ group }) => group));
     const rows = groups.flatMap((listed) => {
       const type = types.find((name) => name.toLowerCase() === listed.type);

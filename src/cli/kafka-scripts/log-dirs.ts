@@ -18,20 +18,23 @@ import { readListeners } from '../../settings/listeners';
 import { type Properties, Settings } from '../../settings/settings';
 import { ExitError, USAGE } from '../shared/output';
 import { readProperties } from '../shared/properties-file';
-import { flag, text } from './arguments';
+import { flag, string } from './arguments';
 
 export const FORMAT_OPTIONS = {
-  config: text('the server.properties file of the node', 'c'),
-  'cluster-id': text('the id of the cluster', 't'),
-  'add-scram': text(
+  config: string('the server.properties file of the node', 'c'),
+  'cluster-id': string('the id of the cluster', 't'),
+  'add-scram': string(
     'a user: SCRAM-SHA-256=[name=alice,password=… or password-file=FILE]; can be repeated',
     'S',
   ),
   'ignore-formatted': flag('skip directories that are already formatted', 'g'),
-  'release-version': text('use the features of this Kafka release', 'r'),
-  feature: text('the level of a feature, name=level; can be repeated', 'f'),
+  'release-version': string('use the features of this Kafka release', 'r'),
+  feature: string('the level of a feature, name=level; can be repeated', 'f'),
   standalone: flag('start a new quorum with this controller only', 's'),
-  'initial-controllers': text('the controllers of a new quorum: id@host:port:directory-id,…', 'I'),
+  'initial-controllers': string(
+    'the controllers of a new quorum: id@host:port:directory-id,…',
+    'I',
+  ),
   'no-initial-controllers': flag('this controller joins an existing quorum later', 'N'),
 };
 

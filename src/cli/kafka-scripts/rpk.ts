@@ -11,7 +11,7 @@ import type { Properties } from '../../settings/settings';
 import { type ClusterClient, ResponseError } from '../../tools/admin/cluster-client';
 import { createTopics, listTopics } from '../../tools/admin/topics';
 import { RPK_OPTIONS } from '../container/redpanda/rpk-options';
-import { bootstrapUser, rpkWords } from '../container/redpanda/settings';
+import { bootstrapUser, splitRpkArgs } from '../container/redpanda/settings';
 import { addressFile } from '../container/redpanda/start';
 import { FAILED } from '../shared/output';
 import { readProperties } from '../shared/properties-file';
@@ -36,8 +36,8 @@ const TIMEOUT_MS = '5000';
 
 export const RPK: Tool = {
   summary: SUMMARY,
-  async run({ words }, { connect, print, env }): Promise<number> {
-    const { values, positionals } = parse(rpkWords(words));
+  async run({ positionals: args }, { connect, print, env }): Promise<number> {
+    const { values, positionals } = parse(splitRpkArgs(args));
     if (values.help || positionals.length === 0) return print(`${SUMMARY}.`).then(() => 0);
     const name = positionals.slice(0, 2).join(' ');
     const command = COMMANDS.get(name);

@@ -21,7 +21,7 @@ const TOOLS_BY_CLASS = new Map([
 
 export const runClass = (tools: Readonly<Record<string, () => Tool>>): Tool => ({
   summary: 'runs the tool of a Java class',
-  async run({ words: [className = '', ...rest] }, context) {
+  async run({ positionals: [className = '', ...rest] }, context) {
     const name = TOOLS_BY_CLASS.get(className.replace(/.*\./, '')) ?? '';
     const load = tools[name];
     if (load !== undefined) return runTool(name, load(), rest, context);

@@ -15,9 +15,9 @@ import type { Terminal, Tool, ToolContext } from './tool';
 const KAFKA_VERSION = '4.4.0';
 
 /** Runs a tool as this process, and ends the process. */
-export async function toolCommand(name: string, tool: Tool, words: readonly string[]) {
+export async function toolCommand(name: string, tool: Tool, argv: readonly string[]) {
   const terminal = processTerminal();
-  const exitCode = await keepProcessAlive(() => runTool(name, tool, words, terminal));
+  const exitCode = await keepProcessAlive(() => runTool(name, tool, argv, terminal));
   // Standard input can still be open, and the lookup of a host name can still be under way.
   process.stdout.write('', () => process.stderr.write('', () => process.exit(exitCode)));
 }
@@ -26,7 +26,7 @@ export async function toolCommand(name: string, tool: Tool, words: readonly stri
 export async function runTool(
   name: string,
   tool: Tool,
-  words: readonly string[],
+  argv: readonly string[],
   terminal: Terminal,
 ): Promise<number> {
   const clients: ClusterClient[] = [];
@@ -34,15 +34,15 @@ export async function runTool(
     terminal.write(lines.map((line) => `${line}\n`).join(''));
   let commandConfig: string | undefined;
   try {
-    const args = new Arguments(words, tool);
+    const args = new Arguments(argv, tool);
     const isJopt = tool.options !== undefined && !tool.isArgparse;
-    if (args.has('help') || (isJopt && words.length === 0)) {
+    if (args.has('help') || (isJopt && argv.length === 0)) {
       if (isJopt) terminal.warn(helpOf(name, tool));
       else await print(helpOf(name, tool));
       return isJopt ? FAILED : 0;
     }
     if (isJopt && args.has('version')) return await print(KAFKA_VERSION).then(() => 0);
-    if (isJopt && args.words.length > 0) {
+    if (isJopt && args.positionals.length > 0) {
       // The words are not shown, because they can be parts of a password that lacks quotes.
       terminal.warn(`${name}: words that belong to no option are ignored. Are quotes missing?`);
     }

@@ -7,10 +7,11 @@ import {
 import { deleteShareOffsets, sharePartitions } from '../../tools/admin/group-offsets';
 import { describeGroupOfType, type GroupDescription, type Member } from '../../tools/admin/groups';
 import { ExitError, FAILED } from '../shared/output';
-import { type Arguments, text } from './arguments';
-import { deleteGroups, obstaclesOf } from './groups-delete';
+import { type Arguments, string } from './arguments';
+import { deleteGroups, deletionErrors } from './groups-delete';
 import { ALL_TOPICS_OPTION, csvOf, RESET_OPTIONS, resetTable, resetterOf } from './groups-reset';
 import {
+  asResponseError,
   assignmentText,
   checkGroupOptions,
   columns,
@@ -21,7 +22,6 @@ import {
   type GroupAction,
   hostOf,
   listOf,
-  refusal,
   runOnGroups,
   stateOf,
   when,
@@ -34,7 +34,7 @@ export const SHARE_GROUPS: Tool = {
   summary: 'lists, describes and deletes share groups, and changes their offsets',
   options: {
     ...GROUP_OPTIONS,
-    topic: text('a topic, or for a reset also name:0,1; can be repeated'),
+    topic: string('a topic, or for a reset also name:0,1; can be repeated'),
     'all-topics': ALL_TOPICS_OPTION,
     ...RESET_OPTIONS,
   },
@@ -58,7 +58,7 @@ function actionOf(args: Arguments, context: ToolContext): GroupAction {
   if (args.has('describe')) return (client, groups) => describe(client, groups, args, context);
   if (args.has('delete')) {
     return async (client, groups) =>
-      deleteGroups(client, 'share', groups, print, await obstaclesOf(client, 'share', groups));
+      deleteGroups(client, 'share', groups, print, await deletionErrors(client, 'share', groups));
   }
   const group = args.required('group');
   if (args.has('delete-offsets')) {
@@ -157,7 +157,7 @@ async function deleteOffsets(client: ClusterClient, group: string, given: readon
   const topics = [...new Set(given)].sort(byCodeUnits);
   const results = await client
     .retry(() => deleteShareOffsets(client, group, topics))
-    .catch(refusal);
+    .catch(asResponseError);
   const statusOf = (topic: string): string => {
     const error =
       results instanceof ResponseError

@@ -17,7 +17,7 @@ export const STORAGE: Tool = {
   isArgparse: true,
   options: FORMAT_OPTIONS,
   async run(args, { env, print }) {
-    const [command = '', surplus] = args.words;
+    const [command = '', surplus] = args.positionals;
     // The word is not shown, because it can be a part of a password that lacks quotes.
     if (surplus !== undefined) throw new UsageError('a word belongs to no option');
     if (command === 'info') {
@@ -61,10 +61,10 @@ async function format(args: Arguments, env: Terminal['env']): Promise<readonly s
       'cluster-id': args.required('cluster-id'),
       'add-scram': args.all('add-scram'),
       'ignore-formatted': args.has('ignore-formatted'),
-      'release-version': args.text('release-version'),
+      'release-version': args.string('release-version'),
       feature: args.all('feature'),
       standalone: args.has('standalone') || (isAlone && !namesVoters),
-      'initial-controllers': args.text('initial-controllers'),
+      'initial-controllers': args.string('initial-controllers'),
       'no-initial-controllers': args.has('no-initial-controllers'),
     },
     properties,

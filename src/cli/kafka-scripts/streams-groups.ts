@@ -17,8 +17,8 @@ import { offsetRanges, partitionsOfAll } from '../../tools/admin/partitions';
 import { deleteTopic } from '../../tools/admin/topics';
 import { FAILED } from '../shared/output';
 import { topicSelections } from '../shared/values';
-import { type Arguments, flag, text } from './arguments';
-import { deleteCommittedOffsets, deleteGroups, obstaclesOf } from './groups-delete';
+import { type Arguments, flag, string } from './arguments';
+import { deleteCommittedOffsets, deleteGroups, deletionErrors } from './groups-delete';
 import {
   activeGroupLine,
   csvOf,
@@ -65,7 +65,7 @@ export const STREAMS_GROUPS: Tool = {
     'all-input-topics': flag('all source topics in which the group has an offset'),
     ...RESET_OPTIONS,
     ...RELATIVE_TARGETS,
-    'delete-internal-topic': text('with a reset: also delete this topic; can be repeated'),
+    'delete-internal-topic': string('with a reset: also delete this topic; can be repeated'),
     [ALL_INTERNAL]: flag('with a reset or --delete: also delete changelogs and repartition topics'),
   },
   unsupported: ['topology'],
@@ -189,7 +189,7 @@ function memberTable(found: GroupDescription, isVerbose: boolean) {
 
 /** For example `ACTIVE: 0:[0,1]; 1:[2]; STANDBY: 1:[0]; `. */
 function tasksText(prefix: string, tasks: Tasks | undefined): string {
-  const texts = (['active', 'standby', 'warmup'] as const).map((role) => {
+  const strings = (['active', 'standby', 'warmup'] as const).map((role) => {
     const bySubtopology = groupBy(tasks?.[role] ?? [], (name) => name.replace(/_\d+$/, ''));
     const parts = Array.from(
       bySubtopology,
@@ -197,7 +197,7 @@ function tasksText(prefix: string, tasks: Tasks | undefined): string {
     );
     return parts.length === 0 ? '' : `${prefix}${role.toUpperCase()}: ${parts.join('')}`;
   });
-  return texts.join('');
+  return strings.join('');
 }
 
 async function stateTable(found: GroupDescription, isVerbose: boolean, client: ClusterClient) {
@@ -250,7 +250,7 @@ async function remove(
   args: Arguments,
   print: Print,
 ): Promise<void> {
-  const obstacles = await obstaclesOf(client, 'streams', groups);
+  const obstacles = await deletionErrors(client, 'streams', groups);
   const topicsByGroup = new Map<string, readonly string[]>();
   for (const group of args.has(ALL_INTERNAL) ? groups : []) {
     if (!obstacles.has(group)) topicsByGroup.set(group, await internalTopics(client, group, print));

@@ -3,8 +3,8 @@ import { ZERO_UUID } from '../../base/ids';
 import { ApiError, Errors } from '../../protocol/errors';
 import type { ClusterClient } from '../../tools/admin/cluster-client';
 import { addPartitions, createTopics, deleteTopic, type NewTopic } from '../../tools/admin/topics';
-import { keepTrying } from '../shared/retry';
-import { type Arguments, flag, text, UsageError } from './arguments';
+import { retryUntilTimeout } from '../shared/retry';
+import { type Arguments, flag, string, UsageError } from './arguments';
 import { CONNECTION_OPTIONS, ZOOKEEPER_OPTION } from './connection';
 import { describeTopics, PARTITION_FILTERS } from './describe-topics';
 import { javaMessage, ToolError } from './java-errors';
@@ -49,12 +49,12 @@ export const TOPICS: Tool = {
     describe: flag('print the settings and partitions of topics'),
     alter: flag('add partitions to topics'),
     delete: flag('delete topics'),
-    topic: text('a name for --create, otherwise a regular expression'),
-    'topic-id': text('the id of the topic to describe'),
-    partitions: text('the number of partitions'),
-    'replication-factor': text('the number of replicas of each partition'),
-    'replica-assignment': text('the brokers of each partition: 1:2,2:3,…'),
-    config: text('a setting of the new topic, name=value; can be repeated'),
+    topic: string('a name for --create, otherwise a regular expression'),
+    'topic-id': string('the id of the topic to describe'),
+    partitions: string('the number of partitions'),
+    'replication-factor': string('the number of replicas of each partition'),
+    'replica-assignment': string('the brokers of each partition: 1:2,2:3,…'),
+    config: string('a setting of the new topic, name=value; can be repeated'),
     'if-exists': flag('it is no error if no topic matches'),
     'if-not-exists': flag('it is no error if the topic exists'),
     'exclude-internal': flag('leave out the topics of Kafka itself'),
@@ -63,7 +63,7 @@ export const TOPICS: Tool = {
     'unavailable-partitions': flag('describe only partitions without a leader'),
     'under-min-isr-partitions': flag('describe only partitions below min.insync.replicas'),
     'at-min-isr-partitions': flag('describe only partitions at min.insync.replicas'),
-    'partition-size-limit-per-response': text('how many partitions to ask for at a time'),
+    'partition-size-limit-per-response': string('how many partitions to ask for at a time'),
   },
   unsupported: ['delete-config', 'disable-rack-aware', 'force'],
   run: (args, context) => ACTIONS[actionOf(args)](args, context),
@@ -109,7 +109,7 @@ async function create(args: Arguments, { connect, print, warn }: ToolContext): P
   }
   if ((partitions ?? 1) < 1) throw new ToolError('The partitions must be greater than 0');
   const client = await connect();
-  const created = await keepTrying(
+  const created = await retryUntilTimeout(
     Math.min(LATE_BROKER_MS, client.timeoutMs),
     warn,
     () => client.retry(() => createTopics(client, [{ ...wanted, ...details }])),
@@ -143,7 +143,7 @@ async function forEach(topics: readonly Topic[], change: (name: string) => Promi
 }
 
 async function list(args: Arguments, { connect, print }: ToolContext): Promise<void> {
-  const topics = await matchingTopics(await connect(), args, args.text('topic'));
+  const topics = await matchingTopics(await connect(), args, args.string('topic'));
   await print(topics.map(({ name }) => name).join('\n'));
 }
 
@@ -179,9 +179,9 @@ async function matchingTopics(client: ClusterClient, args: Arguments, written = 
 
 /** Throws a ToolError if the options name topics, and there are none. */
 async function existingTopics(client: ClusterClient, args: Arguments): Promise<Topic[]> {
-  const id = args.has('describe') ? args.text('topic-id') : undefined;
+  const id = args.has('describe') ? args.string('topic-id') : undefined;
   const isById = id !== undefined && id !== ZERO_UUID;
-  const written = isById ? undefined : args.text('topic');
+  const written = isById ? undefined : args.string('topic');
   const all = await matchingTopics(client, args, written);
   const topics = all.filter(({ topicId }) => !isById || topicId === id);
   if (topics.length > 0 || args.has('if-exists') || !(isById || written)) return topics;
@@ -190,7 +190,7 @@ async function existingTopics(client: ClusterClient, args: Arguments): Promise<T
 }
 
 function replicasOf(args: Arguments): NewTopic['replicas'] {
-  const partitions = args.text('replica-assignment')?.split(',').filter(Boolean) ?? [];
+  const partitions = args.string('replica-assignment')?.split(',').filter(Boolean) ?? [];
   const replicas = partitions.map((brokers) =>
     brokers.split(':').map((id) => {
       if (/^\s*\d{1,9}\s*$/.test(id)) return Number(id);

@@ -6,8 +6,8 @@ import { errorMessage, systemErrorCode } from '../../base/system-error';
 import { bootstrapServersBehind } from '../container/zookeeper/find-brokers';
 import { parseConnect, probe } from '../container/zookeeper/messages';
 import { readProperties } from '../shared/properties-file';
-import { keepTrying } from '../shared/retry';
-import { type Arguments, flag, integerOf, text, UsageError } from './arguments';
+import { retryUntilTimeout } from '../shared/retry';
+import { type Arguments, flag, integerOf, string, UsageError } from './arguments';
 import { waitForBrokers } from './connection';
 import { ToolError } from './java-errors';
 import type { Tool, ToolContext } from './tool';
@@ -51,7 +51,7 @@ const COMMANDS: Readonly<Record<string, Command>> = {
     'HOST PORT SECONDS',
     ([host = '', port = '', seconds], _args, context) => {
       const number = integerOf('PORT', port);
-      return until(seconds, context, () => knock(host, number));
+      return until(seconds, context, () => checkPort(host, number));
     },
   ],
   path: ['PATH MODE', ([path = '', mode = '']) => access(path, mode)],
@@ -74,9 +74,9 @@ export const UTILITY_BELT: Tool = {
     .join('\n'),
   isArgparse: true,
   options: {
-    'bootstrap-server': text('host:port,…', 'b', 'bootstrap_broker_list', 'bootstrap-servers'),
-    'command-config': text('a properties file with the settings of the client', 'c', 'config'),
-    zookeeper: text(
+    'bootstrap-server': string('host:port,…', 'b', 'bootstrap_broker_list', 'bootstrap-servers'),
+    'command-config': string('a properties file with the settings of the client', 'c', 'config'),
+    zookeeper: string(
       'instead of -b: the zookeeper.connect of the brokers',
       'z',
       'zookeeper_connect',
@@ -85,7 +85,7 @@ export const UTILITY_BELT: Tool = {
   },
   unsupported: ['s', 'security', 'security-protocol', 'ignore_cert', 'username', 'password'],
   async run(args, context) {
-    const [name = '', ...words] = args.words;
+    const [name = '', ...words] = args.positionals;
     const command = Object.hasOwn(COMMANDS, name) ? COMMANDS[name] : undefined;
     if (command === undefined) throw new UsageError(`ottla does not support the command '${name}'`);
     const [parameters, run] = command;
@@ -101,9 +101,9 @@ async function kafkaReady(
   args: Arguments,
   { env, open, warn }: ToolContext,
 ): Promise<void> {
-  const [file, zookeeper] = [args.text('command-config'), args.text('zookeeper')];
+  const [file, zookeeper] = [args.string('command-config'), args.string('zookeeper')];
   const servers =
-    args.text('bootstrap-server') ??
+    args.string('bootstrap-server') ??
     (zookeeper && (await bootstrapServersBehind(zookeeper, env, warn)));
   const properties = new Map(file === undefined ? [] : readProperties(file));
   if (servers !== undefined) properties.set('bootstrap.servers', servers);
@@ -120,7 +120,7 @@ function zooKeeperReady(
   const { servers } = parseConnect(zookeeper);
   return until(seconds, context, async () => {
     const findings = await Promise.all(servers.map(probe));
-    if (findings.includes('stand-in') || findings.includes('zookeeper')) return;
+    if (findings.includes('substitute') || findings.includes('zookeeper')) return;
     throw new ToolError(`nothing answers at ${zookeeper}`);
   });
 }
@@ -141,14 +141,14 @@ function access(path: string, mode: string): void {
 }
 
 const until = (seconds: string | undefined, { warn }: ToolContext, check: () => Promise<void>) =>
-  keepTrying(millisecondsOf(seconds), warn, check, (error) => error instanceof ToolError);
+  retryUntilTimeout(millisecondsOf(seconds), warn, check, (error) => error instanceof ToolError);
 
 function millisecondsOf(seconds = ''): number {
   if (/^\d+(\.\d+)?$/.test(seconds)) return Math.round(1000 * Number(seconds));
   throw new UsageError(`SECONDS must be a number, not '${seconds}'`);
 }
 
-async function knock(host: string, port: number): Promise<void> {
+async function checkPort(host: string, port: number): Promise<void> {
   if (port < 0 || port > 65_535) throw new UsageError(`${port} is not a port`);
   const socket = connect({ host, port, signal: AbortSignal.timeout(ATTEMPT_MS) });
   try {

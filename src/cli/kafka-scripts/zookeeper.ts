@@ -1,7 +1,7 @@
 /** ZooKeeper's own scripts, as far as compose files use them to start it and check its health. */
 import { spawn } from 'node:child_process';
 import { text } from 'node:stream/consumers';
-import { standInCommand } from '../container/zookeeper/command';
+import { substituteCommand } from '../container/zookeeper/command';
 import { bootstrapServersBehind, listBrokers } from '../container/zookeeper/find-brokers';
 import { exchange, parseConnect, probe } from '../container/zookeeper/messages';
 import { hasBrokerVariables, readRole } from '../container/zookeeper/role';
@@ -13,22 +13,22 @@ const STATUS_TIMEOUT_MS = 5_000;
 
 export const SERVER_START: Tool = {
   summary: 'runs the controller that takes the place of ZooKeeper: [-daemon] FILE',
-  async run({ words }, context) {
-    const file = words.find((word) => !word.startsWith('-'));
-    return words.includes('-daemon') ? startDaemon(file) : startInForeground(context, file);
+  async run({ positionals }, context) {
+    const file = positionals.find((word) => !word.startsWith('-'));
+    return positionals.includes('-daemon') ? startDaemon(file) : startInForeground(context, file);
   },
 };
 
 /** Never resolves. A signal ends the process. */
 async function startInForeground({ env }: ToolContext, file?: string): Promise<void> {
-  await standInCommand(env, file);
+  await substituteCommand(env, file);
   await new Promise(() => undefined);
 }
 
 function startDaemon(file: string | undefined): void {
   const args = [process.argv[1] ?? '', 'zookeeper-server-start', ...(file ? [file] : [])];
   // Whatever stays in the foreground decides about the health of the container. Next to a broker,
-  // the stand-in leaves that file alone anyway, and needs its name to share the secret.
+  // the substitute leaves that file alone anyway, and needs its name to share the secret.
   const env = { ...process.env, ...(!hasBrokerVariables(process.env) && { OTTLA_READY_FILE: '' }) };
   spawn(process.execPath, args, { detached: true, stdio: ['ignore', 1, 2], env }).unref();
 }
@@ -36,7 +36,7 @@ function startDaemon(file: string | undefined): void {
 export const ZK_SERVER: Tool = {
   summary: 'start, start-foreground or status of the controller that takes the place of ZooKeeper',
   async run(args, context) {
-    const [command, file] = args.words;
+    const [command, file] = args.positionals;
     if (command === 'start') return startDaemon(file);
     if (command === 'start-foreground') return startInForeground(context, file);
     if (command !== 'status') throw new UsageError('use start, start-foreground or status');
@@ -54,7 +54,7 @@ export const ZK_SERVER: Tool = {
 export const shell = (hasServerOption: boolean): Tool => ({
   summary: 'answers `ls` for /, /brokers, /brokers/ids and /brokers/topics',
   async run(args, context) {
-    const words = [...args.words];
+    const words = [...args.positionals];
     const namesServer = !hasServerOption || (words[0] === '-server' && words.shift());
     const connect = namesServer ? words.shift() : `localhost:${readRole(context.env).clientPort}`;
     if (connect === undefined) throw new UsageError('the address of ZooKeeper is missing');
@@ -70,11 +70,11 @@ async function list(connect: string, line: string, context: ToolContext) {
   const path = /^ls\s+(\S*?)\/?$/.exec(line)?.[1];
   const { servers } = parseConnect(connect);
   const findings = await Promise.all(servers.map(probe));
-  const standIn = servers[findings.indexOf('stand-in')];
-  if (standIn === undefined && !findings.includes('zookeeper')) {
+  const substitute = servers[findings.indexOf('substitute')];
+  if (substitute === undefined && !findings.includes('zookeeper')) {
     throw new ToolError(`nothing answers at ${connect}`);
   }
-  const listing = standIn && (await listBrokers(standIn, connect, context.env));
+  const listing = substitute && (await listBrokers(substitute, connect, context.env));
   const hasBrokers = listing !== undefined && (listing.clusterId || listing.brokers.length > 0);
   // Of a real ZooKeeper, ottla knows only the node that each one has.
   if (path === '') return hasBrokers ? ['brokers', 'zookeeper'] : ['zookeeper'];

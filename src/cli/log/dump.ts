@@ -66,7 +66,7 @@ export function* dumpFile(file: string, options: DumpOptions, report: Report): G
       `ottla: ${file} is no segment, index, snapshot or checkpoint. ${advice}`,
     );
   }
-  const entries = untilDamage(() => read(file, options, report), report);
+  const entries = untilCorruption(() => read(file, options, report), report);
   if (options.json === true) {
     for (const entry of entries) yield JSON.stringify(plain({ file, ...entry }));
   } else {
@@ -75,7 +75,7 @@ export function* dumpFile(file: string, options: DumpOptions, report: Report): G
   }
 }
 
-function* untilDamage(read: () => Iterable<object>, report: Report): Generator<object> {
+function* untilCorruption(read: () => Iterable<object>, report: Report): Generator<object> {
   try {
     yield* read();
   } catch (error) {

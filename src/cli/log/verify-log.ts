@@ -112,7 +112,7 @@ class LogCheck {
       }
       return true;
     });
-    if (isReadable === undefined) this.#skipDamage();
+    if (isReadable === undefined) this.#skipCorruption();
     // If the segment is damaged, its indexes are not to blame for the differences.
     if (findings.problems.slice(problemsBefore).every((found) => found.file !== file))
       indexes?.finish();
@@ -133,7 +133,7 @@ class LogCheck {
     findings.checked.records += records.length;
     if (problem !== undefined) {
       report(problem);
-      this.#skipDamage();
+      this.#skipCorruption();
       return;
     }
     // In the formats 0 and 1, a batch has only its last offset.
@@ -153,15 +153,15 @@ class LogCheck {
     const expected = this.#nextOffset ?? offset;
     this.#nextOffset = offset;
     if (offset === expected) return;
-    this.#producers.forget();
+    this.#producers.reset();
     if (offset < expected) report(`is out of order: the next offset is ${expected}`);
     else if (!this.#mayHaveGaps)
       report(`follows a gap: the offsets ${expected} to ${offset - 1} are missing`);
   }
 
-  #skipDamage(): void {
+  #skipCorruption(): void {
     this.#nextOffset = undefined;
-    this.#producers.forget();
+    this.#producers.reset();
   }
 
   #checkEpoch(bytes: Buffer, report: (problem: string) => void): void {

@@ -39,7 +39,7 @@ export class ProducerCheck {
   ) {}
 
   /** Batches are missing here, because of compaction or damage. They could be from any producer. */
-  forget(): void {
+  reset(): void {
     this.#producers.clear();
     this.#openSince.clear();
     this.#seenFrom = undefined;

@@ -119,7 +119,7 @@ class DirCheck {
       startOffset: offsetIn(START_OFFSET_FILE) ?? 0,
       mayBeCompacted:
         !isKnown || this.#compactedTopics.has(topic) || offsetIn(CLEANER_OFFSET_FILE) !== undefined,
-      onRecord: (record) => this.#learn(record),
+      onRecord: (record) => this.#trackMetadata(record),
     });
     if (this.#isClean || offsetIn(RECOVERY_POINT_FILE)) this.#checkTopicId(path, topic);
     if (endOffset === undefined) return;
@@ -155,7 +155,7 @@ class DirCheck {
     let lastType: string | undefined;
     for (const { position, bytes } of readBatches(file)) {
       const { records, problem } = decodeBatch(bytes, METADATA_TOPIC);
-      if (problem === undefined) for (const record of records) this.#learn(record);
+      if (problem === undefined) for (const record of records) this.#trackMetadata(record);
       else this.findings.add(file, `the batch at position ${position} ${problem}`);
       lastType = records.at(-1)?.type;
     }
@@ -163,7 +163,7 @@ class DirCheck {
   }
 
   /** A topic that was compacted at any time can have gaps. */
-  #learn({ type, value }: DecodedRecord): void {
+  #trackMetadata({ type, value }: DecodedRecord): void {
     if (type === 'TopicRecord') {
       const { name, topicId } = value as RecordValue<'TopicRecord'>;
       this.#topicIds.set(name, topicId);

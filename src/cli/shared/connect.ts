@@ -12,7 +12,7 @@ import { securityOf } from '../../tools/admin/security';
 import { networkTransport, type Transport } from '../../tools/admin/transport';
 import { ExitError, USAGE } from './output';
 import { readProperties } from './properties-file';
-import { wholeNumber } from './values';
+import { parseInteger } from './values';
 
 export interface CommonArgs {
   bootstrapServer?: string;
@@ -33,7 +33,7 @@ export const bootstrapServersOf = (args: CommonArgs, properties: Properties): st
 export function clientOf(
   args: CommonArgs,
   given = clientProperties(args),
-  timeoutMs = 1000 * wholeNumber('--timeout', args.timeout ?? '15', 86_400, 1),
+  timeoutMs = 1000 * parseInteger('--timeout', args.timeout ?? '15', 86_400, 1),
   adapt = (transport: Transport): Transport => transport,
 ): ClusterClient {
   const platform = nodePlatform({ keepsProcessAlive: false });

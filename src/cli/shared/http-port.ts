@@ -9,11 +9,11 @@ export interface HttpUrls {
 }
 
 /** A person reads the output, so the port opens without being asked for. */
-export const isForPerson = ({ json }: { readonly json?: boolean }): boolean =>
+export const isInteractive = ({ json }: { readonly json?: boolean }): boolean =>
   json !== true && process.stdout.isTTY === true;
 
 /** A port that nobody has asked for must not stop the broker if it is in use. */
-export const warnIfClosed = <Port>(opening: Promise<Port>, log: Logger) =>
+export const warnIfUnavailable = <Port>(opening: Promise<Port>, log: Logger) =>
   opening.catch((error: unknown) => {
     if (!(error instanceof OperatorError) || error.cause === undefined) throw error;
     log.warn('there is no HTTP port', { reason: error.message });

@@ -5,7 +5,7 @@ import { describeConnectError, isRetriableConnectError } from '../../tools/admin
 const PAUSE_MS = 100;
 
 /** Repeats `attempt` and says what it waits for. After the timeout, rejects with the last error. */
-export async function keepTrying<T>(
+export async function retryUntilTimeout<T>(
   timeoutMs: number,
   warn: (line: string) => void,
   attempt: () => Promise<T>,

@@ -14,7 +14,7 @@ const PROGRESS_MS = 1_000;
 /** How long a signal during the start waits for the start to finish. */
 const START_MS = 1_000;
 /** Under npm, ottla receives Ctrl-C from the terminal, and within this time again from npm. */
-const ECHO_MS = 500;
+const DUPLICATE_MS = 500;
 const PARENT_CHECK_MS = 200;
 
 /** On Windows they come only from the console: Ctrl-C, Ctrl-Break, and closing its window. */
@@ -46,7 +46,7 @@ function receive(signal: NodeJS.Signals): void {
       echo = undefined;
     };
     // If the stop blocks the event loop, timers run before the echo that has arrived meanwhile.
-    setTimeout(() => setImmediate(endEcho), ECHO_MS).unref();
+    setTimeout(() => setImmediate(endEcho), DUPLICATE_MS).unref();
   }
   listener?.(signal, isFirst);
 }
@@ -68,7 +68,7 @@ export interface Signals {
   /** Stops the node, like the first signal. */
   stop(): void;
   /** Call this when the node has started. It stops immediately if a signal came before. */
-  nodeRuns(broker: Pick<KafkaNode, 'stop'>): void;
+  onNodeStarted(broker: Pick<KafkaNode, 'stop'>): void;
 }
 
 /** For a command that is about to start a node. */
@@ -76,7 +76,7 @@ export function stopOnSignals(): Signals {
   let running: Pick<KafkaNode, 'stop'> | undefined;
   let endOfStart: NodeJS.Timeout | undefined;
   let isAsked = false;
-  const ask = (exitCode: number): void => {
+  const requestStop = (exitCode: number): void => {
     if (isAsked) return;
     isAsked = true;
     if (running !== undefined) void stop(running);
@@ -85,8 +85,8 @@ export function stopOnSignals(): Signals {
   };
   onStop(ask);
   return {
-    stop: () => ask(128 + constants.signals.SIGTERM),
-    nodeRuns(broker) {
+    stop: () => requestStop(128 + constants.signals.SIGTERM),
+    onNodeStarted(broker) {
       running = broker;
       clearTimeout(endOfStart);
       if (isAsked) void stop(broker);
@@ -113,7 +113,7 @@ export function stopAtEof(running: Pick<Signals, 'stop'>): void {
  * does not always show that, because forked children of the parent keep it open.
  * This keeps the process alive.
  */
-export function onEndOfParent(end: () => void): void {
+export function onParentExit(end: () => void): void {
   const parent = process.ppid;
   const isGone = (): boolean => {
     // Windows keeps the old id. Other systems give an orphan a new parent.

@@ -2,7 +2,7 @@
 import type { Properties } from '../../settings/settings';
 import { ExitError, USAGE } from './output';
 
-export const MOST_PARTITIONS = 10_000;
+export const MAX_PARTITIONS = 10_000;
 
 /** Parses the values of `--set`. Throws ExitError. */
 export function settingsOf(pairs: readonly string[], flag = '--set'): Properties {
@@ -16,7 +16,7 @@ export function settingsOf(pairs: readonly string[], flag = '--set'): Properties
 }
 
 /** Parses the value of an option that needs a number. Throws ExitError. */
-export function wholeNumber(flag: string, text: string, most: number, least = 0): number {
+export function parseInteger(flag: string, text: string, most: number, least = 0): number {
   const value = /^\d+$/.test(text) ? Number(text) : Number.NaN;
   if (!(value >= least && value <= most)) {
     throw new ExitError(
@@ -28,13 +28,17 @@ export function wholeNumber(flag: string, text: string, most: number, least = 0)
 }
 
 /** Parses an option with an int32, if it is given. Throws ExitError. */
-export const optionalNumber = (name: string, value?: string, least = 0): number | undefined =>
-  value === undefined ? undefined : wholeNumber(name, value, 2 ** 31 - 1, least);
+export const parseOptionalInteger = (
+  name: string,
+  value?: string,
+  least = 0,
+): number | undefined =>
+  value === undefined ? undefined : parseInteger(name, value, 2 ** 31 - 1, least);
 
 /** Parses values such as `orders` and `orders:0,1`. Without `only`, all partitions are meant. */
 export const topicSelections = (values: readonly string[]) =>
   values.flatMap((value) => {
     const [topic = '', numbers] = value.split(/:(.*)/s);
     const all = numbers?.split(',') ?? [undefined];
-    return all.map((one) => ({ topic, only: optionalNumber(`--topic ${topic}:`, one) }));
+    return all.map((one) => ({ topic, only: parseOptionalInteger(`--topic ${topic}:`, one) }));
   });

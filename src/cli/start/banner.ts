@@ -7,7 +7,7 @@ import { type ClientFiles, shortPath } from '../client-files';
 import { consoleLine, metricsNote, registryLines } from '../shared/http-port';
 import type { Running, RunningNode } from './run-embedded';
 
-export interface FirstScreen {
+export interface BannerOptions {
   /** The listeners for clients. */
   readonly listeners: readonly ListenerConfig[];
   /** Empty if the data is in memory. */
@@ -19,7 +19,7 @@ export interface FirstScreen {
   readonly http?: readonly string[];
 }
 
-export function firstScreen(screen: FirstScreen): string {
+export function startupBanner(screen: BannerOptions): string {
   const { listeners, dirs, files, command, http = [] } = screen;
   const data = dirs.join(', ') || 'in memory, lost when the broker stops';
   const lines = ['', ...http, `  Data     ${data}`, '  Stop     Ctrl-C', ''];

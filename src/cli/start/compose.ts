@@ -22,13 +22,13 @@ import { META_PROPERTIES_FILE } from '../../storage/log-dir/meta-properties';
 import { freePorts } from '../../testing/embed/free-ports';
 import type * as Access from '../../tools/endpoints/registry-access';
 import { registryFlags, type StartOptions, topicsOf } from '../commands/start-options';
-import { closedToOthers, type PlacedNode } from '../compose/addresses';
+import { type PlacedNode, restrictToLoopback } from '../compose/addresses';
 import { formCluster } from '../compose/quorum';
-import { about, type Compose, inFile, readCompose } from '../compose/read';
-import { checkNode, explainStart } from '../compose/validation';
-import { outsideContainer } from '../container/adapt-to-host';
+import { type Compose, inFile, readCompose, serviceNotes } from '../compose/read';
+import { checkNode, explainStartupError } from '../compose/validation';
+import { adaptToHost } from '../container/adapt-to-host';
 import { ExitError, printError, USAGE } from '../shared/output';
-import { settingsOf, wholeNumber } from '../shared/values';
+import { parseInteger, settingsOf } from '../shared/values';
 import {
   DEFAULT_DIR,
   flagProperties,
@@ -64,12 +64,12 @@ export async function composeSetups(
 ): Promise<NodeSetup[][]> {
   const notes: string[] = [];
   const setupOf = ({ service, plan, variables, mainListener }: PlacedNode, brokers: number) => {
-    notes.push(...about(service, checkNode(service, plan, brokers)));
+    notes.push(...serviceNotes(service, checkNode(service, plan, brokers)));
     const registry = checkRegistry(plan, options);
-    notes.push(...about(service, registry.notes));
-    const explain = (error: unknown) => explainStart(service, error);
+    notes.push(...serviceNotes(service, registry.notes));
+    const explain = (error: unknown) => explainStartupError(service, error);
     return {
-      plan: fitting(registry.plan, brokers),
+      plan: capReplicas(registry.plan, brokers),
       variables,
       service: service.name,
       mainListener,
@@ -82,7 +82,7 @@ export async function composeSetups(
   const setups = await inFile(compose.file, () =>
     clusters.map(({ nodes, brokers }) => nodes.map((node) => setupOf(node, brokers))),
   );
-  tell(options, [...notes, ...compose.notes]);
+  printNotes(options, [...notes, ...compose.notes]);
   return setups;
 }
 
@@ -108,14 +108,14 @@ async function singleNode(node: PlacedNode, options: StartOptions, log: Logger) 
   // The bootstrap server is the container, which would now look like another node.
   const existing = isAlone
     ? { ...node.plan, bootstrapServers: [] }
-    : await outsideContainer(node.plan, log);
+    : await adaptToHost(node.plan, log);
   const given = nodePlan(options, { ...sources, existing });
   const keepsHosts =
     (options.host ?? options['advertised-host']) !== undefined ||
     sources.set.has('listeners') ||
     sources.set.has('advertised.listeners') ||
     !isAlone;
-  const plan = keepsHosts ? given : closedToOthers(given);
+  const plan = keepsHosts ? given : restrictToLoopback(given);
   // The other nodes run elsewhere, so their number is unknown.
   return { nodes: [{ ...node, plan }], brokers: isAlone ? 1 : Number.POSITIVE_INFINITY };
 }
@@ -174,7 +174,7 @@ async function severalNodes(
 
 /** The brokers get `--port` and the ports after it. All other listeners get free ports. */
 function withPort({ plan, mainListener }: PlacedNode, text: string, index: number): NodePlan {
-  const first = wholeNumber('--port', text, 65_535 - index);
+  const first = parseInteger('--port', text, 65_535 - index);
   const moved = (at: Endpoint) => ({
     ...at,
     port: at.name === mainListener && first > 0 ? first + index : 0,
@@ -185,8 +185,8 @@ function withPort({ plan, mainListener }: PlacedNode, text: string, index: numbe
 /** For `--nodes`: all brokers get the settings of the first one in the file. */
 export function firstBroker(compose: Compose, options: StartOptions, brokers: number) {
   const [node] = compose.clusters[0].nodes;
-  tell(options, compose.notes);
-  return sourcesOf({ ...node, plan: fitting(node.plan, brokers) }, options);
+  printNotes(options, compose.notes);
+  return sourcesOf({ ...node, plan: capReplicas(node.plan, brokers) }, options);
 }
 
 /** A compose file means the same as `--env` with the variables of its service. */
@@ -204,7 +204,7 @@ function sourcesOf({ plan, variables, mainListener }: PlacedNode, options: Start
 }
 
 /** A topic cannot have more replicas than there are brokers. */
-const fitting = (plan: NodePlan, brokers: number): NodePlan => ({
+const capReplicas = (plan: NodePlan, brokers: number): NodePlan => ({
   ...plan,
   topics: plan.topics.map((topic) =>
     (topic.replicationFactor ?? 0) > brokers ? { ...topic, replicationFactor: brokers } : topic,
@@ -212,7 +212,7 @@ const fitting = (plan: NodePlan, brokers: number): NodePlan => ({
 });
 
 /** These lines are not in the log, because `ottla exec` shows its log only after a failure. */
-function tell(options: StartOptions, notes: readonly string[]): void {
+function printNotes(options: StartOptions, notes: readonly string[]): void {
   if (options['log-level'] === 'error' || options['log-level'] === 'silent') return;
   for (const note of notes) printError(`ottla: ${note}`);
 }

@@ -39,11 +39,11 @@ export async function runEmbedded(
   setups: readonly (readonly NodeSetup[])[],
   { memory, control }: StartOptions,
   platform: Platform,
-  { isForCommand, access }: { isForCommand: boolean; access?: StoredAccess | undefined },
+  { isExec, access }: { isExec: boolean; access?: StoredAccess | undefined },
 ): Promise<Running> {
   const isSingle = setups.flat().length === 1;
-  const hasHelpers = isForCommand || control === true;
-  const hasJournal = isSingle ? isForCommand : hasHelpers;
+  const hasHelpers = isExec || control === true;
+  const hasJournal = isSingle ? isExec : hasHelpers;
   const embedded = ({ plan }: NodeSetup) => ({
     plan: withDefaults(plan, hasJournal ? [JOURNAL_SIZE] : []),
     disk: memory === true ? memoryDisk() : platform.disk,
@@ -61,7 +61,7 @@ export async function runEmbedded(
     const security = clientSecurity(access);
     const createTopics = first.createTopics.bind(first);
     const broker = isSingle
-      ? { ...runningBroker(first, security), ...(isForCommand && main) }
+      ? { ...runningBroker(first, security), ...(isExec && main) }
       : { ...main, clusterId: first.clusterId, security, createTopics };
     return {
       clusters,

@@ -17,37 +17,36 @@ import type { Running } from './run-embedded';
 import type { NodeSetup } from './setup';
 
 /**
- * Starts the nodes of each cluster in this process. `isForCommand` is true for `ottla exec`.
+ * Starts the nodes of each cluster in this process. `isExec` is true for `ottla exec`.
  * Rejects with an ExitError or OperatorError that says which option or setting is wrong.
  */
 export async function run(
   clusters: readonly (readonly NodeSetup[])[],
   options: StartOptions,
   base: Platform,
-  isForCommand = false,
+  isExec = false,
 ): Promise<Running> {
   const [first, ...others] = clusters.flat() as [NodeSetup, ...NodeSetup[]];
   const platform = { ...base, variables: first.variables };
   const embedded = (): typeof import('./run-embedded') => require('./run-embedded');
-  if (others.length > 0)
-    return embedded().runEmbedded(clusters, options, platform, { isForCommand });
-  const refusal = whyOnlySingleNodes(options);
-  if (refusal !== undefined && !isSingleNodeCluster(new Settings(toSettings(first.plan)))) {
-    throw new ExitError(USAGE, `ottla: ${refusal}`);
+  if (others.length > 0) return embedded().runEmbedded(clusters, options, platform, { isExec });
+  const problem = singleNodeOnlyError(options);
+  if (problem !== undefined && !isSingleNodeCluster(new Settings(toSettings(first.plan)))) {
+    throw new ExitError(USAGE, `ottla: ${problem}`);
   }
   const access = clientAccess(options, first.plan, platform, localHost);
   const setup = { ...first, plan: withClientAccess(first.plan, access) };
-  if (isForCommand || options.control === true) {
-    return embedded().runEmbedded([[setup]], options, platform, { isForCommand, access });
+  if (isExec || options.control === true) {
+    return embedded().runEmbedded([[setup]], options, platform, { isExec, access });
   }
   const disk = options.memory === true ? memoryDisk() : platform.disk;
-  return runAlone(setup, { ...platform, disk }, access).catch((error: unknown) =>
+  return runStandalone(setup, { ...platform, disk }, access).catch((error: unknown) =>
     Promise.reject(setup.explain?.(error) ?? error),
   );
 }
 
 /** Without the test helpers, and without the virtual process that they need. */
-async function runAlone(
+async function runStandalone(
   setup: NodeSetup,
   platform: Platform,
   access: Running['access'],
@@ -80,7 +79,7 @@ async function runAlone(
 }
 
 /** Undefined if the options also work for a node of a cluster. */
-function whyOnlySingleNodes(options: StartOptions): string | undefined {
+function singleNodeOnlyError(options: StartOptions): string | undefined {
   const flag = (['memory', 'control'] as const).find((name) => options[name] === true);
   if (flag !== undefined) {
     const source = options.file ?? (options.env === true ? '--env' : '--set');

@@ -23,12 +23,12 @@ import { isKnownSetting, type Properties } from '../../settings/settings';
 import { httpFlags, registryFlags, type StartOptions, topicsOf } from '../commands/start-options';
 import { ExitError, USAGE } from '../shared/output';
 import { readProperties } from '../shared/properties-file';
-import { settingsOf, wholeNumber } from '../shared/values';
+import { parseInteger, settingsOf } from '../shared/values';
 
 /** The path of the data on the disk in memory. */
 export const MEMORY_DIR = '/ottla';
 export const DEFAULT_DIR = 'ottla-data';
-const MOST_NODE_ID = 2 ** 31 - 1;
+const MAX_NODE_ID = 2 ** 31 - 1;
 
 export interface NodeSetup {
   /** Without placeholders. */
@@ -67,7 +67,7 @@ export function nodePlan(
   defaults: Defaults = { use: 'development', port: '9092' },
 ): NodePlan {
   const { port, host, 'advertised-host': advertisedHost, data } = options;
-  const portIn = (text: string) => wholeNumber('--port', text, 65_535);
+  const portIn = (text: string) => parseInteger('--port', text, 65_535);
   const given = withSettings(existing, merge(set, flagProperties(options)));
   // A complete file means the same as it does for Kafka.
   const isComplete = file?.has('process.roles') || hasOtherNodes(existing);
@@ -131,7 +131,7 @@ export async function readSources(
   if (!options.env) return { ...sources, existing: planOf(settings, topics) };
   const { translate }: typeof import('../container/translate') = require('../container/translate');
   const {
-    outsideContainer,
+    adaptToHost,
   }: typeof import('../container/adapt-to-host') = require('../container/adapt-to-host');
   // No port is published here, so the old settings for one listener mean the advertised port.
   const own = { ...variables, KAFKA_PORT: variables.KAFKA_ADVERTISED_PORT };
@@ -139,7 +139,7 @@ export async function readSources(
   const { plan } = translate(container, log, providers);
   const named = [...plan.topics.map(({ replicationFactor: _, ...topic }) => topic), ...topics];
   const created = [...new Map(named.map((topic) => [topic.topic, topic])).values()];
-  return { ...sources, existing: await outsideContainer({ ...plan, topics: created }, log) };
+  return { ...sources, existing: await adaptToHost({ ...plan, topics: created }, log) };
 }
 
 function environmentSettings(variables: NodeJS.ProcessEnv): Properties {
@@ -157,7 +157,7 @@ export function flagProperties(options: StartOptions): Properties {
   const { 'node-id': nodeId, memory, data, durable, strict } = options;
   const properties = new Map([...httpFlags(options), ...registryFlags(options)]);
   if (nodeId !== undefined) {
-    properties.set('node.id', String(wholeNumber('--node-id', nodeId, MOST_NODE_ID)));
+    properties.set('node.id', String(parseInteger('--node-id', nodeId, MAX_NODE_ID)));
   }
   if (strict === true) properties.set('ottla.strict', 'true');
   if (durable === true) properties.set('log.flush.interval.messages', '1');

@@ -6,11 +6,11 @@ import type { StartOptions } from '../../../src/cli/commands/start-options';
 import { composeOf, composeSetups } from '../../../src/cli/start/compose';
 import type { NodeSetup } from '../../../src/cli/start/setup';
 import { nodePlatform } from '../../../src/platform/node';
-import { Workplace } from '../command';
+import { Sandbox } from '../command';
 
 const platform = nodePlatform({ level: 'silent', keepsProcessAlive: false });
 
-export class ComposeFiles extends Workplace {
+export class ComposeFiles extends Sandbox {
   /** Returns the path. An object becomes JSON, which is valid YAML. */
   file(content: string | object, name = 'compose.yaml'): string {
     mkdirSync(dirname(this.path(name)), { recursive: true });

@@ -1,16 +1,16 @@
 import { existsSync, mkdirSync, readFileSync } from 'node:fs';
 import { run, Server } from '../../../compat-tests/support/process';
 import { connectBroker } from '../../../src';
-import { runInitScripts, withResultsOfCommands } from '../../../src/cli/container/scripts';
+import { runInitScripts, withCommandOutputs } from '../../../src/cli/container/scripts';
 import { readProperties } from '../../../src/cli/shared/properties-file';
 import { silentLogger } from '../../../src/platform/logger';
 import { eventually } from '../../support/eventually';
-import { COMMAND, ENV, Workplace } from '../command';
+import { COMMAND, ENV, Sandbox } from '../command';
 
-let place: Workplace;
+let place: Sandbox;
 let servers: Server[];
 beforeEach(() => {
-  place = new Workplace();
+  place = new Sandbox();
   servers = [];
 });
 afterEach(async () => {
@@ -105,7 +105,7 @@ test('--write accepts the placeholders of a container that only runs tools', asy
 // Only containers of Linux run these.
 (process.platform === 'win32' ? describe.skip : describe)('the scripts of users', () => {
   const resultsOf = (own: NodeJS.ProcessEnv) =>
-    withResultsOfCommands({ PATH: process.env.PATH, ...own }, silentLogger);
+    withCommandOutputs({ PATH: process.env.PATH, ...own }, silentLogger);
 
   test('provide ids, racks, hosts and ports', async () => {
     const variables = await resultsOf({

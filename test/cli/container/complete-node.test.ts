@@ -3,22 +3,22 @@ import { hostname } from 'node:os';
 import { OperatorError } from '../../../src/base/operator-error';
 import { planOf, toSettings } from '../../../src/broker/plan/node-plan';
 import { completeNode } from '../../../src/cli/container/complete-node';
-import { dataDir, inVolumeOfUser } from '../../../src/cli/container/data-dir';
+import { dataDir, inUserVolume } from '../../../src/cli/container/data-dir';
 import { explainVolume, readMounts } from '../../../src/cli/container/volumes';
 import { silentLogger } from '../../../src/platform/logger';
 import { readListeners } from '../../../src/settings/listeners';
 import { Settings } from '../../../src/settings/settings';
-import { Workplace } from '../command';
+import { Sandbox } from '../command';
 
-type Texts = Record<string, string>;
+type Strings = Record<string, string>;
 
-let place: Workplace;
+let place: Sandbox;
 beforeEach(() => {
-  place = new Workplace();
+  place = new Sandbox();
 });
 afterEach(() => place.end());
 
-async function complete(given: Texts, hadZooKeeper = false): Promise<Settings> {
+async function complete(given: Strings, hadZooKeeper = false): Promise<Settings> {
   const properties = new Map(Object.entries({ 'log.dirs': place.path('data'), ...given }));
   return new Settings(
     toSettings(await completeNode(planOf(properties), silentLogger, hadZooKeeper)),
@@ -68,7 +68,7 @@ test('a missing id is that of ZooKeeper, of the only voter, or of the data direc
   expect((await complete({})).nodeId).toBe(7);
 });
 
-test.each<[string, Texts, number]>([
+test.each<[string, Strings, number]>([
   ['no other broker can come', {}, 1],
   ['the voter is localhost', { ...KRAFT, 'controller.quorum.voters': '1@localhost:9093' }, 1],
   ['other brokers can come', { ...KRAFT, 'controller.quorum.voters': '1@kafka:9093' }, 3],
@@ -77,7 +77,7 @@ test.each<[string, Texts, number]>([
   expect(settings.get('offsets.topic.replication.factor')).toBe(replicas);
 });
 
-test.each<[string[], Texts, string]>([
+test.each<[string[], Strings, string]>([
   [['/tmp', '/etc/hosts'], {}, '/var/lib/kafka/data'],
   [['/bitnami'], {}, '/bitnami/kafka/data'],
   [['/bitnami/kafka'], { 'log.dir': '/opt/bitnami/kafka/logs' }, '/bitnami/kafka/data'],
@@ -125,7 +125,7 @@ test.each([
   ['/var/lib/kafka/database', ['/var/lib/kafka']],
 ])('the directory %s stays where it is with volumes at %j', (dir, ofUser) => {
   const mounts = { ofUser, ofImage: ['/var/lib/kafka/data'] };
-  expect(inVolumeOfUser(dir, mounts, silentLogger)).toBe(dir);
+  expect(inUserVolume(dir, mounts, silentLogger)).toBe(dir);
 });
 
 test('a data directory that cannot be used is an error with the fix', async () => {

@@ -1,8 +1,8 @@
 /** Volumes that another image has written. The image suite runs the commands as other users. */
 import { existsSync, mkdirSync, readdirSync, rmSync } from 'node:fs';
-import { commandToOwn, usableDirs } from '../../../src/cli/container/existing-data';
+import { chownCommand, usableDirs } from '../../../src/cli/container/existing-data';
 import { nodePlatform } from '../../../src/platform/node';
-import { Workplace } from '../command';
+import { Sandbox } from '../command';
 
 const ID = '0123456789ab';
 const mountsWith = (source: string) =>
@@ -13,10 +13,10 @@ const mountsWith = (source: string) =>
 const NOT_SERVED = 'the topics of a broker with ZooKeeper are not served';
 const user = process.getuid?.();
 
-let place: Workplace;
+let place: Sandbox;
 let events: string[];
 beforeEach(() => {
-  [place, events] = [new Workplace(), []];
+  [place, events] = [new Sandbox(), []];
 });
 afterEach(() => place.end());
 
@@ -75,10 +75,10 @@ function usable(...dirs: string[]): string[] {
   });
 
   test('that is a directory of the host, the command finds it through the container', () => {
-    expect(commandToOwn([place.dir], mountsWith('/home/a/data'))).toBe(
+    expect(chownCommand([place.dir], mountsWith('/home/a/data'))).toBe(
       `docker run --rm -u 0 --volumes-from ${ID} debian chown -R ${user} ${place.dir}`,
     );
-    expect(commandToOwn(["/it's new"], new Map())).toBe(
+    expect(chownCommand(["/it's new"], new Map())).toBe(
       `sudo install -d -o ${user} '/it'\\''s new'`,
     );
   });

@@ -3,16 +3,16 @@ import { hostname } from 'node:os';
 import { dirname } from 'node:path';
 import { planOf, toSettings } from '../../../src/broker/plan/node-plan';
 import { warnOfBitnamiPort, warnOfClosedPorts } from '../../../src/cli/container/closed-ports';
-import { logLevelIn, warnOfMissingParts } from '../../../src/cli/container/log-lines';
+import { logLevelIn, warnOfUnsupportedFeatures } from '../../../src/cli/container/log-lines';
 import { topicsToCreate } from '../../../src/cli/container/topics';
 import { translate } from '../../../src/cli/container/translate';
 import { createLogger } from '../../../src/platform/logger';
 import { parseJaasConfig } from '../../../src/security/sasl/jaas';
-import { Workplace } from '../command';
+import { Sandbox } from '../command';
 
 type Variables = NodeJS.ProcessEnv;
 
-const place = new Workplace();
+const place = new Sandbox();
 afterAll(() => place.end());
 
 let warnings: object[] = [];
@@ -337,7 +337,7 @@ test.each<[Variables, string]>([
 test('one warning names the variables for JMX, Java agents and Confluent', () => {
   warnings = [];
   const variables = { JMX_PORT: '1', KAFKA_CONFLUENT_LICENSE: 'x', KAFKA_OPTS: '-javaagent:a.jar' };
-  warnOfMissingParts({ ...variables, KAFKA_HEAP_OPTS: '-Xmx1g' }, log);
+  warnOfUnsupportedFeatures({ ...variables, KAFKA_HEAP_OPTS: '-Xmx1g' }, log);
   expect(warnings).toMatchObject([{ variables: Object.keys(variables) }]);
 });
 

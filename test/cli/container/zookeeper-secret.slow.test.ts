@@ -1,12 +1,12 @@
-/** What strangers and impostors can do to the stand-in for ZooKeeper and its brokers. */
+/** What strangers and impostors can do to the substitute for ZooKeeper and its brokers. */
 import { once } from 'node:events';
 import { createConnection, createServer } from 'node:net';
 import { join } from 'node:path';
 import { createServer as createTlsServer } from 'node:tls';
 import { bootstrapServersBehind } from '../../../src/cli/container/zookeeper/find-brokers';
-import { ask, VERSION_LINE } from '../../../src/cli/container/zookeeper/messages';
-import { leavePasswords } from '../../../src/cli/container/zookeeper/pending-passwords';
-import { makeLocalSecret } from '../../../src/cli/container/zookeeper/secret';
+import { sendRequest, VERSION_LINE } from '../../../src/cli/container/zookeeper/messages';
+import { queuePasswords } from '../../../src/cli/container/zookeeper/pending-passwords';
+import { createLocalSecret } from '../../../src/cli/container/zookeeper/secret';
 import { AUTHORITY, SERVER } from '../../support/certificates';
 import { eventually } from '../../support/eventually';
 import {
@@ -18,17 +18,17 @@ import {
   createTopic,
   dir,
   events,
-  IMPATIENT,
   id,
   imageOf,
+  NO_WAIT,
   next,
   ports,
   running,
   SECRET,
+  type Strings,
   send,
-  standIn,
   stop,
-  type Texts,
+  substitute,
   word,
 } from './zookeeper-setup';
 
@@ -39,31 +39,31 @@ const JOIN = { kind: 'join', chroot: '', address: 'stranger', settings: {} };
 describe('the secret', () => {
   const protocol = (name: string) => ({ 'listener.security.protocol.map': `PLAINTEXT:${name}` });
 
-  test.each<[string, Texts, Texts]>([
+  test.each<[string, Strings, Strings]>([
     ['ACLs', ACLS, {}],
     ['SASL', protocol('SASL_PLAINTEXT'), {}],
     ['certificates of clients', { ...protocol('SSL'), 'ssl.client.auth': 'required' }, {}],
     ['a secured ZooKeeper', {}, { KAFKA_ZOOKEEPER_SET_ACL: 'true' }],
   ])('is needed by a broker with %s, which joins once it has it', async (_what, settings, own) => {
-    const open = await standIn();
+    const open = await substitute();
     next.variables = own;
     await expect(broker('a', settings)).rejects.toThrow(FIX);
     await stop(open);
     next.variables = SECRET;
-    await standIn();
+    await substitute();
     expect(brokersOf(await broker('a'))).toBe('1001');
   });
 
   test('is needed if ZooKeeper has SASL or TLS, and must be long', async () => {
     next.securedBy = ['ZOO_ENABLE_AUTH'];
-    await expect(standIn()).rejects.toThrow(/ZOO_ENABLE_AUTH.*OTTLA_ZOOKEEPER_SECRET/);
+    await expect(substitute()).rejects.toThrow(/ZOO_ENABLE_AUTH.*OTTLA_ZOOKEEPER_SECRET/);
     next.variables = { OTTLA_ZOOKEEPER_SECRET: 'short' };
-    await expect(standIn()).rejects.toThrow('too short');
+    await expect(substitute()).rejects.toThrow('too short');
   });
 
   test('is needed for every message but the list of brokers, also between servers', async () => {
     next.variables = SECRET;
-    await Promise.all([standIn(0, 2), standIn(1, 2)]);
+    await Promise.all([substitute(0, 2), substitute(1, 2)]);
     const one = await broker('a', {
       ...ACLS,
       'ottla.format.add.scram': 'SCRAM-SHA-256=[name=b,password=c]',
@@ -81,11 +81,11 @@ describe('the secret', () => {
       }
     }
     await eventually(() => bootstrapServersBehind(connect, {}, () => 0));
-    await expect(leavePasswords(connect, [ALICE], {})).rejects.toThrow(FIX);
-    await expect(leavePasswords(connect, [ALICE], OTHER_SECRET)).rejects.toThrow(FIX);
+    await expect(queuePasswords(connect, [ALICE], {})).rejects.toThrow(FIX);
+    await expect(queuePasswords(connect, [ALICE], OTHER_SECRET)).rejects.toThrow(FIX);
     const users = () => [...imageOf(one).scramByKey.values()].map(({ user }) => user);
     expect(users()).toEqual(['b']);
-    await eventually(() => leavePasswords(connect, [ALICE], SECRET));
+    await eventually(() => queuePasswords(connect, [ALICE], SECRET));
     await eventually(() => users().includes('alice'));
   });
 
@@ -93,34 +93,34 @@ describe('the secret', () => {
     [SECRET, {}],
     [{}, SECRET],
     [SECRET, OTHER_SECRET],
-  ])('must be the same: a stand-in with %j and a broker with %j stay apart', async (its, own) => {
+  ])('must be the same: a substitute with %j and a broker with %j stay apart', async (its, own) => {
     next.variables = its;
-    await standIn();
+    await substitute();
     next.variables = own;
     await expect(broker('a')).rejects.toThrow(FIX);
   });
 
   test('can be one that only the processes of a container know', async () => {
     next.variables = { OTTLA_READY_FILE: join(dir, 'ready') };
-    makeLocalSecret(next.variables);
-    await standIn();
+    createLocalSecret(next.variables);
+    await substitute();
     expect(brokersOf(await broker('a', ACLS))).toBe('1001');
     expect(await send(JOIN)).toHaveProperty('error');
   });
 
   test('hides a message from whoever relays it, and a replay has no effect', async () => {
     next.variables = SECRET;
-    await standIn();
+    await substitute();
     const seen: Buffer[] = [];
-    const toStandIn = () => createConnection(ports[0] as number).on('error', () => undefined);
+    const toSubstitute = () => createConnection(ports[0] as number).on('error', () => undefined);
     const relay = createServer((socket) => {
       socket.on('data', (part) => seen.push(part)).on('error', () => undefined);
-      socket.pipe(toStandIn()).pipe(socket);
+      socket.pipe(toSubstitute()).pipe(socket);
     });
     running.push({ stop: () => relay.close() });
     await once(relay.listen(ports[1]), 'listening');
     const joinAt = (index: number, address: string, brokerId?: number) =>
-      ask(
+      sendRequest(
         { host: '127.0.0.1', port: ports[index] as number },
         'join',
         { ...JOIN, address, brokerId },
@@ -130,13 +130,13 @@ describe('the secret', () => {
     expect(Buffer.concat(seen).includes('first')).toBe(false);
     // The first broker would now get a new id.
     await joinAt(0, 'second', 1001);
-    await once(toStandIn().end(Buffer.concat(seen)).resume(), 'close');
+    await once(toSubstitute().end(Buffer.concat(seen)).resume(), 'close');
     expect(await joinAt(0, 'third')).toMatchObject({ admission: { brokerId: 1002 } });
   });
 
   test('keeps a broker from logging in to whoever takes the address of the controller', async () => {
     next.variables = SECRET;
-    const real = await standIn();
+    const real = await substitute();
     // The broker trusts this certificate on its own listeners.
     const trust = { 'ssl.truststore.type': 'PEM', 'ssl.truststore.certificates': AUTHORITY };
     await broker('a', { ...ACLS, ...trust, 'ssl.keystore.location': '/missing' });
@@ -155,7 +155,7 @@ describe('the secret', () => {
 
   test.each([{}, SECRET])('a broker with ACLs and %j goes on beside an impostor', async (own) => {
     next.variables = own;
-    const one = await broker('a', ACLS, IMPATIENT);
+    const one = await broker('a', ACLS, NO_WAIT);
     const { node } = one;
     const requests: string[] = [];
     const other = { id: 2, address: 'other', isAlone: true, listeners: [] };
@@ -175,14 +175,14 @@ describe('the secret', () => {
   });
 
   test('can come later, and change, but not go', async () => {
-    const [open, before] = [await standIn(), await broker('a', id(1))];
+    const [open, before] = [await substitute(), await broker('a', id(1))];
     await createTopic(before, 'orders');
     const { admission } = await send({ ...JOIN, brokerId: 1 });
     await stop(before, open);
     const passwords = new Set([admission.password]);
     for (const own of [SECRET, OTHER_SECRET]) {
       next.variables = own;
-      const [secured, after] = [await standIn(), await broker('a', { ...id(1), ...ACLS })];
+      const [secured, after] = [await substitute(), await broker('a', { ...id(1), ...ACLS })];
       expect(imageOf(after).topicByName('orders')).toBeDefined();
       await expect(createTopic(after, 'more')).rejects.toThrow('TOPIC_AUTHORIZATION_FAILED');
       const login = after.properties.get('listener.name.zookeeper.plain.sasl.jaas.config') ?? '';
@@ -191,11 +191,11 @@ describe('the secret', () => {
     }
     expect(passwords.size).toBe(3);
     next.variables = {};
-    await expect(standIn()).rejects.toThrow(FIX);
+    await expect(substitute()).rejects.toThrow(FIX);
   });
 
   test('does not let new brokers into a cluster that a stranger has made before', async () => {
-    const open = await Promise.all([standIn(0, 2), standIn(1, 2)]);
+    const open = await Promise.all([substitute(0, 2), substitute(1, 2)]);
     await eventually(async () => (await send(JOIN)).admission);
     const [cluster] = (await send({ kind: 'sync', clusters: [] }, 6)).clusters;
     const certificate = { key: SERVER.key, certificate: SERVER.cert, authority: AUTHORITY };
@@ -203,10 +203,10 @@ describe('the secret', () => {
     expect(await send(forged, 6)).toHaveProperty('error');
     await stop(...open);
     next.variables = SECRET;
-    await Promise.all([standIn(0, 2), standIn(1, 2)]);
+    await Promise.all([substitute(0, 2), substitute(1, 2)]);
     const address = { host: '127.0.0.1', port: ports[0] as number };
     await eventually(async () => /Mode/.test(await word('srvr')));
-    expect(await ask(address, 'join', JOIN, SECRET.OTTLA_ZOOKEEPER_SECRET)).toEqual({
+    expect(await sendRequest(address, 'join', JOIN, SECRET.OTTLA_ZOOKEEPER_SECRET)).toEqual({
       kind: 'wait',
       reason: expect.stringContaining('delete the volume'),
     });
@@ -214,9 +214,9 @@ describe('the secret', () => {
 });
 
 describe('without a secret, a stranger cannot', () => {
-  beforeEach(() => standIn());
+  beforeEach(() => substitute());
 
-  test('make the stand-in read a file', async () => {
+  test('make the substitute read a file', async () => {
     const settings = { 'ottla.format.add.scram': 'SCRAM-SHA-256=[name=a,password-file=/missing]' };
     expect(await send({ ...JOIN, settings })).toHaveProperty('admission');
   });

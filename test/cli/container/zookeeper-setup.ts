@@ -5,30 +5,30 @@ import { freePorts } from '../../../compat-tests/support/free-port';
 import { planOf } from '../../../src/broker/plan/node-plan';
 import { startNode } from '../../../src/broker/start-node';
 import { ZooKeeperBroker } from '../../../src/cli/container/zookeeper/broker';
-import { exchange, type PATIENCE } from '../../../src/cli/container/zookeeper/messages';
+import { exchange, type WAIT_TIMEOUTS } from '../../../src/cli/container/zookeeper/messages';
 import type { Role } from '../../../src/cli/container/zookeeper/role';
-import { StandIn } from '../../../src/cli/container/zookeeper/substitute';
+import { ZooKeeperSubstitute } from '../../../src/cli/container/zookeeper/substitute';
 import { clientOf } from '../../../src/cli/shared/connect';
 import { nodePlatform } from '../../../src/platform/node';
 import type { ClusterClient } from '../../../src/tools/admin/cluster-client';
 import { createTopics } from '../../../src/tools/admin/topics';
 import { eventually } from '../../support/eventually';
 
-export type Texts = Record<string, string>;
+export type Strings = Record<string, string>;
 export const SECRET = { OTTLA_ZOOKEEPER_SECRET: 'sixteen or more characters' };
 export const ACLS = { 'authorizer.class.name': 'kafka.security.authorizer.AclAuthorizer' };
 export const ALICE = { user: 'alice', mechanism: 'SCRAM-SHA-256', password: 'secret' } as const;
 const NEVER = Number.POSITIVE_INFINITY;
 export const LONG_TIMEOUT = { missing: NEVER, silent: NEVER, needsOthers: NEVER, lost: NEVER };
-export const IMPATIENT: typeof PATIENCE = { missing: 0, silent: 0, needsOthers: 0, lost: NEVER };
+export const NO_WAIT: typeof WAIT_TIMEOUTS = { missing: 0, silent: 0, needsOthers: 0, lost: NEVER };
 
 export let dir: string;
 export let running: { stop(): unknown }[];
 export let events: string[];
 export let ports: number[];
 export let connect: string;
-/** For the stand-ins and brokers that start next. */
-export const next = { variables: {} as Texts, securedBy: [] as string[] };
+/** For the substitutes and brokers that start next. */
+export const next = { variables: {} as Strings, securedBy: [] as string[] };
 
 export const platform = () => ({
   ...nodePlatform({ level: 'warn', write: (_, event) => events.push(event) }),
@@ -52,7 +52,11 @@ export async function stop(...some: { stop(): unknown }[]): Promise<void> {
   running = running.filter((one) => !some.includes(one));
 }
 
-export async function standIn(index = 0, count = 1, data = `zk${index}`): Promise<StandIn> {
+export async function substitute(
+  index = 0,
+  count = 1,
+  data = `zk${index}`,
+): Promise<ZooKeeperSubstitute> {
   const ensemble = Array.from({ length: count }, (_, at) => ({
     id: at + 1,
     host: '127.0.0.1',
@@ -68,7 +72,10 @@ export async function standIn(index = 0, count = 1, data = `zk${index}`): Promis
     ensemble,
     securedBy: next.securedBy,
   };
-  const started = await StandIn.start({ ...role, dataDir: join(dir, data) }, platform());
+  const started = await ZooKeeperSubstitute.start(
+    { ...role, dataDir: join(dir, data) },
+    platform(),
+  );
   running.push(started);
   return started;
 }
@@ -76,8 +83,8 @@ export async function standIn(index = 0, count = 1, data = `zk${index}`): Promis
 /** Directories whose names start with `a` belong to one address, all others to a second one. */
 export async function broker(
   data: string,
-  settings: Texts = {},
-  patience = LONG_TIMEOUT,
+  settings: Strings = {},
+  timeouts = LONG_TIMEOUT,
   address = connect,
 ) {
   const own = platform();
@@ -93,14 +100,14 @@ export async function broker(
     connect: address,
     given: planOf(new Map(given)),
     platform: own,
-    patience,
+    timeouts,
     start: (properties) => startNode({ platform: own, properties, localHost: () => '127.0.0.1' }),
   });
   running.push(started);
   return started;
 }
 
-export const id = (number: number): Texts => ({ 'broker.id': `${number}` });
+export const id = (number: number): Strings => ({ 'broker.id': `${number}` });
 export const imageOf = ({ node }: ZooKeeperBroker) => node.quorum.metadata.image;
 export const brokersOf = (one: ZooKeeperBroker): string =>
   [...imageOf(one).brokers.keys()].sort().join();

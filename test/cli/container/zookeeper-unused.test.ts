@@ -6,11 +6,11 @@ import { join } from 'node:path';
 import { planOf } from '../../../src/broker/plan/node-plan';
 import { startNode } from '../../../src/broker/start-node';
 import { ZooKeeperBroker } from '../../../src/cli/container/zookeeper/broker';
-import { ask, parseConnect } from '../../../src/cli/container/zookeeper/messages';
+import { parseConnect, sendRequest } from '../../../src/cli/container/zookeeper/messages';
 import { buildBatch } from '../../../src/protocol/records/builder';
 import { createTopics } from '../../../src/testing/embed/topics';
 import { eventually } from '../../support/eventually';
-import { connect, dir, events, IMPATIENT, platform, running, standIn } from './zookeeper-setup';
+import { connect, dir, events, NO_WAIT, platform, running, substitute } from './zookeeper-setup';
 
 test('a broker keeps its records, even if its metadata has not changed since its start', async () => {
   const own = platform();
@@ -25,16 +25,16 @@ test('a broker keeps its records, even if its metadata has not changed since its
       ]),
     ),
     platform: own,
-    patience: IMPATIENT,
+    timeouts: NO_WAIT,
     // The port opens before the start ends, so a fast client can do all this.
     async start(properties) {
       const node = await startNode({ platform: own, properties, localHost: () => '127.0.0.1' });
       await createTopics(node, ['orders']);
       const records = buildBatch([{ timestamp: Date.now(), value: 'kept' }]);
       node.services.replicas.get('orders', 0)?.appendAsLeader(records, false);
-      await standIn();
+      await substitute();
       const self = { id: 2, address: 'other:9092', isAlone: true, listeners: [] };
-      for (const server of servers) await ask(server, 'list', { chroot, self }, undefined);
+      for (const server of servers) await sendRequest(server, 'list', { chroot, self }, undefined);
       return node;
     },
   });

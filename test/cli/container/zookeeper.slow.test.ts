@@ -1,4 +1,4 @@
-/** Brokers with `zookeeper.connect`, and the stand-in for ZooKeeper, on real ports and disks. */
+/** Brokers with `zookeeper.connect`, and the substitute for ZooKeeper, on real ports and disks. */
 
 import { once } from 'node:events';
 import { createServer } from 'node:net';
@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { planOf } from '../../../src/broker/plan/node-plan';
 import { startInTopology } from '../../../src/cli/container/topology';
 import { bootstrapServersBehind } from '../../../src/cli/container/zookeeper/find-brokers';
-import { leavePasswords } from '../../../src/cli/container/zookeeper/pending-passwords';
+import { queuePasswords } from '../../../src/cli/container/zookeeper/pending-passwords';
 import { listUsers } from '../../../src/tools/admin/users';
 import { eventually } from '../../support/eventually';
 import {
@@ -19,19 +19,19 @@ import {
   createTopic,
   dir,
   events,
-  IMPATIENT,
   id,
   imageOf,
   LONG_TIMEOUT,
+  NO_WAIT,
   next,
   platform,
   ports,
   running,
   SECRET,
+  type Strings,
   send,
-  standIn,
   stop,
-  type Texts,
+  substitute,
   word,
 } from './zookeeper-setup';
 
@@ -40,7 +40,7 @@ const SRVR = 'Zookeeper version: 3.8.4\nMode: standalone\n';
 test('brokers that start first wait, get ids, and pass their settings to the controller', async () => {
   const settings = { 'num.partitions': '4' };
   const starting = Promise.all([broker('a', settings), broker('b', settings)]);
-  await standIn();
+  await substitute();
   const [one] = await starting;
   await eventually(() => brokersOf(one) === '1001,1002');
   expect([...(await createTopic(one, 'orders', 2)).partitions.entries()]).toHaveLength(4);
@@ -48,16 +48,16 @@ test('brokers that start first wait, get ids, and pass their settings to the con
 });
 
 test('brokers that gave up waiting join each other as long as nothing is stored in them', async () => {
-  const [one, two] = [await broker('a', id(1), IMPATIENT), await broker('b', id(2), IMPATIENT)];
+  const [one, two] = [await broker('a', id(1), NO_WAIT), await broker('b', id(2), NO_WAIT)];
   expect(one.node.clusterId).not.toBe(two.node.clusterId);
-  await standIn();
+  await substitute();
   await eventually(() => brokersOf(one) === '1,2' && brokersOf(two) === '1,2');
 });
 
 test('a broker that runs alone keeps its topics, and says that it is not in the cluster', async () => {
-  const one = await broker('a', id(1), IMPATIENT);
+  const one = await broker('a', id(1), NO_WAIT);
   await createTopic(one, 'orders');
-  await standIn();
+  await substitute();
   await broker('b', id(2));
   await eventually(() => events.filter((event) => /not in the same cluster/.test(event))[1]);
   expect(imageOf(one).topicByName('orders')).toBeDefined();
@@ -72,14 +72,14 @@ test('a broker does not wait if a real ZooKeeper answers, and says how to get a 
 });
 
 test.each(['has lost its data', 'is gone'])(
-  'the only broker keeps its topics if the stand-in %s',
+  'the only broker keeps its topics if the substitute %s',
   async (problem) => {
-    const [first, before] = [await standIn(), await broker('a')];
+    const [first, before] = [await substitute(), await broker('a')];
     const topic = await createTopic(before, 'orders');
     await stop(before, first);
-    if (problem !== 'is gone') await standIn(0, 1, 'new');
+    if (problem !== 'is gone') await substitute(0, 1, 'new');
     for (const next of ['invoices', 'payments']) {
-      const after = await broker('a', {}, problem === 'is gone' ? IMPATIENT : LONG_TIMEOUT);
+      const after = await broker('a', {}, problem === 'is gone' ? NO_WAIT : LONG_TIMEOUT);
       expect(imageOf(after).topicByName('orders')?.id).toBe(topic.id);
       await createTopic(after, next);
       await stop(after);
@@ -87,29 +87,33 @@ test.each(['has lost its data', 'is gone'])(
   },
 );
 
-test('the only broker becomes its own controller if the stand-in goes while it runs', async () => {
-  const [first, only] = [await standIn(), await broker('a', id(1))];
+test('the only broker becomes its own controller if the substitute goes while it runs', async () => {
+  const [first, only] = [await substitute(), await broker('a', id(1))];
   await createTopic(only, 'orders');
   await stop(first);
-  await standIn(0, 1, 'new');
+  await substitute(0, 1, 'new');
   await eventually(() => only.node.quorum.activeController);
   expect(imageOf(only).topicByName('orders')).toBeDefined();
 });
 
-test('one of several brokers refuses a stand-in without their data, and accepts the old', async () => {
-  const [first, one, two] = [await standIn(), await broker('a', id(1)), await broker('b', id(2))];
+test('one of several brokers refuses a substitute without their data, and accepts the old', async () => {
+  const [first, one, two] = [
+    await substitute(),
+    await broker('a', id(1)),
+    await broker('b', id(2)),
+  ];
   await createTopic(one, 'orders', 2);
   await stop(one, two, first);
-  const empty = await standIn(0, 1, 'new');
+  const empty = await substitute(0, 1, 'new');
   await expect(broker('a', id(1))).rejects.toThrow('has lost the metadata of that cluster');
   await stop(empty);
-  const starting = broker('a', id(1), IMPATIENT);
-  await standIn();
+  const starting = broker('a', id(1), NO_WAIT);
+  await substitute();
   expect(imageOf(await starting).topicByName('orders')).toBeDefined();
 });
 
 test('the only broker starts again without its data, and with the id that it had', async () => {
-  await standIn();
+  await substitute();
   const before = await broker('a');
   await createTopic(before, 'orders');
   await stop(before);
@@ -117,7 +121,7 @@ test('the only broker starts again without its data, and with the id that it had
 });
 
 test('each chroot path has a cluster of its own', async () => {
-  await standIn();
+  await substitute();
   const one = await broker('a', id(1), LONG_TIMEOUT, `${connect}/one`);
   const two = await broker('b', id(1), LONG_TIMEOUT, `${connect}/two`);
   await createTopic(one, 'orders');
@@ -127,31 +131,31 @@ test('each chroot path has a cluster of its own', async () => {
 
 test('an anonymous client does not get the rights that brokers have at the controller', async () => {
   next.variables = SECRET;
-  await standIn();
+  await substitute();
   const one = await broker('a', ACLS);
   await expect(createTopic(one, 'orders')).rejects.toThrow('TOPIC_AUTHORIZATION_FAILED');
 });
 
-test.each(['the stand-in', 'the container of the broker'])(
+test.each(['the substitute', 'the container of the broker'])(
   'SCRAM users can be left in %s before the broker starts',
   async (place) => {
-    const isLocal = place !== 'the stand-in';
+    const isLocal = place !== 'the substitute';
     if (isLocal)
       next.variables = { OTTLA_READY_FILE: join(dir, 'ready'), KAFKA_LISTENERS: 'A://:1' };
-    else await standIn();
-    expect(await leavePasswords(connect, [ALICE], next.variables)).toBe(true);
-    const one = await broker('a', {}, isLocal ? IMPATIENT : LONG_TIMEOUT);
+    else await substitute();
+    expect(await queuePasswords(connect, [ALICE], next.variables)).toBe(true);
+    const one = await broker('a', {}, isLocal ? NO_WAIT : LONG_TIMEOUT);
     await eventually(async () => (await asClient(one, (client) => listUsers(client)))[0]?.user);
   },
 );
 
 test.each([{}, SECRET])('an ensemble of three works without any one server: %j', async (own) => {
   next.variables = own;
-  const first = await standIn(0, 3);
+  const first = await substitute(0, 3);
   expect(await word('srvr')).toContain('not currently serving');
-  await standIn(1, 3);
+  await substitute(1, 3);
   const one = await broker('a', id(1), LONG_TIMEOUT, `127.0.0.1:${ports[1]}`);
-  await standIn(2, 3);
+  await substitute(2, 3);
   await eventually(async () => /Mode: (leader|follower)/.test(await word('srvr', 2)));
   await stop(first);
   await createTopic(one, 'orders');
@@ -162,8 +166,8 @@ test.each([{}, SECRET])('an ensemble of three works without any one server: %j',
   );
 });
 
-test('the stand-in answers health checks, and survives what it does not understand', async () => {
-  await standIn();
+test('the substitute answers health checks, and survives what it does not understand', async () => {
+  await substitute();
   const wrong = { kind: 'join', chroot: '', address: '', settings: { 'num.partitions': 'x' } };
   for (const text of ['{', '{"kind":"join"}', '{"kind":"sync"}', JSON.stringify(wrong)]) {
     expect(JSON.parse(await word(`${text}\n`))).toHaveProperty('error');
@@ -183,7 +187,7 @@ test('the stand-in answers health checks, and survives what it does not understa
 });
 
 test('a wrong announcement is refused, and does not reach the brokers', async () => {
-  await standIn();
+  await substitute();
   const list = (self?: object) => send({ kind: 'list', chroot: '', self });
   const right = { id: 1, address: 'a', isAlone: false, listeners: [] };
   const wrong = [{ id: { toString: 1 } }, { address: 'a'.repeat(6_000) }, { listeners: [{}] }];
@@ -201,7 +205,7 @@ test('a tool guesses the brokers only in the image, and not if it deletes someth
   );
   running.push({ stop: () => real.close() });
   await once(real.listen(ports[0], '127.0.0.1'), 'listening');
-  const find = (env: Texts, deletes: boolean) =>
+  const find = (env: Strings, deletes: boolean) =>
     bootstrapServersBehind(connect, env, () => undefined, deletes);
   const inImage = { OTTLA_READY_FILE: '/ready' };
   expect(await find(inImage, false)).toContain('kafka:9092');

@@ -1,17 +1,17 @@
 import {
   Arguments,
   flag,
-  optionalText,
+  optionalString,
   type Syntax,
-  text,
+  string,
 } from '../../../src/cli/kafka-scripts/arguments';
 
 const JOPT: Syntax = {
   options: {
-    topic: text(''),
-    'topic-id': text(''),
-    server: text('', 'broker-list', 'b'),
-    codec: optionalText(''),
+    topic: string(''),
+    'topic-id': string(''),
+    server: string('', 'broker-list', 'b'),
+    codec: optionalString(''),
     list: flag(''),
   },
   unsupported: ['force'],
@@ -21,29 +21,29 @@ const parse = (line: string, syntax = JOPT) => new Arguments(line.split(' '), sy
 
 test.each(['--server a=1', '--server=a=1', '-server a=1', '-b a=1', '--broker-list=a=1'])(
   '%s sets the option',
-  (line) => expect(parse(line).text('server')).toBe('a=1'),
+  (line) => expect(parse(line).string('server')).toBe('a=1'),
 );
 
 test('a required value can look like an option, but an optional one cannot', () => {
-  expect(parse('--topic --list').text('topic')).toBe('--list');
+  expect(parse('--topic --list').string('topic')).toBe('--list');
   const args = parse('--codec --list');
-  expect([args.has('codec'), args.text('codec'), args.has('list')]).toEqual([
+  expect([args.has('codec'), args.string('codec'), args.has('list')]).toEqual([
     true,
     undefined,
     true,
   ]);
-  expect(parse('--codec lz4').text('codec')).toBe('lz4');
+  expect(parse('--codec lz4').string('codec')).toBe('lz4');
 });
 
 test('other words, negative numbers and all words after -- are kept', () => {
-  expect(parse('a --list -1 -- --topic').words).toEqual(['a', '-1', '--topic']);
+  expect(parse('a --list -1 -- --topic').positionals).toEqual(['a', '-1', '--topic']);
 });
 
 test('only argparse takes the start of an option, and the last of several values', () => {
-  expect(parse('--ser a --topic b --topic c', ARGPARSE).text('topic')).toBe('c');
+  expect(parse('--ser a --topic b --topic c', ARGPARSE).string('topic')).toBe('c');
   expect(() => parse('--top a', ARGPARSE)).toThrow('--top can mean --topic or --topic-id');
   expect(() => parse('--ser a')).toThrow('ser is not a recognized option');
-  expect(() => parse('--topic b --topic c').text('topic')).toThrow('only once');
+  expect(() => parse('--topic b --topic c').string('topic')).toThrow('only once');
 });
 
 test.each([

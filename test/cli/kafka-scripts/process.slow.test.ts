@@ -3,11 +3,11 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { Server } from '../../../compat-tests/support/process';
 import { startBroker } from '../../../src';
-import { COMMAND, ENV, Workplace } from '../command';
+import { COMMAND, ENV, Sandbox } from '../command';
 
 jest.setTimeout(180_000);
 
-const place = new Workplace();
+const place = new Sandbox();
 let broker: Awaited<ReturnType<typeof startBroker>>;
 beforeAll(async () => {
   broker = await startBroker();

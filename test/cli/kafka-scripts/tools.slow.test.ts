@@ -5,7 +5,7 @@ import { type AddressInfo, createServer as createTcpServer } from 'node:net';
 import { Kafka, logLevel } from 'kafkajs';
 import { freePort } from '../../../compat-tests/support/free-port';
 import { startBroker, startCluster } from '../../../src';
-import { Workplace } from '../command';
+import { Sandbox } from '../command';
 import { cleanUps, kept, Running, run } from './running';
 
 jest.setTimeout(120_000);
@@ -124,7 +124,7 @@ test('the console producer ends on a signal while its input is open', async () =
 
 test('a tool logs in with the JAAS file of KAFKA_OPTS, and gives up if that fails', async () => {
   const { bootstrapServers } = await kept(startBroker({ users: { alice: 'secret' } }));
-  const place = new Workplace();
+  const place = new Sandbox();
   cleanUps.push(() => place.end());
   place.write('client', 'security.protocol=SASL_PLAINTEXT\nsasl.mechanism=PLAIN\n');
   const login = (password: string) => {
@@ -150,7 +150,7 @@ test('a tool logs in with the JAAS file of KAFKA_OPTS, and gives up if that fail
 
 test('a tool does not wait for a broker whose certificate it does not trust', async () => {
   const { bootstrapServers } = await kept(startBroker({ tls: true }));
-  const place = new Workplace();
+  const place = new Sandbox();
   cleanUps.push(() => place.end());
   place.write('client', 'security.protocol=SSL\n');
   const B = `--bootstrap-server ${bootstrapServers} --command-config ${place.path('client')}`;

@@ -6,7 +6,7 @@ import { Duplex } from 'node:stream';
 import type { ConnectionOptions } from 'node:tls';
 import { wallMs } from '../../../src/base/times';
 import { generateCertificate } from '../../../src/platform/generate-certificate';
-import { Workplace } from '../../cli/command';
+import { Sandbox } from '../../cli/command';
 import {
   closeOf,
   isAnswered,
@@ -15,7 +15,7 @@ import {
 } from '../../server/support/listeners-process';
 import { CLIENT, UNTRUSTED, WITHOUT_SUBJECT } from '../../support/certificates';
 
-const place = new Workplace();
+const place = new Sandbox();
 let broker: ListenersProcess;
 beforeAll(async () => {
   broker = await ListenersProcess.start(place);

@@ -6,7 +6,7 @@ import { once } from 'node:events';
 import type { Socket } from 'node:net';
 import { SaslAuthenticate } from '../../../src/protocol/apis/sasl-authenticate';
 import { SaslHandshake } from '../../../src/protocol/apis/sasl-handshake';
-import { Workplace } from '../../cli/command';
+import { Sandbox } from '../../cli/command';
 import {
   API_VERSIONS,
   isAnswered,
@@ -15,7 +15,7 @@ import {
 } from '../support/listeners-process';
 import { requestBytes } from '../support/raw-client';
 
-const place = new Workplace();
+const place = new Sandbox();
 let broker: ListenersProcess;
 beforeAll(async () => {
   broker = await ListenersProcess.start(place);

@@ -3,7 +3,7 @@ import { connect as connectPlain, type Socket } from 'node:net';
 import { type ConnectionOptions, connect as connectTls, type TLSSocket } from 'node:tls';
 import type { Server } from '../../../compat-tests/support/process';
 import { ApiVersions } from '../../../src/protocol/apis/api-versions';
-import { readyOf, type Workplace } from '../../cli/command';
+import { readyOf, type Sandbox } from '../../cli/command';
 import { AUTHORITY, SERVER } from '../../support/certificates';
 import { requestBytes } from './raw-client';
 
@@ -25,7 +25,7 @@ export class ListenersProcess {
   private constructor(readonly server: Server) {}
 
   /** The user alice has the password `secret`. */
-  static async start(place: Workplace): Promise<ListenersProcess> {
+  static async start(place: Sandbox): Promise<ListenersProcess> {
     place.write('server.pem', `${SERVER.key}\n${SERVER.cert}\n`);
     place.write('ca.pem', `${AUTHORITY}\n`);
     const listeners = Object.entries(PROTOCOLS);

@@ -3,7 +3,7 @@
 import { mkdirSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { run } from '../../../compat-tests/support/process';
-import { COMMAND, ENV, Workplace } from '../../cli/command';
+import { COMMAND, ENV, Sandbox } from '../../cli/command';
 import { ROOT } from '../../support/root';
 
 const NODE = process.execPath;
@@ -40,9 +40,9 @@ const withChild = (use: string) => `
   });
 `;
 
-let place: Workplace;
+let place: Sandbox;
 beforeEach(() => {
-  place = new Workplace();
+  place = new Sandbox();
   mkdirSync(place.path('node_modules'));
   symlinkSync(ROOT, place.path('node_modules/ottla'));
   for (const name of ['kafkajs', 'vitest']) {

@@ -9,7 +9,7 @@ import { freePort } from '../../../compat-tests/support/free-port';
 import { Server } from '../../../compat-tests/support/process';
 import { startBroker } from '../../../src';
 import { tokenIn } from '../../../src/tools/console/link';
-import { COMMAND, ENV, Workplace } from '../../cli/command';
+import { COMMAND, ENV, Sandbox } from '../../cli/command';
 import { eventually } from '../../support/eventually';
 import { bearer, sendRequest, statusOf } from './requests';
 
@@ -18,10 +18,10 @@ const IN_MEMORY = ['--memory', '--port=0'];
 const testOnUnix = process.platform === 'win32' ? test.skip : test;
 const testOnLinux = process.platform === 'linux' ? test : test.skip;
 
-let place: Workplace;
+let place: Sandbox;
 let servers: Server[];
 beforeEach(() => {
-  place = new Workplace();
+  place = new Sandbox();
   servers = [];
 });
 afterEach(async () => {

@@ -8,7 +8,7 @@ import { connectBroker, startBroker, startCluster } from '../../../src';
 import { resetForFile } from '../../../src/testing/runners/test-broker';
 import { createAcls } from '../../../src/tools/admin/acls';
 import { listTopics } from '../../../src/tools/admin/topics';
-import { COMMAND, ENV, Workplace } from '../../cli/command';
+import { COMMAND, ENV, Sandbox } from '../../cli/command';
 import { eventually } from '../../support/eventually';
 import { adminOf, basic, callRegistry, STANDARD_AUTHORIZER } from './registry';
 
@@ -33,8 +33,8 @@ async function started<Broker extends { stop(): Promise<void> }>(starting: Promi
   return broker;
 }
 
-function newPlace(): Workplace {
-  const place = new Workplace();
+function newPlace(): Sandbox {
+  const place = new Sandbox();
   opened.push(() => place.end());
   return place;
 }

@@ -6,12 +6,12 @@ import { GROUPS } from '../../../src/cli/admin/groups';
 import { runAdmin } from '../../../src/cli/admin/run';
 import { AlterClientQuotas } from '../../../src/protocol/apis/alter-client-quotas';
 import type { Phrase } from '../../../src/tools/explain/sentence';
-import { Workplace } from '../../cli/command';
+import { Sandbox } from '../../cli/command';
 import { eventually } from '../../support/eventually';
 import { callerOf } from '../console/topics-support';
 import { LONG_TIMEOUT, oneBroker, type Scene, threeBrokers } from './broken-consumers';
 
-const place = new Workplace();
+const place = new Sandbox();
 afterAll(() => place.end());
 
 function configOf(user: string): string {

@@ -1,9 +1,9 @@
 /** The registry of a real process that is killed while it registers schemas. */
-import { Workplace } from '../../cli/command';
+import { Sandbox } from '../../cli/command';
 import { avro } from './support';
 
 test('all acknowledged schemas survive kill -9, and their ids are not given again', async () => {
-  const place = new Workplace();
+  const place = new Sandbox();
   const start = async () => {
     const flags = ['--port', '0', '--registry-port', '0', '--data', place.path('data'), '--json'];
     const server = await place.start(...flags);

@@ -7,7 +7,7 @@ import { HttpError, jsonResponse, type Route } from '../../../tools/http/types';
 
 const READY = '/v1/status/ready';
 
-const refuse = (): never => {
+const fail = (): never => {
   throw new HttpError(404, `Of Redpanda's admin API, ottla has only GET ${READY}.`);
 };
 const ROUTES: readonly Route[] = [
@@ -16,7 +16,7 @@ const ROUTES: readonly Route[] = [
     method,
     path: '/*',
     maxBodyBytes: 65_536,
-    handle: refuse,
+    handle: fail,
   })),
 ];
 

@@ -77,12 +77,12 @@ const OTHER_KNOWN = [
 ];
 
 /** Redpanda's image splits its arguments again, so files often have `--smp 1` as one word. */
-export const rpkWords = (args: readonly string[]): string[] =>
+export const splitRpkArgs = (args: readonly string[]): string[] =>
   args.flatMap((arg) => arg.split(/\s+/)).filter(Boolean);
 
 /** The flags of `[rpk] [redpanda] start`. Undefined if the words are another command. */
 export function startFlags(args: readonly string[]): string[] | undefined {
-  const words = rpkWords(args);
+  const words = splitRpkArgs(args);
   const at = words.findIndex((word) => word !== 'rpk' && word !== 'redpanda');
   return words[at] === 'start' ? words.slice(at + 1) : undefined;
 }
@@ -96,8 +96,8 @@ export function redpandaNode(
   const addresses = (flag: keyof typeof ADDRESSES, port: number): Listener[] => {
     const [variable, property] = ADDRESSES[flag];
     const given = valuesOf(flags, flag).join(',') || variables[variable];
-    const texts = given ? splitList(given.replace(/["']/g, '')) : addressesIn(config[property]);
-    return texts.map((text) => parseAddress(`--${flag}`, text, port));
+    const strings = given ? splitList(given.replace(/["']/g, '')) : addressesIn(config[property]);
+    return strings.map((text) => parseAddress(`--${flag}`, text, port));
   };
   const properties = new Map<string, string>();
   for (const [property, setting] of Object.entries(SETTINGS)) {

@@ -12,10 +12,10 @@ import { clientOf } from '../../shared/connect';
 import { withJaasLogin } from '../../shared/jaas-file';
 import { printLine } from '../../shared/output';
 import { writeReadyFile } from '../../shared/ready-file';
-import { keepTrying } from '../../shared/retry';
+import { retryUntilTimeout } from '../../shared/retry';
 import { exitOnFailure, stopOnSignals } from '../../shared/signals';
 import { logLine } from '../log-lines';
-import { bootstrapServersBehind, findStandIn } from '../zookeeper/find-brokers';
+import { bootstrapServersBehind, findSubstitute } from '../zookeeper/find-brokers';
 import { registryService } from './settings';
 
 /** Resolves when it has read its topic and listens. Rejects with an OperatorError or ExitError. */
@@ -32,12 +32,12 @@ export async function registryCommand(variables: NodeJS.ProcessEnv): Promise<voi
     given.get('bootstrap.servers') ?? (await brokersOf(given, variables, warn));
   const login = withJaasLogin(given, { KAFKA_OPTS: variables.SCHEMA_REGISTRY_OPTS });
   const client = clientOf({ bootstrapServer }, login);
-  const refuse = (what: string) => (error: unknown) =>
+  const fail = (what: string) => (error: unknown) =>
     Promise.reject(new OperatorError(`The registry cannot ${what}: ${errorMessage(error)}`));
 
   // The port opens last, because many health checks only connect to it.
-  await startAndKeepAlive(() => keepTrying(Infinity, warn, () => client.metadata([]))).catch(
-    refuse(`use Kafka at ${bootstrapServer}`),
+  await startAndKeepAlive(() => retryUntilTimeout(Infinity, warn, () => client.metadata([]))).catch(
+    fail(`use Kafka at ${bootstrapServer}`),
   );
   const hosts = {
     allowed: splitList(variables.OTTLA_HTTP_ALLOWED_HOSTS),
@@ -51,7 +51,7 @@ export async function registryCommand(variables: NodeJS.ProcessEnv): Promise<voi
   const ports = await Promise.all(
     listeners.map(({ host, port }) =>
       openRegistry({ ...shared, host, port }).catch(
-        refuse(`listen on ${hostAndPort({ host, port })}`),
+        fail(`listen on ${hostAndPort({ host, port })}`),
       ),
     ),
   );
@@ -66,7 +66,7 @@ export async function registryCommand(variables: NodeJS.ProcessEnv): Promise<voi
   // Testcontainers and many scripts wait for this line.
   write('info', 'Server started, listening for requests...');
   if (variables.OTTLA_READY_FILE) writeReadyFile(variables.OTTLA_READY_FILE);
-  signals.nodeRuns({
+  signals.onNodeStarted({
     stop: async () => void (await Promise.all(ports.map((port) => port.close()))),
   });
 }
@@ -78,7 +78,7 @@ async function brokersOf(
   warn: (line: string) => void,
 ): Promise<string> {
   const connect = client.get('connection.url') ?? '';
-  if (await findStandIn(connect)) return bootstrapServersBehind(connect, variables, warn);
+  if (await findSubstitute(connect)) return bootstrapServersBehind(connect, variables, warn);
   throw new OperatorError(
     `ottla cannot read ZooKeeper at ${connect}. Give ottla's image to the services of ZooKeeper ` +
       'and Kafka, or set SCHEMA_REGISTRY_KAFKASTORE_BOOTSTRAP_SERVERS.',

@@ -29,13 +29,13 @@ type Variables = NodeJS.ProcessEnv;
 
 const PREFIX = 'SCHEMA_REGISTRY_';
 /** Applications have others with this prefix, such as `SCHEMA_REGISTRY_URL`. */
-const OF_REGISTRY = /^SCHEMA_REGISTRY_(KAFKASTORE_\w+|HOST_NAME|LISTENERS)$/;
-const OF_CLIENT = /^KAFKASTORE_(BOOTSTRAP_SERVERS$|CONNECTION_URL$|SECURITY_|SASL_|SSL_)/;
+const REGISTRY_VARIABLE = /^SCHEMA_REGISTRY_(KAFKASTORE_\w+|HOST_NAME|LISTENERS)$/;
+const CLIENT_SETTING = /^KAFKASTORE_(BOOTSTRAP_SERVERS$|CONNECTION_URL$|SECURITY_|SASL_|SSL_)/;
 const USED = /^(LISTENERS|KAFKASTORE_TOPIC|(SCHEMA|AVRO)_COMPATIBILITY_LEVEL)$/;
 /** These are for Java, for the election among Confluent's instances, or for clients. */
 const HARMLESS = /^(HOST_NAME|DEBUG|URL)$|^(LOG4J|CUB)_|OPTS$|GROUP_ID$|INTER_INSTANCE|_MS$/;
 /** As `name=value`. */
-const PROTECTING = [
+const SECURITY_SETTINGS = [
   /^AUTHENTICATION_METHOD=(?!NONE$)/i,
   /^(\w+_AUTHORIZER_CLASS|REST_SERVLET_INITIALIZOR_CLASSES)=/,
   /RESOURCE_EXTENSION_CLASS=.*Security/s,
@@ -45,7 +45,7 @@ const PROTECTING = [
 export const isRegistry = (variables: Variables, hosts: readonly string[]): boolean =>
   hasBrokerVariables(variables)
     ? hosts.includes(variables.SCHEMA_REGISTRY_HOST_NAME ?? '')
-    : Object.keys(variables).some((name) => variables[name] && OF_REGISTRY.test(name));
+    : Object.keys(variables).some((name) => variables[name] && REGISTRY_VARIABLE.test(name));
 
 /** Throws an OperatorError, also if the registry would be more open than Confluent's. */
 export function registryService(variables: Variables): RegistryService {
@@ -56,7 +56,7 @@ export function registryService(variables: Variables): RegistryService {
   );
   const names = [...given.keys()].filter((name) => given.get(name) !== '');
   const protecting = names.find((name) =>
-    PROTECTING.some((pattern) => pattern.test(`${name}=${given.get(name)}`)),
+    SECURITY_SETTINGS.some((pattern) => pattern.test(`${name}=${given.get(name)}`)),
   );
   if (protecting !== undefined) {
     throw new OperatorError(
@@ -81,7 +81,7 @@ export function registryService(variables: Variables): RegistryService {
     throw new OperatorError(`OTTLA_REGISTRY_MAX_BYTES is '${maxBytes}': use a number of bytes.`);
   }
   const ignored = names
-    .filter((name) => ![OF_CLIENT, USED, HARMLESS].some((pattern) => pattern.test(name)))
+    .filter((name) => ![CLIENT_SETTING, USED, HARMLESS].some((pattern) => pattern.test(name)))
     .map((name) => PREFIX + name);
   return {
     listeners,
@@ -98,7 +98,7 @@ export function registryService(variables: Variables): RegistryService {
 
 function clientSettings(given: ReadonlyMap<string, string>): Properties {
   const variables = [...given]
-    .filter(([name]) => OF_CLIENT.test(name))
+    .filter(([name]) => CLIENT_SETTING.test(name))
     .map(([name, value]) => [name.replace('KAFKASTORE', 'KAFKA'), value]);
   const client = variablesAsSettings(Object.fromEntries(variables));
   if (!client.has('bootstrap.servers') && !client.has('connection.url')) {

@@ -1,5 +1,5 @@
 /**
- * Runs a broker that has `zookeeper.connect`. If a stand-in is at that address, the broker joins
+ * Runs a broker that has `zookeeper.connect`. If a substitute is at that address, the broker joins
  * its cluster. Otherwise it is its own controller. docs/decisions/zookeeper.md has the rules.
  */
 
@@ -23,15 +23,15 @@ import {
   type Address,
   type Admission,
   ANNOUNCE_INTERVAL_MS,
-  ask,
   type Listing,
-  PATIENCE,
   parseConnect,
   probe,
   type RunningBroker,
+  sendRequest,
+  WAIT_TIMEOUTS,
 } from './messages';
 import { brokerProperties, settingsForController } from './node-properties';
-import { storeLeftPasswords } from './pending-passwords';
+import { storeQueuedPasswords } from './pending-passwords';
 import { zooKeeperSecurity } from './role';
 import { SET_SECRET, secretOf } from './secret';
 import { discardData, hasRecords, readStoredData, type StoredData } from './stored-data';
@@ -47,7 +47,7 @@ export interface ZooKeeperBrokerOptions {
   /** Called again if the broker changes between running alone and in a cluster. */
   readonly start: (properties: Properties) => Promise<KafkaNode>;
   readonly platform: Platform;
-  readonly patience?: typeof PATIENCE;
+  readonly timeouts?: typeof WAIT_TIMEOUTS;
 }
 
 export class ZooKeeperBroker {
@@ -73,7 +73,7 @@ export class ZooKeeperBroker {
 
   private constructor(options: ZooKeeperBrokerOptions, single: NodePlan) {
     const { connect, platform } = options;
-    this.#options = { patience: PATIENCE, ...options };
+    this.#options = { timeouts: WAIT_TIMEOUTS, ...options };
     this.failed = new Promise((_resolve, reject) => {
       this.#fail = reject;
     });
@@ -134,7 +134,7 @@ export class ZooKeeperBroker {
     this.#node.failed.catch(this.#fail);
     this.#isAlone = admission === undefined;
     const isUnused = this.#isAlone && stored === undefined;
-    await storeLeftPasswords(this.#node, platform);
+    await storeQueuedPasswords(this.#node, platform);
     this.#unusedOffset = isUnused ? this.#node.quorum.raftClient.endOffset : undefined;
   }
 
@@ -143,7 +143,7 @@ export class ZooKeeperBroker {
     return names.some((name) => Number(this.#options.given.settings.get(name)) > 1);
   }
 
-  /** A stand-in in this container makes its secret only when it starts. */
+  /** A substitute in this container makes its secret only when it starts. */
   get #secret(): string | undefined {
     return secretOf(this.#options.platform.variables);
   }
@@ -158,7 +158,7 @@ export class ZooKeeperBroker {
 
   /** Undefined if the broker shall run alone. Rejects if its data needs a lost controller. */
   async #join(brokerId?: number, stored?: StoredData): Promise<Admission | undefined> {
-    const { platform, patience, connect } = this.#options;
+    const { platform, timeouts, connect } = this.#options;
     const { clock, log } = platform;
     const request = {
       chroot: this.#chroot,
@@ -168,11 +168,11 @@ export class ZooKeeperBroker {
     };
     const mayRunAlone = stored?.was !== 'one-of-several';
     const startMs = clock.monotonicMs();
-    let patienceMs = this.#needsOthers ? patience.needsOthers : patience.missing;
+    let patienceMs = this.#needsOthers ? timeouts.needsOthers : timeouts.missing;
     for (;;) {
       const findings = await Promise.all(this.#servers.map((server) => this.#probe(server)));
-      let reason = 'it does not answer';
-      for (const server of this.#servers.filter((_, index) => findings[index] === 'stand-in')) {
+      let reason = 'it does not respond';
+      for (const server of this.#servers.filter((_, index) => findings[index] === 'substitute')) {
         patienceMs = Number.POSITIVE_INFINITY;
         if (this.#lacksSecret()) {
           throw new OperatorError(
@@ -182,21 +182,21 @@ export class ZooKeeperBroker {
         }
         const secret = this.#secret;
         const settings = settingsForController(this.#settings.properties, secret !== undefined);
-        const answer = await ask(server, 'join', { ...request, settings }, secret);
-        if (answer?.kind === 'admitted') return withHostName(answer.admission, server);
-        if (answer?.kind === 'wait') reason = answer.reason;
-        if (answer?.kind !== 'unknown-cluster') continue;
+        const response = await sendRequest(server, 'join', { ...request, settings }, secret);
+        if (response?.kind === 'admitted') return withHostName(response.admission, server);
+        if (response?.kind === 'wait') reason = response.reason;
+        if (response?.kind !== 'unknown-cluster') continue;
         if (mayRunAlone) return undefined;
         throw this.#withoutController('has lost the metadata of that cluster');
       }
-      if (findings.includes('zookeeper') && !findings.includes('stand-in')) {
+      if (findings.includes('zookeeper') && !findings.includes('substitute')) {
         if (mayRunAlone) return undefined;
         throw this.#withoutController('is a real ZooKeeper');
       }
-      if (findings.includes('silent')) patienceMs = Math.max(patienceMs, patience.silent);
+      if (findings.includes('silent')) patienceMs = Math.max(patienceMs, timeouts.silent);
       const waitedMs = clock.monotonicMs() - startMs;
       if (mayRunAlone && waitedMs >= patienceMs) return undefined;
-      if (waitedMs > patience.silent) {
+      if (waitedMs > timeouts.silent) {
         log.recurring('warn', 'this broker waits for its controller', { connect, reason });
       }
       await clock.sleep(RETRY_MS);
@@ -217,9 +217,9 @@ export class ZooKeeperBroker {
     );
   }
 
-  /** Announces this broker to the stand-ins, and reacts if one appears, goes or forgets it. */
+  /** Announces this broker to the substitutes, and reacts if one appears, goes or forgets it. */
   async #watch(): Promise<void> {
-    const { platform, patience } = this.#options;
+    const { platform, timeouts } = this.#options;
     const { clock, log } = platform;
     let contactMs = clock.monotonicMs();
     while (!this.#isStopped && this.#real.size === 0) {
@@ -241,7 +241,7 @@ export class ZooKeeperBroker {
         .filter(({ address, isAlone }) => address !== this.#address && (isAlone || this.#isAlone));
       const ids = listings.map(({ clusterId }) => clusterId).filter((id) => id !== undefined);
       if (ids.includes(this.#node.clusterId)) contactMs = clock.monotonicMs();
-      const isLost = ids.length > 0 || clock.monotonicMs() - contactMs > patience.lost;
+      const isLost = ids.length > 0 || clock.monotonicMs() - contactMs > timeouts.lost;
       if (others.length > 0 && this.#isUnused) {
         await this.#restart();
         contactMs = clock.monotonicMs();
@@ -268,11 +268,11 @@ export class ZooKeeperBroker {
     const request = { chroot: this.#chroot, self: this.#describe() };
     const listings = await Promise.all(
       this.#servers.map(async (server) => {
-        if ((await this.#probe(server)) !== 'stand-in') return undefined;
+        if ((await this.#probe(server)) !== 'substitute') return undefined;
         if (this.#isAlone && this.#lacksSecret(this.#node)) {
           throw new OperatorError(`It uses logins or ACLs, so it stays alone. ${SET_SECRET}`);
         }
-        return ask(server, 'list', request, this.#secret);
+        return sendRequest(server, 'list', request, this.#secret);
       }),
     );
     return listings.filter((listing) => listing !== undefined);
@@ -318,7 +318,7 @@ export class ZooKeeperBroker {
 
 /**
  * A name still works when the container has another IP address. But if the broker has reached the
- * stand-in through a published port, the controller's port is not published at that name.
+ * substitute through a published port, the controller's port is not published at that name.
  */
 async function withHostName(admission: Admission, { host }: Address): Promise<Admission> {
   const addresses = await addressesOf(host);

@@ -1,5 +1,5 @@
 /**
- * The clusters of a stand-in for ZooKeeper, one for each chroot path, and their controllers. A
+ * The clusters of a substitute for ZooKeeper, one for each chroot path, and their controllers. A
  * cluster begins when its first broker joins, because only brokers know its settings.
  *
  * In an ensemble, each server runs a voter of each cluster. Only the first server changes the
@@ -18,13 +18,13 @@ import { generateCertificate } from '../../../platform/generate-certificate';
 import type { Platform } from '../../../platform/platform';
 import { isWildcardAddress } from '../../../settings/listeners';
 import {
-  ask,
   type Cluster,
   CONTROLLER_IDS,
-  type EarlyPassword,
   type Join,
-  type JoinAnswer,
+  type JoinResponse,
   MAX_REQUEST_BYTES,
+  type PendingPassword,
+  sendRequest,
 } from './messages';
 import { CONTROLLER_NAME, controllerProperties } from './node-properties';
 import { storePasswords } from './pending-passwords';
@@ -36,7 +36,7 @@ const MAX_CLUSTERS = 16;
 const MAX_CLUSTER_BYTES = 60 * 1024;
 /** Servers on one host often have adjacent ports. */
 const PORT_STEP = 10;
-const WAS_OPEN =
+const CREATED_WITHOUT_SECRET =
   'it has a cluster from before it had a secret, which anybody could have changed: start a ' +
   'broker that has data of that cluster, or delete the volume of the ZooKeeper service';
 
@@ -44,9 +44,9 @@ export class Clusters {
   readonly #clusters = new Map<string, Cluster>();
   readonly #controllers = new Map<string, KafkaNode>();
   /** The servers whose clusters this one knows. */
-  readonly #heard: Set<Server>;
+  readonly #syncedServers: Set<Server>;
   /** For chroot paths that have no cluster yet. */
-  #passwords: { readonly chroot: string; readonly password: EarlyPassword }[] = [];
+  #passwords: { readonly chroot: string; readonly password: PendingPassword }[] = [];
   #lastChange: Promise<unknown> = Promise.resolve();
   #isStopped = false;
 
@@ -57,12 +57,12 @@ export class Clusters {
     private readonly platform: Platform,
     private readonly failed: (error: unknown) => void,
   ) {
-    this.#heard = new Set([role.self]);
+    this.#syncedServers = new Set([role.self]);
   }
 
   /** Starts the controllers of the stored clusters. Changes wait for that. */
   load(): Promise<void> {
-    return this.#inTurn(async () => {
+    return this.#enqueue(async () => {
       if (!existsSync(this.#file)) return;
       const stored: Cluster[] = JSON.parse(readFileSync(this.#file, 'utf8'));
       if (this.secret === undefined && stored.some(({ certificate }) => certificate)) {
@@ -79,7 +79,7 @@ export class Clusters {
 
   /** Until a majority has answered, a cluster can exist that this server does not know. */
   get hasMajority(): boolean {
-    return this.#heard.size > this.role.ensemble.length / 2;
+    return this.#syncedServers.size > this.role.ensemble.length / 2;
   }
 
   /** Whether this server leads the first cluster, or would create it. */
@@ -94,7 +94,7 @@ export class Clusters {
   }
 
   /** `ownIp` is the address at which the broker has reached this server. */
-  async join(request: Join, ownIp: string): Promise<JoinAnswer> {
+  async join(request: Join, ownIp: string): Promise<JoinResponse> {
     const { self, ensemble } = this.role;
     const { chroot, clusterId } = request;
     const [first = self] = ensemble;
@@ -104,15 +104,15 @@ export class Clusters {
     if (clusterId !== undefined && clusterId !== known) return { kind: 'unknown-cluster' };
     const before = this.#clusters.get(chroot);
     if (before !== undefined && this.#awaitsSecret(before) && clusterId === undefined) {
-      return { kind: 'wait', reason: WAS_OPEN };
+      return { kind: 'wait', reason: CREATED_WITHOUT_SECRET };
     }
     let { brokerId } = request;
     if (first === self) {
-      brokerId = await this.#inTurn(() => this.#register(request));
+      brokerId = await this.#enqueue(() => this.#register(request));
     } else {
       const address = { host: first.host, port: first.electionPort };
-      const answer = await ask(address, 'join', request, this.secret);
-      if (answer?.kind === 'admitted') brokerId = answer.admission.brokerId;
+      const response = await sendRequest(address, 'join', request, this.secret);
+      if (response?.kind === 'admitted') brokerId = response.admission.brokerId;
     }
     await this.sync();
     const cluster = this.#clusters.get(chroot);
@@ -139,8 +139,8 @@ export class Clusters {
   }
 
   /** Sets SCRAM passwords now, or when the first broker has joined. */
-  async addPasswords(chroot: string, passwords: readonly EarlyPassword[]): Promise<void> {
-    const controller = await this.#inTurn(async () => this.#controllers.get(chroot));
+  async addPasswords(chroot: string, passwords: readonly PendingPassword[]): Promise<void> {
+    const controller = await this.#enqueue(async () => this.#controllers.get(chroot));
     if (controller !== undefined) return storePasswords(controller, this.platform, passwords);
     const all = [...this.#passwords, ...passwords.map((password) => ({ chroot, password }))];
     if (JSON.stringify(all).length > MAX_REQUEST_BYTES) {
@@ -155,22 +155,26 @@ export class Clusters {
     await Promise.all(
       others.map(async (server) => {
         const address = { host: server.host, port: server.electionPort };
-        const answer = await ask(address, 'sync', { clusters: this.all }, this.secret).catch(
-          (error: unknown) =>
-            this.platform.log.recurring('error', 'another server refuses this one', {
-              reason: errorMessage(error),
-            }),
+        const response = await sendRequest(
+          address,
+          'sync',
+          { clusters: this.all },
+          this.secret,
+        ).catch((error: unknown) =>
+          this.platform.log.recurring('error', 'another server refuses this one', {
+            reason: errorMessage(error),
+          }),
         );
-        if (answer === undefined) return;
-        await this.adopt(answer.clusters);
-        this.#heard.add(server);
+        if (response === undefined) return;
+        await this.adopt(response.clusters);
+        this.#syncedServers.add(server);
       }),
     );
   }
 
   /** Takes over the records of another server that are newer. */
   adopt(clusters: readonly Cluster[]): Promise<void> {
-    return this.#inTurn(async () => {
+    return this.#enqueue(async () => {
       for (const cluster of clusters) {
         const own = this.#clusters.get(cluster.chroot);
         // It would make a stranger's cluster pass for one that had the secret from its start.
@@ -181,7 +185,7 @@ export class Clusters {
   }
 
   stop(): Promise<unknown> {
-    return this.#inTurn(() => {
+    return this.#enqueue(() => {
       this.#isStopped = true;
       return Promise.all([...this.#controllers.values()].map((node) => node.stop()));
     });
@@ -201,8 +205,8 @@ export class Clusters {
     return keyFor(`nodes of ${id}`, this.secret ?? '').toString('base64url');
   }
 
-  #inTurn<T>(change: () => Promise<T>): Promise<T> {
-    // A request during the stop gets no answer, so that its broker asks again.
+  #enqueue<T>(change: () => Promise<T>): Promise<T> {
+    // A request during the stop gets no response, so that its broker asks again.
     const result = this.#lastChange.then(() =>
       this.#isStopped ? new Promise<never>(() => undefined) : change(),
     );

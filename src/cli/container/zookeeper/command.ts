@@ -1,4 +1,4 @@
-/** Runs the stand-in for ZooKeeper as this process. */
+/** Runs the substitute for ZooKeeper as this process. */
 
 import { nodePlatform } from '../../../platform/node';
 import { printLine } from '../../shared/output';
@@ -6,11 +6,14 @@ import { writeReadyFile } from '../../shared/ready-file';
 import { exitOnFailure, stopOnSignals } from '../../shared/signals';
 import { logLine } from '../log-lines';
 import { hasBrokerVariables, mayHaveLogins, readRole } from './role';
-import { makeLocalSecret } from './secret';
-import { StandIn } from './substitute';
+import { createLocalSecret } from './secret';
+import { ZooKeeperSubstitute } from './substitute';
 
 /** Resolves when it listens. `file` is a `zookeeper.properties`. Rejects with an OperatorError. */
-export async function standInCommand(variables: NodeJS.ProcessEnv, file?: string): Promise<void> {
+export async function substituteCommand(
+  variables: NodeJS.ProcessEnv,
+  file?: string,
+): Promise<void> {
   const signals = stopOnSignals();
   // If nobody reads the lines any more, they are lost, but the controller goes on.
   process.stdout.on('error', () => undefined);
@@ -22,18 +25,18 @@ export async function standInCommand(variables: NodeJS.ProcessEnv, file?: string
   });
   // Testcontainers starts both in one container, so nobody else needs to know their secret.
   if (isNextToBroker && (role.securedBy.length > 0 || mayHaveLogins(variables))) {
-    makeLocalSecret(variables);
+    createLocalSecret(variables);
   }
-  const standIn = await StandIn.start(
+  const substitute = await ZooKeeperSubstitute.start(
     // Something else in the container of a broker may want that port.
     isNextToBroker ? { ...role, adminPort: undefined } : role,
     platform,
   );
-  exitOnFailure(standIn);
+  exitOnFailure(substitute);
   // Scripts wait for the first words, which ZooKeeper logs too.
   const event = `binding to port 0.0.0.0/0.0.0.0:${role.clientPort}`;
   printLine(logLine('info', `${event}: ottla is the controller in the place of ZooKeeper`));
   const { OTTLA_READY_FILE: readyFile } = variables;
   if (readyFile && !isNextToBroker) writeReadyFile(readyFile);
-  signals.nodeRuns(standIn);
+  signals.onNodeStarted(substitute);
 }

@@ -4,7 +4,7 @@ import { isLoopback } from '../../../base/addresses';
 import { OperatorError } from '../../../base/operator-error';
 import { hostAndPort } from '../../../settings/listeners';
 import type { Transport } from '../../../tools/admin/transport';
-import { type Address, ask, PATIENCE, parseConnect, probe } from './messages';
+import { type Address, parseConnect, probe, sendRequest, WAIT_TIMEOUTS } from './messages';
 import { secretOf } from './secret';
 
 type Variables = Readonly<Record<string, string | undefined>>;
@@ -15,22 +15,22 @@ const BROKER_WAIT_MS = 60_000;
 const USUAL_BROKERS = ['kafka:9092', 'kafka:29092', 'broker:29092', 'broker:9092'];
 
 /** Undefined if a real ZooKeeper is at that address, or nothing for a few seconds. */
-export async function findStandIn(connect: string): Promise<Address | undefined> {
+export async function findSubstitute(connect: string): Promise<Address | undefined> {
   const { servers } = parseConnect(connect);
   for (const startMs = performance.now(); ; await sleep(RETRY_MS)) {
     const findings = await Promise.all(servers.map(probe));
-    if (findings.includes('stand-in')) return servers[findings.indexOf('stand-in')];
-    const patienceMs = findings.includes('silent') ? PATIENCE.silent : PATIENCE.missing;
+    if (findings.includes('substitute')) return servers[findings.indexOf('substitute')];
+    const patienceMs = findings.includes('silent') ? WAIT_TIMEOUTS.silent : WAIT_TIMEOUTS.missing;
     if (findings.includes('zookeeper') || performance.now() - startMs > patienceMs)
       return undefined;
   }
 }
 
-export const listBrokers = (standIn: Address, connect: string, variables: Variables) =>
-  ask(standIn, 'list', { chroot: parseConnect(connect).chroot }, secretOf(variables));
+export const listBrokers = (substitute: Address, connect: string, variables: Variables) =>
+  sendRequest(substitute, 'list', { chroot: parseConnect(connect).chroot }, secretOf(variables));
 
 /**
- * The bootstrap servers for the value of `--zookeeper`. Only a stand-in knows them. Without one,
+ * The bootstrap servers for the value of `--zookeeper`. Only a substitute knows them. Without one,
  * they are the broker of this container or a guess, and `warn` says so. A guess can be another
  * cluster. So outside the image, and for a command that `deletes`, it throws an OperatorError.
  */
@@ -40,8 +40,8 @@ export async function bootstrapServersBehind(
   warn: (line: string) => void,
   deletes = false,
 ): Promise<string> {
-  const standIn = await findStandIn(connect);
-  if (standIn === undefined) {
+  const substitute = await findSubstitute(connect);
+  if (substitute === undefined) {
     const own = ownListeners(variables).map((port) => `localhost:${port}`);
     const isInImage = variables.OTTLA_READY_FILE !== undefined;
     if (!isInImage || (deletes && own.length === 0)) {
@@ -52,7 +52,7 @@ export async function bootstrapServersBehind(
     return servers;
   }
   for (const startMs = performance.now(); performance.now() - startMs < BROKER_WAIT_MS; ) {
-    const { brokers = [] } = (await listBrokers(standIn, connect, variables)) ?? {};
+    const { brokers = [] } = (await listBrokers(substitute, connect, variables)) ?? {};
     // With ZooKeeper, the tool needed neither a password nor a certificate.
     const addresses = brokers.flatMap(
       ({ listeners }) =>

@@ -1,5 +1,5 @@
 /**
- * What brokers, tools and the stand-ins for ZooKeeper tell each other. A connection carries one
+ * What brokers, tools and the substitutes for ZooKeeper tell each other. A connection carries one
  * line of JSON in each direction. Only ottla understands it, so `probe` comes first.
  */
 import { connect, type Socket } from 'node:net';
@@ -19,30 +19,30 @@ export const ANNOUNCE_INTERVAL_MS = 2_000;
 export const MAX_MESSAGE_BYTES = 1024 * 1024;
 /** Of the requests of brokers and tools. */
 export const MAX_REQUEST_BYTES = 32 * 1024;
-/** The first line of the answer to `srvr`. */
+/** The first line of the response to `srvr`. */
 export const VERSION_LINE = 'Zookeeper version: ottla, a KRaft controller in place of ZooKeeper';
 
-/** How long a broker waits for a stand-in before it runs alone, in milliseconds. */
-export const PATIENCE = {
+/** How long a broker waits for a substitute before it runs alone, in milliseconds. */
+export const WAIT_TIMEOUTS = {
   /** The name does not resolve: the service is gone, or its container has not started yet. */
   missing: 1_500,
-  /** The container exists, but does not answer yet. */
+  /** The container exists, but does not respond yet. */
   silent: 5_000,
   /** The settings of this broker work only with other brokers. */
   needsOthers: 30_000,
-  /** The stand-in of a running broker has gone. */
+  /** The substitute of a running broker has gone. */
   lost: 10_000,
 };
 
 const PROBE_TIMEOUT_MS = 2_000;
-const ANSWER_TIMEOUT_MS = 20_000;
+const RESPONSE_TIMEOUT_MS = 20_000;
 
 export interface Address {
   readonly host: string;
   readonly port: number;
 }
 
-/** The brokers of one chroot path, as the stand-in stores them. */
+/** The brokers of one chroot path, as the substitute stores them. */
 export interface Cluster {
   readonly chroot: string;
   readonly id: string;
@@ -81,7 +81,7 @@ export interface Admission {
   readonly controllers: readonly (Address & { readonly id: number; readonly isSelf: boolean })[];
 }
 
-export type JoinAnswer =
+export type JoinResponse =
   | { readonly kind: 'admitted'; readonly admission: Admission }
   | { readonly kind: 'unknown-cluster' }
   | { readonly kind: 'wait'; readonly reason: string };
@@ -91,7 +91,7 @@ export interface RunningBroker {
   readonly address: string;
   /** It is its own controller. */
   readonly isAlone: boolean;
-  /** The listener for other brokers comes first. The stand-in fills in empty hosts. */
+  /** The listener for other brokers comes first. The substitute fills in empty hosts. */
   readonly listeners: readonly (Address & { readonly protocol: SecurityProtocol })[];
 }
 
@@ -101,13 +101,13 @@ export interface Listing {
   readonly brokers: readonly RunningBroker[];
 }
 
-export type EarlyPassword = NewPassword & { readonly user: string };
+export type PendingPassword = NewPassword & { readonly user: string };
 
 interface Exchanges {
-  join: [Join, JoinAnswer];
+  join: [Join, JoinResponse];
   /** A broker announces itself with the same request, again and again. */
   list: [{ readonly chroot: string; readonly self?: RunningBroker }, Listing];
-  passwords: [{ readonly chroot: string; readonly passwords: readonly EarlyPassword[] }, object];
+  passwords: [{ readonly chroot: string; readonly passwords: readonly PendingPassword[] }, object];
   /** Only between the servers of an ensemble. */
   sync: [{ readonly clusters: readonly Cluster[] }, { readonly clusters: readonly Cluster[] }];
 }
@@ -147,54 +147,56 @@ function open({ host, port }: Address, secret: string | undefined): Socket {
  */
 export function exchange(address: Address, text: string, timeoutMs: number, secret?: string) {
   return new Promise<string>((resolve, reject) => {
-    let answer = '';
+    let response = '';
     const socket = open(address, secret).setEncoding('utf8');
-    const timer = setTimeout(() => socket.destroy(new Error('no answer')), timeoutMs);
+    const timer = setTimeout(() => socket.destroy(new Error('no response')), timeoutMs);
     socket.on('data', (part) => {
-      answer += part;
-      if (answer.length > MAX_MESSAGE_BYTES) socket.destroy(new Error('the answer is too long'));
+      response += part;
+      if (response.length > MAX_MESSAGE_BYTES)
+        socket.destroy(new Error('the response is too long'));
     });
-    socket.on('error', reject).on('end', () => resolve(answer));
+    socket.on('error', reject).on('end', () => resolve(response));
     socket.on('close', () => clearTimeout(timer)).write(text);
   });
 }
 
 /** `silent`: the host exists, but nothing answers. `missing`: its name does not resolve. */
-export type Finding = 'stand-in' | 'zookeeper' | 'silent' | 'missing';
+export type ProbeResult = 'substitute' | 'zookeeper' | 'silent' | 'missing';
 
 /** Finds out what is at an address. Every ZooKeeper answers `srvr`. Never rejects. */
-export const probe = (address: Address): Promise<Finding> =>
+export const probe = (address: Address): Promise<ProbeResult> =>
   exchange(address, 'srvr', PROBE_TIMEOUT_MS).then(
-    (answer) => {
-      if (answer.startsWith(VERSION_LINE)) return 'stand-in';
+    (response) => {
+      if (response.startsWith(VERSION_LINE)) return 'substitute';
       // Docker's proxy accepts connections to a published port before anything listens there.
-      return answer === '' ? 'silent' : 'zookeeper';
+      return response === '' ? 'silent' : 'zookeeper';
     },
     (error: NodeJS.ErrnoException) =>
       error.syscall === 'getaddrinfo' || error.code === undefined ? 'missing' : 'silent',
   );
 
-/** Undefined if no stand-in answers. Rejects with an OperatorError if it refuses the request. */
-export async function ask<Kind extends keyof Exchanges>(
+/** Undefined if no substitute answers. Rejects with an OperatorError if it refuses the request. */
+export async function sendRequest<Kind extends keyof Exchanges>(
   address: Address,
   kind: Kind,
   body: Exchanges[Kind][0],
   secret: string | undefined,
 ): Promise<Exchanges[Kind][1] | undefined> {
-  const timeoutMs = kind === 'join' || kind === 'passwords' ? ANSWER_TIMEOUT_MS : PROBE_TIMEOUT_MS;
+  const timeoutMs =
+    kind === 'join' || kind === 'passwords' ? RESPONSE_TIMEOUT_MS : PROBE_TIMEOUT_MS;
   const line = `${JSON.stringify({ ...body, kind })}\n`;
   if (kind !== 'sync' && Buffer.byteLength(line) > MAX_REQUEST_BYTES) {
     throw new OperatorError(
       `The request to ${address.host} exceeds ${MAX_REQUEST_BYTES} bytes: use fewer users.`,
     );
   }
-  const answer = await exchange(address, line, timeoutMs, secret)
+  const response = await exchange(address, line, timeoutMs, secret)
     .then((text) => JSON.parse(text))
     .catch(({ code = '' }: NodeJS.ErrnoException) =>
       /^(ERR_SSL_|EPROTO$)/.test(code)
         ? { error: `It has no secret, or another one. ${SET_SECRET}` }
         : undefined,
     );
-  if (answer?.error === undefined) return answer;
-  throw new OperatorError(`The ZooKeeper service at ${address.host} refuses: ${answer.error}`);
+  if (response?.error === undefined) return response;
+  throw new OperatorError(`The ZooKeeper service at ${address.host} refuses: ${response.error}`);
 }

@@ -1,4 +1,6 @@
-/** The settings that make a controller of a stand-in, and a KRaft broker of a ZooKeeper broker. */
+/**
+ * The settings that make a controller of a substitute, and a KRaft broker of a ZooKeeper broker.
+ */
 
 import { nodeJaasConfig } from '../../../broker/plan/client-access';
 import { completeSingleNode, INTERNAL_TOPIC_SETTINGS } from '../../../broker/plan/complete-plans';
@@ -26,7 +28,7 @@ const USER = 'ottla-zookeeper-node';
 export const CONTROLLER_NAME = 'controller';
 
 /** With ZooKeeper, a broker was the controller. So the brokers have the controller's settings. */
-const OF_CONTROLLER = [
+const CONTROLLER_SETTING = [
   /^(num\.partitions|default\.replication\.factor|delete\.topic\.enable|min\.insync\.replicas)$/,
   /^(auto\.leader|leader\.imbalance|unclean\.leader|delegation\.token|group|compression)\./,
   /^(log\.(?!dirs?$).*|message\.max\.bytes|broker\.session\.timeout\.ms)$/,
@@ -42,7 +44,7 @@ export const settingsForController = (
 ) =>
   Object.fromEntries(
     [...all].filter(([name]) =>
-      name === SCRAM_USERS ? hasSecret : OF_CONTROLLER.some((pattern) => pattern.test(name)),
+      name === SCRAM_USERS ? hasSecret : CONTROLLER_SETTING.some((pattern) => pattern.test(name)),
     ),
   );
 

@@ -1,12 +1,12 @@
 /**
  * With ZooKeeper, `kafka-configs` could create SCRAM users before any broker ran. Here they wait in
- * the broker's container or in the stand-in until there is a controller.
+ * the broker's container or in the substitute until there is a controller.
  */
 import { appendFileSync, existsSync, readFileSync } from 'node:fs';
 import type { KafkaNode } from '../../../broker/node';
 import type { Platform } from '../../../platform/platform';
-import { findStandIn, listBrokers, ownListeners } from './find-brokers';
-import { ask, type EarlyPassword, parseConnect } from './messages';
+import { findSubstitute, listBrokers, ownListeners } from './find-brokers';
+import { type PendingPassword, parseConnect, sendRequest } from './messages';
 import { secretOf } from './secret';
 
 type Variables = Platform['variables'];
@@ -15,9 +15,9 @@ type Variables = Platform['variables'];
 const fileOf = ({ OTTLA_READY_FILE: ready }: Variables) => ready && `${ready}.passwords`;
 
 /** Resolves with false if the caller must send the passwords to a broker instead. */
-export async function leavePasswords(
+export async function queuePasswords(
   connect: string,
-  passwords: readonly EarlyPassword[],
+  passwords: readonly PendingPassword[],
   variables: Variables,
 ): Promise<boolean> {
   const file = fileOf(variables);
@@ -26,18 +26,19 @@ export async function leavePasswords(
   const mayStartBroker = !!file && !hasStarted && ownListeners(variables).length > 0;
   if (mayStartBroker) appendFileSync(file, `${JSON.stringify(passwords)}\n`, { mode: 0o600 });
   // A container can also have the variables of a broker and never start one.
-  const standIn = await findStandIn(connect);
-  const listing = standIn && (await listBrokers(standIn, connect, variables));
-  if (!standIn || !listing) return mayStartBroker;
+  const substitute = await findSubstitute(connect);
+  const listing = substitute && (await listBrokers(substitute, connect, variables));
+  if (!substitute || !listing) return mayStartBroker;
   if (listing.brokers.some(({ isAlone }) => isAlone)) return false;
   const { chroot } = parseConnect(connect);
   return (
-    (await ask(standIn, 'passwords', { chroot, passwords }, secretOf(variables))) !== undefined
+    (await sendRequest(substitute, 'passwords', { chroot, passwords }, secretOf(variables))) !==
+    undefined
   );
 }
 
 /** Stores the passwords that were left in this container. They stay there for a second start. */
-export async function storeLeftPasswords(node: KafkaNode, platform: Platform): Promise<void> {
+export async function storeQueuedPasswords(node: KafkaNode, platform: Platform): Promise<void> {
   const file = fileOf(platform.variables);
   if (!file || !existsSync(file)) return;
   const lines = readFileSync(file, 'utf8').trim().split('\n');
@@ -51,7 +52,7 @@ export async function storeLeftPasswords(node: KafkaNode, platform: Platform): P
 export async function storePasswords(
   node: KafkaNode,
   platform: Platform,
-  passwords: readonly EarlyPassword[],
+  passwords: readonly PendingPassword[],
 ): Promise<void> {
   const {
     setPassword,

@@ -1,4 +1,6 @@
-/** A port of the stand-in. Each connection carries one request and one answer, within limits. */
+/**
+ * A port of the substitute. Each connection carries one request and one response, within limits.
+ */
 import { createServer, type Server, type Socket } from 'node:net';
 import { keyFor, SET_SECRET, TLS_WITH_SECRET } from './secret';
 
@@ -11,11 +13,16 @@ export interface PortOptions {
   /** With it, the port also accepts TLS from those who know it. */
   readonly secret: string | undefined;
   /** `text` is a line, or else a command of four letters. Must not reject. */
-  readonly answer: (text: string, socket: Socket, hasSecret: boolean) => string | Promise<string>;
+  readonly respond: (text: string, socket: Socket, hasSecret: boolean) => string | Promise<string>;
 }
 
 /** The server does not listen yet. */
-export function newPort({ maxConnections, maxRequestBytes, secret, answer }: PortOptions): Server {
+export function createRequestServer({
+  maxConnections,
+  maxRequestBytes,
+  secret,
+  respond,
+}: PortOptions): Server {
   const open = new Set<Socket>();
   // A request can wait for others long after its connection has closed.
   let unanswered = 0;
@@ -33,13 +40,14 @@ export function newPort({ maxConnections, maxRequestBytes, secret, answer }: Por
       isComplete = /^(\{|GET |HEAD)/.test(text) ? part.includes('\n') : text.length >= 4;
       if (!isComplete) return;
       unanswered++;
-      socket.end(await answer(text, socket, hasSecret));
+      socket.end(await respond(text, socket, hasSecret));
       unanswered--;
     });
     socket.setEncoding('utf8').resume();
   }
 
-  const tls = secret === undefined ? undefined : newTlsServer(secret, (peer) => read(peer, true));
+  const tls =
+    secret === undefined ? undefined : createPskServer(secret, (peer) => read(peer, true));
   // `nc` ends its side after it has sent the command.
   return createServer({ allowHalfOpen: true }, (socket) => {
     // If the newest had to go instead, idle connections could keep the brokers out.
@@ -63,7 +71,7 @@ export function newPort({ maxConnections, maxRequestBytes, secret, answer }: Por
   });
 }
 
-function newTlsServer(secret: string, accept: (socket: Socket) => void): Server {
+function createPskServer(secret: string, accept: (socket: Socket) => void): Server {
   const tls: typeof import('node:tls') = require('node:tls');
   return tls.createServer({ ...TLS_WITH_SECRET, pskCallback: () => keyFor('TLS', secret) }, accept);
 }

@@ -6,13 +6,13 @@ import { OperatorError } from '../../../base/operator-error';
 import type { Logger } from '../../../platform/platform';
 import type { Properties } from '../../../settings/settings';
 import { readProperties } from '../../shared/properties-file';
-import { commandToOwn } from '../existing-data';
-import { isOfUser, readMounts, WURSTMEISTER_VOLUME, ZOOKEEPER_VOLUME } from '../volumes';
+import { chownCommand } from '../existing-data';
+import { isUserMount, readMounts, WURSTMEISTER_VOLUME, ZOOKEEPER_VOLUME } from '../volumes';
 
 /** Of cp-zookeeper, bitnami/zookeeper and zookeeper. Kubernetes adds others with `ZOOKEEPER_`. */
-const OF_ZOOKEEPER =
+const ZOOKEEPER_VARIABLE =
   /^(ZOO_|ALLOW_ANONYMOUS_LOGIN$|ZOOKEEPER_((SECURE_)?CLIENT_PORT|SERVERS?(_ID)?|TICK_TIME)$)/;
-const OF_BROKER = /^KAFKA_(CFG_)?(ZOOKEEPER_CONNECT|PROCESS_ROLES|(ADVERTISED_)?LISTENERS)$/;
+const BROKER_VARIABLE = /^KAFKA_(CFG_)?(ZOOKEEPER_CONNECT|PROCESS_ROLES|(ADVERTISED_)?LISTENERS)$/;
 /** The variables with which a server or a broker turns on ZooKeeper's SASL or TLS. */
 const SECURITY_VARIABLES = [
   /^ZOO_(ENABLE_\w*AUTH|TLS_\w+_ENABLE)$/,
@@ -51,18 +51,19 @@ export interface Role {
   /** All servers including this one, by id. */
   readonly ensemble: readonly Server[];
   readonly dataDir: string | undefined;
-  /** The variables and settings that turn on SASL or TLS. The stand-in then needs a secret. */
+  /** The variables and settings that turn on SASL or TLS. The substitute then needs a secret. */
   readonly securedBy: readonly string[];
 }
 
 const hasAny = (variables: Variables, pattern: RegExp): boolean =>
   Object.entries(variables).some(([name, value]) => value && pattern.test(name));
 
-export const hasBrokerVariables = (variables: Variables): boolean => hasAny(variables, OF_BROKER);
+export const hasBrokerVariables = (variables: Variables): boolean =>
+  hasAny(variables, BROKER_VARIABLE);
 
 export const isZooKeeper = (variables: Variables): boolean =>
   !hasBrokerVariables(variables) &&
-  (hasAny(variables, OF_ZOOKEEPER) ||
+  (hasAny(variables, ZOOKEEPER_VARIABLE) ||
     zooKeeperSecurity(Object.entries(variables)).some((name) => name.endsWith('JVMFLAGS')) ||
     MOUNTED_FILES.some((path) => existsSync(path)));
 
@@ -159,7 +160,7 @@ function serversOf(variables: Variables, file: Properties) {
 export function dataDirOf({ dataDir }: Role, log: Logger, mounts = readMounts()): string {
   // Brokers keep their data when Compose recreates them, and cannot start without this metadata.
   const isKept =
-    dataDir !== undefined && (mounts.ofImage.length === 0 || isOfUser(dataDir, mounts));
+    dataDir !== undefined && (mounts.ofImage.length === 0 || isUserMount(dataDir, mounts));
   const dir = isKept ? dataDir : mounts.ofUser.find((path) => DATA_MOUNT.test(path));
   if (dir === undefined) return `${ZOOKEEPER_VOLUME}/ottla`;
   const own = `${dir}/ottla`;
@@ -173,7 +174,7 @@ export function dataDirOf({ dataDir }: Role, log: Logger, mounts = readMounts())
     accessSync(existsSync(own) ? own : dir, constants.W_OK);
   } catch (error) {
     // Most images of ZooKeeper run as root. Brokers notice if the controller loses its data.
-    const fix = `restart this container after: ${commandToOwn([own])}`;
+    const fix = `restart this container after: ${chownCommand([own])}`;
     log.warn('the metadata stays in this container, not in its volume', { dir, error, fix });
     return spare;
   }

@@ -1,5 +1,5 @@
 /**
- * The secret that a stand-in for ZooKeeper shares with its brokers. It is the key of TLS
+ * The secret that a substitute for ZooKeeper shares with its brokers. It is the key of TLS
  * connections (RFC 5489). So each side proves that it knows the secret, and nobody else can read
  * or replay a message.
  */
@@ -10,7 +10,7 @@ import { OperatorError } from '../../../base/operator-error';
 type Variables = Readonly<Record<string, string | undefined>>;
 
 const VARIABLE = 'OTTLA_ZOOKEEPER_SECRET';
-/** Whoever poses as a stand-in can try out secrets offline. */
+/** Whoever poses as a substitute can try out secrets offline. */
 const MIN_LENGTH = 16;
 
 export const SET_SECRET =
@@ -29,7 +29,7 @@ export function secretOf(variables: Variables): string | undefined {
 }
 
 /** Makes a secret for the processes of this container, unless it has one. */
-export function makeLocalSecret(variables: Variables): void {
+export function createLocalSecret(variables: Variables): void {
   const file = fileOf(variables);
   if (!file || secretOf(variables) !== undefined) return;
   writeFileSync(file, randomBytes(24).toString('hex'), { mode: 0o600 });

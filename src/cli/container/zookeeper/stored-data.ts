@@ -10,7 +10,7 @@ import { CONTROLLER_IDS } from './messages';
 export interface StoredData {
   readonly nodeId: number;
   readonly clusterId: string;
-  /** `alone`: it was its own controller. `only`: it was the only broker of a stand-in. */
+  /** `alone`: it was its own controller. `only`: it was the only broker of a substitute. */
   readonly was: 'alone' | 'only' | 'one-of-several';
 }
 

@@ -1,5 +1,5 @@
 /**
- * The stand-in for ZooKeeper. On ZooKeeper's port it answers health checks and the requests in
+ * The substitute for ZooKeeper. On ZooKeeper's port it answers health checks and the requests in
  * `messages.ts`. It does not speak ZooKeeper's own protocol. See docs/decisions/zookeeper.md.
  */
 import { once } from 'node:events';
@@ -17,7 +17,7 @@ import {
   type RunningBroker,
   VERSION_LINE,
 } from './messages';
-import { newPort } from './port';
+import { createRequestServer } from './port';
 import { dataDirOf, type Role } from './role';
 import { SET_SECRET, secretOf } from './secret';
 
@@ -38,7 +38,7 @@ interface Announcement {
   readonly atMs: number;
 }
 
-export class StandIn {
+export class ZooKeeperSubstitute {
   /** Rejects if a controller has stopped because of a bug or its disk. Never resolves. */
   readonly failed: Promise<never>;
   readonly #clusters: Clusters;
@@ -60,7 +60,7 @@ export class StandIn {
   }
 
   /** Rejects with an OperatorError without a needed secret, or if a part cannot start. */
-  static async start(role: Role, platform: Platform): Promise<StandIn> {
+  static async start(role: Role, platform: Platform): Promise<ZooKeeperSubstitute> {
     const secret = secretOf(platform.variables);
     if (secret === undefined && role.securedBy.length > 0) {
       throw new OperatorError(
@@ -68,12 +68,12 @@ export class StandIn {
           `strangers out with a shared secret. ${SET_SECRET}`,
       );
     }
-    const standIn = new StandIn(role, platform, secret);
+    const substitute = new ZooKeeperSubstitute(role, platform, secret);
     try {
-      await standIn.#start();
-      return standIn;
+      await substitute.#start();
+      return substitute;
     } catch (error) {
-      await standIn.stop();
+      await substitute.stop();
       throw error;
     }
   }
@@ -91,10 +91,12 @@ export class StandIn {
     if (ensemble.length > 1) await this.#listen(this.#newServer(true), self.electionPort);
     this.#findMajority().catch(this.#fail);
     if (adminPort === undefined) return;
-    const answer = (text: string) => this.#answerHttp(text);
-    await this.#listen(newPort({ ...FOR_CLIENTS, secret: undefined, answer }), adminPort).catch(
-      (error: unknown) =>
-        this.platform.log.warn('the AdminServer is off', { reason: errorMessage(error) }),
+    const respond = (text: string) => this.#respondToHttp(text);
+    await this.#listen(
+      createRequestServer({ ...FOR_CLIENTS, secret: undefined, respond }),
+      adminPort,
+    ).catch((error: unknown) =>
+      this.platform.log.warn('the AdminServer is off', { reason: errorMessage(error) }),
     );
   }
 
@@ -113,19 +115,19 @@ export class StandIn {
   }
 
   #newServer(isForServers: boolean): Server {
-    return newPort({
+    return createRequestServer({
       ...(isForServers ? FOR_SERVERS : FOR_CLIENTS),
       secret: this.secret,
-      answer: (text, socket, hasSecret) =>
+      respond: (text, socket, hasSecret) =>
         text.startsWith('{')
-          ? this.#answer(text, socket, isForServers, hasSecret)
+          ? this.#respond(text, socket, isForServers, hasSecret)
               .catch((error: unknown) => ({ error: errorMessage(error) }))
-              .then((answer) => `${JSON.stringify(answer)}\n`)
-          : this.#answerWord(text.slice(0, 4), socket),
+              .then((response) => `${JSON.stringify(response)}\n`)
+          : this.#respondToCommand(text.slice(0, 4), socket),
     });
   }
 
-  async #answer(text: string, socket: Socket, isForServers: boolean, hasSecret: boolean) {
+  async #respond(text: string, socket: Socket, isForServers: boolean, hasSecret: boolean) {
     // Only other servers send large requests, and a stranger's must not cost time to parse.
     const isStranger = this.secret !== undefined && !hasSecret;
     const request: Request | undefined = isStranger && isForServers ? undefined : JSON.parse(text);
@@ -180,9 +182,9 @@ export class StandIn {
   }
 
   /** ZooKeeper's commands of four letters. They report only what exists here. */
-  #answerWord(word: string, { remoteAddress }: Socket): string {
+  #respondToCommand(word: string, { remoteAddress }: Socket): string {
     const mode = this.#mode;
-    const ifServing = (answer: string) => (mode === undefined ? NOT_SERVING : answer);
+    const ifServing = (response: string) => (mode === undefined ? NOT_SERVING : response);
     switch (word) {
       case 'ruok':
         return 'imok';
@@ -205,7 +207,7 @@ export class StandIn {
   }
 
   /** The AdminServer. It reads only the first line, and then closes the connection. */
-  #answerHttp(text: string): string {
+  #respondToHttp(text: string): string {
     const command = /^\w+ \/commands\/(ruok|srvr|stats?|mntr|monitor|server_stats)\b/.exec(
       text,
     )?.[1];
@@ -230,19 +232,19 @@ const plainIp = (address = ''): string => address.replace(/^::ffff:/, '');
 
 /** A join is stored, so a wrong one must not get in. */
 function isJoin({ chroot, address, brokerId = 0, settings }: Request & { kind: 'join' }): boolean {
-  const texts = [chroot, address, ...Object.values(settings)];
+  const strings = [chroot, address, ...Object.values(settings)];
   const isId = Number.isInteger(brokerId) && brokerId >= 0 && brokerId < CONTROLLER_IDS;
-  return isId && texts.every((text) => typeof text === 'string');
+  return isId && strings.every((text) => typeof text === 'string');
 }
 
 /** All brokers get each announcement, so a wrong one must not get in either. */
 function isList({ chroot, self }: Request & { kind: 'list' }, text: string): boolean {
   if (self === undefined) return true;
-  const texts = [chroot, self.address, ...self.listeners.map(({ host }) => host)];
+  const strings = [chroot, self.address, ...self.listeners.map(({ host }) => host)];
   const numbers = [self.id, ...self.listeners.map(({ port }) => port)];
   return (
     text.length <= MAX_ANNOUNCEMENT_BYTES &&
-    texts.every((one) => typeof one === 'string') &&
+    strings.every((one) => typeof one === 'string') &&
     numbers.every(Number.isInteger)
   );
 }

@@ -3,13 +3,13 @@ import { Server } from '../../../../compat-tests/support/process';
 import { serveReadiness } from '../../../../src/cli/container/redpanda/readiness';
 import { nodePlatform } from '../../../../src/platform/node';
 import { eventually } from '../../../support/eventually';
-import { COMMAND, ENV, Workplace } from '../../command';
+import { COMMAND, ENV, Sandbox } from '../../command';
 
 jest.setTimeout(120_000);
 
 test('standard error and the admin port say that the node is ready; the port refuses everything else; each registry opens', async () => {
   const port = await freePort();
-  const place = new Workplace();
+  const place = new Sandbox();
   const admin = `redpanda.admin=[{"address":"127.0.0.1","port":${port}}]`;
   const server = new Server(
     process.execPath,

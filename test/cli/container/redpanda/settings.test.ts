@@ -1,9 +1,9 @@
 import { toSettings } from '../../../../src/broker/plan/node-plan';
 import { redpandaNode, startFlags } from '../../../../src/cli/container/redpanda/settings';
 import { inCluster } from '../../../../src/cli/container/redpanda/start';
-import { Workplace } from '../../command';
+import { Sandbox } from '../../command';
 
-const place = new Workplace();
+const place = new Sandbox();
 afterAll(() => place.end());
 
 function nodeOf(flags: string, variables = {}, yaml = '') {
