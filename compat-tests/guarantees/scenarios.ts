@@ -46,7 +46,7 @@ export async function check(broker: Target, service: Service): Promise<Result> {
     return { outcome: isCorrect ? 'held' : 'missed', text: summary };
   } catch (error) {
     const text = (error as Error).message;
-    if (text.startsWith(`The check of ${GROUP} saw too little`)) {
+    if (text.startsWith(`The check of ${GROUP} is inconclusive`)) {
       return { outcome: 'undecided', text };
     }
     const verdict = new RegExp(`^${GROUP} (loses|repeats) messages`).exec(text)?.[1];

@@ -149,7 +149,7 @@ test.each([
   [['--export', 'A={prot}'], /has \{prot\}, but these options offer only \{brokers\}, \{host\}/],
   [['--export', 'A={password}'], /has \{password\}/],
   [['--export', 'A,B'], /needs one NAME or NAME=value/],
-  [['--set', 'num.partition=1'], /closest one is 'num.partitions'/],
+  [['--set', 'num.partition=1'], /closest match is 'num.partitions'/],
   [['secure.yml', '--nodes', '3'], /OUTSIDE would lose its security/],
   [['secure.yml', '--file', 'secure.yml'], /only one file/],
   [['--memory'], /exec has no option --memory: see --help/],

@@ -150,7 +150,7 @@ class ContextsTest {
         try (var other = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             System.setProperty("fixed", String.valueOf(other.getLocalPort()));
             address = "localhost:" + other.getLocalPort();
-            assertThatThrownBy(() -> new Run(NamesThePort.class)).hasStackTraceContaining("app.kafka names the port");
+            assertThatThrownBy(() -> new Run(NamesThePort.class)).hasStackTraceContaining("app.kafka refers to port");
             Run moved = new Run(Listens.class);
             assertThat(moved.property(SERVERS)).isEqualTo(moved.kafka.bootstrapServers()).isNotEqualTo(address);
             moved.close();

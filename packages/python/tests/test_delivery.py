@@ -93,7 +93,7 @@ def test_a_correct_service_passes_the_check_with_async_input(kafka):
 
     with service(kafka):
         report = asyncio.run(kafka.aio.check_guarantee("billing", produce=produce, **CHECK))
-    assert report.summary.startswith("billing has kept its guarantee")
+    assert report.summary.startswith("billing kept its guarantee")
 
 
 def test_an_error_of_the_input_reaches_the_test(kafka):
@@ -146,7 +146,7 @@ def test_a_broker_that_nobody_stops_is_judged_when_python_ends(project, use, cod
 
 
 @pytest.mark.parametrize("options", [{"redeliver": []}, {"args": ["--redeliver"]}])
-def test_options_that_nobody_would_judge_are_refused(options):
+def test_options_that_nobody_would_judge_are_rejected(options):
     with pytest.raises(ArgumentError, match="redeliver"):
         Broker.start(**options)
 

@@ -56,14 +56,14 @@ def test_a_value_is_written_without_loss(kafka, value, written):
 @pytest.mark.parametrize(
     "part", [float("nan"), float("inf"), Decimal("NaN"), {1}, {1: 2}, object(), re.compile("a")]
 )
-def test_what_json_would_change_is_refused(kafka, part):
+def test_what_json_would_change_is_rejected(kafka, part):
     with pytest.raises(ArgumentError, match=r"messages\[0\]\.value\.a is"):
         kafka.produce("t", value={"a": part})
     with pytest.raises(ArgumentError, match=r"where\.value\.a is"):
         kafka.messages("t", where={"value": {"a": part}})
 
 
-def test_bytes_inside_plain_json_are_refused(kafka):
+def test_bytes_inside_plain_json_are_rejected(kafka):
     with pytest.raises(ArgumentError, match="Serialize it yourself"):
         kafka.produce("t", value={"a": b"x"})
 
@@ -112,7 +112,7 @@ def test_json_names_a_message_that_is_not_json(kafka):
         kafka.messages("t")[0].json()
 
 
-def test_milliseconds_are_refused_in_place_of_seconds(kafka):
+def test_milliseconds_are_rejected_in_place_of_seconds(kafka):
     with pytest.raises(ArgumentError, match="Write timeout=5,"):
         kafka.wait_for_lag("g", timeout=5000)
     with pytest.raises(ArgumentError, match="Write during=0.5,"):
@@ -149,7 +149,7 @@ def test_a_function_also_applies_if_the_count_is_a_float(kafka):
             helper("t", 2 / 2, where=lambda _: False, timeout=0.05)
 
 
-def test_a_dict_of_topics_is_refused_because_its_values_would_be_lost(kafka):
+def test_a_dict_of_topics_is_rejected_because_its_values_would_be_lost(kafka):
     with pytest.raises(ArgumentError, match="not a dict"):
         kafka.create_topics({"t": 3})
 
@@ -191,7 +191,7 @@ async def is_async(message):
         lambda message: message.key.decode() == 1,
     ],
 )
-def test_a_function_that_cannot_be_right_is_refused(kafka, where):
+def test_a_function_that_cannot_be_right_is_rejected(kafka, where):
     kafka.produce("t", key="a", value={"id": 1}, headers={"h": "x"})
     with pytest.raises(ArgumentError):
         kafka.expect_messages("t", 0, where=where, during=0)

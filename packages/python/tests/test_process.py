@@ -64,7 +64,7 @@ def test_a_failed_start_has_the_message_of_the_broker():
 
 def test_ottla_node_names_another_node(monkeypatch):
     monkeypatch.setenv("OTTLA_NODE", "/missing/node")
-    with pytest.raises(NotRunningError, match="no program /missing/node"):
+    with pytest.raises(NotRunningError, match="executable /missing/node"):
         Broker.start()
 
 
@@ -92,7 +92,7 @@ def test_a_long_log_does_not_block_the_broker_and_is_shown_after_its_death():
         kafka.remove_faults()
         assert len(kafka.log()) > 300_000
         os.kill(kafka.pid, signal.SIGKILL)
-        with pytest.raises(NotRunningError, match="(?s)ended with signal 9.*never hit"):
+        with pytest.raises(NotRunningError, match="(?s)exited with signal 9.*never hit"):
             kafka.groups()
 
 

@@ -200,7 +200,7 @@ async function send(url: string, token: string, name: MethodName, fields: object
   const { status, body } = await postLocally(`${url}/${name}`, token, json)
     .then(({ status, text }) => ({ status, body: JSON.parse(text) }))
     .catch((cause: unknown) => {
-      const problem = `No control port of ottla answers at ${url}: ${errorMessage(cause)}`;
+      const problem = `Cannot reach ottla's control port at ${url}: ${errorMessage(cause)}`;
       throw new NoResponseError(`${problem}. Is the broker still running?`, { cause });
     });
   if (status === 200) return body ?? undefined;

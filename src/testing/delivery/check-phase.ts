@@ -139,7 +139,7 @@ export class CheckPhase implements Stage {
     if (groups[0] !== this.options.group) return next();
     if (api === 'OffsetCommit' || api === 'TxnOffsetCommit') return this.#onCommit(call, next);
     if (isJoin(call)) {
-      this.log(`${this.options.group} joined its group again`);
+      this.log(`${this.options.group} rejoined its group`);
       this.activeMs = this.clock.monotonicMs();
       // It has noticed the errors. If it survives, it can also be tested with the next output.
       for (const failing of this.#failing.values()) failing.end();
@@ -168,7 +168,7 @@ export class CheckPhase implements Stage {
     if (writes.length > 0) {
       this.activeMs = this.clock.monotonicMs();
       const topics = formatList([...new Set(writes.map(({ topic }) => topic))]);
-      const outcome = error ? `; ottla answered ${errorName(error)}` : isHeld ? HELD : '';
+      const outcome = error ? `; ottla returned ${errorName(error)}` : isHeld ? HELD : '';
       this.log(`${group} sent ${pluralize(sum(writes), 'message')} to ${topics}${outcome}`);
     }
     try {
@@ -180,7 +180,7 @@ export class CheckPhase implements Stage {
       }
       // As in Kafka, that is how a producer with acks=0 sees an error.
       if (error && all[0]?.acks === 0) {
-        throw new CloseConnection('a check of a guarantee lets this write fail');
+        throw new CloseConnection('checkGuarantee failed this write');
       }
       return response;
     } finally {
@@ -212,7 +212,8 @@ export class CheckPhase implements Stage {
     timer.cancel();
     this.activeMs = this.clock.monotonicMs();
     this.heldMs += this.activeMs - startMs;
-    if (!traffic.connections.has(request.session)) throw new CloseConnection('its client is gone');
+    if (!traffic.connections.has(request.session))
+      throw new CloseConnection('its client disconnected');
     this.log('ottla released the request');
   }
 
@@ -226,7 +227,7 @@ export class CheckPhase implements Stage {
       this.#offsets.set(transactionalId, [...earlier, ...positions]);
     } else {
       this.hasRejectedOffsets = true;
-      this.log('ottla refused the offsets of a transaction');
+      this.log('ottla rejected the offsets of a transaction');
     }
     return response;
   }

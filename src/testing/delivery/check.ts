@@ -101,16 +101,19 @@ export class Check {
     }
     if (guarantee === 'exactly-once') {
       if (this.#canContinue) yield* this.#loseCommit();
-      else this.#summary.push('Not tried: a lost commit, because it did not go on after that.');
+      else this.#summary.push('Not tested: a lost commit, because the service did not resume.');
     }
     if (this.#toDeadLetter !== undefined) {
       if (this.#canContinue)
         yield* this.#failWrite({ ...this.#toDeadLetter, failsDeadLetter: true });
-      else this.#summary.push('Not tried: an error of a dead letter, because it did not go on.');
+      else
+        this.#summary.push(
+          'Not tested: a failed dead-letter write, because the service did not resume.',
+        );
     }
-    const title = `${group} has kept its guarantee (${guarantee}):`;
+    const title = `${group} kept its guarantee (${guarantee}):`;
     // Few tests print the summary.
-    for (const risk of this.#risks) printWarning(`ottla: ${group} has passed its check. ${risk}`);
+    for (const risk of this.#risks) printWarning(`ottla: ${group} passed the check. ${risk}`);
     const lines = [...this.#summary, ...this.#risks.map((risk) => `Warning: ${risk}`)];
     const summary = [title, ...lines.map((line) => `- ${line}`)].join('\n');
     return { summary, durationMs: Math.round(this.#clock.monotonicMs() - startMs) };
@@ -134,8 +137,8 @@ export class Check {
     if (!(await this.#until(() => this.#isCommitted && this.#isQuiet(QUIET_MS), QUIET_MS))) {
       throw this.#inconclusive(
         this.#isCommitted
-          ? `${formatList(outputs)} got messages without input. If another client writes them, name ` +
-              "the service's producer with the option clientId"
+          ? `${formatList(outputs)} received messages without any input. If another client ` +
+              "writes them, set clientId to the client id of the service's producer"
           : `it has not committed its earlier input: ${groupSummary(this.#group)}`,
       );
     }
@@ -203,7 +206,7 @@ export class Check {
     if (isEarly && this.#deadLetters === 0) {
       throw this.#inconclusive(
         'it committed a part of its input before any write was acknowledged. That is only right ' +
-          'if this part has no output. Let produce write only one message',
+          'if this part has no output. Make produce write only one message',
       );
     }
     const seconds = (this.#phase.heldMs / 1000).toFixed(1);
@@ -224,7 +227,7 @@ export class Check {
     }
     const left = firsts.filter((nth) => !tried.has(nth)).length;
     if (left > 0)
-      this.#summary.push(`Not tried: an error of ${pluralize(left, 'other write')} to ${topic}.`);
+      this.#summary.push(`Not tested: a failure of ${pluralize(left, 'other write')} to ${topic}.`);
   }
 
   async *#failWrite(plan: Omit<FaultPlan, 'holdMs'>): Steps {
@@ -269,7 +272,7 @@ export class Check {
       while (stuck.some((one) => this.#endOf(one) === one.endOffset)) {
         if (phase.inputs > MAX_FURTHER_INPUTS) {
           throw this.#inconclusive(
-            'no later input reached the partition of the failed message and succeeded. Let ' +
+            'no later input reached the partition of the failed message and succeeded. Make ' +
               'produce use the same key each time',
           );
         }
@@ -301,12 +304,12 @@ export class Check {
     if (phase.hasRejectedOffsets && bare !== undefined) {
       throw this.#failure(
         `${group} repeats messages: it committed its write to ${bare.topic} although the offsets ` +
-          'of that transaction were refused. The next owner of the partition would write it again',
+          'of that transaction were rejected. The next owner of the partition would write it again',
         'ignoredRejection',
       );
     }
     const outcome = this.#isCommitted ? 'repeated no output' : 'did not commit that input';
-    this.#summary.push(`After a commit was refused, it ${outcome}.`);
+    this.#summary.push(`After a commit was rejected, it ${outcome}.`);
   }
 
   /** Call it when all input of the phase is committed. */
@@ -334,7 +337,7 @@ export class Check {
     if (store !== undefined) {
       throw this.#inconclusive(
         `${start} without its output in ${topic}, but may have kept the message in ` +
-          `${store.topic}${hasFailed ? '. If so, name that topic in the option deadLetters' : ''}`,
+          `${store.topic}${hasFailed ? '. If so, add that topic to the deadLetters option' : ''}`,
       );
     }
     const hasNoAcks = writes.some((write) => isOwn(write) && write.acks === 0);
@@ -365,7 +368,7 @@ export class Check {
       if (safe >= Math.floor(inputs * (this.#expected.get(topic) ?? 0))) continue;
       throw this.#inconclusive(
         `it committed ${positionsText(commit.positions)} with fewer messages in ${topic} than ` +
-          'usual, so it may have lost one. Let produce write only one message',
+          'usual, so it may have lost one. Make produce write only one message',
       );
     }
   }
@@ -460,12 +463,13 @@ export class Check {
       );
       const hint =
         isOneShort && this.#inputs === 1
-          ? '. A commit must name the offset after the last processed record'
+          ? '. A commit must contain the offset after the last processed record'
           : '';
       throw this.#inconclusive(`it did not commit ${input}: ${groupSummary(this.#group)}${hint}`);
     }
     const topic = this.#missing(this.#phase.writes);
-    if (topic === undefined) throw this.#inconclusive('its outputs never stopped getting messages');
+    if (topic === undefined)
+      throw this.#inconclusive('messages kept arriving in its output topics');
     const { writes } = this.#phase;
     const { clientId } = this.options;
     const count = pluralize(written(writes, topic), 'message');
@@ -523,18 +527,19 @@ export class Check {
   }
 
   #inconclusive(reason: string): GuaranteeError {
-    return this.#failure(`The check of ${this.options.group} saw too little to decide: ${reason}`);
+    return this.#failure(`The check of ${this.options.group} is inconclusive: ${reason}`);
   }
 
   #failure(verdict: string, defect?: Defect): GuaranteeError {
-    const fix = defect && `The usual remedy: ${suggestFix(defect, this.#client)}.`;
+    const fix = defect && `Suggested fix: ${suggestFix(defect, this.#client)}.`;
     return new GuaranteeError(
       [verdict.replace(/\.?$/, '.'), this.#phase.timeline, fix].filter(Boolean).join('\n'),
     );
   }
 }
 
-const cancelled = () => new OperatorError('A reset, the next test or stop() has ended the check.');
+const cancelled = () =>
+  new OperatorError('The check was cancelled by a reset, the next test or stop().');
 
 const isUnfinished = ({ state }: Write): boolean => state === 'sent' || state === 'open';
 

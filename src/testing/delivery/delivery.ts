@@ -110,7 +110,7 @@ export class Delivery implements DeliveryCalls {
     });
     if (committed > 0 && kind !== undefined) {
       throw new OperatorError(
-        `redeliver: ${groupId} has already finished records ${kind}, and Kafka would never ` +
+        `redeliver: ${groupId} has already committed records ${kind}, and Kafka would never ` +
           'deliver those again. Call redeliver() before you produce the input.',
       );
     }
@@ -198,7 +198,7 @@ export class Delivery implements DeliveryCalls {
     const back = this.helpers.waitForGroup(groupId, { members: running.length, timeout });
     return await back.catch((error: unknown) => {
       if (!(error instanceof TimeoutError && this.faults.isHolding)) throw error;
-      const advice = 'If a hold keeps a member busy, call rebalance() with { wait: false }.';
+      const advice = 'If a hold blocks a member, call rebalance() with { wait: false }.';
       throw new TimeoutError(`${error.message}\n${advice}`);
     });
   }
@@ -245,6 +245,6 @@ export class Delivery implements DeliveryCalls {
 
 const nothingRedeliveredError = (groupId: string) =>
   new OperatorError(
-    `redeliver: ${groupId} has got no record twice. It must read records in this test, commit ` +
-      'them, and keep running until they have come again.',
+    `redeliver: no record was redelivered to ${groupId}. The group must read records in this ` +
+      'test, commit them, and keep running until they are redelivered.',
   );

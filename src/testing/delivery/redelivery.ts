@@ -154,8 +154,8 @@ export class Redeliveries implements RepeatContext {
           );
         }
         printWarning(
-          `ottla: ${groupId} has not committed its records within ${commitTimeout} ms, so the test ` +
-            'goes on without their second delivery. If it is only slow, call waitForLag().',
+          `ottla: ${groupId} has not committed its records within ${commitTimeout} ms, so the ` +
+            'test continues without their redelivery. If it is only slow, call waitForLag().',
         );
         return hasWaited;
       }
@@ -211,7 +211,7 @@ function warnOfStop(groupId: string, due: readonly Repeat[]): void {
   // Otherwise a wait for its output would time out without a word about the refusal.
   if (due.some(({ aborts, phase }) => aborts > 0 && phase !== 'fetched')) {
     printWarning(
-      `ottla: ${groupId} has stopped after ottla refused the offsets of its transaction to ` +
+      `ottla: ${groupId} has stopped after ottla rejected the offsets of its transaction to ` +
         'deliver the records twice. A service must abort such a transaction, and try again.',
     );
     return;

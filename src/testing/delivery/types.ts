@@ -9,7 +9,7 @@ export interface DeliveryHelpers {
    * Checks that a running service keeps its guarantee. It holds back the service's writes, lets
    * them fail, and loses its commits, so the service may have stopped afterwards. Resolves only if
    * the guarantee has held. Otherwise the error has a timeline, and starts with "<group> loses
-   * messages", "<group> repeats messages" or "The check of <group> saw too little to decide".
+   * messages", "<group> repeats messages" or "The check of <group> is inconclusive".
    */
   checkGuarantee(check: GuaranteeCheck): Promise<GuaranteeReport>;
   /**

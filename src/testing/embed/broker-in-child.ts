@@ -37,7 +37,7 @@ export async function startBrokerInChild({ onLog, ...given }: Options): Promise<
   );
   const ended = child.ended.then((reason) => {
     if (ending !== undefined) return ending.error && errorOf(ending.error);
-    const error = new Error(`The process of the broker ${reason}.`);
+    const error = new Error(`The broker process ${reason}.`);
     failed.reject(error);
     return error;
   });

@@ -197,7 +197,8 @@ export class EmbeddedNode implements ClusterNode {
     const message = `Node ${this.nodeId} was stopped before it had started.`;
     if (stopping !== undefined) await stopping;
     if (this.#stopCount !== stopCount) throw new OperatorError(message);
-    if (this.#options.isStopped()) throw new OperatorError('Nothing can start again after stop().');
+    if (this.#options.isStopped())
+      throw new OperatorError('A node cannot be restarted after stop().');
     const nodeProcess = new VirtualProcess(this.#options.base.clock);
     const former = this.#previous;
     this.#process = nodeProcess;
@@ -256,7 +257,7 @@ export class EmbeddedNode implements ClusterNode {
     const unknown = from.filter((nodeId) => !this.#options.nodeIds.includes(nodeId));
     if (unknown.length > 0) {
       throw new ArgumentError(
-        `The cluster has no node ${inspect(unknown[0])}. Give ids like 1, 2.`,
+        `The cluster has no node ${inspect(unknown[0])}. Pass node ids, such as 1, 2.`,
       );
     }
     for (const other of from.length === 0 ? this.#options.nodeIds : from) {

@@ -52,7 +52,7 @@ export const SHARED_OPTIONS = {
     (value) => typeof value === 'boolean' || NAMES(value) === undefined,
   ),
   seed: integer(0),
-  waitTimeout: integer(0, ' of milliseconds'),
+  waitTimeout: integer(0, ' (milliseconds)'),
   logLevel: oneOf(['debug', 'info', 'warn', 'error', 'silent']),
   onLog: rule('a function', (value) => typeof value === 'function'),
 };

@@ -26,7 +26,7 @@ export type RegistryOption = boolean | { readonly port: number } | { readonly ur
 const CREATE_TIMEOUT_MS = 60_000;
 const IF_IT_EXISTS = 'Set ifNotExists, or call reset({ deleteTopics: true }) between tests.';
 const TOPICS = rule("an array like ['orders:6', { topic: 'invoices' }]", Array.isArray);
-const TOPIC_STRING = rule("a text like 'orders' or 'orders:6'", (value) =>
+const TOPIC_STRING = rule("a string like 'orders' or 'orders:6'", (value) =>
   /^[^:]+(:0*[1-9]\d*)?$/.test(String(value)),
 );
 const SETTING = rule('a string, a number, true or false', (value) =>
@@ -122,7 +122,7 @@ export function checkSettingNames(names: readonly string[]): void {
   const unknown = names.find((name) => !isKnownSetting(name));
   if (unknown === undefined) return;
   throw new OperatorError(
-    `No broker setting has the name '${unknown}'. The closest one is '${closestSetting(unknown)}'.`,
+    `Unknown broker setting '${unknown}'. The closest match is '${closestSetting(unknown)}'.`,
   );
 }
 

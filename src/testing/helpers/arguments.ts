@@ -19,7 +19,7 @@ export const isObject = (value: unknown): value is Readonly<Record<string, unkno
 
 export const integer = (least: number, unit = ''): Rule =>
   rule(
-    `a whole number${unit}, at least ${least}`,
+    `an integer of at least ${least}${unit}`,
     (value) => Number.isSafeInteger(value) && (value as number) >= least,
   );
 
@@ -40,13 +40,16 @@ export const oneOf =
       : `${kind} (the closest is '${closest(textOf(value).slice(0, 100), names)}')`;
 
 export const OBJECT = rule('an object', isObject);
-export const NAME = rule('a name', (value) => typeof value === 'string' && value !== '');
+export const NAME = rule(
+  'a non-empty string',
+  (value) => typeof value === 'string' && value !== '',
+);
 export const NAMES = rule(
-  'an array with at least one name',
+  'a non-empty array of strings',
   (value) => Array.isArray(value) && value.length > 0 && value.every((name) => !NAME(name)),
 );
 export const BOOLEAN = rule('true or false', (value) => typeof value === 'boolean');
-export const MILLISECONDS = integer(0, ' of milliseconds');
+export const MILLISECONDS = integer(0, ' (milliseconds)');
 export const WAIT_OPTIONS = { timeout: MILLISECONDS };
 
 /** The variable OTTLA_WAIT_TIMEOUT, if it is set. */
@@ -80,7 +83,7 @@ export function checkFields(
       const meant = suggestion(field.slice(0, 100), known);
       throw new ArgumentError(
         `${method}: '${field}' is unknown in ${name}. ` +
-          `${meant ? `Did you mean ${meant}? ` : ''}There are: ${known.join(', ')}.`,
+          `${meant ? `Did you mean ${meant}? ` : ''}Valid fields: ${known.join(', ')}.`,
       );
     }
     if (value !== undefined && valid !== true) check(method, `${name}.${field}`, value, valid);
@@ -122,7 +125,7 @@ function suggestion(name: string, known: readonly string[]): string | undefined 
   return isHalfRight || other.startsWith(typed) ? `'${meant}'` : undefined;
 }
 
-export const DEFINED = rule('left out or given a value', (value) => value !== undefined);
+export const DEFINED = rule('omitted or have a value', (value) => value !== undefined);
 
 const PLAIN = rule(
   'a string, a finite number, true, false, an array or an object',

@@ -119,7 +119,7 @@ function* findPatternMistake(
     const all = differences(message, where, as);
     if (!all.every(({ isNotJson, path }) => isNotJson && !(hasJson && path === 'value'))) continue;
     const problem = `the ${all[0]?.path} at ${positionOf(topic, message)} is not JSON`;
-    return `${problem}. Compare it with a text or with bytes`;
+    return `${problem}. Compare it with a string or with bytes`;
   }
   if (as !== undefined && as !== 'base64') return undefined;
   // A custom matcher does not tell that it is for JSON.
@@ -282,9 +282,10 @@ function* findSchemaMistake(
     return yield* firstOf(Object.entries(expected), function* ([name, field]) {
       const isKnown = declared.includes(name) || present.includes(name);
       const meant = isKnown ? undefined : similarName(name, others(declared));
-      if (meant !== undefined) return `none has ${path}.${name}, and the schema has '${meant}'`;
+      if (meant !== undefined)
+        return `no message has ${path}.${name}, and the schema has '${meant}'`;
       if (!isKnown && typesAt(schemas, name).length === 0) {
-        return `none has ${path}.${name}: ${path} is ${describeTypes(schemas)} in the schema`;
+        return `no message has ${path}.${name}: ${path} is ${describeTypes(schemas)} in the schema`;
       }
       if (!isKnown) checkName(`${path}.${name}`, name, others(present), warn);
       const fields = objects.map((object) => object[name]);
@@ -339,7 +340,7 @@ function fits(form: Form, expected: unknown): boolean {
 /** A field that no message has can be what the test expects. So only a similar name counts. */
 function checkName(path: string, name: string, names: readonly string[], warn: Warn): void {
   const meant = similarName(name, names);
-  if (meant !== undefined) warn(`none has ${path}, and some have '${meant}'`);
+  if (meant !== undefined) warn(`no message has ${path}, and some have '${meant}'`);
 }
 
 function similarName(name: string, names: readonly string[]): string | undefined {
@@ -424,7 +425,7 @@ function* findPredicateMistake(
   }
   // Undefined alone is no mistake: `({ headers }) => headers.retry` returns it too.
   if (!isSilent || RETURNS_A_VALUE.test(String(where))) return undefined;
-  return 'the function in where has only returned undefined. Return true or false';
+  return 'the function in where always returned undefined. Return true or false';
 }
 
 /** Whether the function reads something of the part that neither a Buffer nor a string has. */
@@ -443,7 +444,7 @@ function readsFields(where: Predicate, message: Message, part: Part): boolean {
 /** `present` is what `where` was compared with, if the test has not chosen that itself. */
 const wouldMatch = (other: Decoding, present?: Decoding): string =>
   `one would match with { as: '${other}' }` +
-  (present === undefined ? '' : `. If where is meant for { as: '${present}' }, give that option`);
+  (present === undefined ? '' : `. If where is meant for { as: '${present}' }, pass that option`);
 
 /** A function that turns the value into a text is not meant for JSON. It then fails. */
 function withoutToString(message: Message<Decoding>): Message<Decoding> {

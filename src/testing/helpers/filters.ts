@@ -20,7 +20,7 @@ const TRUE = rule('true', (value) => value === true);
 const FILTER = {
   api: oneOf(
     APIS.map(({ name }) => name),
-    'the name of an API of Kafka',
+    'the name of a Kafka API',
   ),
   topic: NAME,
   group: NAME,
@@ -41,7 +41,7 @@ const FAULT = {
   optional: BOOLEAN,
   error: oneOf(
     Object.keys(Errors).filter((name) => name !== 'NONE'),
-    'the name of an error of Kafka',
+    'the name of a Kafka error',
   ),
   latency: MILLISECONDS,
   throttle: (value: unknown) =>

@@ -57,7 +57,7 @@ const AMBIGUOUS_FETCH_MS = 1000;
 const METADATA = rule('Metadata', (value) => value === 'Metadata');
 const MOVE_OPTIONS = { to: integer(0), ...WAIT_OPTIONS };
 const NO_REGISTRY =
-  'The broker has no schema registry. Start it with the option registry, or the flag --registry.';
+  'The broker has no schema registry. Start it with the registry option or the --registry flag.';
 
 export class LocalHelpers implements MessageSource {
   readonly clock: Clock;
@@ -225,7 +225,7 @@ export class LocalHelpers implements MessageSource {
       // A write that happened while the group was described may be missing from its figures.
       const { own, ofClients, isWriting } = latest;
       latest = writes();
-      if (isWriting) throw new NotReadyError('a call of produce() has not ended');
+      if (isWriting) throw new NotReadyError('a produce() call is still in progress');
       if (group.unread === null || group.unread + group.skipped > maxLag) return false;
       if (options.allowIdle !== true) checkReceivedInput(group, own, ofClients);
       return true;
@@ -256,7 +256,7 @@ export class LocalHelpers implements MessageSource {
     }
     if (journal.hasDropped(filter)) {
       throw new OperatorError(
-        'requests: the journal has dropped older ones that might match. Use a narrower filter, ' +
+        'requests: the journal has dropped older requests that might match. Use a narrower filter, ' +
           'call reset() between tests, or raise ottla.request.journal.size.',
       );
     }
@@ -291,7 +291,7 @@ export class LocalHelpers implements MessageSource {
     if (!this.cluster.nodes.some(({ state }) => state === 'running')) return;
     if (this.#nodes.image.topicByName(topic) === undefined) {
       throw new OperatorError(
-        `requests: topic ${topic} does not exist, and no request has named it.`,
+        `requests: topic ${topic} does not exist, and no request refers to it.`,
       );
     }
   }
@@ -364,7 +364,7 @@ export class LocalHelpers implements MessageSource {
     const { group, transactionalId } = options;
     const key = group ?? transactionalId;
     if (key === undefined || (group !== undefined && transactionalId !== undefined)) {
-      throw new ArgumentError('moveCoordinator: give either a group or a transactionalId.');
+      throw new ArgumentError('moveCoordinator: pass either a group or a transactionalId.');
     }
     const wait = this.#wait(`moveCoordinator('${key}')`, options);
     const { topic, partition } = await waitFor(wait, async () => {
@@ -467,9 +467,10 @@ function checkReceivedInput(
   const stray = [...own, ...ofClients.filter(isSimilar)];
   if (stray.length === 0) return;
   throw new NotReadyError(
-    `the test has produced to ${formatList(stray)}, but nothing was written to ${formatList(topics)}. ` +
+    `the test has produced to ${formatList(stray)}, but nothing was written to ` +
+      `${formatList(topics)}. ` +
       'If the group should read such a topic, check its name, and create it before the consumer ' +
-      'starts. Otherwise add the option allowIdle, or call startTest() between tests',
+      'starts. Otherwise set the allowIdle option, or call startTest() between tests',
   );
 }
 
@@ -480,7 +481,7 @@ function checkCanMatch(method: string, filter: RequestFilter): void {
     if (api === undefined || filter[name] === undefined) continue;
     if (NAME_FIELDS[name].some((field) => field in api.request.shape)) continue;
     throw new ArgumentError(
-      `${method}: ${api.name} requests name no ${name}. Use clientId instead.`,
+      `${method}: ${api.name} requests contain no ${name}. Use clientId instead.`,
     );
   }
 }
@@ -489,5 +490,5 @@ function checkSpelling(kind: string, name: string | undefined, seen: readonly st
   if (name === undefined || seen.includes(name)) return;
   const meant = seen.find((other) => isTypo(name, other));
   if (meant === undefined) return;
-  throw new OperatorError(`requests: none has the ${kind} ${name}. Did you mean '${meant}'?`);
+  throw new OperatorError(`requests: no request has the ${kind} ${name}. Did you mean '${meant}'?`);
 }

@@ -93,7 +93,7 @@ export const headerList = (headers: Message['headers']): Header[] =>
 
 /** JSON would turn a promise, a Map or a Set into `{}`, and NaN into null. */
 const PAYLOAD = rule(
-  'a string, a Buffer, null or a value for JSON',
+  'a string, a Buffer, null or a JSON value',
   (value) =>
     ['string', 'boolean'].includes(typeof value) ||
     Number.isFinite(value) ||
@@ -154,7 +154,7 @@ export function encodeMessages(
   });
 }
 
-const NESTED_PAYLOAD = rule('a value for JSON', (value) =>
+const NESTED_PAYLOAD = rule('a JSON value', (value) =>
   types.isDate(value) ? !Number.isNaN(value.getTime()) : PAYLOAD(value) === undefined,
 );
 
@@ -195,7 +195,7 @@ export function schemaText(schema: unknown): string {
     'registerSchema',
     'schema',
     schema,
-    rule('a text or an object', () => isJson),
+    rule('a string or an object', () => isJson),
   );
   return stringifyExactly(forSchema('registerSchema', 'schema', schema));
 }

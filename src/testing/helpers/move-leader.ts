@@ -50,7 +50,9 @@ export function moveLeader(
     to ??= replicas.find((id) => id !== leader && isReady(id));
     if (to === undefined) throw new NotReadyError(`${name} has no other running in-sync replica`);
     if (!replicas.includes(to)) {
-      throw new OperatorError(`${wait.call}: only the nodes ${replicas.join(', ')} have ${name}.`);
+      throw new OperatorError(
+        `${wait.call}: ${name} has replicas only on nodes ${replicas.join(', ')}.`,
+      );
     }
     if (!isReady(to))
       throw new NotReadyError(`node ${to} is not a running in-sync replica of ${name}`);

@@ -72,7 +72,7 @@ export class Nodes {
     if (partition?.isLeader !== true)
       throw new NotReadyError(`${topic}-${index} has no running leader`);
     if (partition.highWatermark >= (partition.leaderState?.epochStartOffset ?? 0)) return partition;
-    throw new NotReadyError(`the new leader of ${topic}-${index} waits for its followers`);
+    throw new NotReadyError(`the new leader of ${topic}-${index} is waiting for its followers`);
   }
 
   /** `readable` for all partitions of a topic. */

@@ -73,13 +73,13 @@ const FIELDS = {
   timestamp: orMatcher(MILLISECONDS),
 };
 const EXACT_NUMBER = rule(
-  'a number below 2^53, a bigint, or a string or a RegExp for the whole text',
+  'a number below 2^53, a bigint, or a string or RegExp that matches the whole value',
   (value) => typeof value === 'number' && Math.abs(value) <= Number.MAX_SAFE_INTEGER,
 );
 /** JSON has null for an invalid one. */
 const VALID_DATE = rule('a valid Date', (date) => asInJson(date) !== null);
 const FIELDS_OF_JSON = rule(
-  'a string, a Buffer, a value for JSON, a RegExp or a matcher like expect.any(String)',
+  'a string, a Buffer, a JSON value, a RegExp or a matcher like expect.any(String)',
   // An instance of a class may keep all its fields private. It would then match every object.
   (value) =>
     isObject(value) &&
@@ -95,7 +95,7 @@ const JSON_CLASS = anyOf(...JSON_CLASSES);
 const CONTENT_CLASS = anyOf(...JSON_CLASSES, 'Buffer', 'Uint8Array');
 /** A matcher compares by the rules of its test runner. For them, a Date never equals a string. */
 const IN_MATCHER = rule(
-  'a plain value of JSON inside a matcher (write the fields without the matcher)',
+  'a plain JSON value inside a matcher (write the fields without the matcher)',
   (value) =>
     Object.is(asInJson(value), value) &&
     typeof value !== 'bigint' &&
@@ -108,7 +108,7 @@ export function checkPattern(method: string, pattern: MessagePattern): void {
   if (isMatcher(pattern)) {
     throw new ArgumentError(
       `${method}: where cannot be a matcher as a whole. ` +
-        "Give the fields, like { key: 'a', value: expect.objectContaining({ paid: true }) }.",
+        "Pass the fields, like { key: 'a', value: expect.objectContaining({ paid: true }) }.",
     );
   }
   checkFields(method, 'where', pattern, FIELDS);

@@ -83,7 +83,7 @@ export const matchers = {
     const text = `expect(broker).toHaveMessageCount(${inspect(topic)}, ${inspect(count)})`;
     checkBroker(text, broker);
     if (this.isNot) {
-      throw new TypeError(`${text}: with .not it would pass too early. Give the right count.`);
+      throw new TypeError(`${text}: with .not it would pass too early. Assert the exact count instead.`);
     }
     const options = optionsOf(text, rest);
     return track(this, text, () => broker.expectMessages(topic, count, options));
@@ -101,9 +101,9 @@ export function checkAllAwaited(state?: MatcherState, hasFailed = false): void {
   if (forgotten.length === 0) return;
   const texts = forgotten.map(({ text }) => text).join(' and ');
   const advice = hasFailed
-    ? 'To see what was there, give the test more time than the matcher.'
+    ? 'To see the matcher's report, give the test a longer timeout than the matcher.'
     : "Is an 'await' missing?";
-  throw new Error(`The test has ended before ${texts}. ${advice}`);
+  throw new Error(`The test ended before ${texts}. ${advice}`);
 }
 
 /** `wait` rejects if the expectation fails. It has already taken `.not` into account. */
@@ -132,10 +132,10 @@ function optionsOf(text: string, given: WhereAndOptions, isNot = false): ExpectO
   const [where = {}, options = {}] = given;
   // A variable that is undefined by mistake would match every message.
   if (given.length > 0 && given[0] === undefined) {
-    throw new TypeError(`${text}: the fields are undefined. For any message, give {}.`);
+    throw new TypeError(`${text}: the fields are undefined. To match any message, pass {}.`);
   }
   if (typeof options !== 'object' || options === null || 'where' in options) {
-    throw new TypeError(`${text}: give the fields, and then options like { timeout: 1000 }.`);
+    throw new TypeError(`${text}: pass the fields first, and then options like { timeout: 1000 }.`);
   }
   const { during = isNot ? options.timeout : undefined } = options;
   return { ...options, where, ...(during !== undefined && { during }) };

@@ -56,7 +56,7 @@ export function requireAwait<Result>(call: string, wait: Promise<Result>): Promi
     if (isAwaited) return;
     // Its timeout would otherwise fail a later test.
     watched.catch(() => undefined);
-    throw new Error(`The test has not waited for ${call}. Is an 'await' missing?`);
+    throw new Error(`The test did not wait for ${call}. Is an 'await' missing?`);
   });
   return watched;
 }
@@ -76,8 +76,8 @@ export function requireRedelivery({
     globals[CHECK_AFTER_TEST]?.(async () => {
       if ((await count()) !== before) return;
       throw new Error(
-        `redeliver: ${group} has got no record twice. It must read records in this test, commit ` +
-          'them, and keep running until they have come again.',
+        `redeliver: no record was redelivered to ${group}. The group must read records in this ` +
+          'test, commit them, and keep running until they are redelivered.',
       );
     });
   };

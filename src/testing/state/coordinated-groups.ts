@@ -131,6 +131,6 @@ export function removeMember({ decider, runner }: Coordinator, ids: MemberIds): 
     return runner.timers.expireNow(sessionTimer(groupId, memberId));
   }
   // Its session would not end while its request to join waits.
-  const members = [{ memberId, groupInstanceId: null, reason: 'a test has ended its session' }];
+  const members = [{ memberId, groupInstanceId: null, reason: 'a test expired its session' }];
   return runner.request((ticket, now) => decider.classic.leave(groupId, members, ticket, now));
 }

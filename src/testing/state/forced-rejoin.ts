@@ -56,7 +56,7 @@ export class ForcedRejoin implements Stage {
       await replaceState();
       // Such a member would hold up the others, and its next commit would undo the restored one.
       for (const member of this.#missing.filter(({ isJoining }) => !isJoining)) {
-        warn(`${member.memberId} of group ${member.groupId}`, 'did not join again');
+        warn(`${member.memberId} of group ${member.groupId}`, 'did not rejoin');
         await removeMember(member.group.coordinator, member);
       }
     } finally {
@@ -120,6 +120,6 @@ export class ForcedRejoin implements Stage {
 
 const warn = (who: string, problem: string): void =>
   printWarning(
-    `ottla: the reset went on without ${who}, which ${problem}. Its handler may be stuck, or ` +
-      'nobody polls it.',
+    `ottla: the reset continued without ${who}, which ${problem}. Its handler may be stuck, or ` +
+      'the application no longer polls it.',
   );

@@ -92,7 +92,7 @@ export class RunningNodes {
         if (lost === undefined) timer = this.clock.setTimer(PAUSE_MS, check);
         else
           reject(
-            new OperatorError(`Node ${lost.nodeId} was stopped or paused before it was done.`),
+            new OperatorError(`Node ${lost.nodeId} was stopped or paused during the operation.`),
           );
       };
       let timer = this.clock.setTimer(PAUSE_MS, check);

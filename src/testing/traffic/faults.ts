@@ -184,7 +184,7 @@ function describeUnused({ fault, matchCount }: ActiveFault): string {
   const matched = matchCount === 0 ? '' : ` (only ${matchCount} matched)`;
   return (
     `The ${kind} ${JSON.stringify(fault)}${matched} never hit a request. ` +
-    'Check its names and its nth, or make it optional.'
+    'Check its filter and nth, or mark it as optional.'
   );
 }
 
@@ -308,7 +308,7 @@ class ActiveFault {
         await respond();
     }
     call.traffic.consumers.onDropped(call.connection);
-    throw new CloseConnection(`a test has injected the fault ${this.name}`);
+    throw new CloseConnection(`a test injected the fault ${this.name}`);
   }
 
   /** Ends early if the fault is removed or the connection closes. */

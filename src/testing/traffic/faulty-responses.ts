@@ -16,7 +16,7 @@ import { type NamedTopic, topicName } from '../../tools/observer/request-names';
 import type * as ShareMessages from './share-messages';
 import type { ClientRequest } from './traffic';
 
-const MESSAGE = 'A test has injected this error.';
+const MESSAGE = 'A test injected this error.';
 const LENGTH_BYTES = 4;
 
 /** Requests in which one topic can fail alone: the list of topics in request and response. */

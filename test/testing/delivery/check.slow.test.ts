@@ -1,4 +1,6 @@
-/** The checks mostly wait, so they run at the same time. compat-tests/guarantees has other clients. */
+/**
+ * The checks mostly wait, so they run at the same time. compat-tests/guarantees has other clients.
+ */
 import { type GuaranteeCheck, startBroker, startCluster } from '../../../src';
 import { atomic, awaitsSend, type Handler, order, startService, TOPICS } from './services';
 
@@ -51,8 +53,8 @@ const offsetsAfterwards: Handler = async ({ transaction, commit }) => {
 /** KafkaJS has other defaults under Jest. */
 const DOUBLING = { multiplier: 2, maxRetryTime: 30_000 };
 const seen = new Set<string>();
-const KEPT = /^billing has kept its guarantee(?![^$]*Warning)/;
-const UNDECIDED = 'The check of billing saw too little to decide: ';
+const KEPT = /^billing kept its guarantee(?![^$]*Warning)/;
+const UNDECIDED = 'The check of billing is inconclusive: ';
 
 const CASES: [string, Handler, Case, RegExp | string][] = [
   ['passes a service that awaits its send', awaitsSend, {}, KEPT],
@@ -216,7 +218,7 @@ const CASES: [string, Handler, Case, RegExp | string][] = [
     /^billing repeats messages: .* 2 committed messages instead of 1[^$]*sendOffsets/,
   ],
   [
-    'finds a transaction that is committed although its offsets were refused',
+    'finds a transaction that is committed although its offsets were rejected',
     ({ transaction, commit }) => {
       const attempt = () =>
         transaction(async (steps) => {
@@ -277,12 +279,12 @@ const CASES: [string, Handler, Case, RegExp | string][] = [
     ({ send, consumer }, { topic, partition, message: { offset } }) =>
       send().then(() => consumer.commitOffsets([{ topic, partition, offset }])),
     { ...BY_HAND, timeout: 15_000 },
-    'A commit must name the offset after the last processed record',
+    'A commit must contain the offset after the last processed record',
   ],
   ['does not decide about another group', awaitsSend, { group: 'x', timeout: 0 }, 'not exist'],
   ['refuses the input as an output', awaitsSend, { outputs: ['orders'] }, 'is not an output'],
   ['refuses an output for dead letters', awaitsSend, { deadLetters: ['invoices'] }, 'is in both'],
-  ['refuses an empty list of outputs', awaitsSend, { outputs: [] }, 'at least one name'],
+  ['refuses an empty list of outputs', awaitsSend, { outputs: [] }, 'a non-empty array'],
   [
     'passes on an error of produce',
     awaitsSend,

@@ -299,7 +299,7 @@ describe('redeliver(group)', () => {
     const broker = await oneBroker(TOPICS);
     const { received } = await startService(broker, atomic, { autoCommit: false });
     await broker.redeliver('billing', LONG_TIMEOUT);
-    await expect(broker.checkFaults()).rejects.toThrow('billing has got no record twice');
+    await expect(broker.checkFaults()).rejects.toThrow('no record was redelivered to billing');
     await broker.redeliver('billing', LONG_TIMEOUT);
     await order(broker, 'a');
     await broker.checkFaults();
@@ -364,7 +364,7 @@ test('a hold that hits nothing fails its wait and the test', async () => {
   const hold = await broker.hold({ api: 'Produce', topic: 'invoices' });
   await expect(hold.waitForRequests(1, { timeout: 0 })).rejects.toThrow('it has held 0');
   await expect(broker.checkFaults()).rejects.toThrow(/^The hold .* never hit a request/);
-  await expect(broker.hold({ api: 'Fetch', group: 'billing' })).rejects.toThrow('name no group');
+  await expect(broker.hold({ api: 'Fetch', group: 'billing' })).rejects.toThrow('contain no group');
   await expect(broker.rebalance('billing', { timeout: 0 })).rejects.toThrow('no running member');
 });
 

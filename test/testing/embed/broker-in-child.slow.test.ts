@@ -78,7 +78,7 @@ const fail = () => Promise.reject(new Error('The broker has started.'));
 test('if the child dies, failed rejects, and so do the helpers', async () => {
   const broker = await startBroker({ process: true });
   lastChild().kill('SIGKILL');
-  await expect(broker.failed).rejects.toThrow('The process of the broker got SIGKILL.');
+  await expect(broker.failed).rejects.toThrow('The broker process got SIGKILL.');
   await expect(broker.groups()).rejects.toThrow('Is the broker still running?');
   await broker.stop();
 

@@ -2,7 +2,7 @@ import { connectBroker, startBroker, startCluster } from '../../../src';
 
 test.each([
   [{ topcs: [] }, "startBroker: 'topcs' is unknown in options. Did you mean 'topics'?"],
-  [{ image: 'x' }, "'image' is unknown in options. There are: "],
+  [{ image: 'x' }, "'image' is unknown in options. Valid fields: "],
   [{ dataDir: 'x' }, "Did you mean 'dataDir'?"],
   [{ config: {} }, "Did you mean 'settings'?"],
   [{ 'num.partitions': 3 }, "Did you mean settings: { 'num.partitions': … }?"],
@@ -27,7 +27,7 @@ test('startCluster rejects unknown options too', async () => {
 });
 
 test.each([1.5, 0, '3'])('startCluster rejects %j brokers', async (brokers) => {
-  await expect(startCluster({ brokers } as never)).rejects.toThrow('must be a whole number');
+  await expect(startCluster({ brokers } as never)).rejects.toThrow('must be an integer');
 });
 
 test('a wrong topic is a TypeError, in this process and in another, and creates nothing', async () => {

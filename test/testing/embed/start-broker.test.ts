@@ -241,7 +241,7 @@ describe('startBroker() rejects with an explanation and leaves nothing open', ()
     // This is the name of the topic setting.
     ['flush.messages', 'log.flush.interval.messages'],
   ])('if there is no setting %s, and suggests the closest name', async (name, closest) => {
-    const sentence = `No broker setting has the name '${name}'. The closest one is '${closest}'.`;
+    const sentence = `Unknown broker setting '${name}'. The closest match is '${closest}'.`;
     const settings = { 'num.io.threads': 1, [name]: 1 };
     expect(await errorOf({ settings })).toBe(sentence);
     await expect(startCluster({ settings })).rejects.toThrow(sentence);

@@ -58,7 +58,7 @@ describe.each(['in this process', 'over the control port'])('%s', (place) => {
       for (const message of [{ value }, { value: null, key: value }]) {
         await expect(helpers.produce('a', [message])).rejects.toThrow("'part' in messages[0] must");
       }
-      await expect(helpers.produce('a', [{ value: [part] }])).rejects.toThrow('a value for JSON');
+      await expect(helpers.produce('a', [{ value: [part] }])).rejects.toThrow('a JSON value');
     },
   );
 

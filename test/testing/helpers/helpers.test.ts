@@ -128,7 +128,7 @@ describe.each(['in this process', 'over the control port'])('%s, with TLS and AC
     ['produce', ['a b', [{ value: 'x' }]], 'INVALID_TOPIC_EXCEPTION'],
     ['messages', ['missing'], 'topic missing does not exist'],
     ['messages', ['a', { as: 'JSON' }], "the closest is 'json'"],
-    ['waitForMessages', ['a'], 'count must be a whole number'],
+    ['waitForMessages', ['a'], 'count must be an integer'],
     ['waitForGroup', ['a', 2], 'options must be an object'],
     ['waitForLag', ['a', 0, { timeoutMs: 1 }], "Did you mean 'timeout'?"],
     ['waitForLag', ['a', 5000], 'Write { maxLag: 5000 } or { timeout: 5000 }'],
@@ -136,9 +136,9 @@ describe.each(['in this process', 'over the control port'])('%s, with TLS and AC
     ['inject', [{ api: 'Fetch' }], 'exactly one of'],
     ['inject', [{ error: 'NOT_COORDINATOR' }], 'needs an api'],
     ['inject', [{ api: 'Fetch', error: 'NOT_CORDINATOR' }], "'NOT_COORDINATOR'"],
-    ['inject', [{ api: 'Fetch', group: 'a', latency: 1 }], 'Fetch requests name no group'],
+    ['inject', [{ api: 'Fetch', group: 'a', latency: 1 }], 'Fetch requests contain no group'],
     ['inject', [{ node: 7, latency: 1 }], 'no node 7'],
-    ['moveCoordinator', [{ group: 'a', to: 2 }], 'only the nodes 1 have'],
+    ['moveCoordinator', [{ group: 'a', to: 2 }], 'has replicas only on nodes 1'],
   ])('%s%j is rejected with an explanation', async (name, values, text) => {
     await expect(Reflect.apply(helpers[name], undefined, values)).rejects.toThrow(text);
   });

@@ -26,7 +26,7 @@ test.each(Object.keys(METHODS) as MethodName[])(
     });
     // The error for an unknown argument lists the known ones.
     const { error } = (await response.json()) as { error: string };
-    const [, list = error] = /(?:There are:|It takes) (.*)\.$/.exec(error) ?? [];
+    const [, list = error] = /(?:Valid fields:|It takes) (.*)\.$/.exec(error) ?? [];
     const onlyOfPort = { produce: ['as'], messages: ['decoded'] }[
       name.replace(/.*Messages/, 'messages')
     ];

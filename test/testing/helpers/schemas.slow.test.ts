@@ -106,7 +106,7 @@ describe.each(['local', 'remote'])('%s helpers', (kind) => {
   test.each([
     [{ id: String(BIG) }, `value.id is an integer in the schema, and never '${BIG}'`],
     [expect.objectContaining({ total: 12.505 }), 'at most 2 digits after the point'],
-    [{ zipCode: '10115' }, "none has value.zipCode, and the schema has 'zip_code'"],
+    [{ zipCode: '10115' }, "no message has value.zipCode, and the schema has 'zip_code'"],
   ])('a pattern that can never match is a mistake: %#', async (value, text) => {
     await expect(expect(broker).not.toHaveMessage('orders', { value }, NOW)).rejects.toThrow(text);
   });

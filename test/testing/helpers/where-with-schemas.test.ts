@@ -149,7 +149,7 @@ test.each<[Format, object, number | string]>([
   ['avro', { states: ['PAYED'] }, 'value.states[0] is one of'],
   ['avro', { states: 'PAID' }, 'an array'],
   ['avro', { photo: 'AP8=' }, 'bytes'],
-  ['avro', { amount: 1 }, 'none has value.amount'],
+  ['avro', { amount: 1 }, 'no message has value.amount'],
   ['protobuf', { at: new Date(AT), wait: '1.5s' }, 1],
   ['protobuf', { next_order: { state: 'PAID' }, count: 1, by_shop: { a: 'NEW' } }, 0],
   ['protobuf', { nextOrder: {} }, "the schema has 'next_order'"],
@@ -170,7 +170,7 @@ test.each<[Format, object, number | string]>([
   ['json', { order_id: 1, note: 'a', more: 16 }, 0],
   ['json', { orderId: 1 }, "the schema has 'order_id'"],
   ['json', { order_id: '1' }, 'null or an integer'],
-  ['json', { closed: { a: 1 } }, 'none has value.closed.a'],
+  ['json', { closed: { a: 1 } }, 'no message has value.closed.a'],
   ['json', { more: '15' }, 'value.more is 15'],
 ])('%s: %j gives %j', (format, value, expected) => {
   for (const options of [{}, { as: 'base64' } as const]) {

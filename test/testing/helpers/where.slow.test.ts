@@ -79,9 +79,9 @@ describe.each(['in this process', 'over the control port'])('%s', (place) => {
   circle.self = circle;
   test.each<[unknown, string]>([
     [async () => false, 'cannot be async'],
-    [{ key: undefined }, 'where.key must be left out or given a value'],
-    [{ value: { a: [{ id: undefined }] } }, 'where.value.a[0].id must be left out'],
-    [{ headers: { trace: undefined } }, 'where.headers.trace must be left out'],
+    [{ key: undefined }, 'where.key must be omitted or have a value'],
+    [{ value: { a: [{ id: undefined }] } }, 'where.value.a[0].id must be omitted'],
+    [{ headers: { trace: undefined } }, 'where.headers.trace must be omitted'],
     [{ headers: new Map([['a', 'b']]) }, 'where.headers must be an object'],
     [{ value: new Set([1]) }, 'where.value must be a string'],
     [{ value: Promise.resolve(1) }, 'where.value must be a string'],
@@ -92,11 +92,11 @@ describe.each(['in this process', 'over the control port'])('%s', (place) => {
     [{ value: { at: expect.any(Date) } }, 'where.value.at must be expect.any() of one of'],
     [{ value: { at: expect.any(Buffer) } }, 'where.value.at must be expect.any() of one of'],
     [{ value: expect.any(Order) }, 'where.value must be expect.any() of one of'],
-    [{ value: expect.objectContaining({ at }) }, 'where.value.at must be a plain value'],
-    [{ value: expect.objectContaining({ id: 1n }) }, 'where.value.id must be a plain value'],
-    [{ value: expect.objectContaining({ id: undefined }) }, 'where.value.id must be left out'],
-    [{ value: expect.arrayContaining([/a/]) }, 'where.value[0] must be a plain value'],
-    [{ headers: expect.objectContaining({ a: Buffer.from('a') }) }, 'must be a plain value'],
+    [{ value: expect.objectContaining({ at }) }, 'where.value.at must be a plain JSON value'],
+    [{ value: expect.objectContaining({ id: 1n }) }, 'where.value.id must be a plain JSON value'],
+    [{ value: expect.objectContaining({ id: undefined }) }, 'where.value.id must be omitted'],
+    [{ value: expect.arrayContaining([/a/]) }, 'where.value[0] must be a plain JSON value'],
+    [{ headers: expect.objectContaining({ a: Buffer.from('a') }) }, 'must be a plain JSON value'],
     [{ value: circle }, 'contains itself'],
     [{ item: 'tea' }, "'item' is unknown in where"],
     [/tea/, 'where must be a function or fields'],
@@ -110,7 +110,7 @@ describe.each(['in this process', 'over the control port'])('%s', (place) => {
 
   test.each<[string, object, string]>([
     ['orders', { where: () => Promise.resolve(false) }, 'cannot be async'],
-    ['orders', { where: () => {} }, 'has only returned undefined'],
+    ['orders', { where: () => {} }, 'always returned undefined'],
     ['orders', { where: ({ item }: Order) => item }, "has no field 'item'"],
     ['orders', { where: (one: { value?: Order }) => one.value?.item, as: 'string' }, "'json'"],
     ['orders', { where: { value: isTea } }, "with { as: 'json' }"],
@@ -158,7 +158,7 @@ describe.each(['in this process', 'over the control port'])('%s', (place) => {
   test('an option cannot replace an argument, and null is no filter', async () => {
     await expect(helpers.waitForGroup('g', { group: 'h' } as never)).rejects.toThrow('is unknown');
     await expect(helpers.requests(null as never)).rejects.toThrow('must be an object');
-    await expect(helpers.requests({ api: { toString: 1 } } as never)).rejects.toThrow('API of');
+    await expect(helpers.requests({ api: { toString: 1 } } as never)).rejects.toThrow('Kafka API');
   });
 
   test('a wait for 0 messages is rejected, because it cannot fail', async () => {

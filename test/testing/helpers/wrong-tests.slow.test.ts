@@ -62,7 +62,7 @@ describe.each(['in this process', 'over the control port'])('%s', (place) => {
     });
 
     test.each<[object, string]>([
-      [{ value: { amuont: 15 } }, "none has value.amuont, and some have 'amount'"],
+      [{ value: { amuont: 15 } }, "no message has value.amuont, and some have 'amount'"],
       [{ value: { order_id: 'b' } }, "'orderId'"],
       [{ headers: { traceId: expect.anything() } }, "'trace-id'"],
     ])('passes with a warning for the similar name in %p', async (where, warning) => {
@@ -143,7 +143,7 @@ describe.each(['in this process', 'over the control port'])('%s', (place) => {
 
     test('waits for a call of produce() that nobody awaits', async () => {
       void broker.produce('orders', withValues('a'));
-      await expect(broker.waitForLag('billing', ONCE)).rejects.toThrow('has not ended');
+      await expect(broker.waitForLag('billing', ONCE)).rejects.toThrow('still in progress');
     });
 
     test('does not count what an earlier test has produced', async () => {

@@ -64,12 +64,12 @@ test('the count must be exact', async () => {
 
 test.each<[unknown[], string]>([
   [['ordres', {}, NOW], 'topic ordres does not exist'],
-  [[undefined, {}, NOW], 'topic must be a name'],
+  [[undefined, {}, NOW], 'topic must be a non-empty string'],
   [['empty', undefined], 'the fields are undefined'],
-  [['empty', { key: undefined }], 'where.key must be left out'],
+  [['empty', { key: undefined }], 'where.key must be omitted'],
   [['empty', 'tea'], 'where must be a function or fields'],
   [['empty', { timeout: 5 }], "'timeout' is unknown in where"],
-  [['empty', {}, { where: {} }], 'give the fields, and then options'],
+  [['empty', {}, { where: {} }], 'pass the fields first, and then options'],
   [['empty', {}, { during: '1s' }], 'must be in milliseconds'],
   [['orders', ({ key }: { key: unknown }) => key === 'a', NOW], "with { as: 'string' }"],
 ])('.not.toHaveMessage does not pass because of the mistake in %j', async (values, message) => {

@@ -253,7 +253,9 @@ describe('node:test', () => {
       redeliverAfter('record of an earlier test', (broker) => broker.startTest());
     `;
     const { output } = await outcome([NODE, '--test-reporter=tap', '-e', script]);
-    expect(output).toMatch(/^ok 1 - own record.*^not ok 2 .*billing has got no record twice/ms);
+    expect(output).toMatch(
+      /^ok 1 - own record.*^not ok 2 .*no record was redelivered to billing/ms,
+    );
   });
 
   test.each([

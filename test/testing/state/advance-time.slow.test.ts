@@ -141,7 +141,7 @@ test('live members, their offsets and connections survive, unless sessions end',
   const printed = jest.spyOn(process.stderr, 'write').mockReturnValue(true);
   atEnd(() => printed.mockRestore());
   await broker.reset();
-  expect(printed).not.toHaveBeenCalledWith(expect.stringContaining('went on without'));
+  expect(printed).not.toHaveBeenCalledWith(expect.stringContaining('continued without'));
 });
 
 test('offsets expire seven days after the last member has left', async () => {

@@ -30,7 +30,7 @@ def milliseconds(name: str, duration: object, limit: float = 600) -> int | None:
     if not isinstance(duration, (int, float)) or duration is True or not 0 <= duration < math.inf:
         raise ArgumentError(f"{name} must be seconds or a timedelta, at least 0, not {duration!r}.")
     if duration > limit:
-        advice = f"Write {name}={duration / 1000:g}, or timedelta(seconds={duration}) to mean it."
+        advice = f"Write {name}={duration / 1000:g}, or timedelta(seconds={duration}) if you mean it."
         raise ArgumentError(
             f"{name} is in seconds, but {duration} looks like milliseconds. {advice}"
         )
@@ -51,7 +51,7 @@ def to_json(given: Any, path: str, allows_bytes: bool = True) -> str:
     value = _plain(given)
     if isinstance(value, (float, Decimal)) and not Decimal(value).is_finite():
         advice = "With a schema, write 'NaN', 'Infinity' or '-Infinity'."
-        raise ArgumentError(f"{path} is {value}, which JSON does not have. {advice}")
+        raise ArgumentError(f"{path} is {value}, which is not JSON-serializable. {advice}")
     if value is None or isinstance(value, (str, int, float)):
         return json.dumps(value, ensure_ascii=False)
     if isinstance(value, Decimal):
@@ -69,7 +69,7 @@ def to_json(given: Any, path: str, allows_bytes: bool = True) -> str:
         texts = (to_json(value[name], f"{path}.{name}".lstrip("."), allows_bytes) for name in value)
         return "{" + ",".join(f"{to_json(k, path)}:{v}" for k, v in zip(value, texts)) + "}"
     advice = "Use a function as where." if path.startswith("where") else "Serialize it yourself."
-    raise ArgumentError(f"{path} is {value!r:.100}, which JSON does not have. {advice}")
+    raise ArgumentError(f"{path} is {value!r:.100}, which is not JSON-serializable. {advice}")
 
 
 def with_timestamp(fields: Any) -> Any:
@@ -142,7 +142,7 @@ def selector(where: Callable[[Message], object]) -> Callable[[dict[str, Any]], b
             result.close()
         is_late = inspect.isawaitable(result) or inspect.isgenerator(result) or callable(result)
         if result is None or is_late:
-            raise ArgumentError(f"{_NOT_A_PREDICATE} It has returned {result!r}.")
+            raise ArgumentError(f"{_NOT_A_PREDICATE} It returned {result!r}.")
         return bool(result)
 
     return matches

@@ -450,7 +450,7 @@ class Broker:
         also write to the outputs. `timeout` is for each step, and 45 seconds by default.
 
         Raises FailedError with a timeline if the service loses or repeats messages, and if the
-        check saw too little to decide. It lets writes fail, so the service may stop.
+        check is inconclusive. It lets writes fail, so the service may stop.
         """
         _must_not_block("check_guarantee")
         step = self._call(
@@ -618,7 +618,7 @@ class Broker:
                 payload = json.load(response)
         except (OSError, HTTPException, ValueError) as error:
             exit_reason = self._process and self._process.exit_reason(wait=1)
-            problem = f"No control port of ottla answers at {self.control_url}: {error}"
+            problem = f"Cannot reach ottla's control port at {self.control_url}: {error}"
             raise NotRunningError(exit_reason or problem) from None
         if response.status != 200:
             raise _ERRORS.get(response.status, OttlaError)(payload.get("error", payload))
@@ -682,7 +682,7 @@ class Hold:
 
 def _listed(items: Iterable[str]) -> list[str]:
     if isinstance(items, Mapping):
-        raise ArgumentError(f"Give a list of texts, not a dict with the keys {list(items)}.")
+        raise ArgumentError(f"Pass a list of strings, not a dict with the keys {list(items)}.")
     return [items] if isinstance(items, str) else list(items)
 
 
@@ -754,7 +754,7 @@ class AsyncHelpers:
     def _check_awaits(self) -> None:
         calls, self._unawaited = ", ".join(self._unawaited.values()), {}
         if calls:
-            raise FailedError(f"The test has not waited for {calls}. Is an 'await' missing?")
+            raise FailedError(f"The test did not wait for {calls}. Is an 'await' missing?")
 
     create_topics = _awaitable(Broker.create_topics)
     produce = _awaitable(Broker.produce)

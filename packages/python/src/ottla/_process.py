@@ -30,7 +30,7 @@ def command(*arguments: str) -> list[str]:
     name = os.environ.get("OTTLA_NODE") or str(own)
     node = shutil.which(name)
     if node is None:
-        raise NotRunningError(f"There is no program {name}. Set OTTLA_NODE to the path of Node.js.")
+        raise NotRunningError(f"Cannot find the executable {name}. Set OTTLA_NODE to the path of Node.js.")
     return [node, str(Path(__file__).parent / "_app" / "dist" / "ottla.js"), *arguments]
 
 
@@ -58,7 +58,7 @@ class Process:
         try:
             line = self._child.stdout.readline().decode(errors="replace")
             if not line.startswith('{"ready":true'):
-                problem = self.exit_reason(wait=5) or "It has not said that it is ready."
+                problem = self.exit_reason(wait=5) or "It did not report that it is ready."
                 raise NotRunningError(f"ottla could not start. {problem}\n{line}".strip())
         except BaseException:
             self.stop()
@@ -83,7 +83,7 @@ class Process:
             return None
         how = f"signal {-code}" if code < 0 else f"exit code {code}"
         log = "\n".join(self.log().splitlines()[-50:])
-        return f"The broker has ended with {how}." + (f" Its log ends with:\n{log}" if log else "")
+        return f"The broker exited with {how}." + (f" Its log ends with:\n{log}" if log else "")
 
     @property
     def is_owned(self) -> bool:

@@ -7,7 +7,7 @@ export type { BrokerMatchers, MatcherOptions } from './matchers';
 
 const current = currentBroker();
 if (current === undefined) {
-  throw new Error("There is no broker. Add preset: 'ottla/jest' to the configuration of Jest.");
+  throw new Error("There is no broker. Add preset: 'ottla/jest' to your Jest configuration.");
 }
 
 /** The broker of this test file, with all test helpers. */

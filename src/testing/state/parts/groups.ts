@@ -127,7 +127,7 @@ function clear({ coordinator, groupId, running, gone }: CoordinatedGroup): Promi
   for (const memberId of gone) removeMember(coordinator, { groupId, memberId });
   const writes = write(coordinator, removeAllOffsets(decider.state.offsets, groupId));
   if (running.length === 0) {
-    const removal = decider.handlerOf(groupId).remove(groupId, 'a test has reset the group', {});
+    const removal = decider.handlerOf(groupId).remove(groupId, 'a test reset the group', {});
     writes.push(applyDecision(coordinator, removal));
   } else if (decider.live.find(groupId)?.state === 'Stable')
     decider.live.rebalances.forget(groupId);

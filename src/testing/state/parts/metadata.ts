@@ -32,7 +32,7 @@ export const metadataPart = (
   blocker() {
     const { all, image } = nodes;
     const other = all.find(({ quorum }) => quorum.metadata.image.offset !== image.offset);
-    return other && `node ${other.nodeId} has other metadata`;
+    return other && `node ${other.nodeId} has not caught up with the metadata`;
   },
 
   save() {

@@ -31,7 +31,7 @@ export const transactionsPart = (
 
   restore() {
     const updatedAtMs = time.clock.wallMs();
-    return change(nodes, 'a test has reset the broker', (before) => {
+    return change(nodes, 'a test reset the broker', (before) => {
       if (before.status === 'Ongoing' && !clients.isProducerRunning(before.transactionalId)) {
         return { ...before, ...ABORTED, updatedAtMs };
       }

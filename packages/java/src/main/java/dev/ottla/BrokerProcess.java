@@ -49,7 +49,7 @@ final class BrokerProcess {
             if (line == null) {
                 String state = broker.describe();
                 broker.stop();
-                throw new IllegalStateException("ottla has not become ready. " + state);
+                throw new IllegalStateException("ottla did not become ready. " + state);
             }
             var ready = JsonParser.parseString(line).getAsJsonObject();
             return new Control(ready.get("controlUrl").getAsString(), ready.get("controlToken").getAsString(), broker, ready);
@@ -106,7 +106,7 @@ final class BrokerProcess {
     String describe() {
         if (isStopped) return "It has been closed.";
         CompletableFuture.allOf(process.onExit(), endOfOutput).completeOnTimeout(null, 2, SECONDS).join();
-        String state = process.isAlive() ? "Its process is running." : "It has ended with exit code " + process.exitValue() + ".";
+        String state = process.isAlive() ? "Its process is running." : "It exited with code " + process.exitValue() + ".";
         return state + (log.isEmpty() ? " Its log is empty." : " Its log ends with:\n" + String.join("\n", log));
     }
 

@@ -33,7 +33,7 @@ final class Cache {
     /** Brokers save V8's compiled code next to their files, and check it themselves. */
     private static final String CODE_CACHE = ".cache";
     private static final String ADVICE =
-            "To use another cache, name a directory that only you can write to in ottla.cache or OTTLA_CACHE.";
+            "To use another cache, set ottla.cache or OTTLA_CACHE to a directory that only you can write to.";
 
     final FileTrust trust = new FileTrust();
     private final List<Path> roots = new ArrayList<>();

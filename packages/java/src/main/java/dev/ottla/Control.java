@@ -55,14 +55,14 @@ final class Control {
                         ? JsonParser.parseString(body).getAsJsonObject().get("error").getAsString() : body;
                 switch (status) {
                     case 400, 413 -> throw new IllegalArgumentException(error);
-                    case 401 -> throw new IllegalArgumentException(url + " has refused the token.");
+                    case 401 -> throw new IllegalArgumentException(url + " rejected the token.");
                     case 409, 504 -> throw new AssertionError(error);
-                    default -> throw new IllegalStateException(method + ": " + url + " has answered " + status + ". " + error);
+                    default -> throw new IllegalStateException(method + ": " + url + " returned HTTP status " + status + ". " + error);
                 }
             }
         } catch (IOException error) {
             String state = process == null ? "" : " " + process.describe();
-            throw new IllegalStateException(method + ": ottla does not answer at " + url + " (" + error + ")." + state, error);
+            throw new IllegalStateException(method + ": ottla does not respond at " + url + " (" + error + ")." + state, error);
         }
     }
 

@@ -93,9 +93,9 @@ final class NodeJs {
                 tried.append("- ").append(attempt.getKey()).append(": ").append(error.getMessage()).append('\n');
             }
         }
-        throw new IOException("It needs Node.js " + known.get("engines") + ", and has found none.\n" + tried + """
-                Install Node.js, or name its program in the system property ottla.node or the variable OTTLA_NODE.
-                For the download, name an npm registry in ottla.mirror or OTTLA_MIRROR, or a proxy in the system \
+        throw new IOException("It needs Node.js " + known.get("engines") + ", but found none.\n" + tried + """
+                Install Node.js, or set the system property ottla.node or the environment variable OTTLA_NODE to its path.
+                For the download, set an npm registry in ottla.mirror or OTTLA_MIRROR, or a proxy in the system \
                 properties https.proxyHost and https.proxyPort.""");
     }
 
@@ -103,10 +103,10 @@ final class NodeJs {
     private String checked(String program) throws IOException, InterruptedException {
         var process = launch(List.of(program, "--version"));
         try {
-            if (!process.waitFor(30, SECONDS)) throw new IOException(program + " --version has not ended in 30 seconds.");
+            if (!process.waitFor(30, SECONDS)) throw new IOException(program + " --version did not exit within 30 seconds.");
             String output = new String(process.getInputStream().readAllBytes(), UTF_8).strip();
             if (isSuitable(output)) return program;
-            throw new IOException(program + " --version says: " + output);
+            throw new IOException(program + " --version printed: " + output);
         } finally {
             process.destroyForcibly();
         }
@@ -175,7 +175,7 @@ final class NodeJs {
             String expected = known.getProperty(system + ".integrity");
             if (!hash.equals(expected)) throw new IOException("Its hash is " + hash + " instead of " + expected + ".");
         } catch (IOException | GeneralSecurityException error) {
-            throw new IOException(shown + " has failed with " + error, error);
+            throw new IOException(shown + " failed with " + error, error);
         }
         extract(archive, directory);
         Files.delete(archive);

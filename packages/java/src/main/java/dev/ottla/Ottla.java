@@ -280,7 +280,7 @@ public final class Ottla implements AutoCloseable {
      * Checks that a running service keeps its guarantee. It holds back the service's writes, lets them
      * fail, and loses its commits, so the service may have stopped afterwards.
      *
-     * @throws AssertionError with a timeline if the service loses or repeats messages, and if the check saw too little to decide
+     * @throws AssertionError with a timeline if the service loses or repeats messages, and if the check is inconclusive
      */
     public <E extends Exception> GuaranteeReport checkGuarantee(Guarantee guarantee, Input<E> input) throws E {
         var step = one(CheckStep.class, "startCheck", guarantee.addTo(timed()));

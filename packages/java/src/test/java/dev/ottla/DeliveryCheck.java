@@ -87,7 +87,7 @@ class DeliveryCheck {
         try (var kafka = Ottla.builder().start(); var billing = new Billing(kafka)) {
             assertThrows(IOException.class, () -> kafka.checkGuarantee(GUARANTEE, round -> { throw new IOException(); }));
             var report = kafka.checkGuarantee(GUARANTEE, round -> kafka.produce("orders", NewMessage.of(round)));
-            assertTrue(report.summary().startsWith("billing has kept its guarantee"), report.summary());
+            assertTrue(report.summary().startsWith("billing kept its guarantee"), report.summary());
         }
     }
 

@@ -71,7 +71,7 @@ class ProcessTest {
         try (var kafka = Ottla.builder().arguments("--log-level", "info").start()) {
             kafka.process().process.toHandle().destroyForcibly();
             kafka.process().process.onExit().join();
-            assertSays(IllegalStateException.class, kafka::reset, "has ended with exit code", "Its log ends with");
+            assertSays(IllegalStateException.class, kafka::reset, "exited with code", "Its log ends with");
         }
     }
 
@@ -80,7 +80,7 @@ class ProcessTest {
         var kafka = Ottla.builder().start();
         String url = kafka.env().get("OTTLA_URL");
         try (kafka) {
-            assertSays(IllegalArgumentException.class, () -> Ottla.connect(url, "wrong"), "refused the token");
+            assertSays(IllegalArgumentException.class, () -> Ottla.connect(url, "wrong"), "rejected the token");
             try (var connected = Ottla.connect(url, kafka.env().get("OTTLA_TOKEN"))) {
                 connected.createTopics("orders");
             }

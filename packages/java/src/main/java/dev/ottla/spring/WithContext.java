@@ -81,7 +81,7 @@ final class WithContext implements ContextCustomizerFactory, TestExecutionListen
                 if (!seen.add(name)) continue;
                 if (!address.matcher(environment.resolvePlaceholders("" + listed.getProperty(name))).find()) continue;
                 broker.close();
-                throw new IllegalStateException("The property " + name + " names the port " + broker.foreignPort
+                throw new IllegalStateException("The property " + name + " refers to port " + broker.foreignPort
                         + ", but a port that the broker needs is in use. Set it to ${spring.embedded.kafka.brokers}.");
             }
         }
