@@ -27,7 +27,7 @@ type Broker struct {
 type Args map[string]any
 
 // MarshalJSON keeps the meaning of bytes and durations. By default, the broker would get
-// bytes as a text in base64, and would read nanoseconds as milliseconds.
+// bytes as a base64 string, and would read nanoseconds as milliseconds.
 func (args Args) MarshalJSON() ([]byte, error) {
 	fields := map[string]any{}
 	for name, value := range args {
@@ -44,7 +44,7 @@ func (args Args) MarshalJSON() ([]byte, error) {
 	return json.Marshal(fields)
 }
 
-// StartBroker runs `ottla start --test`. The broker also ends if this process is killed.
+// StartBroker runs `ottla start --test`. The broker also exits if this process is killed.
 func StartBroker(options ...string) (*Broker, error) {
 	program := cmp.Or(os.Getenv("OTTLA"), "ottla")
 	process := exec.Command(program, append([]string{"start", "--test"}, options...)...)
@@ -71,7 +71,7 @@ func StartBroker(options ...string) (*Broker, error) {
 	return broker, nil
 }
 
-// Stop ends the broker. It returns an error if the broker has crashed.
+// Stop stops the broker. It returns an error if the broker has crashed.
 func (b *Broker) Stop() error {
 	b.input.Close()
 	return b.process.Wait()

@@ -1,4 +1,4 @@
-/** Stands for a payment provider. Like a real one, it ignores a key that it has seen before. */
+/** A stub of a payment provider. Like a real one, it ignores a key that it has seen before. */
 exports.Payments = class {
   charged = [];
   #keys = new Set();

@@ -16,7 +16,7 @@ export interface TestCluster {
   readonly traffic: Traffic;
   readonly time: BrokerTime;
   readonly clients: LiveClients;
-  /** The metadata at the start, with the topics of the option `topics`. */
+  /** The metadata at startup, with the topics of the option `topics`. */
   readonly initialMetadata: SavedMetadata;
   readonly nodes: readonly TestNode[];
   /** The brokers that are neither stopped nor paused. */
@@ -42,7 +42,7 @@ export interface TestCluster {
 }
 
 export interface TestNode extends ClusterNode {
-  /** Undefined while the node is stopped. Each start creates a new one. */
+  /** Undefined while the node is stopped. Each restart creates a new one. */
   readonly broker: TestableNode | undefined;
 }
 

@@ -37,11 +37,11 @@ export interface ClusterNode {
   readonly port: number;
   /** Has `/metrics`, `/livez` and `/readyz`. Undefined without `console` or `ottla.http.port`. */
   readonly httpUrl: string | undefined;
-  /** The node's own schema registry. It also answers while the node is stopped. */
+  /** The node's own schema registry. It also responds while the node is stopped. */
   readonly registryUrl: string | undefined;
   /** `paused` after `pause()`. `stopped` after `stop()`, `kill()` or a failure. */
   readonly state: 'running' | 'paused' | 'stopped';
-  /** Ends the node immediately, like SIGKILL. */
+  /** Kills the node immediately, like SIGKILL. */
   kill(): void;
   /** Stops the node cleanly, after other brokers have taken over its partitions. */
   stop(): Promise<void>;
@@ -52,7 +52,7 @@ export interface ClusterNode {
   restart(): Promise<void>;
   /** Pauses the node, like SIGSTOP. */
   pause(): void;
-  /** Continues a paused node. */
+  /** Resumes a paused node. */
   resume(): void;
   /**
    * Disconnects the node from the nodes with these ids, or from all other nodes. Clients stay

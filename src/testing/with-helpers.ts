@@ -25,8 +25,7 @@ const STRICT_WAIT_TIMEOUT_MS = 20_000;
 
 export interface HelperOptions {
   /**
-   * The milliseconds after which waits and matchers fail, unless they have a `timeout`. By default
-   * the variable OTTLA_WAIT_TIMEOUT, or else 4000, or 20,000 with `strict`.
+   * The milliseconds after which waits and matchers fail, unless they have a `timeout`. By default the environment variable OTTLA_WAIT_TIMEOUT, or else 4000, or 20,000 with `strict`.
    */
   readonly waitTimeout?: number;
   /** Opens the control port on 127.0.0.1, for `connectBroker()` and for other languages. */
@@ -68,12 +67,12 @@ export interface WithHelpers extends TestHelpers, StateHelpers, DeliveryHelpers,
   readonly env: Readonly<Record<string, string>>;
   /**
    * Closes all connections and stops cleanly. If clients are still connected, prints a line with
-   * their names. Can be called twice.
+   * their names. Idempotent.
    */
   stop(): Promise<void>;
 }
 
-/** Changes and returns `broker`. If it rejects, the cluster is stopped. */
+/** Mutates and returns `broker`. If it rejects, the cluster is stopped. */
 export async function withHelpers<Broker extends { readonly bootstrapServers: string }>(
   cluster: TestCluster,
   { control, seed = 0, dataDir, ...options }: HelperOptions & { readonly dataDir?: string },

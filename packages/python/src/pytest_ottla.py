@@ -1,4 +1,4 @@
-"""The plugin for pytest. It imports ottla and starts a broker only if something asks for one."""
+"""The plugin for pytest. It imports ottla and starts a broker only if a test needs one."""
 
 from __future__ import annotations
 

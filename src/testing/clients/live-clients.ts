@@ -1,6 +1,5 @@
 /**
- * The little that a reset does to the requests of clients that keep running, and which
- * transactional producers these are. docs/decisions/reset-and-time.md has the reasons.
+ * Adjusts the requests of clients that keep running across a reset, and tracks which transactional producers are running. docs/decisions/reset-and-time.md has the reasons.
  */
 import { BoundedMap } from '../../base/bounded-map';
 import { deferred } from '../../base/deferred';
@@ -27,7 +26,7 @@ export class LiveClients implements Stage {
    * one.
    */
   returning: ReadonlyMap<string, ReadonlySet<string>> = new Map();
-  /** A reset sets this, to learn of each request to join a group. */
+  /** Set by a reset, and called for each request to join a group. */
   onJoin: ((groupId: string) => void) | undefined;
   /** The latest connection of each transactional id to its coordinator. */
   readonly #producers = new BoundedMap<string, ClientConnection>(MAX_PRODUCERS);

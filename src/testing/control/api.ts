@@ -10,11 +10,11 @@ import type { ClientSecurity, TopicOptions } from '../types';
 export interface ControlApi {
   /** The versions and addresses of the broker. */
   info(): Info;
-  /** Creates topics. A text like `orders:6` has the number of partitions. */
+  /** Creates topics. A string like `orders:6` includes the number of partitions. */
   createTopics(body: { topics: (string | TopicOptions)[] }): void;
   /** Writes messages with `acks=all`, and creates a missing topic. */
   produce(body: ProduceRequest): Helpers.MessagePosition[];
-  /** Adds a schema to the registry, or finds it there. */
+  /** Registers a schema, or returns the existing one. */
   registerSchema(body: { subject: string; schema: Json } & Helpers.SchemaOptions): SchemaVersion;
   /** The messages that a topic has now, sorted by partition and offset. */
   messages(body: MessagesRequest): Message[];
@@ -28,7 +28,7 @@ export interface ControlApi {
   waitForGroup(body: { group: string; members?: number } & Helpers.WaitOptions): Helpers.Group;
   /** Waits until the group has processed and committed all messages. `lag` can only be 0. */
   waitForLag(body: { group: string; lag?: 0 } & Helpers.LagOptions): Helpers.Group;
-  /** Says why the consumers of a group, or of all groups, get nothing. */
+  /** Explains why the consumers of a group, or of all groups, receive nothing. */
   explain(body: { group?: string } & Helpers.WaitOptions): Helpers.Explanation[];
   /** The requests of clients, oldest first. */
   requests(body: Helpers.RequestFilter): Helpers.JournalEntry[];
@@ -42,7 +42,7 @@ export interface ControlApi {
   startTest(): void;
   /** Removes this fault, or all faults. */
   removeFaults(body: { id?: number }): void;
-  /** What the faults have done, oldest first. */
+  /** The history of fault hits, oldest first. */
   faults(): Helpers.FaultEvent[];
   /** Makes another in-sync replica the leader, and returns its node id. */
   moveLeader(body: { topic: string; partition?: number } & Helpers.MoveOptions): number;
@@ -52,15 +52,15 @@ export interface ControlApi {
   hold(body: Delivery.HoldFilter): { id: number };
   /** Waits until a hold has hit `count` requests, by default one, and returns all of them. */
   waitForHeld(body: { id: number; count?: number } & Helpers.WaitOptions): Helpers.JournalEntry[];
-  /** Ends a hold. Its requests take effect. With `drop`, their connections close instead. */
+  /** Ends a hold. The held requests proceed. With `drop`, their connections close instead. */
   release(body: { id: number; drop?: boolean }): void;
-  /** Ends the session of each member of a group, and waits until they have joined again. */
+  /** Expires the session of each member of a group, and waits until they have joined again. */
   rebalance(body: { group: string } & Delivery.RebalanceOptions): Helpers.Group;
-  /** Gives a group the records of this test once more, and waits until it has committed them. */
+  /** Redelivers the records of this test to a group, and waits until it has committed them. */
   redeliver(body: { group: string } & Helpers.WaitOptions): void;
   /** From now on, these groups, or all groups, get each record twice. */
   startRedelivery(body: { groups?: string[] }): void;
-  /** What each group has got twice. It first waits for the second deliveries that are due. */
+  /** The redelivery counts of each group. It first waits for pending redeliveries. */
   redeliveries(body: Helpers.WaitOptions): Delivery.Redelivery[];
   /** Starts a check of a service's guarantee, and returns when it needs input. */
   startCheck(body: Delivery.GuaranteeOptions): Delivery.CheckStep;
@@ -74,18 +74,18 @@ export interface ControlApi {
   restore(body: { snapshot: Snapshot }): void;
   /** Moves the clock of the brokers forward by milliseconds, or by a text like `8d`. */
   advanceTime(body: { duration: number | string } & AdvanceTimeOptions): void;
-  /** Ends a node, like SIGKILL. Its data stays. */
+  /** Kills a node, like SIGKILL. Its data stays. */
   kill(body: NodeChoice): void;
   /** Starts a node again with the same port and data. */
   restart(body: NodeChoice): void;
   /** Pauses a node, like SIGSTOP. */
   pause(body: NodeChoice): void;
-  /** Continues a paused node. */
+  /** Resumes a paused node. */
   resume(body: NodeChoice): void;
 }
 
 export interface Info {
-  /** Grows only with a change that can break a client. */
+  /** Incremented only for breaking changes. */
   apiVersion: number;
   /** The version of ottla. */
   version: string;
@@ -111,7 +111,7 @@ export interface ReadyLine extends Info {
   pid: number;
 }
 
-/** Any value of JSON. */
+/** Any JSON value. */
 type Json = unknown;
 type During = Pick<Helpers.ExpectOptions, 'during'>;
 
@@ -128,7 +128,7 @@ interface NodeChoice {
 interface ProduceRequest extends Helpers.ProduceOptions {
   topic: string;
   messages: NewMessage[];
-  /** What a string in a key, value or header is. By default `string`, which is UTF-8. */
+  /** The encoding of strings in keys, values and headers. By default `string`, which is UTF-8. */
   as?: 'string' | 'base64';
 }
 
@@ -159,8 +159,8 @@ interface Message extends Required<Contents>, Helpers.MessagePosition {
 }
 
 interface DecodedPart {
-  /** The fields, as the text of their JSON. */
+  /** The decoded fields, as a JSON string. */
   json?: string;
-  /** Why there are none. */
+  /** Why decoding failed. */
   problem?: string;
 }

@@ -14,7 +14,7 @@ import type { MethodName } from './methods';
 
 export type Fields = Record<string | symbol, unknown>;
 
-/** The option `decoded`, which the helpers do not know. */
+/** Carries the option `decoded`, which only the control API has. */
 const WITH_DECODED = Symbol('with decoded');
 
 /** Node.js would skip all other characters, and write different bytes than the caller meant. */
@@ -60,7 +60,7 @@ export function* jsonOf(name: MethodName, fields: Fields, result: unknown): Step
     if (as === 'base64') return bytes.toString('base64');
     return isUtf8(bytes) ? bytes.toString() : { $base64: bytes.toString('base64') };
   };
-  // A table of types can be long. So it is sent once, and then named by its number.
+  // A table of types can be long. So it is sent once, and then referenced by its index.
   const tables = new Map<unknown, number>();
   const compact = ([part, found]: [string, Decoded]) => {
     if (!('type' in found)) return [part, found];
@@ -102,7 +102,7 @@ function parse(name: MethodName, parseBody: () => unknown): Fields {
 const withoutNulls = (fields: object): Fields =>
   Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== null));
 
-/** Leaves whatever has the wrong shape as it is, because `produce` has the errors for that. */
+/** Passes malformed input through unchanged, because `produce` reports those errors. */
 function produceFields(json: string): Fields {
   const { as = 'string', ...fields } = parse('produce', () => JSON.parse(json));
   check('produce', 'as', as, oneOf(['string', 'base64']));
@@ -119,7 +119,7 @@ function produceFields(json: string): Fields {
     return Buffer.from(content, 'base64');
   };
   let exact: Fields | undefined;
-  /** This takes time, so it is left out for messages that have only strings. */
+  /** This is slow, so it is skipped for messages that have only strings. */
   const withExactNumbers = (index: number): object => {
     exact ??= parse('produce', () => parseExactly(json, (text) => new JsonText(text)));
     return (exact.messages as object[])[index] as object;
@@ -131,7 +131,7 @@ function produceFields(json: string): Fields {
     const contents = [message.key, message.value, ...Object.values(headers).flat()];
     const hasOnlyStrings = contents.every((content) => typeof (content ?? '') === 'string');
     const source = hasOnlyStrings ? message : withExactNumbers(index);
-    // What gets a schema is a value of JSON, whatever `as` is.
+    // A part that is encoded with a schema is a JSON value, regardless of `as`.
     const { key, value } = source as Fields;
     const kept = { ...(fields.keySchema ? { key } : {}), ...(fields.schema ? { value } : {}) };
     const others = Object.entries(source).filter(([name]) => !(name in kept));

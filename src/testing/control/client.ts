@@ -57,7 +57,7 @@ export interface RemoteBroker extends TestHelpers, StateHelpers, DeliveryHelpers
   /** What clients need to connect. */
   readonly security: ClientSecurity;
   createTopics(topics: readonly (string | TopicOptions)[]): Promise<void>;
-  /** Ends a broker, like SIGKILL. In a cluster, this and the next three need the node id. */
+  /** Kills a broker, like SIGKILL. In a cluster, this and the next three need the node id. */
   kill(node?: number): Promise<void>;
   /** Starts it again with the same port and data. */
   restart(node?: number): Promise<void>;
@@ -68,11 +68,11 @@ export interface RemoteBroker extends TestHelpers, StateHelpers, DeliveryHelpers
 
 export interface ConnectOptions {
   readonly token?: string | undefined;
-  /** By default the variable OTTLA_WAIT_TIMEOUT of this process, or else that of the broker. */
+  /** By default the environment variable OTTLA_WAIT_TIMEOUT of this process, or else that of the broker. */
   readonly waitTimeout?: number | undefined;
 }
 
-/** The broker has understood the request, but cannot do it now. */
+/** The request is valid, but the broker cannot perform it in its current state. */
 class RemoteError extends Error {}
 
 class NoResponseError extends Error {

@@ -24,7 +24,7 @@ export type MethodName = keyof typeof METHODS;
 /** The status of a response if the method has rejected. */
 export const STATUS = { invalidArgument: 400, failed: 409, timedOut: 504 } as const;
 
-/** Grows only with a change that can break a client. New methods and fields do not change it. */
+/** Incremented only for breaking changes. New methods and fields do not change it. */
 export const API_VERSION = 1;
 
 const INFO =

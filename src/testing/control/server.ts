@@ -13,7 +13,7 @@ import { type Fields, fieldsOf, jsonOf } from './bodies';
 import { infoOf, METHODS, type MethodName, OPTIONS, STATUS } from './methods';
 
 const MAX_BODY_BYTES = 64 * 1024 * 1024;
-/** The libraries have this method, so people look for it here too. */
+/** The libraries have this method, so users will try it here too. */
 const CHECK_GUARANTEE_HINT: Route = {
   method: 'POST',
   path: '/checkGuarantee',
@@ -47,7 +47,7 @@ export async function openControlPort(
 ): Promise<ControlPort> {
   const { clock, random, log } = cluster.platform;
   const { host = '127.0.0.1', port = 0, token = random.bytes(24).toString('hex') } = address ?? {};
-  // A container has names that we do not know. A page that rebinds one still lacks the token.
+  // We do not know a container's host names. A DNS rebinding attack still lacks the token.
   const guards = address
     ? [rejectOrigins, requireToken(token, 'OTTLA_CONTROL_TOKEN')]
     : [rejectWebPages, requireToken(token, 'OTTLA_TOKEN or broker.controlToken')];
@@ -65,7 +65,7 @@ export async function openControlPort(
       const nodes = cluster.nodes.map(({ nodeId, state }) => ({ nodeId, state }));
       return { nodes, faults: cluster.traffic.currentFaults() };
     }
-    // The answer to `info` has passwords.
+    // The response to `info` contains passwords.
     if (name === 'info' || !Object.hasOwn(METHODS, name)) {
       throw new HttpError(STATUS.invalidArgument, 'The console has no such control.');
     }
@@ -88,7 +88,7 @@ export async function openControlPort(
   return { url: `http://127.0.0.1:${server.port}`, token, close: server.close };
 }
 
-/** Any other error is a bug, and the server answers it with status 500. */
+/** Any other error is a bug, and the server responds with status 500. */
 function withStatus(error: unknown): unknown {
   const message = errorMessage(error);
   if (isInvalidArgument(error)) return new HttpError(STATUS.invalidArgument, message);

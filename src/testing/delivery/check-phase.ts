@@ -1,4 +1,4 @@
-/** One input of a check: what the service writes and commits for it, and how that is disturbed. */
+/** One phase of a check: records the service's writes and commits, and injects the faults. */
 import { deferred } from '../../base/deferred';
 import type { Offset, TopicPartition } from '../../base/ids';
 import type { Clock } from '../../platform/platform';
@@ -37,14 +37,14 @@ export interface Write {
   isAtomic: boolean;
 }
 
-/** A commit that has moved the group on, and the writes as they were when it arrived. */
+/** A commit that advanced the group's offsets, and the writes as they were when it arrived. */
 export interface Commit {
   readonly positions: readonly Position[];
   readonly writes: readonly Write[];
   readonly atMs: number;
 }
 
-/** What a phase does to the writes to one topic. Its records count from 1. */
+/** The faults for the writes to one topic. Records are numbered from 1. */
 export interface FaultPlan {
   readonly topic: string;
   readonly holdMs: number;
@@ -63,11 +63,11 @@ export class CheckPhase implements Stage {
   readonly writes: Write[] = [];
   readonly commits: Commit[] = [];
   readonly startMs: number;
-  /** How often the test has produced input in it. */
+  /** How many inputs the test has produced in this phase. */
   inputs = 0;
   /** When the service last wrote to an output, joined its group, or committed something new. */
   activeMs: number;
-  /** How long it has held requests, added up. */
+  /** The total time for which requests were held. */
   heldMs = 0;
   /** The group has fetched with isolation.level=read_uncommitted. */
   readsUncommitted = false;
@@ -107,7 +107,7 @@ export class CheckPhase implements Stage {
     return Math.max(0, ...[...this.#failing.values()].map(({ pauseMs }) => pauseMs));
   }
 
-  /** Releases what it holds, and disturbs nothing more. */
+  /** Releases held requests and stops injecting faults. */
   end(): void {
     this.plan = undefined;
     this.#ended.resolve();
@@ -141,7 +141,7 @@ export class CheckPhase implements Stage {
     if (isJoin(call)) {
       this.log(`${this.options.group} rejoined its group`);
       this.activeMs = this.clock.monotonicMs();
-      // It has noticed the errors. If it survives, it can also be tested with the next output.
+      // The service has seen the errors. Let it recover, so that the next output can be tested.
       for (const failing of this.#failing.values()) failing.end();
     }
     return next();
@@ -266,7 +266,7 @@ export class CheckPhase implements Stage {
     for (const write of this.#openWrites(id)) Object.assign(write, { state, isAtomic });
   }
 
-  /** Notes the commit before the broker handles it, because the check can see it at once. */
+  /** Records the commit before the broker handles it, because the check sees it immediately. */
   async #commit(call: ClientRequest, next: () => unknown, all: readonly Position[]) {
     const committed = this.#committed;
     const positions = all.filter((one) => one.offset > (committed.get(partitionName(one)) ?? 0));

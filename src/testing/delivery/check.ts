@@ -1,5 +1,5 @@
 /**
- * The check of a guarantee: which phases it runs, and what it concludes from them. Read `#run`
+ * The check of a guarantee: runs the phases and derives the verdict. Read `#run`
  * first. docs/decisions/lost-and-repeated-messages.md has the reasons.
  */
 import { ArgumentError } from '../../base/argument-error';
@@ -21,17 +21,17 @@ import type { GuaranteeOptions, GuaranteeReport } from './types';
 
 /** After this time without a write or a commit, the service counts as idle. */
 const QUIET_MS = 1000;
-/** The least time for a hold. Many clients also commit in the background, every 5 s. */
+/** The minimum duration of a hold. Many clients also commit in the background, every 5 s. */
 const HOLD_MS = { inForeground: 2000, inBackground: 7000 };
-/** How long the check waits for another attempt or a restart: at least, and for all together. */
+/** How long the check waits for a retry or a restart: the minimum, and the limit in total. */
 const RETRY_MS = { least: 12_000, total: 120_000 };
-/** How much further input may be needed until some reaches the partition of a failed message. */
+/** The maximum number of extra inputs until one reaches the partition of a failed message. */
 const MAX_FURTHER_INPUTS = 10;
 /** Each failed write takes a phase. The last write to a topic always gets one more. */
 const MAX_FAILED_WRITES = 5;
 const POLL_MS = 50;
 
-/** Yields the number of a phase whenever it needs input. */
+/** Yields 1, 2, 3 and so on whenever it needs input. */
 type Steps<Result = void> = AsyncGenerator<number, Result>;
 
 class GuaranteeError extends OperatorError {
@@ -49,9 +49,9 @@ export class Check {
   #client: Client = 'other';
   #inputs = 0;
   #isEnded = false;
-  /** What the first phases have shown: the records of each topic for one input. */
+  /** From the baseline phases: the number of records per input, by topic. */
   #expected = new Map<string, number>();
-  /** The writes of the last undisturbed phase, and how many messages its input had. */
+  /** The writes of the last baseline phase, and how many messages its input had. */
   #baseline: { readonly writes: readonly Write[]; readonly size: number } = { writes: [], size: 1 };
   #holdMs = 0;
   /** The failure after which the service has written a dead letter. */
@@ -89,7 +89,7 @@ export class Check {
           'output. The broker cannot see whether that also holds after a crash',
       );
     }
-    // Errors come last, because a correct service may stop for good.
+    // Errors come last, because a correct service may stop permanently.
     for (const topic of outputs) {
       if (!(await this.#until(() => this.#canContinue))) {
         throw this.#inconclusive(
@@ -144,7 +144,7 @@ export class Check {
     }
   }
 
-  /** Two undisturbed phases. Returns whether each output was in a transaction with the offsets. */
+  /** Two phases without faults. Returns whether each output was in a transaction with the offsets. */
   async *#measureBaseline(): Steps<boolean> {
     const { outputs } = this.options;
     const isInForeground = this.#client === 'kafkajs' || this.#client === 'java';
@@ -213,7 +213,7 @@ export class Check {
     this.#summary.push(`It lost nothing while writes to ${topic} were held for ${seconds} s.`);
   }
 
-  /** Each send for a message can be another line of code, with its own handling of errors. */
+  /** Each send for a message can be a different call site, with its own error handling. */
   async *#failEachWrite(topic: string): Steps {
     const writes = this.#baseline.writes.filter((write) => write.topic === topic);
     const firsts = writes
@@ -238,7 +238,7 @@ export class Check {
     if (!(await this.#until(() => phase.hasFailedWrite))) {
       throw this.#inconclusive(`it wrote too few messages to ${topic} for input ${this.#inputs}`);
     }
-    // Clients about double their pause with each attempt.
+    // Clients roughly double their backoff with each attempt.
     const pauseMs = () => Math.max(this.#holdMs, RETRY_MS.least, 3 * phase.backoffMs);
     const isOver = () => this.#isCommitted || this.#isQuiet(pauseMs());
     await this.#until(isOver, this.#holdMs + RETRY_MS.total);
@@ -262,7 +262,7 @@ export class Check {
     this.#summary.push(`After ${cause}, it wrote ${outcome} before it committed.`);
   }
 
-  /** Some services leave out the commit of the failed message, but commit the next one. */
+  /** Some services skip the commit of the failed message, but commit the next one. */
   async *#produceMoreInput(isOver: () => boolean): Steps {
     const phase = this.#phase;
     const failures = () => phase.writes.filter(({ state }) => state === 'failed').length;
@@ -358,7 +358,7 @@ export class Check {
 
   /**
    * The broker cannot know which output belongs to which message of an input. But if the latest
-   * commit covers half of an input, then half of its outputs or dead letters should be safe.
+   * commit covers half of an input, then half of its outputs or dead letters should be acknowledged.
    */
   #checkCommittedPart(inputs: number): void {
     const commit = this.#phase.commits.at(-1);
@@ -384,7 +384,7 @@ export class Check {
     }
   }
 
-  /** How many dead letters were safe before the latest commit. */
+  /** How many dead letters were acknowledged before the latest commit. */
   get #deadLetters(): number {
     const writes = this.#phase.commits.at(-1)?.writes ?? [];
     // Such a topic may also get messages when nothing fails.
@@ -399,7 +399,7 @@ export class Check {
     return Math.ceil((this.#expected.get(topic) ?? 0) / this.#baseline.size);
   }
 
-  /** The first output that has got too few records. Before the first phase, one is enough. */
+  /** The first output with too few records. Before the first phase, one is enough. */
   #missing(writes: readonly Write[], inputs = 1): string | undefined {
     return this.options.outputs.find(
       (topic) => written(writes, topic) < inputs * (this.#expected.get(topic) ?? 1),
@@ -481,7 +481,7 @@ export class Check {
     );
   }
 
-  /** Looks at the group until `isDone` is true. Returns false after the timeout. */
+  /** Polls the group until `isDone` is true. Returns false after the timeout. */
   async #until(isDone: () => boolean, extraMs = 0): Promise<boolean> {
     const deadlineMs = this.#clock.monotonicMs() + this.options.timeout + extraMs;
     for (;;) {

@@ -1,4 +1,4 @@
-/** What the requests of a group's members say, in one shape for all versions and protocols. */
+/** Reads commits and joins from requests, for all API versions and group protocols. */
 import type { Offset, TopicPartition } from '../../base/ids';
 import type { RequestOf } from '../../protocol/api';
 import type { OffsetCommit } from '../../protocol/apis/offset-commit';

@@ -95,7 +95,7 @@ export class Delivery implements DeliveryCalls {
     const redeliveries = this.#redeliveries;
     const before = redeliveries.repeated(groupId);
     let group = await this.#waitForGroup('redeliver', groupId, timeout);
-    // Otherwise a commit that is on its way would be neither taken back nor lost.
+    // Otherwise an in-flight commit would be neither rolled back nor discarded.
     if (group.unread !== 0 && this.#irreversibleCommitType(group) === undefined) {
       await redeliveries.catchUp(group, timeout);
       group = (await this.groups.describe(groupId))[0] ?? group;
@@ -117,7 +117,7 @@ export class Delivery implements DeliveryCalls {
     if (redeliveries.repeated(groupId) === before) throw nothingRedeliveredError(groupId);
   }
 
-  /** How the group finishes its records, if Kafka never takes that back. */
+  /** How the group commits, if Kafka never rolls such a commit back. */
   #irreversibleCommitType({ groupId, type }: Group): string | undefined {
     if (type === 'share') return 'as a share group';
     const { journal } = this.cluster.traffic;
@@ -126,7 +126,7 @@ export class Delivery implements DeliveryCalls {
     return hasTransactions ? 'in a transaction' : undefined;
   }
 
-  /** Most test runners give up long before `timeout`, and the error would then never be shown. */
+  /** Most test runners time out long before `timeout`, and the error would then never be shown. */
   async #waitForGroup(method: string, groupId: string, timeout: number): Promise<Group> {
     const timer = this.cluster.platform.clock.setTimer(HINT_MS, () => {
       if (findGroup(this.cluster, groupId) !== undefined) return;
@@ -135,7 +135,7 @@ export class Delivery implements DeliveryCalls {
     return await this.helpers.waitForGroup(groupId, { timeout }).finally(() => timer.cancel());
   }
 
-  /** For the end of a test, which proves nothing if `redeliver` has repeated nothing. */
+  /** Runs at the end of a test, which proves nothing if `redeliver` redelivered nothing. */
   async checkRedelivered(): Promise<void> {
     const { once, checked } = this.#redeliveries;
     const groups = [...once].filter(([groupId]) => !checked.has(groupId));
@@ -178,7 +178,7 @@ export class Delivery implements DeliveryCalls {
     checkFields('rebalance', 'options', options, { wait: BOOLEAN, ...WAIT_OPTIONS });
     const { timeout = TIMEOUT_MS } = options;
     const wait = { timeout, clock: this.cluster.platform.clock, call: `rebalance('${groupId}')` };
-    // If a member's first Fetch came after its removal, nobody could tell whose connection that is.
+    // If a member's first Fetch came after its removal, we could not attribute the connection to its group.
     await waitFor({ ...wait, timeout: Math.min(timeout, FIRST_FETCH_MS) }, (isLast) => {
       if (!isLast && !this.cluster.traffic.reads.haveAllFetched(groupId, true))
         throw new NotReadyError();
@@ -212,7 +212,7 @@ export class Delivery implements DeliveryCalls {
     if (both !== undefined) {
       throw new ArgumentError(`checkGuarantee: ${both} is in both outputs and deadLetters.`);
     }
-    // The client of an earlier check may have ended without cancelling it.
+    // The client of an earlier check may have exited without cancelling it.
     for (const [id, { options: other }] of this.#checks) {
       if (other.group === options.group) await this.continueCheck(id, { cancel: true });
     }

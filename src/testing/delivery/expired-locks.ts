@@ -1,6 +1,5 @@
 /**
- * Makes share groups process each record twice. The first acknowledgement of a record ends as after
- * an expired lock: the record is available again, and the client gets INVALID_RECORD_STATE
+ * Makes share groups process each record twice. The first acknowledgement of a record is treated like an expired lock: the record is available again, and the client gets INVALID_RECORD_STATE
  * (KIP-932).
  */
 import type { RequestOf, ResponseDraft } from '../../protocol/api';
@@ -19,8 +18,7 @@ type Batch = Request['topics'][number]['partitions'][number]['acknowledgementBat
 export class ExpiredLocks implements Stage {
   readonly type = 'redelivery';
   /**
-   * By group, topic and partition: the offsets in a later delivery, and those that wait for one.
-   * All others are in their first, which a ShareFetch that was already waiting may have made.
+   * By group, topic and partition: the offsets that are being redelivered, and those that await redelivery. All others are in their first delivery, possibly from an earlier ShareFetch.
    */
   readonly #offsets = new Map<string, Record<'later' | 'released', Set<number>>>();
 
@@ -77,7 +75,7 @@ export class ExpiredLocks implements Stage {
     return offsets;
   }
 
-  /** Changes the batch. Returns whether it had finished a record in its first delivery. */
+  /** Mutates the batch. Returns whether it accepted or rejected a record in its first delivery. */
   #release(key: string, batch: Batch): boolean {
     const { later, released } = this.#offsetsOf(key);
     const from = Number(batch.firstOffset);

@@ -1,11 +1,11 @@
-/** Which errors the attempts of one write get, so that the service itself has to handle one. */
+/** Fails the retries of one write until the client passes an error to the service. */
 import { Errors } from '../../protocol/errors';
 
-/** KafkaJS gives up after five retries. Other clients go on for minutes, so an error follows. */
+/** KafkaJS gives up after five retries. Other clients retry for minutes, so a fatal error follows. */
 const RETRIABLE_ERRORS = 6;
-/** With NODE_ENV=test, KafkaJS tries more often. INVALID_RECORD would end its consumer. */
+/** With NODE_ENV=test, KafkaJS tries more often. INVALID_RECORD would stop its consumer. */
 const IN_TESTS = { errors: 16, maxPauseMs: 5000 };
-/** KafkaJS's least pause between two attempts, and one that a busy machine does not blur. */
+/** KafkaJS's minimum backoff, and a backoff that is measurable even on a busy machine. */
 const PAUSE_MS = { least: 40, clear: 200 };
 
 export class FailingWrite {
@@ -14,7 +14,7 @@ export class FailingWrite {
   #errors = 0;
   #lastMs: number | undefined;
   #isOver = false;
-  /** The pauses look like those of one send. The attempts of several sends take turns. */
+  /** The backoffs fit a single send. The attempts of concurrent sends interleave. */
   #isAlone = true;
 
   constructor(

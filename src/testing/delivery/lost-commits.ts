@@ -2,8 +2,7 @@
  * Makes consumer groups process each record twice, in the way that a crash just before a commit
  * does. docs/decisions/lost-and-repeated-messages.md has the reasons.
  *
- * A plain commit succeeds, because many clients stop for good if one fails. Then the session of the
- * member ends. When it asks for its offset again, it gets the one from before the commit.
+ * A plain commit succeeds, because many clients stop permanently if one fails. Then the member's session expires. When it fetches its offset again, it gets the one from before the commit.
  * A commit in a transaction is refused, so that the service has to abort the transaction.
  */
 import type { Offset, TopicPartition } from '../../base/ids';
@@ -28,29 +27,29 @@ import { hasSucceeded, offsetsOf, type Position } from './commits';
 /** How long a group may take for a commit. Most clients commit every 5 s, and Streams every 30. */
 export const commitTimeoutMs = (group: CoordinatedGroup | undefined): number =>
   group?.isKafkaStreams ? 35_000 : 10_000;
-/** A group that never catches up loses its session after this many times its patience. */
+/** A group that never catches up loses its session after this many commit timeouts. */
 const MAX_POSTPONEMENTS = 3;
-/** A service that takes more records into each new attempt must still get a transaction through. */
+/** A service that adds more records to each new attempt must still be able to commit a transaction. */
 const MAX_ABORTS = 3;
-/** Most services go back by themselves after an abort, which fails if they lose their session. */
+/** Most services seek back by themselves after an abort, which fails if they lose their session. */
 const ABORT_MS = 3000;
 /** For this time, a Fetch may still come from a session that has ended. */
 const OLD_FETCH_MS = 3000;
-/** A second delivery gets this many times the time of the first one, up to the group's patience. */
+/** A redelivery may take this multiple of the first delivery's time, up to the commit timeout. */
 const REDELIVERY_TIME_FACTOR = 1.5;
-/** The time for a second delivery if nobody has watched the first one. */
+/** The time for a redelivery if the first delivery was not measured. */
 const UNMEASURED_MS = 1000;
 
-/** The records of a partition that a group has processed once, and has to get again. */
+/** The records of a partition that a group has processed once, and that must be redelivered. */
 export interface Repeat extends TopicPartition {
   from: Offset;
   /** The first offset after them. */
   to: Offset;
   /**
-   * The steps in their order. A service that goes back by itself skips those in the middle.
+   * The phases in order. A service that seeks back by itself skips those in the middle.
    * - `lost`, after the commit: the member has not noticed anything.
    * - `ended`, after a heartbeat: it has to join again.
-   * - `offsetFetched`, after OffsetFetch: it has got the earlier offset.
+   * - `offsetFetched`, after OffsetFetch: it has received the earlier offset.
    * - `fetched`, after a Fetch at that offset. The commit of the last record then ends the repeat.
    */
   phase: 'lost' | 'ended' | 'offsetFetched' | 'fetched';
@@ -61,19 +60,19 @@ export interface Repeat extends TopicPartition {
   lostMs: number;
   /** How many transactions with these records were refused. */
   aborts: number;
-  /** The commit was taken back afterwards, by `redeliver`. */
+  /** The commit was rolled back afterwards, by `redeliver`. */
   isRewound?: boolean;
   /** When the group first fetched a later offset after it had joined again. */
   passedMs?: number | undefined;
 }
 
-/** Moments in the life of a group, on the monotonic clock. */
+/** Timestamps of a group's deliveries, on the monotonic clock. */
 interface DeliveryTimes {
-  /** It has got the first of the records that have come only once. */
+  /** When the first delivery of the current records began. */
   firstStartMs?: number | undefined;
-  /** It has last committed a record. */
+  /** When the group last committed a record. */
   progressMs: number;
-  /** Its second delivery should be over. */
+  /** When the redelivery should be complete. */
   secondEndMs: number;
 }
 
@@ -81,7 +80,7 @@ interface DeliveryTimes {
 type Committer = MemberIds & { readonly generationIdOrMemberEpoch?: number };
 
 export interface RepeatContext {
-  /** Whether the next records of this group must come twice. */
+  /** Whether the next records of this group must be redelivered. */
   isSelected(groupId: string): boolean;
   onRepeated(groupId: string, count: number, wasAborted: boolean): void;
   find(groupId: string): CoordinatedGroup | undefined;
@@ -108,7 +107,7 @@ export class LostCommits implements Stage {
   }
 
   /**
-   * Whether no commit is on its way, and the second delivery has had the time that the first one
+   * Whether no commit is in flight, and the second delivery has had the time that the first one
    * needed. A commit alone does not prove that, because some services send their old offsets again.
    */
   isSettled(groupId: string): boolean {
@@ -126,12 +125,12 @@ export class LostCommits implements Stage {
     this.#times.clear();
   }
 
-  /** The groups that still have to get records again. */
+  /** The groups with pending redeliveries. */
   get groupIds(): string[] {
     return [...this.#repeats.keys()];
   }
 
-  /** Lets the lost commits count after all, so that their records stay out of the next test. */
+  /** Reinstates the lost commits, so that their records stay out of the next test. */
   restore(): void {
     for (const groupId of this.groupIds) {
       for (const repeat of this.of(groupId)) if (repeat.aborts === 0) this.#remove(groupId, repeat);
@@ -139,7 +138,7 @@ export class LostCommits implements Stage {
     this.#times.clear();
   }
 
-  /** Takes back the member's commit of the records from `from` up to the position. */
+  /** Rolls back the member's commit of the records from `from` up to the position. */
   lose(by: Committer, { offset: to, ...id }: Position, from: Offset): Repeat {
     const { groupId, memberId, generationIdOrMemberEpoch: generation } = by;
     const repeats = this.#repeats.get(groupId) ?? new Map<string, Repeat>();
@@ -226,7 +225,7 @@ export class LostCommits implements Stage {
     return response;
   }
 
-  /** The records of the transaction have to come again, together with those that are still due. */
+  /** The records of the transaction must be redelivered, together with those that are still pending. */
   #onRejected(by: Committer, { position, repeat, from, isFirstTime }: CommitEffect): void {
     const offset = Math.max(repeat?.to ?? 0, position.offset);
     if (repeat !== undefined && repeat.phase !== 'fetched') repeat.to = offset;
@@ -268,7 +267,7 @@ export class LostCommits implements Stage {
     const read = reads
       .of(groupId, this.#nodes.image)
       .find((one) => one.topic === topic && one.partition === partition);
-    // Without a commit, a consumer might begin at the end. So it is told where it began before.
+    // Without a commit, a consumer might begin at the end. So it gets its earlier start offset.
     const before = coordinators.committedOffset(groupId, topic, partition) ?? read?.offset;
     const from = repeat?.to ?? before ?? offset;
     const repeatedFrom = repeat?.from ?? from;
@@ -284,7 +283,7 @@ export class LostCommits implements Stage {
     };
   }
 
-  /** Whether a commit says where the group must go on, instead of what it has processed. */
+  /** Whether a commit is a seek, and not a report of processed records. */
   #setsPosition(by: Committer, { offset }: Position, repeat: Repeat | undefined): boolean {
     // An operator, or a consumer that assigns its partitions itself, has no session that could end.
     // But aiokafka commits once more without a member id when its session has ended.
@@ -310,7 +309,7 @@ export class LostCommits implements Stage {
     if (repeats?.size === 0) this.#repeats.delete(groupId);
   }
 
-  /** Deleted records cannot come again. Kafka Streams deletes those of its own topics. */
+  /** Deleted records cannot be redelivered. Kafka Streams deletes those of its own topics. */
   #skipDeleted(groupId: string): void {
     for (const repeat of this.of(groupId)) {
       const logs = this.#nodes.running.map(
@@ -339,7 +338,7 @@ export class LostCommits implements Stage {
 
   /**
    * Whether the end of a session must wait for the group's next commit. That commit would fail,
-   * which ends many services, and its records would come three times.
+   * which stops many services, and its records would be delivered three times.
    */
   async #isBusy(group: CoordinatedGroup): Promise<boolean> {
     const { groupId } = group;
@@ -392,7 +391,7 @@ export class LostCommits implements Stage {
           if (repeat.aborts > 0 && real.committedOffset >= 0) {
             repeat.from = Number(real.committedOffset);
           }
-          // The member that has committed may only look its offset up, and go on where it is.
+          // The member that has committed may only look up its offset, and continue from its position.
           const isNewOwner =
             repeat.phase === 'lost' && repeat.memberId !== '' && repeat.memberId !== memberId;
           if (memberId && (repeat.phase === 'ended' || isNewOwner)) {
@@ -421,7 +420,7 @@ export class LostCommits implements Stage {
         if (repeat === undefined || repeat.phase === 'fetched') continue;
         const isOwn = senders.length === 1 && senders[0] === groupId;
         if (at.offset <= repeat.from) {
-          // A service can also go back after an abort, or after an ordinary rebalance.
+          // A service can also seek back after an abort, or after an ordinary rebalance.
           if (repeat.phase === 'offsetFetched' || isOwn) this.#startSecondDelivery(groupId, repeat);
         } else if (isOwn && repeat.phase === 'lost') {
           passed = { groupId, topic };
@@ -477,7 +476,7 @@ interface CommitEffect {
   readonly repeat: Repeat | undefined;
   /** The group has not committed anything from this offset on. */
   readonly from: Offset;
-  /** It covers records that have come only once. */
+  /** It covers records that were delivered only once. */
   readonly isFirstTime: boolean;
   /** Where the repeat began when the commit arrived. */
   readonly repeatedFrom: Offset;
@@ -486,7 +485,7 @@ interface CommitEffect {
   readonly isComplete: boolean;
 }
 
-/** A transaction gets through only if its records are in their second delivery. */
+/** A transaction may commit only if its records are in their second delivery. */
 const mustBeAborted = ({ repeat, isFirstTime }: CommitEffect): boolean =>
   repeat === undefined
     ? isFirstTime

@@ -1,4 +1,4 @@
-/** Which groups get their records twice, what they have got, and the waits for that. */
+/** Tracks which groups get redeliveries, counts the records, and waits for them. */
 import type { Offset, TopicPartition } from '../../base/ids';
 import { OperatorError } from '../../base/operator-error';
 import { printWarning } from '../../platform/host-process';
@@ -23,17 +23,17 @@ const POLL_MS = 10;
 export class Redeliveries implements RepeatContext {
   /** The groups of `startRedelivery`. */
   chosen: ReadonlySet<string> | 'all' = new Set();
-  /** The groups of `redeliver` in this test, with the records that they had got twice before. */
+  /** The groups of `redeliver` in this test, with their redelivery counts at that time. */
   readonly once = new Map<string, number>();
-  /** A check decides by itself when its group gets a record again. */
+  /** The groups under a check, which controls their redelivery itself. */
   readonly checked = new Set<string>();
-  /** The groups that have got records twice since the test last waited for that. */
+  /** The groups with redeliveries since the test's last wait. */
   readonly unawaited = new Set<string>();
   readonly #warned = new Set<string>();
   readonly #counts = new Map<string, Redelivery>();
   readonly #commits: LostCommits;
   readonly #locks = new ExpiredLocks(this);
-  /** The offsets at which each group has let a wait run out of commitTimeout. */
+  /** The state in which a wait for each group last timed out. */
   readonly #stuck = new Map<string, string>();
 
   constructor(
@@ -89,7 +89,7 @@ export class Redeliveries implements RepeatContext {
     this.#commits.restore();
   }
 
-  /** Repeats `read` until no group has got anything again in the meantime, or is about to. */
+  /** Repeats `read` until no redelivery has happened in the meantime or is pending. */
   async after<T>(read: () => Promise<T>, timeout: number): Promise<T> {
     if (this.chosen !== 'all' && this.chosen.size + this.once.size === 0) return await read();
     const running = this.#connectedGroups;
@@ -112,7 +112,7 @@ export class Redeliveries implements RepeatContext {
   /**
    * Waits until the group has twice committed the records that its topics have now, or until its
    * clients are gone. Returns whether it had to wait. A second commit may take `timeout`, and a
-   * first one `commitTimeout`. Both start again with each commit. `wasRunning` says that the group
+   * first one `commitTimeout`. Both restart with each commit. `wasRunning` says that the group
    * was running when the test began to wait.
    */
   async catchUp(first: Group, timeout: number, commitTimeout = timeout, wasRunning = true) {
@@ -135,7 +135,7 @@ export class Redeliveries implements RepeatContext {
       if (this.#stuck.get(groupId) === state) return hasWaited;
       if (state !== progress) [progress, progressMs] = [state, clock.monotonicMs()];
       const idleMs = clock.monotonicMs() - progressMs;
-      // A test may stop its own consumer, but hardly while it waits. So that one has crashed.
+      // A test may stop its own consumer, but hardly during a wait, so assume that it crashed.
       const mayRestart = ({ aborts, phase }: Repeat) =>
         phase === 'fetched' || (aborts > 0 && idleMs < Math.min(RESTART_MS, timeout / 2));
       if (!this.isRunning(groupId) && !(wasRunning && due.some(mayRestart))) {
@@ -164,7 +164,7 @@ export class Redeliveries implements RepeatContext {
     }
   }
 
-  /** Takes back what the group has committed in this test. Returns how many records that were. */
+  /** Rolls back the group's commits in this test. Returns the number of records. */
   async rewind({ groupId, partitions, members }: Group, isAllowed: boolean): Promise<number> {
     const { reads, endsBeforeTest } = this.cluster.traffic;
     const ranges = [];
@@ -208,7 +208,7 @@ export class Redeliveries implements RepeatContext {
 }
 
 function warnOfStop(groupId: string, due: readonly Repeat[]): void {
-  // Otherwise a wait for its output would time out without a word about the refusal.
+  // Otherwise a wait for its output would time out without mentioning the rejection.
   if (due.some(({ aborts, phase }) => aborts > 0 && phase !== 'fetched')) {
     printWarning(
       `ottla: ${groupId} has stopped after ottla rejected the offsets of its transaction to ` +

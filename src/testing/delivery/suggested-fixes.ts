@@ -1,4 +1,4 @@
-/** What usually repairs a service. The broker sees no code, so these name no cause. */
+/** The usual fixes for each defect. The broker cannot see the code, so they are only suggestions. */
 
 export type Client = 'kafkajs' | 'librdkafka' | 'java' | 'streams' | 'other';
 export type Defect = keyof typeof FIXES;

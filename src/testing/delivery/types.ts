@@ -6,17 +6,13 @@ import type { Group, JournalEntry, RequestFilter, WaitOptions } from '../helpers
 
 export interface DeliveryHelpers {
   /**
-   * Checks that a running service keeps its guarantee. It holds back the service's writes, lets
-   * them fail, and loses its commits, so the service may have stopped afterwards. Resolves only if
+   * Checks that a running service keeps its guarantee. It delays and fails the service's writes and discards its commits, so the service may have stopped afterwards. Resolves only if
    * the guarantee has held. Otherwise the error has a timeline, and starts with "<group> loses
    * messages", "<group> repeats messages" or "The check of <group> is inconclusive".
    */
   checkGuarantee(check: GuaranteeCheck): Promise<GuaranteeReport>;
   /**
-   * Gives a group the records that it has got in this test once more, and waits until it has
-   * committed them again. If it has got nothing yet, this returns at once, and its records come
-   * twice in the rest of the test, which fails if there are none. A group with transactions and a
-   * share group cannot take a commit back, so call it before they get their records.
+   * Redelivers the records that a group has received in this test, and waits until it commits them again. If it has received nothing yet, this returns immediately and applies to the rest of the test, which fails if nothing is redelivered. Commits of transactions and share groups cannot be rolled back, so for those, call it before you produce the input.
    */
   redeliver(group: string, options?: WaitOptions): Promise<void>;
   /**
@@ -25,8 +21,7 @@ export interface DeliveryHelpers {
    */
   startRedelivery(options?: { readonly groups?: readonly string[] }): Promise<void>;
   /**
-   * What each group has got twice since the broker started, sorted by group. It first waits for the
-   * second deliveries that are due, and rejects if one does not come.
+   * The redelivery counts of each group since the broker started, sorted by group. It first waits for pending redeliveries, and rejects if one does not complete.
    */
   redeliveries(options?: WaitOptions): Promise<Redelivery[]>;
   /**
@@ -36,7 +31,7 @@ export interface DeliveryHelpers {
    */
   hold(filter: HoldFilter): Promise<Hold>;
   /**
-   * Ends the session of each member of a group, as after a long pause. The members lose their
+   * Expires the session of each member of a group, as after a long pause. The members lose their
    * partitions, and continue at the committed offsets. Waits until they have joined again.
    */
   rebalance(group: string, options?: RebalanceOptions): Promise<Group>;
@@ -53,7 +48,7 @@ export interface DeliveryCalls {
 export interface GuaranteeOptions {
   /** The group in which the service reads its input. For Kafka Streams, the `application.id`. */
   readonly group: string;
-  /** The topics to which the service writes because of that input. */
+  /** The topics to which the service writes its results. */
   readonly outputs: readonly string[];
   readonly guarantee: 'at-least-once' | 'exactly-once';
   /** Topics in which the service keeps what it could not process. Such a message is not lost. */
@@ -73,7 +68,7 @@ export interface GuaranteeCheck extends GuaranteeOptions {
 }
 
 export interface GuaranteeReport {
-  /** Says in a few lines what was tried, and what the service did. */
+  /** A short description of what was tested and how the service behaved. */
   readonly summary: string;
   readonly durationMs: number;
 }
@@ -89,7 +84,7 @@ export interface CheckStep {
 
 export interface Redelivery {
   readonly group: string;
-  /** The records that the group has got a second time. */
+  /** The number of redelivered records. */
   readonly repeated: number;
   /** Those among them whose first delivery ended in an aborted transaction. */
   readonly aborted: number;
@@ -108,13 +103,13 @@ export interface Hold {
   readonly id: number;
   /** Waits until `count` requests have been held, by default one, and returns all of them. */
   waitForRequests(count?: number, options?: WaitOptions): Promise<JournalEntry[]>;
-  /** Lets the requests take effect, and ends the hold. Can be called twice. */
+  /** Lets the requests take effect, and ends the hold. Idempotent. */
   release(): Promise<void>;
   /** Closes their connections instead, as if the requests had never arrived, and ends the hold. */
   drop(): Promise<void>;
 }
 
 export interface RebalanceOptions extends WaitOptions {
-  /** False returns as soon as the sessions have ended. Use it if a hold keeps a member busy. */
+  /** False returns as soon as the sessions have ended. Use it if a hold blocks a member. */
   readonly wait?: boolean;
 }

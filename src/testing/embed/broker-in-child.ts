@@ -1,7 +1,6 @@
 /**
  * `startBroker({ process: true })`. The child process runs an ordinary broker, and the helpers use
- * its control port, like those of `connectBroker()`. Only the start, the stop, log lines and
- * failures travel as messages between the two processes.
+ * its control port, like those of `connectBroker()`. Only startup, shutdown, log lines and failures are IPC messages between the two processes.
  */
 import { join } from 'node:path';
 import { deferred } from '../../base/deferred';
@@ -20,7 +19,7 @@ interface Options {
   readonly onLog?: (line: string) => void;
 }
 
-/** Resolves with all that a `RunningBroker` has. If it rejects, the child has ended. */
+/** Resolves with a `RunningBroker`. If it rejects, the child has exited. */
 export async function startBrokerInChild({ onLog, ...given }: Options): Promise<object> {
   const options: Options = JSON.parse(toJson('startBroker', given));
   const started = deferred<StartedFields>();

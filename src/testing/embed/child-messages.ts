@@ -1,4 +1,4 @@
-/** What `broker-in-child.ts` and its child, `runners/broker-process.ts`, tell each other. */
+/** The IPC messages between `broker-in-child.ts` and its child, `runners/broker-process.ts`. */
 
 export type ToChild =
   | { readonly type: 'start'; readonly options: object; readonly sendsLog: boolean }
@@ -10,7 +10,7 @@ export type FromChild =
   | { readonly type: 'log'; readonly line: string }
   /** The promise `failed` has rejected. The child still runs. */
   | { readonly type: 'failed'; readonly error: SentError }
-  /** The last message. It has an error if the start or the stop has failed. */
+  /** The last message. It has an error if startup or shutdown failed. */
   | { readonly type: 'ending'; readonly error?: SentError };
 
 export interface StartedFields {

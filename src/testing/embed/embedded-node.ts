@@ -19,7 +19,7 @@ import { processPlatform } from './process/platform';
 import { VirtualProcess } from './process/virtual-process';
 import { createTopics } from './topics';
 
-/** What stays the same in all starts of a node. */
+/** The configuration that a node keeps across restarts. */
 export interface EmbeddedSetup {
   /** It must be complete. */
   readonly plan: NodePlan;
@@ -61,9 +61,9 @@ export class EmbeddedNode implements ClusterNode {
   /** The node is stopping, but still votes in the quorum. */
   #isLeaving = false;
   #stopping: Promise<void> | undefined;
-  /** Resolves when no start is under way. */
+  /** Resolves when no startup is in progress. */
   #starts: Promise<void> | undefined;
-  /** The start that is under way, unless a stop or a kill has cancelled it. */
+  /** The startup in progress, unless a stop or a kill has cancelled it. */
   #starting: Promise<void> | undefined;
   /** How often the node was stopped or killed. */
   #stopCount = 0;
@@ -224,7 +224,7 @@ export class EmbeddedNode implements ClusterNode {
   async #startNode(nodeProcess: VirtualProcess): Promise<KafkaNode> {
     const { base, networkPartitions, traffic } = this.#options;
     const { disk, format, plan, localHost } = this.#setup;
-    // A listener keeps the free port that it had before, where clients look for the node.
+    // A listener keeps the free port that it had before, so that clients find the node.
     const listeners = plan.listeners.map((listener) => ({
       ...listener,
       port: listener.port || (named(this.#listeners, listener.name)?.port ?? 0),
@@ -271,7 +271,7 @@ export class EmbeddedNode implements ClusterNode {
   }
 
   #onFailure(nodeProcess: VirtualProcess, error: unknown): void {
-    // After a kill, the node's work fails because it has lost its disk. That is no bug.
+    // After a kill, the node's work fails because it has lost its disk. That is not a bug.
     if (nodeProcess.isKilled) return;
     if (this.#process === nodeProcess) this.kill();
     this.#options.failed(error);

@@ -8,7 +8,7 @@ import type { SecurityOptions } from './client-security';
 import type { RegistryOption } from './topics';
 
 export interface SharedOptions extends SecurityOptions, HelperOptions {
-  /** Topics to create before the start resolves. `orders:6` has six partitions. */
+  /** Topics to create during startup. `orders:6` has six partitions. */
   readonly topics?: readonly (string | TopicOptions)[];
   /** The directory for the data. By default, the data is in memory and lost after `stop()`. */
   readonly dataDir?: string;

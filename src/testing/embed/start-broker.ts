@@ -29,7 +29,7 @@ export interface StartBrokerOptions extends SharedOptions {
   /** 1 by default. */
   readonly nodeId?: number;
   /**
-   * Runs the broker in a child process, which ends with this one. The broker then keeps working
+   * Runs the broker in a child process, which exits with this one. The broker then keeps working
    * while this process is blocked, for example by `spawnSync` or by a debugger.
    */
   readonly process?: boolean;
@@ -62,7 +62,7 @@ export interface RunningBroker extends Running {
   readonly httpUrl: string | undefined;
   /** The addresses that clients receive; see `advertised.listeners`. */
   readonly advertised: string[];
-  /** Ends the broker immediately, like SIGKILL. Its data stays, also in memory. */
+  /** Kills the broker immediately, like SIGKILL. Its data stays, also in memory. */
   kill(): Promise<void>;
   /**
    * Starts the broker again with the same port and data. If it is running, it first stops cleanly.
@@ -71,13 +71,13 @@ export interface RunningBroker extends Running {
   restart(): Promise<void>;
   /** Pauses the broker, like SIGSTOP: connections stay open, but get no responses. */
   pause(): Promise<void>;
-  /** Continues a paused broker. */
+  /** Resumes a paused broker. */
   resume(): Promise<void>;
 }
 
 /**
  * Starts a broker, by default in this process. Resolves when it accepts clients. The broker
- * installs no signal handlers, never ends the process, and does not keep it alive. If it cannot
+ * installs no signal handlers, never exits the process, and does not keep it alive. If it cannot
  * start, for example because the port is in use, rejects with an Error that says why.
  */
 export function startBroker(options: StartBrokerOptions = {}): Promise<RunningBroker> {

@@ -59,7 +59,7 @@ export interface RunningCluster extends Running {
 
 /**
  * Starts a cluster in this process. Resolves when all brokers accept clients. The cluster installs
- * no signal handlers, never ends the process, and does not keep it alive.
+ * no signal handlers, never exits the process, and does not keep it alive.
  */
 export function startCluster(options: StartClusterOptions = {}): Promise<RunningCluster> {
   return keepProcessAlive(() => start(options));
@@ -73,7 +73,7 @@ async function start(options: StartClusterOptions): Promise<RunningCluster> {
   return startNodes(base, options, withFastDefaults(settings, 'tests'), access);
 }
 
-/** Like `startCluster`, for a caller that has read the settings and made the passwords itself. */
+/** Like `startCluster`, for a caller that has read the settings and generated the passwords itself. */
 export async function startNodes(
   base: Platform,
   options: Omit<StartClusterOptions, 'settings' | keyof SecurityOptions>,

@@ -61,10 +61,10 @@ function parseTopic(text: string): TopicOptions {
   return partitions === undefined ? { topic } : { topic, partitions: Number(partitions) };
 }
 
-/** Otherwise `undefined` or an object would become the text of a setting. */
+/** Otherwise `undefined` or an object would be stringified into a setting. */
 function checkSettings(method: string, settings: TopicOptions['settings'] = {}): void {
   for (const [name, value] of Object.entries(settings)) {
-    // An array becomes a list with commas, as Kafka wants it.
+    // An array becomes a list with commas, as Kafka expects.
     for (const item of [value].flat()) check(method, `the setting ${name}`, item, SETTING);
   }
 }
@@ -87,7 +87,7 @@ export async function createTopics(node: KafkaNode, topics: Topics): Promise<voi
 }
 
 /**
- * The settings as text, without placeholders. Throws if a setting does not exist. (In a properties
+ * The settings as strings, without placeholders. Throws if a setting does not exist. (In a properties
  * file this causes only a warning, because the file can contain settings of plug-ins.)
  */
 export function brokerSettings(

@@ -1,4 +1,4 @@
-/** Checks options and the arguments of helpers. They also come from callers without types. */
+/** Validates options and helper arguments, which can also come from untyped callers. */
 import { inspect } from 'node:util';
 import { ArgumentError } from '../../base/argument-error';
 import { closest, editDistance } from '../../base/closest';
@@ -52,7 +52,7 @@ export const BOOLEAN = rule('true or false', (value) => typeof value === 'boolea
 export const MILLISECONDS = integer(0, ' (milliseconds)');
 export const WAIT_OPTIONS = { timeout: MILLISECONDS };
 
-/** The variable OTTLA_WAIT_TIMEOUT, if it is set. */
+/** The environment variable OTTLA_WAIT_TIMEOUT, if it is set. */
 export function timeoutFromEnv(): number | undefined {
   const text = environmentVariable('OTTLA_WAIT_TIMEOUT');
   if (!text) return undefined;
@@ -93,7 +93,7 @@ export function checkFields(
 /** A rule for each option, and no others. `true` leaves the check to the code that uses it. */
 export type OptionNames<Options> = Readonly<Record<keyof Options, Rule | true>>;
 
-/** Words from other libraries, and the fields that they stand for here. */
+/** Option names of other libraries, and their equivalents here. */
 const SYNONYMS: readonly (readonly [RegExp, string])[] = [
   [/conf|propert|^set$|^env/i, 'settings'],
   [/dir|directory|path|^data/i, 'dataDir'],

@@ -1,5 +1,5 @@
 /**
- * The fields of keys and values that have a schema. They travel as JSON, in which times and
+ * The fields of keys and values that have a schema. They are transferred as JSON, in which times and
  * decimals are strings (docs/guides/schema-registry.md).
  */
 import { compareNumbers } from '../../base/json-tokens';
@@ -27,7 +27,7 @@ export function fieldsOf(json: string): unknown {
   return json.includes('$base64') ? withBytes(value) : value;
 }
 
-/** Whether `kind` is that of a decimal or a time, and both are the same one. */
+/** Whether `kind` is a decimal or time type, and both values are equal in that type. */
 export function isSameLogicalValue(kind: string | undefined, actual: unknown, expected: unknown) {
   if (kind === undefined || !isLogical(kind) || typeof actual !== 'string') return false;
   if (typeof expected !== 'string' && !isNumber(expected)) return false;

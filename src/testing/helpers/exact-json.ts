@@ -9,7 +9,7 @@ export class JsonText {
   constructor(readonly text: string) {}
 }
 
-/** Like `JSON.parse`, but `toNumber` makes each number from its text. */
+/** Like `JSON.parse`, but `toNumber` converts each number from its source text. */
 export function parseExactly(json: string, toNumber: (text: string) => unknown): unknown {
   // The text is parsed twice. `twin` is the same as `value`, but has each number as a string.
   const combine = (value: unknown, twin: unknown): unknown => {
@@ -41,7 +41,7 @@ function withQuotedNumbers(json: string): string {
   });
 }
 
-/** Like `JSON.stringify`, for the values of JSON, for a bigint and for `JsonText`. */
+/** Like `JSON.stringify`, for JSON values, for a bigint and for `JsonText`. */
 export function stringifyExactly(value: unknown): string {
   if (value instanceof JsonText) return value.text;
   if (typeof value === 'bigint') return String(value);

@@ -1,11 +1,11 @@
-/** Tells the errors that a helper is expected to have from those that show a bug in ottla. */
+/** Distinguishes the expected errors of helpers from those that indicate a bug in ottla. */
 import { ArgumentError } from '../../base/argument-error';
 import { OperatorError } from '../../base/operator-error';
 import { ChannelError } from '../../client/channel';
 import { ApiError, Errors } from '../../protocol/errors';
 import { NotFoundError } from '../../tools/admin/cluster-client';
 
-/** With these errors, the broker rejects what it was given, whatever its state is. */
+/** With these errors, the broker rejects the input regardless of its state. */
 const INVALID_INPUT: readonly number[] = [
   Errors.INVALID_TOPIC_EXCEPTION,
   Errors.INVALID_CONFIG,
@@ -23,7 +23,7 @@ export function isInvalidArgument(error: unknown): boolean {
     : error instanceof ArgumentError;
 }
 
-/** The cluster has refused something, or it cannot do it in its present state. */
+/** The cluster rejected the operation, or cannot perform it in its current state. */
 export const isClusterFailure = (error: unknown): error is Error =>
   error instanceof OperatorError ||
   error instanceof ApiError ||

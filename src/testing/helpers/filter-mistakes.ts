@@ -1,7 +1,7 @@
 /**
  * Finds out why `where` itself may be the reason that no message matches. A test that expects
  * nothing must not pass because of such a mistake, but it must pass if there are other messages.
- * The broker may run on this thread, so whatever parses or compares all messages does it in steps.
+ * The broker may run on this thread, so all loops over the messages yield.
  */
 import { isUtf8 } from 'node:buffer';
 import { types } from 'node:util';
@@ -47,7 +47,7 @@ const RETURNS_A_VALUE = /\breturn\b|^[^{]*=>\s*[^\s{]|^\([^)]*\)\s*=>\s*[^\s{]/;
 
 const TIMES = ['timestamp', 'local timestamp', 'date'] as const;
 
-/** Says why, if a message might match `where` but cannot be decoded. */
+/** Returns the reason if a message might match `where` but cannot be decoded. */
 export function* findUndecodable(
   topic: string,
   messages: readonly ReadMessage[],
@@ -71,7 +71,7 @@ const hasTextKeys = (messages: readonly ReadMessage[]): boolean =>
   messages.some(({ key, decoded }) => key !== null && !decoded?.key && !isBinary(key));
 
 /**
- * For `messages` of which none matches. Returns a mistake in `where`, or undefined. Calls `warn`
+ * Call it if no message matches. Returns a mistake in `where`, or undefined. Calls `warn`
  * with what only looks like a mistake, and so must not fail a test.
  */
 export function* findFilterMistake(
@@ -122,7 +122,7 @@ function* findPatternMistake(
     return `${problem}. Compare it with a string or with bytes`;
   }
   if (as !== undefined && as !== 'base64') return undefined;
-  // A custom matcher does not tell that it is for JSON.
+  // A custom matcher does not declare that it expects JSON.
   const other = as === undefined ? 'json' : 'string';
   const matches = (one: Message) => attempt(() => differences(one, where, other).length === 0);
   return (yield* finding(messages, matches))
@@ -130,7 +130,7 @@ function* findPatternMistake(
     : undefined;
 }
 
-/** `all` has what the messages have at `path`: bytes, or parts of their JSON. */
+/** `all` holds the messages' values at `path`: bytes, or parts of their JSON. */
 function* findValueMistake(
   path: string,
   given: unknown,
@@ -261,7 +261,7 @@ function* findSchemaMistake(
     return yield* findValueMistake(path, given, all, warn);
   const expected = asInJson(partsOf(given) ?? given);
   if (!forms.some((form) => fits(form, expected))) {
-    // A record can have what its schema does not name, such as a new number of an enum.
+    // A record can have values that its schema does not list, such as a new enum number.
     if ((yield* finding(all, (value) => isMatch(value, given))) !== undefined) return undefined;
     const described = describeTypes(schemas, typeof expected === 'object' ? '' : String(expected));
     return `${path} is ${described} in the schema, and never ${formatValue(expected)}`;
@@ -294,7 +294,7 @@ function* findSchemaMistake(
   }
   const isSameAs = (kinds: (string | undefined)[], value: unknown) =>
     kinds.some((kind) => isSameLogicalValue(kind, value, expected));
-  // Each version of a schema counts by itself, but in a union with a string only the text does.
+  // Compare by each schema version's own type. In a union with a string, compare as strings.
   const versions = groupBy(schemas, ({ table }) => table).values();
   const known = [...new Set(Array.from(versions, kindOfStrings))];
   const possible = [...new Set(forms.map(({ kind }) => kind))];
@@ -351,7 +351,7 @@ function similarName(name: string, names: readonly string[]): string | undefined
   return [...new Set(names)].find((other) => isTypo(name, other) && !isOtherWord(other));
 }
 
-/** What a pattern asks for. Undefined for a matcher that does not tell. */
+/** The expected value of a pattern. Undefined for a matcher that does not expose it. */
 function partsOf(pattern: unknown): unknown {
   if (!isMatcher(pattern)) return pattern;
   return /^(Object|Array)Containing$/.test(String(pattern)) ? pattern.sample : undefined;
@@ -423,7 +423,7 @@ function* findPredicateMistake(
       return wouldMatch(other, as ? undefined : 'buffer');
     }
   }
-  // Undefined alone is no mistake: `({ headers }) => headers.retry` returns it too.
+  // Undefined alone is not a mistake: `({ headers }) => headers.retry` returns it too.
   if (!isSilent || RETURNS_A_VALUE.test(String(where))) return undefined;
   return 'the function in where always returned undefined. Return true or false';
 }

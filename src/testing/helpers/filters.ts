@@ -65,7 +65,7 @@ export function checkFilter(method: keyof typeof RULES, filter: RequestFilter): 
   }
 }
 
-/** The options in the arguments of `waitForLag` after the group. A 0 may stand before them. */
+/** The options in the arguments of `waitForLag` after the group. They may follow a 0. */
 export function lagOptions([first, second = {}]: readonly unknown[]): LagOptions {
   if (typeof first === 'number' && first !== 0) {
     throw new ArgumentError(

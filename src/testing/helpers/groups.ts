@@ -29,7 +29,7 @@ export class GroupReader {
   describe(onlyId?: string): Promise<Group[]> {
     const { nodes } = this;
     return nodes.attempt(async (client) => {
-      // Asking for a coordinator would create this topic.
+      // FindCoordinator would create this topic.
       if (nodes.image.topicByName(OFFSETS_TOPIC) === undefined) return [];
       await waitForMarkers(nodes, client);
       if (onlyId !== undefined) return this.#describe(client, onlyId);

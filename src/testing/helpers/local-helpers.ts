@@ -66,7 +66,7 @@ export class LocalHelpers implements MessageSource {
   readonly #faults: Faults;
   readonly #schemas: Schemas | undefined;
   #delivery: Delivery | undefined;
-  /** How many messages without a key each topic has got. */
+  /** The number of keyless messages by topic, for round-robin partitioning. */
   readonly #keylessCounts = new Map<string, number>();
   /** The topics to which `produce` has written during this test. */
   readonly #produced = new Set<string>();
@@ -99,7 +99,7 @@ export class LocalHelpers implements MessageSource {
     return this.#delivery;
   }
 
-  /** While groups get records twice, a look at topics or groups waits for the second delivery. */
+  /** While redelivery is on, reads of topics and groups first wait for pending redeliveries. */
   #afterRepeats<T>(read: () => Promise<T>): Promise<T> {
     return this.#delivery?.afterRepeats(read) ?? read();
   }
@@ -122,7 +122,7 @@ export class LocalHelpers implements MessageSource {
     this.#delivery?.onNextTest();
     const { traffic, running } = this.cluster;
     traffic.writtenTopics.clear();
-    // During an outage, nobody can tell which topics exist.
+    // During an outage, we cannot tell which topics exist.
     if (running.length === 0) return;
     traffic.topicsBeforeTest = new Set(Array.from(this.#nodes.image.topics(), ({ name }) => name));
     const logs = new RunningNodes(() => running, this.clock).usedTopicLogs;
@@ -222,7 +222,7 @@ export class LocalHelpers implements MessageSource {
     let latest = writes();
     const describe = () => this.#afterRepeats(() => this.#groups.describe(groupId));
     return await this.#waitForGroup(groupId, { ...wait, describe }, (group) => {
-      // A write that happened while the group was described may be missing from its figures.
+      // A write that happened while the group was described may be missing from its offsets.
       const { own, ofClients, isWriting } = latest;
       latest = writes();
       if (isWriting) throw new NotReadyError('a produce() call is still in progress');
@@ -256,8 +256,8 @@ export class LocalHelpers implements MessageSource {
     }
     if (journal.hasDropped(filter)) {
       throw new OperatorError(
-        'requests: the journal has dropped older requests that might match. Use a narrower filter, ' +
-          'call reset() between tests, or raise ottla.request.journal.size.',
+        'requests: the journal has dropped older requests that might match. Use a narrower ' +
+          'filter, call reset() between tests, or raise ottla.request.journal.size.',
       );
     }
     const found = journal.find(filter);
@@ -287,7 +287,7 @@ export class LocalHelpers implements MessageSource {
     // Throws if there is no such node.
     if (node !== undefined) this.cluster.node(node);
     if (topic === undefined || journal.find({ topic }).length > 0) return;
-    // During an outage, nobody can tell whether the topic exists.
+    // During an outage, we cannot tell whether the topic exists.
     if (!this.cluster.nodes.some(({ state }) => state === 'running')) return;
     if (this.#nodes.image.topicByName(topic) === undefined) {
       throw new OperatorError(
@@ -398,7 +398,7 @@ export class LocalHelpers implements MessageSource {
     if (this.#nodes.isSingle) this.#faults.addForOpenConnections(fault, apis);
   }
 
-  /** The imitated error also fails acknowledgements, whose records would then stay locked. */
+  /** The simulated error also fails acknowledgements, whose records would then stay locked. */
   async #dropLocks(topic: string): Promise<void> {
     await this.cluster.clients.endShareFetches();
     for (const { brokerRole } of this.cluster.running) {
@@ -444,7 +444,7 @@ export class LocalHelpers implements MessageSource {
 }
 
 /**
- * A group that got nothing has no lag, so the wait would prove nothing. This throws NotReadyError,
+ * A group that received nothing has no lag, so the wait would prove nothing. This throws NotReadyError,
  * because a service may still pass the test's messages on to the group. `own` are the topics of
  * `produce`.
  */
@@ -457,7 +457,7 @@ function checkReceivedInput(
   const isSimilar = (name: string) =>
     !topics.includes(name) && topics.some((topic) => isTypo(name, topic));
   if (topics.some((topic) => own.includes(topic) || ofClients.includes(topic))) {
-    // The group had work, so a similar name is only a suspicion.
+    // The group had input, so a similar name only gets a warning.
     for (const name of own.filter(isSimilar)) {
       printWarning(`ottla: the test has produced to ${name}, but ${groupId} reads ${topics}.`);
     }

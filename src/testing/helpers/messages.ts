@@ -113,7 +113,7 @@ const SCHEMA_CHOICE = rule(
   (value) => typeof value === 'boolean' || isObject(value),
 );
 
-/** Checks the other arguments of `produce`, and returns the schemas that its options ask for. */
+/** Checks the other arguments of `produce`, and returns the schemas that its options select. */
 export function schemaChoices(topic: string, options: ProduceOptions): SchemaChoices {
   check('produce', 'topic', topic, NAME);
   const rules = { schema: SCHEMA_CHOICE, keySchema: SCHEMA_CHOICE, ...WAIT_OPTIONS };
@@ -127,7 +127,7 @@ export function schemaChoices(topic: string, options: ProduceOptions): SchemaCho
   return { key: choice('keySchema', 'key'), value: choice('schema', 'value') };
 }
 
-/** Checks the messages for `produce`. A part that will get a schema becomes JSON. */
+/** Checks the messages for `produce`. A part that will be encoded with a schema becomes JSON. */
 export function encodeMessages(
   messages: readonly NewMessage[],
   choices: SchemaChoices,
@@ -457,7 +457,7 @@ export async function waitForMessages(
   });
 }
 
-/** Someone who means seconds would watch for too short a time, and the test would always pass. */
+/** A value meant as seconds would be so short that the test would always pass. */
 const DURING = rule(
   `in milliseconds: 0, or at least ${MIN_DURING_MS}`,
   (value) => value === 0 || integer(MIN_DURING_MS)(value) === undefined,
@@ -505,7 +505,7 @@ class TopicReader {
     return this.#lastOffsetsPlus(1);
   }
 
-  /** Also reads each last message again. If one has changed, as after a reset, it starts anew. */
+  /** Also reads each last message again. If one has changed, as after a reset, it starts over. */
   async readNew(
     isolation: NonNullable<ReadOptions['isolation']>,
   ): Promise<{ added: Message[]; hasRestarted: boolean }> {
@@ -557,13 +557,13 @@ export function validateFromOffsets(
   return undefined;
 }
 
-/** An explanation leaves out what it cannot find out. */
+/** A timeout's explanation omits what is unavailable. */
 export function noneIfUnavailable(error: unknown): never[] {
   if (error instanceof NotReadyError || error instanceof TimeoutError) return [];
   throw error;
 }
 
-/** For the error of a wait. */
+/** For timeout errors. */
 export async function faultSummary(source: Pick<TestHelpers, 'faults'>): Promise<string[]> {
   const events = (await source.faults()).map(({ description }) => description);
   return events.length === 0 ? [] : [`injected faults:\n  ${formatList(events, '\n  ')}`];

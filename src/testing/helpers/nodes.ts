@@ -15,7 +15,7 @@ import type { Transport } from '../../tools/admin/transport';
 import type { TestCluster } from '../cluster';
 import { formatList, NotReadyError } from './wait';
 
-/** A node that is killed or paused never responds. Then the next attempt asks another one. */
+/** A node that is killed or paused never responds. Then the next attempt uses another node. */
 export const RESPONSE_TIMEOUT_MS = 400;
 
 export class MissingTopicError extends NotReadyError {}

@@ -1,6 +1,5 @@
 /**
- * A client can get the confirmation of a write before consumers can see it. A helper that looked in
- * between would say that nothing is there. So the helpers first wait for such writes.
+ * A client can get the acknowledgement of a write before consumers can see it. A helper that read in between would find nothing. So the helpers first wait for such writes.
  */
 import { TRANSACTIONS_TOPIC } from '../../base/ids';
 import type { ClusterClient } from '../../tools/admin/cluster-client';
@@ -11,7 +10,7 @@ import { formatList, NotReadyError } from './wait';
 /** After this time the attempt fails, so that the wait can end or find a new leader. */
 const ATTEMPT_TIMEOUT_MS = 200;
 
-/** The coordinator confirms a commit or an abort first, and writes the markers afterwards. */
+/** The coordinator acknowledges a commit or an abort first, and writes the markers afterwards. */
 export async function waitForMarkers(nodes: Nodes, client: ClusterClient): Promise<void> {
   if (nodes.image.topicByName(TRANSACTIONS_TOPIC) === undefined) return;
   await waitUntilGone(nodes, 'the markers of these transactions are not written yet', async () => {

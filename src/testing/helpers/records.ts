@@ -28,14 +28,14 @@ import { waitForWrites } from './pending-writes';
 import type { MessagePosition } from './types';
 import { NotReadyError, timedOut, type Wait, waitFor } from './wait';
 
-/** About what the objects of a message and of a header take, besides their bytes. */
+/** The approximate memory overhead of a message object and a header object. */
 const MESSAGE_BYTES = 400;
 const HEADER_BYTES = 200;
 
-/** What the reads under way have collected. All brokers of a process share its memory. */
+/** The bytes that running reads hold. All brokers of a process share its memory. */
 let totalBytes = 0;
 
-/** The helpers keep a whole topic in the broker's memory. `check` throws before it is too much. */
+/** The helpers keep a whole topic in the broker's memory. `check` throws at the limit. */
 function memoryBudget(topic: string) {
   const maxBytes = maxRecordMemoryBytes();
   let ownBytes = 0;

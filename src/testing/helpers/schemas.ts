@@ -16,9 +16,9 @@ import { check, checkFields, integer, NAME, oneOf, rule } from './arguments';
 import { type EncodedMessage, schemaText } from './messages';
 import type { SchemaOptions } from './types';
 
-/** A short timeout is meant for messages that do not come, not for the registry. */
+/** A short timeout is meant for missing messages, not for the registry. */
 const MIN_TIMEOUT_MS = 3000;
-/** The first schema creates a topic, and `registerSchema` has no option for a busy machine. */
+/** The first schema creates a topic, and `registerSchema` has no timeout option. */
 const REGISTER_TIMEOUT_MS = 30_000;
 const INVALID_SCHEMA = 42201;
 const OPTIONS = {

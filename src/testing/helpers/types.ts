@@ -8,8 +8,8 @@ import type { PlainExplanation as Explanation } from '../../tools/explain/explai
 export type { ApiName, KafkaErrorName };
 
 /**
- * The helpers need no password and no ACLs. Injected faults do not affect them, and they do not
- * appear in `requests()`. They reject with a TypeError if an argument is wrong.
+ * The helpers bypass authentication and ACLs. Injected faults do not affect them, and they do not
+ * appear in `requests()`. They reject with a TypeError if an argument is invalid.
  */
 export interface TestHelpers {
   /**
@@ -22,7 +22,7 @@ export interface TestHelpers {
     options?: ProduceOptions,
   ): Promise<MessagePosition[]>;
   /**
-   * Adds a schema to the registry, or finds it there. Avro and JSON Schema can also be objects.
+   * Registers a schema, or returns the existing one. Avro and JSON Schema can also be objects.
    * Rejects with the field and the reason if it is not compatible with the subject.
    */
   registerSchema(
@@ -39,7 +39,7 @@ export interface TestHelpers {
   messages<Value>(topic: string, options: JsonOptions<Value>): Promise<Message<'json', Value>[]>;
   /**
    * Waits until the topic has at least `count` matching messages, and returns all of them. `count`
-   * is at least 1. The error of a timeout shows the messages that came closest.
+   * is at least 1. On a timeout, the error shows the closest matches.
    */
   waitForMessages<As extends Decoding = 'buffer'>(
     topic: string,
@@ -53,8 +53,7 @@ export interface TestHelpers {
     options: JsonOptions<Value>,
   ): Promise<Message<'json', Value>[]>;
   /**
-   * Waits for exactly `count` matching messages, which can be 0, and returns them. Rejects if more
-   * are there or arrive within `during`, or if the topic does not exist.
+   * Waits for exactly `count` matching messages, which can be 0, and returns them. Rejects if more exist or arrive within `during`, or if the topic does not exist.
    */
   expectMessages<As extends Decoding = 'buffer'>(
     topic: string,
@@ -70,11 +69,10 @@ export interface TestHelpers {
   ): Promise<Group>;
   /** Waits until the group has processed and committed all messages of its topics. */
   waitForLag(group: string, options?: LagOptions): Promise<Group>;
-  /** The same. Any other number could be meant as a timeout, so it needs the name `maxLag`. */
+  /** Only 0 is positional. Any other number could be mistaken for a timeout, so use `maxLag`. */
   waitForLag(group: string, lag: 0, options?: Omit<LagOptions, 'maxLag'>): Promise<Group>;
   /**
-   * Says why the consumers of a group get nothing if the facts prove it, and what was seen. Without
-   * a group, it explains up to 50 groups that have members, and the clients that were refused.
+   * Explains why the consumers of a group receive nothing, as far as the broker has evidence. Without a group, it covers up to 50 groups that have members, and rejected clients.
    */
   explain(group?: string, options?: WaitOptions): Promise<Explanation[]>;
   /**
@@ -91,11 +89,11 @@ export interface TestHelpers {
    * reports a fault once, and removes it. The presets and `ottla exec` call this for you.
    */
   checkFaults(id?: number): Promise<void>;
-  /** Lets `waitForLag` forget what earlier tests have produced. `reset()` does that too. */
+  /** Makes `waitForLag` ignore what earlier tests produced. `reset()` does that too. */
   startTest(): Promise<void>;
   /** Removes the fault with this id, or all faults. */
   removeFaults(id?: number): Promise<void>;
-  /** What the faults have done, oldest first: `console.table(await broker.faults())`. */
+  /** The history of fault hits, oldest first: `console.table(await broker.faults())`. */
   faults(): Promise<FaultEvent[]>;
   /**
    * Makes another in-sync replica the leader, and returns its node id. A single broker stays the
@@ -109,14 +107,14 @@ export interface TestHelpers {
 }
 
 export interface WaitOptions {
-  /** Milliseconds of real time; by default `waitTimeout`. Then the error says what was there. */
+  /** Milliseconds of real time; `waitTimeout` by default. The error describes the last state. */
   readonly timeout?: number;
 }
 
 export interface ProduceOptions extends WaitOptions {
   /**
    * Encodes the values with a schema of the registry; `true` means `{}`. They can then contain
-   * bigints, Dates and Buffers. If one does not fit, nothing is written. Null is still a tombstone.
+   * bigints, Dates and Buffers. If a value is invalid, nothing is written. Null is still a tombstone.
    */
   readonly schema?: boolean | SchemaChoice;
   /** The same for the keys. */
@@ -128,7 +126,7 @@ export interface SchemaChoice {
   readonly subject?: string;
   /** By default the latest. */
   readonly version?: number;
-  /** A message of Protobuf. By default the first in the file. */
+  /** The Protobuf message type. By default the first in the file. */
   readonly message?: string;
 }
 
@@ -145,7 +143,7 @@ export interface SchemaOptions {
 export interface LagOptions extends WaitOptions {
   /** How many messages may be unread or skipped; 0 by default. */
   readonly maxLag?: number;
-  /** Lets the wait end although the test's messages have not reached the group's topics. */
+  /** Lets the wait succeed even if the test's messages never reached the group's topics. */
   readonly allowIdle?: boolean;
 }
 
@@ -163,7 +161,7 @@ export interface NewMessage {
   readonly value: Payload;
   /** As in KafkaJS, an array repeats the header for each of its items. */
   readonly headers?: Readonly<Record<string, Payload>> | undefined;
-  /** By default, the one that Kafka's Java client chooses for the key; without a key, in turn. */
+  /** By default, the one that Kafka's Java client chooses for the key; without a key, round-robin. */
   readonly partition?: number | undefined;
   /** Milliseconds since 1970. By default, the time of the broker. */
   readonly timestamp?: number | undefined;
@@ -210,7 +208,7 @@ export interface MessagesOptions<As extends Decoding = Decoding, Value = AnyJson
   readonly as?: As;
   /** `read_committed`, the default, leaves out open and aborted transactions. */
   readonly isolation?: 'read_committed' | 'read_uncommitted';
-  /** Fields that a message must have, or a function that is not async and returns true for it. */
+  /** Fields that a message must have, or a synchronous predicate. */
   readonly where?: ((message: Message<As, Value>) => unknown) | MessagePattern;
   /** The first offset to read, by partition: `{ 0: 17 }`. Other partitions are read completely. */
   readonly from?: Readonly<Record<number, number>>;
@@ -228,7 +226,7 @@ export interface Group {
   /** Kafka's name, for example `Stable`, `PreparingRebalance` or `Empty`. */
   readonly state: string;
   readonly members: GroupMember[];
-  /** Kafka's figure, as `ottla groups describe` shows it: the sum of the known lags, or null. */
+  /** The lag as Kafka defines it and as `ottla groups describe` shows it: the sum of the known lags, or null. */
   readonly lag: number | null;
   /**
    * What `waitForLag` waits for: the sum for all `partitions`.
@@ -238,11 +236,10 @@ export interface Group {
   /** The sum over its partitions. */
   readonly skipped: number;
   /**
-   * Only for a share group: the records that were rejected or out of attempts. A node forgets its
-   * count when it restarts.
+   * Only for a share group: the records that were rejected or reached the delivery limit. A node's count resets when it restarts.
    */
   readonly archived?: number;
-  /** Those with a commit, and all of the subscribed topics or, without members, the topics read. */
+  /** The partitions with a commit, plus those of the subscribed topics (for a group without members, of the topics that it has read). */
   readonly partitions: PartitionLag[];
 }
 
@@ -261,7 +258,7 @@ export interface PartitionLag {
   /** The high watermark. */
   readonly endOffset: number;
   /**
-   * Kafka's figure: `endOffset` minus `committedOffset`. Null without a commit. A share group
+   * As in Kafka: `endOffset` minus `committedOffset`. Null without a commit. A share group
    * also subtracts the later records that it has finished.
    */
   readonly lag: number | null;
@@ -271,13 +268,13 @@ export interface PartitionLag {
    * topic any more, and null if it is unknown.
    */
   readonly unread: number | null;
-  /** The messages that the group has passed over without receiving them. */
+  /** The messages that the group skipped without receiving them. */
   readonly skipped: number;
   /** Why `unread` is null, for example `not fetched yet`. */
   readonly unknownReason?: string;
 }
 
-/** A request matches if it has everything that is given here. */
+/** A request matches if it meets all given conditions. */
 export interface RequestFilter {
   readonly api?: ApiName;
   readonly topic?: string;
@@ -312,9 +309,9 @@ export interface Fault extends RequestFilter, FaultEffects {
   readonly nth?: number;
   /** How many requests fail. By default 1 with `nth`, and otherwise all. */
   readonly times?: number;
-  /** The share of the matching requests that fail, from 0 to 1. The seed decides which. */
+  /** The fraction of the matching requests that fail, from 0 to 1. The seed decides which. */
   readonly probability?: number;
-  /** By default, it follows from the option `seed` of the broker. */
+  /** By default, it is derived from the broker's `seed` option. */
   readonly seed?: number;
   /** Lets the test pass even if the fault never hits a request. */
   readonly optional?: boolean;
@@ -343,7 +340,7 @@ export interface FaultHandle {
   readonly id: number;
   /** How many requests the fault has hit so far. */
   hits(): Promise<number>;
-  /** Ends the fault, and sends the responses that it delays. Can be called twice. */
+  /** Ends the fault, and sends the responses that it delays. Idempotent. */
   remove(): Promise<void>;
 }
 

@@ -1,10 +1,10 @@
-/** Repeats an attempt until it succeeds, and says what was there if it never does. */
+/** Retries an attempt until it succeeds, and reports the last state on a timeout. */
 import type { Clock } from '../../platform/platform';
 import type { Group } from './types';
 
 const MAX_LISTED = 5;
 
-/** An attempt may succeed later. The message says what is there now, in lower case. */
+/** A later attempt may succeed. The message describes the current state, in lower case. */
 export class NotReadyError extends Error {}
 
 export class TimeoutError extends Error {
@@ -17,12 +17,12 @@ export interface Wait {
   readonly clock: Clock;
   /** For example `waitForLag('billing')`. */
   readonly call: string;
-  /** More facts for the error. */
+  /** More details for the error. */
   readonly explain?: () => Promise<readonly string[]>;
 }
 
 /**
- * Calls `attempt` until it does not throw NotReadyError; `isLast` tells it that the time is over.
+ * Calls `attempt` until it does not throw NotReadyError; `isLast` tells it that the timeout has expired.
  * Polls, because that keeps working when leaders move and nodes restart.
  */
 export async function waitFor<T>(

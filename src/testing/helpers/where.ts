@@ -37,7 +37,7 @@ export interface Difference {
   readonly actual: unknown;
   /** The pattern is for JSON, but `actual` is a text that cannot be parsed. */
   readonly isNotJson?: true;
-  /** Why `actual` cannot be decoded. Nobody knows whether its fields match. */
+  /** Why `actual` cannot be decoded. It is then unknown whether its fields match. */
   readonly problem?: string;
 }
 
@@ -144,7 +144,7 @@ export function checkPattern(method: string, pattern: MessagePattern): void {
   checkPart('where', pattern, 0);
 }
 
-/** Empty if the message matches. `as` is the option of the test, if it has given one. */
+/** Empty if the message matches. `as` is the test's option, if it set one. */
 export function differences(message: ReadMessage, pattern: MessagePattern, as?: Decoding) {
   const asText = as === 'json' ? 'string' : as;
   return Object.entries(pattern).flatMap(([name, expected]): Difference[] => {
@@ -232,7 +232,7 @@ function compareBytes(path: string, bytes: Content, given: unknown, as?: Decodin
   return compare(path, isForText ? text : parsed, expected);
 }
 
-/** Such a matcher asks for the type of the parsed value. */
+/** Such a matcher checks the type of the parsed value. */
 export const isAnyMatcher = (value: unknown): boolean =>
   isMatcher(value) && String(value) === 'Any';
 
@@ -305,7 +305,7 @@ function compare(
 
 /**
  * For a matcher with parts. Its test runner still compares objects and arrays, but it would not
- * know that 12.5 is the decimal '12.50'. So each plain value becomes a matcher that asks `compare`.
+ * know that 12.5 is the decimal '12.50'. So each plain value becomes a matcher that calls `compare`.
  */
 function bySchema(part: unknown, schema: readonly ValueType[]): unknown {
   if (Array.isArray(part)) return part.map((item, at) => bySchema(item, typesAt(schema, at)));

@@ -1,10 +1,10 @@
-/** The program of the child process of `startBroker({ process: true })`. */
+/** The entry point of the child process of `startBroker({ process: true })`. */
 import { type RunningBroker, startBroker } from '../../index';
 import type { FromChild, SentError, ToChild } from '../embed/child-messages';
 
 let broker: RunningBroker | undefined;
 
-// The parent is gone. A broker inside its process would have ended just as suddenly.
+// The parent is gone. A broker inside its process would have died just as abruptly.
 process.on('disconnect', () => process.exit());
 // Ctrl-C reaches all processes of a terminal, but the parent may still need its broker to clean up.
 process.on('SIGINT', () => undefined);

@@ -51,7 +51,7 @@ export interface BrokerMatchers {
 /** What Jest and Vitest pass to a matcher as `this`. */
 interface MatcherState {
   readonly isNot?: boolean;
-  /** Only Jest has it. It tells tests apart that run at the same time. */
+  /** Only Jest has it. It distinguishes concurrent tests. */
   readonly currentConcurrentTestName?: () => string | undefined;
 }
 
@@ -83,7 +83,7 @@ export const matchers = {
     const text = `expect(broker).toHaveMessageCount(${inspect(topic)}, ${inspect(count)})`;
     checkBroker(text, broker);
     if (this.isNot) {
-      throw new TypeError(`${text}: with .not it would pass too early. Assert the exact count instead.`);
+      throw new TypeError(`${text}: with .not it would pass too early. Assert the exact count.`);
     }
     const options = optionsOf(text, rest);
     return track(this, text, () => broker.expectMessages(topic, count, options));
@@ -101,7 +101,7 @@ export function checkAllAwaited(state?: MatcherState, hasFailed = false): void {
   if (forgotten.length === 0) return;
   const texts = forgotten.map(({ text }) => text).join(' and ');
   const advice = hasFailed
-    ? 'To see the matcher's report, give the test a longer timeout than the matcher.'
+    ? 'To see why it failed, give the test a longer timeout than the matcher.'
     : "Is an 'await' missing?";
   throw new Error(`The test ended before ${texts}. ${advice}`);
 }
@@ -141,7 +141,7 @@ function optionsOf(text: string, given: WhereAndOptions, isNot = false): ExpectO
   return { ...options, where, ...(during !== undefined && { during }) };
 }
 
-/** Undefined if the wait succeeds. Other errors than those about the count stay errors. */
+/** Undefined if the wait succeeds. Rethrows errors that are not about the count. */
 async function failureMessageOf(wait: Promise<unknown>): Promise<string | undefined> {
   try {
     await wait;

@@ -9,7 +9,7 @@ let checks: ReturnType<typeof testChecks> | undefined;
 
 /**
  * Starts a broker for this test file and puts its address into `process.env`. Call it before you
- * define tests. The broker ends with the process. With `shared`, it connects to the broker of
+ * define tests. The broker exits with the process. With `shared`, it connects to the broker of
  * `ottla exec -- node --test` instead; that command then chooses the topics and settings.
  *
  * node:test has no process that knows all files, so `redeliver` fails each file in which nothing

@@ -31,7 +31,7 @@ const WAITS = [
 
 /**
  * Starts a broker that `connectBroker()` can reach. By default it runs in a child process, so that
- * a test that calls `spawnSync` does not block it. Rejects if the options are wrong.
+ * a test that calls `spawnSync` does not block it. Rejects if the options are invalid.
  */
 export async function startTestBroker(
   options: RunnerOptions,
@@ -60,7 +60,7 @@ const globals = globalThis as { [CURRENT]?: RemoteBroker };
 /** The broker of this test file; undefined before `setCurrentBroker`. */
 export const currentBroker = (): RemoteBroker | undefined => globals[CURRENT];
 
-/** Makes the broker known to the tests, and through `process.env` to the application. */
+/** Exposes the broker to the tests, and through `process.env` to the application. */
 export function setCurrentBroker<Broker extends RemoteBroker>(broker: Broker): Broker {
   broker.redeliver = requireRedelivery(broker);
   for (const name of WAITS) {

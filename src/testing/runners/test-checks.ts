@@ -62,8 +62,8 @@ export function requireAwait<Result>(call: string, wait: Promise<Result>): Promi
 }
 
 /**
- * Returns a `redeliver` that fails the test if the group has got nothing twice by its end.
- * `checkFaults()` knows that too, but would also judge the faults of `beforeAll` and other workers.
+ * Returns a `redeliver` that fails the test if nothing was redelivered to the group by its end.
+ * `checkFaults()` knows that too, but would also check the faults of `beforeAll` and other workers.
  */
 export function requireRedelivery({
   redeliver,

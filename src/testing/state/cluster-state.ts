@@ -38,7 +38,7 @@ interface SavedState {
 export class ClusterState implements StateHelpers {
   readonly #nodes: RunningNodes;
   readonly #parts: readonly StatePart[];
-  /** The snapshot that was used longest ago comes first. */
+  /** The least recently used snapshot comes first. */
   readonly #snapshots = new Map<string, SavedState>();
   #previous: Promise<unknown> = Promise.resolve();
 
@@ -60,7 +60,7 @@ export class ClusterState implements StateHelpers {
       deleteTopics === 'new' ? traffic.topicsBeforeTest.has(name) : !deleteTopics;
     await this.#inOrder(async () => {
       await this.#restore(undefined, keepsTopic);
-      // A registry that nobody has used has no topic, and has not loaded its code.
+      // An unused registry has no topic, and has not loaded its code.
       const isUsed = this.#nodes.image.topicByName(SCHEMAS_TOPIC) !== undefined;
       if (options.deleteSubjects && isUsed) await ownRegistry?.deleteSubjects();
     });

@@ -45,8 +45,7 @@ export const topicsInUse = (nodes: RunningNodes, cluster: TestCluster): Set<stri
   ]);
 
 /**
- * A client may have ended while an outage had cut it off. So that its member does not hold up the
- * next test, the first join after the reset removes the members of its group that are not back.
+ * A client may have exited during an outage, and its member would delay the next test. So the first join after the reset removes the group's members that have not reconnected.
  */
 export function removeReconnectingOnJoin(
   groups: readonly CoordinatedGroup[],
@@ -69,7 +68,7 @@ export function removeReconnectingOnJoin(
 export class CoordinatedGroup {
   readonly groupId: string;
   readonly type: Group['type'];
-  /** The ids of its members, also of those that have not joined with them yet (KIP-394). */
+  /** The ids of its members, including pending members (KIP-394). */
   readonly running: string[] = [];
   readonly gone: string[] = [];
   /** The topics that the running members subscribe to. They need not exist. */
@@ -124,13 +123,13 @@ function topicsOf({ protocolType, members }: ClassicGroup, memberIds: readonly s
   });
 }
 
-/** Ends the session of the member, if the group still has it. */
+/** Expires the member's session, if the group still has it. */
 export function removeMember({ decider, runner }: Coordinator, ids: MemberIds): unknown {
   const { groupId, memberId } = ids;
   if (decider.live.classicGroup(groupId) === undefined) {
     return runner.timers.expireNow(sessionTimer(groupId, memberId));
   }
-  // Its session would not end while its request to join waits.
+  // A session does not expire while its JoinGroup is pending.
   const members = [{ memberId, groupInstanceId: null, reason: 'a test expired its session' }];
   return runner.request((ticket, now) => decider.classic.leave(groupId, members, ticket, now));
 }

@@ -1,6 +1,5 @@
 /**
- * Makes members give up their partitions and join again, so that they forget their positions and
- * their stores. Only `restore`, and a reset with Kafka Streams, need this.
+ * Forces members to revoke their partitions and rejoin, so that they discard their positions and state stores. Only `restore`, and a reset with Kafka Streams, need this.
  */
 import { deferred } from '../../base/deferred';
 import { printWarning } from '../../platform/host-process';
@@ -22,14 +21,14 @@ const MEMBER_APIS = /^(JoinGroup|SyncGroup|(\w+Group)?Heartbeat)$/;
 
 interface Member extends MemberIds {
   readonly group: CoordinatedGroup;
-  /** It has got the error that makes it give up its partitions. */
+  /** The member has received the error that makes it revoke its partitions. */
   isFenced: boolean;
   isJoining: boolean;
 }
 
 export class ForcedRejoin implements Stage {
   readonly type = 'rejoin';
-  /** The members that are not back yet, by `memberKey`. */
+  /** The members that have not rejoined yet, by `memberKey`. */
   readonly #members = new Map<string, Member>();
   readonly #hold = deferred();
 
@@ -54,7 +53,7 @@ export class ForcedRejoin implements Stage {
     try {
       await this.#until(JOIN_MS, () => this.#missing.every(({ isJoining }) => isJoining));
       await replaceState();
-      // Such a member would hold up the others, and its next commit would undo the restored one.
+      // Such a member would block the others, and its next commit would undo the restored one.
       for (const member of this.#missing.filter(({ isJoining }) => !isJoining)) {
         warn(`${member.memberId} of group ${member.groupId}`, 'did not rejoin');
         await removeMember(member.group.coordinator, member);
@@ -108,7 +107,7 @@ export class ForcedRejoin implements Stage {
     return ['Stable', 'Empty', 'NotReady'].includes(state);
   }
 
-  /** Also ends when the time is over, or when the coordinators have stopped. */
+  /** Also returns on a timeout, or when the coordinators have stopped. */
   async #until(maxMs: number, isDone: () => boolean): Promise<void> {
     const untilMs = this.clock.monotonicMs() + maxMs;
     const isRunning = ({ coordinator }: CoordinatedGroup) => coordinator.runner.phase !== 'closed';

@@ -1,4 +1,4 @@
-/** What each kind of state must implement for `reset`, `snapshot`, `restore` and `advanceTime`. */
+/** The interface that each type of state implements for `reset`, `snapshot`, `restore` and `advanceTime`. */
 import type { Blocker } from './running-nodes';
 
 /** Whether a topic stays although the saved state does not have it. */
@@ -24,11 +24,11 @@ export interface StatePart<Saved = unknown> {
   /** Lets the whole time pass before the first step, for timeouts that must happen only once. */
   advanceOnce?(durationMs: number): Promise<void>;
   /**
-   * The moments at which `advanceTime` must pause, in milliseconds from now. At these moments one
+   * The times at which `advanceTime` must pause, in milliseconds from now. At these times, one
    * timeout can start another. For example, offsets begin to age when the last member times out.
    */
   deadlines?(endsSessions: boolean): Iterable<number>;
-  /** Lets `stepMs` pass. `endsSessions` says that the clients were silent during that time. */
+  /** Lets `stepMs` pass. `endsSessions` treats the clients as inactive during that time. */
   advance?(stepMs: number, endsSessions: boolean): void | Promise<void>;
   /** Does the work that `advance` has made due. One part finishes before the next begins. */
   runDueTasks?(): void | Promise<void>;

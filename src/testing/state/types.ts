@@ -1,9 +1,9 @@
 /** The test helpers that change the whole broker or cluster. See docs/reference/test-helpers.md. */
 
-/** Calls run one after another. They reject with a TypeError if an argument is wrong. */
+/** Calls run one after another. They reject with a TypeError if an argument is invalid. */
 export interface StateHelpers {
   /**
-   * Empties all topics, and deletes the groups and transactions of clients that have ended.
+   * Empties all topics, and deletes the groups and transactions of clients that have disconnected.
    * Restores settings, ACLs, quotas, users, faults and the clock. Restarts and resumes nodes.
    * Running clients go on, and get every record that is written afterwards. The offsets of the
    * topics that they read continue. All other topics start at offset 0 again.
@@ -41,12 +41,12 @@ export interface ResetOptions {
   readonly deleteSubjects?: boolean | undefined;
 }
 
-/** Can be passed as JSON. Only the broker or cluster that made it can restore it. */
+/** Can be passed as JSON. Only the broker or cluster that created it can restore it. */
 export interface Snapshot {
   readonly id: string;
 }
 
 export interface AdvanceTimeOptions {
-  /** Clients count as silent during that time: members and idle connections time out. */
+  /** Treats clients as inactive during that time: members and idle connections time out. */
   readonly sessions?: boolean | undefined;
 }

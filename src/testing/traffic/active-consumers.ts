@@ -8,7 +8,7 @@ import type { GroupReads } from '../../tools/observer/group-reads';
 import type { ClientConnection } from './client-connection';
 
 export class ActiveConsumers {
-  /** By client id, what dropped connections had. An item stays until that client uses it again. */
+  /** By client id, the topics and members of dropped connections. Each stays until that client uses it again. */
   readonly #reconnecting = new Map<string, Record<'topics' | 'members', Set<string>>>();
 
   constructor(
@@ -16,7 +16,7 @@ export class ActiveConsumers {
     private readonly reads: GroupReads,
   ) {}
 
-  /** The `memberKey` of those that have an open connection, and of those that are expected back. */
+  /** The `memberKey` of the connected members, and of those that are expected to reconnect. */
   get members(): Record<'connected' | 'reconnecting', Set<string>> {
     const dropped = [...this.#reconnecting.values()].flatMap(({ members }) => [...members]);
     const fetching = [...this.reads.assigned()].filter(({ isFetched }) => isFetched);
@@ -27,7 +27,7 @@ export class ActiveConsumers {
     };
   }
 
-  /** By group id, the topics of the members that have no connection but are expected back. */
+  /** By group id, the topics of the members that have no connection but are expected to reconnect. */
   get topicsOfReconnecting(): Map<string, Set<string>> {
     const { connected, reconnecting } = this.members;
     const topics = new Map<string, Set<string>>();
@@ -44,8 +44,8 @@ export class ActiveConsumers {
   }
 
   /**
-   * The connections that keep a topic in use, but whose end would go unnoticed. librdkafka closes
-   * with a request behind its waiting Fetch, and the broker reads on only after that Fetch.
+   * The connections that keep a topic in use, but whose close the broker would not notice yet. librdkafka closes
+   * with a request behind its waiting Fetch, and the broker resumes reading only after that Fetch.
    */
   get uncertain(): ClientConnection[] {
     const assigned = new Set(Array.from(this.reads.assigned(), ({ topic }) => topic));
@@ -54,7 +54,7 @@ export class ActiveConsumers {
     );
   }
 
-  /** An outage or an injected fault ends the connection. */
+  /** Called when an outage or an injected fault drops the connection. */
   onDropped(connection: ClientConnection): void {
     const { topics = [], members = [] } = this.#reconnecting.get(connection.clientId) ?? {};
     const isOutsideGroups = (at: PartitionNotes) => this.reads.groupsOf(at).length === 0;

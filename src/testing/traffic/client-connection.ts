@@ -13,9 +13,9 @@ interface SharePartition {
 }
 
 export class ClientConnection {
-  /** An outage or an injected fault ends the connection, so its client has not closed it. */
+  /** An outage or an injected fault dropped the connection. The client did not close it. */
   wasDropped = false;
-  /** A fault has taken partitions out of the broker's copy of the share session. */
+  /** A fault has removed partitions from the broker's copy of the share session. */
   isShareSessionTrimmed = false;
   /** The client's copy, by `partitionKey`. */
   readonly #shareSession = new Map<string, SharePartition>();
@@ -31,7 +31,7 @@ export class ClientConnection {
     return this.traces.of(this.session);
   }
 
-  /** Also adds the partitions to the request that a fault has taken out of the session. */
+  /** Also re-adds to the request the partitions that a fault removed from the session. */
   onShareFetch(request: RequestOf<typeof ShareFetch>, image: MetadataImage): void {
     const session = this.#shareSession;
     if (request.shareSessionEpoch <= 0) session.clear();

@@ -19,7 +19,7 @@ const MAX_FAULTS = 1000;
 const MAX_TRACKED_IDS = 10_000;
 const MAX_EVENTS = 10_000;
 
-/** If several faults hit a request, those further down act on the result of those above. */
+/** If several faults hit a request, later effects in this list wrap the earlier ones. */
 export const EFFECTS = [
   'staleMetadata',
   'error',
@@ -35,7 +35,7 @@ export const EFFECTS = [
 interface FaultContext {
   /** For `staleMetadata`. */
   readonly staleImage?: MetadataImage;
-  /** Called for each request that matches the fault. If it returns false, the fault spares it. */
+  /** Called for each request that matches the fault. If it returns false, the fault skips it. */
   readonly selects?: (call: ClientRequest) => boolean;
 }
 
@@ -46,10 +46,10 @@ export class Faults implements Stage {
   /** The latest events, oldest first. */
   readonly events: FaultEvent[] = [];
   #faults: ActiveFault[] = [];
-  /** The latest faults of the tests. Handles ask for their hits, also when they are over. */
+  /** The latest faults of the tests. Handles can query their hits even after they end. */
   readonly #byId = new Map<number, ActiveFault>();
   #lastPrintedId = 0;
-  /** Ids are never used again, so that the handle of an earlier test removes nothing. */
+  /** Ids are never reused, so that the handle of an earlier test removes nothing. */
   #lastId = 0;
   #lastIdBeforeReset = 0;
 
@@ -157,7 +157,7 @@ export class Faults implements Stage {
 
   handle(call: ClientRequest, run: Run): unknown {
     if (call.entry.api !== 'Fetch') return this.#apply(call, run);
-    // A Fetch changes nothing and can wait long. The faults at the end of its wait count.
+    // A Fetch changes nothing and can wait long. So faults apply when its wait ends.
     return responseOf(call, run).then((response) => this.#apply(call, () => response));
   }
 
@@ -204,7 +204,7 @@ class ActiveFault {
   matchCount = 0;
   hitCount = 0;
   isChecked = false;
-  /** For a hold: the requests that it has hit, and whether they get lost when it ends. */
+  /** For a hold: the requests that it has hit, and whether they are dropped when it ends. */
   readonly held: JournalEntry[] = [];
   dropsHeld = false;
   #hitsLeft: number;
@@ -300,7 +300,7 @@ class ActiveFault {
         break;
       case 'truncateResponse':
         if (hasResponse) {
-          // Now, so that no response to a later request follows the half one.
+          // Now, so that no response to a later request follows the truncated one.
           call.traffic.consumers.onDropped(call.connection);
           request.closeAfterResponse();
           return truncated(call, await respond());

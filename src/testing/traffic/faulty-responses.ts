@@ -55,7 +55,7 @@ export async function failedResponse(
     return failedShareResponse(call, run, errorCode, isHit);
   }
   if (api.name === 'Metadata' && errorCode !== Errors.REBOOTSTRAP_REQUIRED) {
-    // The list of brokers stays, or clients would not know whom to ask again.
+    // The list of brokers stays, or clients would have no broker for their retry.
     const response = (await run()) as ResponseDraft<typeof Metadata>;
     const failed = { errorCode, partitions: [] };
     const topics = response.topics.map((one) => (isHit(one) ? { ...one, ...failed } : one));
@@ -125,7 +125,7 @@ export function truncated(call: ClientRequest, response: unknown): EncodedRespon
   return new TruncatedResponse(Buffer.concat(parts).subarray(LENGTH_BYTES));
 }
 
-/** The bytes in a request belong to the buffer of its connection. Call this before it waits. */
+/** The bytes in a request belong to the buffer of its connection. Call this before you delay it. */
 export function copyBuffers(part: unknown): void {
   if (typeof part !== 'object' || part === null) return;
   for (const [name, value] of Object.entries(part)) {

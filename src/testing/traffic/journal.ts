@@ -13,7 +13,7 @@ import {
 } from '../../tools/observer/request-names';
 import type { JournalEntry, RequestFilter } from '../helpers/types';
 
-/** An entry counts once more for each of these many characters in its names. */
+/** An entry's weight grows by one for this many characters in its names. */
 const CHARACTERS_PER_ENTRY = 500;
 
 /** Limits the memory for the names of dropped entries. */
@@ -55,7 +55,7 @@ export class Journal {
       .map((entry) => ({ ...entry, topics: [...entry.topics], groups: [...entry.groups] }));
   }
 
-  /** Whether a request that may match has made room for newer ones. */
+  /** Whether an entry that may match was dropped. */
   hasDropped(filter: RequestFilter): boolean {
     const { api } = filter;
     if (api === undefined ? this.#droppedApis.size > 0 : this.#droppedApis.has(api)) return true;

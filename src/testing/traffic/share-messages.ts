@@ -21,7 +21,7 @@ const REQUEST_ERRORS: readonly number[] = [
 ];
 
 /**
- * Lets the partitions of the hit topics fail: nothing is acknowledged or locked in them. The broker
+ * Fails the partitions of the matching topics: nothing is acknowledged or locked in them. The broker
  * still gets the request without them, so that the share session stays valid.
  */
 export async function failedShareResponse(

@@ -1,4 +1,4 @@
-/** What `stop()` does about clients that are still connected. */
+/** Handles the clients that are still connected at `stop()`. */
 import { nextTurn } from '../../base/next-turn';
 import type { Clock } from '../../platform/platform';
 import { Errors } from '../../protocol/errors';
@@ -6,7 +6,7 @@ import type { ClientConnection } from './client-connection';
 import { failedResponse } from './faulty-responses';
 import type { Traffic } from './traffic';
 
-/** A client that has just disconnected needs a moment until the broker notices it. */
+/** A client that has just disconnected may still look connected for a moment. */
 const CLOSING_MS = 30;
 const LEAVING_MS = 1000;
 const MAX_LISTED = 10;

@@ -98,7 +98,7 @@ export class Traffic implements RequestInterceptor {
     );
   }
 
-  /** Forgets the requests so far, and the faults. */
+  /** Clears the journal and the faults. */
   reset(): void {
     this.onReset?.();
     this.writtenTopics.clear();

@@ -10,13 +10,13 @@ from ._process import command
 
 
 def main() -> None:
-    if "NODE_OPTIONS" in os.environ:  # Only the command of `ottla exec` gets the variable back.
+    if "NODE_OPTIONS" in os.environ:  # Restored only for the command of `ottla exec`.
         os.environ["OTTLA_EXEC_NODE_OPTIONS"] = os.environ.pop("NODE_OPTIONS")
     try:
         argv = command(*sys.argv[1:])
         if sys.platform != "win32":
             os.execv(argv[0], argv)
-        # Windows cannot replace a process. Ctrl-C reaches Node.js too, which decides when to end.
+        # Windows cannot replace a process. Ctrl-C reaches Node.js too, which decides when to exit.
         for name in ("SIGINT", "SIGBREAK"):
             signal.signal(getattr(signal, name), lambda *_: None)
         sys.exit(subprocess.call(argv))

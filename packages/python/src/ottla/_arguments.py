@@ -1,4 +1,4 @@
-"""Turns arguments into the JSON of the control port. It refuses what it would have to change."""
+"""Turns arguments into the JSON of the control port. It rejects what JSON cannot represent."""
 
 from __future__ import annotations
 

@@ -112,7 +112,7 @@ class Broker:
 
         The options are those of `ottla exec --help`, and `args` takes any of them as command-line arguments.
         `topics` are texts like "orders:6". `registry` can be the URL of another schema registry.
-        `users` are names, which get passwords. `export` names more variables for `env`.
+        `users` are names, which get passwords. `export` adds variable names to `env`.
         `redeliver` gives all groups, or the named ones, each record twice. `stop()` then prints
         what was repeated, and raises FailedError if nothing was. If nobody stops the broker, Python
         prints that at its end, and fails with exit code 1.
@@ -159,7 +159,7 @@ class Broker:
         return cls(url, token)
 
     def stop(self) -> None:
-        """Ends a broker that this process has started. Then raises as `check_faults()` does."""
+        """Stops a broker that this process started. Then raises as `check_faults()` does."""
         if self._process and self._process.is_owned:
             try:
                 if Run.current:
@@ -234,7 +234,7 @@ class Broker:
         """Writes `messages`, or a single one: `produce("orders", key="a", value={"id": 1})`.
 
         Bytes stay as they are, a str becomes UTF-8, None is a tombstone, and the rest becomes JSON.
-        Times and UUIDs count as their text, and a Decimal as a number with all its digits.
+        Times and UUIDs become strings, and a Decimal becomes a number with all its digits.
         `schema=True` encodes values with the latest schema of the subject `<topic>-value`, and a
         dict chooses its "subject", "version" and "message". `key_schema` is for keys.
         """
@@ -256,7 +256,7 @@ class Broker:
         type: Literal["AVRO", "PROTOBUF", "JSON"] = "AVRO",
         references: Iterable[Mapping[str, object]] = (),
     ) -> SchemaVersion:
-        """Adds a schema, or finds it. A reference has a "name", "subject" and maybe "version"."""
+        """Registers a schema. A reference has a "name", a "subject" and optionally a "version"."""
         fields = {"subject": subject, "schema": schema, "references": list(references)}
         return result(SchemaVersion, self._call("registerSchema", type=type, **fields))
 
@@ -269,7 +269,7 @@ class Broker:
         from_offsets: Mapping[int, int] | None = None,
         timeout: Seconds = None,
     ) -> list[Message]:
-        """The messages that are there now, by partition and offset. The topic must exist.
+        """The topic's current messages, by partition and offset. The topic must exist.
 
         `where` is a function that returns True or False for a Message, or fields that must match:
         `{"key": "a", "value": {"paid": True}}`. A dict matches JSON that may have more fields, and
@@ -326,7 +326,7 @@ class Broker:
         from_offsets: Mapping[int, int] | None = None,
         timeout: Seconds = None,
     ) -> list[Message]:
-        """Waits for exactly `count` matching messages, and fails if more come within `during`.
+        """Waits for exactly `count` matching messages, and fails if more arrive within `during`.
 
         `count` can be 0. No pause proves that a slow service sends nothing, so call
         `wait_for_lag()` first. Then `during=0` is enough.
@@ -370,7 +370,7 @@ class Broker:
         return result(Group, self._call("waitForLag", group=group, **options))
 
     def explain(self, group: str | None = None, *, timeout: Seconds = None) -> list[Explanation]:
-        """Says why the consumers of a group, or of all groups, get nothing, if facts prove it."""
+        """Explains why the consumers of a group, or of all groups, receive nothing."""
         found = self._call("explain", group=group, timeout=timeout)
         return [result(Explanation, one) for one in found]
 
@@ -395,9 +395,9 @@ class Broker:
         optional: bool = False,
         **match: Unpack[RequestFilter],
     ) -> Fault:
-        """Disturbs the matching requests of clients: `inject(api="Produce", latency=0.2)`.
+        """Injects a fault into matching requests: `inject(api="Produce", latency=0.2)`.
 
-        Give exactly one of the first seven arguments. The fault starts with the `nth` match, and
+        Pass exactly one of the first seven arguments. The fault starts with the `nth` match, and
         hits `times` requests: by default one with `nth`, and otherwise all. A fault that never
         hits fails the test, unless it is `optional`.
         """
@@ -424,11 +424,11 @@ class Broker:
             self.aio._check_awaits()
 
     def remove_faults(self) -> None:
-        """Ends all faults."""
+        """Removes all faults."""
         self._call("removeFaults")
 
     def faults(self) -> list[FaultEvent]:
-        """What the faults have done, oldest first."""
+        """The history of fault hits, oldest first."""
         return [result(FaultEvent, one) for one in self._call("faults")]
 
     def check_guarantee(
@@ -450,7 +450,7 @@ class Broker:
         also write to the outputs. `timeout` is for each step, and 45 seconds by default.
 
         Raises FailedError with a timeline if the service loses or repeats messages, and if the
-        check is inconclusive. It lets writes fail, so the service may stop.
+        check is inconclusive. It makes writes fail, so the service may stop.
         """
         _must_not_block("check_guarantee")
         step = self._call(
@@ -471,11 +471,11 @@ class Broker:
         return result(GuaranteeReport, step["report"])
 
     def redeliver(self, group: str, *, timeout: Seconds = None) -> None:
-        """Repeats what the group has got in this test, and waits until it has committed that again.
+        """Redelivers what the group received in this test, and waits until it commits again.
 
-        If it has got nothing yet, its records come twice in the rest of the test, which fails if
-        there are none. For transactions and share groups, call it before they get their records.
-        `timeout` is 45 seconds by default. Raises FailedError if the records do not come again.
+        If it has received nothing yet, this applies to the rest of the test, which fails if nothing
+        is redelivered. For transactions and share groups, call it before you produce the input.
+        `timeout` is 45 seconds by default. Raises FailedError if nothing is redelivered.
         """
         _must_not_block("redeliver")
         self._call("redeliver", group=group, **_fields(timeout=timeout))
@@ -485,9 +485,9 @@ class Broker:
         self._call("startRedelivery", groups=None if groups is None else _listed(groups))
 
     def redeliveries(self, *, timeout: Seconds = None) -> list[Redelivery]:
-        """What each group has got twice since the broker started, sorted by group.
+        """The redelivery counts of each group since the broker started, sorted by group.
 
-        It first waits for the second deliveries that are due, by default for 45 seconds.
+        It first waits for pending redeliveries, by default for 45 seconds.
         """
         _must_not_block("redeliveries")
         found = self._call("redeliveries", **_fields(timeout=timeout))
@@ -509,7 +509,7 @@ class Broker:
         return Hold(self, hold["id"])
 
     def rebalance(self, group: str, *, wait: bool = True, timeout: Seconds = None) -> Group:
-        """Ends the session of each member, so that the group continues at its committed offsets.
+        """Expires each member's session, so that the group continues at its committed offsets.
 
         With `wait`, it returns when they have joined again. `timeout` is 45 seconds by default.
         """
@@ -542,13 +542,13 @@ class Broker:
     ) -> None:
         """Empties all topics, and restores settings, nodes and the clock. Clients can keep running.
 
-        `delete_topics` spares the topics of the start and those that a consumer reads. With "new"
-        it also spares those from before `start_test()`. `delete_subjects` empties the registry.
+        `delete_topics` keeps the initial topics and those that a consumer reads. With "new"
+        it also keeps those from before `start_test()`. `delete_subjects` empties the registry.
         """
         self._call("reset", delete_topics=delete_topics, delete_subjects=delete_subjects)
 
     def start_test(self) -> None:
-        """Lets `wait_for_lag()` forget what earlier tests have produced."""
+        """Makes `wait_for_lag()` ignore what earlier tests produced."""
         self._call("startTest")
 
     def snapshot(self) -> str:
@@ -569,7 +569,7 @@ class Broker:
         self._call("advanceTime", duration=ms, sessions=sessions)
 
     def kill(self, node: int | None = None) -> None:
-        """Breaks all connections until `restart()`. In a cluster, give the id of a node."""
+        """Breaks all connections until `restart()`. In a cluster, pass the id of a node."""
         self._call("kill", node=node)
 
     def restart(self, node: int | None = None) -> None:
@@ -581,7 +581,7 @@ class Broker:
         self._call("pause", node=node)
 
     def resume(self, node: int | None = None) -> None:
-        """Continues a paused node."""
+        """Resumes a paused node."""
         self._call("resume", node=node)
 
     def _reader(
@@ -666,7 +666,7 @@ class Hold:
         return [result(Request, one) for one in found]
 
     def release(self) -> None:
-        """Lets the requests take effect, and ends the hold. You can call it twice."""
+        """Lets the requests take effect, and ends the hold. It is idempotent."""
         self._broker._call("release", id=self.id)
 
     def drop(self) -> None:

@@ -1,4 +1,4 @@
-"""The exceptions. Their text is the broker's explanation."""
+"""The exceptions. Their message is the broker's explanation."""
 
 
 class OttlaError(Exception):
@@ -6,16 +6,16 @@ class OttlaError(Exception):
 
 
 class ArgumentError(OttlaError, TypeError, ValueError):
-    """An argument is wrong, or could let a wrong test pass."""
+    """An argument is invalid, or could let a wrong test pass."""
 
 
 class FailedError(OttlaError, AssertionError):
-    """A helper cannot do its work, or what it expects is not true."""
+    """A helper failed, or its expectation was not met."""
 
 
 class WaitTimeoutError(FailedError, TimeoutError):
-    """A wait has timed out. The text says what was there."""
+    """A wait has timed out. The message describes the last state."""
 
 
 class NotRunningError(OttlaError):
-    """The broker could not start, has ended, or does not answer."""
+    """The broker could not start, has exited, or does not respond."""

@@ -1,4 +1,4 @@
-"""Starts and ends the process of a broker."""
+"""Starts and stops the broker process."""
 
 from __future__ import annotations
 
@@ -35,7 +35,7 @@ def command(*arguments: str) -> list[str]:
 
 
 class Process:
-    """The broker also ends by itself if this process is killed."""
+    """The broker also exits by itself if this process is killed."""
 
     def __init__(self, options: list[str]) -> None:
         self._owner = os.getpid()
@@ -72,7 +72,7 @@ class Process:
             return self._log
 
     def exit_reason(self, wait: float = 0) -> str | None:
-        """Says how the broker has ended. Returns None if it still runs after `wait` seconds."""
+        """Describes how the broker exited. Returns None if it still runs after `wait` seconds."""
         if os.getpid() != self._owner:
             return None
         if self._reader.closed:

@@ -25,7 +25,7 @@ class NewMessage(TypedDict, total=False):
 
 
 class RequestFilter(TypedDict, total=False):
-    """Chooses requests for `requests`, `inject` and `hold`. `api` is a name like "Produce"."""
+    """Selects requests for `requests`, `inject` and `hold`. `api` is a name like "Produce"."""
 
     api: str
     topic: str
@@ -96,7 +96,7 @@ class Member:
 
 @dataclass(frozen=True)
 class PartitionLag:
-    """The figures of `Group` for one partition. `unknown_reason` says why `unread` is None."""
+    """The counts of `Group` for one partition. `unknown_reason` says why `unread` is None."""
 
     topic: str
     partition: int
@@ -112,8 +112,8 @@ class PartitionLag:
 class Group:
     """`unread` counts the messages that the group still has to process, if that is certain.
 
-    `skipped` counts those it has passed over, and `archived` those a share group has rejected.
-    `lag` is Kafka's figure, which includes the markers of transactions.
+    `skipped` counts those it never received, and `archived` those a share group rejected.
+    `lag` is defined as in Kafka, so it includes transaction markers.
     """
 
     group_id: str
@@ -170,7 +170,7 @@ class FaultEvent:
 
 @dataclass(frozen=True)
 class GuaranteeReport:
-    """`summary` says in a few lines what the check has tried, and what the service did."""
+    """`summary` describes what the check tested and how the service behaved."""
 
     summary: str
     duration_ms: float
@@ -178,7 +178,7 @@ class GuaranteeReport:
 
 @dataclass(frozen=True)
 class Redelivery:
-    """A group has got `repeated` records twice, `aborted` of them after an aborted transaction."""
+    """`repeated` records were redelivered, `aborted` of them after an aborted transaction."""
 
     group: str
     repeated: int

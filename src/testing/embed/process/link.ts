@@ -6,9 +6,9 @@ export class ProcessLink implements Link, LinkOwner {
   #base: Link | undefined;
   #owner: LinkOwner | undefined;
   #remote = { address: '', port: 0 };
-  /** Calls and events during the time in which the link was blocked. */
+  /** The calls and events that were queued while the link was blocked. */
   #held: (() => void)[] = [];
-  /** The socket asks for the memory of its first read at once, even if there is no owner yet. */
+  /** The socket requests the buffer for its first read immediately, even if there is no owner yet. */
   #firstByte: Uint8Array | undefined;
   #isPaused = false;
   #isDestroyed = false;

@@ -1,4 +1,4 @@
-/** What happens around each test. When `setup-file.ts` runs, Jest's hooks do not exist yet. */
+/** The hooks around each test. When `setup-file.ts` runs, Jest's hooks do not exist yet. */
 import type { RemoteBroker, RunnerOptions } from '../../../index';
 import { currentBroker, prepareTest, RESET_TIMEOUT_MS } from '../test-broker';
 import { testChecks } from '../test-checks';

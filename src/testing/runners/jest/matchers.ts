@@ -22,7 +22,7 @@ afterEach(() => checkAllAwaited(expect.getState(), hasFailed()));
 // Jest runs no `afterEach` for concurrent tests.
 afterAll(() => checkAllAwaited());
 
-/** Jest does not tell a hook how its test went, but keeps that in a global. */
+/** Jest does not pass a test's result to hooks, but keeps that in a global. */
 function hasFailed(): boolean {
   const symbols = Object.getOwnPropertySymbols(globalThis);
   const key = symbols.find(({ description }) => description === 'JEST_STATE_SYMBOL');

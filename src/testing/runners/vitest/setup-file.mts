@@ -21,13 +21,13 @@ const shared = options.shared ? inject('ottla') : undefined;
 const broker = setCurrentBroker(await (shared ? connectTo(shared.env, options) : brokerOfWorker()));
 const checks = testChecks();
 
-// Nobody can tell which of several concurrent tests has made a call. So their file fails.
+// We cannot tell which of several concurrent tests has made a call. So their file fails.
 beforeEach(async ({ task }) => {
   if (!task.concurrent) checks.beforeEach();
   if (!task.concurrent || options.resetBeforeEach) await prepareTest(broker, options);
 }, RESET_TIMEOUT_MS);
 afterEach(({ task }) => (task.concurrent ? undefined : checks.afterEach()), RESET_TIMEOUT_MS);
-// Vitest ends a worker without notice, so its broker reports after each file.
+// Vitest terminates a worker without notice, so its broker reports after each file.
 afterAll(async () => {
   if (!shared) await report(run, broker);
   await checks.afterAll();

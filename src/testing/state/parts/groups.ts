@@ -48,7 +48,7 @@ export const groupsPart = (nodes: RunningNodes, cluster: TestCluster): StatePart
     return saved;
   },
 
-  /** The coordinators keep running, because a new one would answer the members with errors. */
+  /** The coordinators keep running, because a new one would return errors to the members. */
   async restore(saved) {
     const nowMs = cluster.time.clock.wallMs();
     const groups = groupsOf(nodes, cluster);

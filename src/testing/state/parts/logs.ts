@@ -62,7 +62,7 @@ export const logsPart = (nodes: RunningNodes, cluster: TestCluster): StatePart<S
   async restore(saved) {
     const inUse = topicsInUse(nodes, cluster);
     const nowMs = cluster.time.clock.wallMs();
-    /** The ends of the logs whose offsets must not go back, by `partitionKey`. */
+    /** The ends of the logs whose offsets must not decrease, by `partitionKey`. */
     const ends = new Map<string, Offset>();
     const producers = new Map<string, readonly ProducerStateEntry[]>();
     const runningIds = new Set(
@@ -101,7 +101,7 @@ export const logsPart = (nodes: RunningNodes, cluster: TestCluster): StatePart<S
       }
     }
     if ([...saved.values()].some(({ startOffset }) => startOffset > 0)) {
-      // A node that is killed forgets its start offsets unless it has written a checkpoint.
+      // A node that is killed loses its start offsets unless it has written a checkpoint.
       const dirs = nodes.all.flatMap(({ logs }) => logs.dirs);
       await nodes.finish(dirs.map((dir) => dir.checkpointsCleaned()));
     }
@@ -225,11 +225,11 @@ function fillLog(log: Log, { startOffset, firstDirtyOffset, segments }: SavedLog
   log.setHighWatermark(log.endOffset);
   // The start offset can be in the middle of the first batch.
   log.increaseStartOffset(startOffset);
-  // No client has the producer ids of the saved batches, so the log can forget them.
+  // No client has the producer ids of the saved batches, so the log can expire them.
   log.removeExpiredProducers(END_OF_TIME);
 }
 
-/** A log for a coordinator that has only these records. It can take the place of `log`. */
+/** A log for a coordinator that has only these records. It can replace `log`. */
 export function logOfRecords(
   records: readonly { readonly key: Uint8Array; readonly value: Uint8Array | null }[],
   log: Log,

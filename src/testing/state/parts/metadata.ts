@@ -137,7 +137,7 @@ function restoringRecords(
 
 function* featureRecords(current: MetadataImage, saved: MetadataImage): Iterable<MetadataRecord> {
   for (const [name, featureLevel = 0] of differences(current.features, saved.features)) {
-    // This version cannot go back, because the log may have records that need the newer one.
+    // This version cannot be downgraded, because the log may have records that need the newer one.
     if (name === METADATA_VERSION) continue;
     yield metadataRecord('FeatureLevelRecord', 0, { name, featureLevel });
   }

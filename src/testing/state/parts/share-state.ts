@@ -40,7 +40,7 @@ export function shareStatePart(nodes: RunningNodes, cluster: TestCluster): State
       return loading && `node ${loading.nodeId} is loading the state of share groups`;
     },
 
-    // A write that is on its way would change the restored state.
+    // An in-flight write would change the restored state.
     restoreBlocker() {
       const busy = inUse().find(
         ({ share: { leader, persister, groupStates } }) =>
@@ -93,7 +93,7 @@ export function shareStatePart(nodes: RunningNodes, cluster: TestCluster): State
       );
     },
 
-    // In each step, a running consumer would lock a record again, and so lose all its attempts.
+    // In each step, a running consumer would lock a record again, and so use up its delivery attempts.
     async advanceOnce(durationMs) {
       await nodes.finish(inUse().map(({ share }) => share.leader.ageLocks(durationMs)));
     },

@@ -1,5 +1,5 @@
 /**
- * The transactions. A reset aborts the open ones whose producers have ended. All transactional ids
+ * The transactions. A reset aborts the open ones whose producers have disconnected. All transactional ids
  * keep their epochs, or a running producer would get a fatal error. So there is nothing to save.
  */
 import { OperatorError } from '../../../base/operator-error';
@@ -80,7 +80,7 @@ function expire(nodes: RunningNodes): Blocker {
   return undefined;
 }
 
-/** Stores what `changed` returns for each transaction, unless it is undefined. */
+/** Writes what `changed` returns for each transaction, unless it is undefined. */
 async function change(
   nodes: RunningNodes,
   reason: string,

@@ -16,7 +16,7 @@ import java.util.concurrent.FutureTask;
 import java.util.stream.Stream;
 
 /**
- * {@code ottla start --test} as a child process. It ends when its standard input is closed, which
+ * {@code ottla start --test} as a child process. It exits when its standard input is closed, which
  * the system does even if this JVM is killed. So it needs no shutdown hook, and is still there for
  * the hooks that stop its clients.
  */
@@ -78,7 +78,7 @@ final class BrokerProcess {
         return command;
     }
 
-    /** The system property with this name, or else its variable: OTTLA_NODE for ottla.node. Empty means null. */
+    /** The system property with this name, or else its environment variable: OTTLA_NODE for ottla.node. Empty means null. */
     static String setting(String name) {
         String variable = name.toUpperCase(Locale.ROOT).replace('.', '_');
         return Stream.of(System.getProperty(name), System.getenv(name), System.getenv(variable))
@@ -102,7 +102,7 @@ final class BrokerProcess {
         }
     }
 
-    /** For an error. A process that is ending needs a moment until its exit code and its log are there. */
+    /** For error messages. Waits briefly for the exit code and the log of an exiting process. */
     String describe() {
         if (isStopped) return "It has been closed.";
         CompletableFuture.allOf(process.onExit(), endOfOutput).completeOnTimeout(null, 2, SECONDS).join();

@@ -38,7 +38,7 @@ final class Cache {
     final FileTrust trust = new FileTrust();
     private final List<Path> roots = new ArrayList<>();
 
-    /** The later defaults serve in containers whose user has no home, or whose workspace is open to all. */
+    /** The fallbacks are for containers without a home directory, or with a world-writable workspace. */
     Cache(UnaryOperator<String> settings) throws IOException {
         String chosen = settings.apply("ottla.cache");
         if (chosen != null) {
@@ -164,7 +164,7 @@ final class Cache {
         }
     }
 
-    /** The order of the two questions matters, because another build may create the directory between them. */
+    /** The order of the two checks matters, because another build may create the directory between them. */
     private static boolean isOtherThanDirectory(Path path) {
         return Files.exists(path, NOFOLLOW_LINKS) && !Files.isDirectory(path, NOFOLLOW_LINKS);
     }

@@ -22,7 +22,7 @@ final class Control {
     private static final Set<String> WITHOUT_TIMEOUT = Set.of("messages", "waitForMessages", "expectMessages", "waitForLag",
             "checkFaults", "redeliver", "redeliveries", "rebalance", "startCheck", "continueCheck");
 
-    /** Null if somebody else has started the broker. */
+    /** Null if another process started the broker. */
     final BrokerProcess process;
     final Info info;
     volatile Runnable beforeClose = () -> {};

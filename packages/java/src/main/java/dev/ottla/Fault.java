@@ -16,8 +16,8 @@ public final class Fault extends RequestFilter<Fault> {
     /** How many requests it hits: by default one with {@link #nth}, and otherwise all. */
     public Fault times(int times) { return with("times", times); }
 
-    /** The share of the matching requests that it hits, from 0 to 1. */
-    public Fault probability(double share) { return with("probability", share); }
+    /** The fraction of the matching requests that it hits, from 0 to 1. */
+    public Fault probability(double fraction) { return with("probability", fraction); }
 
     /** With the same seed, {@link #probability} chooses the same requests in each run. */
     public Fault seed(int seed) { return with("seed", seed); }
@@ -25,22 +25,22 @@ public final class Fault extends RequestFilter<Fault> {
     /** Lets the test pass even if the fault never hits. */
     public Fault optional() { return with("optional", true); }
 
-    /** Effect: the request does nothing, and gets the error with this name. It needs {@link #api}. */
+    /** Effect: the request has no effect, and gets the error with this name. It needs {@link #api}. */
     public Fault error(String name) { return with("error", name); }
 
-    /** Effect: the request works, and its response is late. */
+    /** Effect: the request takes effect, and its response is late. */
     public Fault latency(Duration delay) { return with("latency", delay); }
 
-    /** Effect: the request works, and its response has this throttle time, as with a quota. */
+    /** Effect: the request takes effect, and its response has this throttle time, as with a quota. */
     public Fault throttle(Duration time) { return with("throttle", time); }
 
-    /** Effect: the request works, and the connection closes without a response. */
+    /** Effect: the request takes effect, and the connection closes without a response. */
     public Fault loseResponse() { return with("loseResponse", true); }
 
-    /** Effect: the request works, and the connection closes in the middle of the response. */
+    /** Effect: the request takes effect, and the connection closes in the middle of the response. */
     public Fault truncateResponse() { return with("truncateResponse", true); }
 
-    /** Effect: the request does nothing, and the connection is reset. */
+    /** Effect: the request has no effect, and the connection is reset. */
     public Fault resetConnection() { return with("resetConnection", true); }
 
     /** Effect: Metadata describes the cluster as it was when you injected the fault. */

@@ -17,7 +17,7 @@ import java.util.Set;
  * to it. On Windows nothing is checked, because the default directory is private by its ACL.
  */
 final class FileTrust {
-    /** The message is a sentence that names the file and the remedy. */
+    /** The message is a sentence that names the file and the fix. */
     static final class UntrustedException extends IOException {
         UntrustedException(String message) {
             super(message);

@@ -4,13 +4,13 @@ package dev.ottla;
 public final class Guarantee extends Options<Guarantee> {
     private Guarantee() { super(Guarantee::new); }
 
-    /** The service that reads in this group loses no message. For Kafka Streams, give the {@code application.id}. */
+    /** The service that reads in this group loses no message. For Kafka Streams, pass the {@code application.id}. */
     public static Guarantee atLeastOnce(String group) { return of("at-least-once", group); }
 
-    /** It also repeats no message. */
+    /** The service neither loses nor duplicates messages. */
     public static Guarantee exactlyOnce(String group) { return of("exactly-once", group); }
 
-    /** The topics to which the service writes because of its input. The check needs at least one. */
+    /** The topics to which the service writes its results. The check needs at least one. */
     public Guarantee outputs(String... topics) { return with("outputs", topics); }
 
     /** Topics in which the service keeps what it could not process. Such a message is not lost. */

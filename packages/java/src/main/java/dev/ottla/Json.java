@@ -42,7 +42,7 @@ final class Json {
 
     static JsonElement tree(Object value) {
         try {
-            // An option of the control API has milliseconds.
+            // The control API takes durations in milliseconds.
             var tree = VALUES.toJsonTree(value instanceof Duration duration ? duration.toMillis() : value);
             // Gson writes null for an anonymous class, and null would mean a tombstone.
             if (value != null && tree.isJsonNull()) throw new JsonIOException("Use a record or a Map.");

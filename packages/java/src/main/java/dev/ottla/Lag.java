@@ -8,6 +8,6 @@ public final class Lag extends Options<Lag> {
     /** This many messages may be unread or skipped. */
     public Lag max(long messages) { return with("maxLag", messages); }
 
-    /** Lets the wait end although the test's messages have not reached the group's topics. */
+    /** Lets the wait succeed even if the test's messages never reached the group's topics. */
     public Lag allowIdle() { return with("allowIdle", true); }
 }

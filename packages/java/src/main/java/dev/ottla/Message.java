@@ -52,7 +52,7 @@ public final class Message {
     public <T> T valueAs(Class<T> type) { return parse("value", type); }
 
     /**
-     * The same as a map. Whole numbers are Long, or BigInteger if they need more bits, and all others
+     * The same as a map. Integers are Long, or BigInteger if they need more bits, and all others
      * BigDecimal. The decimals and times of a schema are strings, and its bytes are {"$base64": "…"}.
      */
     @SuppressWarnings("unchecked")

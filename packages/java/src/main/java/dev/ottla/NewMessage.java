@@ -5,7 +5,7 @@ import java.time.Instant;
 /**
  * A message for {@link Ottla#produce}. In keys, values and headers, a byte[] is written unchanged and
  * a String as UTF-8. Numbers, lists, maps, records and other objects are written as JSON, with the
- * names of their fields. Annotations of Jackson have no effect. Times are written as in ISO 8601.
+ * names of their fields. Jackson annotations have no effect. Times are written as in ISO 8601.
  */
 public final class NewMessage extends Options<NewMessage> {
     private NewMessage() { super(NewMessage::new); }

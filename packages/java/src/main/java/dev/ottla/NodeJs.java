@@ -99,7 +99,7 @@ final class NodeJs {
                 properties https.proxyHost and https.proxyPort.""");
     }
 
-    /** This takes a few milliseconds once for each JVM, and also finds shims that lead nowhere. */
+    /** This takes a few milliseconds once for each JVM, and also finds broken shims. */
     private String checked(String program) throws IOException, InterruptedException {
         var process = launch(List.of(program, "--version"));
         try {

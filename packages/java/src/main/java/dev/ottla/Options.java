@@ -28,7 +28,7 @@ public abstract class Options<T extends Options<T>> {
         return copy;
     }
 
-    /** The broker takes null for a missing option, so a filter would silently match everything. */
+    /** The broker treats null as a missing option, so a filter would silently match everything. */
     T with(String name, Object value) {
         if (value == null) throw new IllegalArgumentException(name + " must not be null.");
         return with("", name, value);

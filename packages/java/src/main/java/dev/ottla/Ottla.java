@@ -23,8 +23,8 @@ import java.util.stream.Stream;
  * #builder()} or {@link #connect(String, String)}. Several threads can use it at once.
  *
  * <p>A helper throws an {@link AssertionError} with the broker's explanation if it fails or times
- * out, an {@link IllegalArgumentException} if an argument is wrong, and an {@link
- * IllegalStateException} if the broker does not answer.
+ * out, an {@link IllegalArgumentException} if an argument is invalid, and an {@link
+ * IllegalStateException} if the broker does not respond.
  */
 public final class Ottla implements AutoCloseable {
     private final Control control;
@@ -61,7 +61,7 @@ public final class Ottla implements AutoCloseable {
         /** Whether a schema registry runs too. */
         public Builder registry(boolean isOn) { return isOn ? arguments("--registry") : this; }
 
-        /** Whether the broker is no more forgiving, and no faster to rebalance, than Apache Kafka. */
+        /** Whether the broker behaves as strictly, and rebalances as slowly, as Apache Kafka. */
         public Builder strict(boolean isOn) { return isOn ? arguments("--strict") : this; }
 
         /**
@@ -85,7 +85,7 @@ public final class Ottla implements AutoCloseable {
         }
 
         /**
-         * Starts the broker as a child process, which ends with {@link Ottla#close()} or with this JVM.
+         * Starts the broker as a child process, which exits with {@link Ottla#close()} or with this JVM.
          *
          * @throws IllegalStateException with the broker's own message, or if there is no Node.js
          */
@@ -104,7 +104,7 @@ public final class Ottla implements AutoCloseable {
         return new Ottla(new Control(url, token, null, null), null);
     }
 
-    /** The same with the variables OTTLA_URL and OTTLA_TOKEN, which {@code ottla exec} sets. */
+    /** The same with the environment variables OTTLA_URL and OTTLA_TOKEN, which {@code ottla exec} sets. */
     public static Ottla connect() {
         return connect(System.getenv("OTTLA_URL"), System.getenv("OTTLA_TOKEN"));
     }
@@ -127,7 +127,7 @@ public final class Ottla implements AutoCloseable {
     /** The URL of the schema registry, or null if there is none. */
     public String registryUrl() { return info().registryUrl(); }
 
-    /** Variables for a child process, such as KAFKA_BOOTSTRAP_SERVERS. */
+    /** Environment variables for a child process, such as KAFKA_BOOTSTRAP_SERVERS. */
     public Map<String, String> env() { return info().env(); }
 
     /** Creates topics, given as {@code "orders"} or {@code "orders:6"}. Fails if one exists. */
@@ -145,7 +145,7 @@ public final class Ottla implements AutoCloseable {
         return produce(topic, List.of(messages), null, null);
     }
 
-    /** The same, but encodes the values with a schema. If one does not fit, nothing is written. */
+    /** The same, but encodes the values with a schema. If a value is invalid, nothing is written. */
     public List<Position> produce(String topic, SchemaChoice schema, NewMessage... messages) {
         return produce(topic, List.of(messages), schema, null);
     }
@@ -168,7 +168,7 @@ public final class Ottla implements AutoCloseable {
      */
     public record Reference(String name, String subject, Integer version) {}
 
-    /** Adds a schema to the registry, or finds it there. Fails if it is not compatible with the subject. */
+    /** Registers a schema, or returns the existing one. Fails if it is not compatible with the subject. */
     public SchemaVersion registerSchema(String subject, SchemaType type, String schema, Reference... references) {
         var arguments = Json.object("subject", subject, "type", type, "schema", schema, "references", references);
         return one(SchemaVersion.class, "registerSchema", arguments);
@@ -184,7 +184,7 @@ public final class Ottla implements AutoCloseable {
         return read("messages", where, "topic", topic);
     }
 
-    /** Waits for at least {@code count} messages, which must be 1 or more, and returns all that are there. */
+    /** Waits for at least {@code count} messages, which must be 1 or more, and returns all of them. */
     public List<Message> waitForMessages(String topic, int count) {
         return waitForMessages(topic, count, new Where());
     }
@@ -232,7 +232,7 @@ public final class Ottla implements AutoCloseable {
         return one(Group.class, "waitForLag", lag.addTo(timed("group", group)));
     }
 
-    /** Says why the consumers of a group get nothing, as far as facts prove it. Null means all groups. */
+    /** Explains why the consumers of a group receive nothing, as far as the broker has evidence. Null means all groups. */
     public List<Explanation> explain(String group) {
         return list(Explanation.class, "explain", timed("group", group));
     }
@@ -250,7 +250,7 @@ public final class Ottla implements AutoCloseable {
     /** How many requests this fault has hit. */
     public int faultHits(int id) { return one(Integer.class, "faultHits", Json.object("id", id)); }
 
-    /** What the faults have done, oldest first. */
+    /** The history of fault hits, oldest first. */
     public List<FaultEvent> faults() { return list(FaultEvent.class, "faults", Json.object()); }
 
     /** Fails if a fault that is not optional has hit no request, and removes that fault. */
@@ -259,10 +259,10 @@ public final class Ottla implements AutoCloseable {
     /** The same for one fault. */
     public void checkFault(int id) { control.call("checkFaults", Json.object("id", id)); }
 
-    /** Ends all faults. */
+    /** Removes all faults. */
     public void removeFaults() { control.call("removeFaults", Json.object()); }
 
-    /** Ends one fault. */
+    /** Removes one fault. */
     public void removeFault(int id) { control.call("removeFaults", Json.object("id", id)); }
 
     /**
@@ -277,8 +277,7 @@ public final class Ottla implements AutoCloseable {
     }
 
     /**
-     * Checks that a running service keeps its guarantee. It holds back the service's writes, lets them
-     * fail, and loses its commits, so the service may have stopped afterwards.
+     * Checks that a running service keeps its guarantee. It delays and fails the service's writes and discards its commits, so the service may have stopped afterwards.
      *
      * @throws AssertionError with a timeline if the service loses or repeats messages, and if the check is inconclusive
      */
@@ -303,9 +302,9 @@ public final class Ottla implements AutoCloseable {
     private record CheckStep(int id, Integer round, GuaranteeReport report) {}
 
     /**
-     * Gives a group the records that it has got in this test once more, and waits until it has committed them
-     * again. If it has got nothing yet, its records come twice in the rest of the test, which fails if there are
-     * none. For transactions and share groups, call it before they get their records.
+     * Redelivers the records that a group has received in this test, and waits until it commits them again.
+     * If it has received nothing yet, this applies to the rest of the test, which fails if nothing is
+     * redelivered. For transactions and share groups, call it before you produce the input.
      */
     public void redeliver(String group) { control.call("redeliver", timed("group", group)); }
 
@@ -314,7 +313,7 @@ public final class Ottla implements AutoCloseable {
         control.call("startRedelivery", Json.object("groups", groups.length == 0 ? null : groups));
     }
 
-    /** Waits for the second deliveries that are due. Returns what each group has got twice since the broker started. */
+    /** Waits for pending redeliveries. Returns the redelivery counts of each group since the broker started. */
     public List<Redelivery> redeliveries() { return list(Redelivery.class, "redeliveries", timed()); }
 
     /**
@@ -339,7 +338,7 @@ public final class Ottla implements AutoCloseable {
             return list(Request.class, "waitForHeld", Json.object("id", id, "count", count, "timeout", timeout));
         }
 
-        /** Lets the requests take effect, and ends the hold. You can call it twice. */
+        /** Lets the requests take effect, and ends the hold. It is idempotent. */
         public void release() { control.call("release", Json.object("id", id)); }
 
         /** Closes their connections, as if the requests had never arrived, and ends the hold. */
@@ -349,10 +348,10 @@ public final class Ottla implements AutoCloseable {
         public void close() { release(); }
     }
 
-    /** Ends the session of each member, and waits until they have joined again. They continue at the committed offsets. */
+    /** Expires the session of each member, and waits until they have joined again. They continue at the committed offsets. */
     public Group rebalance(String group) { return rebalance(group, true); }
 
-    /** Without {@code wait}, it returns as soon as the sessions have ended. Use that if a hold keeps a member busy. */
+    /** Without {@code wait}, it returns as soon as the sessions have ended. Use that if a hold blocks a member. */
     public Group rebalance(String group, boolean wait) {
         return one(Group.class, "rebalance", timed("group", group, "wait", wait));
     }
@@ -392,13 +391,13 @@ public final class Ottla implements AutoCloseable {
         control.call("reset", Json.object("deleteTopics", topics, "deleteSubjects", parts.contains(Delete.SUBJECTS)));
     }
 
-    /** Keeps all data, but lets {@link #waitForLag} forget what earlier tests have produced. */
+    /** Keeps all data, but makes {@link #waitForLag} ignore what earlier tests produced. */
     public void startTest() { control.call("startTest", Json.object()); }
 
     /** Saves the messages, offsets and topics for {@link #restore}. */
     public Snapshot snapshot() { return one(Snapshot.class, "snapshot", Json.object()); }
 
-    /** Goes back to a snapshot of this broker. Running members continue at the restored offsets. */
+    /** Restores a snapshot of this broker. Running members continue at the restored offsets. */
     public void restore(Snapshot snapshot) { control.call("restore", Json.object("snapshot", snapshot)); }
 
     /** Moves the broker's clock, and returns when retention, compaction and expiry have run. */
@@ -415,7 +414,7 @@ public final class Ottla implements AutoCloseable {
     /** The same for one node of a cluster. */
     public void kill(int node) { control.call("kill", Json.object("node", node)); }
 
-    /** Brings a single broker back, with the same port and data. */
+    /** Restarts a single broker, with the same port and data. */
     public void restart() { control.call("restart", Json.object()); }
 
     /** The same for one node of a cluster. */
@@ -427,13 +426,13 @@ public final class Ottla implements AutoCloseable {
     /** The same for one node of a cluster. */
     public void pause(int node) { control.call("pause", Json.object("node", node)); }
 
-    /** Ends the pause of a single broker. */
+    /** Resumes a single broker. */
     public void resume() { control.call("resume", Json.object()); }
 
     /** The same for one node of a cluster. */
     public void resume(int node) { control.call("resume", Json.object("node", node)); }
 
-    /** Ends a broker that this JVM has started, and waits for that. You can call it twice. See also {@link Builder#redeliver}. */
+    /** Stops a broker that this JVM started, and waits until it exits. It is idempotent. See also {@link Builder#redeliver}. */
     @Override
     public void close() {
         try {

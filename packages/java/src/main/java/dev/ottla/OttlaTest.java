@@ -32,7 +32,7 @@ public @interface OttlaTest {
     /** Whether a schema registry runs too. */
     boolean registry() default false;
 
-    /** Whether the broker is no more forgiving, and no faster to rebalance, than Apache Kafka. */
+    /** Whether the broker behaves as strictly, and rebalances as slowly, as Apache Kafka. */
     boolean strict() default false;
 
     /**

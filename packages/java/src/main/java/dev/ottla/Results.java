@@ -23,8 +23,8 @@ public final class Results {
 
     /**
      * A classic, consumer, share or streams group. {@code unread} counts the messages that it still
-     * has to process, {@code skipped} those that it passed over, and {@code archived} those that a share
-     * group rejected. {@code lag} is Kafka's figure, which includes transaction markers.
+     * has to process, {@code skipped} those that it never received, and {@code archived} those that a share
+     * group rejected. {@code lag} is defined as in Kafka, so it includes transaction markers.
      */
     public record Group(String groupId, String type, String state, List<Member> members, Long lag, Long unread,
             long skipped, Long archived, List<PartitionLag> partitions) {}
@@ -32,7 +32,7 @@ public final class Results {
     /** A member of a group, with its partitions by topic. */
     public record Member(String memberId, String clientId, Map<String, List<Integer>> assignment) {}
 
-    /** The figures of a group for one partition. {@code unknownReason} says why {@code unread} is null. */
+    /** The offsets and lag of a group for one partition. {@code unknownReason} says why {@code unread} is null. */
     public record PartitionLag(String topic, int partition, Long committedOffset, long endOffset, Long lag,
             Long unread, long skipped, String unknownReason) {}
 
@@ -50,10 +50,10 @@ public final class Results {
     /** What a fault has done. {@code id} is null for a moved leader or coordinator. */
     public record FaultEvent(Instant timestamp, Integer id, String description) {}
 
-    /** {@code summary} says in a few lines what the check has tried, and what the service did. */
+    /** {@code summary} describes what the check tested and how the service behaved. */
     public record GuaranteeReport(String summary, long durationMs) {}
 
-    /** A group has got {@code repeated} records twice, {@code aborted} of them after an aborted transaction. */
+    /** {@code repeated} records were redelivered to a group, {@code aborted} of them after an aborted transaction. */
     public record Redelivery(String group, long repeated, long aborted) {}
 
     /** A saved state of one broker. */

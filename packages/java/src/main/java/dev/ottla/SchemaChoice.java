@@ -11,6 +11,6 @@ public final class SchemaChoice extends Options<SchemaChoice> {
     /** Another version. */
     public SchemaChoice version(int version) { return with("version", version); }
 
-    /** A message of Protobuf. By default it is the first one in the file. */
+    /** The Protobuf message type. By default it is the first one in the file. */
     public SchemaChoice message(String name) { return with("message", name); }
 }

@@ -38,6 +38,6 @@ public final class Where extends Options<Where> {
     /** Includes open and aborted transactions. */
     public Where readUncommitted() { return with("isolation", "read_uncommitted"); }
 
-    /** How long {@link Ottla#expectMessages} watches for further messages. Other helpers refuse it. */
+    /** How long {@link Ottla#expectMessages} watches for further messages. Other helpers reject it. */
     public Where during(Duration duration) { return with("during", duration); }
 }

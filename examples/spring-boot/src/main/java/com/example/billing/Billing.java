@@ -25,7 +25,7 @@ public class Billing {
     void bill(ConsumerRecord<String, String> order) throws Exception {
         Number cents = (Number) JsonParserFactory.getJsonParser().parseMap(order.value()).get("cents");
         long withTax = Math.round(cents.longValue() * 1.2);
-        // The order must not be committed before its invoice is safe.
+        // The order must not be committed before its invoice is acknowledged.
         template.send("invoices", order.key(), "{\"cents\":" + withTax + "}").get();
     }
 

@@ -46,7 +46,7 @@ public @interface EmbeddedOttla {
     /**
      * Settings of the broker like {@code "auto.create.topics.enable=false"}, which can contain placeholders. An unknown
      * name causes a warning. Settings for directories, ZooKeeper and the controller have no effect: the data is in memory,
-     * and ottla lays out its own controller.
+     * and ottla configures its own controller.
      */
     String[] brokerProperties() default {};
 

@@ -171,7 +171,7 @@ record KafkaBrokerMethods(TestBroker broker) {
             // A seek takes effect only when the position is needed, so it would skip what the test sends until then.
             consumer.assignment().forEach(consumer::position);
         } else {
-            // This seek must stay open. Then the consumer drops the Fetch that is under way, which ends at the first
+            // This seek must stay pending. Then the consumer drops the in-flight Fetch, which ends at the first
             // record, and its next poll returns all that is there. Some tests rely on that.
             consumer.seekToBeginning(consumer.assignment());
         }

@@ -58,7 +58,7 @@ final class WithContext implements ContextCustomizerFactory, TestExecutionListen
             if (broker.foreignPort != 0) rejectForeignPort(broker, context.getEnvironment());
 
             var beans = (DefaultListableBeanFactory) context.getBeanFactory();
-            // Spring destroys beans in reverse order, so all clients can still say goodbye.
+            // Spring destroys beans in reverse order, so all clients can still disconnect cleanly.
             beans.registerDisposableBean(BEAN, broker::close);
             beans.registerSingleton(BEAN, broker);
             beans.registerSingleton("ottla", broker.ottla);
