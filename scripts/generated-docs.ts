@@ -69,7 +69,7 @@ function apisText(): string {
     '# APIs',
     '',
     'Derived from the code by `npm run docs`. ottla also serves the versions that Kafka 4 has removed,',
-    'but advertises them only to [old clients](compatibility.md#old-clients).',
+    'but advertises them only to [old clients](differences.md#old-clients).',
     '',
     '| key | API | Kafka 4.4 | here | listeners |',
     '|---|---|---|---|---|',
@@ -96,24 +96,12 @@ function where(api: AnyApi): string {
 
 const range = ([first, last]: readonly [number, number]): string => `${first}–${last}`;
 
+/** Only the first table is generated. */
 function differencesText(): string {
+  const page = readFileSync(join(__dirname, '../docs/reference/differences.md'), 'utf8');
+  const table = /(?<=^\| Apache Kafka 4\.4 \| ottla \| with `strict` \|\n)(\|.*\n)+/m;
+  if (!table.test(page)) throw new Error('differences.md has lost the header of its first table');
   const lines = [
-    '# Where ottla is more forgiving than Kafka',
-    '',
-    'Derived from the code by `npm run docs`. These differences make tests fast and let old clients work. They can also',
-    'let a test pass with ottla that would fail with Apache Kafka. To turn them off, use `strict: true` in `startBroker()`,',
-    '`startCluster()` and the presets, or `--strict` with `ottla start`, `ottla exec` and `ottla cluster`.',
-    'Both set `ottla.strict`. [compatibility.md](compatibility.md) also lists where ottla is stricter, or just different.',
-    '`npm run compat -- differences` checks the table against a running Kafka, and names the claims that it cannot observe.',
-    '',
-    '- A setting that you give wins, also with `strict`.',
-    '- The defaults for *development* apply to all commands and functions. Those for *tests* apply to `ottla exec`,',
-    '  `startBroker()`, `startCluster()` and the presets.',
-    "- A compose file, `--env` and a properties file with `process.roles` get Kafka's defaults also without `strict`.",
-    '- With `strict`, a new classic group needs 3 s and a KIP-848 heartbeat 5 s. The helpers then wait 20 s instead of 4 s.',
-    '  Raise the timeouts of your tests too.',
-    '',
-    '| Apache Kafka 4.4 | ottla | with `strict` |',
     '|---|---|---|',
     ...FAST_DEFAULTS.map(
       ({ kafka, setting, value, use }) =>
@@ -124,7 +112,7 @@ function differencesText(): string {
       ({ kafka, ottla, reason }) => `| ${kafka} | ${ottla} | stays. ${reason} |`,
     ),
   ];
-  return `${lines.join('\n')}\n`;
+  return page.replace(table, () => `${lines.join('\n')}\n`);
 }
 
 function authorizationText(): string {

@@ -274,6 +274,27 @@ test('links in documents lead to existing files', () => {
   expect(broken).toEqual([]);
 });
 
+test('links in documents lead to existing headings', () => {
+  const anchorsOf = (path: string): string[] =>
+    (read(path).match(/(?<=^#+ ).+/gm) ?? []).map((heading) =>
+      heading
+        .toLowerCase()
+        .replace(/[^\w -]/g, '')
+        .replaceAll(' ', '-'),
+    );
+  const broken = allFiles
+    .filter((path) => path.endsWith('.md'))
+    .flatMap((path) =>
+      [...read(path).matchAll(/\]\((?!https?:)([^)#]*)#([^)]+)\)/g)]
+        .filter(
+          ([, file, anchor = '']) =>
+            !anchorsOf(file ? join(path, '..', file) : path).includes(anchor),
+        )
+        .map(([link]) => `${path} ${link}`),
+    );
+  expect(broken).toEqual([]);
+});
+
 test('documents and comments mention only files that exist', () => {
   const exists = (name: string): boolean =>
     allFiles.some((path) => path === name || path.endsWith(`/${name}`));

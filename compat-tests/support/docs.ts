@@ -4,7 +4,7 @@ import { resolve } from 'node:path';
 import { parse } from 'dot-properties';
 import type { Counts } from './suite';
 
-const FILE = resolve(__dirname, '../../docs/reference/compatibility.md');
+const FILE = resolve(__dirname, '../../docs/reference/differences.md');
 const HEAD =
   '| own tests of | version | passed | failed | skipped | known failures | settings that the tests need |\n' +
   '|---|---|---|---|---|---|---|\n';

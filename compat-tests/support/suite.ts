@@ -60,7 +60,7 @@ export interface SuiteOptions {
   readonly seed: number;
   /** False if the run has to be short. A suite may then leave out its longest tests. */
   readonly includesLong: boolean;
-  /** Whether to write the results into docs/reference/compatibility.md. */
+  /** Whether to write the results into docs/reference/differences.md. */
   readonly writesDocs: boolean;
 }
 

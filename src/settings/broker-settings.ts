@@ -1107,7 +1107,7 @@ const ROWS = [
     { valid: atLeast(0) }),
   string('ottla.compatibility.level', null, 'low',
     'The Kafka version whose defaults and topic settings apply, for the test suites of old ' +
-    'clients. `2.4` is the only one; see [compatibility](compatibility.md).',
+    'clients. `2.4` is the only one; see [old clients](differences.md#old-clients).',
     { valid: oneOf('2.4') }),
   bool('ottla.console.enable', null, 'medium',
     'Whether the HTTP port has the [console](../guides/console.md). By default it has, unless ' +

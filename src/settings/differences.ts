@@ -256,9 +256,7 @@ export const PERMANENT_DIFFERENCES = {
   },
   'rare-sequences': {
     kafka: 'Some rare sequences block a transactional id, a group or a reassignment.',
-    ottla:
-      'They complete: see [transactions](compatibility.md#differences-from-kafka) and ' +
-      '[groups](consumer-groups.md#differences-from-apache-kafka-44).',
+    ottla: 'They complete: see [transactions](#transactions) and ' + '[groups](#consumer-groups).',
     reason: 'They depend on races or failures inside Kafka, which no test can rely on.',
   },
   'share-start-offsets': {
@@ -272,7 +270,7 @@ export const PERMANENT_DIFFERENCES = {
     kafka:
       'A share consumer can get records that were deleted or already accepted. A quota can cost ' +
       'a record an attempt, locks can outlive their session, and `by_duration` can fail.',
-    ottla: '[None of this happens](share-groups.md#differences-from-apache-kafka-44).',
+    ottla: '[None of this happens](#share-groups).',
     reason: 'These are faults, and no application can rely on them.',
   },
   'fair-share-sessions': {
@@ -308,7 +306,7 @@ export const PERMANENT_DIFFERENCES = {
     kafka:
       'A member of a streams group can miss its tasks after a lost response, keep the endpoint ' +
       'of a member that has left, or get UNKNOWN_SERVER_ERROR for a missing source topic.',
-    ottla: 'It gets the [right answer](streams-groups.md#differences-from-apache-kafka-44).',
+    ottla: 'It gets the [right answer](#streams-groups).',
     reason: 'These are faults, and no application can rely on them.',
   },
   'share-write-failures': {

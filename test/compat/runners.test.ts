@@ -162,7 +162,7 @@ describe("kafkajs's tests", () => {
     ]);
     const settings = neededSettings(join(ROOT, 'compat-tests/kafkajs/cluster.properties'));
     expect(settings).toContain('ottla.compatibility.level=2.4');
-    const docs = readFileSync(join(ROOT, 'docs/reference/compatibility.md'), 'utf8');
+    const docs = readFileSync(join(ROOT, 'docs/reference/differences.md'), 'utf8');
     expect(docs).toContain(settings.map((setting) => `\`${setting}\``).join(', '));
   });
 });

@@ -1,7 +1,8 @@
 /**
- * The anomalies that Jepsen found in Kafka's transactions in 2024 (KAFKA-17754): requests that arrive
- * late or twice because the client timed out and retried. With transaction.version 2 (KIP-890) they
- * change nothing. With version 1 they do the same as in Kafka (docs/reference/compatibility.md).
+ * The anomalies that Jepsen found in Kafka's transactions in 2024 (KAFKA-17754): requests that
+ * arrive late or twice because the client timed out and retried. With transaction.version 2
+ * (KIP-890) they change nothing. With version 1 they do the same as in Kafka
+ * (docs/reference/differences.md).
  */
 import { metadataRecord } from '../../../src/metadata/records/metadata-record';
 import { EndTxn } from '../../../src/protocol/apis/end-txn';

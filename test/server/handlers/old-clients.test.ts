@@ -1,6 +1,6 @@
 /**
  * Responses for clients from the time when Kafka behaved differently
- * (docs/reference/compatibility.md).
+ * (docs/reference/differences.md).
  */
 import { ApiVersions } from '../../../src/protocol/apis/api-versions';
 import { DescribeConfigs } from '../../../src/protocol/apis/describe-configs';

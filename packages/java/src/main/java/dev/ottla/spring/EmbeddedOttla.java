@@ -69,7 +69,7 @@ public @interface EmbeddedOttla {
     /** Also starts a schema registry, and puts its URL into {@code spring.kafka.properties.schema.registry.url}. */
     boolean registry() default false;
 
-    /** Turns off the defaults that make tests fast, and all else in which ottla is more forgiving than Kafka. */
+    /** Turns off the defaults that make tests fast, and all else in which ottla is more lenient than Kafka. */
     boolean strict() default false;
 
     /**
