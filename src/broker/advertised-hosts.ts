@@ -1,4 +1,7 @@
-/** Finds a common mistake: clients reach the broker, then get an address that does not exist. */
+/**
+ * Detects a common misconfiguration: clients reach the broker, then get an address that does not
+ * exist.
+ */
 import type { Logger } from '../platform/platform';
 import type { ListenerConfig } from '../settings/listeners';
 

@@ -5,7 +5,7 @@ import type { ListeningSocket } from '../platform/platform';
 import type { ListenerOptions, Server } from '../server/server';
 import { isWildcardAddress, type ListenerConfig } from '../settings/listeners';
 
-/** How often it looks for a port that is free on all addresses. */
+/** How many attempts are made to find a port that is free on all addresses. */
 const ATTEMPTS = 20;
 
 /**
@@ -53,7 +53,7 @@ async function bindAll(
     } catch (error) {
       for (const listening of opened) await listening.close();
       if (plan.port !== 0 || systemErrorCode(error) !== 'EADDRINUSE' || attempt === ATTEMPTS) {
-        throw refusal(plan, error);
+        throw bindError(plan, error);
       }
     }
   }
@@ -65,10 +65,10 @@ async function bindFirst(server: Server, plan: Plan, host: string): Promise<List
   } catch (error) {
     if (host === '::' && isWithoutAddress(error)) {
       return server.listen({ ...optionsOf(plan), host: '0.0.0.0' }).catch((again: unknown) => {
-        throw refusal(plan, again);
+        throw bindError(plan, again);
       });
     }
-    throw refusal(plan, error);
+    throw bindError(plan, error);
   }
 }
 
@@ -103,7 +103,7 @@ const optionsOf = (plan: Plan): ListenerOptions => ({
   port: plan.port,
 });
 
-function refusal(plan: Plan, error: unknown): unknown {
+function bindError(plan: Plan, error: unknown): unknown {
   const where = `${plan.host === '' ? 'every address' : plan.host}, port ${plan.port}`;
   switch (systemErrorCode(error)) {
     case 'EADDRINUSE':

@@ -170,8 +170,9 @@ export class BrokerRole {
   }
 
   /**
-   * Whether the rest of the cluster counts on this broker. If it is cut off, its image does not
-   * show that it is fenced, and others may have taken over its partitions and groups.
+   * Whether this broker's session with the controller is still valid. If the broker is partitioned,
+   * its image does not show that it is fenced, and others may have taken over its partitions and
+   * groups.
    */
   get hasSession(): boolean {
     const { settings, quorum } = this.#options;
@@ -191,8 +192,8 @@ export class BrokerRole {
 
   /**
    * New directories get their checkpoints with the first image. These must be durable before the
-   * broker writes records. Otherwise a start after a crash would think that the disk was wiped, and
-   * would take lost records for the gaps of a compaction.
+   * broker writes records. Otherwise, after a crash, the broker would assume that the disk was
+   * wiped, and would mistake lost records for compaction gaps.
    */
   async #whenDirsAreMarked(): Promise<void> {
     const { quorum, logs } = this.#options;
@@ -236,7 +237,7 @@ export class BrokerRole {
     this.#isInImage = true;
     const changes = isFirst ? diff(MetadataImage.empty, image) : delta;
     this.#updateCordons(image);
-    // A coordinator must see its partitions come and go, even if no client asks for it.
+    // A coordinator must see its partitions come and go, even if no client uses it.
     const has = (topic: string): boolean => image.topicByName(topic) !== undefined;
     const groups = has(OFFSETS_TOPIC) ? this.groups : this.#groups;
     const transactions = has(TRANSACTIONS_TOPIC) ? this.transactions : this.#transactions;
@@ -260,7 +261,7 @@ export class BrokerRole {
     this.#lifecycle.reportCordoned(idsOf(cordoned));
   }
 
-  /** Saves the first producer the wait for an id. */
+  /** Prefetches ids, so that the first producer need not wait. */
   async #fetchProducerIds(): Promise<void> {
     try {
       await this.producerIds.fetchFirstBlock();

@@ -57,7 +57,7 @@ export interface MetadataQuorumOptions {
   readonly checkFirstImage: (image: MetadataImage) => void;
   /** The advertised addresses of this node's controller. Empty without the controller role. */
   readonly endpoints: readonly Endpoint[];
-  /** Called if the metadata log fails, or for a bug. This node then has no part in the quorum. */
+  /** Called if the metadata log fails, or for a bug. This node then leaves the quorum. */
   readonly failed: (error: unknown) => void;
   /** Called if another node of the quorum does not accept requests of this node. */
   readonly denied: () => void;
@@ -67,7 +67,7 @@ export class MetadataQuorum implements RaftListener<MetadataRecord>, QuorumAcces
   readonly metadata: MetadataCache;
   /** The traffic on the connections that this node opens to the quorum. */
   readonly channelCounters = new ChannelCounters();
-  /** Those that were committed while this node was the active controller. */
+  /** The unclean elections that were committed while this node was the active controller. */
   uncleanElections = 0;
   readonly #options: MetadataQuorumOptions;
   readonly #loader: MetadataLoader;

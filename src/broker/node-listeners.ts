@@ -72,7 +72,7 @@ export class NodeListeners {
     }
   }
 
-  /** Opens and closes listeners as the current settings say. Logs a failure and never rejects. */
+  /** Opens and closes listeners to match the current settings. Logs a failure and never rejects. */
   update(): Promise<void> {
     this.#updated = this.#updated
       .then(() => this.#update())

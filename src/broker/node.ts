@@ -76,7 +76,7 @@ export class KafkaNode implements TestableNode {
   /** The open listeners. */
   readonly listeners: readonly BoundListener[];
   readonly #failure = deferred<never>();
-  /** Rejects if a bug or a disk that it cannot do without has stopped this node. Never resolves. */
+  /** Rejects if a bug or the failure of an essential disk has stopped this node. Never resolves. */
   readonly failed: Promise<never> = this.#failure.promise;
   readonly activity: Activity;
   readonly #options: NodeOptions;
@@ -103,8 +103,10 @@ export class KafkaNode implements TestableNode {
   #hasStarted = false;
   #isClosing = false;
   #hasFailed = false;
-  /** Rejects if the node cannot start because of its metadata, or of what the other nodes say. */
-  readonly #refusal = deferred<never>();
+  /**
+   * Rejects if the node cannot start because of its metadata, or because the other nodes reject it.
+   */
+  readonly #startupFailure = deferred<never>();
 
   private constructor(options: NodeOptions) {
     const { settings, poisonsReleasedBuffers } = options;
@@ -172,7 +174,7 @@ export class KafkaNode implements TestableNode {
     options.onCreated?.(node);
     try {
       // After such a failure, `#start` may wait for a response that never arrives.
-      await Promise.race([node.#start(), node.failed, node.#refusal.promise]);
+      await Promise.race([node.#start(), node.failed, node.#startupFailure.promise]);
       return node;
     } catch (error) {
       // If the disk or the metadata log has failed, all other errors are consequences of that.
@@ -244,13 +246,13 @@ export class KafkaNode implements TestableNode {
     return this.#server.connections;
   }
 
-  forgetQuotaUsage(): void {
-    this.#quotas.forgetUsage();
-    this.#connectionQuotas.forgetUsage();
+  resetQuotaUsage(): void {
+    this.#quotas.resetUsage();
+    this.#connectionQuotas.resetUsage();
   }
 
-  /** Sends a request to the active controller in the name of this node, so it needs no ACLs. */
-  askController<A extends AnyApi>(api: A, request: RequestDraft<A>): Promise<ResponseOf<A>> {
+  /** Sends a request to the active controller on behalf of this node, so it needs no ACLs. */
+  sendToController<A extends AnyApi>(api: A, request: RequestDraft<A>): Promise<ResponseOf<A>> {
     invariant(this.#controller !== undefined, 'the node has started');
     // The purpose `node` is for fast requests: this one would delay those behind it.
     return this.#controller.sendAsNode(api, request, 'client');
@@ -455,7 +457,7 @@ export class KafkaNode implements TestableNode {
   /** As in Kafka, a node does not start if the others do not accept it. */
   #onDenied(): void {
     if (this.#hasStarted) return;
-    this.#refusal.reject(
+    this.#startupFailure.reject(
       new OperatorError(
         'The other nodes do not accept this node: add the user with which it connects to ' +
           'super.users on all nodes. Without authentication this is User:ANONYMOUS.',
@@ -468,7 +470,7 @@ export class KafkaNode implements TestableNode {
       this.#metadataDir?.fail('using the metadata log', error);
       this.#stopIfDiskFailed();
     } else if (error instanceof OperatorError && !this.#hasStarted) {
-      this.#refusal.reject(error);
+      this.#startupFailure.reject(error);
     } else {
       this.#failStop(error);
     }

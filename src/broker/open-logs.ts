@@ -9,7 +9,7 @@ const PROGRESS_INTERVAL_MS = 2_000;
 
 export type UsedDirs = Pick<LogManager, 'dirs' | 'replicaDirs'>;
 
-/** Leaves out `emptyDirs`. Returns the id of the cluster that the directories belong to. */
+/** Omits `emptyDirs`. Returns the id of the cluster that the directories belong to. */
 export async function openLogs(
   { clock, disk, log }: Platform,
   settings: Settings,
@@ -53,7 +53,7 @@ export function fatalDiskFailure(
   const paths = failed.map(({ path }) => path).join(' and ');
   const reasons = failed.map(({ failure }) => failure?.message.replace(/\.$/, '')).join('; ');
   return new StorageError(
-    `This node cannot work without ${paths}: ${reasons}. Make room on the disk or repair it, ` +
+    `This node cannot work without ${paths}: ${reasons}. Free up space on the disk or repair it, ` +
       'then start the node again.',
     { cause: failed[0]?.failure },
   );

@@ -1,4 +1,4 @@
-/** What settings must be together, each by itself being valid. */
+/** Checks that individually valid settings are consistent with each other. */
 
 import { OperatorError } from '../base/operator-error';
 import type { BrokerSettingName as Name } from '../settings/broker-settings';
@@ -26,7 +26,7 @@ export function checkSettings(settings: Settings): void {
   checkGroupLimits(settings);
 }
 
-/** Whether this node's roles go with what is said of the controllers. */
+/** Checks this node's roles against the quorum settings. */
 function checkQuorum(settings: Settings): void {
   const { nodeId } = settings;
   const voters = staticVoters(settings);
@@ -34,35 +34,37 @@ function checkQuorum(settings: Settings): void {
   if (settings.hasRole('controller')) {
     if (voters.length === 0 || isVoter) return;
     throw new OperatorError(
-      `process.roles has controller, and controller.quorum.voters has no node ${nodeId}: ` +
-        'name this node there too.',
+      `process.roles includes controller, but controller.quorum.voters has no node ${nodeId}: ` +
+        'add this node to the voters.',
     );
   }
   if (isVoter) {
     throw new OperatorError(
-      `process.roles has no controller, and controller.quorum.voters has node ${nodeId}: ` +
+      `process.roles does not include controller, but controller.quorum.voters has node ${nodeId}: ` +
         'give this broker a node.id of its own.',
     );
   }
   if (voters.length === 0 && settings.get('controller.quorum.bootstrap.servers').length === 0) {
     throw new OperatorError(
       'A broker must know its controllers: set controller.quorum.bootstrap.servers, or ' +
-        'controller.quorum.voters where those do not change.',
+        'controller.quorum.voters for a static quorum.',
     );
   }
   if (settings.get('controller.quorum.auto.join.enable')) {
     throw new OperatorError(
-      'controller.quorum.auto.join.enable is for controllers, and process.roles has none.',
+      'controller.quorum.auto.join.enable requires controller in process.roles.',
     );
   }
 }
 
-/** Of the three names of the time that records are kept, only the one in force counts. */
+/** Of the three settings for the retention time, only the effective one is checked. */
 function checkRetention(settings: Settings): void {
   const names = ['log.retention.ms', 'log.retention.minutes', 'log.retention.hours'] as const;
   const inForce = names.find((name) => settings.get(name) !== null);
   if (inForce === undefined || settings.get(inForce) !== 0) return;
-  throw new OperatorError(`${inForce} is 0: give at least 1, or -1 to keep records for ever.`);
+  throw new OperatorError(
+    `${inForce} is 0: set it to at least 1, or to -1 to keep records forever.`,
+  );
 }
 
 function checkAssignors(settings: Settings): void {

@@ -18,6 +18,6 @@ export interface TestableNode {
   readonly replicas: ReplicaManager;
   readonly logs: Pick<LogManager, 'dirs' | 'compactNow'>;
   readonly connections: Server['connections'];
-  /** Forgets how much of their quotas the clients have used. */
-  forgetQuotaUsage(): void;
+  /** Resets the quota usage of all clients. */
+  resetQuotaUsage(): void;
 }

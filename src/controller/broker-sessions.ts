@@ -70,7 +70,7 @@ export class BrokerSessions implements SoftState<BrokerSessionChange> {
     return false;
   }
 
-  /** Brokers whose session has expired, the longest ago first. */
+  /** Brokers whose session has expired, in order of expiry. */
   expired(nowMs: MonotonicMs): readonly NodeId[] {
     return this.byLastContact()
       .filter(([, contactMs]) => nowMs > after(contactMs, this.timeoutMs))

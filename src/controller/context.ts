@@ -85,7 +85,7 @@ export interface PartitionChangeQuota {
   allows(partitions: number): boolean;
 }
 
-/** The same for a request. */
+/** `ControllerNow` plus the client that sent the request. */
 export interface RequestNow extends ControllerNow, RequestClient {}
 
 /**
@@ -138,7 +138,7 @@ export class ControllerContext {
     return this.layersWith(this.image.configOf({ type: 'topic', name: topic }));
   }
 
-  /** The same for a topic that would have these configs. */
+  /** Like `layersOf`, for a topic that would have these configs. */
   layersWith(topic: ReadonlyMap<string, string>): TopicSettingLayers {
     const { nodeId, given } = this.settings;
     return {

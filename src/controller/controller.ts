@@ -167,7 +167,7 @@ export class QuorumController {
     this.notify((machine, ticket) => machine.onBrokerLost(broker, epoch, ticket));
   }
 
-  /** Another request than a heartbeat showed that the broker has applied the record at `offset`. */
+  /** A request other than a heartbeat showed that the broker has applied the record at `offset`. */
   onMetadataApplied(broker: NodeId, offset: Offset): void {
     // Only brokers that are shutting down need this. For others the next heartbeat is soon enough.
     if (this.term?.machine.soft.isAnyShuttingDown !== true) return;

@@ -8,10 +8,10 @@ type LogEffect = Extract<Effect, { kind: 'log' }>;
 
 /** `before` is the metadata image without the records. */
 export function logLines(records: readonly MetadataRecord[], before: MetadataImage): LogEffect[] {
-  return records.flatMap((record) => lineOf(record, before) ?? []);
+  return records.flatMap((record) => logLineOf(record, before) ?? []);
 }
 
-function lineOf(record: MetadataRecord, before: MetadataImage): LogEffect | undefined {
+function logLineOf(record: MetadataRecord, before: MetadataImage): LogEffect | undefined {
   switch (record.type) {
     case 'RegisterBrokerRecord': {
       const { brokerId, brokerEpoch, incarnationId, rack } = record.value;

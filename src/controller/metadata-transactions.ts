@@ -5,7 +5,7 @@
 import { supports } from '../metadata/features';
 import { type MetadataRecord, metadataRecord } from '../metadata/records/metadata-record';
 
-/** The greatest number of records in a batch of the metadata log, as in Kafka. */
+/** The maximum number of records in a batch of the metadata log, as in Kafka. */
 export const MAX_RECORDS_PER_BATCH = 10_000;
 
 export const inTransaction = (

@@ -23,7 +23,7 @@ export function reject(name: ErrorName, message: string): never {
 export const isRejected = (value: unknown): value is Rejected =>
   typeof value === 'object' && value !== null && 'errorCode' in value;
 
-/** The greatest number of records for one request (Kafka's MAX_RECORDS_PER_USER_OP). */
+/** The maximum number of records for one request (Kafka's MAX_RECORDS_PER_USER_OP). */
 export const MAX_RECORDS_PER_REQUEST = 10_000;
 
 /** Rejects the whole request if it needs too many records. */

@@ -75,8 +75,8 @@ const HANDLERS: ReadonlyMap<number, Entry> = new Map([
   fromClients(IncrementalAlterConfigs, incrementalAlterConfigs),
   fromClients(AlterClientQuotas, alterClientQuotas),
   fromClients(ElectLeaders, electLeaders),
-  aboutReassignments(AlterPartitionReassignments, alterReassignments),
-  aboutReassignments(ListPartitionReassignments, listReassignments),
+  forReassignments(AlterPartitionReassignments, alterReassignments),
+  forReassignments(ListPartitionReassignments, listReassignments),
   fromClients(CreateDelegationToken, createDelegationToken),
   fromClients(RenewDelegationToken, renewDelegationToken),
   fromClients(ExpireDelegationToken, expireDelegationToken),
@@ -113,10 +113,10 @@ function fromClients<A extends AnyApi>(api: A, handle: Handler<A>): [number, Ent
 }
 
 /**
- * As in Kafka, clients see reassignments while they are in progress. After waiting for the brokers,
- * short ones would be over.
+ * As in Kafka, clients see reassignments while they are in progress. If the response waited for the
+ * brokers, short ones would already be complete.
  */
-function aboutReassignments<A extends AnyApi>(api: A, handle: Handler<A>): [number, Entry] {
+function forReassignments<A extends AnyApi>(api: A, handle: Handler<A>): [number, Entry] {
   return [api.key, { handle: handle as AnyHandler, waitsForBrokers: false }];
 }
 

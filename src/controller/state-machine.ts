@@ -94,7 +94,7 @@ export class ControllerStateMachine
     return this.decide([], soft, [{ kind: 'respond', ticket, response: undefined }]);
   }
 
-  /** Writes records that no request asks for. */
+  /** Writes records outside of any request. */
   write(records: readonly MetadataRecord[], ticket: Ticket): ControllerDecision {
     return this.decide(records, [], [{ kind: 'respond', ticket, response: undefined }]);
   }
@@ -218,7 +218,7 @@ const timer = (name: string, { nowMs }: ControllerNow, delayMs: number): Effect 
   atMs: after(nowMs, delayMs),
 });
 
-/** The session is still valid at its last millisecond, so the timer fires one later. */
+/** The session is still valid at its last millisecond, so the timer fires 1 ms later. */
 const sessionTimer = (atMs: number): Effect => ({
   kind: 'set-timer',
   name: 'sessions',

@@ -61,7 +61,7 @@ export class ControllerState implements State<MetadataRecord> {
 
   /**
    * Applies the records to a copy of the image. Once a record that cannot be replayed is in the
-   * metadata log, it stops every node at every start.
+   * metadata log, no node can start any more.
    */
   check(records: readonly MetadataRecord[]): void {
     // Only a new controller aborts a transaction. Its other records apply to an older image.

@@ -124,7 +124,7 @@ export class CommittedOffsets {
     for (const producerId of producers) {
       this.#pending.get(producerId)?.remove(groupId, topic, partition);
     }
-    this.#forgetOpen(groupId, topic, partition);
+    this.#removeOpen(groupId, topic, partition);
   }
 
   /** Returns the groups whose offsets were pending. */
@@ -161,10 +161,10 @@ export class CommittedOffsets {
     const producers = this.#openByGroup.get(groupId)?.get(topic)?.get(partition);
     if (producers === undefined) return;
     producers.delete(producerId);
-    if (producers.size === 0) this.#forgetOpen(groupId, topic, partition);
+    if (producers.size === 0) this.#removeOpen(groupId, topic, partition);
   }
 
-  #forgetOpen(groupId: string, topic: string, partition: number): void {
+  #removeOpen(groupId: string, topic: string, partition: number): void {
     const topics = this.#openByGroup.get(groupId);
     const partitions = topics?.get(topic);
     if (topics === undefined || partitions === undefined) return;

@@ -1,6 +1,6 @@
 /**
  * Removes offsets that have expired, offsets of deleted topics, and groups that have nothing left.
- * Works in parts, so that neither a batch nor the time for one part becomes too large.
+ * Works incrementally, to limit both the size of a batch and the time spent in one turn.
  */
 import type { Uuid } from '../base/ids';
 import { after } from '../base/times';

@@ -1,4 +1,4 @@
-/** What `Groups` needs from each kind of group. */
+/** What `Groups` needs from each group type. */
 import type { ErrorCode } from '../protocol/errors';
 import type { Effect, SendResult, Ticket } from '../state-machine/machine';
 import type { HeartbeatRequest, JoinRequest, LeaveRequest, SyncRequest } from './classic/messages';
@@ -7,7 +7,9 @@ import type { CommitRequest, FetchRequest } from './offsets';
 import type { AwaitedMembers } from './rebalance-history';
 import type { GroupTimer } from './timers';
 
-/** To add a kind, implement this in a new directory, and give `Groups` a field named after it. */
+/**
+ * To add a group type, implement this in a new directory, and give `Groups` a field named after it.
+ */
 export interface GroupTypeHandler {
   /** Whether the client may commit offsets for the group. */
   commitError(request: CommitRequest, caller: Caller, isTransactional: boolean): ErrorCode;
@@ -23,10 +25,10 @@ export interface GroupTypeHandler {
   /** Removes a group without members, with its timers. Logs `event` and `fields`. */
   remove(groupId: string, event: string, fields: Readonly<Record<string, unknown>>): GroupDecision;
 
-  /** This node has become the coordinator: start the timers of all groups of this kind. */
+  /** This node has become the coordinator: start the timers of all groups of this type. */
   onLoaded(now: GroupNow): GroupDecision;
   onTimer(timer: GroupTimer, now: GroupNow): GroupDecision;
-  /** The worker thread has answered. Only kinds whose assignor runs on the broker use it. */
+  /** The worker thread has responded. Only group types whose assignor runs on the broker use it. */
   onAssigned?(groupId: string, jobId: string, result: SendResult, now: GroupNow): GroupDecision;
 }
 

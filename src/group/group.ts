@@ -1,4 +1,4 @@
-/** What all kinds of groups have in common. */
+/** What all group types have in common. */
 import type { WallMs } from '../base/times';
 import type { MetadataImage } from '../metadata/image/image';
 import type { Decision, Now } from '../state-machine/machine';
@@ -6,7 +6,7 @@ import type { EpochSoftState } from './epochs/soft-state';
 import type { RebalanceProgress } from './rebalance-history';
 import type { GroupRecord } from './records';
 
-/** The part of a group that offsets, ListGroups and DeleteGroups need, whatever its kind. */
+/** The part of a group that offsets, ListGroups and DeleteGroups need, whatever its type. */
 export interface Group {
   readonly groupId: string;
   readonly type: GroupType;
@@ -26,7 +26,7 @@ export type GroupType = 'classic' | 'consumer' | 'share' | 'streams';
 
 /** The time at which an input is handled, and what groups read from the rest of the node. */
 export interface GroupNow extends Now {
-  /** The newest metadata image, for kinds of groups whose assignor runs on the broker. */
+  /** The newest metadata image, for group types whose assignor runs on the broker. */
   readonly image: MetadataImage;
   /** Makes the ids of new members unique. */
   newUuid(): string;
@@ -47,7 +47,7 @@ export interface Caller {
 
 /** A change to the soft state. */
 export type GroupChange =
-  /** A classic group has changed. Without `group`, a group of any kind was removed. */
+  /** A classic group has changed. Without `group`, a group of any type was removed. */
   | { readonly kind: 'group'; readonly groupId: string; readonly group: Group | undefined }
   | { readonly kind: 'epochs'; readonly groupId: string; readonly soft: EpochSoftState }
   | {

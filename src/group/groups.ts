@@ -1,7 +1,7 @@
 /**
- * The groups of one partition of `__consumer_offsets`. Handles what all kinds of groups have in
- * common: offsets, listing, deletion and expiration. `handlerOf` finds the kind that handles the
- * other requests.
+ * The groups of one partition of `__consumer_offsets`. Handles what all group types have in
+ * common: offsets, listing, deletion and expiration. `handlerOf` finds the handler for the other
+ * requests.
  */
 import type { Uuid } from '../base/ids';
 import type { ResponseDraft } from '../protocol/api';
@@ -60,7 +60,7 @@ export class Groups implements Decider<GroupRecord, GroupChange, GroupNow> {
     this.consumer = new ConsumerGroups(state, live, settings);
   }
 
-  /** The code of these two kinds loads with the first request or record that needs it. */
+  /** The code of these two group types loads with the first request or record that needs it. */
   get share(): ShareGroups {
     if (this.#share === undefined) {
       const { ShareGroups }: typeof import('./share/groups') = require('./share/groups');
@@ -77,12 +77,12 @@ export class Groups implements Decider<GroupRecord, GroupChange, GroupNow> {
     return this.#streams;
   }
 
-  /** The kind that the group belongs to. A group that does not exist yet is a classic one. */
+  /** The handler for the group's type. A group that does not exist yet is a classic one. */
   handlerOf(groupId: string): GroupTypeHandler {
     return this[this.state.epochGroup(groupId)?.type ?? 'classic'];
   }
 
-  /** Who answers JoinGroup, SyncGroup, Heartbeat and LeaveGroup for the group. */
+  /** The handler of JoinGroup, SyncGroup, Heartbeat and LeaveGroup for the group. */
   classicProtocolOf(groupId: string): ClassicProtocol {
     const isConsumerGroup = this.handlerOf(groupId) === this.consumer;
     return isConsumerGroup && !this.consumer.isUnused(groupId) ? this.consumer : this.classic;
@@ -99,8 +99,8 @@ export class Groups implements Decider<GroupRecord, GroupChange, GroupNow> {
     now: GroupNow,
     as?: Producer,
   ): GroupDecision {
-    const kind = this.handlerOf(request.groupId);
-    const errorCode = kind.commitError(request, caller, as !== undefined);
+    const handler = this.handlerOf(request.groupId);
+    const errorCode = handler.commitError(request, caller, as !== undefined);
     if (errorCode !== Errors.NONE) {
       return respond(
         ticket,
@@ -110,7 +110,7 @@ export class Groups implements Decider<GroupRecord, GroupChange, GroupNow> {
     const { records, response } = offsets.commitOffsets(request, this.settings, now);
     const effects: Effect[] = [{ kind: 'respond', ticket, response }];
     if (as !== undefined) return { records, soft: [], effects, as };
-    for (const effect of kind.onCommit(request, now)) effects.push(effect);
+    for (const effect of handler.onCommit(request, now)) effects.push(effect);
     return { records, soft: [], effects };
   }
 
@@ -193,7 +193,7 @@ export class Groups implements Decider<GroupRecord, GroupChange, GroupNow> {
   }
 
   /**
-   * Topics were deleted: groups forget them and the offsets that they have committed for them. If
+   * Topics were deleted: removes them from the groups, together with their committed offsets. If
    * the response is true, there is more to remove, so call this again.
    */
   onTopicsDeleted(
@@ -208,10 +208,12 @@ export class Groups implements Decider<GroupRecord, GroupChange, GroupNow> {
   }
 
   onLoaded(now: GroupNow): GroupDecision {
-    const kinds = new Set(Array.from(this.state.groupIds(), (groupId) => this.handlerOf(groupId)));
+    const handlers = new Set(
+      Array.from(this.state.groupIds(), (groupId) => this.handlerOf(groupId)),
+    );
     return combine([
       setExpirationTimer(now, this.settings.get('offsets.retention.check.interval.ms')),
-      ...Array.from(kinds, (kind) => kind.onLoaded(now)),
+      ...Array.from(handlers, (handler) => handler.onLoaded(now)),
     ]);
   }
 
@@ -249,7 +251,7 @@ export function groupMachine(settings: Settings): GroupMachine {
   return { state, soft, decider: new Groups(state, soft, settings) };
 }
 
-/** Ignores upper and lower case. */
+/** Case-insensitive. */
 function matches(filter: readonly string[], value: string): boolean {
   const lower = value.toLowerCase();
   return filter.length === 0 || filter.some((name) => name.toLowerCase() === lower);

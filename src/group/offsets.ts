@@ -102,7 +102,7 @@ export function commitResponse(
 }
 
 /**
- * Limits the sum to the greatest timestamp. In Kafka it overflows, and the offset expires at once.
+ * Limits the sum to the maximum timestamp. In Kafka it overflows, and the offset expires at once.
  */
 function expiryOf(retentionTimeMs: bigint, now: Now): bigint {
   if (retentionTimeMs === NO_RETENTION) return NO_EXPIRY;

@@ -34,11 +34,11 @@ export interface RebalanceProgress {
 }
 
 const MAX_PER_GROUP = 30;
-/** For all groups together. Clients choose the texts, and the number of groups. */
+/** For all groups together. Clients control the strings and the number of groups. */
 const MAX_CHARACTERS = 256 * 1024;
 const MAX_MEMBERS = 8;
-const MAX_TEXT = 200;
-const NOBODY: SomeMembers = { count: 0, first: [] };
+const MAX_STRING_LENGTH = 200;
+const NO_MEMBERS: SomeMembers = { count: 0, first: [] };
 
 type Entry = { -readonly [Key in keyof Rebalance]: Rebalance[Key] };
 
@@ -73,8 +73,7 @@ export class RebalanceHistory {
       this.#keepNewest(entries, entries.length - 1);
     }
   }
-
-  forget(groupId: string): void {
+  remove(groupId: string): void {
     this.#keepNewest(this.#groups.get(groupId)?.entries ?? [], 0);
     this.#groups.delete(groupId);
   }
@@ -94,7 +93,7 @@ export class RebalanceHistory {
       rebalances: this.#groups.get(groupId)?.entries.map((entry) => ({ ...entry })) ?? [],
       total: Object.values(this.countsOf(groupId)).reduce((sum, count) => sum + count, 0),
       waitingFor: awaited?.members.length
-        ? { ...withMembers(NOBODY, awaited.members), step: awaited.step }
+        ? { ...withMembers(NO_MEMBERS, awaited.members), step: awaited.step }
         : null,
     };
   }
@@ -115,8 +114,8 @@ export class RebalanceHistory {
       reason: shortened(reason),
       causedBy: member === undefined ? null : nameOf(member),
       result: null,
-      joined: NOBODY,
-      left: NOBODY,
+      joined: NO_MEMBERS,
+      left: NO_MEMBERS,
       waitedFor: null,
     };
     entries.push(entry);
@@ -133,7 +132,7 @@ export class RebalanceHistory {
   }
 }
 
-/** The constants stand for the objects that hold the texts. */
+/** The constants estimate the overhead of the objects that hold the strings. */
 function sizeOf({ reason, causedBy, waitedFor, joined, left }: Rebalance): number {
   let size = 200 + reason.length;
   for (const member of [causedBy, waitedFor, ...joined.first, ...left.first]) {
@@ -157,6 +156,10 @@ const nameOf = ({ memberId, clientId, clientHost }: MemberName): MemberName => (
   clientHost,
 });
 
-/** Ids differ at their end. `join` copies, whereas a slice would keep the whole text in memory. */
+/**
+ * Ids differ at their end. `join` copies, whereas a slice would keep the whole string in memory.
+ */
 const shortened = (text: string): string =>
-  text.length <= MAX_TEXT ? text : [text.slice(0, MAX_TEXT - 41), text.slice(-40)].join('…');
+  text.length <= MAX_STRING_LENGTH
+    ? text
+    : [text.slice(0, MAX_STRING_LENGTH - 41), text.slice(-40)].join('…');

@@ -1,6 +1,6 @@
 /**
- * The state of all groups of one partition of `__consumer_offsets`. `GroupState` is what the
- * records say. `LiveGroups` has what changed since: a crash may lose it, because members join
+ * The state of all groups of one partition of `__consumer_offsets`. `GroupState` is replayed from
+ * the records. `LiveGroups` has what changed since: a crash may lose it, because members join
  * again.
  */
 
@@ -25,7 +25,7 @@ interface EpochGroupType {
   readonly create: (groupId: string) => EpochGroup;
 }
 
-/** The kinds of groups that write each step. A rare kind loads with its first record. */
+/** The group types that log every change. A rarely used type loads with its first record. */
 const EPOCH_GROUP_TYPES: readonly EpochGroupType[] = [
   { type: 'consumer', prefix: 'ConsumerGroup', create: (groupId) => new ConsumerGroup(groupId) },
   {
@@ -113,36 +113,37 @@ export class GroupState implements State<GroupRecord> {
   }
 
   /**
-   * The offset of the group's metadata record. If there is no group: of the newest removal of one.
+   * The offset of the group's metadata record. For a missing group, that of the newest group
+   * tombstone.
    */
   metadataOffsetOf(groupId: string): Offset {
     return this.#groups.get(groupId)?.offset ?? this.#lastRemoval;
   }
 
   /**
-   * The offset of the group's newest record, committed offsets included. If there is no group: of
-   * the newest removal of one.
+   * The offset of the group's newest record, committed offsets included. For a missing group, that
+   * of the newest group tombstone.
    */
   lastOffsetOf(groupId: string): Offset {
     return this.#lastOffsets.get(groupId) ?? this.#lastRemoval;
   }
 
-  /** The offset of the newest record of all. */
+  /** The offset of the newest record in the log. */
   get lastOffset(): Offset {
     return this.#lastOffset;
   }
 
   /** After compaction, any record can be the first of its group, and a tombstone the only one. */
   #replayStep(record: EpochRecord, offset: Offset): void {
-    const kind = EPOCH_GROUP_TYPES.find(({ prefix }) => record.type.startsWith(prefix));
-    invariant(kind !== undefined, 'each record with a group id belongs to a kind of group');
+    const groupType = EPOCH_GROUP_TYPES.find(({ prefix }) => record.type.startsWith(prefix));
+    invariant(groupType !== undefined, 'each record with a group id belongs to a group type');
     const { groupId } = record.key;
     const stored = this.epochGroup(groupId);
-    const known = stored?.type === kind.type ? stored : undefined;
+    const known = stored?.type === groupType.type ? stored : undefined;
     if (known === undefined && record.value === null) return;
-    const group: EpochGroup = known ?? kind.create(groupId);
+    const group: EpochGroup = known ?? groupType.create(groupId);
     group.replay(record);
-    const isRemoved = record.type === `${kind.prefix}Metadata` && record.value === null;
+    const isRemoved = record.type === `${groupType.prefix}Metadata` && record.value === null;
     this.#store(groupId, isRemoved ? null : group, offset);
   }
 
@@ -191,7 +192,7 @@ export class LiveGroups implements SoftState<GroupChange> {
     } else if (change.group !== undefined) this.#groups.set(change.groupId, change.group);
     else {
       for (const map of [this.#groups, this.#epochs]) map.delete(change.groupId);
-      this.rebalances.forget(change.groupId);
+      this.rebalances.remove(change.groupId);
     }
   }
 
@@ -204,7 +205,7 @@ export class LiveGroups implements SoftState<GroupChange> {
     return group?.type === 'classic' ? (group as ClassicGroup) : undefined;
   }
 
-  /** It is of the group's kind, because a group is removed before it changes its kind. */
+  /** It matches the group's type, because a group is removed before it changes its type. */
   softStateOf<Soft extends EpochSoftState>(groupId: string): Soft | undefined {
     return this.#epochs.get(groupId) as Soft | undefined;
   }

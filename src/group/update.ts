@@ -1,4 +1,4 @@
-/** Collects what one input does to one group of any kind: records, responses, timers, log lines. */
+/** Collects what one input does to one group of any type: records, responses, timers, log lines. */
 import { after } from '../base/times';
 import type { Settings } from '../settings/settings';
 import type { Effect, Ticket, TimerName } from '../state-machine/machine';
@@ -59,20 +59,20 @@ export class GroupUpdate {
     this.changes.push({ kind: 'rebalance', groupId, atMs: now.wallMs, progress });
   }
 
-  /** Also does all that `decision` does. */
+  /** Merges `decision` into this update. */
   include({ records, soft, effects }: GroupDecision): void {
     for (const record of records) this.records.push(record);
     for (const change of soft) this.changes.push(change);
     for (const effect of effects) this.effects.push(effect);
   }
 
-  /** `readsAt`: the offset of the newest record that the responses show. */
+  /** `readsAt`: the newest offset that the responses depend on. */
   decision(readsAt: number): GroupDecision {
     return { records: this.records, soft: this.changes, effects: this.effects, readsAt };
   }
 }
 
-/** One decision that does what all of them do, in order. */
+/** Merges the decisions, in order. */
 export function combine(decisions: readonly GroupDecision[]): GroupDecision {
   return {
     records: decisions.flatMap((decision) => decision.records),

@@ -105,7 +105,7 @@ export const unsupportedFeatures = (finalized: ReadonlyMap<string, number>): str
 export function singleNodeOnlyReason(finalized: ReadonlyMap<string, number>): string | undefined {
   const names = unsupportedFeatures(finalized).join(', ');
   if (names === '') return undefined;
-  return `The controller does not support ${names}. Disable that before you add nodes.`;
+  return `The controller does not support ${names}. Disable it before you add nodes.`;
 }
 
 /**

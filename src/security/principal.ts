@@ -1,4 +1,4 @@
-/** Who a client is, as authentication found out. */
+/** The identity of a client, as established by authentication. */
 export interface Principal {
   /** `User` for all principals that Kafka creates. */
   readonly type: string;
@@ -11,9 +11,9 @@ export interface Principal {
 export const ANONYMOUS: Principal = { type: 'User', name: 'ANONYMOUS' };
 
 /** As in ACLs and settings, for example `User:alice`. */
-export const principalText = ({ type, name }: Principal): string => `${type}:${name}`;
+export const formatPrincipal = ({ type, name }: Principal): string => `${type}:${name}`;
 
-/** The opposite of `principalText`. Names can contain colons. */
+/** The inverse of `formatPrincipal`. Names can contain colons. */
 export function parsePrincipal(text: string): Principal {
   const colon = text.indexOf(':');
   return { type: text.slice(0, colon), name: text.slice(colon + 1) };

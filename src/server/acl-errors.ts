@@ -1,4 +1,4 @@
-/** What clients get for a resource that their ACLs do not allow, as in Kafka. */
+/** The authorization error for each resource type, as in Kafka. */
 import { Errors } from '../protocol/errors';
 
 export const ACL_ERRORS = {

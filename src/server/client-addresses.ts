@@ -44,16 +44,16 @@ const BOOTSTRAP_APIS: ReadonlySet<number> = new Set(
     PushTelemetry,
   ].map(({ key }) => key),
 );
-/** A client that can connect asks for its brokers fewer times than this before it does. */
-const MAX_QUESTIONS = 5;
-const QUESTIONS_WINDOW_MS = 60_000;
+/** A client that can reach its brokers connects before it has sent this many Metadata requests. */
+const MAX_LOOKUPS = 5;
+const LOOKUP_WINDOW_MS = 60_000;
 /** A client that got an address that looks wrong has this long to prove that it works. */
 const CONNECT_TIMEOUT_MS = 5_000;
 const MAX_CLIENTS = 1_000;
 
 interface Bootstrapping {
-  /** How often the client has asked for the broker of a topic since `sinceMs`. */
-  questions: number;
+  /** How often the client has looked up the leader of a topic since `sinceMs`. */
+  lookups: number;
   sinceMs: MonotonicMs;
   /** The client has connected, or the warning is logged. */
   isSettled: boolean;
@@ -146,7 +146,7 @@ export class ClientAddresses {
     // In a cluster, a client may need only the other brokers.
     if (image.brokers.size > 1) return;
 
-    // Health checks list all topics again and again, and other clients wait for a missing topic.
+    // Health checks list all topics repeatedly, and other clients wait for a missing topic.
     // Neither has a reason to connect.
     const first = topics?.[0]?.name;
     // Health checks in containers also ask only for the brokers, as admin clients do.
@@ -154,19 +154,19 @@ export class ClientAddresses {
     const hasReason = first
       ? image.topicByName(first) !== undefined
       : topics !== null && mayBeAdmin;
-    if (!hasReason || clock.monotonicMs() - client.sinceMs > QUESTIONS_WINDOW_MS) {
-      client.questions = 0;
+    if (!hasReason || clock.monotonicMs() - client.sinceMs > LOOKUP_WINDOW_MS) {
+      client.lookups = 0;
       client.sinceMs = clock.monotonicMs();
     }
-    if (hasReason) client.questions += 1;
-    if (client.questions >= MAX_QUESTIONS) warn();
+    if (hasReason) client.lookups += 1;
+    if (client.lookups >= MAX_LOOKUPS) warn();
   }
 
   #clientOf({ clientHost }: Session, clientId: string | null): Bootstrapping {
     const key = `${clientHost} ${clientId?.slice(0, 100)}`;
     const known = this.#clients.get(key);
     if (known !== undefined) return known;
-    const client = { questions: 0, sinceMs: this.platform.clock.monotonicMs(), isSettled: false };
+    const client = { lookups: 0, sinceMs: this.platform.clock.monotonicMs(), isSettled: false };
     this.#clients.set(key, client);
     return client;
   }
@@ -179,7 +179,7 @@ function fixFor(isOnHost: boolean, isLocalhost: boolean, isAutomatic: boolean): 
           'client that is not on the host, set advertised.listeners to the address that it uses'
       : 'set advertised.listeners to the address with which the client bootstraps';
   }
-  const problem = isLocalhost && !isOnHost ? 'localhost is the own machine of each client: ' : '';
+  const problem = isLocalhost && !isOnHost ? "localhost is each client's own machine: " : '';
   return (
     `${problem}put the address with which the client bootstraps into advertised.listeners, ` +
     "or remove KAFKA_ADVERTISED_LISTENERS in ottla's image to give each client one that works"

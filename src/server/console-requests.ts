@@ -1,8 +1,8 @@
 /**
- * Recognizes the requests that another node sends for its console or its metrics. They must leave
- * no trace, so a client must not be able to send one. A user name cannot prove that, because most
- * listeners have no logins. Instead, the client id contains the incarnation id of the receiving
- * broker. It is random for each start, and only nodes can read it, in the metadata log.
+ * Recognizes the requests that another node sends for its console or its metrics. They are not
+ * logged or counted, so a client must not be able to forge one. A user name cannot prove that,
+ * because most listeners have no logins. Instead, the client id contains the incarnation id of the
+ * receiving broker. It is random for each start, and only nodes can read it, in the metadata log.
  */
 import type { Broker } from '../metadata/image/brokers';
 import type { Services } from './services';

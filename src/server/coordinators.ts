@@ -48,7 +48,7 @@ export interface Coordinators<D, R, S, N extends Now> {
     decide: CoordinatorRequest<D, R, S, N>,
     onError: (errorCode: ErrorCode) => Response,
   ): Response | Promise<Response>;
-  /** The responses of all coordinators on this node. Leaves out those that have just moved away. */
+  /** The responses of all coordinators on this node. Omits those that have just moved away. */
   requestAll<Response>(decide: CoordinatorRequest<D, R, S, N>): Promise<readonly Response[]>;
   /** Writes a transaction marker to a partition of the topic. Rejects like `request`. */
   completeTransaction(partition: number, marker: Marker): Promise<void>;

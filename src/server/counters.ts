@@ -42,10 +42,10 @@ export class TopicCounters {
   /** Record batches for followers. */
   replicationBytesOut = 0;
   produceRequests = 0;
-  /** As in Kafka, this leaves out routine errors, such as NOT_LEADER_OR_FOLLOWER. */
+  /** As in Kafka, this omits routine errors, such as NOT_LEADER_OR_FOLLOWER. */
   failedProduceRequests = 0;
   fetchRequests = 0;
-  /** As in Kafka, only unexpected errors count: a damaged log, or a bug. */
+  /** As in Kafka, only unexpected errors count: a corrupt log, or a bug. */
   failedFetchRequests = 0;
   /** Undefined until the topic gets a record. */
   writes: RecentWrites | undefined;

@@ -19,7 +19,7 @@ import { ApiError, Errors, MalformedFrameError } from '../protocol/errors';
 import { readRequestHeader, writeResponseFrame } from '../protocol/header';
 import type { Part } from '../protocol/schema';
 import { CLUSTER, operationName } from '../security/authorizer/operations';
-import { principalText } from '../security/principal';
+import { formatPrincipal } from '../security/principal';
 import type { Activity } from '../tools/observer/observer';
 import { ACL_ERRORS } from './acl-errors';
 import type { ClientAddresses } from './client-addresses';
@@ -41,7 +41,10 @@ import {
 } from './request-budget';
 import type { Services } from './services';
 
-/** A login needs no arrays. With these few, a client that sends another request gets an error. */
+/**
+ * A login needs no arrays. A few items are allowed so that other requests still get an error
+ * response.
+ */
 const MAX_ITEMS_DURING_LOGIN = 100;
 
 /** Lets test helpers watch and change the requests that arrive on connections. */
@@ -98,7 +101,7 @@ export class Dispatcher {
       session.clientId = clientId ?? '';
       session.isConsole ||= isConsoleClientId(clientId, services);
     }
-    // An Envelope must hold any request within the budget, or a client could get it refused.
+    // An Envelope must hold any request within the budget, or a client could get it rejected.
     if (api === Envelope && !isLoggingIn) reader.limit(2 * Math.max(maxItems, DEFAULT_MAX_ITEMS));
     const isAllowed = authenticator?.allows(api) ?? true;
     const handler = this.registry.find(api.key, listenerType);
@@ -141,7 +144,7 @@ export class Dispatcher {
       if (isRemoved) this.#removedVersions.report(request, services.logger);
       if (session.isBootstrapping) this.addresses?.observe(request, services);
       request.result = encodeIfLarge(api, this.#handle(request, services), request, services);
-    } else request.result = authenticator?.refuse(api, request.body, request);
+    } else request.result = authenticator?.reject(api, request.body, request);
     request.stopwatch?.stop();
     return request;
   }
@@ -242,7 +245,9 @@ export function handleRequest(
   }
 }
 
-/** Kafka's response has no message, and clients report little, so only the log can tell the fix. */
+/**
+ * Kafka's response has no message, and clients report little, so only the log can explain the fix.
+ */
 function disabled(
   api: AnyApi,
   body: unknown,
@@ -263,7 +268,7 @@ function checkAcls(
 ): void {
   const { cluster, transactionalId, group } = requires ?? {};
   if (cluster !== undefined && !session.isAllowed(cluster, CLUSTER)) {
-    const user = principalText(session.principal);
+    const user = formatPrincipal(session.principal);
     const message = `${user} needs the operation ${operationName(cluster)} for ${api.name}.`;
     throw new ApiError(Errors.CLUSTER_AUTHORIZATION_FAILED, message);
   }

@@ -1,4 +1,4 @@
-/** How an API is served. Each handler is a value made with `serve`. */
+/** How an API is served. Each handler is created with `serve`. */
 import type { AnyApi, ApiListener, RequestOf, ResponseDraft, Versions } from '../protocol/api';
 import type { AclOperation } from '../security/authorizer/operations';
 import type { RequestContext } from './context';
@@ -34,7 +34,7 @@ export interface Handler<A extends AnyApi> {
   /** Types of listeners that serve the API. Default: `api.listeners`. */
   readonly listeners?: readonly ApiListener[];
   /**
-   * What must be enabled. Otherwise the dispatcher answers UNSUPPORTED_VERSION before it checks any
+   * What must be enabled. Otherwise the dispatcher returns UNSUPPORTED_VERSION before it checks any
    * ACL, as Kafka does, and logs how to enable it.
    */
   readonly enabledBy?: Requirement;

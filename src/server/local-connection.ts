@@ -27,7 +27,7 @@ const WATCH_INTERVAL_MS = 250;
 const TURN_BYTES = 1024 * 1024;
 
 export interface LocalOptions {
-  /** A clock that goes on while the node is paused or killed. */
+  /** A clock that keeps running while the node is paused or killed. */
   readonly clock: Clock;
   readonly clientId: string;
   /** See `Session.isConsole`. */
@@ -71,10 +71,10 @@ export function localConnection(
         if (api.key === Produce.key || api.key === Fetch.key) await nextTurn(clock);
         return response;
       } catch (error) {
-        // A long poll ends now, as it does when a client leaves.
+        // A long poll ends now, as it does when a client disconnects.
         for (const callback of [...onClosed]) callback();
         if (!(error instanceof CloseConnection)) throw error;
-        throw new ChannelError('closed', `${who} refused the request: ${error.message}`, error);
+        throw new ChannelError('closed', `${who} rejected the request: ${error.message}`, error);
       } finally {
         pending.delete(cancel);
         watching?.cancel();

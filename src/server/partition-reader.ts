@@ -30,7 +30,7 @@ const ALWAYS_READ = 500;
 const MAX_READ_MS = 10;
 /** A request may load this much from the disk, even if its response is smaller. */
 const MIN_LOAD_BYTES = 8 * 1024 * 1024;
-/** To look at more partitions twice would make the turn too long. */
+/** Visiting more partitions twice would make the turn too long. */
 const MAX_LOADED_PARTITIONS = 5000;
 
 interface ReadOptions extends Pick<ReadRequest, 'upTo' | 'isLeaderRequired'> {
@@ -145,7 +145,10 @@ export class PartitionReader {
     return this.options.redirect?.(partition, wanted) ?? partition.read(read);
   }
 
-  /** What a test's reset has removed is a gap, as after compaction, and not out of range. */
+  /**
+   * Offsets that a test's reset has removed count as a gap, as after compaction, not as out of
+   * range.
+   */
   #offsetOf({ log }: Partition, { fetchOffset }: FetchRequestPartition): bigint {
     const firstOffset = (log && this.context.session.removedUpTo?.(log)) ?? 0;
     const isInGap = firstOffset > 0 && fetchOffset >= 0n && fetchOffset < firstOffset;

@@ -4,7 +4,7 @@ import { safeText } from '../platform/log-fields';
 import type { Logger } from '../platform/platform';
 import type { InFlightRequest } from './connection/in-flight-request';
 
-/** Clients can invent ids. This limits both the memory and the number of lines. */
+/** Clients choose their own ids. This limits both the memory and the number of lines. */
 const MAX_CLIENT_IDS = 100;
 const MAX_PRINTED_ID_LENGTH = 200;
 

@@ -1,5 +1,5 @@
 /**
- * Refuses requests that would delay other clients, and encodes large responses over several turns.
+ * Rejects requests that would delay other clients, and encodes large responses over several turns.
  * See docs/decisions/request-budget.md.
  */
 
@@ -91,7 +91,7 @@ export class LongIds {
   }
 }
 
-/** An error response is no option: most of them repeat every item of the request. */
+/** An error response is not an option: most of them repeat every item of the request. */
 function overBudget({ name }: AnyApi, what: string, clientId: string | null): CloseConnection {
   return new CloseConnection(`${name} has ${what}`, { fields: { clientId, fix: FIX } });
 }

@@ -316,7 +316,7 @@ function closeNonReaders(connections: Iterable<Connection>, nowMs: MonotonicMs):
     keptBytes += bytes;
     if (keptBytes <= MAX_UNREAD_BYTES) continue;
     const fields = { bytes, fix: 'find out why the client is stuck' };
-    connection.closeWithReason('memory is short, and the client does not read responses', fields);
+    connection.closeWithReason('memory is low, and the client does not read responses', fields);
   }
 }
 

@@ -41,7 +41,7 @@ export interface Services {
   readonly listeners: { problemOf(settings: Settings): string | undefined };
   /** Undefined while no client has a quota. */
   readonly quotas: ClientQuotas | undefined;
-  /** Undefined if everyone may do everything. Handlers ask `context.session.isAllowed`. */
+  /** Undefined if everyone may do everything. Handlers call `context.session.isAllowed`. */
   readonly authorizer: Authorizer | undefined;
   /** What clients do on this node, for metrics and the console. */
   readonly activity: Activity;
@@ -74,7 +74,7 @@ export interface ShareServices {
   readonly groupStates: GroupStates;
   readonly endOffsets: EndOffsets;
   readonly persister: Persister;
-  /** For admin requests. However much they ask, no acknowledgement waits behind them. */
+  /** For admin requests. However large they are, no acknowledgement waits behind them. */
   readonly summaries: SummaryReader;
   readonly deadLetters: DeadLetters;
   readonly leader: SharePartitionManager;
@@ -102,7 +102,10 @@ export interface ControllerAccess {
     context: RequestContext,
     services: Services,
   ): Promise<ResponseDraft<A> | EncodedResponse>;
-  /** The same for a request that this broker has made or changed for the client in `context`. */
+  /**
+   * Like `forward`, for a request that this broker has created or changed for the client in
+   * `context`.
+   */
   send<A extends AnyApi>(
     api: A,
     request: RequestDraft<A>,

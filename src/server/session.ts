@@ -16,15 +16,15 @@ import { ANONYMOUS, type Principal } from '../security/principal';
 import type { Address, SecurityProtocol } from '../settings/listeners';
 import type { SaslAuthenticator } from './connection/sasl-authenticator';
 
-/** One request can name 50,000 resources, and noting each denial would stall the event loop. */
-const MAX_NOTED_DENIALS = 100;
+/** One request can name 50,000 resources, and reporting each denial would stall the event loop. */
+const MAX_REPORTED_DENIALS = 100;
 
 /** The address at which one client reaches this broker. */
 export interface OwnAddress extends Address {
   readonly nodeId: NodeId;
 }
 
-/** Why a client cannot go on. Nothing in it may be a password. */
+/** Why a client was rejected. It must not contain a password. */
 export interface Refused {
   readonly kind: 'login' | 'handshake' | 'closed';
   readonly reason: string;
@@ -79,7 +79,7 @@ export class Session implements AclClient {
   readonly authorizer: Authorizer | undefined;
   readonly observer: SessionObserver | undefined;
   readonly openedMs: number;
-  /** That of the latest request; empty if there is none. */
+  /** The client id of the latest request; empty if there is none. */
   clientId: string;
   /** The socket is not read while requests wait in it. The client may then be gone unnoticed. */
   isReadingPaused = false;
@@ -96,7 +96,7 @@ export class Session implements AclClient {
   isBootstrapping = true;
   /**
    * The client is a node's console, metrics or schema registry (`console-requests.ts`). Its
-   * requests are not counted or recorded, meet no quotas or injected faults, and create no internal
+   * requests are not counted or recorded, bypass quotas and injected faults, and create no internal
    * topics.
    */
   isConsole = false;
@@ -137,18 +137,19 @@ export class Session implements AclClient {
   isAllowed(operation: AclOperation, resource: Resource): boolean {
     if (this.isAllowedSilently(operation, resource)) return true;
     this.authorizer?.reportDenied(this, operation, resource);
-    if (this.deniedCount++ < MAX_NOTED_DENIALS) this.observer?.onDenied(this, operation, resource);
+    if (this.deniedCount++ < MAX_REPORTED_DENIALS)
+      this.observer?.onDenied(this, operation, resource);
     return false;
   }
 
-  /** Records why the node turns this client away. */
+  /** Records why the node rejects this client. */
   reportRefused(refused: Refused): void {
     this.observer?.onRefused(this, refused);
   }
 
   /**
-   * The same without a log line. For resources that the client did not ask for, and if another ACL
-   * suffices.
+   * Like `isAllowed`, without a log line. For resources that the client did not request, and if
+   * another ACL suffices.
    */
   isAllowedSilently(operation: AclOperation, resource: Resource): boolean {
     const { authorizer } = this;

@@ -81,7 +81,10 @@ function runTurn<Item, Result>(
   return results.length === items.length;
 }
 
-/** The same for the partitions of topics. Returns each topic with the results of its partitions. */
+/**
+ * Like `mapInTurns`, for the partitions of topics. Returns each topic with the results of its
+ * partitions.
+ */
 export function mapPartitionsInTurns<Partition, Result>(
   topics: readonly { readonly name: string; readonly partitions: readonly Partition[] }[],
   clock: TurnClock,

@@ -1,4 +1,4 @@
-/** Checks the form of the acknowledgements in a request. Their meaning is in share-partition.ts. */
+/** Validates the acknowledgements in a request. `share-partition.ts` applies them. */
 import type { Offset } from '../base/ids';
 import { ACKNOWLEDGE_TYPES, type AcknowledgeType } from './record-state';
 

@@ -7,7 +7,7 @@ import { CorruptRecordError } from '../protocol/records/corrupt-record-error';
 import { type BatchRecord, readRecords } from '../protocol/records/record';
 import type { DeadLetterRange } from './persister';
 
-/** One record that a group has given up. */
+/** A record that a group could not process. */
 export type DeadLetterSource = Pick<DeadLetterRange, 'deliveryCount' | 'cause'> & {
   readonly offset: Offset;
 };
@@ -27,10 +27,12 @@ export interface DeadLetterBatchInput {
 }
 
 export interface DeadLetterBatch {
-  /** One batch, with a letter for each of the first `count` records. */
+  /** One batch, with a dead letter for each of the first `count` records. */
   readonly batch: Uint8Array;
   readonly count: number;
-  /** How many letters lack their key and value, because the original is gone or too large. */
+  /**
+   * How many dead letters lack their key and value, because the original is deleted or too large.
+   */
   readonly missingCopies: number;
 }
 
@@ -39,9 +41,9 @@ const MESSAGES = {
   'delivery-limit': 'Offset delivery count exceeded the threshold.',
 } as const;
 
-/** Several letters share a batch only up to this size, even if the topic allows more. */
+/** A batch of several dead letters is limited to this size, even if the topic allows more. */
 const SHARED_BATCH_BYTES = 1024 * 1024;
-/** At least the bytes for the lengths and deltas of a letter and its six headers. */
+/** An upper bound for the lengths and deltas of a dead letter and its six headers. */
 const DEAD_LETTER_OVERHEAD = 48;
 
 /** Copying can decompress large batches, so it belongs on the worker thread. */
@@ -53,7 +55,7 @@ export const buildDeadLetterBatchTask = {
 export function buildDeadLetterBatch(input: DeadLetterBatchInput): DeadLetterBatch {
   const { records, source, timestamp, maxBytes } = input;
   const originals = source && originalsIn(source, input);
-  const letters: RecordIn[] = [];
+  const deadLetters: RecordIn[] = [];
   let missingCopies = 0;
   let bytes = batch.BATCH_OVERHEAD;
   for (const record of records) {
@@ -61,13 +63,13 @@ export function buildDeadLetterBatch(input: DeadLetterBatchInput): DeadLetterBat
     const original = originals?.take(record.offset);
     const copy = original && { timestamp, headers, key: original.key, value: original.value };
     const fits = copy !== undefined && fitsAlone(copy, maxBytes);
-    const letter = fits ? copy : { timestamp, headers, key: null, value: null };
-    bytes += sizeOf(letter);
-    if (letters.length > 0 && bytes > Math.min(maxBytes, SHARED_BATCH_BYTES)) break;
-    letters.push(letter);
+    const deadLetter = fits ? copy : { timestamp, headers, key: null, value: null };
+    bytes += sizeOf(deadLetter);
+    if (deadLetters.length > 0 && bytes > Math.min(maxBytes, SHARED_BATCH_BYTES)) break;
+    deadLetters.push(deadLetter);
     if (source !== undefined && !fits) missingCopies++;
   }
-  return { batch: buildBatch(letters), count: letters.length, missingCopies };
+  return { batch: buildBatch(deadLetters), count: deadLetters.length, missingCopies };
 }
 
 /** The original's own headers are never copied, as in Kafka. */
@@ -95,8 +97,9 @@ const sizeOf = ({ key, value, headers }: DeadLetter): number =>
     DEAD_LETTER_OVERHEAD + (key?.length ?? 0) + (value?.length ?? 0),
   );
 
-const fitsAlone = (letter: DeadLetter, maxBytes: number): boolean =>
-  batch.BATCH_OVERHEAD + sizeOf(letter) <= maxBytes || buildBatch([letter]).length <= maxBytes;
+const fitsAlone = (deadLetter: DeadLetter, maxBytes: number): boolean =>
+  batch.BATCH_OVERHEAD + sizeOf(deadLetter) <= maxBytes ||
+  buildBatch([deadLetter]).length <= maxBytes;
 
 /** Finds records by ascending offsets. Decompresses only the batches that have one of them. */
 function originalsIn(source: Uint8Array, { maxBytes }: DeadLetterBatchInput) {
@@ -122,7 +125,7 @@ function originalsIn(source: Uint8Array, { maxBytes }: DeadLetterBatchInput) {
           current = next.value;
         }
       } catch (error) {
-        // The batch is damaged or decompresses beyond the limit. The caller reports that.
+        // The batch is corrupt or decompresses beyond the limit. The caller reports that.
         if (!(error instanceof CorruptRecordError)) throw error;
       }
       return current?.offset === offset ? current : undefined;

@@ -37,7 +37,7 @@ export interface StateChange {
   /** As `read` returned it. */
   readonly stateEpoch: number;
   readonly leaderEpoch: LeaderEpoch;
-  /** The stored start offset never falls. */
+  /** The stored start offset never decreases. */
   readonly startOffset: Offset;
   /** How many records above the start offset are acknowledged or archived. */
   readonly deliveryCompleteCount: number;
@@ -53,22 +53,22 @@ export interface PersisterError {
   readonly errorMessage: string | null;
 }
 
-/** Use `'errorCode' in result` to tell the two apart. */
+/** Use `'errorCode' in result` to detect an error. */
 export type Persisted<Result = { readonly isStored: true }> = Result | PersisterError;
 
 /**
  * The share coordinator cannot tell whether a request to initialize or delete is outdated. So the
- * persister asks this before it repeats one, and ends with NOT_COORDINATOR if it may not.
+ * persister calls this before each retry, and fails with NOT_COORDINATOR if it may not retry.
  */
 export type MayRetry = () => Promise<boolean>;
 
 /**
- * No method rejects. Each resolves when the result is replicated. It tries again for a limited time
+ * No method rejects. Each resolves when the result is replicated. It retries for a limited time
  * while the coordinator moves, loads or cannot be reached, and then resolves with the last error.
  * After such an error, a change may or may not be stored. Calls for one key take effect in order.
  */
 export interface Persister {
-  /** Forgets all states of records. FENCED_STATE_EPOCH if the stored epoch is higher. */
+  /** Clears all record states. FENCED_STATE_EPOCH if the stored epoch is higher. */
   initialize(
     key: SharePartitionKey,
     stateEpoch: number,
@@ -89,11 +89,11 @@ export interface Persister {
 }
 
 export interface SummaryReader {
-  /** Like `Persister.readSummary` for each key, but it asks for only a few at a time. */
+  /** Like `Persister.readSummary` for each key, but with only a few requests in flight. */
   readSummaries(keys: readonly SharePartitionKey[]): Promise<readonly Persisted<StateSummary>[]>;
 }
 
-/** Records that a share group gives up, with the number of their deliveries. */
+/** Records that a share group could not process, with their delivery count. */
 export interface DeadLetterRange {
   readonly firstOffset: Offset;
   readonly lastOffset: Offset;
@@ -107,7 +107,7 @@ export interface DeadLetters {
   isEnabled(groupId: string): boolean;
   /**
    * Call it on the partition's leader, after `archiving` is stored and before `archived` is. If a
-   * record gets no letter, it logs why. It rejects only after a bug, which stops the node.
+   * record cannot be written, it logs why. It rejects only after a bug, which stops the node.
    */
   write(key: SharePartitionKey, ranges: readonly DeadLetterRange[]): Promise<void>;
 }

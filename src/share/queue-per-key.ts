@@ -2,7 +2,7 @@
 import { deferred } from '../base/deferred';
 
 export class QueuePerKey<Item = void> {
-  /** Resolves when the last work of the key is over. An idle key has no entry. */
+  /** Resolves when the key's last task has settled. An idle key has no entry. */
   readonly #ends = new Map<string, Promise<void>>();
   /** The batch that has not started yet, and so can still get items. */
   readonly #openBatches = new Map<string, { items: Item[]; result: Promise<void> }>();
@@ -25,7 +25,7 @@ export class QueuePerKey<Item = void> {
     }
   }
 
-  /** Like `run`, but all calls that wait for their turn share the `work` of the first of them. */
+  /** Like `run`, but all queued calls share the `work` of the first one. */
   runInBatch(key: string, item: Item, work: (items: Item[]) => Promise<void>): Promise<void> {
     const open = this.#openBatches.get(key);
     if (open !== undefined) {

@@ -25,7 +25,7 @@ export const RecordState = {
 } as const;
 export type RecordState = (typeof RecordState)[keyof typeof RecordState];
 
-/** What a member says about a record, in the order of the numbers in requests. */
+/** How a member can acknowledge a record, indexed by the numbers in requests. */
 export const ACKNOWLEDGE_TYPES = ['gap', 'accept', 'release', 'reject', 'renew'] as const;
 export type AcknowledgeType = (typeof ACKNOWLEDGE_TYPES)[number];
 
@@ -39,8 +39,8 @@ export const isFinished = (state: RecordState): boolean =>
   state === RecordState.acknowledged || state === RecordState.archived;
 
 /**
- * What becomes of an acquired record. An expired lock and the end of the member's session count as
- * `release`. No event here changes the delivery count: only acquiring a record raises it.
+ * The next state of an acquired record. An expired lock and the end of the member's session count
+ * as `release`. No event here changes the delivery count: only acquiring a record raises it.
  */
 export function stateAfter(
   event: AcknowledgeType,
@@ -69,9 +69,10 @@ export const mustDeliverAlone = (
 ): boolean => deliveryCountLimit > 2 && deliveryCount >= deliveryCountLimit - 1;
 
 /**
- * One bad record can make a member fail with all records of a response. So records that have used
- * half of their attempts come in smaller and smaller parts of the `size` in which they came first.
- * Returns how many records such a response may have, or Infinity if the record is not failing.
+ * One bad record can make a member fail with all records of a response. So once records have used
+ * half of their attempts, they are redelivered in ever smaller fractions of their original
+ * delivery's `size`. Returns how many records such a response may have, or Infinity if the record
+ * is not failing.
  */
 export function isolationLimit(deliveryCount: number, size: number, rules: DeliveryRules): number {
   const halvings = deliveryCount - Math.max(2, Math.ceil(rules.deliveryCountLimit / 2)) + 1;

@@ -6,7 +6,7 @@ import type { DeliveryRules } from './record-state';
 
 export interface ShareRules extends DeliveryRules {
   readonly lockDurationMs: number;
-  /** The greatest distance from the start offset at which new records are handed out. */
+  /** The greatest distance from the start offset at which new records are delivered. */
   readonly windowSize: number;
   readonly mayRenew: boolean;
   readonly isReadCommitted: boolean;

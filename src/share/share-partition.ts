@@ -1,7 +1,7 @@
 /**
  * The states of the records of one partition for one share group, as its leader keeps them
- * (KIP-932). Neighbours with the same state form one range, so the work depends on the number of
- * ranges and not on the number of records. Times are those of the monotonic clock.
+ * (KIP-932). Adjacent records with the same state form one range, so the work depends on the number
+ * of ranges and not on the number of records. Times are those of the monotonic clock.
  *
  * One request can create 50,000 ranges while this code is not yet compiled, and `for … of` then
  * allocates in each step. That is why several passes over all ranges use `forEach`.
@@ -22,7 +22,9 @@ import type { ShareRules } from './rules';
 
 /** A batch of the log, or offsets that have none. */
 export interface LogSpan extends OffsetRange {
-  /** Nobody may get these offsets: compaction has removed them, or their transaction is aborted. */
+  /**
+   * These offsets are never delivered: they were compacted away, or their transaction was aborted.
+   */
   readonly isSkipped: boolean;
 }
 
@@ -31,7 +33,7 @@ export interface AcquireRequest {
   readonly maxRecords: number;
   /** If not, `maxRecords` is rounded up to the end of a batch (KIP-1206). */
   readonly isExact: boolean;
-  /** New records are split into ranges of at least this size, at the borders of batches. */
+  /** New records are split into ranges of at least this size, at batch boundaries. */
   readonly batchSize: number;
 }
 
@@ -51,14 +53,14 @@ interface Range {
   deliveryCount: number;
   /** Shared by the records that were first delivered together. Isolation halves its size. */
   readonly origin: { size: number };
-  /** These two mean something only while the records are acquired. */
+  /** These two fields are valid only while the records are acquired. */
   memberId: string;
   lockedUntilMs: number;
-  /** The state that an acknowledgement asks for. The records stay acquired until it is stored. */
+  /** The state that an acknowledgement requests. The records stay acquired until it is stored. */
   pending: RecordState | undefined;
-  /** Whether the coordinator must still be told, or the write that tells it is under way. */
+  /** Whether a change still has to be written to the coordinator, or its write is in flight. */
   write: 'due' | 'sent' | undefined;
-  /** Why the group gives the records up. `takeDeadLetterRanges` clears it. */
+  /** Why the records go to the dead-letter topic. `takeDeadLetterRanges` clears it. */
   cause: DeadLetterRange['cause'] | undefined;
 }
 
@@ -90,7 +92,7 @@ export class SharePartition {
     this.#startOffset = startOffset;
     this.#writtenStartOffset = startOffset;
     for (const { firstOffset, lastOffset, deliveryState, deliveryCount } of stored) {
-      // The batches come from a disk or another broker, so they can be anything.
+      // The batches come from a disk or another broker, so they cannot be trusted.
       const isValid = firstOffset <= lastOffset && lastOffset < Number.MAX_SAFE_INTEGER;
       if (!isValid || lastOffset < this.endOffset) continue;
       if (firstOffset > this.endOffset) this.#append(firstOffset - 1);
@@ -101,7 +103,7 @@ export class SharePartition {
       // The cause is not stored.
       range.cause = deliveryCount >= rules.deliveryCountLimit ? 'delivery-limit' : 'rejected';
     }
-    this.#tidy();
+    this.#compact();
   }
 
   /** The first record that is not finished. */
@@ -120,7 +122,7 @@ export class SharePartition {
     return this.#ranges.filter(isLocked);
   }
 
-  /** When `expireLocks` has work. Infinity if there are no locks. */
+  /** When the next lock expires. Infinity if there are no locks. */
   get nextExpiryMs(): number {
     let earliest = Infinity;
     this.#ranges.forEach((range) => {
@@ -137,7 +139,7 @@ export class SharePartition {
   }
 
   isWindowFull(rules: ShareRules): boolean {
-    return this.#room(rules) <= 0;
+    return this.#remainingCapacity(rules) <= 0;
   }
 
   /** The lowest offset that a member can get, if the log has it. Infinity if there is none. */
@@ -156,7 +158,7 @@ export class SharePartition {
       left -= sizeOf(range);
       last = range.lastOffset;
     }
-    const room = this.#room(rules);
+    const room = this.#remainingCapacity(rules);
     return room > 0 ? this.endOffset + Math.min(left, room) - 1 : last;
   }
 
@@ -170,19 +172,22 @@ export class SharePartition {
     rules: ShareRules,
     nowMs: number,
   ): readonly AcquiredRecords[] {
-    for (const range of this.#cut(log.filter(({ isSkipped }) => isSkipped)).ranges) {
+    for (const range of this.#splitAt(log.filter(({ isSkipped }) => isSkipped)).ranges) {
       if (isAvailable(range)) change(range, RecordState.archived);
     }
-    // The records that are available again come first. The window may grow for the rest.
+    // Redeliveries come first. The window may grow for the rest.
     let again = 0;
     for (const range of this.#ranges) if (isAvailable(range)) again += sizeOf(range);
-    const maxRecords = Math.min(request.maxRecords, again + Math.max(0, this.#room(rules)));
+    const maxRecords = Math.min(
+      request.maxRecords,
+      again + Math.max(0, this.#remainingCapacity(rules)),
+    );
     const isIsolating = this.#ranges.some(
       (range) => isAvailable(range) && limitOf(range, rules) < Infinity,
     );
     if (!isIsolating) this.#extend(log, maxRecords - again, request);
     const chosen = this.#choose(log, maxRecords, request.isExact, rules);
-    const acquired = this.#cut(chosen).ranges.map((range) => {
+    const acquired = this.#splitAt(chosen).ranges.map((range) => {
       invariant(isAvailable(range), 'a member acquires only records that are available');
       range.state = RecordState.acquired;
       range.deliveryCount += 1;
@@ -191,7 +196,7 @@ export class SharePartition {
       const { firstOffset, lastOffset, deliveryCount } = range;
       return { firstOffset, lastOffset, deliveryCount };
     });
-    this.#tidy();
+    this.#compact();
     return acquired;
   }
 
@@ -229,7 +234,7 @@ export class SharePartition {
       if (!isAvailable(range)) continue;
       firstOrigin ??= origin;
       if (isolated === Infinity) isolated = limitOf(range, rules);
-      // Failing records share a response only with those that they first came with.
+      // Failing records share a response only with records from their original delivery.
       if (count >= isolated || (isolated < Infinity && origin !== firstOrigin)) break;
       if (count > 0 && mustDeliverAlone(range.deliveryCount, rules)) break;
       let lastOffset = firstOffset + maxRecords - count - 1;
@@ -257,13 +262,14 @@ export class SharePartition {
       throw new ApiError(Errors.INVALID_REQUEST, PAST_WINDOW);
     }
     const maxRanges = Math.max(MAX_RANGES, this.#ranges.length);
-    const { ranges, spans } = this.#cut(acknowledgements);
+    const { ranges, spans } = this.#splitAt(acknowledgements);
     try {
-      if (this.#ranges.length > maxRanges) throw new ApiError(Errors.INVALID_REQUEST, TOO_MANY);
+      if (this.#ranges.length > maxRanges)
+        throw new ApiError(Errors.INVALID_REQUEST, TOO_MANY_RANGES);
       ranges.forEach((range, at) => {
         if (!isLocked(range) || range.lockedUntilMs <= nowMs) throw invalidState(NOT_ACQUIRED);
         if (range.memberId !== memberId) throw invalidState(NOT_OWNER);
-        if (spans[at]?.type === 'renew' && !rules.mayRenew) throw invalidState(NO_RENEWING);
+        if (spans[at]?.type === 'renew' && !rules.mayRenew) throw invalidState(RENEW_DISABLED);
       });
       ranges.forEach((range, at) => {
         const { type } = spans[at] as Acknowledgement;
@@ -276,7 +282,7 @@ export class SharePartition {
       });
       return spans.some(({ type }) => type !== 'renew');
     } finally {
-      this.#tidy();
+      this.#compact();
     }
   }
 
@@ -298,22 +304,22 @@ export class SharePartition {
       if (range.cause !== undefined) this.onGivenUp?.(range);
       count += sizeOf(range);
     });
-    this.#tidy();
+    this.#compact();
     return count;
   }
 
-  /** Makes all locks older, for tests that advance the time. */
+  /** Moves all lock deadlines earlier, for tests that advance the time. */
   ageLocks(byMs: number): void {
     for (const range of this.#ranges) range.lockedUntilMs -= byMs;
   }
 
-  /** Forgets the records below the start of the log, including locked ones. */
+  /** Drops the records below the log start offset, including locked ones. */
   skipTo(logStartOffset: Offset): void {
     if (logStartOffset <= this.#startOffset) return;
     this.#ranges = this.#ranges.filter(({ lastOffset }) => lastOffset >= logStartOffset);
     if (this.#ranges[0] !== undefined) this.#ranges[0].firstOffset = logStartOffset;
     this.#startOffset = logStartOffset;
-    this.#tidy();
+    this.#compact();
   }
 
   /** The records whose dead letters are due, each of them once. Call `archive` afterwards. */
@@ -329,11 +335,11 @@ export class SharePartition {
   }
 
   archive(dead: readonly DeadLetterRange[]): void {
-    for (const range of this.#cut(dead).ranges) {
+    for (const range of this.#splitAt(dead).ranges) {
       invariant(range.state === RecordState.archiving, 'only given-up records have dead letters');
       change(range, RecordState.archived);
     }
-    this.#tidy();
+    this.#compact();
   }
 
   /**
@@ -366,7 +372,7 @@ export class SharePartition {
     return { startOffset, deliveryCompleteCount, stateBatches };
   }
 
-  /** If the write has failed, its acknowledgements are undone, and their locks go on. */
+  /** If the write has failed, its acknowledgements are rolled back, and the records stay locked. */
   finishWrite(isStored: boolean): void {
     this.#ranges.forEach((range) => {
       if (range.write !== 'sent') return;
@@ -377,12 +383,12 @@ export class SharePartition {
       if (range.cause !== undefined) this.onGivenUp?.(range);
       range.pending = undefined;
     });
-    this.#tidy();
+    this.#compact();
     this.#writtenStartOffset = Math.min(this.#writtenStartOffset, this.#startOffset);
   }
 
   /** How many more offsets the window may get. */
-  #room({ windowSize }: ShareRules): number {
+  #remainingCapacity({ windowSize }: ShareRules): number {
     return windowSize - (this.endOffset - this.#startOffset);
   }
 
@@ -405,8 +411,10 @@ export class SharePartition {
     return range;
   }
 
-  /** Splits ranges at the borders of ascending `spans`. Returns those inside, and their spans. */
-  #cut<Span extends OffsetRange>(spans: readonly Span[]): { ranges: Range[]; spans: Span[] } {
+  /**
+   * Splits ranges at the boundaries of ascending `spans`. Returns those inside, and their spans.
+   */
+  #splitAt<Span extends OffsetRange>(spans: readonly Span[]): { ranges: Range[]; spans: Span[] } {
     const inside = { ranges: [] as Range[], spans: [] as Span[] };
     if (spans.length === 0) return inside;
     const all: Range[] = [];
@@ -429,8 +437,10 @@ export class SharePartition {
     return inside;
   }
 
-  /** Moves the start offset past finished records, and joins neighbours that are alike. */
-  #tidy(): void {
+  /**
+   * Moves the start offset past finished records, and merges adjacent ranges with the same state.
+   */
+  #compact(): void {
     const ranges = this.#ranges;
     let count = 0;
     let nextOffset = this.#startOffset;
@@ -441,7 +451,7 @@ export class SharePartition {
       const previous = count === 0 ? undefined : ranges[count - 1];
       if (previous === undefined && isFinished(range.state)) {
         this.#startOffset = range.lastOffset + 1;
-      } else if (previous !== undefined && areAlike(previous, range)) {
+      } else if (previous !== undefined && canMerge(previous, range)) {
         previous.lastOffset = range.lastOffset;
       } else ranges[count++] = range;
     }
@@ -467,7 +477,7 @@ function causeOf(state: RecordState, type: Acknowledgement['type']): Range['caus
   return type === 'reject' ? 'rejected' : 'delivery-limit';
 }
 
-/** What is true of each range after each change. The range before it ends below `nextOffset`. */
+/** Checks the invariants of a range after a change. The range before it ends below `nextOffset`. */
 function checkRange(range: Range, nextOffset: Offset): void {
   invariant(range.firstOffset === nextOffset, 'the window has no holes and no overlaps');
   invariant(range.lastOffset >= nextOffset, 'no range is empty');
@@ -502,9 +512,9 @@ function splitOff(range: Range, offset: Offset): Range | undefined {
   return rest;
 }
 
-function areAlike(one: Range, other: Range): boolean {
+function canMerge(one: Range, other: Range): boolean {
   if (one.write !== other.write) return false;
-  // Nothing more happens to finished records that are stored.
+  // Finished records never change once they are stored.
   if (one.write === undefined && isFinished(one.state)) return isFinished(other.state);
   if (one.state !== other.state || one.deliveryCount !== other.deliveryCount) return false;
   if (one.origin !== other.origin || one.cause !== other.cause) return false;
@@ -516,13 +526,13 @@ function areAlike(one: Range, other: Range): boolean {
   );
 }
 
-const TOO_MANY = `The acknowledgements would split the records into over ${MAX_RANGES} ranges.`;
+const TOO_MANY_RANGES = `The acknowledgements would split the records into over ${MAX_RANGES} ranges.`;
 // Kafka's messages.
 const NOT_IN_WINDOW =
   'Batch record not found. The request batch offsets are not found in the cache.';
 const PAST_WINDOW = 'Batch record not found. The last offset in request is past acquired records.';
 const NOT_ACQUIRED = 'The batch cannot be acknowledged. The batch is not in the acquired state.';
 const NOT_OWNER = 'Member is not the owner of batch record';
-const NO_RENEWING = 'Renewing acquisition locks is not enabled for the group.';
+const RENEW_DISABLED = 'Renewing acquisition locks is not enabled for the group.';
 
 const invalidState = (message: string) => new ApiError(Errors.INVALID_RECORD_STATE, message);

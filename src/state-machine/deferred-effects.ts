@@ -5,7 +5,7 @@ import type { Effect, Ticket } from './machine';
 import type { Timers } from './timers';
 
 export interface EffectsAtOffset {
-  /** The effects may go out once this offset is committed. */
+  /** The effects may be sent once this offset is committed. */
   readonly offset: Offset;
   readonly effects: readonly Effect[];
 }
@@ -81,7 +81,7 @@ export class DeferredEffects {
   }
 }
 
-/** Of the entries in which a client still waits for a response. */
+/** Considers only entries in which a client still waits for a response. */
 function earliestDeadline(entries: readonly Entry[]): MonotonicMs | undefined {
   let earliest: MonotonicMs | undefined;
   for (const entry of entries) {

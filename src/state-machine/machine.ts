@@ -1,7 +1,7 @@
 /**
- * The types that all coordinators and the controller share. The state of a machine is the sum of
- * the records in its log. It turns each request into a `Decision`: plain data, which a test can
- * print and compare.
+ * The types that all coordinators and the controller share. A machine's state is the result of
+ * replaying its log. It turns each request into a `Decision`: plain data, which a test can print
+ * and compare.
  */
 import type { LeaderEpoch, NodeId, Offset, ProducerEpoch, ProducerId } from '../base/ids';
 import type { MonotonicMs, WallMs } from '../base/times';
@@ -22,13 +22,16 @@ export interface Now {
 /** Well below the default limit for the size of a batch. */
 export const PART_BYTES = 128 * 1024;
 
-/** Hard state: what the records say and nothing else. Only replay changes it. */
+/** Hard state: derived only from the records. Only replay changes it. */
 export interface State<R> {
-  /** Accepts every record. One that makes no sense is a bug and fails an invariant. */
+  /** Accepts every record. An inconsistent one is a bug and fails an invariant. */
   replay(record: R, at: ReplayedAt): void;
   /** Runs before an append, and changes nothing. Throws `AppendRejected` if `replay` would fail. */
   check?(records: readonly R[]): void;
-  /** A transaction ended at `offset`: what the producer wrote in it now counts, or is discarded. */
+  /**
+   * A transaction ended at `offset`: the producer's records in it now take effect, or are
+   * discarded.
+   */
   replayMarker(
     producerId: ProducerId,
     producerEpoch: ProducerEpoch,
@@ -52,7 +55,7 @@ export interface SoftState<S> {
 }
 
 /**
- * The result of one input. The runner carries it out in this order: it appends the records, all or
+ * The result of one input. The runner executes it in this order: it appends the records, all or
  * none, and replays them; it applies the soft changes; it sets timers and writes log lines.
  * Responses and requests to other nodes go out once the records are committed. Without records,
  * they go out once `readsAt` is committed.
@@ -61,9 +64,9 @@ export interface Decision<R, S = never> {
   readonly records: readonly R[];
   readonly soft: readonly S[];
   readonly effects: readonly Effect[];
-  /** The offset of the newest record that the responses show. Absent: they show none. */
+  /** The offset of the newest record that the responses depend on, if there is one. */
   readonly readsAt?: Offset;
-  /** Writes the records in this producer's transaction. They count once its marker is written. */
+  /** Writes the records in this producer's transaction. They take effect with its marker. */
   readonly as?: Producer;
   /**
    * This is one part of a longer job. If the log rejects it as too large, the runner asks for a
@@ -202,7 +205,7 @@ export class AppendRejected extends Error {
 }
 
 export type RequestResult<Response> =
-  /** `offset`: of the newest record that the response shows; -1 if it shows none. */
+  /** `offset` is that of the newest record that the response depends on, or -1. */
   | { readonly kind: 'response'; readonly response: Response; readonly offset: Offset }
   | { readonly kind: 'rejected'; readonly rejection: Rejection };
 
@@ -226,7 +229,7 @@ export interface Leadership {
 
 export const emptyDecision: Decision<never, never> = { records: [], soft: [], effects: [] };
 
-/** A decision that only responds. `readsAt` is the offset of the newest record that it shows. */
+/** A decision that only responds. `readsAt` is the newest offset that it depends on. */
 export function respond(ticket: Ticket, response: unknown, readsAt?: Offset): Decision<never> {
   const effects: readonly Effect[] = [{ kind: 'respond', ticket, response }];
   if (readsAt === undefined) return { records: [], soft: [], effects };

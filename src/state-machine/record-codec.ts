@@ -36,12 +36,12 @@ interface RecordDefinition {
     readonly flexible: number | 'never';
     readonly written: number;
   };
-  /** An array of structs in the value that most records take over from the one before them. */
+  /** An array of structs in the value that most records repeat from the previous record. */
   readonly repeats?: string;
 }
 
 /** Most values have only one version. */
-const USUAL_FORMAT = { versions: [0, 0], flexible: 0, written: 0 } as const;
+const DEFAULT_FORMAT = { versions: [0, 0], flexible: 0, written: 0 } as const;
 
 type TableOf<Definitions extends Record<string, RecordDefinition>> = {
   readonly [Type in keyof Definitions]: Pick<RecordTable[string], 'id' | 'version'> & {
@@ -56,7 +56,7 @@ export function recordTable<const Definitions extends Record<string, RecordDefin
 ): TableOf<Definitions> {
   const entries = Object.entries(definitions).map(([type, definition]) => {
     const { id, key, value, format, repeats } = definition;
-    const { versions, flexible, written } = format ?? USUAL_FORMAT;
+    const { versions, flexible, written } = format ?? DEFAULT_FORMAT;
     const messages = {
       key: message({ name: `${type}Key`, versions: [0, 0], flexible: 'never', fields: key }),
       value: message({ name: `${type}Value`, versions, flexible, fields: value }),
@@ -99,7 +99,7 @@ export interface RecordCodec<Table extends RecordTable> extends RecordWriter<Rec
 
 export function recordCodec<Table extends RecordTable>(table: Table): RecordCodec<Table> {
   const types = new Map(Object.keys(table).map((type) => [entryOf(table, type).id, type]));
-  invariant(types.size === Object.keys(table).length, 'the types of records have different ids');
+  invariant(types.size === Object.keys(table).length, 'record type ids are unique');
   const writeKey = (writer: Writer, record: RecordOf<Table>): void => {
     const { id, key } = entryOf(table, record.type as string);
     writePrefixed(writer, id, key, KEY_VERSION, record.key);

@@ -22,7 +22,7 @@ export class RepeatedList {
     this.#element = message({ name, versions, flexible, fields: type.element.shape });
   }
 
-  /** A value that has the same bytes, and is quicker to encode. */
+  /** Returns a value that encodes to the same bytes, but faster. */
   encodedIn(value: object, version: number): object {
     const list = (value as Record<string, readonly never[]>)[this.field];
     if (list === undefined || list.length === 0) return value;
@@ -31,7 +31,8 @@ export class RepeatedList {
       const bytes = encodeBytes((writer) => {
         for (const element of list) writeMessage(this.#element, version, writer, element);
       });
-      // A record must be in one piece, so each part must be small enough for the writer to copy it.
+      // A record must be one contiguous buffer, so each part must be small enough for the writer to
+      // copy it.
       const parts: Buffer[] = [];
       for (let at = 0; at < bytes.length; at += LARGEST_COPIED_PART) {
         parts.push(bytes.subarray(at, at + LARGEST_COPIED_PART));

@@ -31,10 +31,10 @@ import { NamedTimers, type Timers } from './timers';
 
 /** How long a request waits for a log that is being replayed. */
 const LOADING_TIMEOUT_MS = 500;
-/** How many requests wait for the log at most. One request of a client can name 50,000 groups. */
+/** The most requests that may wait for the replay. One client request can name 50,000 groups. */
 const MAX_DELAYED = 1000;
 /**
- * When the log rejects the records of a timer or a response, the runner tries again after this
+ * When the log rejects the records of a timer or a response, the runner retries after this
  * time.
  */
 const RETRY_MS = 500;
@@ -53,7 +53,7 @@ export interface MachineContext<R, S, N extends Now = Now> {
   readonly commitTimeoutMs: number;
   /** Called for a bug that no request reports: the node must stop. */
   readonly failed: (error: unknown) => void;
-  /** Called with each decision that was carried out, for tests and metrics. */
+  /** Called with each decision that was executed, for tests and metrics. */
   readonly observe?: (input: string, decision: Decision<R, S>) => void;
 }
 
@@ -123,7 +123,7 @@ export class MachineRunner<R, S, N extends Now = Now> {
   /** The size of the last part that the log accepted. */
   #partBytes = PART_BYTES;
   #isBusy = false;
-  /** Set while a delayed request has its turn. */
+  /** Set while a delayed request is being handled. */
   #isProceeding = false;
 
   constructor(machine: StateMachine<R, S, N>, context: MachineContext<R, S, N>) {
@@ -180,7 +180,7 @@ export class MachineRunner<R, S, N extends Now = Now> {
     const ticket = this.#newTicket();
     const current: CurrentRequest = { ticket, result: undefined };
     this.#current = current;
-    const rejection = this.#carryOut('request', (now) => decide(ticket, now));
+    const rejection = this.#execute('request', (now) => decide(ticket, now));
     this.#current = undefined;
     if (current.result !== undefined) return current.result as RequestResult<Response>;
     if (this.phase === 'closed') return rejected('not-leader');
@@ -250,7 +250,7 @@ export class MachineRunner<R, S, N extends Now = Now> {
     }
   }
 
-  /** The requests that have waited meanwhile are steps too, because each of them can be large. */
+  /** Each delayed request is a step of its own, because it can be large. */
   *#replayAll(first: LoadStep<R>, steps: Iterator<LoadStep<R>>, lead: () => void) {
     this.#replayStep(first);
     for (let step = steps.next(); step.done !== true; step = steps.next()) {
@@ -310,12 +310,12 @@ export class MachineRunner<R, S, N extends Now = Now> {
   }
 
   /**
-   * Handles an input that no client waits for. If the log rejects its records, it is tried again.
+   * Handles an input that no client waits for. If the log rejects its records, it is retried.
    */
   #input(input: RunnerInput): void {
     if (this.#phase === 'closed') return;
     try {
-      const rejection = this.#carryOut(nameOf(input), (now) => this.#decide(input, now));
+      const rejection = this.#execute(nameOf(input), (now) => this.#decide(input, now));
       if (rejection === undefined || this.phase === 'closed') return;
       this.#context.logger.log('debug', 'input postponed', { input: nameOf(input), rejection });
       this.#retry(input);
@@ -334,7 +334,7 @@ export class MachineRunner<R, S, N extends Now = Now> {
       case 'response':
         return decider.onResponse(input.id, input.result, now);
       default:
-        return unreachable(input, 'no such input');
+        return unreachable(input, 'unknown input');
     }
   }
 
@@ -351,7 +351,7 @@ export class MachineRunner<R, S, N extends Now = Now> {
   }
 
   /** Returns why the log rejected the records, if it did. In that case nothing has changed. */
-  #carryOut(input: string, decide: (now: N) => Decision<R, S>): Rejection | undefined {
+  #execute(input: string, decide: (now: N) => Decision<R, S>): Rejection | undefined {
     this.#beginInput();
     try {
       const { decision, appended } = this.#appendPart(decide);
@@ -363,7 +363,7 @@ export class MachineRunner<R, S, N extends Now = Now> {
       }
       for (const change of decision.soft) this.#machine.soft.apply(change);
       this.#context.observe?.(input, decision);
-      this.#carryOutEffects(decision.effects, appended.offset);
+      this.#executeEffects(decision.effects, appended.offset);
       this.#release();
       return undefined;
     } finally {
@@ -431,7 +431,7 @@ export class MachineRunner<R, S, N extends Now = Now> {
     this.#replayOrFail(() =>
       this.#machine.state.replayMarker(producerId, producerEpoch, outcome, offset),
     );
-    this.#carryOutEffects([{ kind: 'respond', ticket, response: undefined }], offset);
+    this.#executeEffects([{ kind: 'respond', ticket, response: undefined }], offset);
     this.#release();
     return undefined;
   }
@@ -439,7 +439,7 @@ export class MachineRunner<R, S, N extends Now = Now> {
   /**
    * Timers and log lines do not wait for the commit; see docs/decisions/timers-before-commit.md.
    */
-  #carryOutEffects(effects: readonly Effect[], offset: Offset): void {
+  #executeEffects(effects: readonly Effect[], offset: Offset): void {
     let hasMessages = false;
     for (const effect of effects) {
       switch (effect.kind) {
@@ -457,7 +457,7 @@ export class MachineRunner<R, S, N extends Now = Now> {
           hasMessages = true;
           break;
         default:
-          unreachable(effect, 'no such effect');
+          unreachable(effect, 'unknown effect');
       }
     }
     if (!hasMessages) return;

@@ -16,7 +16,7 @@ interface NamedTimer {
 
 /**
  * Each heartbeat moves a session's deadline later. That does not touch the clock: its timer fires
- * at the old time, finds the new deadline and starts again for the rest.
+ * at the old time, finds the new deadline and restarts for the remaining time.
  */
 export class NamedTimers {
   readonly #named = new Map<TimerName, NamedTimer>();

@@ -9,7 +9,7 @@ import { collectIfDue } from '../protocol/records/compression/garbage';
 import { prepareBoundedZstd } from '../protocol/records/compression/zstd';
 import { downConvertTask } from '../protocol/records/message-set';
 import { validateAppendTask } from '../protocol/records/validate';
-import type * as DeadLetterBatch from '../share/dead-letters';
+import type * as DeadLetters from '../share/dead-letters';
 import { collectKeysTask, filterRecordsTask } from '../storage/cleaner/record-filter';
 import { findRecordTask } from '../storage/log/read';
 import { exportTask, scanTask } from './admin/browse/scan';
@@ -34,7 +34,7 @@ function rareTasks(name: string): OffloadTask<never, unknown>[] {
   if (name === 'schema') return [(require('./schemas/schema-worker') as typeof Schemas).schemaTask];
   const { assignSharesTask }: typeof Shares = require('../group/share/assignor');
   const { assignTasksTask }: typeof Tasks = require('../group/streams/sticky');
-  const { buildDeadLetterBatchTask }: typeof DeadLetterBatch = require('../share/dead-letters');
+  const { buildDeadLetterBatchTask }: typeof DeadLetters = require('../share/dead-letters');
   return [assignSharesTask, assignTasksTask, buildDeadLetterBatchTask];
 }
 

@@ -24,7 +24,7 @@ export function addPartitions(
   request: PartitionsRequest,
   clientVersion: number,
 ): ErrorCode {
-  // Check this first: the client may already have the producer id that takes over after the end.
+  // Check this first: the client may already have the producer id for its next transaction.
   if (isEnding(transaction)) return Errors.CONCURRENT_TRANSACTIONS;
   const error = checkProducer(transaction, request);
   if (error !== Errors.NONE) return error;

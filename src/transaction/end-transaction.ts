@@ -1,7 +1,7 @@
 /**
- * EndTxn: a client commits or aborts its transaction (KIP-98). From version 5 on, each end
- * increments the epoch, so that late records cannot become part of the next transaction (KIP-890).
- * Also fencing: the coordinator aborts a transaction with an epoch that no client has.
+ * EndTxn: a client commits or aborts its transaction (KIP-98). From version 5 on, each EndTxn bumps
+ * the epoch, so that late records cannot become part of the next transaction (KIP-890). Also
+ * fencing: the coordinator aborts a transaction with an epoch that no client has.
  */
 import type { ProducerEpoch, ProducerId } from '../base/ids';
 import { type ErrorCode, Errors } from '../protocol/errors';
@@ -103,15 +103,15 @@ function endWithSameEpoch(
 }
 
 /**
- * A request with the current epoch ends the open transaction. One with the epoch before is a retry.
- * A client that does not know whether a transaction is open may abort, but not commit.
+ * A request with the current epoch ends the open transaction. One with the previous epoch is a
+ * retry. A client that does not know whether a transaction is open may abort, but not commit.
  */
 function endWithNewEpoch(
   update: TransactionUpdate,
   transaction: Transaction,
   { producerId, producerEpoch, outcome }: EndRequest,
 ): EndResponse {
-  // Check this first: the client may already have the producer id that takes over after the end.
+  // Check this first: the client may already have the producer id for its next transaction.
   if (isEnding(transaction)) return withoutProducer(Errors.CONCURRENT_TRANSACTIONS);
   const isRetryWithOldProducerId =
     BigInt(transaction.previousProducerId) === producerId &&
@@ -121,7 +121,7 @@ function endWithNewEpoch(
     return withoutProducer(Errors.INVALID_PRODUCER_ID_MAPPING);
   }
   const isOver = transaction.status === 'CompleteCommit' || transaction.status === 'CompleteAbort';
-  // A client of version 1 did not increment the epoch: the epoch before belongs to a fenced
+  // A client of version 1 did not increment the epoch: the previous epoch belongs to a fenced
   // producer.
   const wasIncremented = transaction.clientVersion >= EPOCH_BUMP_VERSION;
   const isRetry =

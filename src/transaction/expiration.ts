@@ -1,6 +1,6 @@
 /**
  * Aborts transactions that have timed out, and removes transactional ids that have expired. Works
- * in parts, so that neither a batch nor the time for one part becomes too large.
+ * incrementally, to limit both the size of a batch and the time spent in one turn.
  */
 import { Errors } from '../protocol/errors';
 import { PART_BYTES } from '../state-machine/machine';

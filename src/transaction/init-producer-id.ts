@@ -86,8 +86,8 @@ function hasOldProducerId(transaction: Transaction, { expected }: InitRequest): 
 }
 
 /**
- * Aborts the open transaction first, and the client tries again. A client with an older epoch may
- * not do that. (Kafka aborts for it as well, and fences it when it tries again.)
+ * Aborts the open transaction first, and the client retries. A client with an older epoch may
+ * not do that. (Kafka aborts for it as well, and fences it when it retries.)
  */
 function abortOpen(
   update: TransactionUpdate,

@@ -1,7 +1,7 @@
 /**
  * The state of all transactional ids of one partition of `__transaction_state`. `TransactionState`
- * is what the records say. `LiveTransactions` has what only the current coordinator knows, such as
- * pending markers.
+ * is replayed from the records. `LiveTransactions` has what only the current coordinator knows,
+ * such as pending markers.
  */
 import type { Offset, ProducerEpoch, TopicPartition } from '../base/ids';
 import { invariant } from '../base/invariant';
@@ -98,13 +98,13 @@ export class TransactionState implements State<TransactionRecord> {
   }
 
   /**
-   * The offset of the newest record of the id. If there is none: of the newest removal of an id.
+   * The offset of the id's newest record or, if it has none, of the newest tombstone.
    */
   lastOffsetOf(transactionalId: string): Offset {
     return this.#stored.get(transactionalId)?.offset ?? this.#lastRemoval;
   }
 
-  /** The offset of the newest record of all. */
+  /** The offset of the newest record in the log. */
   get lastOffset(): Offset {
     return this.#lastOffset;
   }

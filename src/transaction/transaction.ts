@@ -49,11 +49,11 @@ export interface Transaction {
 export const NO_PRODUCER_ID: ProducerId = -1;
 export const NO_PRODUCER_EPOCH: ProducerEpoch = -1;
 const MAX_EPOCH: ProducerEpoch = 32_767;
-/** Clients never get the greatest epoch. The coordinator needs it to fence the last client. */
+/** Clients never get the maximum epoch. The coordinator needs it to fence the last client. */
 export const LAST_CLIENT_EPOCH: ProducerEpoch = MAX_EPOCH - 1;
 /** With two-phase commit a transaction never times out (KIP-939). */
 export const NO_TIMEOUT_MS = 2_147_483_647;
-/** From this `transaction.version` on, each end of a transaction increments the epoch (KIP-890). */
+/** From this `transaction.version` on, ending a transaction bumps the epoch (KIP-890). */
 export const EPOCH_BUMP_VERSION = 2;
 
 /** The producer needs a new producer id, since clients can get no higher epoch. */

@@ -1,6 +1,6 @@
 /**
  * The transactional ids of one partition of `__transaction_state`. Finds the id that a request, a
- * timer or a response is about. The other files of this directory decide about it.
+ * timer or a response is about. The other files in this directory implement the transitions.
  *
  *     Empty ──AddPartitions──▶ Ongoing ──EndTxn──▶ Prepare{Commit,Abort} ──markers──▶ Complete…
  *
@@ -160,7 +160,7 @@ export class Transactions implements Decider<TransactionRecord, TransactionChang
         return update.decision(this.#context.state.lastOffsetOf(timer.transactionalId));
       }
       default:
-        return unreachable(timer, 'no such timer of a transaction');
+        return unreachable(timer, 'unknown transaction timer');
     }
   }
 
@@ -181,7 +181,7 @@ export class Transactions implements Decider<TransactionRecord, TransactionChang
     return new TransactionUpdate(this.#context, now);
   }
 
-  /** Errors also show the state of the id, so they wait until that is committed. */
+  /** Errors also reveal the state of the id, so they wait until that state is committed. */
   #respond(
     update: TransactionUpdate,
     ticket: Ticket,

@@ -130,7 +130,7 @@ export class TransactionUpdate {
     this.#effects.push({ kind: 'respond', ticket, response });
   }
 
-  /** `readsAt`: the offset of the newest record that the responses show, if this writes none. */
+  /** `readsAt`: the newest offset that the responses depend on, if this writes no record. */
   decision(readsAt: Offset): TransactionDecision {
     return { records: this.#records, soft: this.#soft, effects: this.#effects, readsAt };
   }

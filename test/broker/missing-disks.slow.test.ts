@@ -155,7 +155,7 @@ test('the error names all missing directories, also if no directory for replicas
   for (const id of ids) expect(message.split(`${LOST}=`)[1]).toContain(id);
 });
 
-test('a directory that has only committed offsets is missed too', async () => {
+test('a missing directory is also noticed if it has only committed offsets', async () => {
   const { disk, start, refusal } = await used();
   const three = { 'log.dirs': '/a,/b,/c' };
   const node = await start(three);
@@ -165,7 +165,7 @@ test('a directory that has only committed offsets is missed too', async () => {
   expect(await refusal(three)).toMatch(/missing: __consumer_offsets-\d/);
 });
 
-test('a disk that was given up can come back, and its outdated logs are set aside', async () => {
+test('a disk that was declared lost can come back, and its outdated logs are set aside', async () => {
   const { disk, start } = await used();
   const id = idOf(disk, '/b');
   disk.rename('/b', '/back');
@@ -176,7 +176,7 @@ test('a disk that was given up can come back, and its outdated logs are set asid
   expect(namesIn(disk, '/back').join()).toMatch(/b-0\.\w+-stray/);
 });
 
-test('a disk that was given up does not replace its successor unnoticed', async () => {
+test('a disk that was declared lost does not silently replace its successor', async () => {
   const { disk, start, refusal } = await used();
   const lost = { [LOST]: idOf(disk, '/b') };
   unmount(disk, '/b');
@@ -206,7 +206,7 @@ test('a node does not begin a second metadata log if log.dirs has another order'
   await expectWhole({ 'log.dirs': '/b,/a', 'metadata.log.dir': '/a' });
 });
 
-test('without automatic formatting, a single node misses its only disk', async () => {
+test('without automatic formatting, a single node notices that its only disk is missing', async () => {
   const disk = memoryDisk();
   const manual = { 'ottla.format.enable': 'false' };
   await stop(await WholeNode.start({}, disk));
@@ -227,7 +227,7 @@ describe.each([
     await expectWhole();
   });
 
-  test('can be given up', async () => {
+  test('can be declared lost', async () => {
     const { disk, start } = await used(TWO, isClean);
     disk.removeDir('/b/b-0');
     const node = await start({ [LOST]: 'b-0' });
@@ -435,7 +435,7 @@ describe('in a cluster', () => {
     await cluster.until(hasRecord);
   });
 
-  test('`replicated` gives up a disk only if other brokers have all its records', async () => {
+  test('`replicated` accepts the loss of a disk only if other brokers have all its records', async () => {
     const { cluster, settings, boot, hasRecord } = await stopped();
     settings[LOST] = 'replicated';
     await boot((disk) => unmount(disk, '/other'));
@@ -444,13 +444,13 @@ describe('in a cluster', () => {
     const alone = { name: 'alone', numPartitions: 8, replicationFactor: 1 };
     const topics = [{ ...alone, assignments: [], configs: [] }];
     const request = { topics, timeoutMs: 1000, validateOnly: false };
-    await cluster.outcome(node.askController(CreateTopics, request));
+    await cluster.outcome(node.sendToController(CreateTopics, request));
     await cluster.advance(6000);
     await cluster.stop(2);
     await expect(boot((disk) => disk.removeDir('/other'))).rejects.toThrow(/missing: alone-\d/);
   });
 
-  test('formatting new disks does not give up the old ones', async () => {
+  test('formatting new disks does not declare the old ones lost', async () => {
     const { cluster, settings, boot, hasRecord } = await stopped();
     const wipe = (disk: Disk): void => {
       for (const path of ['/data', '/other']) disk.removeDir(path);

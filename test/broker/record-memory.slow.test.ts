@@ -87,7 +87,7 @@ test('a search does not copy a huge value', async () => {
   expect(rows[0]?.value?.text).toMatch(/Xneedle$/);
 });
 
-test('MessagePack that would be a huge text is not decoded', async () => {
+test('MessagePack that would be a huge string is not decoded', async () => {
   const value = Buffer.alloc(4 * MIB, 0xc2);
   value.writeUInt32BE(value.length - 5, value.writeUInt8(0xdd));
   const formats = [parseFormatChoice('t:value=messagepack')];

@@ -99,7 +99,7 @@ test('a new coordinator completes the initialization that the old one began', as
   const persister = cluster.broker(coordinator()).brokerRole?.share.persister;
   if (persister === undefined) throw new Error('the coordinator is no broker');
   jest.spyOn(persister, 'initialize').mockReturnValue(new Promise(() => undefined));
-  // The response does not wait for ever.
+  // The response does not wait forever.
   const joined = await heartbeat(0);
   expect(joined).toMatchObject({ errorCode: Errors.NONE, assignment: { topicPartitions: [] } });
 

@@ -195,7 +195,7 @@ test.each(['0', '60000'])(
   },
 );
 
-test('a file that another program holds for good is an error after less than two seconds', () => {
+test('a file that another program holds permanently is an error after less than two seconds', () => {
   const { windows } = setUp();
   windows.disk.makeDir(DATA);
   windows.refusals = Number.POSITIVE_INFINITY;

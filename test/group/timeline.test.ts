@@ -64,7 +64,7 @@ describe('a classic group', () => {
     ]);
   });
 
-  test('counts the causes, and forgets everything when the group is deleted', async () => {
+  test('counts the causes, and drops the history when the group is deleted', async () => {
     const story = new GroupStory();
     const { last } = await play(
       story,
@@ -92,7 +92,7 @@ describe('a classic group', () => {
 });
 
 describe('a consumer group', () => {
-  test('waits for the member that must give up partitions, and ends when all have theirs', async () => {
+  test('waits for the member that must revoke partitions, and ends when all have theirs', async () => {
     const story = new ConsumerStory();
     expect(await play(story, 'A enters', 'B enters', 'A pings', 'time 2s')).toMatchObject({
       waitingFor: { step: 'revoke', ...only('A') },
@@ -109,7 +109,7 @@ describe('a consumer group', () => {
     });
   });
 
-  test('blames a member that never gives up its partitions in the rebalance that waited', async () => {
+  test('attributes the wait for a member that never revokes to the rebalance that waited', async () => {
     const { rebalances } = await play(
       new ConsumerStory(),
       'A enters',

@@ -230,7 +230,7 @@ describe('placeholders', () => {
   });
 });
 
-test('both listeners refuse the same changes with the same error', async () => {
+test('both listeners reject the same changes with the same error', async () => {
   const target = await new Target().start();
   const changes: readonly Texts[] = [
     { 'compression.type': 'nonsense' },

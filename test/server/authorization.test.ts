@@ -100,7 +100,7 @@ function errorsIn(value: unknown): ErrorName[] {
   return [...new Set([...own, ...Object.values(value).flatMap(errorsIn)])] as ErrorName[];
 }
 
-/** APIs that anyone may use. Some of them leave out what the client may not see. */
+/** APIs that anyone may use. Some of them omit what the client may not see. */
 const OPEN = [
   'ApiVersions',
   'ListGroups',
@@ -399,7 +399,7 @@ describe('a client with some ACLs', () => {
     expect(shown?.configs?.length).toBeGreaterThan(10);
   });
 
-  test('uses a streams group only with the rights for all topics of its topology', async () => {
+  test('uses a streams group only with ACLs for all topics of its topology', async () => {
     await permit(allow('group', 'streams', 'read'));
     await cluster.ask(client, FindCoordinator, { keyType: 0, coordinatorKeys: ['streams'] });
     const join = (from: TestMachine) =>

@@ -27,7 +27,7 @@ function lettersOf(offsets: number[], source?: Buffer[], maxBytes = 1_000_000) {
   return { letters, values, missingCopies, bytes: batch.length };
 }
 
-test('a letter has the current time and six headers, but not those of the original', () => {
+test('a dead letter has the current time and six headers, but not those of the original', () => {
   const [letter] = lettersOf([0], [batchOf(['a'])]).letters;
   expect([letter?.timestamp, String(letter?.key)]).toEqual([99, 'key']);
   expect(letter?.headers.map(({ key, value }) => `${key}=${value}`)).toEqual([
@@ -40,11 +40,11 @@ test('a letter has the current time and six headers, but not those of the origin
   ]);
 });
 
-test('a group that wants no copies misses none', () => {
+test('no copies count as missing if the group has disabled them', () => {
   expect(lettersOf([4])).toMatchObject({ values: [undefined], missingCopies: 0 });
 });
 
-test('copies come from the right records. Markers and gaps get letters without one', () => {
+test('copies come from the right records. Markers and gaps get dead letters without one', () => {
   const producer = { producerId: 1, producerEpoch: 0, coordinatorEpoch: 0, timestampMs: 1 };
   const source = [
     buildTransactionMarker({ ...producer, type: 'commit' }),

@@ -99,7 +99,7 @@ describe('acquiring', () => {
     expect(new Leader([4, 4, 4, 4]).fetch({ batchSize: 5 })).toBe('0-7:1 8-15:1');
   });
 
-  test('one open record stops a full window, and redelivery goes on inside (KAFKA-19808)', () => {
+  test('one open record stops a full window, and redelivery continues inside (KAFKA-19808)', () => {
     const leader = new Leader([60, 60, 60]);
     expect(leader.fetch()).toBe('0-119:1');
     leader.say('accept', 2, 119);
@@ -198,7 +198,7 @@ describe('acknowledging', () => {
     acknowledgeTypes,
   });
 
-  test('equal types of neighbours become one range', () => {
+  test('adjacent offsets with the same type become one range', () => {
     expect(readAcknowledgements([batch(2, 4, 1, 1, 0), batch(5, 9, 4)], true)).toEqual([
       { firstOffset: 2, lastOffset: 3, type: 'accept' },
       { firstOffset: 4, lastOffset: 4, type: 'gap' },
@@ -214,7 +214,7 @@ describe('acknowledging', () => {
     ['an unknown type', [batch(0, 1, 1, 5)]],
     ['a negative type', [batch(0, 1, -1)]],
     ['renew without IsRenewAck', [batch(0, 1, 4)]],
-  ])('the form is invalid with %s', (_name, batches) => {
+  ])('the format is invalid with %s', (_name, batches) => {
     expect(readAcknowledgements(batches, false)).toBeUndefined();
   });
 });
@@ -399,7 +399,7 @@ test('acknowledgements cannot split a huge batch into any number of ranges', () 
   expect(leader.say('accept', 0, 999_999)).toBe(Errors.NONE);
 });
 
-test('stored batches that make no sense break no rule of the window', () => {
+test('invalid stored batches break no invariant of the window', () => {
   const random = seededRandom(7);
   const offsets = [-5, -1, 0, 1, 2, 5, 9, 10, 30, 2 ** 53 - 1, 2 ** 53, 2 ** 63];
   const anyOffset = () => offsets[random(offsets.length)] ?? 0;

@@ -10,7 +10,7 @@ test.each(TRANSACTION_SEARCHES)('no transaction is lost or torn: $name', async (
   expect(committed).toBeGreaterThan(0);
 });
 
-test('late requests can tear transactions of protocol version 1, and the search finds that', async () => {
+test('late requests can split transactions of protocol version 1, and the search finds that', async () => {
   const [{ options }] = TRANSACTION_SEARCHES;
   const late = { ...options, clientVersion: 0, feature: 1 };
   // Starts near a seed that finds one, so that the search is short.

@@ -69,7 +69,7 @@ export class ClientFactory {
       tls,
       sasl,
       connectionFailed: ({ host, port }, error) => {
-        const reason = refusalOf(error, tls() !== undefined);
+        const reason = securityProblemOf(error, tls() !== undefined);
         if (reason === undefined) return;
         const fields = { listener: listenerName, host, port, reason };
         const event = 'security settings prevent a connection to another node';
@@ -82,7 +82,7 @@ export class ClientFactory {
 /**
  * Undefined if the security settings are not the reason, for example if the node is not running.
  */
-function refusalOf(error: unknown, usesTls: boolean): string | undefined {
+function securityProblemOf(error: unknown, usesTls: boolean): string | undefined {
   if (!(error instanceof ChannelError)) return undefined;
   if (error.failure === 'unauthenticated') return error.message;
   return usesTls ? connectFailure(error.cause) : undefined;

@@ -23,7 +23,7 @@ import { Reader } from '../../protocol/codec/reader';
 import { type ErrorCode, Errors } from '../../protocol/errors';
 import { readResponseHeader, writeRequestFrame } from '../../protocol/header';
 import type { Destination } from '../../raft/core/voter-set';
-import { principalText } from '../../security/principal';
+import { formatPrincipal } from '../../security/principal';
 import { CloseConnection } from '../../server/close-connection';
 import type { RequestContext } from '../../server/context';
 import { EncodedResponse } from '../../server/forwarding/encoded-response';
@@ -118,7 +118,7 @@ export class ControllerClient implements ControllerAccess {
     const isDirect = session.listenerType === 'controller' && !session.isForwarded;
     const client = {
       apiVersion,
-      principal: principalText(session.principal),
+      principal: formatPrincipal(session.principal),
       partitionQuota,
       isDirect,
       // A node's own requests are not forwarded. It relies on the wait, also if it is strict.
@@ -219,7 +219,7 @@ export class ControllerClient implements ControllerAccess {
     const request = withDefaults(api.request, draft) as RequestOf<A>;
     const response = await this.#untilHandled<ResponseDraft<A>>({
       handleLocally: async () => {
-        // This node was elected while the request waited. Its handler answers the next one.
+        // This node was elected while the request waited. Its handler takes the next attempt.
         if (api.key === DescribeQuorum.key) {
           return api.errorResponse(request, Errors.NOT_CONTROLLER, apiVersion) as ResponseDraft<A>;
         }

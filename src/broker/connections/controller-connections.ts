@@ -14,7 +14,7 @@ import type { AnyApi, RequestDraft, ResponseOf, Versions } from '../../protocol/
  */
 export type ConnectionPurpose = 'heartbeat' | 'node' | 'client';
 
-/** So many forwarded requests are sent in parallel. Further ones queue behind them. */
+/** The most forwarded requests that are sent in parallel. Further ones queue behind them. */
 const MAX_CLIENT_CONNECTIONS = 8;
 /** How long a previous controller has to respond to the requests it received before. */
 const PREVIOUS_CONTROLLER_MS = 1_500;

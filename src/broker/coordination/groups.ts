@@ -48,7 +48,7 @@ export class GroupCoordinatorService extends CoordinatorRuntime<
       now: ({ nowMs, wallMs }) => ({ nowMs, wallMs, image: context.image(), newUuid }),
       commitTimeoutMs: settings.get('offsets.commit.timeout.ms'),
       sender: assignorThread(offload),
-      // A group that cannot store its assignment would rebalance for ever.
+      // A group that cannot store its assignment would rebalance forever.
       mayExceedMaxBytes: ({ type }) =>
         type !== 'OffsetCommit' && settings.isLenient('large-assignments'),
     });
@@ -94,7 +94,7 @@ export class GroupCoordinatorService extends CoordinatorRuntime<
   }
 }
 
-/** All that groups send are large assignments for the worker thread. */
+/** The only requests that groups send are large assignments for the worker thread. */
 const assignorThread = (offload: Offload): Sender => ({
   send({ request }, done) {
     const { task, input } = request as AssignorRun;

@@ -37,7 +37,7 @@ export class MarkerWriter implements TransactionMarkers {
     const partition = replicas.get(topic, index);
     if (partition === undefined) return replicas.missingPartitionError(topic, index) as ErrorCode;
     if (marker.producerId < 0 || marker.producerEpoch < 0) return Errors.INVALID_REQUEST;
-    // The marker also decides about offsets, so the group coordinator must write it.
+    // The marker also commits or discards offsets, so the group coordinator must write it.
     if (topic === groups.topic.name) return this.#writeToGroups(marker, index);
     if (isInternalTopic(topic)) return Errors.INVALID_TOPIC_EXCEPTION;
     const outcome = appendTransactionMarker(partition, marker, clock.wallMs());
@@ -56,7 +56,7 @@ export class MarkerWriter implements TransactionMarkers {
   }
 }
 
-/** The transaction coordinator would take these errors of the group coordinator for its own. */
+/** The transaction coordinator would mistake these errors of the group coordinator for its own. */
 const COORDINATOR_ERRORS: ReadonlySet<number> = new Set([
   Errors.COORDINATOR_NOT_AVAILABLE,
   Errors.COORDINATOR_LOAD_IN_PROGRESS,

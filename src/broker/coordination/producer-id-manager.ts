@@ -23,7 +23,7 @@ export class RpcProducerIdManager implements ProducerIdManager {
   /** `allocate` requests a block from the controller. It rejects if there is none in time. */
   constructor(private readonly allocate: () => Promise<ProducerIdBlock>) {}
 
-  /** Saves the first client the wait for a block. */
+  /** Prefetches a block, so that the first client need not wait. */
   async fetchFirstBlock(): Promise<void> {
     await this.#fetch();
     this.#useNextBlock();

@@ -120,7 +120,7 @@ function checkLevel(
       isDynamic
         ? 'kraft.version cannot be 0 without controller.quorum.voters: remove the --feature flag.'
         : `kraft.version cannot be ${level} with controller.quorum.voters: remove that setting ` +
-            'and give --standalone, --initial-controllers or --no-initial-controllers.',
+            'and pass --standalone, --initial-controllers or --no-initial-controllers.',
     );
   }
   const needed = FEATURES.find((feature) => feature.name === name)?.requires[level - 1] ?? 0;

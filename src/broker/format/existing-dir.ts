@@ -1,5 +1,6 @@
 /**
- * Works out what a log directory needs that was written with other settings, or by Apache Kafka.
+ * Derives the settings for a log directory that was written with other settings, or by Apache
+ * Kafka.
  */
 import { METADATA_PARTITION, type NodeId } from '../../base/ids';
 import { OperatorError } from '../../base/operator-error';
@@ -43,7 +44,7 @@ export function checkVoters(dir: string, settings: Settings, voters: readonly No
   if (namesControllers(settings) || isOnly(nodeId, voters)) return;
   throw new OperatorError(
     voters.length === 0
-      ? `${dir} does not say who the controllers are. Set controller.quorum.voters, for a ` +
+      ? `${dir} does not identify the controllers. Set controller.quorum.voters, for a ` +
           `single node to ${nodeId}@localhost:9093, or controller.quorum.bootstrap.servers.`
       : `${dir} belongs to node ${nodeId} of a cluster with the controllers ` +
           `${voters.join(', ')}. Start them too, and use this node’s properties file: it ` +

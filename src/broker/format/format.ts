@@ -87,7 +87,7 @@ export async function formatDirs(
   const features = bootstrapFeatures({ releaseVersion, features: levels, isDynamic });
   const records = firstRecords(features, options.scramUsers ?? []);
   const { disk } = platform;
-  const { empty, formatted, taken } = survey(disk, options);
+  const { empty, formatted, taken } = scanDirs(disk, options);
   const [already] = formatted;
   if (already !== undefined && !options.ignoreFormatted) {
     throw new OperatorError(
@@ -111,11 +111,11 @@ export async function formatDirs(
     taken.add(directoryId);
     const hasBootstrap = isMetadata && options.isController;
     // Everything is created before the first fsync starts, so that an error ends the work at once.
-    const changedDirs = makeDir(disk, dir);
+    const changedDirs = createDir(disk, dir);
     const files: string[] = [];
     if (hasBootstrap) {
       const logDir = `${dir}/${METADATA_PARTITION}`;
-      changedDirs.push(...makeDir(disk, logDir), logDir);
+      changedDirs.push(...createDir(disk, logDir), logDir);
       files.push(writeBootstrap(platform, logDir, records, features, voters));
     }
     // The fsyncs need no order, but they must precede `meta.properties`.
@@ -163,13 +163,13 @@ function checkOptions(options: FormatOptions): void {
   }
 }
 
-interface Survey {
+interface DirScan {
   readonly empty: readonly string[];
   readonly formatted: readonly string[];
   readonly taken: Set<Uuid>;
 }
 
-function survey(disk: Disk, { dirs, clusterId, nodeId }: FormatOptions): Survey {
+function scanDirs(disk: Disk, { dirs, clusterId, nodeId }: FormatOptions): DirScan {
   const empty: string[] = [];
   const formatted: string[] = [];
   const taken = new Set<Uuid>();
@@ -239,7 +239,7 @@ function writeBootstrap(
   features: BootstrapFeatures,
   voters: VoterSet | undefined,
 ): string {
-  // The snapshot can contain SCRAM credentials. If this fails, the start of the node warns.
+  // The snapshot can contain SCRAM credentials. If this fails, the node warns at startup.
   disk.makePrivate?.(path);
   const nowMs = clock.wallMs();
   const parts = encodeSnapshot({
@@ -260,9 +260,9 @@ function writeBootstrap(
 /**
  * Creates a directory and its parents. They are durable when the returned directories are synced.
  */
-function makeDir(disk: Disk, path: string): string[] {
+function createDir(disk: Disk, path: string): string[] {
   const parents = changedParents(disk, path);
-  disk.makeDir(path);
+  disk.createDir(path);
   return parents;
 }
 

@@ -57,9 +57,9 @@ export function logDirs(disk: Disk, settings: Settings): LogDirs {
 
 /**
  * Formats the directories of a new node that is a cluster of its own or has
- * `ottla.format.cluster.id`. Of any other node, only the user knows the cluster. Throws if the
- * directories cannot be used as they are. A directory with the rest of an interrupted format counts
- * as empty.
+ * `ottla.format.cluster.id`. For any other node, only the user knows the cluster id. Throws if the
+ * directories cannot be used as they are. A directory with the leftovers of an interrupted format
+ * counts as empty.
  *
  * Returns the empty directories of a broker that was formatted before. Each is a new disk, or a
  * disk that is not mounted. Call `formatAddedDir` when it is clear that no replica is missing.
@@ -89,7 +89,7 @@ export async function formatNewDirs(
     throw new OperatorError(
       `${metadata} is empty, but ${formatted} was used before. The metadata log belongs in ` +
         `${metadata}: mount its disk, or set metadata.log.dir to the directory with ` +
-        `${METADATA_PARTITION}. If the disk is lost for good and other nodes have the metadata, ` +
+        `${METADATA_PARTITION}. If the disk is permanently lost and other nodes have the metadata, ` +
         'run `ottla storage format --ignore-formatted`.',
     );
   }
@@ -137,7 +137,7 @@ async function formatMetadataDir(
 
 /**
  * Formats a new controller of a dynamic quorum, whose first voters its settings do not name. Does
- * nothing unless all directories are empty; the start then says what is wrong.
+ * nothing unless all directories are empty; startup then reports the problem.
  */
 export async function formatController(
   platform: DirPlatform,

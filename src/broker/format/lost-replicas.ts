@@ -20,7 +20,7 @@ const SETTING = 'ottla.lost.log.dirs';
 /** In that setting: a missing directory may start empty if other brokers have all its records. */
 const REPLICATED = 'replicated';
 
-interface Losses {
+interface MissingReplicas {
   /**
    * The names of the partitions in each missing log directory. `*` is a directory with an unknown
    * id.
@@ -45,7 +45,7 @@ export function checkReplicas(
 ): void {
   const declared = settings.get(SETTING);
   const isDeclared = (name: string): boolean => declared.includes(name) || declared.includes('*');
-  const losses = findLosses(image, settings.nodeId, logs, emptyDirs.length > 0);
+  const losses = findMissingReplicas(image, settings.nodeId, logs, emptyDirs.length > 0);
   const { dirs, lastCopies, partitions } = losses;
   const isNeeded = (name: string) => lastCopies.has(name) || !declared.includes(REPLICATED);
   const missing = [...dirs]
@@ -58,7 +58,7 @@ export function checkReplicas(
   if (gone.length > 0) {
     throw new OperatorError(
       `The records in ${some(gone.map(([, path]) => path))} are missing, and no other replica is ` +
-        'known to have them all. Restore the files. If they are lost for good, start with ' +
+        'known to have them all. Restore the files. If they are permanently lost, start with ' +
         `${SETTING}=${gone.map(([name]) => name).join(',')} to continue without these records.`,
     );
   }
@@ -66,13 +66,13 @@ export function checkReplicas(
   if (lost.length > 0) log.warn(`replicas start empty because of ${SETTING}`, { lost });
 }
 
-function findLosses(
+function findMissingReplicas(
   image: MetadataImage,
   nodeId: NodeId,
   logs: LogManager,
   hasEmptyDir: boolean,
-): Losses {
-  const losses: Losses = { dirs: new Map(), lastCopies: new Set(), partitions: new Map() };
+): MissingReplicas {
+  const losses: MissingReplicas = { dirs: new Map(), lastCopies: new Set(), partitions: new Map() };
   const isPresent = (id: Uuid): boolean => logs.dirs.some((one) => one.directoryId === id);
   // The controller learns the directory of a new replica a moment later, and never with an old
   // metadata.version. Such a replica could be in any directory that this broker had.
@@ -86,7 +86,7 @@ function findLosses(
       const assigned = directoryOf(registration, nodeId);
       const isAssigned = assigned !== undefined && !RESERVED_DIRECTORY_IDS.has(assigned);
       const found = logs.logsOf({ topic, partition }, topicId);
-      // A log in another directory can be outdated, so it does not make up for the assigned
+      // A log in another directory can be outdated, so it cannot replace the assigned
       // directory.
       const missing = isAssigned ? (isPresent(assigned) ? undefined : assigned) : suspect;
       if (missing !== undefined && (isAssigned || found.length === 0)) {
@@ -123,10 +123,10 @@ function missingDirs(
       ? `Mount the disk: nothing is in ${emptyDirs.join(', ')}.`
       : 'Mount its disk and name it in log.dirs (`--set log.dirs=A,B` instead of --data).';
   return new OperatorError(
-    `A log directory is missing: ${places.join('; ')}. ${advice} If the disk is lost for good, ` +
+    `A log directory is missing: ${places.join('; ')}. ${advice} If the disk is permanently lost, ` +
       `start with ${SETTING}=${missing.map(([id]) => id).join(',')}. Its replicas then start ` +
       'empty, and get their records from other brokers if there are any. In a container, the ' +
-      'variable KAFKA_OTTLA_LOST_LOG_DIRS has that setting.',
+      'environment variable KAFKA_OTTLA_LOST_LOG_DIRS sets this.',
   );
 }
 

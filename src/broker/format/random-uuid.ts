@@ -16,7 +16,7 @@ export function randomUuid(random: Random): Uuid {
   }
 }
 
-/** A UUID in Java's text format, with dashes. Kafka uses it in the ids of members. */
+/** A UUID in Java's string format, with dashes. Kafka uses it in the ids of members. */
 export const randomJavaUuid = (random: Random): string => uuidText(version4Bytes(random));
 
 function version4Bytes(random: Random): Buffer {

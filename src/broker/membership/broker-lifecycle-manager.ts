@@ -84,7 +84,7 @@ export class BrokerLifecycleManager {
     return this.#brokerEpoch;
   }
 
-  /** The controller has heard of this broker at most that long ago. */
+  /** An upper bound for the time since the controller last heard from this broker. */
   get silentForMs(): number {
     return clientWallMs(this.#options.clock) - this.#acceptedAtMs;
   }
@@ -136,7 +136,7 @@ export class BrokerLifecycleManager {
    * Sends a heartbeat now instead of at the next interval, for example after a directory failed.
    */
   sendHeartbeat(): void {
-    // Before the registration, the controller would take it for a stale one.
+    // Before the registration, the controller would treat it as stale.
     if (this.#isStopped || this.#brokerEpoch < 0) return;
     this.#timer?.cancel();
     if (this.#heartbeat !== undefined) {
@@ -229,7 +229,7 @@ export class BrokerLifecycleManager {
       offlineLogDirs: [...directories().offline],
       cordonedLogDirs: this.#cordoned,
     };
-    // This node's own controller accepts heartbeats also when the others no longer hear it.
+    // This node's own controller accepts heartbeats even if it is partitioned from the others.
     const sentAtMs = clientWallMs(this.#options.clock) - this.#options.leaderSilenceMs();
     const response = await controller.sendAsNode(BrokerHeartbeat, request, 'heartbeat');
     if (response.errorCode === Errors.STALE_BROKER_EPOCH) return this.#registerAgain();
@@ -316,7 +316,7 @@ function registrationError(errorCode: number): OperatorError {
   );
 }
 
-/** Errors that go away: there is no controller yet, or the previous incarnation is not fenced. */
+/** Transient errors: there is no controller yet, or the previous incarnation is not fenced. */
 const RETRIABLE: ReadonlySet<number> = new Set([
   Errors.NOT_CONTROLLER,
   Errors.DUPLICATE_BROKER_REGISTRATION,

@@ -25,7 +25,7 @@ export interface ClientAccess {
   readonly passwords: ReadonlyMap<string, string>;
   /** Clients use TLS if there is a certificate. */
   readonly certificate?: GeneratedCertificate | undefined;
-  /** With which the nodes authenticate to each other. */
+  /** The password with which the nodes authenticate to each other. */
   readonly nodePassword: string;
 }
 
@@ -51,8 +51,8 @@ export function resolvePasswords(
 }
 
 /**
- * A complete plan whose clients need what is in `access`. This applies to all listeners for
- * clients. Without `access`, nothing changes. Throws OperatorError.
+ * Makes a complete plan require the passwords and TLS in `access`. This applies to all listeners
+ * for clients. Without `access`, nothing changes. Throws OperatorError.
  */
 export function withClientAccess(given: NodePlan, access: ClientAccess | undefined): NodePlan {
   if (access === undefined) return given;
@@ -62,8 +62,8 @@ export function withClientAccess(given: NodePlan, access: ClientAccess | undefin
   const plan = withListenerRenamed(given, protocol);
   const [controller = ''] = plan.controllerNames;
   const clients = clientListeners(plan).map(({ name }) => name);
-  for (const listener of clients) checkIsKept(listener, protocolOf(plan, listener), protocol);
-  // Controllers listen on this machine alone, so they need no TLS.
+  for (const listener of clients) checkNotWeakened(listener, protocolOf(plan, listener), protocol);
+  // Controllers listen only on this machine, so they need no TLS.
   const before = protocolOf(plan, controller) ?? 'PLAINTEXT';
   const protocols = [
     ...[...new Set([protocol, ...clients])].map((name) => ({ name, protocol })),
@@ -106,11 +106,11 @@ function withListenerRenamed(plan: NodePlan, protocol: string): NodePlan {
 }
 
 /** The options must not make a listener less secure than its settings. */
-function checkIsKept(listener: string, before: string | undefined, after: string): void {
+function checkNotWeakened(listener: string, before: string | undefined, after: string): void {
   const lost = ['SASL', 'SSL'].find((part) => before?.includes(part) && !after.includes(part));
   if (lost === undefined) return;
   throw new OperatorError(
-    `The listener ${listener} uses ${before}: give both users and tls, or neither of them.`,
+    `The listener ${listener} uses ${before}: set both users and tls, or neither.`,
   );
 }
 

@@ -23,7 +23,7 @@ import {
 export interface ClusterLayout {
   /** The id of the first node that has none. 1 by default. */
   readonly firstId?: number;
-  /** How many nodes with open roles become controllers, if the cluster has none. */
+  /** How many nodes without roles become controllers, if the cluster has none. */
   readonly controllers?: number;
   /** The host of the listeners for controllers that are added. `localhost` by default. */
   readonly host?: string;
@@ -43,7 +43,7 @@ export const FIRST_GENERATED_ID = 1001;
 /** Three controllers tolerate the failure of one. */
 export const defaultControllerCount = (brokers: number): number => (brokers >= 3 ? 3 : 1);
 
-/** Kafka's usual replication, as far as there are brokers for it. */
+/** Kafka's usual replication, limited by the number of brokers. */
 export const replicationFor = (brokers: number) => ({
   factor: String(Math.min(3, brokers)),
   minIsr: brokers >= 3 ? '2' : '1',
@@ -52,7 +52,7 @@ export const replicationFor = (brokers: number) => ({
 /** The settings of the internal topics that need several brokers by default. */
 export const INTERNAL_TOPIC_SETTINGS = internalTopics(new Map(), 1).map(([setting]) => setting);
 
-/** Fills in what the plans of one cluster leave open. Returns them in the same order. */
+/** Fills in what the plans of one cluster leave unspecified. Returns them in the same order. */
 export function complete(given: readonly NodePlan[], layout: ClusterLayout = {}): NodePlan[] {
   const { host = 'localhost', quorum } = layout;
   const brokers = Math.max(1, given.filter(isBroker).length);
@@ -90,7 +90,7 @@ export function complete(given: readonly NodePlan[], layout: ClusterLayout = {})
 export const completeSingleNode = (plan: NodePlan, layout?: ClusterLayout): NodePlan =>
   complete([plan], layout)[0] as NodePlan;
 
-/** If the listeners are open, the node gets one for clients at `address`. */
+/** If no listeners are specified, the node gets one for clients at `address`. */
 export const withDefaultListener = (plan: NodePlan, address: Address): NodePlan =>
   toSettings(plan).has('listeners')
     ? plan

@@ -23,8 +23,8 @@ export interface PlannedTopic {
 }
 
 /**
- * An empty list is open: nobody has chosen it yet. Names of listeners are in upper case. Only the
- * start of the node checks that the parts fit together.
+ * An empty list means that the value is not specified yet. Names of listeners are in upper case.
+ * The parts are checked for consistency only at startup.
  */
 export interface NodePlan {
   readonly roles: readonly string[];
@@ -67,7 +67,7 @@ export function planOf(properties: Properties, topics: NodePlan['topics'] = []):
   };
 }
 
-/** The properties with which the node starts. They say nothing about the topics. */
+/** The properties with which the node starts. They do not include the topics. */
 export function toSettings(plan: NodePlan): Properties {
   const endpoint = (listener: Endpoint) => `${listener.name}://${hostAndPort(listener)}`;
   const controller = (address: ControllerAddress) =>
@@ -100,11 +100,11 @@ export const withDefaults = (plan: NodePlan, defaults: Pairs): NodePlan =>
 export const withoutSettings = (plan: NodePlan, names: readonly string[]): NodePlan =>
   planOf(new Map([...toSettings(plan)].filter(([name]) => !names.includes(name))), plan.topics);
 
-/** As the user wrote it. Undefined if it is open. */
+/** As the user wrote it. Undefined if it is not specified. */
 export const idOf = ({ settings }: NodePlan): string | undefined =>
   (settings.get('node.id') ?? settings.get('broker.id'))?.trim();
 
-/** A node whose roles are open becomes a broker. */
+/** A node without roles becomes a broker. */
 export const isBroker = ({ roles }: NodePlan): boolean =>
   roles.length === 0 || roles.includes('broker');
 
@@ -134,14 +134,14 @@ export const interBrokerName = ({ settings }: NodePlan): string =>
     ?.trim()
     .toUpperCase() ?? 'PLAINTEXT';
 
-/** Undefined if the plan does not say it, and the listener is not named after a protocol. */
+/** Undefined if the plan does not specify it, and the listener is not named after a protocol. */
 export const protocolOf = ({ protocols }: NodePlan, listener: string): string | undefined =>
   named(protocols, listener)?.protocol ?? SECURITY_PROTOCOLS.find((name) => name === listener);
 
 export const hasTlsListener = (plan: NodePlan): boolean =>
   listenerNames(plan).some((name) => protocolOf(plan, name)?.includes('SSL'));
 
-/** Gives a listener a protocol. If the protocols were open, Kafka's default ones stay. */
+/** Gives a listener a protocol. If no protocols were specified, Kafka's default ones stay. */
 export function withProtocol(plan: NodePlan, name: string, protocol: string): NodePlan {
   const usual = SECURITY_PROTOCOLS.map((name) => ({ name, protocol: name }));
   const others = plan.protocols.length > 0 ? plan.protocols : usual;
@@ -149,7 +149,7 @@ export function withProtocol(plan: NodePlan, name: string, protocol: string): No
 }
 
 /**
- * The listener for applications on the host; undefined if `clients` is empty. Set-ups with
+ * The listener for applications on the host; undefined if `clients` is empty. Setups with
  * containers have one listener for the host, and one for brokers and containers.
  */
 export function mainListener<Listener extends Endpoint>(

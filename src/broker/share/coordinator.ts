@@ -1,4 +1,4 @@
-/** The share coordinators of this node. Also deletes the outdated start of their logs. */
+/** The share coordinators of this node. Also prunes their logs. */
 import { type Offset, SHARE_STATE_TOPIC } from '../../base/ids';
 import { invariant } from '../../base/invariant';
 import type { MetadataDelta } from '../../metadata/image/delta';
@@ -105,7 +105,7 @@ export class ShareCoordinatorService
         coordinator.firstNeededOffset(ticket),
       );
       if (partition?.log === undefined || offset <= partition.startOffset) return;
-      // Otherwise a power failure could take the new snapshots when the old ones are gone.
+      // Otherwise a power failure could lose the new snapshots after the old ones are deleted.
       await partition.log.flush();
       if (this.terms.get(index) !== term) return;
       const deleted = partition.deleteRecords(BigInt(offset));
@@ -113,7 +113,7 @@ export class ShareCoordinatorService
     } catch (error) {
       // A disk that fails is reported by its directory.
       if (!(error instanceof ApiError)) return ignoreStorageError(error);
-      logger.debug('share state is pruned next time', { partition: index, error });
+      logger.debug('pruning of share state is postponed', { partition: index, error });
     }
   }
 }

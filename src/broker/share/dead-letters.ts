@@ -39,14 +39,14 @@ import { withRetries } from './retries';
 
 /** Longer than a follower that has crashed stays in the ISR. */
 export const PRODUCE_TIMEOUT_MS = 12_000;
-/** Meanwhile the start offset cannot pass the records, so the group may stand still. */
+/** Meanwhile the start offset cannot pass the records, so the group may stall. */
 const RETRY_FOR_MS = 60_000;
-/** So many letters without copies take about 5 ms to build. */
+/** This many dead letters without copies take about 5 ms to build. */
 const DEAD_LETTERS_PER_BATCH = 500;
 const SOURCE_READ_BYTES = 256 * 1024;
 const ENABLED_ON_TOPIC = 'errors.deadletterqueue.group.enable';
 
-/** Why there are no letters. */
+/** Why the dead letters could not be written. */
 interface Failure {
   readonly reason: string;
   readonly isTemporary: boolean;
@@ -106,7 +106,7 @@ export class DeadLetterWriter implements DeadLetters {
       }
       activity.counters.deliveries.deadLetters += result.count;
       if (result.missingCopies > 0) {
-        const event = 'dead letters lack their key and value, which are gone or too large';
+        const event = 'dead letters lack their key and value, which are deleted or too large';
         logger.recurring('warn', event, { ...fields, count: result.missingCopies }, groupId);
       }
       records = recordsFrom(ranges, (records[result.count - 1] as DeadLetterSource).offset + 1);
@@ -114,20 +114,20 @@ export class DeadLetterWriter implements DeadLetters {
     }
   }
 
-  /** Writes one batch, with letters for the first of the records. */
+  /** Writes one batch, with dead letters for the first of the records. */
   async #attempt(
     key: SharePartitionKey,
     topic: string,
     records: readonly DeadLetterSource[],
   ): Promise<DeadLetterBatch | Failure> {
-    if (this.#isClosed) return unsuitable('the broker stops');
+    if (this.#isClosed) return unsuitable('the broker is stopping');
     const destination = await this.#destinationOf(key.groupId);
     if ('reason' in destination) return destination;
     try {
-      const letters = await this.#build(key, topic, records, destination);
+      const built = await this.#build(key, topic, records, destination);
       const index = key.partition % destination.partitions.length;
-      const errorCode = await this.#produce(destination, index, asBuffer(letters.batch));
-      return errorCode === Errors.NONE ? letters : failureOf(errorCode);
+      const errorCode = await this.#produce(destination, index, asBuffer(built.batch));
+      return errorCode === Errors.NONE ? built : failureOf(errorCode);
     } catch (error) {
       if (!(error instanceof ChannelError || error instanceof WorkerLostError)) throw error;
       return { reason: errorMessage(error), isTemporary: true };
@@ -140,8 +140,8 @@ export class DeadLetterWriter implements DeadLetters {
   }
 
   /**
-   * The broker writes with its own rights. The prefix and the topic's setting keep whoever may
-   * configure a group from writing to any topic.
+   * The broker writes with its own permissions. The prefix and the topic's setting prevent anyone
+   * who may configure a group from writing to arbitrary topics.
    */
   async #destinationOf(groupId: string): Promise<Topic | Failure> {
     const { settings, image } = this.options;
@@ -200,7 +200,8 @@ export class DeadLetterWriter implements DeadLetters {
       const options = { maxBytes: SOURCE_READ_BYTES, until: log?.endOffset ?? 0 };
       return log?.readBytes(Math.max(from, log.startOffset), { ...options, atLeastOneBatch: true });
     } catch (error) {
-      // This throws unless the disk has failed. The letters go out without copies, which is logged.
+      // This throws unless the disk has failed. The dead letters are written without copies, which
+      // is logged.
       storageErrorCode(error);
       return undefined;
     }
@@ -245,7 +246,7 @@ function recordsFrom(ranges: readonly DeadLetterRange[], from: Offset): DeadLett
     for (let offset = Math.max(firstOffset, from); offset <= lastOffset; offset++) {
       if (records.push({ offset, deliveryCount, cause }) === DEAD_LETTERS_PER_BATCH) return records;
     }
-    // Ranges can overlap, if the partition was loaded again while its letters waited.
+    // Ranges can overlap, if the partition was loaded again while its dead letters were queued.
     from = Math.max(from, lastOffset + 1);
   }
   return records;

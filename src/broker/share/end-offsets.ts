@@ -11,14 +11,14 @@ import { LATEST_TIMESTAMP } from '../../storage/log/log';
 import type { InterBrokerClient } from '../connections/inter-broker-client';
 
 type Found = Awaited<ReturnType<EndOffsets>>[number];
-type Answer = (partition: TopicPartition) => Found;
+type LeaderResponse = (partition: TopicPartition) => Found;
 
 const NO_LEADER = -1;
 const CONSUMER = -1;
 
 const failure = (errorCode: number): Found => ({ errorCode, offset: -1 });
 
-/** Sends one ListOffsets to each other leader, and does not try again. */
+/** Sends one ListOffsets to each other leader, and does not retry. */
 export function endOffsetsFinder(
   { settings, replicas, image, clock }: Pick<Services, 'settings' | 'replicas' | 'image' | 'clock'>,
   brokers: InterBrokerClient,
@@ -34,7 +34,10 @@ export function endOffsetsFinder(
   };
 
   /** Resolves with a function that has the result for each of the partitions. */
-  const ask = async (leader: NodeId, partitions: readonly TopicPartition[]): Promise<Answer> => {
+  const ask = async (
+    leader: NodeId,
+    partitions: readonly TopicPartition[],
+  ): Promise<LeaderResponse> => {
     if (leader === settings.nodeId) return findHere;
     if (leader === NO_LEADER) return () => failure(Errors.LEADER_NOT_AVAILABLE);
     const topics = Array.from(
@@ -66,15 +69,17 @@ export function endOffsetsFinder(
   };
 
   return async (partitions) => {
-    const asked = image();
+    const snapshot = image();
     const leaderOf = ({ topic, partition }: TopicPartition): NodeId =>
-      asked.topicByName(topic)?.partitions.get(partition)?.leader ?? NO_LEADER;
+      snapshot.topicByName(topic)?.partitions.get(partition)?.leader ?? NO_LEADER;
     const byLeader = groupBy(partitions, leaderOf);
     const answers = new Map(
       await Promise.all(
         Array.from(byLeader, async ([id, led]) => [id, await ask(id, led)] as const),
       ),
     );
-    return mapInTurns(partitions, clock, (each) => (answers.get(leaderOf(each)) as Answer)(each));
+    return mapInTurns(partitions, clock, (each) =>
+      (answers.get(leaderOf(each)) as LeaderResponse)(each),
+    );
   };
 }

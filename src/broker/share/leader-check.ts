@@ -6,7 +6,7 @@ import type { SharePartitionKey } from '../../share/persister';
 import type { ShareServiceOptions } from './options';
 
 /**
- * Kafka has no request that asks who leads, so this sends AlterPartition with a partition epoch
+ * Kafka has no request to query the leader, so this sends AlterPartition with a partition epoch
  * that is never valid. A controller checks the leader and its epoch first. So only the current
  * leader gets INVALID_UPDATE_VERSION, and nothing changes. Returns false if no controller responds.
  */

@@ -1,4 +1,4 @@
-/** Brings each call to the share coordinator of its key, on this broker or on another one. */
+/** Routes each call to the share coordinator of its key, on this broker or on another one. */
 import { type LeaderEpoch, type Offset, SHARE_STATE_TOPIC } from '../../base/ids';
 import { nextTurn } from '../../base/next-turn';
 import { sharedTurns, type TakeTurn } from '../../base/shared-turns';

@@ -31,8 +31,8 @@ export class ShareService implements ShareServices {
     this.persister = new StatePersister(options, this.coordinator, stateClient);
     const summariesClient = this.#newClient('summaries', writeTimeoutMs);
     this.summaries = new StatePersister(options, this.coordinator, summariesClient);
-    const lettersClient = this.#newClient('letters', PRODUCE_TIMEOUT_MS);
-    this.deadLetters = new DeadLetterWriter(options, lettersClient);
+    const deadLetterClient = this.#newClient('letters', PRODUCE_TIMEOUT_MS);
+    this.deadLetters = new DeadLetterWriter(options, deadLetterClient);
     this.leader = new SharePartitionManager({
       ...options,
       offload: options.platform.offload,
@@ -65,7 +65,7 @@ export class ShareService implements ShareServices {
     const { clients, settings } = this.options;
     const client = clients.toBrokers({
       clientId: `broker-${settings.nodeId}-share-${purpose}`,
-      // A broker that is frozen or cut off must leave time to ask its successor.
+      // If a broker is frozen or unreachable, there must be time left to try its successor.
       requestTimeoutMs: replicationTimeoutMs + 2_000,
       reconnectBackoffMs: 50,
       reconnectBackoffMaxMs: 1_000,

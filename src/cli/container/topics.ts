@@ -54,7 +54,7 @@ export async function createTopics(
 ): Promise<PlannedTopic[]> {
   if (topics.length === 0) return [];
   const admin: typeof import('../../tools/admin/topics') = require('../../tools/admin/topics');
-  const client = { toController: node.askController.bind(node), timeoutMs: CREATE_TIMEOUT_MS };
+  const client = { toController: node.sendToController.bind(node), timeoutMs: CREATE_TIMEOUT_MS };
   const waiting: PlannedTopic[] = [];
   for (const topic of topics) {
     const settings = new Map(Object.entries(topic.settings ?? {}));

@@ -1,8 +1,8 @@
 /**
- * Chooses brokers for the replicas of new partitions (Kafka's StripedReplicaPlacer). It goes around
- * the racks, and around the brokers of each rack. Each partition starts one further, which
- * distributes leaders and replicas evenly. The rules in order of priority: no two replicas on one
- * broker, an unfenced leader, different racks, different brokers.
+ * Chooses brokers for the replicas of new partitions (Kafka's StripedReplicaPlacer). It cycles
+ * through the racks, and through the brokers of each rack. Each partition starts one position
+ * later, which distributes leaders and replicas evenly. The rules in order of priority: no two
+ * replicas on one broker, an unfenced leader, different racks, different brokers.
  */
 import { groupBy } from '../../base/group-by';
 import type { NodeId } from '../../base/ids';
@@ -52,10 +52,10 @@ export function placeReplicas(
         'directories cordoned.',
     );
   }
-  const stripes = new Stripes(brokers, unfenced, random);
+  const rackList = new RackList(brokers, unfenced, random);
   const replicas: (readonly NodeId[])[] = [];
   for (let partition = 0; partition < partitions; partition += 1) {
-    replicas.push(stripes.next(replicationFactor));
+    replicas.push(rackList.next(replicationFactor));
   }
   return { kind: 'placed', replicas };
 }
@@ -63,7 +63,7 @@ export function placeReplicas(
 const impossible = (message: string): Placement => ({ kind: 'impossible', message });
 
 /** The current position in the racks. Each request starts with a new instance. */
-class Stripes {
+class RackList {
   private readonly racks: Rack[];
   private offset: number;
   private round = 0;
@@ -125,8 +125,8 @@ class Stripes {
 }
 
 class Rack {
-  private readonly unfenced: Turns;
-  private readonly fenced: Turns;
+  private readonly unfenced: BrokerList;
+  private readonly fenced: BrokerList;
 
   constructor(brokers: readonly UsableBroker[], random: RandomSource) {
     const ids = (isFenced: boolean): NodeId[] =>
@@ -134,8 +134,8 @@ class Rack {
         .filter((broker) => broker.isFenced === isFenced)
         .map((broker) => broker.id)
         .sort((a, b) => a - b);
-    this.fenced = new Turns(ids(true), random);
-    this.unfenced = new Turns(ids(false), random);
+    this.fenced = new BrokerList(ids(true), random);
+    this.unfenced = new BrokerList(ids(false), random);
   }
 
   nextUnfenced(round: number): NodeId | undefined {
@@ -152,8 +152,8 @@ class Rack {
   }
 }
 
-/** Returns each broker once per round. Each round starts one further. */
-class Turns {
+/** Returns each broker once per round. Each round starts one position later. */
+class BrokerList {
   private offset: number;
   private taken = 0;
   private round = 0;

@@ -25,14 +25,14 @@ type Creation = RequestOf<typeof CreateAcls>['creations'][number];
 type Filter = RequestOf<typeof DeleteAcls>['filters'][number];
 type AclContent = Omit<Acl, 'id'>;
 
-/** The greatest number of ACLs that a request can delete. */
+/** The maximum number of ACLs that a request can delete. */
 const MAX_DELETED = 10_000;
 /** How often one request may compare a filter with an ACL. */
 const MAX_COMPARISONS = 2_000_000;
 /** The response lists an ACL once for each filter that matches it. */
 const MAX_LISTED = 2 * MAX_DELETED;
 
-/** ACLs that exist already are not created again, but that is no error. */
+/** An ACL that already exists is skipped without an error. */
 export function createAcls(
   { image, metadataVersion }: ControllerContext,
   { creations }: RequestOf<typeof CreateAcls>,
@@ -118,7 +118,10 @@ export function deleteAcls(
     const candidates = candidatesOf(filter);
     comparisons += candidates.length;
     if (comparisons > MAX_COMPARISONS || listed > MAX_LISTED) {
-      reject('INVALID_REQUEST', 'The filters need too much work. Send fewer at a time.');
+      reject(
+        'INVALID_REQUEST',
+        'The filters are too expensive to evaluate. Send fewer filters per request.',
+      );
     }
     const matching = candidates.filter((acl) => matchesFilter(acl, filter));
     listed += matching.length;

@@ -23,16 +23,16 @@ interface QuotaType {
   readonly greatest: number;
 }
 
-const GREATEST_INT32 = 2 ** 31 - 1;
-const GREATEST_INT64 = 2 ** 63;
+const MAX_INT32 = 2 ** 31 - 1;
+const MAX_INT64 = 2 ** 63;
 const USER_AND_CLIENT_QUOTAS: ReadonlyMap<string, QuotaType> = new Map([
-  ['producer_byte_rate', { isInteger: true, greatest: GREATEST_INT64 }],
-  ['consumer_byte_rate', { isInteger: true, greatest: GREATEST_INT64 }],
+  ['producer_byte_rate', { isInteger: true, greatest: MAX_INT64 }],
+  ['consumer_byte_rate', { isInteger: true, greatest: MAX_INT64 }],
   ['request_percentage', { isInteger: false, greatest: Number.POSITIVE_INFINITY }],
   ['controller_mutation_rate', { isInteger: false, greatest: Number.POSITIVE_INFINITY }],
 ]);
 const IP_QUOTAS: ReadonlyMap<string, QuotaType> = new Map([
-  ['connection_creation_rate', { isInteger: true, greatest: GREATEST_INT32 }],
+  ['connection_creation_rate', { isInteger: true, greatest: MAX_INT32 }],
 ]);
 
 export function alterClientQuotas(
@@ -48,7 +48,7 @@ export function alterClientQuotas(
     const key = quotaKey(entity);
     const isRepeated = results.has(key) || new Set(ops.map((op) => op.key)).size < ops.length;
     const changes = isRepeated
-      ? invalid(`Ignoring duplicate entity ${textOf(entity)}`)
+      ? invalid(`Ignoring duplicate entity ${formatEntity(entity)}`)
       : changesOf(context, entity, ops);
     if (!isRejected(changes)) records.push(...changes);
     results.set(key, { entity, ...(isRejected(changes) ? changes : rejected('NONE')) });
@@ -65,7 +65,7 @@ export function alterClientQuotas(
 
 const invalid = (message: string): Rejected => rejected('INVALID_REQUEST', message);
 
-const textOf = (entity: Entity): string =>
+const formatEntity = (entity: Entity): string =>
   entity.map(({ type, name }) => `${type}=${name}`).join(', ');
 
 /** The records that change the quotas of one entity, or the error. */

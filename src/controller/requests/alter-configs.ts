@@ -51,7 +51,7 @@ export interface Alteration {
   readonly value: string | null;
 }
 
-const LONGEST_VALUE = 32_767;
+const MAX_VALUE_LENGTH = 32_767;
 
 export function incrementalAlterConfigs(
   context: ControllerContext,
@@ -310,11 +310,11 @@ function validateRecord(
       );
     }
   }
-  if ((value?.length ?? 0) > LONGEST_VALUE) {
+  if ((value?.length ?? 0) > MAX_VALUE_LENGTH) {
     return rejected(
       'INVALID_CONFIG',
       'The configuration value cannot be added because it exceeds the maximum value size of ' +
-        `${LONGEST_VALUE} bytes.`,
+        `${MAX_VALUE_LENGTH} bytes.`,
     );
   }
   return undefined;

@@ -32,7 +32,7 @@ export function createPartitions(
   for (const topic of unique) {
     const added = addPartitions(context, topic, now);
     if (!isRejected(added)) records.push(...added);
-    // Each topic can add as many partitions as the whole request may.
+    // A single topic can use up the partition limit of the whole request.
     checkRecordCount(records.length);
     results.push({ name: topic.name, ...(isRejected(added) ? added : rejected('NONE')) });
   }

@@ -38,7 +38,7 @@ type RequestedTopic = Request['topics'][number];
 type Result = ResponseDraft<typeof CreateTopics>['topics'][number];
 type Configs = NonNullable<Result['configs']>;
 
-/** The greatest number of partitions that a request can create. */
+/** The maximum number of partitions that a request can create. */
 const MAX_PARTITIONS_PER_REQUEST = 10_000;
 
 export function createTopics(
@@ -79,7 +79,10 @@ export function createTopics(
   return { records: request.validateOnly ? [] : records, response: { topics: results } };
 }
 
-/** A consumer often asks for `_schemas` before a registry, which needs one compacted partition. */
+/**
+ * A consumer often auto-creates `_schemas` before the registry, which needs one compacted
+ * partition.
+ */
 function withRegistryDefaults({ image }: ControllerContext, topic: RequestedTopic): RequestedTopic {
   const { numPartitions, replicationFactor } = topic;
   const compaction = { name: 'cleanup.policy', value: 'compact' };

@@ -23,7 +23,6 @@ type CreateResponse = ResponseDraft<typeof CreateDelegationToken>;
 /** RenewDelegationToken and ExpireDelegationToken have the same response. */
 type ExpiryResponse = ResponseDraft<typeof ExpireDelegationToken>;
 
-/** The greatest timestamp. */
 const MAX_TIMESTAMP_MS = MAX_INT64;
 /** How many expired tokens are removed at once. */
 const MAX_REMOVED = 1000;
@@ -129,7 +128,7 @@ function errorIfUnavailable({ settings, metadataVersion }: ControllerContext) {
   return supports.delegationTokens(metadataVersion) ? undefined : 'UNSUPPORTED_VERSION';
 }
 
-/** Saves computing the secrets of all tokens for each request. */
+/** Cached, so that a request need not compute the secrets of all tokens. */
 const HMACS = new WeakMap<DelegationToken, Buffer>();
 
 function findToken(context: ControllerContext, hmac: Uint8Array): DelegationToken | ErrorName {

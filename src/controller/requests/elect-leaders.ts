@@ -13,7 +13,7 @@ type TopicResult = Response['replicaElectionResults'][number];
 type PartitionResult = TopicResult['partitionResult'][number];
 type Election = 'preferred' | 'unclean';
 
-/** The greatest number of elections in one periodic check. */
+/** The maximum number of elections in one periodic check. */
 const MAX_ELECTIONS_PER_CHECK = 1000;
 
 export function electLeaders(

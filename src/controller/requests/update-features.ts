@@ -69,7 +69,9 @@ export function updateFeatures(
   const results = [...updates.keys()].map((feature) => ({ feature, ...none }));
   const needsMinIsr = (updates.get(ELIGIBLE_LEADER_REPLICAS_VERSION)?.level ?? 0) > 0;
   return {
-    records: request.validateOnly ? [] : [...(needsMinIsr ? oneMinIsr(context) : []), ...records],
+    records: request.validateOnly
+      ? []
+      : [...(needsMinIsr ? clusterWideMinIsr(context) : []), ...records],
     response: {
       errorCode: Errors.NONE,
       errorMessage: null,
@@ -79,8 +81,8 @@ export function updateFeatures(
 }
 
 /**
- * Init scripts ask for the highest level of the Kafka that they were written for. Only these two
- * features have got higher ones since, and those include what the script wants to enable.
+ * Init scripts request the highest level of the Kafka release that they were written for. Only
+ * these two features have gained levels since, and the new levels include the old ones.
  */
 function isForOlderKafka(
   { image, settings }: ControllerContext,
@@ -109,7 +111,7 @@ function updateOne(
   const { name, level, upgradeType } = update;
   const current =
     name === KRAFT_VERSION ? now.quorum.kraftVersion : context.image.featureLevel(name);
-  const why = reasonAgainst(context, update, current, now);
+  const why = rejectionReason(context, update, current, now);
   if (why !== undefined) return invalidUpdate(name, level, why);
   if (name === METADATA_VERSION) return updateMetadataVersion(level, current, upgradeType);
   if (name === KRAFT_VERSION) {
@@ -133,7 +135,7 @@ function updateOne(
 }
 
 /** With eligible leader replicas, all brokers must use the same min.insync.replicas. */
-function oneMinIsr({
+function clusterWideMinIsr({
   image,
   staticMinInsyncReplicas,
 }: ControllerContext): readonly MetadataRecord[] {
@@ -153,7 +155,7 @@ function oneMinIsr({
   return records;
 }
 
-function reasonAgainst(
+function rejectionReason(
   context: ControllerContext,
   { name, level, upgradeType }: Update,
   current: number,

@@ -1,54 +1,54 @@
 /**
- * A map whose copies share their keys until one of them adds or removes one. To copy it and replace
- * a value copies only an array, which is many times as fast as to copy a Map.
+ * A map whose copies share their key index until one of them adds or removes a key. Copying it and
+ * replacing a value copies only an array, which is many times faster than copying a Map.
  */
 export class CopyOnWriteMap<K, V extends object> implements ReadonlyMap<K, V> {
-  /** For each key, the place of its value. */
-  #places: Map<K, number>;
-  #arePlacesShared = false;
+  /** For each key, the index of its value. */
+  #indexes: Map<K, number>;
+  #areIndexesShared = false;
   /** A removed entry leaves a gap. The next copy closes it. */
   readonly #values: (V | undefined)[];
 
   constructor(from: ReadonlyMap<K, V>) {
     if (from instanceof CopyOnWriteMap && from.#values.length === from.size) {
-      this.#places = from.#places;
+      this.#indexes = from.#indexes;
       this.#values = from.#values.slice();
-      this.#arePlacesShared = from.#arePlacesShared = true;
+      this.#areIndexesShared = from.#areIndexesShared = true;
     } else {
-      this.#places = new Map();
+      this.#indexes = new Map();
       this.#values = [];
       for (const [key, value] of from) this.set(key, value);
     }
   }
 
   get size(): number {
-    return this.#places.size;
+    return this.#indexes.size;
   }
 
   has(key: K): boolean {
-    return this.#places.has(key);
+    return this.#indexes.has(key);
   }
 
   get(key: K): V | undefined {
-    const place = this.#places.get(key);
+    const place = this.#indexes.get(key);
     return place === undefined ? undefined : this.#values[place];
   }
 
   set(key: K, value: V): void {
-    const place = this.#places.get(key);
-    if (place === undefined) this.#ownPlaces().set(key, this.#values.push(value) - 1);
+    const place = this.#indexes.get(key);
+    if (place === undefined) this.#ownIndexes().set(key, this.#values.push(value) - 1);
     else this.#values[place] = value;
   }
 
   delete(key: K): void {
-    const place = this.#places.get(key);
+    const place = this.#indexes.get(key);
     if (place === undefined) return;
-    this.#ownPlaces().delete(key);
+    this.#ownIndexes().delete(key);
     this.#values[place] = undefined;
   }
 
   keys() {
-    return this.#places.keys();
+    return this.#indexes.keys();
   }
 
   /** Like `entries`, it does not see later changes. */
@@ -57,7 +57,7 @@ export class CopyOnWriteMap<K, V extends object> implements ReadonlyMap<K, V> {
   }
 
   entries() {
-    return Array.from(this.#places, ([key, at]): [K, V] => [key, this.#values[at] as V]).values();
+    return Array.from(this.#indexes, ([key, at]): [K, V] => [key, this.#values[at] as V]).values();
   }
 
   [Symbol.iterator]() {
@@ -68,9 +68,9 @@ export class CopyOnWriteMap<K, V extends object> implements ReadonlyMap<K, V> {
     for (const [key, value] of this) callback(value, key, this);
   }
 
-  #ownPlaces(): Map<K, number> {
-    if (this.#arePlacesShared) this.#places = new Map(this.#places);
-    this.#arePlacesShared = false;
-    return this.#places;
+  #ownIndexes(): Map<K, number> {
+    if (this.#areIndexesShared) this.#indexes = new Map(this.#indexes);
+    this.#areIndexesShared = false;
+    return this.#indexes;
   }
 }

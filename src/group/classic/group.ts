@@ -103,7 +103,8 @@ export function supportsProtocols(
   if (group.state === 'Empty') return protocolType !== '' && protocols.length > 0;
   if (group.protocolType !== protocolType) return false;
   if (group.members.size === 0) return protocols.length > 0;
-  // The members have a protocol in common. So one that keeps its own needs no look at the others.
+  // The members have a protocol in common. So there is no need to check the others if one keeps its
+  // protocols.
   const own = group.members.get(memberId)?.protocols;
   if (own?.every(({ name }, index) => name === protocols[index]?.name)) return true;
   const common = commonProtocols(group.members.values());

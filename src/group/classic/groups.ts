@@ -48,16 +48,16 @@ export class ClassicGroups implements GroupTypeHandler, ClassicProtocol {
     private readonly handlerOf: (groupId: string) => GroupTypeHandler,
   ) {}
 
-  /** An unused group of another kind becomes a classic group, and keeps its offsets. */
+  /** An unused group of another type becomes a classic group, and keeps its offsets. */
   join(request: JoinRequest, caller: Caller, ticket: Ticket, now: GroupNow): GroupDecision {
     const { groupId, memberId } = request;
-    const kind = this.handlerOf(groupId);
-    if (kind !== this && !kind.isUnused(groupId)) {
+    const handler = this.handlerOf(groupId);
+    if (handler !== this && !handler.isUnused(groupId)) {
       return respond(ticket, joinError(memberId, Errors.INCONSISTENT_GROUP_PROTOCOL));
     }
     const joined = this.#join(request, caller, ticket, now);
-    if (kind === this || joined.records.length === 0) return joined;
-    return combine([kind.remove(groupId, 'group now uses the classic protocol', {}), joined]);
+    if (handler === this || joined.records.length === 0) return joined;
+    return combine([handler.remove(groupId, 'group now uses the classic protocol', {}), joined]);
   }
 
   #join(request: JoinRequest, caller: Caller, ticket: Ticket, now: GroupNow): GroupDecision {
@@ -111,7 +111,7 @@ export class ClassicGroups implements GroupTypeHandler, ClassicProtocol {
     return this.#decided(update);
   }
 
-  /** Responds with a `DescribedGroup`. As in Kafka, it does not find groups of other kinds. */
+  /** Responds with a `DescribedGroup`. As in Kafka, it does not find groups of other types. */
   describe(groupId: string, caller: Caller, ticket: Ticket): GroupDecision {
     const group = this.live.classicGroup(groupId);
     const response =
@@ -287,7 +287,7 @@ function describe(group: ClassicGroup): DescribedGroup {
 function describeMissing(
   groupId: string,
   apiVersion: number,
-  isOtherKind: boolean,
+  isOtherType: boolean,
 ): DescribedGroup {
   const dead = { groupId, groupState: 'Dead', protocolType: '', protocolData: '', members: [] };
   return apiVersion < 6
@@ -295,6 +295,6 @@ function describeMissing(
     : {
         ...dead,
         errorCode: Errors.GROUP_ID_NOT_FOUND,
-        errorMessage: `Group ${groupId} ${isOtherKind ? 'is not a classic group' : 'not found'}.`,
+        errorMessage: `Group ${groupId} ${isOtherType ? 'is not a classic group' : 'not found'}.`,
       };
 }

@@ -72,8 +72,8 @@ export function checkJoin(request: JoinRequest, settings: Settings): ErrorCode {
 }
 
 /**
- * During a rebalance only members that have already rejoined are sure of their place. In a group
- * that has grown too large, the last ones to rejoin are rejected.
+ * During a rebalance only members that have already rejoined are guaranteed to stay in the group.
+ * In a group that has grown too large, the last ones to rejoin are rejected.
  */
 function hasRoomFor(update: ClassicGroupUpdate, memberId: string): boolean {
   const { group, settings } = update;

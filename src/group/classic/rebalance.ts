@@ -271,7 +271,7 @@ function clearPendingSyncs(update: ClassicGroupUpdate): void {
 }
 
 /**
- * Generation ids have 32 bits. After the greatest one comes 1, since 0 means that there was none
+ * Generation ids have 32 bits. They wrap around to 1, since 0 means that there was no generation
  * yet.
  */
 function nextGeneration(generationId: number): number {

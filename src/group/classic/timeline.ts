@@ -1,4 +1,4 @@
-/** What a change of a classic group means for the timeline of its rebalances. */
+/** Derives the rebalance timeline from the changes of a classic group. */
 import type { AwaitedMembers, RebalanceProgress } from '../rebalance-history';
 import type { ClassicGroup } from './group';
 

@@ -49,7 +49,7 @@ export class ClassicGroupUpdate extends GroupUpdate {
 
   member(memberId: string): ClassicMember {
     const member = this.#group.members.get(memberId);
-    invariant(member !== undefined, 'an update asks only for members of its group');
+    invariant(member !== undefined, 'the member belongs to the group');
     return member;
   }
 

@@ -16,7 +16,7 @@ import type { Member } from './member';
 
 type Update = EpochGroupUpdate<ConsumerGroup>;
 
-/** The assignor that most members ask for, else that of the group, else the broker's first. */
+/** The assignor that most members request, or else the group's, or else the broker's first. */
 export function assignorOf({ group, config, settings }: Update): string {
   const votes = (name: string): number => group.assignors.get(name) ?? 0;
   const isBetter = (name: string, best: string): boolean =>
@@ -30,7 +30,7 @@ interface Placement {
   readonly hash: string;
 }
 
-const ANYWHERE: Placement = { racks: racksOf([]), hash: '' };
+const NO_PLACEMENT: Placement = { racks: racksOf([]), hash: '' };
 
 /** Images are immutable and share what did not change. So an entry is never out of date. */
 const placements = new WeakMap<MetadataImage['brokers'], WeakMap<Topic, Placement>>();
@@ -54,7 +54,7 @@ export function topicsToAssign({ group, now: { image } }: Update): (AssignorTopi
     .sort()
     .flatMap((name) => image.topicByName(name) ?? []);
   return topics.map((topic) => {
-    const { racks, hash } = group.racks.size === 0 ? ANYWHERE : placementOf(topic, image);
+    const { racks, hash } = group.racks.size === 0 ? NO_PLACEMENT : placementOf(topic, image);
     return { id: topic.id, name: topic.name, partitionCount: topic.partitions.length, racks, hash };
   });
 }

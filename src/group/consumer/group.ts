@@ -10,9 +10,9 @@ import { epochOf, type OwnedPartitions, without } from './owned-partitions';
 import { assignmentFromRecord, type ConsumerRecord } from './record';
 
 /** Targets that were removed, the newest first. */
-interface Vacancy {
+interface VacatedTarget {
   readonly target: PartitionList;
-  readonly earlier: Vacancy | undefined;
+  readonly earlier: VacatedTarget | undefined;
 }
 
 export class ConsumerGroup extends RevokingGroup<Member, PartitionList, Assignment> {
@@ -28,8 +28,8 @@ export class ConsumerGroup extends RevokingGroup<Member, PartitionList, Assignme
   readonly racks: OverlayCounts;
   readonly protocols: OverlayCounts;
 
-  /** Any new target ends this list, so no member has these partitions. */
-  #vacancy: Vacancy | undefined;
+  /** Any new target clears this list, so no member has these partitions. */
+  #vacated: VacatedTarget | undefined;
 
   constructor(groupId: string, base?: ConsumerGroup) {
     super(groupId, base);
@@ -38,7 +38,7 @@ export class ConsumerGroup extends RevokingGroup<Member, PartitionList, Assignme
     this.assignors = new OverlayCounts(base?.assignors);
     this.racks = new OverlayCounts(base?.racks);
     this.protocols = new OverlayCounts(base?.protocols);
-    this.#vacancy = base === undefined ? base : base.#vacancy;
+    this.#vacated = base === undefined ? base : base.#vacated;
   }
 
   draft(): ConsumerGroup {
@@ -72,7 +72,7 @@ export class ConsumerGroup extends RevokingGroup<Member, PartitionList, Assignme
   /** The partitions of the members that have left since the last change of a target. */
   vacated(): PartitionList {
     const targets: PartitionList[] = [];
-    for (let one = this.#vacancy; one !== undefined; one = one.earlier) targets.push(one.target);
+    for (let one = this.#vacated; one !== undefined; one = one.earlier) targets.push(one.target);
     return targets.flat();
   }
 
@@ -89,7 +89,7 @@ export class ConsumerGroup extends RevokingGroup<Member, PartitionList, Assignme
         break;
       case 'ConsumerGroupTargetAssignmentMetadata':
         this.setAssignmentEpoch(value);
-        this.#vacancy = undefined;
+        this.#vacated = undefined;
         break;
       case 'ConsumerGroupMemberMetadata': {
         const { memberId } = key;
@@ -129,8 +129,8 @@ export class ConsumerGroup extends RevokingGroup<Member, PartitionList, Assignme
 
   #setTarget(memberId: string, target: PartitionList | undefined): void {
     const before = this.targets.get(memberId);
-    if (target !== undefined) this.#vacancy = undefined;
-    else if (before !== undefined) this.#vacancy = { target: before, earlier: this.#vacancy };
+    if (target !== undefined) this.#vacated = undefined;
+    else if (before !== undefined) this.#vacated = { target: before, earlier: this.#vacated };
     this.targets.set(memberId, target);
   }
 

@@ -54,7 +54,7 @@ export function heartbeat(
   };
 }
 
-/** Throws an ApiError for mistakes in the request itself, whatever the state of the group. */
+/** Throws an ApiError for errors in the request itself, whatever the state of the group. */
 export function checkHeartbeat(
   request: ConsumerHeartbeatRequest,
   apiVersion: number,
@@ -108,7 +108,7 @@ function senderOf(update: ConsumerGroupUpdate, request: ConsumerHeartbeatRequest
   return member;
 }
 
-/** Clients leave out the fields that have not changed. */
+/** Clients omit the fields that have not changed. */
 function withChanges(
   update: ConsumerGroupUpdate,
   member: Member,

@@ -1,4 +1,4 @@
-/** A member of a consumer group: what it asks for, and what it owns. Both are immutable values. */
+/** A member of a consumer group: its subscription and its assignment. Both are immutable values. */
 
 import type { MessageOf } from '../../protocol/api';
 import { JOIN_EPOCH } from '../epochs/sessions';
@@ -14,7 +14,7 @@ export type Member = MessageOf<(typeof GROUP_RECORDS)['ConsumerGroupMemberMetada
 export const MemberState = {
   /** It has all partitions of its epoch. */
   stable: 0,
-  /** It must give up partitions before it gets the next epoch. */
+  /** It must revoke partitions before it gets the next epoch. */
   unrevoked: 1,
   /** It waits for partitions that other members still own. */
   unreleased: 2,
@@ -27,7 +27,7 @@ export interface Assignment {
   /** One of `MemberState`. */
   readonly state: number;
   readonly assigned: OwnedPartitions;
-  /** The member was told to give these up. It owns them until it confirms that. */
+  /** The member was told to revoke these. It owns them until it confirms that. */
   readonly revoking: OwnedPartitions;
 }
 

@@ -1,4 +1,4 @@
-/** Who is a member of a consumer group: joining, leaving, sessions, static members and fencing. */
+/** Membership of a consumer group: joining, leaving, sessions, static members and fencing. */
 
 import { ApiError, Errors } from '../../protocol/errors';
 import {
@@ -23,7 +23,7 @@ export function checkReleased(
   instanceId: string | null,
 ): void {
   const owner = group.staticMember(instanceId);
-  // Static members of the classic protocol do not say when they leave.
+  // Static members of the classic protocol do not send LeaveGroup.
   if (owner === undefined || owner.classicMemberMetadata !== null) return;
   if (owner.memberId === memberId && settings.isLenient('static-member-rejoins')) return;
   if (group.assignmentOf(owner.memberId).memberEpoch === LEAVE_STATIC_MEMBER_EPOCH) return;
@@ -46,8 +46,8 @@ export function admit(
   const known = group.members.get(memberId);
   const predecessor = group.staticMember(instanceId);
   if (predecessor !== undefined) {
-    const kind = { memberRecord, assignmentRecord, erase: (id: string) => erase(update, id) };
-    return replaceMember<Member, Assignment>(update, predecessor, memberId, kind);
+    const store = { memberRecord, assignmentRecord, erase: (id: string) => erase(update, id) };
+    return replaceMember<Member, Assignment>(update, predecessor, memberId, store);
   }
   const maxSize = settings.get('group.consumer.max.size');
   if (known === undefined && group.members.size >= maxSize) {

@@ -1,7 +1,7 @@
 /**
  * The partitions that a member owns. Each new epoch writes and replays those of all members,
  * although few of them change. So they stay in the form that records have, and each function here
- * returns its argument, or the same entries, as far as nothing changes.
+ * returns its argument, or the same entries, wherever nothing changes.
  */
 import type { Uuid } from '../../base/ids';
 import type { PartitionList } from '../epochs/partitions';

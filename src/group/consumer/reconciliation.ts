@@ -1,5 +1,5 @@
 /**
- * Moves one member towards its target. First it gives up the partitions that are not in its
+ * Moves one member towards its target. First it revokes the partitions that are not in its
  * target. Then it gets the target's epoch, and each new partition once nobody else owns it.
  */
 import type { Uuid } from '../../base/ids';
@@ -20,8 +20,8 @@ import { assignmentRecord } from './record';
 import type { ConsumerGroupUpdate } from './update';
 
 /**
- * Does the member's next step, if it can do one. `owned` is what the client says that it owns;
- * null if it does not say. Returns whether the assigned partitions have changed.
+ * Takes the member's next step, if possible. `owned` is what the client reports as owned; null if
+ * it reports nothing. Returns whether the assigned partitions have changed.
  */
 export function reconcile(
   update: ConsumerGroupUpdate,
@@ -36,7 +36,7 @@ export function reconcile(
   if (!hasChanged && isSameStep) return false;
   update.write(assignmentRecord(update.groupId, memberId, next));
   // Commits are fenced by epoch and owner. Otherwise one member could skip the records of another.
-  invariant(next.memberEpoch >= current.memberEpoch, 'the epoch of a member never falls');
+  invariant(next.memberEpoch >= current.memberEpoch, 'a member epoch never decreases');
   for (const key of keysOf(without(next.assigned, current.assigned))) {
     invariant(update.group.owned.get(key) === 1, 'a member gets only free partitions');
   }

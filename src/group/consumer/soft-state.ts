@@ -1,4 +1,4 @@
-/** What the coordinator knows about a consumer group besides its records. A crash may lose it. */
+/** The state of a consumer group that is only in memory. A crash loses it. */
 
 import type { MonotonicMs } from '../../base/times';
 import type { MetadataImage } from '../../metadata/image/image';

@@ -31,7 +31,7 @@ export function updateMember(update: ConsumerGroupUpdate, before: Member, member
   return hasNewNames || hasNewRegex;
 }
 
-/** Most heartbeats repeat no field. Then all values are identical, which is quick to see. */
+/** Most heartbeats repeat no field. Then all values are identical, which is cheap to check. */
 function isUnchanged(before: Member, member: Member): boolean {
   for (const name in member) {
     const field = name as keyof Member;

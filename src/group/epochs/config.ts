@@ -9,7 +9,7 @@ export interface GroupConfig {
   readonly heartbeatIntervalMs: number;
   readonly assignmentIntervalMs: number;
   readonly mayUseWorker: boolean;
-  /** The assignor if no member asks for one; undefined for the broker's default. */
+  /** The assignor if no member requests one; undefined for the broker's default. */
   readonly assignor: string | undefined;
 }
 

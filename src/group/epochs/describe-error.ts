@@ -1,4 +1,7 @@
-/** Describes an error. Handlers use this without loading the group coordinator. */
+/**
+ * The description of a group with an error. Handlers use this without loading the group
+ * coordinator.
+ */
 
 /** A consumer group or a share group that cannot be described. Both responses have these fields. */
 export const describeError = (

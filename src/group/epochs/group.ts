@@ -1,7 +1,7 @@
 /**
  * A group whose assignment the broker computes, as its records describe it. Each record replaces
- * one entry, and all else is counted from the entries. So the order of records with different keys
- * does not matter, and a compacted log gives the same group.
+ * one entry, and everything else is derived from the entries. So the order of records with
+ * different keys does not matter, and a compacted log gives the same group.
  */
 import type { GroupRecord } from '../records';
 import { OverlayCounts, OverlayMap } from './overlay-map';
@@ -24,7 +24,7 @@ export abstract class EpochGroup<Member extends EpochMember = EpochMember, Targe
   abstract readonly state: string;
   readonly stateSinceMs = -1;
 
-  /** Rises whenever the group needs a new target assignment. */
+  /** Incremented whenever the group needs a new target assignment. */
   epoch: number;
   /** A hash of the subscribed topics at that epoch. It shows when they change. */
   metadataHash: bigint;
@@ -56,9 +56,9 @@ export abstract class EpochGroup<Member extends EpochMember = EpochMember, Targe
     this.subscribedTopics = new OverlayCounts(base?.subscribedTopics);
   }
 
-  /** A group that starts equal to this one, and never changes it. */
+  /** A copy-on-write view of this group. */
   abstract draft(): EpochGroup<Member, Target>;
-  /** Gets only the records of its own kind. */
+  /** Gets only the records of its own group type. */
   abstract replay(record: EpochRecord): void;
 
   staticMember(instanceId: string | null): Member | undefined {

@@ -1,4 +1,4 @@
-/** What all kinds of groups with epochs do in the same way. */
+/** The behaviour that all epoch-based group types share. */
 import { invariant } from '../../base/invariant';
 import { ApiError, type ErrorCode } from '../../protocol/errors';
 import type { Settings } from '../../settings/settings';
@@ -24,11 +24,11 @@ export abstract class EpochGroups<Update extends EpochGroupUpdate> {
   protected abstract readonly type: EpochGroup['type'];
   /** The records that remove a group without members. */
   protected abstract readonly tombstones: (groupId: string) => readonly EpochRecord[];
-  /** Starts with an empty group if there is none of this kind yet. */
+  /** Starts with an empty group if there is none of this type yet. */
   protected abstract update(groupId: string, now: GroupNow): Update;
   protected abstract startTimers(update: Update): void;
 
-  /** Undefined if there is no group of this kind with the id. */
+  /** Undefined if there is no group of this type with the id. */
   find(groupId: string): Update['group'] | undefined {
     const group = this.state.epochGroup(groupId);
     return group?.type === this.type ? group : undefined;

@@ -16,8 +16,8 @@ const FIRST_COMMIT_WITH_EPOCH = 9;
 const FIRST_TRANSACTIONAL_COMMIT_WITH_EPOCH = 6;
 
 /**
- * A commit can cross the heartbeat that raises the member's epoch. So an older epoch is accepted
- * for partitions that the member has owned ever since that epoch (KIP-1251).
+ * A commit can race with the heartbeat that raises the member's epoch. So an older epoch is
+ * accepted for partitions that the member has owned ever since that epoch (KIP-1251).
  */
 export function commitError(
   member: Committer | undefined,
@@ -26,7 +26,7 @@ export function commitError(
   isTransactional: boolean,
 ): ErrorCode {
   const { memberId, groupInstanceId, generationIdOrMemberEpoch: epoch } = request;
-  // Producers need not say for which member they commit.
+  // Producers need not identify the member for which they commit.
   const isAnonymous = epoch === -1 && memberId === '' && groupInstanceId === null;
   if (isTransactional && isAnonymous) return Errors.NONE;
   if (member === undefined) return Errors.UNKNOWN_MEMBER_ID;

@@ -1,6 +1,6 @@
 /**
  * Maps that can start as a view of another one. They store only their own changes, so a heartbeat
- * can try out changes to a group of thousands of members without copying it.
+ * can stage changes to a group of thousands of members without copying it.
  */
 export class OverlayMap<V> {
   /** Undefined hides the entry of the base. Most views change nothing, and so need no map. */

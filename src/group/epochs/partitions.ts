@@ -44,7 +44,7 @@ export function areSame(one: Iterable<string>, other: Iterable<string>): boolean
   return first.size === second.size && [...first].every((item) => second.has(item));
 }
 
-/** Leaves out topics that were deleted. */
+/** Omits topics that were deleted. */
 export const withNames = (list: PartitionList, image: MetadataImage) =>
   list.flatMap(({ topicId, partitions }) => {
     const topicName = image.topicById(topicId)?.name;

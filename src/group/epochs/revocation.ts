@@ -43,7 +43,7 @@ export abstract class RevokingGroupUpdate<
 export abstract class RevokingGroups<
   Update extends RevokingGroupUpdate,
 > extends EpochGroups<Update> {
-  /** An empty group if there is none of this kind yet. */
+  /** An empty group if there is none of this type yet. */
   protected abstract group(groupId: string): Update['group'];
 
   awaited(groupId: string): AwaitedMembers {

@@ -16,9 +16,9 @@ export abstract class RevokingGroup<
 > extends EpochGroup<Member, Target> {
   /** By member id. */
   protected readonly assignments: OverlayMap<Assignment>;
-  /** The partitions or active tasks that have an owner, also if it must revoke them. */
+  /** The partitions or active tasks that have an owner, including those being revoked. */
   readonly owned: OverlayCounts;
-  /** How many members have all that their epoch gives them, by that epoch. */
+  /** How many members have their complete assignment, by member epoch. */
   readonly #settled: OverlayCounts;
 
   constructor(groupId: string, base?: RevokingGroup<Member, Target, Assignment>) {
@@ -35,7 +35,7 @@ export abstract class RevokingGroup<
   abstract committer(memberId: string): Committer | undefined;
   /** Whether the member neither revokes nor waits for anything. */
   protected abstract isSettled(assignment: Assignment): boolean;
-  /** A kind may leave out all that `other` owns too. Then only what moves is counted again. */
+  /** A subclass may omit all that `other` owns too. Then only what moves is counted again. */
   protected abstract ownedBy(assignment: Assignment, other?: Assignment): readonly string[];
 
   get state(): string {

@@ -1,10 +1,10 @@
-/** Which member a client is, whether its epoch is still valid, and when its session ends. */
+/** Identifies members, validates their epochs, and manages their session timers. */
 import { ApiError, Errors } from '../../protocol/errors';
 import { sessionTimer } from '../timers';
 import type { EpochGroup, EpochMember } from './group';
 import type { EpochGroupUpdate } from './update';
 
-/** Member epochs with a special meaning. A member that leaves for good sends -1. */
+/** Member epochs with a special meaning. A member that leaves permanently sends -1. */
 export const JOIN_EPOCH = 0;
 /** A static member has left, and keeps its partitions until its session times out. */
 export const LEAVE_STATIC_MEMBER_EPOCH = -2;

@@ -1,4 +1,4 @@
-/** What the coordinator knows about a group besides its records. A crash may lose it. */
+/** The state of a group that is only in memory. A crash loses it. */
 import type { MetadataImage } from '../../metadata/image/image';
 
 export interface EpochSoftState {

@@ -1,4 +1,4 @@
-/** A static member that returns gets what it had, without a rebalance (KIP-345). */
+/** A static member that rejoins gets its previous assignment, without a rebalance (KIP-345). */
 import { ApiError, Errors } from '../../protocol/errors';
 import type { MemberName } from '../../protocol/rebalances';
 import type { EpochMember, EpochRecord } from './group';
@@ -6,15 +6,15 @@ import type { RevokingGroupUpdate } from './revocation';
 import type { EpochAssignment, RevokingGroup } from './revoking-group';
 import { JOIN_EPOCH } from './sessions';
 
-/** How a kind of group stores and removes a member. */
-interface Kind<Member, Assignment> {
+/** How a group type stores and removes a member. */
+interface MemberStore<Member, Assignment> {
   memberRecord(groupId: string, memberId: string, member: Member): EpochRecord;
   assignmentRecord(groupId: string, memberId: string, assignment: Assignment): EpochRecord;
   erase(memberId: string): void;
 }
 
 /**
- * Gives the place of `predecessor` to the client that joins as `memberId`, and returns the new
+ * Replaces `predecessor` with the client that joins as `memberId`, and returns the new
  * member. Throws INVALID_REQUEST if a third member has that id.
  */
 export function replaceMember<
@@ -24,7 +24,7 @@ export function replaceMember<
   update: RevokingGroupUpdate<RevokingGroup<Member, unknown, Assignment>>,
   predecessor: Member,
   memberId: string,
-  kind: Kind<Member, Assignment>,
+  store: MemberStore<Member, Assignment>,
 ): Member {
   const { groupId, group } = update;
   const replaced = predecessor.memberId;
@@ -35,10 +35,10 @@ export function replaceMember<
   const target = group.targetOf(replaced);
   const epochs = { memberEpoch: JOIN_EPOCH, previousMemberEpoch: JOIN_EPOCH };
   const assignment = { ...group.assignmentOf(replaced), ...epochs };
-  kind.erase(replaced);
-  update.write(kind.memberRecord(groupId, memberId, member));
+  store.erase(replaced);
+  update.write(store.memberRecord(groupId, memberId, member));
   update.writeTarget(memberId, target);
-  update.write(kind.assignmentRecord(groupId, memberId, assignment));
+  update.write(store.assignmentRecord(groupId, memberId, assignment));
   update.log('info', 'static member replaced', { memberId, replaced });
   return member;
 }

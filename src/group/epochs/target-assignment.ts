@@ -91,7 +91,7 @@ function storeTargets(
     'new targets are newer than the stored ones, and not newer than the group',
   );
   for (const { memberId, instanceId, target } of targets) {
-    // While the worker ran, members may have left, and static ones may have got a new id.
+    // While the worker ran, members may have left, and static ones may have a new id.
     const member = update.group.members.get(memberId) ?? update.group.staticMember(instanceId);
     if (member !== undefined) update.writeTarget(member.memberId, target);
   }

@@ -20,7 +20,7 @@ export interface AssignorRun {
 /**
  * `write` applies each record to a draft of the group, so the next step sees its effect. The stored
  * group changes only when the log has accepted the records. The abstract methods are all that
- * `target-assignment.ts` needs to know about a kind of group.
+ * `target-assignment.ts` needs to know about a group type.
  */
 export abstract class EpochGroupUpdate<
   Group extends EpochGroup = EpochGroup,
@@ -47,7 +47,7 @@ export abstract class EpochGroupUpdate<
 
   /** Changes when anything but the members requires a new assignment. */
   abstract metadataHash(): bigint;
-  /** A kind may return the result instead, if that takes at most `maxSize` steps. */
+  /** A subclass may return the result instead, if that takes at most `maxSize` steps. */
   abstract prepareAssignor(maxSize: number): AssignorRun | NewTargets;
   abstract writeEpoch(epoch: number, metadataHash: bigint): void;
   abstract writeTarget(memberId: string, target: unknown): void;
@@ -82,7 +82,7 @@ export abstract class EpochGroupUpdate<
     else if (!this.group.members.has(member.memberId)) this.addToTimeline({ left: [member] });
   }
 
-  /** Adds to the timeline what the records of this update mean for the running rebalance. */
+  /** Adds the progress of the running rebalance to the timeline. */
   reportProgress(): void {
     const { state, epoch, members } = this.group;
     if (state !== 'Stable' && state !== 'Empty') return;

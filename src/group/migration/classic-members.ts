@@ -1,5 +1,5 @@
 /**
- * Members of the classic protocol in a consumer group. The coordinator plays their leader: each
+ * Members of the classic protocol in a consumer group. The coordinator acts as their leader: each
  * JoinGroup is one step of the member's reconciliation, SyncGroup returns the result, and Heartbeat
  * asks for the next JoinGroup. The generation is the member epoch. Rejections are ApiErrors.
  */
@@ -56,7 +56,8 @@ export function join(
   if (!hasId && instanceId === null && caller.apiVersion >= 4)
     return joinError(memberId, Errors.MEMBER_ID_REQUIRED);
   const { member, owned } = readMember(update, { ...request, memberId }, caller);
-  // A member that was removed must learn that its partitions are lost. Else it commits for them.
+  // A member that was removed must learn that its partitions are lost. Otherwise it would commit
+  // for them.
   if (hasId && !update.group.members.has(memberId) && keysOf(owned).length > 0) {
     throw new ApiError(Errors.UNKNOWN_MEMBER_ID);
   }
@@ -89,7 +90,7 @@ export function sync(update: ConsumerGroupUpdate, request: SyncRequest): SyncRes
     throw new ApiError(Errors.INCONSISTENT_GROUP_PROTOCOL);
   }
   const { memberEpoch, state, assigned } = update.group.assignmentOf(member.memberId);
-  // A member that must give up partitions learns which ones from this response.
+  // A member that must revoke partitions learns which ones from this response.
   if (memberEpoch < update.group.assignmentEpoch && state !== MemberState.unrevoked) {
     return syncError(askToRejoin(update, member));
   }

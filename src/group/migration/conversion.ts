@@ -56,7 +56,7 @@ export function consumerMemberOf(
 export const protocolsOf = (member: Member): ClassicMember['protocols'] =>
   member.classicMemberMetadata?.supportedProtocols ?? [];
 
-/** Leaves out topics and partitions that do not exist. */
+/** Omits topics and partitions that do not exist. */
 export const withIds = (
   topics: ConsumerAssignment['assignedPartitions'],
   image: MetadataImage,
@@ -68,7 +68,7 @@ export const withIds = (
     return [{ topicId: known.id, partitions: partitions.filter(exists) }];
   });
 
-/** Uses the version of the member's subscription, which the client is sure to know. */
+/** Uses the version of the member's subscription, which the client is known to support. */
 export function classicAssignment(
   member: Member,
   list: PartitionList,

@@ -1,7 +1,7 @@
 /**
  * The assignor `simple`. Unlike in a consumer group, a partition can have several members, so that
- * no member is idle. Its goals, the most important first: members have equally many partitions,
- * partitions have equally many members, and few of them change.
+ * no member is idle. Its goals, in order of priority: members have the same number of partitions,
+ * partitions have the same number of members, and few of them change.
  *
  * Topics with the same subscribers form a pool, and each pool is divided on its own.
  */
@@ -31,7 +31,7 @@ export interface AssignorInput {
   readonly members: readonly {
     readonly memberId: string;
     readonly topicNames: readonly string[];
-    /** Its target so far; undefined for a new member. */
+    /** Its previous target; undefined for a new member. */
     readonly target: PartitionList | undefined;
   }[];
 }
@@ -83,12 +83,12 @@ export function assignShares({ topics, members }: AssignorInput): NewTargets<Par
 
 export const assignSharesTask = { name: 'assign-shares', work: assignShares };
 
-/** Each partition has the same number of seats: just enough for all members to get one. */
+/** Each partition has the same number of slots: just enough for all members to get one. */
 function divide(partitions: readonly PartitionKey[], shares: readonly Share[]): void {
-  const seatsEach = Math.ceil(shares.length / partitions.length);
-  const seats = seatsEach * partitions.length;
-  const quota = Math.floor(seats / shares.length);
-  const free = new Map(partitions.map((key) => [key, seatsEach]));
+  const slotsEach = Math.ceil(shares.length / partitions.length);
+  const slots = slotsEach * partitions.length;
+  const quota = Math.floor(slots / shares.length);
+  const free = new Map(partitions.map((key) => [key, slotsEach]));
   const keep = ({ previous, next }: Share, limit: number): void => {
     for (const key of previous) {
       const count = free.get(key) ?? 0;
@@ -99,15 +99,15 @@ function divide(partitions: readonly PartitionKey[], shares: readonly Share[]): 
     }
   };
   for (const share of shares) keep(share, quota);
-  // The seats do not divide evenly, so this many members get one more.
-  let extras = seats % shares.length;
+  // The slots do not divide evenly, so this many members get one more.
+  let extras = slots % shares.length;
   for (const share of shares) {
     if (extras === 0) break;
     keep(share, quota + 1);
     if (share.next.size > quota) extras -= 1;
   }
 
-  // Members take turns, which spreads each topic over them. With several seats for each partition
+  // Assign round-robin, which spreads each topic over them. With several slots for each partition
   // the quota is 1, so nobody gets the same partition twice.
   const open = [...free].flatMap(([key, count]) => new Array<PartitionKey>(count).fill(key));
   let taken = 0;
@@ -117,7 +117,7 @@ function divide(partitions: readonly PartitionKey[], shares: readonly Share[]): 
   }
   for (const key of open.slice(taken)) {
     const share = shares.find(({ next }) => next.size === quota && !next.has(key));
-    invariant(share !== undefined, 'more members can take an extra seat than share its partition');
+    invariant(share !== undefined, 'more members can take an extra slot than share its partition');
     share.next.add(key);
   }
 }

@@ -98,7 +98,7 @@ export class ShareGroups extends EpochGroups<ShareGroupUpdate> implements GroupT
     return respond(ticket, response, this.state.metadataOffsetOf(groupId));
   }
 
-  /** Responds with the `ChangedTopic`s that have state; with none if this is no share group. */
+  /** Responds with the `ChangedTopic`s that have state; with none if this is not a share group. */
   initialized(groupId: string, ticket: Ticket): GroupDecision {
     const topics: ChangedTopic[] = [...(this.find(groupId)?.topics ?? [])].flatMap(
       ([topicId, { topicName, initialized: partitions }]) =>
@@ -108,7 +108,7 @@ export class ShareGroups extends EpochGroups<ShareGroupUpdate> implements GroupT
   }
 
   /**
-   * The records with which some of the groups forget deleted topics. There are none once all have.
+   * The records that remove deleted topics from some of the groups. Empty once all groups are done.
    * The share coordinator removes its state by itself.
    */
   removeDeletedTopics(
@@ -144,7 +144,7 @@ export class ShareGroups extends EpochGroups<ShareGroupUpdate> implements GroupT
     return undefined;
   }
 
-  /** As in Kafka, a share group never expires and never becomes a group of another kind. */
+  /** As in Kafka, a share group never expires and never becomes a group of another type. */
   override isUnused(): boolean {
     return false;
   }

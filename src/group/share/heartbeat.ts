@@ -33,7 +33,7 @@ export interface HeartbeatResult {
 
 const LEAVE_EPOCH = -1;
 
-/** Throws INVALID_REQUEST for mistakes in the request itself, whatever the state of the group. */
+/** Throws INVALID_REQUEST for errors in the request itself, whatever the state of the group. */
 export function checkHeartbeat(request: ShareHeartbeatRequest): void {
   const problem = problemOf(request);
   if (problem !== undefined) throw new ApiError(Errors.INVALID_REQUEST, problem);
@@ -115,7 +115,7 @@ function senderOf(
   return { memberId, instanceId: null, ...unknown };
 }
 
-/** Stores the member if it has changed. Clients leave out the fields that have not. */
+/** Stores the member if it has changed. Clients omit the fields that have not. */
 function updateMember(
   update: ShareGroupUpdate,
   before: Member,
@@ -140,8 +140,9 @@ function updateMember(
 }
 
 /**
- * Raises the group epoch if the group needs new targets, also because partitions have got their
- * state. Returns whether others still lack it. Most heartbeats need not visit the partitions.
+ * Raises the group epoch if the group needs new targets, for example because partitions were
+ * initialized. Returns whether uninitialized partitions remain. Most heartbeats need not visit the
+ * partitions.
  */
 function checkPartitions(update: ShareGroupUpdate): boolean {
   updateEpoch(update);

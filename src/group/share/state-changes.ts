@@ -1,6 +1,6 @@
 /**
- * The group's account of the state that the share coordinator stores for it. A change has three
- * steps: the group records that it begins, the caller asks the share coordinator, and the group
+ * The group's record of the state that the share coordinator stores for it. A change has three
+ * steps: the group records that it begins, the caller calls the share coordinator, and the group
  * records what succeeded. So whichever step fails, the group knows of all state that may exist.
  */
 import type { Uuid } from '../../base/ids';
@@ -79,8 +79,8 @@ function checkIsNewest(update: ShareGroupUpdate, id: string): void {
 }
 
 /**
- * Succeeds if the change may go on. A coordinator that is cut off knows nothing of its successor,
- * but cannot commit a record either. So this writes one that changes nothing.
+ * Succeeds if the change may continue. A partitioned coordinator does not know about its successor,
+ * but cannot commit a record either. So this writes a no-op record.
  */
 export function continueChange(update: ShareGroupUpdate, { id }: StateChange): void {
   checkIsNewest(update, id);
@@ -131,7 +131,7 @@ function begin(
   return { id, kind, stateEpoch: group.epoch, topics: all };
 }
 
-/** If `change` returns undefined, the group forgets the topic. */
+/** If `change` returns undefined, the topic is removed from the group. */
 function changeTopics(
   update: ShareGroupUpdate,
   topics: readonly ChangedTopic[],
@@ -147,7 +147,9 @@ function changeTopics(
   update.write(topicsRecord(update.groupId, all));
 }
 
-/** The group epoch serves as the state epoch. The targets stay valid, so this is no rebalance. */
+/**
+ * The group epoch serves as the state epoch. The targets stay valid, so this is not a rebalance.
+ */
 function raiseEpoch(update: ShareGroupUpdate): void {
   const { epoch, metadataHash, assignmentEpoch, assignmentTimestampMs } = update.group;
   update.writeEpoch(epoch + 1, metadataHash);

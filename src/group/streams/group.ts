@@ -10,7 +10,7 @@ export class StreamsGroup extends RevokingGroup<Member, TaskLists, Assignment> {
   readonly type = 'streams';
   readonly protocolType = 'streams';
 
-  /** That of the first member. It stays until the group is deleted. */
+  /** The topology of the first member. It stays until the group is deleted. */
   topology: Topology;
   /** The newest record with the group epoch. */
   metadata: EpochValue | null;

@@ -19,7 +19,7 @@ import type { InternalTopic } from './topology';
 import { StreamsGroupUpdate } from './update';
 
 export interface HeartbeatResult {
-  /** Undefined if the caller should first create the topics, and then ask again. */
+  /** Undefined if the caller should first create the topics, and then call again. */
   readonly response: StreamsHeartbeatResponse | undefined;
   /** The internal topics that the caller should create. */
   readonly missingTopics: readonly InternalTopic[];

@@ -25,7 +25,7 @@ import type { StreamsGroupUpdate } from './update';
 export type StreamsHeartbeatResponse = ResponseDraft<typeof StreamsGroupHeartbeat>;
 
 const KAFKA_HEARTBEAT_INTERVAL_MS = 5_000;
-/** Of all members together. Each rebalance copies them to the worker thread. */
+/** The limit for all members together. Each rebalance copies them to the worker thread. */
 const MAX_GROUP_OFFSETS = 50_000;
 
 /** The request has passed `checkHeartbeat`. Throws an ApiError if the group rejects the member. */
@@ -92,8 +92,8 @@ function ownedTasksOf({ activeTasks, standbyTasks }: StreamsHeartbeatRequest): T
 }
 
 /**
- * After a lost response, the client lists its tasks once. If they are not the assigned ones, it
- * gets these again, or it might never start them. That can wait while a new assignment is due.
+ * After a lost response, the client lists its tasks once. If they differ from its assignment, the
+ * assignment is resent, or it might never start them. That can wait while a new assignment is due.
  */
 function mustSendTasks(
   update: StreamsGroupUpdate,
@@ -129,7 +129,7 @@ function senderOf(
   return member;
 }
 
-/** Clients leave out the fields that have not changed. Only a join can remove the endpoint. */
+/** Clients omit the fields that have not changed. Only a join can remove the endpoint. */
 function withChanges(member: Member, request: StreamsHeartbeatRequest, caller: Caller): Member {
   const { rebalanceTimeoutMs: timeoutMs, memberEpoch, userEndpoint } = request;
   return {

@@ -1,4 +1,7 @@
-/** From a topology and the topics that exist to the tasks, and to the sizes of internal topics. */
+/**
+ * Computes the tasks and the partition counts of internal topics from a topology and the existing
+ * topics.
+ */
 import { addTo } from '../../base/group-by';
 import type { MetadataImage } from '../../metadata/image/image';
 import { ApiError, Errors } from '../../protocol/errors';
@@ -15,7 +18,10 @@ import {
 
 /** The group is ready if there is no `problem`. */
 export interface TopologyLayout {
-  /** An ApiError if the topology can never work, and a status if other topics would help. */
+  /**
+   * An ApiError if the topology can never work, and a status if creating or changing topics would
+   * fix it.
+   */
   readonly problem: Status | ApiError | undefined;
   /** By subtopology id. Empty unless the group is ready. */
   readonly taskCounts: ReadonlyMap<string, number>;
@@ -71,13 +77,13 @@ export function layoutOf(topology: Topology, existing: PartitionCountOf): Topolo
     return withSources(all, existing);
   } catch (error) {
     if (error instanceof ApiError) return notReady(error);
-    if (!(error instanceof WrongSize)) throw error;
+    if (!(error instanceof PartitionCountMismatch)) throw error;
     return notReady(statusOf('incorrectlyPartitionedTopics', error.message));
   }
 }
 
 /** Becomes the status `incorrectlyPartitionedTopics`. It never leaves this file. */
-class WrongSize extends Error {}
+class PartitionCountMismatch extends Error {}
 
 const invalid = (message: string) => new ApiError(Errors.STREAMS_INVALID_TOPOLOGY, message);
 
@@ -87,7 +93,7 @@ const notReady = (problem: Status | ApiError): TopologyLayout => ({
   missingTopics: [],
 });
 
-/** The layout if all source topics exist. Throws ApiError or WrongSize. */
+/** The layout if all source topics exist. Throws ApiError or PartitionCountMismatch. */
 function withSources(all: readonly Subtopology[], existing: PartitionCountOf): TopologyLayout {
   const repartitions = all.flatMap((one) => one.repartitionSourceTopics);
   const fixed: Sizes = new Map(
@@ -117,7 +123,7 @@ function withSources(all: readonly Subtopology[], existing: PartitionCountOf): T
     for (const { name } of one.stateChangelogTopics) wanted.set(name, count);
   }
   if (inputPartitions > MAX_INPUT_PARTITIONS) {
-    throw new WrongSize(
+    throw new PartitionCountMismatch(
       `The tasks would read ${inputPartitions} partitions; the limit is ${MAX_INPUT_PARTITIONS}.`,
     );
   }
@@ -136,7 +142,7 @@ const NO_SIZES = 'Failed to compute number of partitions for all repartition top
 
 /**
  * A repartition topic gets the size of the largest input of the subtopology that writes to it.
- * Kafka goes round the subtopologies, and counts only the inputs whose size it knows by then. The
+ * Kafka loops over the subtopologies, and counts only the inputs whose size it knows by then. The
  * order here is the same, so that each broker accepts the topics that the other has created.
  */
 function repartitionSizes(
@@ -202,11 +208,13 @@ function commonSize(
   if (deciding.some((name) => sizeOf(name) !== size)) {
     const names = [...new Set(sources.length > 0 ? sources : group)].sort().slice(0, 100);
     const sizes = names.map((name) => `${name}=${sizeOf(name)}`).join(', ');
-    throw new WrongSize(`Following topics do not have the same number of partitions: [{${sizes}}]`);
+    throw new PartitionCountMismatch(
+      `Following topics do not have the same number of partitions: [{${sizes}}]`,
+    );
   }
   const other = withFixedSize.find((name) => sizeOf(name) !== size);
   if (other === undefined) return size;
-  throw new WrongSize(
+  throw new PartitionCountMismatch(
     `Number of partitions [${sizeOf(other)}] of repartition topic [${other}] ` +
       `doesn't match number of partitions [${size}] of the source topic.`,
   );
@@ -227,7 +235,7 @@ function missingOf(
     if (found === undefined)
       missing.set(name, { name, partitions, replicationFactor, topicConfigs });
     else if (found !== partitions) {
-      throw new WrongSize(
+      throw new PartitionCountMismatch(
         `Existing topic ${name} has different number of partitions: ` +
           `expected ${partitions}, found ${found}`,
       );

@@ -13,7 +13,7 @@ export type Member = MessageOf<(typeof GROUP_RECORDS)['StreamsGroupMemberMetadat
 export const MemberState = {
   /** It has all tasks of its epoch. */
   stable: 1,
-  /** It must give up tasks before it gets the next epoch. */
+  /** It must revoke tasks before it gets the next epoch. */
   unrevoked: 2,
   /** It waits for tasks that other members still have. */
   unreleased: 3,
@@ -32,7 +32,7 @@ export interface Assignment {
   /** One of `MemberState`. */
   readonly state: number;
   readonly assigned: Tasks;
-  /** The member was told to give these up. It has them until it confirms that. */
+  /** The member was told to revoke these. It has them until it confirms that. */
   readonly revoking: Tasks;
 }
 

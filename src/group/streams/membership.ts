@@ -1,4 +1,4 @@
-/** Who is a member of a streams group: joining, changing, leaving and static members. */
+/** Membership of a streams group: joining, changing, leaving and static members. */
 import { ApiError, Errors } from '../../protocol/errors';
 import { endSession, JOIN_EPOCH, LEAVE_STATIC_MEMBER_EPOCH } from '../epochs/sessions';
 import { replaceMember } from '../epochs/static-members';
@@ -32,8 +32,8 @@ export function admit(
           `the instance id is owned by ${predecessor.memberId} member.`,
       );
     }
-    const kind = { memberRecord, assignmentRecord, erase: (id: string) => erase(update, id) };
-    return replaceMember<Member, Assignment>(update, predecessor, memberId, kind);
+    const store = { memberRecord, assignmentRecord, erase: (id: string) => erase(update, id) };
+    return replaceMember<Member, Assignment>(update, predecessor, memberId, store);
   }
   const maxSize = settings.get('group.streams.max.size');
   if (known === undefined && group.members.size >= maxSize) {
@@ -60,7 +60,8 @@ export function updateMember(update: StreamsGroupUpdate, before: Member, member:
   const { memberId, instanceId } = member;
   const isNew = !update.group.members.has(memberId);
   const differs = (field: keyof Member): boolean =>
-    before[field] !== member[field] && textOf(before, field) !== textOf(member, field);
+    before[field] !== member[field] &&
+    serializeField(before, field) !== serializeField(member, field);
   const changed = (Object.keys(member) as (keyof Member)[]).filter(differs);
   if (!isNew && changed.length === 0) return;
   update.write(memberRecord(update.groupId, memberId, member));
@@ -73,7 +74,7 @@ export function updateMember(update: StreamsGroupUpdate, before: Member, member:
 }
 
 /** The order of the tags does not count. */
-const textOf = (member: Member, field: keyof Member): string =>
+const serializeField = (member: Member, field: keyof Member): string =>
   JSON.stringify(
     field === 'clientTags'
       ? member.clientTags.map(({ key, value }) => [key, value]).sort()

@@ -1,5 +1,5 @@
 /**
- * Moves one member towards its target. First it gives up the tasks that are not in its target.
+ * Moves one member towards its target. First it revokes the tasks that are not in its target.
  * Then it gets the target's epoch, and each new task once that is free.
  */
 import { invariant } from '../../base/invariant';
@@ -19,8 +19,8 @@ import { type Task, tasksOf } from './tasks';
 import type { StreamsGroupUpdate } from './update';
 
 /**
- * Does the member's next step, if it can do one. `owned` is what the client says that it has; null
- * if it does not say.
+ * Takes the member's next step, if possible. `owned` is what the client reports as owned; null if
+ * it reports nothing.
  */
 export function reconcile(update: StreamsGroupUpdate, member: Member, owned: Tasks | null): void {
   const { memberId } = member;
@@ -32,7 +32,7 @@ export function reconcile(update: StreamsGroupUpdate, member: Member, owned: Tas
   if (isSameStep && isSame('assigned') && isSame('revoking')) return;
   update.write(assignmentRecord(update.groupId, memberId, next));
   // Commits are fenced by epoch and owner. Otherwise a record could be processed twice.
-  invariant(next.memberEpoch >= current.memberEpoch, 'the epoch of a member never falls');
+  invariant(next.memberEpoch >= current.memberEpoch, 'a member epoch never decreases');
   for (const task of next.assigned.active.keys()) {
     const isOnlyOwner = update.group.owned.get(task) === 1;
     invariant(isOnlyOwner || current.assigned.active.has(task), 'a member gets only free tasks');

@@ -1,5 +1,5 @@
 /**
- * Mistakes in a StreamsGroupHeartbeat itself, whatever the state of the group. Where Kafka has the
+ * Validates a StreamsGroupHeartbeat, regardless of the state of the group. Where Kafka has the
  * same check, the message is Kafka's.
  */
 import type { RequestOf } from '../../protocol/api';
@@ -73,8 +73,9 @@ const charactersOf = (one: Subtopology): number =>
 export function checkHeartbeat(request: StreamsHeartbeatRequest): void {
   const problem = problemOf(request);
   if (problem !== undefined) throw new ApiError(Errors.INVALID_REQUEST, problem);
-  const flaw = request.topology === null ? undefined : flawOf(request.topology);
-  if (flaw !== undefined) throw new ApiError(Errors.STREAMS_INVALID_TOPOLOGY, flaw);
+  const topologyError = request.topology === null ? undefined : topologyErrorOf(request.topology);
+  if (topologyError !== undefined)
+    throw new ApiError(Errors.STREAMS_INVALID_TOPOLOGY, topologyError);
 }
 
 function problemOf(request: StreamsHeartbeatRequest): string | undefined {
@@ -107,8 +108,10 @@ function problemOf(request: StreamsHeartbeatRequest): string | undefined {
 
 const capitalized = (name: string): string => name.charAt(0).toUpperCase() + name.slice(1);
 
-/** Kafka checks only the changelogs. It answers the other flaws with UNKNOWN_SERVER_ERROR. */
-function flawOf({ epoch, subtopologies }: TopologyValue): string | undefined {
+/**
+ * Kafka validates only the changelogs. It responds to the other errors with UNKNOWN_SERVER_ERROR.
+ */
+function topologyErrorOf({ epoch, subtopologies }: TopologyValue): string | undefined {
   if (epoch < 0) return 'The epoch of the topology is negative.';
   const ids = new Set<string>();
   for (const one of subtopologies) {

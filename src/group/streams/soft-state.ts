@@ -1,4 +1,4 @@
-/** What the coordinator knows about a streams group besides its records. A crash may lose it. */
+/** The state of a streams group that is only in memory. A crash loses it. */
 import type { EpochSoftState } from '../epochs/soft-state';
 import type { Task } from './tasks';
 
@@ -7,18 +7,18 @@ export interface StreamsSoftState extends EpochSoftState {
   readonly isDelayed: boolean;
   /** The id of the first member that has asked all others to shut down. */
   readonly shutdownRequester: string | undefined;
-  /** A member that knows another number gets the list of endpoints. */
+  /** A member with a different epoch gets the list of endpoints. */
   readonly endpointEpoch: number;
   /** By member id. */
   readonly reports: ReadonlyMap<string, TaskReport>;
 }
 
-/** What a member has said about its tasks. */
+/** What a member has reported about its tasks. */
 export interface TaskReport {
   /** For each task, the sums of the offsets and of the end offsets of its changelogs. */
   readonly taskOffsets: ReadonlyMap<Task, TaskOffset>;
   readonly taskEndOffsets: ReadonlyMap<Task, TaskOffset>;
-  /** It has listed other tasks than it was given, and has not been told again yet. */
+  /** The reported tasks differ from the assignment, which has not been resent yet. */
   readonly isOutOfDate: boolean;
 }
 

@@ -24,9 +24,9 @@ export interface StickyMember {
   readonly memberId: string;
   readonly instanceId: string | null;
   readonly processId: string;
-  /** Its target so far; undefined for a new member. */
+  /** Its previous target; undefined for a new member. */
   readonly target: TaskLists | undefined;
-  /** How far the state on its disk has come, as it has reported it. */
+  /** The reported offsets of its local state. */
   readonly offsets: ReadonlyMap<Task, { readonly offset: bigint }>;
 }
 
@@ -63,11 +63,11 @@ export function assignTasks(input: StickyInput): NewTargets<TaskLists> {
     return thread;
   });
   if (threads.length === 0) return [];
-  const dealer = new Dealer(threads, [...processes.values()]);
-  dealer.dealActive(ordersOf(input.subtopologies));
+  const assignor = new StickyAssignor(threads, [...processes.values()]);
+  assignor.assignActive(ordersOf(input.subtopologies));
   const copies = Math.min(input.standbys, processes.size - 1);
   const stateful = ordersOf(input.subtopologies.filter(({ isStateful }) => isStateful));
-  dealer.dealStandbys(stateful, copies);
+  assignor.assignStandbys(stateful, copies);
 
   return threads.flatMap(({ member: { memberId, instanceId, target }, active, standby }) => {
     const isSame =
@@ -109,7 +109,7 @@ function ordersOf(subtopologies: StickyInput['subtopologies']): Orders {
   return { byPartition: [...byPartition.values()].flat(), bySubtopology };
 }
 
-class Dealer {
+class StickyAssignor {
   /** For each task, the best claim comes first. */
   readonly #holders = new Map<Task, Holder[]>();
   /** Each thread may have `#share` active tasks, and `#extra` further threads may have one more. */
@@ -134,7 +134,7 @@ class Dealer {
     for (const holders of this.#holders.values()) holders.sort(byClaim);
   }
 
-  dealActive({ byPartition, bySubtopology }: Orders): void {
+  assignActive({ byPartition, bySubtopology }: Orders): void {
     this.#share = Math.floor(byPartition.length / this.threads.length);
     this.#extra = byPartition.length % this.threads.length;
     const open = new Set(bySubtopology);
@@ -143,39 +143,40 @@ class Dealer {
       for (const task of byPartition) {
         const thread = open.has(task) ? this.#bestHolder(task, minClaim) : undefined;
         if (thread === undefined) continue;
-        this.#give(thread, task, 'active');
+        this.#assign(thread, task, 'active');
         open.delete(task);
       }
     }
-    for (const task of open) this.#give(this.#leastLoaded(task), task, 'active');
+    for (const task of open) this.#assign(this.#leastLoaded(task), task, 'active');
   }
 
   /**
    * There must be more processes than `copies`. A quota cannot work here, because the only process
    * that may take a copy can be full. So copies stay where they are, and move only if that helps.
    */
-  dealStandbys({ byPartition, bySubtopology }: Orders, copies: number): void {
+  assignStandbys({ byPartition, bySubtopology }: Orders, copies: number): void {
     this.#share = Infinity;
     const open = new Map(bySubtopology.map((task) => [task, copies]));
     for (const task of byPartition) {
       for (let left = copies; left > 0; left--) {
         const thread = this.#bestHolder(task, CLAIMS.onDisk);
         if (thread === undefined) break;
-        this.#give(thread, task, 'standby');
+        this.#assign(thread, task, 'standby');
         open.set(task, left - 1);
       }
     }
     for (const [task, left] of open) {
-      for (let copy = 0; copy < left; copy++) this.#give(this.#leastLoaded(task), task, 'standby');
+      for (let copy = 0; copy < left; copy++)
+        this.#assign(this.#leastLoaded(task), task, 'standby');
     }
     for (let hasMoved = true; hasMoved; ) {
       hasMoved = false;
-      for (const thread of this.threads) if (this.#shedStandbys(thread)) hasMoved = true;
+      for (const thread of this.threads) if (this.#rebalanceStandbys(thread)) hasMoved = true;
     }
   }
 
   /** Moves standbys to threads that have at least two tasks fewer. Returns whether it moved any. */
-  #shedStandbys(from: Thread): boolean {
+  #rebalanceStandbys(from: Thread): boolean {
     const { standby, process } = from;
     const before = standby.length;
     for (let at = before - 1; at >= 0; at--) {
@@ -188,16 +189,16 @@ class Dealer {
       if (to === from) continue;
       standby.splice(at, 1);
       process.tasks.delete(task);
-      this.#give(to, task, 'standby');
+      this.#assign(to, task, 'standby');
     }
     return standby.length < before;
   }
 
-  #hasRoom(thread: Thread): boolean {
+  #hasCapacity(thread: Thread): boolean {
     return countOf(thread) < this.#share + (this.#extra > 0 ? 1 : 0);
   }
 
-  #give(thread: Thread, task: Task, role: 'active' | 'standby'): void {
+  #assign(thread: Thread, task: Task, role: 'active' | 'standby'): void {
     if (countOf(thread) === this.#share) this.#extra--;
     thread[role].push(task);
     thread.process.tasks.add(task);
@@ -209,8 +210,8 @@ class Dealer {
     for (const holder of this.#holders.get(task) ?? []) {
       const { thread, claim } = holder;
       if (claim < minClaim || (best !== undefined && byClaim(best, holder) < 0)) break;
-      if (thread.process.tasks.has(task) || !this.#hasRoom(thread)) continue;
-      if (best === undefined || isLighter(thread, best.thread)) best = holder;
+      if (thread.process.tasks.has(task) || !this.#hasCapacity(thread)) continue;
+      if (best === undefined || isLessLoaded(thread, best.thread)) best = holder;
     }
     return best?.thread;
   }
@@ -221,11 +222,11 @@ class Dealer {
       const isHeavier = best !== undefined && loadOf(process) > loadOf(best.process);
       if (isHeavier || process.tasks.has(task)) continue;
       for (const thread of process.threads) {
-        if (!this.#hasRoom(thread)) continue;
-        if (best === undefined || isLighter(thread, best)) best = thread;
+        if (!this.#hasCapacity(thread)) continue;
+        if (best === undefined || isLessLoaded(thread, best)) best = thread;
       }
     }
-    invariant(best !== undefined, 'there is a place for each task and each of its copies');
+    invariant(best !== undefined, 'each task and each of its standbys has an eligible thread');
     return best;
   }
 }
@@ -236,5 +237,5 @@ const countOf = ({ active, standby }: Thread): number => active.length + standby
 
 const loadOf = ({ tasks, threads }: Process): number => tasks.size / threads.length;
 
-const isLighter = (a: Thread, b: Thread): boolean =>
+const isLessLoaded = (a: Thread, b: Thread): boolean =>
   (loadOf(a.process) - loadOf(b.process) || countOf(a) - countOf(b)) < 0;

@@ -76,5 +76,5 @@ export function topologyFrom(value: TopologyValue): Topology {
   return topology;
 }
 
-/** That of a group before its first record. */
+/** The topology of a group before its first record. */
 export const NO_TOPOLOGY = new Topology({ epoch: -1, subtopologies: [] });

@@ -13,7 +13,7 @@ import type { TaskLists } from './tasks';
 
 export class StreamsGroupUpdate extends RevokingGroupUpdate<StreamsGroup, StreamsSoftState> {
   readonly noSoft = NO_SOFT_STATE;
-  /** The settings that the group has of its own. */
+  /** The group's own config overrides. */
   readonly own = this.now.image.configOf({ type: 'group', name: this.groupId });
 
   /** The group's setting, or else the broker's. */
@@ -37,7 +37,7 @@ export class StreamsGroupUpdate extends RevokingGroupUpdate<StreamsGroup, Stream
     return this.soft.reports.get(memberId) ?? NO_REPORT;
   }
 
-  /** Undefined forgets the report. */
+  /** Undefined removes the report. */
   setReport(memberId: string, report: TaskReport | undefined): void {
     const reports = new Map(this.soft.reports);
     if (report === undefined) reports.delete(memberId);

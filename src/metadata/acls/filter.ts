@@ -18,20 +18,21 @@ export function matchesFilter(acl: Acl, filter: AclFilter): boolean {
   return (
     isCode(filter.resourceTypeFilter, acl.resourceType) &&
     matchesPattern(acl, filter) &&
-    isText(filter.principalFilter, acl.principal) &&
-    isText(filter.hostFilter, acl.host) &&
+    matchesString(filter.principalFilter, acl.principal) &&
+    matchesString(filter.hostFilter, acl.host) &&
     isCode(filter.operation, acl.operation) &&
     isCode(filter.permissionType, acl.permissionType)
   );
 }
 
 const isCode = (filter: number, code: number): boolean => filter === ANY || filter === code;
-const isText = (filter: string | null, text: string): boolean => filter === null || filter === text;
+const matchesString = (filter: string | null, text: string): boolean =>
+  filter === null || filter === text;
 
 function matchesPattern({ patternType, resourceName }: Acl, filter: AclFilter): boolean {
   const { patternTypeFilter, resourceNameFilter: name } = filter;
   if (patternTypeFilter !== PATTERN_TYPES.match) {
-    return isCode(patternTypeFilter, patternType) && isText(name, resourceName);
+    return isCode(patternTypeFilter, patternType) && matchesString(name, resourceName);
   }
   if (name === null || name === resourceName) return true;
   return patternType === PATTERN_TYPES.prefixed

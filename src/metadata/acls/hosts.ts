@@ -18,12 +18,12 @@ export function matchesHost(host: string, pattern: string): boolean {
 }
 
 interface IpNetwork {
-  /** The address as text of zeros and ones. */
+  /** The address as a string of binary digits. */
   readonly bits: string;
   readonly length: number;
 }
 
-/** Parses `10.0.0.0/8` or `2001:db8::/32`. Undefined if it is no network. */
+/** Parses `10.0.0.0/8` or `2001:db8::/32`. Undefined if it is not in CIDR notation. */
 export function parseNetwork(text: string): IpNetwork | undefined {
   const [, address = '', digits] = /^([^/]+)\/(\d{1,3})$/.exec(text) ?? [];
   const bits = addressBits(address);
@@ -31,7 +31,7 @@ export function parseNetwork(text: string): IpNetwork | undefined {
   return bits === undefined || length > bits.length ? undefined : { bits, length };
 }
 
-/** 32 or 128 zeros and ones. An IPv4 address inside an IPv6 address counts as IPv4, as in Java. */
+/** 32 or 128 binary digits. An IPv4 address inside an IPv6 address counts as IPv4, as in Java. */
 function addressBits(text: string): string | undefined {
   const [, mapped] = /^::ffff:(\d+\.\d+\.\d+\.\d+)$/i.exec(text) ?? [];
   const address = mapped ?? text.replace(/%.*/s, '');

@@ -59,7 +59,7 @@ export interface ClientQuota {
 
 export const scramKey = (mechanism: number, user: string): string => `${mechanism}:${user}`;
 
-/** Puts the parts of an entity in Kafka's order. The last part of each type counts. */
+/** Puts the parts of an entity in Kafka's order. If a type repeats, its last part wins. */
 export function quotaEntityOf(parts: readonly QuotaEntityPart[]): readonly QuotaEntityPart[] {
   const byType = new Map(parts.map((part) => [part.type, part]));
   return inHashMapOrder([...byType.values()], ({ type }) => javaHash(type));

@@ -42,7 +42,7 @@ export class ImageBuilder {
   private readonly scram: ShardedMapBuilder<ScramCredential>;
   private readonly tokens: ShardedMapBuilder<DelegationToken>;
   private nextProducerId: number;
-  /** Maps that no image contains yet. A copy for each record would take quadratic time. */
+  /** Maps that no image shares yet. Copying them for each record would take quadratic time. */
   private readonly copiedOverrides = new Map<Overrides, Map<string, string>>();
 
   constructor(private readonly before: MetadataImage) {

@@ -1,5 +1,5 @@
 /**
- * Changes a small map, such as the brokers, and remembers the changed keys. The map is copied on
+ * Changes a small map, such as the brokers, and tracks the changed keys. The map is copied on
  * the first change.
  */
 

@@ -59,7 +59,7 @@ export function directoryOf(partition: PartitionRegistration, node: NodeId): Uui
   return at < 0 ? undefined : partition.directories[at];
 }
 
-/** Directory ids with a special meaning (KIP-858). They name no log directory. */
+/** Directory ids with a special meaning (KIP-858). They do not identify a log directory. */
 export const RESERVED_DIRECTORY_IDS: ReadonlySet<Uuid> = new Set([
   DIRECTORY_LOST,
   DIRECTORY_MIGRATING,

@@ -33,7 +33,7 @@ export function* snapshotBatches(image: MetadataImage): Iterable<readonly Metada
   if (batch.length > 0) yield batch;
 }
 
-/** The same as single records. */
+/** Like `snapshotBatches`, but yields one record at a time. */
 export function* snapshotRecords(image: MetadataImage): Iterable<MetadataRecord> {
   const level = image.metadataVersion;
   invariant(level > 0, 'cannot write a snapshot without a metadata.version');

@@ -72,7 +72,7 @@ export class AclIndex {
     return verdict;
   }
 
-  /** An ACL because of which `find` says `denied`. */
+  /** An ACL that makes `find` return `denied`. */
   denying(user: string, host: string, operation: AclOperation, { type, name }: Resource) {
     const patterns = [...(this.#types.get(RESOURCES[type])?.matching(name) ?? [])];
     return patterns

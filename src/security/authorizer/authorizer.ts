@@ -1,5 +1,5 @@
 /**
- * Decides what clients may do, with the rules of Kafka's StandardAuthorizer: super users may do
+ * Authorizes clients with the rules of Kafka's StandardAuthorizer: super users may do
  * everything; an ACL that denies wins over all that allow; what no ACL allows is denied, except for
  * resources without any ACL if `allow.everyone.if.no.acl.found` is set.
  */
@@ -9,7 +9,7 @@ import type { MetadataDelta } from '../../metadata/image/delta';
 import type { MetadataImage } from '../../metadata/image/image';
 import type { Logger } from '../../platform/platform';
 import { PATTERN_TYPES, PERMISSIONS, WILDCARD } from '../../protocol/acl-codes';
-import { ANONYMOUS, type Principal, principalText } from '../principal';
+import { ANONYMOUS, formatPrincipal, type Principal } from '../principal';
 import { AclIndex } from './acl-index';
 import {
   type AclOperation,
@@ -53,11 +53,11 @@ export class StandardAuthorizer implements Authorizer {
 
   isAllowed({ principal, clientHost }: AclClient, operation: AclOperation, resource: Resource) {
     const { superUsers, allowsWithoutAcl, areNodesAnonymous } = this.options;
-    const user = principalText(principal);
+    const user = formatPrincipal(principal);
     if (superUsers.has(user)) return true;
     if (!this.#hasLoadedAcls) {
       // Any ACL may exist. Only what nodes need to elect a controller and load the ACLs is allowed.
-      const isNode = areNodesAnonymous === true && user === principalText(ANONYMOUS);
+      const isNode = areNodesAnonymous === true && user === formatPrincipal(ANONYMOUS);
       return allowsWithoutAcl && isNode && operation === 'clusterAction';
     }
     const verdict = this.#index.find(user, clientHost, operation, resource);
@@ -66,7 +66,7 @@ export class StandardAuthorizer implements Authorizer {
 
   reportDenied(client: AclClient, operation: AclOperation, { type, name }: Resource): void {
     const { logger } = this.options;
-    const user = principalText(client.principal);
+    const user = formatPrincipal(client.principal);
     const needed = operationName(operation);
     const fields = { user, clientHost: client.clientHost, operation: needed, [type]: name };
     const subject = `${user} ${operation} ${type}`;
@@ -79,13 +79,13 @@ export class StandardAuthorizer implements Authorizer {
   }
 
   denyingAcl({ principal, clientHost }: AclClient, operation: AclOperation, resource: Resource) {
-    return this.#index.denying(principalText(principal), clientHost, operation, resource);
+    return this.#index.denying(formatPrincipal(principal), clientHost, operation, resource);
   }
 
   isAllowedOnAny(client: AclClient, operation: AclOperation, type: AclResourceType): boolean {
     // Like Kafka, try any name first: this covers super users and resources without ACLs.
     if (this.isAllowed(client, operation, { type, name: 'hardcode' })) return true;
-    const user = principalText(client.principal);
+    const user = formatPrincipal(client.principal);
     const allowed: Acl[] = [];
     const deniedNames = new Set<string>();
     const deniedPrefixes = new Set<string>();

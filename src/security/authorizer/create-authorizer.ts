@@ -1,4 +1,4 @@
-/** The authorizer that a node's settings ask for. */
+/** Creates the authorizer that a node's settings specify. */
 
 import { OperatorError } from '../../base/operator-error';
 import type { Logger } from '../../platform/platform';

@@ -11,7 +11,7 @@ type LoginPlatform = TokenPlatform & Pick<Platform, 'random'>;
 
 /**
  * Creates the client for each authentication at the listener. Undefined if the listener does not
- * use SASL. Throws an OperatorError if a setting is wrong that this node needs.
+ * use SASL. Throws an OperatorError if a required setting is invalid.
  */
 export function nodeLogin(
   settings: Settings,

@@ -1,6 +1,6 @@
 /**
- * Runs the checks of passwords that need a slow hash. Anyone can ask for them, so the queue is
- * bounded, and users and addresses take turns. Only one check runs at a time, because the threads
+ * Queues password checks that need a slow hash. Anyone can trigger them, so the queue is bounded,
+ * and it serves users and addresses round-robin. Only one check runs at a time, because the threads
  * that compute the hashes also write the logs to disk.
  */
 import { deferred } from '../../base/deferred';
@@ -12,7 +12,7 @@ const MAX_WAITING_PER_USER = 32;
 export interface LoginAttempt {
   readonly user: string;
   readonly clientHost: string;
-  /** Aborted when the client has left. */
+  /** Aborted when the client disconnects. */
   readonly signal: AbortSignal;
 }
 
@@ -30,7 +30,8 @@ export class PasswordQueue {
 
   /**
    * Attempts with the same `id` share one check, so a client can open many connections at once.
-   * Resolves with false if the check was dropped, because the queue was full or its clients left.
+   * Resolves with false if the check was dropped, because the queue was full or its clients
+   * disconnected.
    */
   add(id: string, { user, clientHost, signal }: LoginAttempt, run: () => Promise<void>) {
     this.#dropAbandoned();
@@ -50,7 +51,7 @@ export class PasswordQueue {
     for (let check = this.#next(); check !== undefined; check = this.#next()) {
       const { run, hasRun, user, clientHost } = check;
       await run().then(() => hasRun.resolve(true), hasRun.reject);
-      // This user and this address have had their turn, so their other checks go to the back.
+      // Move the other checks of this user and this address to the back of the queue.
       const rank = (other: Check) =>
         (other.user === user ? 2 : 0) + (other.clientHost === clientHost ? 1 : 0);
       this.#waiting.sort((a, b) => rank(a) - rank(b));
@@ -67,7 +68,9 @@ export class PasswordQueue {
     this.#drop(({ signals }) => signals.every(({ aborted }) => aborted));
   }
 
-  /** Whoever has the most checks loses one. Refusing the newest would let a flood keep all out. */
+  /**
+   * Drops a check of the busiest client. Dropping the newest would let a flood lock everyone out.
+   */
   #dropExcess(user: string): void {
     const ofUser = this.#waiting.filter((check) => check.user === user);
     if (ofUser.length <= MAX_WAITING_PER_USER && this.#waiting.length <= MAX_WAITING) return;

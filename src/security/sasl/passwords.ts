@@ -19,7 +19,7 @@ export interface PasswordLogin {
   readonly mechanism: string;
 }
 
-/** The ways to log in to these SASL listeners with nothing but a password. */
+/** The password-based mechanisms that these SASL listeners offer. */
 export function passwordLogins(settings: Settings, listeners: readonly string[]): PasswordLogin[] {
   return listeners.flatMap((listener) => {
     const own = settings.ofListener(listener);
@@ -36,7 +36,7 @@ export class Passwords {
   readonly #matched = new WeakMap<ScramCredential, Buffer>();
   readonly #queue = new PasswordQueue();
 
-  /** Resolves with undefined if too many checks wait, or if the client has left. */
+  /** Resolves with undefined if too many checks wait, or if the client has disconnected. */
   async verify(
     { settings, image }: { readonly settings: Settings; image(): MetadataImage },
     logins: readonly PasswordLogin[],
@@ -60,7 +60,7 @@ export class Passwords {
       );
     for (const { scram, credential } of stored) {
       if (hasMatched()) return true;
-      // Once the right password is known, its digest also tells that another one is wrong.
+      // Once the correct password is known, its digest is enough to reject wrong ones.
       if (this.#matched.has(credential)) continue;
       // Users with the same password and salt have the same digest.
       const id = `${digestOf(credential, password).toString('base64')} ${user}`;

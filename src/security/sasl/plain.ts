@@ -52,7 +52,7 @@ class PlainServer implements SaslServer {
   }
 
   get principal(): Principal {
-    invariant(this.#user !== undefined, 'a client is a user only after the right password');
+    invariant(this.#user !== undefined, 'a principal exists only after the password is verified');
     return { type: 'User', name: this.#user };
   }
 
@@ -69,7 +69,7 @@ class PlainServer implements SaslServer {
     }
     const expected = this.passwords.get(USER_PREFIX + user);
     const isUserKnown = expected !== undefined;
-    const refuse = (reason: string, text: string, fix: string): SaslError =>
+    const failure = (reason: string, text: string, fix: string): SaslError =>
       new SaslError(reason, {
         user,
         isUserKnown,
@@ -77,13 +77,13 @@ class PlainServer implements SaslServer {
         clientMessage: `Authentication failed: ${text}`,
       });
     if (user === '') {
-      throw refuse('no user name', 'username not specified', 'set the user name in the client');
+      throw failure('no user name', 'username not specified', 'set the user name in the client');
     }
     if (password === '') {
-      throw refuse('no password', 'password not specified', 'set the password in the client');
+      throw failure('no password', 'password not specified', 'set the password in the client');
     }
     if (!isSame(password, expected)) {
-      throw refuse(
+      throw failure(
         isUserKnown ? 'wrong password' : 'unknown user',
         'Invalid username or password',
         isUserKnown
@@ -92,8 +92,8 @@ class PlainServer implements SaslServer {
       );
     }
     if (authorizationId !== '' && authorizationId !== user) {
-      throw refuse(
-        'the client wants to act as another user',
+      throw failure(
+        'the authorization id differs from the user name',
         'Client requested an authorization id that is different from username',
         'remove the authorization id in the client',
       );

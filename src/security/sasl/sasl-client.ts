@@ -92,7 +92,7 @@ class ScramClient implements SaslClient {
       throw new Error('the other node sent an invalid SCRAM nonce');
     // Fewer iterations would help an attacker to guess the password, and more block this process.
     if (!(iterations >= MIN_ITERATIONS && iterations <= MAX_ITERATIONS)) {
-      throw new Error(`the other node wants ${iterations} iterations for SCRAM`);
+      throw new Error(`the other node requested ${iterations} iterations for SCRAM`);
     }
     const { hash } = this.scram;
     const saltBytes = Buffer.from(salt, 'base64');

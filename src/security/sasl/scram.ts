@@ -33,7 +33,7 @@ const CLIENT_FINAL = new RegExp(
   `^(?<withoutProof>c=${BASE64},r=(?<nonce>${NONCE})${EXTENSIONS}),p=(?<proof>${BASE64})$`,
 );
 
-/** The server keeps the first message of a client that it does not know yet. */
+/** Limited because the server keeps the first message of an unauthenticated client in memory. */
 const MAX_MESSAGE_LENGTH = 4096;
 const CHECK_CLIENT = 'check how the client is configured for SCRAM';
 
@@ -44,7 +44,7 @@ export const scram =
     return { createServer: () => new ScramServer(mechanism, context, tokenCredentials) };
   };
 
-/** Whom the client claims to be, and how it must prove that. */
+/** Who the client claims to be, and how it must prove that. */
 interface Claim {
   readonly principal: Principal;
   readonly credential: ScramCredential;
@@ -66,7 +66,7 @@ class ScramServer implements SaslServer {
   constructor(
     private readonly mechanism: ScramMechanism,
     private readonly context: SaslContext,
-    /** Each takes milliseconds to compute, and anyone who knows the id of a token can ask. */
+    /** Each takes milliseconds to compute, and anyone who knows a token id can trigger that. */
     private readonly tokenCredentials: WeakMap<DelegationToken, ScramCredential>,
   ) {}
 
@@ -75,7 +75,7 @@ class ScramServer implements SaslServer {
   }
 
   get principal(): Principal {
-    invariant(this.#proven !== undefined, 'a client is a user only after its proof');
+    invariant(this.#proven !== undefined, 'a principal exists only after the proof is verified');
     return this.#proven.principal;
   }
 
@@ -98,7 +98,7 @@ class ScramServer implements SaslServer {
     // Like Kafka, the server responds to unknown users here, and not after their proof.
     const claim = isToken ? this.#claimOfToken(user) : this.#claimOfUser(user);
     if (authorizationId !== undefined && authorizationId !== user) {
-      throw new SaslError('the client wants to act as another user', {
+      throw new SaslError('the authorization id differs from the user name', {
         user,
         fix: 'remove the authorization id in the client',
         clientMessage:
@@ -120,7 +120,7 @@ class ScramServer implements SaslServer {
     const final = groupsOf(CLIENT_FINAL, message);
     const user = claim.principal.name;
     if (!nonces.includes(final.nonce ?? '')) {
-      throw new SaslError('the client sent another nonce', { user, fix: CHECK_CLIENT });
+      throw new SaslError('the client sent the wrong nonce', { user, fix: CHECK_CLIENT });
     }
     const { hash, keyBytes, name } = this.mechanism;
     const authMessage = `${messages},${final.withoutProof}`;

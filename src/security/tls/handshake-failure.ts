@@ -1,10 +1,12 @@
-/** Says why a TLS handshake failed, and what to change. The codes are those of Node and OpenSSL. */
+/**
+ * Explains why a TLS handshake failed, and how to fix it. The codes are those of Node and OpenSSL.
+ */
 import { errorMessage, systemErrorCode } from '../../base/system-error';
 
-const UNTRUSTED =
+const CLIENT_NOT_TRUSTED =
   'the client has a certificate that ssl.truststore.location of this listener does not trust: ' +
   'add its CA there, or use another certificate in the client';
-const DISTRUST =
+const BROKER_NOT_TRUSTED =
   'the client does not accept the certificate of this broker: add its CA to the trust store of ' +
   'the client, and connect to a host name that the certificate contains';
 const NOT_TLS =
@@ -27,19 +29,19 @@ const CLIENT_PROBLEMS: Readonly<Record<string, string>> = {
   INVALID_PURPOSE:
     'the certificate of the client is only for servers: use one with the extended key usage ' +
     'clientAuth',
-  UNABLE_TO_VERIFY_LEAF_SIGNATURE: UNTRUSTED,
-  UNABLE_TO_GET_ISSUER_CERT: UNTRUSTED,
-  UNABLE_TO_GET_ISSUER_CERT_LOCALLY: UNTRUSTED,
-  SELF_SIGNED_CERT_IN_CHAIN: UNTRUSTED,
-  DEPTH_ZERO_SELF_SIGNED_CERT: UNTRUSTED,
+  UNABLE_TO_VERIFY_LEAF_SIGNATURE: CLIENT_NOT_TRUSTED,
+  UNABLE_TO_GET_ISSUER_CERT: CLIENT_NOT_TRUSTED,
+  UNABLE_TO_GET_ISSUER_CERT_LOCALLY: CLIENT_NOT_TRUSTED,
+  SELF_SIGNED_CERT_IN_CHAIN: CLIENT_NOT_TRUSTED,
+  DEPTH_ZERO_SELF_SIGNED_CERT: CLIENT_NOT_TRUSTED,
   // Java clients send an alert instead, which says why.
-  ECONNRESET: `the client closed the connection during the TLS handshake; perhaps ${DISTRUST}`,
+  ECONNRESET: `the client closed the connection during the TLS handshake; perhaps ${BROKER_NOT_TRUSTED}`,
 };
 
 /** Why a client could not connect to this node. */
 export function handshakeFailure(error: Error): string {
   const code = systemErrorCode(error) ?? '';
-  if (/ALERT.*(UNKNOWN_CA|CERTIFICATE)/.test(code)) return DISTRUST;
+  if (/ALERT.*(UNKNOWN_CA|CERTIFICATE)/.test(code)) return BROKER_NOT_TRUSTED;
   return CLIENT_PROBLEMS[code] ?? `the TLS handshake failed: ${code || errorMessage(error)}`;
 }
 
@@ -77,6 +79,6 @@ const SERVER_PROBLEMS: Readonly<Record<string, string>> = {
 /** Why this node could not connect to another one; undefined if TLS is not the reason. */
 export function connectFailure(error: unknown): string | undefined {
   const code = systemErrorCode(error) ?? '';
-  if (code.includes('ALERT')) return `the other node refused: its log says why (${code})`;
+  if (code.includes('ALERT')) return `the other node rejected the handshake: see its log (${code})`;
   return SERVER_PROBLEMS[code] ?? (code.startsWith('ERR_SSL') ? code : undefined);
 }

@@ -24,7 +24,7 @@ export type TlsPlatform = Pick<Platform, 'files' | 'log' | 'clock'>;
 
 /** The result of reading the settings and the files that they name. */
 interface Material {
-  /** Of everything that was read. */
+  /** A hash of all settings and files that were read. */
   readonly hash: string;
   /** Undefined if this node only connects to the listener, and without a certificate. */
   readonly certificate: X509Certificate | undefined;
@@ -35,7 +35,7 @@ interface Material {
 const VERSIONS: readonly TlsVersion[] = ['TLSv1', 'TLSv1.1', 'TLSv1.2', 'TLSv1.3'];
 
 /** The settings that affect `Material`. */
-const READ = BROKER_SETTINGS.definitions
+const TLS_SETTINGS = BROKER_SETTINGS.definitions
   .filter(({ name, isIgnored }) => name.startsWith('ssl.') && isIgnored !== true)
   .map(({ name }) => name as BrokerSettingName);
 
@@ -92,7 +92,7 @@ export class ListenerTls {
   /** Throws an OperatorError if `reload` could not change to these settings. */
   check(settings: Settings): Material {
     const ofListener = settings.ofListener(this.listener.name);
-    // To read a PKCS12 store takes 100 ms.
+    // Reading a PKCS12 store takes 100 ms.
     if (this.#hash(ofListener) === this.#material.hash) return this.#material;
     const next = this.#read(settings);
     const problem = changeProblem(this.#material.certificate, next.certificate, ofListener);
@@ -107,7 +107,7 @@ export class ListenerTls {
       listener: name,
       settings,
       files: { readFile: (path: string) => this.#readStore(path) },
-      isExplained: (path: string) => allSettings.limits.isOwnStore(path),
+      mayRevealCause: (path: string) => allSettings.limits.isOwnStore(path),
     };
     // First, so that a file that changes now is read again by the next `reload`.
     const hash = this.#hash(settings);
@@ -148,7 +148,7 @@ export class ListenerTls {
 
   #hash(settings: ScopedSettings): string {
     const hash = createHash('sha256');
-    for (const name of READ) hash.update(`${JSON.stringify(settings.get(name))}\n`);
+    for (const name of TLS_SETTINGS) hash.update(`${JSON.stringify(settings.get(name))}\n`);
     for (const name of ['ssl.keystore.location', 'ssl.truststore.location'] as const) {
       const location = settings.get(name);
       try {
@@ -186,7 +186,7 @@ function usable(listener: string, settings: TlsSettings, log: Logger): TlsSettin
     throw new OperatorError(
       systemErrorCode(error) === 'ERR_SSL_NO_CIPHER_MATCH'
         ? `ssl.cipher.suites of the listener ${listener} contains no suite that Node.js supports.`
-        : `The TLS settings of the listener ${listener} are wrong: ${errorMessage(error)}.`,
+        : `The TLS settings of the listener ${listener} are invalid: ${errorMessage(error)}.`,
     );
   }
 }

@@ -9,7 +9,7 @@ import { errorMessage } from '../../base/system-error';
 /** Kafka's syntax: `DEFAULT` or `RULE:expression/replacement/`, then `L` or `U` if needed. */
 const RULE = String.raw`(DEFAULT)|RULE:((?:\\.|[^\\/])*)/((?:\\.|[^\\/])*)/([LU]?)`;
 
-/** A match takes time for each character. Real names have less than a tenth of this. */
+/** Matching time grows with the length. Real names are less than a tenth of this. */
 const MAX_NAME_LENGTH = 4096;
 
 interface Rule {
@@ -73,8 +73,8 @@ function apply({ pattern, replacement, letterCase }: Rule, name: string): string
 }
 
 /**
- * `$1` is the first group. `$12` is group 1 and the text 2 if there are fewer than 12 groups.
- * References to groups that do not exist are text.
+ * `$1` is the first group. `$12` is group 1 followed by a literal 2 if there are fewer than 12
+ * groups. References to groups that do not exist are literal.
  */
 function expand(replacement: string, groups: readonly (string | null)[]): string {
   return replacement.replace(/\\(.)|\$(\d+)/g, (text, escaped?: string, digits = '') => {

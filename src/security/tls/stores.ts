@@ -16,8 +16,8 @@ export interface StoreContext {
   readonly listener?: string;
   readonly settings: ScopedSettings;
   readonly files: Pick<Files, 'readFile'>;
-  /** Whether errors may say why this file cannot be used. By default, they may. */
-  readonly isExplained?: (location: string) => boolean;
+  /** Whether errors may reveal why this file cannot be used. By default, they may. */
+  readonly mayRevealCause?: (location: string) => boolean;
 }
 
 /** Undefined if the listener has no key store. Throws OperatorError. */
@@ -29,25 +29,25 @@ export function readKeyStore(context: StoreContext): KeyEntry | undefined {
   const store = settings.get('ssl.keystore.password') ?? undefined;
   const key = settings.get('ssl.key.password') ?? undefined;
   const isPem = settings.get('ssl.keystore.type').toUpperCase() === 'PEM';
-  const refuse = refusal(context);
+  const invalid = errorFactory(context);
   if (location === null && keyText === null && chainText === null) {
     if (store === undefined) return undefined;
-    throw refuse('ssl.keystore.password is set, but ssl.keystore.location is not');
+    throw invalid('ssl.keystore.password is set, but ssl.keystore.location is not');
   }
   if (isPem && store !== undefined) {
-    throw refuse('a PEM key store has no password: use ssl.key.password for the private key');
+    throw invalid('a PEM key store has no password: use ssl.key.password for the private key');
   }
   if (location === null) {
-    if (keyText === null) throw refuse('ssl.keystore.key is missing');
-    if (chainText === null) throw refuse('ssl.keystore.certificate.chain is missing');
-    if (!isPem) throw refuse('ssl.keystore.key needs ssl.keystore.type=PEM');
-    return refuse.unlessValid('ssl.keystore.key', () => pemEntry(keyText, chainText, key));
+    if (keyText === null) throw invalid('ssl.keystore.key is missing');
+    if (chainText === null) throw invalid('ssl.keystore.certificate.chain is missing');
+    if (!isPem) throw invalid('ssl.keystore.key needs ssl.keystore.type=PEM');
+    return invalid.unlessValid('ssl.keystore.key', () => pemEntry(keyText, chainText, key));
   }
   if (keyText !== null || chainText !== null) {
-    throw refuse('set ssl.keystore.location or ssl.keystore.key, not both');
+    throw invalid('set ssl.keystore.location or ssl.keystore.key, not both');
   }
-  if (!isPem && store === undefined) throw refuse('ssl.keystore.password is missing');
-  return refuse.unlessValidFile('key store', location, (bytes) => {
+  if (!isPem && store === undefined) throw invalid('ssl.keystore.password is missing');
+  return invalid.unlessValidFile('key store', location, (bytes) => {
     if (isPem) return pemEntry(bytes.toString(), bytes.toString(), key);
     checkType(settings.get('ssl.keystore.type'));
     const [entry] = readJavaStore(bytes, { store, key }).keys();
@@ -63,22 +63,22 @@ export function readTrustStore(context: StoreContext): readonly X509Certificate[
   const text = settings.get('ssl.truststore.certificates');
   const store = settings.get('ssl.truststore.password') ?? undefined;
   const isPem = settings.get('ssl.truststore.type').toUpperCase() === 'PEM';
-  const refuse = refusal(context);
+  const invalid = errorFactory(context);
   if (isPem && store !== undefined) {
-    throw refuse('a PEM trust store has no password: remove ssl.truststore.password');
+    throw invalid('a PEM trust store has no password: remove ssl.truststore.password');
   }
   if (text !== null) {
     if (location !== null) {
-      throw refuse('set ssl.truststore.location or ssl.truststore.certificates, not both');
+      throw invalid('set ssl.truststore.location or ssl.truststore.certificates, not both');
     }
-    if (!isPem) throw refuse('ssl.truststore.certificates needs ssl.truststore.type=PEM');
-    return refuse.unlessValid('ssl.truststore.certificates', () => pemCertificates(text));
+    if (!isPem) throw invalid('ssl.truststore.certificates needs ssl.truststore.type=PEM');
+    return invalid.unlessValid('ssl.truststore.certificates', () => pemCertificates(text));
   }
   if (location === null) {
     if (store === undefined) return undefined;
-    throw refuse('ssl.truststore.password is set, but ssl.truststore.location is not');
+    throw invalid('ssl.truststore.password is set, but ssl.truststore.location is not');
   }
-  return refuse.unlessValidFile('trust store', location, (bytes) => {
+  return invalid.unlessValidFile('trust store', location, (bytes) => {
     if (isPem) return pemCertificates(bytes.toString());
     checkType(settings.get('ssl.truststore.type'));
     const { trusted } = readJavaStore(bytes, { store, key: undefined });
@@ -88,31 +88,31 @@ export function readTrustStore(context: StoreContext): readonly X509Certificate[
 }
 
 /** The same for all causes, so that a client learns nothing about the files of this machine. */
-const UNEXPLAINED =
+const GENERIC_CAUSE =
   'it is missing, invalid or has another password, or it is neither in the directory of a ' +
   'store in the properties nor in ottla.dynamic.allowed.paths';
 
-function refusal({ listener, files, isExplained }: StoreContext) {
+function errorFactory({ listener, files, mayRevealCause }: StoreContext) {
   const owner = listener === undefined ? 'the client' : `the listener ${listener}`;
-  const refuse = (what: string): OperatorError =>
-    new OperatorError(`The TLS settings of ${owner} are wrong: ${what}.`);
+  const invalid = (what: string): OperatorError =>
+    new OperatorError(`The TLS settings of ${owner} are invalid: ${what}.`);
   const unlessValid = <T>(source: string, read: () => T, explain = problemOf): T => {
     try {
       return read();
     } catch (error) {
-      throw refuse(`${source} cannot be used, because ${explain(error)}`);
+      throw invalid(`${source} cannot be used, because ${explain(error)}`);
     }
   };
   const unlessValidFile = <T>(kind: string, location: string, parse: (bytes: Buffer) => T): T =>
     unlessValid(
       `the ${kind} ${location}`,
       () => parse(files.readFile(location)),
-      isExplained?.(location) === false ? () => UNEXPLAINED : problemOf,
+      mayRevealCause?.(location) === false ? () => GENERIC_CAUSE : problemOf,
     );
-  return Object.assign(refuse, { unlessValid, unlessValidFile });
+  return Object.assign(invalid, { unlessValid, unlessValidFile });
 }
 
-/** In words that help more than those of the libraries. */
+/** Replaces the libraries' error messages with more helpful ones. */
 function problemOf(error: unknown): string {
   const message = errorMessage(error);
   const code = systemErrorCode(error);
@@ -125,7 +125,7 @@ function problemOf(error: unknown): string {
   if (isPasswordWrong.test(message) || /bad decrypt|BAD_DECRYPT/.test(`${code} ${message}`)) {
     return 'the password is wrong';
   }
-  if (/PEM routines|asn1|ASN\.1|DER/.test(message)) return 'it contains damaged data';
+  if (/PEM routines|asn1|ASN\.1|DER/.test(message)) return 'it is corrupt';
   return message;
 }
 

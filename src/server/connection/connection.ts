@@ -154,7 +154,7 @@ export class Connection implements LinkOwner, RequestConnection, BatchedConnecti
     return () => void this.#closeCallbacks.delete(callback);
   }
 
-  /** The link asks where to write the next bytes. */
+  /** Returns the buffer into which the link reads the next bytes. */
   buffer(): Uint8Array {
     return this.#frames.buffer();
   }
@@ -255,7 +255,7 @@ export class Connection implements LinkOwner, RequestConnection, BatchedConnecti
     if (this.#isClosed) return;
     const { logFields, listener } = this.session;
     const allFields = { ...logFields, reason, ...fields };
-    // Another length or version is the same kind of mistake.
+    // A different length or version counts as the same error.
     const kind = `${listener} ${reason.replace(/-?\d+/g, '')}`;
     this.dependencies.logger.warnOncePerMinute('connection closed', allFields, kind);
     const fix = typeof fields.fix === 'string' ? fields.fix : undefined;

@@ -1,24 +1,27 @@
 /**
- * Memory for requests that are incomplete or have to wait. All connections share it. It is short
- * above `queued.max.request.bytes`. Ordinary requests never wait for it, because anyone can use it
- * up. Instead, very large requests take turns, and the connections that hoard it are closed. See
- * docs/decisions/unfinished-requests.md.
+ * Memory for requests that are incomplete or have to wait. All connections share it. It is under
+ * pressure above `queued.max.request.bytes`. Ordinary requests never wait for it, because anyone
+ * can exhaust it. Instead, very large requests are read one at a time, and the connections that
+ * hold the most memory for the longest are closed. See docs/decisions/unfinished-requests.md.
  */
 import type { MonotonicMs } from '../../base/times';
 import type { FrameAssembler } from '../../protocol/frame-assembler';
 
 const MIB = 1024 * 1024;
-/** Larger requests take turns while memory is short. Clients send up to 1 MiB by default. */
+/**
+ * Larger requests are read one at a time under memory pressure. Clients send up to 1 MiB by
+ * default.
+ */
 const LARGE_REQUEST_BYTES = 16 * MIB;
-/** What ordinary requests can use while memory is short, at least. */
+/** The memory reserved for ordinary requests under memory pressure. */
 const RESERVE_BYTES = 64 * MIB;
-/** A connection stalls if it receives less than this part of its buffer within this time. */
+/** A connection stalls if it receives less than this fraction of its buffer within this time. */
 const PROGRESS_SHARE = 1 / 32;
 const STALL_MS = 1_000;
 /** Buffers that were just allocated are compared by their size. */
 const MIN_AGE_MS = 10;
 /**
- * The part that all clients share that have not authenticated. Their buffers can be several times
+ * The fraction that all unauthenticated clients share. Their buffers can be several times
  * as large as the bytes in them.
  */
 const UNAUTHENTICATED_SHARE = 1 / 16;
@@ -34,7 +37,7 @@ export interface MemoryUser {
 type Frames = Pick<FrameAssembler, 'allocatedBytes' | 'bufferedBytes' | 'incompleteFrameBytes'>;
 
 /** The buffer of one connection, since the connection last handled a request. */
-interface Holding {
+interface BufferUsage {
   allocatedBytes: number;
   bufferedBytes: number;
   readonly sinceMs: MonotonicMs;
@@ -44,13 +47,13 @@ interface Holding {
 }
 
 export class RequestMemoryPool {
-  readonly #holdings = new Map<MemoryUser, Holding>();
+  readonly #usages = new Map<MemoryUser, BufferUsage>();
   #allocatedBytes = 0;
   /** Above this, connections are closed even if they make progress. */
   readonly #hardLimitBytes: number;
   /** The connections that are receiving a large request. */
-  readonly #large = new Map<MemoryUser, Holding>();
-  /** While memory is short, the only one of them that goes on. */
+  readonly #large = new Map<MemoryUser, BufferUsage>();
+  /** Under memory pressure, the only one of them that may continue. */
   #onlyLarge: MemoryUser | undefined;
   /** The bytes of each client that has not authenticated, oldest first. */
   readonly #unauthenticated = new Map<MemoryUser, number>();
@@ -73,10 +76,10 @@ export class RequestMemoryPool {
   /** Call this after a connection has read or handled something. It may close any connection. */
   update(user: MemoryUser, frames: Frames, hasHandledRequest: boolean): void {
     const { allocatedBytes } = frames;
-    if (allocatedBytes === 0 && this.#holdings.size === 0) return;
-    if (allocatedBytes === 0 || hasHandledRequest) this.#forget(user);
-    if (allocatedBytes > 0) this.#hold(user, frames);
-    if (this.#allocatedBytes > this.#hardLimitBytes) this.#closeHoarders();
+    if (allocatedBytes === 0 && this.#usages.size === 0) return;
+    if (allocatedBytes === 0 || hasHandledRequest) this.#untrack(user);
+    if (allocatedBytes > 0) this.#track(user, frames);
+    if (this.#allocatedBytes > this.#hardLimitBytes) this.#closeCostliest();
     this.#assignTurn();
   }
 
@@ -101,67 +104,67 @@ export class RequestMemoryPool {
   /** The connection has closed. */
   remove(user: MemoryUser): void {
     this.setUnauthenticatedBytes(user, 0);
-    this.#forget(user);
+    this.#untrack(user);
     this.#assignTurn();
   }
 
-  /** Call this regularly. While memory is short, it closes the largest connections that stall. */
+  /** Call this regularly. Under memory pressure, it closes the largest connections that stall. */
   closeStalled(): void {
     if (this.#allocatedBytes < this.maxBytes) return;
     const nowMs = this.clock.monotonicMs();
-    // A connection is not to blame if one that makes progress costs twice as much.
+    // Spare a stalled connection if one that makes progress costs twice as much.
     let blamelessCost = 0;
-    for (const [user, holding] of this.#byCost(nowMs)) {
+    for (const [user, usage] of this.#byCost(nowMs)) {
       if (this.#allocatedBytes < this.maxBytes) break;
       if (this.mustWait(user)) continue;
-      const cost = costOf(holding, nowMs);
-      if (nowMs - holding.progressMs < STALL_MS) blamelessCost = Math.max(blamelessCost, cost / 2);
+      const cost = costOf(usage, nowMs);
+      if (nowMs - usage.progressMs < STALL_MS) blamelessCost = Math.max(blamelessCost, cost / 2);
       else if (cost > blamelessCost || user === this.#onlyLarge) {
-        this.#close(user, 'memory is short, and the requests of the client do not advance');
+        this.#close(user, 'memory is low, and a request of the client has stalled');
       }
     }
     this.#assignTurn();
   }
 
-  #hold(user: MemoryUser, { allocatedBytes, bufferedBytes, incompleteFrameBytes }: Frames): void {
+  #track(user: MemoryUser, { allocatedBytes, bufferedBytes, incompleteFrameBytes }: Frames): void {
     const nowMs = this.clock.monotonicMs();
-    let holding = this.#holdings.get(user);
-    if (holding === undefined) {
-      holding = {
+    let usage = this.#usages.get(user);
+    if (usage === undefined) {
+      usage = {
         allocatedBytes: 0,
         bufferedBytes,
         sinceMs: nowMs,
         progressMs: nowMs,
         progressBytes: bufferedBytes,
       };
-      this.#holdings.set(user, holding);
+      this.#usages.set(user, usage);
     }
-    this.#allocatedBytes += allocatedBytes - holding.allocatedBytes;
-    holding.allocatedBytes = allocatedBytes;
-    holding.bufferedBytes = bufferedBytes;
-    if (bufferedBytes - holding.progressBytes >= allocatedBytes * PROGRESS_SHARE) {
-      holding.progressMs = nowMs;
-      holding.progressBytes = bufferedBytes;
+    this.#allocatedBytes += allocatedBytes - usage.allocatedBytes;
+    usage.allocatedBytes = allocatedBytes;
+    usage.bufferedBytes = bufferedBytes;
+    if (bufferedBytes - usage.progressBytes >= allocatedBytes * PROGRESS_SHARE) {
+      usage.progressMs = nowMs;
+      usage.progressBytes = bufferedBytes;
     }
-    if (incompleteFrameBytes > LARGE_REQUEST_BYTES) this.#large.set(user, holding);
+    if (incompleteFrameBytes > LARGE_REQUEST_BYTES) this.#large.set(user, usage);
   }
 
-  #forget(user: MemoryUser): void {
-    const holding = this.#holdings.get(user);
-    if (holding === undefined) return;
-    this.#allocatedBytes -= holding.allocatedBytes;
-    this.#holdings.delete(user);
+  #untrack(user: MemoryUser): void {
+    const usage = this.#usages.get(user);
+    if (usage === undefined) return;
+    this.#allocatedBytes -= usage.allocatedBytes;
+    this.#usages.delete(user);
     this.#large.delete(user);
   }
 
   #close(user: MemoryUser, reason: string): void {
     this.setUnauthenticatedBytes(user, 0);
-    this.#forget(user);
+    this.#untrack(user);
     user.closeWithReason(reason, { fix: FIX });
   }
 
-  /** Frees more than it must, so that not every read has to sort all connections. */
-  #closeHoarders(): void {
+  /** Frees more than necessary, so that not every read has to sort all connections. */
+  #closeCostliest(): void {
     for (const [user] of this.#byCost(this.clock.monotonicMs())) {
       if (this.#allocatedBytes <= this.#hardLimitBytes - RESERVE_BYTES / 4) return;
       this.#close(user, 'unfinished requests use too much memory');
@@ -169,11 +172,11 @@ export class RequestMemoryPool {
   }
 
   /** The costliest first. */
-  #byCost(nowMs: MonotonicMs): readonly (readonly [MemoryUser, Holding])[] {
-    return [...this.#holdings].sort(([, a], [, b]) => costOf(b, nowMs) - costOf(a, nowMs));
+  #byCost(nowMs: MonotonicMs): readonly (readonly [MemoryUser, BufferUsage])[] {
+    return [...this.#usages].sort(([, a], [, b]) => costOf(b, nowMs) - costOf(a, nowMs));
   }
 
-  /** The large request with the most bytes goes on, so announcing a size gains nothing. */
+  /** The large request with the most bytes continues, so announcing a size gains nothing. */
   #assignTurn(): void {
     const before = this.#onlyLarge;
     const isShort = this.#allocatedBytes >= this.maxBytes && this.#large.size > 0;
@@ -181,18 +184,18 @@ export class RequestMemoryPool {
     const nowMs = this.clock.monotonicMs();
     this.#onlyLarge = undefined;
     let mostBytes = 0;
-    for (const [user, holding] of this.#large) {
-      // The time in which a connection had to wait does not count against it.
-      if (before !== undefined && user !== before) holding.progressMs = nowMs;
-      if (!isShort || holding.bufferedBytes <= mostBytes) continue;
-      mostBytes = holding.bufferedBytes;
+    for (const [user, usage] of this.#large) {
+      // The time that a connection had to wait does not count against it.
+      if (before !== undefined && user !== before) usage.progressMs = nowMs;
+      if (!isShort || usage.bufferedBytes <= mostBytes) continue;
+      mostBytes = usage.bufferedBytes;
       this.#onlyLarge = user;
     }
     for (const user of [...this.#large.keys()]) user.onMemoryChanged();
   }
 }
 
-/** How much memory a connection holds, and for how long. A healthy client is done soon. */
-function costOf({ allocatedBytes, sinceMs }: Holding, nowMs: MonotonicMs): number {
+/** How much memory a connection holds, and for how long. A healthy client releases it quickly. */
+function costOf({ allocatedBytes, sinceMs }: BufferUsage, nowMs: MonotonicMs): number {
   return allocatedBytes * Math.min(nowMs - sinceMs + MIN_AGE_MS, STALL_MS);
 }

@@ -11,7 +11,7 @@ const MAX_BYTES = 4096;
 export interface BatchedConnection {
   /** Writes its responses. It may be called in the middle of another connection's work. */
   flush(): void;
-  /** Continues with whatever has waited for these writes. */
+  /** Resumes the work that waited for these writes. */
   onFlushed(): void;
 }
 
@@ -27,7 +27,7 @@ export class ResponseBatch {
   /**
    * A connection calls this after it has handled requests, with the size of their responses. If it
    * returns false, the connection must write them itself. It returns true if another connection
-   * has had small responses in the same millisecond, so a connection that is alone never waits.
+   * has had small responses in the same millisecond, so a single busy connection never waits.
    */
   takes(connection: BatchedConnection, bytes: number, preciseMs: number): boolean {
     const nowMs = Math.floor(preciseMs);

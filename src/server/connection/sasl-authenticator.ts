@@ -13,7 +13,7 @@ import { SaslAuthenticate } from '../../protocol/apis/sasl-authenticate';
 import { SaslHandshake } from '../../protocol/apis/sasl-handshake';
 import { Errors } from '../../protocol/errors';
 import { NO_BYTES } from '../../protocol/schema';
-import { type Principal, principalText } from '../../security/principal';
+import { formatPrincipal, type Principal } from '../../security/principal';
 import type { SaslListener } from '../../security/sasl/sasl-listener';
 import { SaslError, type SaslServer } from '../../security/sasl/sasl-server';
 import { CloseConnection } from '../close-connection';
@@ -106,7 +106,7 @@ export class SaslAuthenticator {
   }
 
   /**
-   * Whether the client may send a request of this API now. If not, `refuse` has the response.
+   * Whether the client may send a request of this API now. If not, `reject` has the response.
    * Throws CloseConnection if there must not even be a response.
    */
   allows(api: AnyApi): boolean {
@@ -128,7 +128,7 @@ export class SaslAuthenticator {
   }
 
   /** Rejects a request that `allows` does not allow. */
-  refuse(api: AnyApi, request: unknown, context: Context): Promise<unknown> {
+  reject(api: AnyApi, request: unknown, context: Context): Promise<unknown> {
     const text = `Unexpected Kafka request of type ${api.name} during SASL authentication.`;
     const { ILLEGAL_SASL_STATE } = Errors;
     const response = api.errorResponse(request, ILLEGAL_SASL_STATE, context.apiVersion, text);
@@ -204,8 +204,8 @@ export class SaslAuthenticator {
   /** Returns how many milliseconds the client may use the connection; 0 means forever. */
   #complete(mechanism: string, { principal, expiresAtMs }: SaslServer): number {
     const previous = this.#authenticated?.principal;
-    if (previous !== undefined && principalText(previous) !== principalText(principal)) {
-      throw new SaslError(`the client was ${principalText(previous)} before`, {
+    if (previous !== undefined && formatPrincipal(previous) !== formatPrincipal(principal)) {
+      throw new SaslError(`the client was ${formatPrincipal(previous)} before`, {
         user: principal.name,
         isUserKnown: true,
         fix: 'open a new connection for another user',

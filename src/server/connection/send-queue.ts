@@ -20,7 +20,7 @@ const SMALL_CHUNK_BYTES = 64 * 1024;
 const JOIN_BYTES = 64 * 1024;
 /** Writes that leave no more than this in the socket's queue need no callback. */
 const MAX_BYTES_WITHOUT_CALLBACK = 8 * 1024;
-/** Smaller slices are in the page cache, because the handler has just looked at their batches. */
+/** Smaller slices are in the page cache, because the handler has just read their batch headers. */
 const MIN_LOAD_BYTES = 16 * 1024;
 /** Sending this much takes longer than several small requests, so they go first. */
 const LONG_SEND_BYTES = 256 * 1024;
@@ -51,7 +51,10 @@ export class SendQueue {
   #isWaiting = false;
   /** It waits only for the next turn, so `flushAndClose` may send at once. */
   #isWaitingForTurn = false;
-  /** It has just waited for the disk, so it reads the next chunk without asking again. */
+  /**
+   * It has just waited for the disk, so it reads the next chunk without checking the page cache
+   * again.
+   */
   #hasLoaded = false;
   #isClosed = false;
   #minZeroCopyBytes: number;
@@ -72,7 +75,7 @@ export class SendQueue {
     return this.#waitingBytes + this.link.queuedBytes;
   }
 
-  /** The same without the bytes that are still in files. */
+  /** Like `queuedBytes`, without the bytes that are still in files. */
   get bytesInMemory(): number {
     let bytes = this.link.queuedBytes;
     for (const part of this.#parts) if (types.isUint8Array(part)) bytes += part.length;
@@ -255,7 +258,7 @@ export class SendQueue {
     return false;
   }
 
-  /** A response lacks bytes now, so nothing more may be sent. */
+  /** The current response is now incomplete, so nothing more may be sent. */
   #fail(error: Error): void {
     this.close();
     this.onSent(error);

@@ -82,7 +82,7 @@ export class ForwardedRequestHandler implements ForwardedRequests {
       if (!(error instanceof CloseConnection)) throw error;
       // The connection belongs to the broker, and carries the requests of other clients too.
       const fields = { reason: error.message, ...error.fields };
-      services.logger.warnOncePerMinute('forwarded request refused', fields, error.message);
+      services.logger.warnOncePerMinute('forwarded request rejected', fields, error.message);
       return undefined;
     }
   }

@@ -1,8 +1,10 @@
-/** One kind of quota, such as `producer_byte_rate`: the limits, and what each client uses. */
+/** One quota type, such as `producer_byte_rate`: the limits, and what each client uses. */
 import type { Clock } from '../../platform/platform';
 import type { Meter, QuotaWindows } from './rate';
 
-/** Whose use is measured. Quotas of IP addresses have the address in place of the user. */
+/**
+ * The entity whose usage is measured. Quotas of IP addresses have the address in place of the user.
+ */
 export interface QuotaClient {
   readonly user: string;
   readonly clientId: string | null;
@@ -17,7 +19,7 @@ interface Quota {
   readonly key: string;
 }
 
-const GREATEST_INT32 = 2 ** 31 - 1;
+const MAX_INT32 = 2 ** 31 - 1;
 
 export class ClientQuotaManager {
   /** By user, then by client id. */
@@ -30,7 +32,7 @@ export class ClientQuotaManager {
     private readonly clock: Pick<Clock, 'monotonicMs'>,
     private readonly windows: QuotaWindows,
     private readonly newMeter: (windows: QuotaWindows) => Meter,
-    private readonly maxThrottleTimeMs = GREATEST_INT32,
+    private readonly maxThrottleTimeMs = MAX_INT32,
   ) {}
 
   /** Whether any client has a quota. */
@@ -67,14 +69,14 @@ export class ClientQuotaManager {
     return Math.min(waitMs, this.maxThrottleTimeMs);
   }
 
-  /** The greatest value that a client can use at once without having to wait. */
-  greatestValue(client: QuotaClient): number {
+  /** The largest amount that a client can use at once without being throttled. */
+  maxValueInQuotaWindow(client: QuotaClient): number {
     const { count, lengthMs } = this.windows;
     const limit = this.#quotaOf(client)?.limit ?? Number.POSITIVE_INFINITY;
     return (limit * (count - 1) * lengthMs) / 1000;
   }
 
-  forgetUsage(): void {
+  resetUsage(): void {
     this.#meters.clear();
   }
 

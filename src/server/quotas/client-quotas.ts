@@ -90,8 +90,8 @@ export class ClientQuotas {
     this.#isActive = [...this.#byName.values()].some((manager) => manager.isActive);
   }
 
-  forgetUsage(): void {
-    for (const manager of this.#byName.values()) manager.forgetUsage();
+  resetUsage(): void {
+    for (const manager of this.#byName.values()) manager.resetUsage();
   }
 
   /** Measures the time that the broker spends on a request. */
@@ -136,7 +136,7 @@ export class ClientQuotas {
 
   /** A larger response to a Fetch request would certainly exceed the client's quota. */
   maxFetchBytes(context: RequestContext): number {
-    return Math.floor(this.#fetch.greatestValue(clientOf(context)));
+    return Math.floor(this.#fetch.maxValueInQuotaWindow(clientOf(context)));
   }
 
   /** The quota for the partitions that a request creates or deletes. */
@@ -172,7 +172,7 @@ const clientOf = ({
 
 /** Requests between the nodes of a cluster and authentication do not count. */
 function isExempt(api: AnyApi, { session }: RequestContext): boolean {
-  // Each client id has a meter, so strangers could fill the memory with them.
+  // Each client id has a meter, so unauthenticated clients could fill the memory with them.
   if (session.authenticator?.hasAuthenticated === false) return true;
   if (session.listenerType === 'controller') return !api.isForwardable;
   return EXEMPT.has(api.key);

@@ -93,9 +93,9 @@ export class ConnectionQuotas {
     for (const listener of this.#listeners.values()) this.#admitFirst(listener);
   }
 
-  /** Forgets how fast connections were opened. Those that are open still count. */
-  forgetUsage(): void {
-    this.#ratesByAddress.forgetUsage();
+  /** Resets the connection creation rates. Open connections still count. */
+  resetUsage(): void {
+    this.#ratesByAddress.resetUsage();
     for (const group of [this.#broker, ...this.#listeners.values()]) {
       group.rate = new Rate(this.#options.windows);
     }
@@ -150,7 +150,7 @@ export class ConnectionQuotas {
     });
   }
 
-  /** Admits the first waiting connection if there is room, and goes on with the next. */
+  /** Admits the first waiting connection if there is room, and continues with the next. */
   #admitFirst(listener: Listener): void {
     const [first] = listener.waiting;
     if (first === undefined || listener.timer !== undefined || this.#isFull(first)) return;

@@ -37,7 +37,7 @@ export class Rate implements Meter {
     if (sample === undefined || nowMs - sample.startMs >= lengthMs) {
       sample = { startMs: nowMs, lastMs: nowMs, sum: 0 };
       this.#samples.push(sample);
-      // One more than the number of windows, because the oldest may lie in them partly.
+      // One more than the number of windows, because the oldest sample may overlap them partly.
       if (this.#samples.length > count + 1) this.#samples.shift();
     }
     sample.sum += value;

@@ -54,14 +54,14 @@ export class GroupStates {
 
   constructor(private readonly options: GroupStatesOptions) {}
 
-  /** Whether no change is under way. */
+  /** Whether no change is in progress. */
   get isIdle(): boolean {
     return this.#changes.isIdle;
   }
 
   /**
    * Initializes the subscribed partitions that have no state. Never rejects: if it fails, the
-   * group's next heartbeat asks again. The heartbeats that wait for their turn share one attempt.
+   * group's next heartbeat retries. Queued heartbeats share one attempt.
    */
   initialize(groupId: string): Promise<void> {
     const { logger, failed } = this.options;
@@ -75,7 +75,7 @@ export class GroupStates {
   }
 
   /**
-   * Forgets the states of all records of the partitions, and sets their start offsets. Resolves
+   * Clears the states of all records of the partitions, and sets their start offsets. Resolves
    * with the partitions that failed. Rejects with an ApiError, for example NON_EMPTY_GROUP.
    */
   reset(
@@ -140,10 +140,10 @@ export class GroupStates {
     const startsAtEnd =
       (reset?.trim().toLowerCase() ?? 'latest') === 'latest' &&
       settings.isLenient('share-start-at-assignment');
-    const asked = topics.flatMap(({ topicName: topic, partitions, isNew }) =>
+    const requested = topics.flatMap(({ topicName: topic, partitions, isNew }) =>
       isNew && startsAtEnd ? partitions.map((partition) => ({ topic, partition })) : [],
     );
-    const ends = (await endOffsets(asked)).values();
+    const ends = (await endOffsets(requested)).values();
     const offsetOf = (isNew: boolean): Offset => {
       if (!isNew) return 0;
       const end = ends.next().value;
@@ -170,7 +170,7 @@ export class GroupStates {
     );
   }
 
-  /** Asks the share coordinators. Resolves with the partitions that failed. */
+  /** Calls the share coordinators. Resolves with the partitions that failed. */
   async #store(
     groupId: string,
     change: StateChange,
@@ -197,7 +197,7 @@ export class GroupStates {
     );
   }
 
-  /** The partitions that ask at the same time share one answer. */
+  /** Concurrent calls share one check. */
   #mayRetry(groupId: string, change: StateChange): MayRetry {
     let answer: Promise<boolean> | undefined;
     const ask = async (): Promise<boolean> => {

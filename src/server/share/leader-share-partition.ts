@@ -111,7 +111,7 @@ export class LeaderSharePartition {
     return this.records !== undefined && this.#store.confirmation === 'valid';
   }
 
-  /** No load, write or dead letter is under way. */
+  /** No load, write or dead letter is in progress. */
   get isIdle(): boolean {
     return this.#tasks.size === 0;
   }
@@ -150,16 +150,21 @@ export class LeaderSharePartition {
     this.#run(this.#confirm());
   }
 
-  /** Like `confirm`, unless the coordinator was asked after `tick` or reports resets by itself. */
+  /**
+   * Like `confirm`, unless the coordinator was queried after `tick` or reports resets by itself.
+   */
   confirmSince(tick: number): void {
-    if (this.context.hasOtherBrokers() && !this.#store.hasAskedSince(tick)) this.confirm();
+    if (this.context.hasOtherBrokers() && !this.#store.hasContactedSince(tick)) this.confirm();
   }
 
   /** Whether a fetch from `tick` waits only for the coordinator or the disk, not for records. */
   isPreparing(tick: number, rules: ShareRules): boolean {
     if (this.closedWith !== undefined || this.#store.confirmation === 'failed') return false;
     if (this.#disk === 'loading') return true;
-    return !this.isReady || (!this.#store.isProven(tick) && this.#nextOffset(rules) !== undefined);
+    return (
+      !this.isReady ||
+      (!this.#store.isLeadershipProven(tick) && this.#nextOffset(rules) !== undefined)
+    );
   }
 
   /** Whether members could get records if the log had some. */
@@ -171,7 +176,7 @@ export class LeaderSharePartition {
   availableBytes(tick: number, { minBytes, maxBytes }: ByteLimits, rules: ShareRules): number {
     const from = this.#nextOffset(rules);
     if (from === undefined) return 0;
-    if (!this.#store.isProven(tick)) {
+    if (!this.#store.isLeadershipProven(tick)) {
       if (!this.#store.hasSentSince(tick)) void this.#requestWrite();
       return 0;
     }
@@ -194,7 +199,7 @@ export class LeaderSharePartition {
     const { records } = this;
     const { log } = this.partition;
     if (from === undefined || records === undefined || log === undefined) return undefined;
-    if (!this.#store.isProven(limit.tick) || this.#waitsForDisk(from)) return undefined;
+    if (!this.#store.isLeadershipProven(limit.tick) || this.#waitsForDisk(from)) return undefined;
     this.#disk = 'unknown';
     const spans = readSpans(log, {
       from,
@@ -238,7 +243,9 @@ export class LeaderSharePartition {
     return Errors.NONE;
   }
 
-  /** Makes all locks older, for `advanceTime`. Resolves when the expired ones are stored. */
+  /**
+   * Moves all lock deadlines earlier, for `advanceTime`. Resolves when the expired ones are stored.
+   */
   async ageLocks(byMs: number): Promise<void> {
     this.records?.ageLocks(byMs);
     this.#expireLocks();

@@ -99,7 +99,9 @@ function isAborted({ header, baseOffset, isControl, hasProducerId }: BatchIterat
   return (ofProducer.at(-1)?.firstOffset ?? Infinity) <= baseOffset;
 }
 
-/** Applies `share.auto.offset.reset`. If no record is young enough, the group starts at the end. */
+/**
+ * Applies `share.auto.offset.reset`. If no record is recent enough, the group starts at the end.
+ */
 export async function chooseStartOffset(
   partition: Partition,
   offsetReset: string,

@@ -1,13 +1,13 @@
 /**
- * Share sessions: the partitions that each member fetches from this broker (KIP-932). While there
- * is room, a client gets as many sessions and partitions as it wants. After that, it can take room
- * from a user or a connection that has more, so those who came first cannot lock others out.
+ * Share sessions: the partitions that each member fetches from this broker (KIP-932). Below the
+ * limits, a client gets as many sessions and partitions as it wants. At a limit, it can evict a
+ * session of a user or connection that has more, so early clients cannot lock others out.
  */
 import { groupBy } from '../../base/group-by';
 import type { Uuid } from '../../base/ids';
 import type { Logger } from '../../platform/platform';
 import { ApiError, Errors } from '../../protocol/errors';
-import { principalText } from '../../security/principal';
+import { formatPrincipal } from '../../security/principal';
 import type { RequestContext } from '../context';
 import type { LeaderSharePartition } from './leader-share-partition';
 
@@ -23,7 +23,7 @@ export interface TopicIdPartition {
 }
 
 export interface SessionPartition extends TopicIdPartition {
-  /** What the last response has said about the partition. Undefined if none has listed it yet. */
+  /** The partition's error code in the last response. Undefined if none has listed it yet. */
   reported: number | undefined;
 }
 
@@ -36,14 +36,14 @@ interface Owner {
   readonly connectionId: number;
 }
 
-/** What all sessions compete for. */
-interface Room {
+/** A limited resource that all sessions share. */
+interface SharedResource {
   readonly usedBy: (session: ShareSession) => number;
   readonly fix: string;
 }
 
-const SESSIONS: Room = { usedBy: () => 1, fix: 'raise group.share.max.share.sessions' };
-const PARTITIONS: Room = {
+const SESSIONS: SharedResource = { usedBy: () => 1, fix: 'raise group.share.max.share.sessions' };
+const PARTITIONS: SharedResource = {
   usedBy: ({ partitions }) => partitions.size,
   fix: `let all members together fetch at most ${MAX_PARTITIONS} partitions from this broker`,
 };
@@ -55,7 +55,7 @@ export class ShareSession {
   readonly partitions = new Map<string, SessionPartition>();
   /** Where the member may hold locks, by `partitionKey`. That includes forgotten partitions. */
   readonly used = new Map<string, LeaderSharePartition>();
-  /** Ends the fetch that is under way, which then acquires nothing. */
+  /** Ends the fetch that is in progress, which then acquires nothing. */
   endFetch: (() => void) | undefined;
   /** Each opening sets a new function. */
   leaveConnection: (() => void) | undefined;
@@ -79,14 +79,14 @@ export class ShareSessions {
 
   /**
    * Opens a session that ends with the connection. If the member has one already, it moves to this
-   * connection and keeps its locks. Undefined if there is no room among `maxSessions`.
+   * connection and keeps its locks. Undefined if `maxSessions` is reached and none can be evicted.
    */
   open(groupId: string, memberId: string, context: RequestContext, maxSessions: number) {
     const key = sessionKey(groupId, memberId);
     const { principal, connectionId } = context.session;
-    const owner = { user: principalText(principal), connectionId };
+    const owner = { user: formatPrincipal(principal), connectionId };
     const isFull = !this.#all.has(key) && this.#all.size >= maxSessions;
-    if (isFull && !this.#makeRoom(SESSIONS, owner)) return undefined;
+    if (isFull && !this.#evictFor(SESSIONS, owner)) return undefined;
     const session = this.#all.get(key) ?? new ShareSession(groupId, memberId, owner);
     this.#all.set(key, session);
     this.#detach(session);
@@ -110,13 +110,16 @@ export class ShareSessions {
     return this.#all.get(sessionKey(session.groupId, session.memberId)) === session;
   }
 
-  /** Closes the session and throws an ApiError if it has `maxPartitions`, or gets no room. */
+  /**
+   * Closes the session and throws an ApiError if it has `maxPartitions`, or no session can be
+   * evicted.
+   */
   add(session: ShareSession, added: TopicIdPartition, maxPartitions: number): void {
     const key = partitionKey(added);
     if (session.partitions.has(key)) return;
     const fits =
       session.partitions.size < maxPartitions &&
-      (this.#partitionCount < MAX_PARTITIONS || this.#makeRoom(PARTITIONS, session.owner));
+      (this.#partitionCount < MAX_PARTITIONS || this.#evictFor(PARTITIONS, session.owner));
     if (!fits) {
       this.close(session);
       throw new ApiError(Errors.SHARE_SESSION_LIMIT_REACHED, 'There are too many partitions.');
@@ -157,12 +160,12 @@ export class ShareSessions {
     for (const session of this.#all.values()) this.close(session);
   }
 
-  /** Closes a session of somebody who has more than `owner`. False if there is nobody. */
-  #makeRoom(room: Room, owner: Owner): boolean {
-    const closed = beyondFairPart([...this.#all.values()], room, owner);
+  /** Evicts a session of a client that has more than `owner`. False if there is none. */
+  #evictFor(resource: SharedResource, owner: Owner): boolean {
+    const closed = sessionToEvict([...this.#all.values()], resource, owner);
     const { user } = closed?.owner ?? owner;
-    const event = `a share session is ${closed ? 'closed' : 'refused'} for lack of room`;
-    this.logger.warnOncePerMinute(event, { user, fix: room.fix }, room.fix);
+    const event = `share session ${closed ? 'evicted' : 'rejected'} because a limit is reached`;
+    this.logger.warnOncePerMinute(event, { user, fix: resource.fix }, resource.fix);
     if (closed !== undefined) this.close(closed);
     return closed !== undefined;
   }
@@ -176,26 +179,30 @@ export class ShareSessions {
 }
 
 /**
- * The session that must make room for `asker`: one of the user who has the most, or else one of the
- * asker's own user. Of that user's connections, the one that has the most loses its largest
- * session. A lead of one does not count, or else two clients would close each other in turn.
+ * The session to evict for `requester`: one of the user who has the most, or else one of the
+ * requester's own user. Of that user's connections, the one that has the most loses its largest
+ * session. A difference of one does not count, or two clients would keep evicting each other.
  */
-function beyondFairPart(sessions: readonly ShareSession[], { usedBy }: Room, asker: Owner) {
+function sessionToEvict(
+  sessions: readonly ShareSession[],
+  { usedBy }: SharedResource,
+  requester: Owner,
+) {
   const total = (some: readonly ShareSession[] = []) =>
     some.reduce((sum, session) => sum + usedBy(session), 0);
   const byUser = groupBy(sessions, ({ owner }) => owner.user);
-  const own = byUser.get(asker.user) ?? [];
-  const ofUser = greatest(byUser.values(), total) ?? [];
+  const own = byUser.get(requester.user) ?? [];
+  const ofUser = maxBy(byUser.values(), total) ?? [];
   const isOtherUser = total(ofUser) > total(own) + 1;
   const byConnection = groupBy(isOtherUser ? ofUser : own, ({ owner }) => owner.connectionId);
-  const ofConnection = greatest(byConnection.values(), total) ?? [];
+  const ofConnection = maxBy(byConnection.values(), total) ?? [];
   const hasMore =
-    isOtherUser || total(ofConnection) > total(byConnection.get(asker.connectionId)) + 1;
-  return hasMore ? greatest(ofConnection, usedBy) : undefined;
+    isOtherUser || total(ofConnection) > total(byConnection.get(requester.connectionId)) + 1;
+  return hasMore ? maxBy(ofConnection, usedBy) : undefined;
 }
 
-/** Among equals it is the last, so that the oldest sessions stay. */
-function greatest<Item>(items: Iterable<Item>, sizeOf: (item: Item) => number): Item | undefined {
+/** A tie goes to the last one, so that the oldest sessions stay. */
+function maxBy<Item>(items: Iterable<Item>, sizeOf: (item: Item) => number): Item | undefined {
   let found: Item | undefined;
   let most = 0;
   for (const item of items) {

@@ -18,16 +18,16 @@ export type SharePartitionManagerOptions = Omit<
   'rulesOf' | 'nextTick' | 'hasOtherBrokers' | 'onClosed' | 'onGivenUp'
 > & { readonly settings: Settings; image(): MetadataImage };
 
-/** Beyond this number, the share partition that was the first to give up a record is forgotten. */
-const MAX_GIVING_UP = 10_000;
+/** Beyond this number of share partitions, the oldest `givenUp` entry is evicted. */
+const MAX_GIVEN_UP_ENTRIES = 10_000;
 
 export class SharePartitionManager {
   readonly sessions: ShareSessions;
-  /** How many records were rejected or out of attempts. The stored state does not tell. */
+  /** How many records were rejected or out of attempts. The stored state does not record this. */
   readonly givenUp = new BoundedMap<
     string,
     SharePartitionKey & { count: number; lastOffset: Offset }
-  >(MAX_GIVING_UP);
+  >(MAX_GIVEN_UP_ENTRIES);
   /** Only partitions that a session uses, or whose last changes are being stored. */
   readonly #partitions = new Map<string, LeaderSharePartition>();
   readonly #context: SharePartitionContext;
@@ -50,7 +50,7 @@ export class SharePartitionManager {
     return [...this.#partitions.values()];
   }
 
-  /** No load, write or dead letter is under way. */
+  /** No load, write or dead letter is in progress. */
   get isIdle(): boolean {
     return this.partitions.every(({ isIdle }) => isIdle);
   }
@@ -96,7 +96,7 @@ export class SharePartitionManager {
     this.givenUp.set(id, { ...key, count, lastOffset: records.lastOffset });
   }
 
-  /** Makes all locks older. Resolves when those that have now expired are stored. */
+  /** Moves all lock deadlines earlier. Resolves when those that have now expired are stored. */
   async ageLocks(byMs: number): Promise<void> {
     await Promise.all(this.partitions.map((sharePartition) => sharePartition.ageLocks(byMs)));
   }

@@ -1,10 +1,11 @@
 /**
  * Loads and writes the state of one share partition for its leader, and knows whether the leader
- * can still trust its copy in memory. That copy can be out of date in two ways, and nobody tells
- * the leader of either:
+ * can still trust its copy in memory. That copy can be out of date in two ways, and the leader is
+ * not notified of either:
  *
  * - An operator has reset or deleted the stored state. `confirm` compares it with ours.
- * - Another broker has taken over. `isProven` demands a write that the coordinator has accepted.
+ * - Another broker has taken over. `isLeadershipProven` requires a write that the coordinator has
+ *   accepted.
  */
 import type { LeaderEpoch, Offset } from '../../base/ids';
 import type { Clock, Logger, Offload } from '../../platform/platform';
@@ -29,7 +30,7 @@ export interface StateStoreContext {
   readonly logger: Logger;
   readonly offload: Offload;
   readonly persister: Persister;
-  /** Rises with each call, and so tells which of two events came first. */
+  /** A logical clock: increases with each call, to order two events. */
   nextTick(): number;
   /** Whether the cluster has another broker, which could have taken over a partition. */
   hasOtherBrokers(): boolean;
@@ -40,9 +41,9 @@ export interface StateStoreContext {
 export type RecordChanges = Omit<StateChange, 'stateEpoch' | 'leaderEpoch'>;
 
 export interface Failure {
-  /** What a client is told. */
+  /** The error code for the client. */
   readonly errorCode: ErrorCode;
-  /** Set if the copy in memory is of no use any more. */
+  /** Set if the copy in memory is stale. */
   readonly outdated?: 'deposed' | 'replaced';
 }
 
@@ -89,10 +90,10 @@ export class StateStore {
 
   /**
    * A broker may not know yet that another one leads, and has confirmed acknowledgements. But the
-   * coordinator refuses its writes by then. So a fetch gets records only after a write that has
+   * coordinator rejects its writes by then. So a fetch gets records only after a write that has
    * started after its arrival at `tick`. That of its own acknowledgements counts.
    */
-  isProven(tick: number): boolean {
+  isLeadershipProven(tick: number): boolean {
     return this.#stored.tick > tick || !this.context.hasOtherBrokers();
   }
 
@@ -100,12 +101,12 @@ export class StateStore {
     return this.#sentTick > tick;
   }
 
-  /** A write tells as well as a read whether the stored state is still ours. */
-  hasAskedSince(tick: number): boolean {
+  /** A write shows just as well as a read whether the stored state is still ours. */
+  hasContactedSince(tick: number): boolean {
     return this.#readTick > tick || this.hasSentSince(tick);
   }
 
-  /** Work that is under way ends with a failure, and sends nothing more. */
+  /** Work that is in progress ends with a failure, and sends nothing more. */
   close(): void {
     this.#isClosed = true;
   }
@@ -118,7 +119,7 @@ export class StateStore {
     if (this.#isClosed) return CLOSED;
     if ('errorCode' in stored) return this.#failure('read', stored);
     this.#stateEpoch = stored.stateEpoch;
-    let state = await this.#cutAtLogEnd(stored);
+    let state = await this.#truncateToLogEnd(stored);
     if (!('errorCode' in state) && state.startOffset < 0) {
       state = await this.#chooseStart(state, offsetReset);
     }
@@ -170,7 +171,7 @@ export class StateStore {
    * A power failure or an unclean election can shorten the log. New records then get offsets that
    * the group has finished already, and it would skip them. Only initializing removes such states.
    */
-  async #cutAtLogEnd(stored: StoredState): Promise<StoredState | Failure> {
+  async #truncateToLogEnd(stored: StoredState): Promise<StoredState | Failure> {
     const { endOffset, isLeader, topic, index: partition } = this.partition;
     const storedEnd = Math.max(
       stored.startOffset,
@@ -178,11 +179,15 @@ export class StateStore {
     );
     if (storedEnd <= endOffset || !isLeader) return stored;
     const { logger, persister, hasOtherBrokers } = this.context;
-    const refusal = hasOtherBrokers() ? await this.#checkBeforeCut(stored) : undefined;
-    if (refusal !== undefined) return refusal;
+    const rejection = hasOtherBrokers() ? await this.#checkBeforeTruncation(stored) : undefined;
+    if (rejection !== undefined) return rejection;
     if (this.#isClosed) return CLOSED;
     const fields = { groupId: this.key.groupId, topic, partition, endOffset, storedEnd };
-    logger.warnOncePerMinute('a share group was ahead of the log, and goes back', fields, topic);
+    logger.warnOncePerMinute(
+      'share group was ahead of the log, and is reset to its end',
+      fields,
+      topic,
+    );
     const startOffset = Math.min(stored.startOffset, endOffset);
     const stateBatches = stored.stateBatches
       .filter(({ firstOffset }) => firstOffset < endOffset)
@@ -195,7 +200,10 @@ export class StateStore {
     return { ...stored, startOffset, stateBatches };
   }
 
-  async #checkBeforeCut({ stateEpoch, startOffset }: StoredState): Promise<Failure | undefined> {
+  async #checkBeforeTruncation({
+    stateEpoch,
+    startOffset,
+  }: StoredState): Promise<Failure | undefined> {
     // The offset may come from a successor with a longer log. It fences us only when it reads.
     if (!(await this.context.isCurrentLeader(this.key, this.#leaderEpoch))) return DEPOSED;
     // That can take long, and initializing would bring back a state that was deleted meanwhile.

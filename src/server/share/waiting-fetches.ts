@@ -3,7 +3,7 @@ import type { Clock } from '../../platform/platform';
 
 const FETCHES_PER_TURN = 50;
 
-/** Tries to acquire records. A fetch that has got some stops waiting before it returns. */
+/** Tries to acquire records. A fetch that has some stops waiting before it returns. */
 type Fetch = () => void;
 
 export class WaitingFetches {
@@ -49,7 +49,7 @@ export class WaitingFetches {
     });
   }
 
-  /** For news that can end a fetch without records. */
+  /** For events that can complete a fetch without records. */
   wakeAll(): void {
     for (const fetch of [...this.#fetches]) fetch();
   }

@@ -21,7 +21,7 @@ import { isSettingProblem } from '../../settings/definition';
 import type { RequestContext } from '../context';
 
 const DEFAULT_INTERVAL_MS = Number(CLIENT_METRICS_SETTINGS.get('interval.ms')?.default);
-/** A client is forgotten after this time, or after three push intervals. */
+/** A client expires after this time, or after three push intervals. */
 const MIN_EXPIRY_MS = 60_000;
 const MAX_CLIENTS = 16_384;
 const ALL_METRICS = '*';
@@ -51,7 +51,7 @@ interface Condition {
   pattern?: Pattern;
 }
 
-/** What a client was told, and what it did since. */
+/** A client's current subscription, and its requests since it got that. */
 interface ClientInstance {
   /** The value of `#version` for which the subscription was computed. */
   readonly version: number;

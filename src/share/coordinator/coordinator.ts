@@ -66,7 +66,7 @@ type Rules = {
 /** Removes the state of deleted topics. */
 export const CLEANUP_TIMER = 'cleanup';
 const COLD_SNAPSHOTS_TIMER = 'cold-snapshots';
-/** For each share partition. A snapshot of so many takes 1 MB, which is also Kafka's limit. */
+/** Per share partition. A snapshot with this many takes 1 MB, which is also Kafka's limit. */
 export const MAX_STATE_BATCHES = 50_000;
 const BYTES_PER_STATE_BATCH = 20;
 /** Roughly, without the group id and the batches. */
@@ -128,7 +128,7 @@ export class ShareCoordinator implements Decider<ShareRecord, never, ShareNow> {
     return outcome.record === undefined ? decision : { ...decision, records: [outcome.record] };
   }
 
-  /** The checks are in Kafka's order, so that a request with two mistakes gets the same error. */
+  /** The checks are in Kafka's order, so that a request with two errors gets the same one. */
   readonly #rules: Rules = {
     initialize: (key, { stateEpoch, startOffset }, { image, wallMs }) => {
       if (stateEpoch < 0) return negative('state epoch');
@@ -248,7 +248,7 @@ export class ShareCoordinator implements Decider<ShareRecord, never, ShareNow> {
     }
   }
 
-  /** An update, or a snapshot if the last one has enough updates. */
+  /** An update record, or a new snapshot if enough updates follow the last one. */
   #recordOf(
     { key, value, updatesSinceSnapshot }: StoredPartition,
     change: Omit<StateChange, 'stateEpoch'>,

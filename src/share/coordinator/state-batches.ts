@@ -57,7 +57,7 @@ function overlay(
     from = Math.max(from, Math.min(one?.firstOffset ?? Infinity, other?.firstOffset ?? Infinity));
     const winner = winnerOf(covering(one, from), covering(other, from));
     if (winner === undefined) return merged;
-    const next = Math.min(nextBorder(one, from), nextBorder(other, from));
+    const next = Math.min(nextBoundary(one, from), nextBoundary(other, from));
     const { deliveryState, deliveryCount } = winner;
     const last = merged.at(-1);
     const continuesLast = last?.lastOffset === from - 1 && compare(last, winner) === 0;
@@ -72,7 +72,7 @@ const covering = (batch: StateBatch | undefined, offset: Offset) =>
   batch !== undefined && batch.firstOffset <= offset ? batch : undefined;
 
 /** The first offset above `offset` that enters or leaves the batch. */
-function nextBorder(batch: StateBatch | undefined, offset: Offset): Offset {
+function nextBoundary(batch: StateBatch | undefined, offset: Offset): Offset {
   if (batch === undefined) return Infinity;
   return batch.firstOffset > offset ? batch.firstOffset : batch.lastOffset + 1;
 }

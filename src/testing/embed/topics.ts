@@ -76,7 +76,7 @@ export async function createTopics(node: KafkaNode, topics: Topics): Promise<voi
     settings: new Map(stringEntries(topic.settings)),
   }));
   if (newTopics.length === 0) return;
-  const client = { toController: node.askController.bind(node), timeoutMs: CREATE_TIMEOUT_MS };
+  const client = { toController: node.sendToController.bind(node), timeoutMs: CREATE_TIMEOUT_MS };
   await admin.createTopics(client, newTopics).catch((error: unknown) => {
     if (!isClusterFailure(error)) throw error;
     const exists = error.message.includes('TOPIC_ALREADY_EXISTS');

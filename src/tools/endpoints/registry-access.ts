@@ -3,7 +3,7 @@ import { SCHEMAS_TOPIC } from '../../base/ids';
 import { OperatorError } from '../../base/operator-error';
 import type { KafkaNode } from '../../broker/node';
 import type { AclClient } from '../../security/authorizer/authorizer';
-import { ANONYMOUS, type Principal, principalText } from '../../security/principal';
+import { ANONYMOUS, formatPrincipal, type Principal } from '../../security/principal';
 import { Passwords, passwordLogins } from '../../security/sasl/passwords';
 import { usesSasl } from '../../settings/listeners';
 import type { Settings } from '../../settings/settings';
@@ -87,7 +87,7 @@ function checkAcls(node: KafkaNode, client: AclClient, operation: 'read' | 'writ
   const { authorizer } = node.services;
   if (authorizer === undefined || authorizer.isAllowed(client, operation, SCHEMAS)) return;
   authorizer.reportDenied(client, operation, SCHEMAS);
-  const principal = principalText(client.principal);
+  const principal = formatPrincipal(client.principal);
   const denial = { resourceType: 'topic', name: SCHEMAS_TOPIC, deniedBy: null } as const;
   const { command } = remedyOf({ ...denial, principal, operation });
   const remedy = authorizer.denyingAcl(client, operation, SCHEMAS)

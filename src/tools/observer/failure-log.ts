@@ -6,7 +6,7 @@ import type { MetadataImage } from '../../metadata/image/image';
 import type { RequestOf } from '../../protocol/api';
 import type { Fetch } from '../../protocol/apis/fetch';
 import { Errors } from '../../protocol/errors';
-import { principalText } from '../../security/principal';
+import { formatPrincipal } from '../../security/principal';
 import type { FirstError } from '../../server/response-errors';
 import type { Session } from '../../server/session';
 import { Incidents, shortened } from './incident-log';
@@ -43,7 +43,7 @@ interface OfMember extends Names {
 export const nameOf = (session: Session): ClientName => ({
   clientId: shortened(session.clientId),
   host: session.clientHost,
-  principal: shortened(principalText(session.principal)),
+  principal: shortened(formatPrincipal(session.principal)),
 });
 
 export class Failures {

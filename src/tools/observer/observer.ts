@@ -7,7 +7,7 @@ import { Errors } from '../../protocol/errors';
 import { hasProducerId, recordCount } from '../../protocol/records/batch';
 import { truncate } from '../../protocol/truncate';
 import type { AclOperation, Resource } from '../../security/authorizer/operations';
-import { principalText } from '../../security/principal';
+import { formatPrincipal } from '../../security/principal';
 import type { RequestContext } from '../../server/context';
 import { Counters, RecentWrites } from '../../server/counters';
 import { findErrors } from '../../server/response-errors';
@@ -179,7 +179,7 @@ export class Activity implements SessionObserver {
     this.#denialsThisMs = nowMs === this.#lastDenialMs ? this.#denialsThisMs + 1 : 1;
     this.#lastDenialMs = nowMs;
     if (this.#denialsThisMs > MAX_DENIALS_PER_MS) return;
-    const principal = shortened(principalText(session.principal));
+    const principal = shortened(formatPrincipal(session.principal));
     const client = { principal, host: session.clientHost, clientId: shortened(session.clientId) };
     const denied = { ...client, operation, resourceType: type, name: shortened(name) };
     this.denials.add(`${client.host} ${principal}`, denied, nowMs);

@@ -10,7 +10,7 @@ import type { Metadata } from '../../protocol/apis/metadata';
 import type { Produce } from '../../protocol/apis/produce';
 import type { ShareFetch } from '../../protocol/apis/share-fetch';
 import { Errors, errorName } from '../../protocol/errors';
-import { principalText } from '../../security/principal';
+import { formatPrincipal } from '../../security/principal';
 import type { FirstError } from '../../server/response-errors';
 import type { Session } from '../../server/session';
 import * as incidents from './incident-log';
@@ -350,7 +350,7 @@ function summaryOf(
     connectionId: session.connectionId,
     clientId: shortened(session.clientId),
     software: name === 'unknown' ? null : `${shortened(name)} ${shortened(version)}`,
-    principal: isLoggedIn ? shortened(principalText(session.principal)) : null,
+    principal: isLoggedIn ? shortened(formatPrincipal(session.principal)) : null,
     host: session.clientHost,
     port: session.clientPort,
     listener: session.listener,

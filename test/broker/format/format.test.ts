@@ -150,7 +150,7 @@ describe('a directory is formatted', () => {
   });
 });
 
-describe('formatting is refused', () => {
+describe('formatting is rejected', () => {
   test('for a formatted directory, unless formatted directories are ignored', async () => {
     const { format, refusal } = setUp();
     await format();

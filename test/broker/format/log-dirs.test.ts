@@ -104,7 +104,7 @@ describe('a single node', () => {
     expect(readMetaProperties(disk, '/data')?.nodeId).toBe(1);
   });
 
-  test('refuses a directory with something else in it', async () => {
+  test('rejects a directory with something else in it', async () => {
     const { disk, refusal } = setUp();
     disk.makeDir('/data');
     write(disk, '/data/thesis.txt');
@@ -113,7 +113,7 @@ describe('a single node', () => {
     );
   });
 
-  test('refuses a metadata log that has lost its meta.properties', async () => {
+  test('rejects a metadata log that has lost its meta.properties', async () => {
     const { disk, refusal } = setUp();
     disk.makeDir('/data/__cluster_metadata-0');
     write(disk, '/data/__cluster_metadata-0/00000000000000000000.log');

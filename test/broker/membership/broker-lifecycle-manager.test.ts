@@ -174,7 +174,7 @@ describe('a broker', () => {
     await cluster.registration.stop();
   });
 
-  test('fails to start if the controller rejects it for good', async () => {
+  test('fails to start if the controller rejects it permanently', async () => {
     const cluster = new Cluster(new ControllerHarness({ clusterId: 'other' }));
     await expect(cluster.registration.register()).rejects.toThrow(OperatorError);
   });

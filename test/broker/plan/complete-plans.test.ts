@@ -8,7 +8,7 @@ const completed = (nodes: readonly Texts[], layout?: ClusterLayout) =>
   complete(nodes.map(plan), layout).map((node) => Object.fromEntries(toSettings(node)));
 const OPEN = { listeners: 'PLAINTEXT://:1' };
 
-test('a plan gives back the settings that it was made of', () => {
+test('a plan returns the settings that it was parsed from', () => {
   const settings = {
     'process.roles': 'controller,broker',
     listeners: 'A://[::1]:1,C://:2',
@@ -23,7 +23,7 @@ test('a plan gives back the settings that it was made of', () => {
 test.each<[Texts, string]>([
   [{ listeners: 'A://a' }, 'use NAME://host:port'],
   [{ 'controller.quorum.voters': '1@a' }, 'write id@host:port'],
-])('%j is refused with the right form', (settings, message) => {
+])('%j is rejected, and the error shows the expected format', (settings, message) => {
   expect(() => plan(settings)).toThrow(message);
 });
 
@@ -50,7 +50,7 @@ test('a controller without brokers gets a valid number of replicas', () => {
   expect(node?.['offsets.topic.replication.factor']).toBe('1');
 });
 
-test('what a plan says stays, and no id is given twice', () => {
+test('values in a plan are kept, and no id is assigned twice', () => {
   const own = { ...OPEN, 'node.id': '1', 'offsets.topic.replication.factor': '5' };
   expect(completed([OPEN, own])).toMatchObject([{ 'node.id': '2' }, own]);
 });

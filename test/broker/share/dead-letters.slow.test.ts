@@ -55,7 +55,7 @@ async function setUp(brokers: number, settings = {}) {
 
 const valuesOf = (letters: BatchRecord[]) => letters.map(({ value }) => Number(String(value)));
 
-test('many letters arrive once and in order, in batches that the topic accepts', async () => {
+test('many dead letters arrive once and in order, in batches that the topic accepts', async () => {
   const { cluster, createTopic, configure, write, lettersIn, services } = await setUp(1);
   const configs = { ...ENABLED, 'max.message.bytes': '20000', 'compression.type': 'gzip' };
   await createTopic('dlq.t', [[1], [1]], configs);
@@ -70,7 +70,7 @@ test('many letters arrive once and in order, in batches that the topic accepts',
   expect(services.activity.counters.deliveries).toMatchObject(counted);
 });
 
-test('letters reach a partition on another broker, also while its leader freezes', async () => {
+test('dead letters reach a partition on another broker, also while its leader freezes', async () => {
   const { cluster, createTopic, configure, write, lettersIn } = await setUp(3);
   await createTopic('dlq.t', [[2, 3]], ENABLED);
   await configure('dlq.t');
@@ -105,13 +105,20 @@ test.each([
   ['dlq.?', undefined, 'not allowed'],
   ['dlq.t', { ...ENABLED, 'cleanup.policy': 'compact' }, 'INVALID_RECORD'],
   ['dlq.t', { ...ENABLED, 'max.message.bytes': '100' }, 'MESSAGE_TOO_LARGE'],
-])('the topic %s with %j gets no letters, and the log says: %s', async (name, configs, reason) => {
-  const { cluster, createTopic, configure, write, lettersIn, services } = await setUp(1);
-  if (configs !== undefined) await createTopic(name, [[1]], configs);
-  await configure(name);
-  await cluster.outcome(write(range(0, 2), range(5, 5)));
-  expect(lettersIn(1, name, 0)).toEqual([]);
-  const { fields } = cluster.lines.find(({ event }) => event === LOST) ?? {};
-  expect(fields).toMatchObject({ groupId: 'g', count: 4, reason: expect.stringContaining(reason) });
-  expect(services.activity.counters.deliveries.lostDeadLetters).toBe(4);
-});
+])(
+  'the topic %s with %j gets no dead letters, and the log says: %s',
+  async (name, configs, reason) => {
+    const { cluster, createTopic, configure, write, lettersIn, services } = await setUp(1);
+    if (configs !== undefined) await createTopic(name, [[1]], configs);
+    await configure(name);
+    await cluster.outcome(write(range(0, 2), range(5, 5)));
+    expect(lettersIn(1, name, 0)).toEqual([]);
+    const { fields } = cluster.lines.find(({ event }) => event === LOST) ?? {};
+    expect(fields).toMatchObject({
+      groupId: 'g',
+      count: 4,
+      reason: expect.stringContaining(reason),
+    });
+    expect(services.activity.counters.deliveries.lostDeadLetters).toBe(4);
+  },
+);

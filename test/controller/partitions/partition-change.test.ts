@@ -315,7 +315,7 @@ describe('AlterPartition', () => {
       1,
       'INELIGIBLE_REPLICA',
     ],
-  ])('refuses %s', (_, change, broker, code) => {
+  ])('rejects %s', (_, change, broker, code) => {
     expect(errorName(alter(setUp(), change, broker)?.errorCode ?? 0)).toBe(code);
   });
 

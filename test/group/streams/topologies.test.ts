@@ -1,4 +1,4 @@
-/** What the broker makes of a topology, and which requests it refuses outright. */
+/** What the broker makes of a topology, and which requests it rejects outright. */
 import { layoutOf } from '../../../src/group/streams/layout';
 import {
   checkHeartbeat,
@@ -60,14 +60,14 @@ describe('the layout of a topology', () => {
     );
   });
 
-  test('is found for the longest chain, and refused for the longest loop', () => {
+  test('is found for the longest chain, and rejected for the longest loop', () => {
     const chain = Array.from({ length: 1999 }, (_, at) => `<r${at + 1},>r${at}`).join('|');
     expect(outcomeOf(`${chain}|a2,>r1999`).match(/:2\b/g)).toHaveLength(1999);
     expect(outcomeOf(`${chain}|<r0,>r1999`)).toContain('There may be loops');
   });
 });
 
-describe('a heartbeat is refused', () => {
+describe('a heartbeat is rejected', () => {
   const many = <T>(length: number, item: T): T[] => Array.from({ length }, () => item);
   const later = { memberEpoch: 2, topology: null };
   const task = { subtopologyId: '0', partitions: [0] };

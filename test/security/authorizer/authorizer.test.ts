@@ -178,7 +178,7 @@ function decideSlowly(
   );
 }
 
-test('the index finds the same answers as a search through all ACLs, while ACLs come and go', () => {
+test('the index finds the same results as a search through all ACLs, while ACLs come and go', () => {
   const next = seededRandom('acls');
   const pick = <T>(values: readonly T[]): T => values[next(values.length)] as T;
   const names = ['*', 'a', 'ab', 'abc', 'abd', 'b', 'ba', ''];

@@ -100,7 +100,7 @@ describe('a signed token', () => {
     ['the token has expired', () => provider.token({ exp: usualClaims().iat - 31 })],
     ['the token is for another audience', () => provider.token({ aud: 'other' })],
     ['the token is from another issuer', () => provider.token({ iss: 'https://other' })],
-    ['the signature of the token is wrong', () => stranger.token()],
+    ['the signature of the token is invalid', () => stranger.token()],
     ['the token has no claim sub', () => provider.token({ sub: '' })],
     ['the claim scope of the token is invalid', () => provider.token({ scope: ['a', 'a'] })],
     ['missing required "iat" claim', () => provider.token({ iat: undefined })],
@@ -155,7 +155,7 @@ describe('the keys of the identity provider', () => {
     expect(context.downloads).toBe(2);
   });
 
-  test('are needed, but a server that is down at the start is tried again later', async () => {
+  test('are needed, but a server that is down at the start is retried later', async () => {
     const context = world(SIGNED);
     const mechanism = oauthBearer(context);
     const login = async () => authenticate(mechanism.createServer(), await provider.token());
@@ -170,7 +170,7 @@ describe('the keys of the identity provider', () => {
     const context = world({ ...SIGNED, [`${PREFIX}.jwks.endpoint.url`]: file }, stranger.jwks);
     const mechanism = oauthBearer(context);
     const login = async () => authenticate(mechanism.createServer(), await provider.token());
-    expect(await login()).toBe('the signature of the token is wrong');
+    expect(await login()).toBe('the signature of the token is invalid');
     context.jwks = provider.jwks;
     expect(await login()).toBe('User:alice');
   });
@@ -190,7 +190,7 @@ describe('an unsecured token', () => {
 
   test.each([
     ['the token has expired', { exp: usualClaims().iat - 1, iat: undefined }],
-    ['the token does not say when it expires', { exp: undefined }],
+    ['the token has no expiration time', { exp: undefined }],
     ['the token is not valid yet', { iat: usualClaims().iat + 600 }],
     ['the token has no claim sub', { sub: ' ' }],
   ])('is rejected: %s', async (reason, claims) => {
@@ -230,7 +230,7 @@ describe('the first message', () => {
     expect(await respond(firstMessage(token, 'traceId=123\x01'))).toBe('alice');
     const withId = (id: string) => Buffer.from(`n,a=${id},\x01auth=Bearer ${token}\x01\x01`);
     expect(await respond(withId('alice'))).toBe('alice');
-    expect(await respond(withId('bob'))).toBe('the client wants to act as another user');
+    expect(await respond(withId('bob'))).toBe('the authorization id differs from the user name');
   });
 
   test.each([

@@ -14,7 +14,7 @@ test.each([
   ['another user from many addresses', () => 'bob', String, 32],
   ['the same user from another address', () => 'alice', () => 'away', 31],
   ['many users from another address', String, () => 'away', 255],
-])('a flood for %s is cut short, and a login goes first', async (_, userOf, hostOf, kept) => {
+])('a flood for %s is bounded, and another login goes first', async (_, userOf, hostOf, kept) => {
   const { ran, add } = newQueue();
   const results = Array.from({ length: 1000 }, (_, at) =>
     at === 500 ? add('login', 'alice', 'home') : add(`${at}`, userOf(at), hostOf(at)),
@@ -24,7 +24,7 @@ test.each([
   expect([ran.length, hasRun.filter(Boolean).length]).toEqual([kept + 2, kept + 2]);
 });
 
-test('clients with the same password share a check, which is dropped when all have left', async () => {
+test('clients with the same password share a check, which is dropped when all have disconnected', async () => {
   const { ran, add } = newQueue();
   const left = new AbortController();
   const results = [

@@ -9,7 +9,7 @@ import { generateCertificate } from '../../../src/platform/generate-certificate'
 import { Sandbox } from '../../cli/command';
 import {
   closeOf,
-  isAnswered,
+  getsResponse,
   type ListenerName,
   ListenersProcess,
 } from '../../server/support/listeners-process';
@@ -24,7 +24,7 @@ afterAll(() => place.end());
 
 async function expectHealthy(): Promise<void> {
   const socket = broker.connectTls('REQUIRED', CLIENT);
-  expect(await isAnswered(socket)).toBe(true);
+  expect(await getsResponse(socket)).toBe(true);
   socket.destroy();
 }
 
@@ -76,24 +76,26 @@ describe.each(['TLSv1.2', 'TLSv1.3'] as const)('with %s', (maxVersion) => {
       const alone = broker.connectTls(listener, { ...identity, maxVersion });
       await closeOf(alone);
       // The request arrives together with the end of the handshake.
-      expect(await isAnswered(connect(listener, identity).socket)).toBe(false);
+      expect(await getsResponse(connect(listener, identity).socket)).toBe(false);
       await expectHealthy();
     }
   });
 
   test('a name that no rule maps closes only its own connection', async () => {
-    expect(await isAnswered(connect('UNMAPPED', CLIENT).socket)).toBe(false);
+    expect(await getsResponse(connect('UNMAPPED', CLIENT).socket)).toBe(false);
     await expectHealthy();
   });
 
-  test('a request that arrives with the end of the handshake is answered', async () => {
+  test('a request that arrives with the end of the handshake gets a response', async () => {
     const { raw, socket } = connect('REQUIRED', CLIENT);
-    expect(await isAnswered(socket)).toBe(true);
+    expect(await getsResponse(socket)).toBe(true);
     raw.destroy();
   });
 
-  test('an invalid request that arrives with the end of the handshake is not', async () => {
-    expect(await isAnswered(connect('REQUIRED', CLIENT).socket, Buffer.alloc(9, 0xff))).toBe(false);
+  test('an invalid request that arrives with the end of the handshake gets none', async () => {
+    expect(await getsResponse(connect('REQUIRED', CLIENT).socket, Buffer.alloc(9, 0xff))).toBe(
+      false,
+    );
     await expectHealthy();
   });
 
@@ -108,9 +110,9 @@ describe.each(['TLSv1.2', 'TLSv1.3'] as const)('with %s', (maxVersion) => {
     await expectHealthy();
   });
 
-  test('a damaged record closes an established connection', async () => {
+  test('a corrupt record closes an established connection', async () => {
     const { raw, socket } = connect('REQUIRED', CLIENT);
-    await isAnswered(socket);
+    await getsResponse(socket);
     raw.write(Buffer.concat([Buffer.from('1703030020', 'hex'), Buffer.alloc(32)]));
     await closeOf(raw);
     await expectHealthy();
@@ -119,7 +121,7 @@ describe.each(['TLSv1.2', 'TLSv1.3'] as const)('with %s', (maxVersion) => {
 
 test('the first attempt to renegotiate closes the connection', async () => {
   const socket = broker.connectTls('REQUESTED', { maxVersion: 'TLSv1.2' });
-  await isAnswered(socket);
+  await getsResponse(socket);
   const outcome = new Promise((resolve) => {
     socket.renegotiate({}, (error) => resolve(error === null ? 'renegotiated' : 'closed'));
     void closeOf(socket).then(() => resolve('closed'));

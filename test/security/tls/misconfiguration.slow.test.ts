@@ -57,7 +57,7 @@ test.each([
   await useBroker();
 });
 
-test('a client that repeats its mistake causes one line', async () => {
+test('a client that repeats its error causes one log line', async () => {
   for (let attempt = 0; attempt < 3; attempt++) {
     const socket = sendPlain(node.port(), 'SSH-2.0-OpenSSH_9\r\n');
     await eventually(() => socket.readableEnded);

@@ -93,7 +93,7 @@ test('a waiting request does not delay other connections', async () => {
   expect(ids(other)).toHaveLength(1);
 });
 
-test('requests that arrive in small pieces are reassembled', async () => {
+test('requests that arrive in small chunks are reassembled', async () => {
   const { world, executed, connect } = await setUp();
   const client = await connect();
   const bytes = Buffer.concat([heartbeatBytes('one', 1), heartbeatBytes('two', 2)]);

@@ -189,7 +189,7 @@ test('bytes that wait in a socket stay as they are if their file is deleted in s
   expect((await readAll()).equals(before)).toBe(true);
 });
 
-test('nothing is sent to a file that has got the descriptor of a closed socket', async () => {
+test('nothing is sent to a file that has the descriptor of a closed socket', async () => {
   const { link, readAll } = await connected(1);
   link.destroy();
   const others = Array.from({ length: 20 }, (_, at) => openSync(join(dir, `other-${at}`), 'w'));

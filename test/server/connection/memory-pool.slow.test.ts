@@ -47,7 +47,7 @@ test.each([
     await expectHealthy();
   }
   expect(countOpen(hoarders)).toBe(1);
-  expect(node.lines[0]?.fields.reason).toMatch(/memory is short/);
+  expect(node.lines[0]?.fields.reason).toMatch(/memory is low/);
 });
 
 test('clients whose requests wait behind unread responses are closed', async () => {
@@ -79,7 +79,7 @@ test('any number of unfinished requests stays below the hard limit', async () =>
   expect(countOpen(hoarders)).toBeLessThanOrEqual(1 + 2 + 64);
 });
 
-test('large requests take turns, and those that stall or only announce a size lose theirs', async () => {
+test('large requests are read one at a time, and those that stall or only announce a size are skipped', async () => {
   const { world, connectMany, expectHealthy } = await crowded(8 * MIB, 20 * MIB);
   const [staller, ...announcers] = (await connectMany(20)) as [RawClient, ...RawClient[]];
   for (const { link } of announcers) link.write(padded(20 * MIB, 0));
@@ -95,7 +95,7 @@ test('large requests take turns, and those that stall or only announce a size lo
   expect([staller.isClosed, countOpen(honest)]).toEqual([true, 8]);
 });
 
-test('honest clients that exceed queued.max.request.bytes together are all served', async () => {
+test('well-behaved clients that exceed queued.max.request.bytes together are all served', async () => {
   const { world, connectMany } = await crowded(MIB, 2 * MIB);
   const clients = await connectMany(10);
   const request = padded(MIB);

@@ -22,7 +22,7 @@ function batchOfTurn() {
   return { events, turns, respond };
 }
 
-test('a connection that is alone never waits', () => {
+test('a single busy connection never waits', () => {
   const { events, turns, respond } = batchOfTurn();
   for (const nowMs of [0, 0, 0, 1]) respond('a', nowMs);
   expect(events).toEqual(['a', 'a', 'a', 'a']);

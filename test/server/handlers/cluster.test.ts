@@ -216,7 +216,7 @@ describe('Metadata', () => {
     expect(await codes(5)).toEqual(['LEADER_NOT_AVAILABLE']);
   });
 
-  test('version 0 leaves out offline replicas and returns REPLICA_NOT_AVAILABLE', async () => {
+  test('version 0 omits offline replicas and returns REPLICA_NOT_AVAILABLE', async () => {
     const node = new Node();
     node.controller.createTopic('t', [1, 2]);
     node.controller.heartbeat(2, { wantFence: true });

@@ -145,7 +145,7 @@ test('a classic assignment may exceed max.message.bytes, but not a segment', asy
   expect(groups).toMatchObject([{ groupState: 'Stable', lastRebalance: null }]);
 });
 
-test('a member is described with the partitions that it revokes, until it gives them up', async () => {
+test('a member is described with the partitions that it revokes, until it confirms that', async () => {
   const node = await start({ 'group.consumer.assignment.interval.ms': '0' });
   await node.createTopic('u');
   const { memberEpoch, assignment } = await join(node);

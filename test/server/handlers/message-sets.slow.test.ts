@@ -207,7 +207,7 @@ describe('the conversion of a log', () => {
     expect(convert(stored, 1).messageSet).toEqual(message(1, 0, 'a', batch.LOG_APPEND_TIME_FLAG));
   });
 
-  test('gives no new checksum to a damaged batch', () => {
+  test('gives no new checksum to a corrupt batch', () => {
     const damaged = Buffer.concat([batchOf().subarray(0, -1), Buffer.from('x')]);
     expect(convert(damaged, 1)).toMatchObject({
       nextOffset: 0,

@@ -13,7 +13,7 @@ test.each([
   ["kafka-go's ReadPartitions", UNKNOWN, 0, 6],
   ["kafka-go's Writer", UNKNOWN, 0, 8],
   ['librdkafka', UNKNOWN, 3, 13],
-])('%s hears %s, and the topic is created', async (_, first, ofApiVersions, ofMetadata) => {
+])('%s gets %s, and the topic is created', async (_, first, ofApiVersions, ofMetadata) => {
   const node = await WholeNode.start();
   const software = { clientSoftwareName: 'a', clientSoftwareVersion: '1' };
   if (ofApiVersions !== undefined) await node.ask(ApiVersions, ofApiVersions, software);

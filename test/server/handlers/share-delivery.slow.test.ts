@@ -7,7 +7,7 @@ import { describeOffsets } from '../../../src/server/handlers/share/group-offset
 import type { Log } from '../../../src/storage/log/log';
 import type { SimulatedDisk } from '../../simulation/engine/simulated-disk';
 import { BrokerCluster } from '../../support/broker-cluster';
-import { FETCH_DEFAULTS, type Said, textOf, topicsOf } from '../support/share-member';
+import { type Acknowledged, FETCH_DEFAULTS, textOf, topicsOf } from '../support/share-member';
 
 /** The topic `t` has the records 0 to 9. Its leader is not the coordinator of the group `g`. */
 async function start(settings: Record<string, string> = {}) {
@@ -39,7 +39,13 @@ async function start(settings: Record<string, string> = {}) {
     await cluster.outcome(cluster.broker(3).services.share.persister.delete(key));
     await initialize(1, 0);
   };
-  const ask = (node: number, memberId: string, epoch: number, max: number, ...said: Said[]) =>
+  const ask = (
+    node: number,
+    memberId: string,
+    epoch: number,
+    max: number,
+    ...said: Acknowledged[]
+  ) =>
     cluster.ask(node, ShareFetch, {
       ...FETCH_DEFAULTS,
       memberId,

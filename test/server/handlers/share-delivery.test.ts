@@ -19,9 +19,9 @@ import type { StateBatch } from '../../../src/share/persister';
 import { RawClient } from '../support/raw-client';
 import { nameOf, ShareGroupNode } from '../support/share-group-node';
 import {
+  type Acknowledged,
   FETCH_DEFAULTS,
   type FetchDraft,
-  type Said,
   textOf,
   topicsOf,
 } from '../support/share-member';
@@ -107,13 +107,13 @@ class Member {
     readonly id: string,
   ) {}
 
-  #common(said: readonly Said[]) {
+  #common(said: readonly Acknowledged[]) {
     const { name, topicId } = this.queue;
     const topics = topicsOf(topicId, [0], said);
     return { groupId: name, memberId: this.id, shareSessionEpoch: this.epoch++, topics };
   }
 
-  send(fields: Partial<FetchDraft> = {}, ...said: Said[]): void {
+  send(fields: Partial<FetchDraft> = {}, ...said: Acknowledged[]): void {
     this.client.send(ShareFetch, 2, { ...FETCH_DEFAULTS, ...this.#common(said), ...fields });
   }
 
@@ -122,12 +122,12 @@ class Member {
     return this.client.response(ShareFetch, 2);
   }
 
-  async fetch(fields: Partial<FetchDraft> = {}, ...said: Said[]): Promise<string> {
+  async fetch(fields: Partial<FetchDraft> = {}, ...said: Acknowledged[]): Promise<string> {
     this.send(fields, ...said);
     return textOf(await this.response());
   }
 
-  async say(...said: Said[]): Promise<string> {
+  async say(...said: Acknowledged[]): Promise<string> {
     const isRenewAck = said.some(([type]) => type === 'renew');
     this.client.send(ShareAcknowledge, 2, { ...this.#common(said), isRenewAck });
     await advance();
@@ -170,7 +170,7 @@ describe('sessions', () => {
     }
   });
 
-  test('a session above the limit is refused after MaxWaitMs', async () => {
+  test('a session above the limit is rejected after MaxWaitMs', async () => {
     const queue = await newQueue();
     for (let index = 0; index < 4; index++) await queue.member().fetch();
     const late = queue.member();
@@ -193,7 +193,7 @@ describe('sessions', () => {
     expect(await fetchAs('d', 0)).toBe('SHARE_SESSION_LIMIT_REACHED');
   });
 
-  test('later responses leave out partitions without news', async () => {
+  test('later responses omit unchanged partitions', async () => {
     const member = (await newQueue()).member();
     member.send();
     expect(await member.response()).toMatchObject({
@@ -405,7 +405,7 @@ describe('records', () => {
 });
 
 describe('the log', () => {
-  test('read_committed leaves out aborted batches, and stops at an open transaction', async () => {
+  test('read_committed omits aborted batches, and stops at an open transaction', async () => {
     const queue = await newQueue({ 'share.isolation.level': 'read_committed' });
     const add = (producerId: number, baseSequence: number): void => {
       const options = { producerId, producerEpoch: 0, baseSequence, isTransactional: true };
@@ -514,7 +514,7 @@ describe('the start offset', () => {
   });
 });
 
-describe('trouble while the state loads', () => {
+describe('failures while the state loads', () => {
   const HUGE = Number.MAX_SAFE_INTEGER;
   const batch = (
     firstOffset: number,
@@ -557,7 +557,7 @@ describe('trouble while the state loads', () => {
     expect(await member.say(['accept', 1, 1])).toBe('NONE');
   });
 
-  test('a fetch does not load the state again and again if each write is refused', async () => {
+  test('a fetch does not load the state repeatedly if each write is rejected', async () => {
     const queue = await newQueue();
     queue.write(2);
     await queue.store(0, [batch(0, 0)]);
@@ -570,7 +570,7 @@ describe('trouble while the state loads', () => {
     expect(write).toHaveBeenCalledTimes(2);
   });
 
-  test('a damaged batch fails the search for by_duration, and not the broker', async () => {
+  test('a corrupt batch fails the search for by_duration, and not the broker', async () => {
     const queue = await newQueue({ 'share.auto.offset.reset': 'by_duration:PT1S' }, -1);
     jest.spyOn(queue.partition, 'offsetForTimestamp').mockImplementationOnce(() => {
       throw new CorruptRecordError('damaged');

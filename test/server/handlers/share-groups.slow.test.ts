@@ -33,7 +33,7 @@ const commit = async ({ node }: ShareGroupNode) => {
   return nameOf((await node.ask(OffsetCommit, 8, request)).topics[0]?.partitions[0]);
 };
 
-test('members get partitions at once, share them, and are removed when they fall silent', async () => {
+test('members get partitions at once, share them, and are removed when their sessions time out', async () => {
   const group = await ShareGroupNode.start({ 'group.share.max.size': '2' });
   const first = await group.join('A');
   expect([first.memberEpoch, partitionsOf(first)]).toEqual([2, [0]]);
@@ -90,7 +90,7 @@ test('a faulty heartbeat gets the error of Kafka, and creates no group', async (
   expect(await group.alter(0n)).toBe('GROUP_ID_NOT_FOUND');
 });
 
-test('added partitions start at 0, and a topic that is created again starts afresh', async () => {
+test('added partitions start at 0, and a topic that is created again gets new state', async () => {
   const group = await ShareGroupNode.start();
   await group.write(3);
   await group.join();

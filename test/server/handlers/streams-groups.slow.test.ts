@@ -60,7 +60,7 @@ test('the first heartbeat creates the internal topics and returns the tasks', as
   });
 });
 
-test('the status says why a topic was not created, and the broker tries again later', async () => {
+test('the status says why a topic was not created, and the broker retries later', async () => {
   const node = await start();
   const { status, memberEpoch } = await node.ask(StreamsGroupHeartbeat, 0, joinWithPolicy('x'));
   expect(status?.[0]?.statusDetail).toMatch(

@@ -25,13 +25,13 @@ test('the most specific quota applies, and those of users before those of client
     ['alice', null],
     ['alice', 'app'],
   ];
-  const limit = () => manager.greatestValue(client('alice', 'app')) / 10;
+  const limit = () => manager.maxValueInQuotaWindow(client('alice', 'app')) / 10;
   expect(manager.isActive).toBe(false);
   levels.forEach(([user, clientId], level) => {
     manager.update(user, clientId, 100 + level);
     expect(limit()).toBe(100 + level);
   });
-  expect(manager.greatestValue(client('bob', 'other')) / 10).toBe(103);
+  expect(manager.maxValueInQuotaWindow(client('bob', 'other')) / 10).toBe(103);
   for (const [level, [user, clientId]] of [...levels.entries()].reverse()) {
     expect(limit()).toBe(100 + level);
     manager.update(user, clientId, undefined);
@@ -44,10 +44,10 @@ test('only quotas of users apply to clients without a client id', () => {
   manager.update(undefined, null, 1);
   manager.update(null, null, 2);
   for (const clientId of [null, '']) {
-    expect(manager.greatestValue(client('alice', clientId))).toBe(Number.POSITIVE_INFINITY);
+    expect(manager.maxValueInQuotaWindow(client('alice', clientId))).toBe(Number.POSITIVE_INFINITY);
   }
   manager.update('alice', undefined, 3);
-  expect(manager.greatestValue(client('alice', null))).toBe(30);
+  expect(manager.maxValueInQuotaWindow(client('alice', null))).toBe(30);
 });
 
 test('all connections of a user share its quota, but each user has its own default quota', () => {

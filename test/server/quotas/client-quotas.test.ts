@@ -98,7 +98,7 @@ test('requests that other connections send are not delayed', async () => {
   await broker.ask(other, DescribeCluster, 1, CLUSTER_REQUEST);
 });
 
-test('a throttled client that closes its connection is forgotten', async () => {
+test('a throttled client that closes its connection is removed', async () => {
   const broker = await DataBroker.start([{ name: 't' }]);
   await broker.publishImage([quota('producer_byte_rate', 1000)]);
   const client = await broker.connect();

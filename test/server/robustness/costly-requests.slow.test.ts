@@ -186,7 +186,7 @@ describe('compressed batches', () => {
 describe('regular expressions', () => {
   beforeEach(() => start());
 
-  test('ListTransactions matches on the worker thread, and refuses too much work', async () => {
+  test('ListTransactions matches on the worker thread, and rejects too much work', async () => {
     await node.ask(FindCoordinator, 4, { keyType: 1, coordinatorKeys: ['any'] });
     const transactionalId = `e${'a'.repeat(30_000)}`;
     await node.ask(InitProducerId, 4, { transactionalId, transactionTimeoutMs: 10_000 });
@@ -368,7 +368,7 @@ describe('large numbers', () => {
     expect(errorsOf(topics).slice(999)).toEqual([0, Errors.UNKNOWN_TOPIC_OR_PARTITION]);
   });
 
-  test('DeleteAcls refuses many broad filters, but not a filter for each ACL', async () => {
+  test('DeleteAcls rejects many broad filters, but not a filter for each ACL', async () => {
     await start({
       'authorizer.class.name': 'org.apache.kafka.metadata.authorizer.StandardAuthorizer',
       'super.users': 'User:ANONYMOUS',

@@ -9,7 +9,7 @@ import { SaslHandshake } from '../../../src/protocol/apis/sasl-handshake';
 import { Sandbox } from '../../cli/command';
 import {
   API_VERSIONS,
-  isAnswered,
+  getsResponse,
   type ListenerName,
   ListenersProcess,
 } from '../support/listeners-process';
@@ -29,7 +29,7 @@ const LOGIN = [
 
 async function use(socket: Socket, listener: ListenerName): Promise<void> {
   for (const request of [...(listener.startsWith('SASL') ? LOGIN : []), API_VERSIONS]) {
-    expect(await isAnswered(socket, request)).toBe(true);
+    expect(await getsResponse(socket, request)).toBe(true);
   }
 }
 

@@ -1,6 +1,6 @@
 /**
- * Requests that would delay other clients are refused or spread over turns, and ordinary large ones
- * still work. `npm run fuzz` checks the same for every API and version.
+ * Requests that would delay other clients are rejected or spread over turns, and ordinary large
+ * ones still work. `npm run fuzz` checks the same for every API and version.
  */
 import type { AnyApi, RequestDraft, ResponseOf } from '../../../src/protocol/api';
 import { AlterUserScramCredentials } from '../../../src/protocol/apis/alter-user-scram-credentials';
@@ -257,12 +257,12 @@ test('a partition that AssignReplicasToDirs repeats causes at most one record', 
 
 test('requests cannot pile up long ids, but known and short ones still work', async () => {
   const { ask, warnings } = await start({ 'ottla.request.max.items': '1000' });
-  const isAnswered = async (groupId: string) =>
+  const getsResponse = async (groupId: string) =>
     (await ask(Heartbeat, 4, { groupId, generationId: 1, memberId: 'member' })) !== undefined;
-  for (const index of times(5, String)) expect(await isAnswered(LONG_NAME + index)).toBe(true);
-  expect(await isAnswered(`${LONG_NAME}new`)).toBe(false);
+  for (const index of times(5, String)) expect(await getsResponse(LONG_NAME + index)).toBe(true);
+  expect(await getsResponse(`${LONG_NAME}new`)).toBe(false);
   expect(warnings()).toMatchObject([{ fix: NAMES_THE_SETTING }]);
-  expect([await isAnswered(`${LONG_NAME}0`), await isAnswered('short')]).toEqual([true, true]);
+  expect([await getsResponse(`${LONG_NAME}0`), await getsResponse('short')]).toEqual([true, true]);
 });
 
 test('a partition that OffsetCommit repeats gets one record, with the last offset', async () => {

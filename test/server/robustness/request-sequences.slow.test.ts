@@ -138,7 +138,7 @@ class Requests {
   }
 }
 
-/** The controller refuses records that contradict its state, but no handler may create them. */
+/** The controller rejects records that contradict its state, but no handler may create them. */
 const isBug = ({ level, fields }: LogLine): boolean =>
   level === 'error' || (fields.rejection === 'invalid' && !/too long/.test(String(fields.reason)));
 

@@ -48,7 +48,7 @@ describe('DescribeShareGroupOffsets', () => {
   test.each([
     [COUNT / 4, 4],
     [1, COUNT],
-  ])('of %i groups with %i partitions has few reads under way', async (groups, partitions) => {
+  ])('of %i groups with %i partitions has few reads in progress', async (groups, partitions) => {
     const { readSummary } = StatePersister.prototype;
     let [waiting, mostWaiting] = [0, 0];
     jest.spyOn(StatePersister.prototype, 'readSummary').mockImplementation(function (
@@ -80,7 +80,7 @@ describe('DescribeShareGroupOffsets', () => {
   });
 });
 
-test('calls that have waited for the topic of the share coordinators go on one by one', async () => {
+test('calls that have waited for the topic of the share coordinators continue one by one', async () => {
   const { services } = group.node.node;
   const topicId = services.image().topicByName('t')?.id ?? '';
   const turns = callsPerTurn(jest.spyOn(ShareCoordinatorService.prototype, 'call'));

@@ -53,20 +53,20 @@ test('a user alone gets all sessions, and a further member closes none of them',
   expect(broker.counts('anonymous')).toEqual([MAX_SESSIONS]);
 });
 
-test('users get equal parts, whoever came first and however many connections they have', () => {
+test('users get equal shares, whoever came first and however many connections they have', () => {
   const broker = new Broker();
   for (const client of connections('mallory', 10)) broker.open(client);
   broker.flood('alice 1', 'bob 2', ...connections('mallory', 30));
   expect(broker.counts('mallory', 'alice', 'bob')).toEqual([4, 4, 4]);
 });
 
-test("the connections of a user get equal parts of that user's part", () => {
+test("the connections of a user get equal shares of that user's share", () => {
   const broker = new Broker();
   broker.flood('alice 1', 'bob 2', 'alice 3', 'alice 4', 'alice 1');
   expect(broker.counts('alice 1', 'alice 3', 'alice 4', 'bob')).toEqual([2, 2, 2, 6]);
 });
 
-test('a lead of one session closes nothing', () => {
+test('a difference of one session evicts nothing', () => {
   const broker = new Broker();
   broker.flood('alice 1');
   broker.open('bob 2');

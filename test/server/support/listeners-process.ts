@@ -72,7 +72,7 @@ function prepared<S extends Socket>(socket: S): S {
 }
 
 /** Sends a request with a short response. Resolves with false if the connection closes instead. */
-export function isAnswered(socket: Socket, request = API_VERSIONS): Promise<boolean> {
+export function getsResponse(socket: Socket, request = API_VERSIONS): Promise<boolean> {
   return new Promise((resolve) => {
     const onClose = (): void => resolve(false);
     socket.once('close', onClose).once('data', () => {

@@ -5,10 +5,14 @@ import { errorName } from '../../../src/protocol/errors';
 import { ACKNOWLEDGE_TYPES, type AcknowledgeType } from '../../../src/share/record-state';
 
 export type FetchDraft = RequestDraft<typeof ShareFetch>;
-export type Said = readonly [type: AcknowledgeType, first: number, last: number];
+export type Acknowledged = readonly [type: AcknowledgeType, first: number, last: number];
 
 /** The acknowledgements are for the first of the partitions. */
-export const topicsOf = (topicId: string, partitions: readonly number[], said: readonly Said[]) => [
+export const topicsOf = (
+  topicId: string,
+  partitions: readonly number[],
+  said: readonly Acknowledged[],
+) => [
   {
     topicId,
     partitions: partitions.map((partitionIndex, index) => ({

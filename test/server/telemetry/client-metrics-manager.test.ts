@@ -134,7 +134,7 @@ test('a client can push once more when it terminates, and nothing after that', (
   expect(push(subscriptionId, { terminating: true })).toBe('INVALID_REQUEST');
 });
 
-test('a client is forgotten when its connection closes', () => {
+test('a client is removed when its connection closes', () => {
   const { closed, subscribe, subscribeError } = setUp();
   subscribe();
   subscribe(ZERO_UUID);

@@ -153,7 +153,7 @@ describe('records', () => {
     expect(story.log[0]?.value).toMatchObject({ startOffset: -1, deliveryCompleteCount: -1 });
   });
 
-  test('the start offset never falls, and the count belongs to the highest one', () => {
+  test('the start offset never decreases, and the count belongs to the highest one', () => {
     const story = new Story().initialize();
     const progressAfter = (startOffset: number, deliveryCompleteCount: number) => {
       story.call('write', change({ startOffset, deliveryCompleteCount }));

@@ -118,6 +118,6 @@ test('users close all listeners to anonymous clients, whatever their passwords c
 
 test('the options neither weaken a listener nor give a client the name of the nodes', async () => {
   const settings = { listeners: 'SASL_PLAINTEXT://localhost:0' };
-  await expect(startBroker({ tls: true, settings })).rejects.toThrow('give both users and tls');
+  await expect(startBroker({ tls: true, settings })).rejects.toThrow('set both users and tls');
   await expect(startBroker({ users: ['ottla-node'] })).rejects.toThrow('reserved');
 });

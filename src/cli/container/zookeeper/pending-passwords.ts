@@ -57,6 +57,6 @@ export async function storePasswords(
   const {
     setPassword,
   }: typeof import('../../../tools/admin/users') = require('../../../tools/admin/users');
-  const client = { platform, toAny: node.askController.bind(node) };
+  const client = { platform, toAny: node.sendToController.bind(node) };
   for (const password of passwords) await setPassword(client, password.user, password);
 }

@@ -26,12 +26,14 @@ export function computeTargets(
   return targets;
 }
 
-/** To copy a member to another thread takes longer than this many steps. */
+/** Copying a member to another thread takes longer than this many steps. */
 const FREE_STEPS_PER_MEMBER = 10;
 
 class TooManySteps extends Error {}
 
-/** Undefined if it takes more steps. That depends on what moves, so only a try can tell. */
+/**
+ * Undefined if it exceeds the step budget. That depends on what moves, so it cannot be predicted.
+ */
 export function computeWithin(
   input: AssignorInput,
   maxSteps: number,
@@ -49,8 +51,8 @@ export function computeWithin(
 }
 
 /**
- * The input for another thread. Targets can have an object for each partition, and to copy those
- * takes much longer than to copy their JSON.
+ * The input for another thread. Targets can have an object for each partition, and copying those
+ * takes much longer than copying their JSON.
  */
 interface PackedInput extends Omit<AssignorInput, 'members'> {
   readonly members: readonly (Omit<AssignorMember, 'target'> & { readonly target: string })[];
@@ -73,7 +75,7 @@ export const computeTargetsTask = {
     }),
 };
 
-/** Nobody would ever read a partition that has no owner, or whose owner does not want it. */
+/** Nobody would ever read a partition that has no owner, or whose owner is not subscribed to it. */
 function checkTargets(
   { topics, members }: AssignorInput,
   previous: PreviousTargets,

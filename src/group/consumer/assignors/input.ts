@@ -1,4 +1,7 @@
-/** What an assignor gets and does. The input is plain data, so it can go to another thread. */
+/**
+ * The input and the interface of an assignor. The input is plain data, so it can go to another
+ * thread.
+ */
 import type { Uuid } from '../../../base/ids';
 import type { PartitionList } from '../../epochs/partitions';
 
@@ -7,7 +10,7 @@ export interface AssignorInput {
   readonly assignor: string;
   readonly topics: readonly AssignorTopic[];
   readonly members: readonly AssignorMember[];
-  /** The targets of members that have left. It may lack some: that only costs a search. */
+  /** The targets of members that have left. It may be incomplete, which only costs a search. */
   readonly vacated: PartitionList;
 }
 
@@ -33,13 +36,13 @@ export interface AssignorMember {
   readonly rackId: string | null;
   /** Topic names. Members with the same subscription share one set. */
   readonly topics: ReadonlySet<string>;
-  /** Its target so far; undefined for a new member. */
+  /** Its previous target; undefined for a new member. */
   readonly target: PartitionList | undefined;
 }
 
 export type Targets = Map<AssignorMember, PartitionList>;
 
-/** Announces steps that the assignor is about to take. It throws to stop the assignor. */
+/** Charges the assignor's next steps to its budget. Throws if that is exhausted. */
 export type ChargeSteps = (steps: number) => void;
 
 /** What is left of the previous targets. */
@@ -57,7 +60,7 @@ export interface RetainedTarget {
   readonly size: number;
 }
 
-/** Returns targets only for the members that get something else than they have kept. */
+/** Returns targets only for the members whose target differs from what they retained. */
 export type Assignor = (
   input: AssignorInput,
   previous: PreviousTargets,

@@ -27,20 +27,20 @@ export class Pool {
   readonly shares = new Map<AssignorMember, Share>();
   /** How many of its partitions had no owner. */
   freeCount = 0;
-  /** The search has reached this total. It only rises, so no step looks at all members. */
+  /** The total that the search has reached. It only increases, so no step scans all members. */
   #level = -1;
-  /** The shares above the level, the lightest last. Undefined until the search starts. */
+  /** The shares above the level, the least loaded last. Undefined until the search starts. */
   #above: Share[] | undefined;
   #reached: Share[] = [];
   /** Those that were at the level when the search reached it. */
-  #lightest: Share[] = [];
+  #leastLoaded: Share[] = [];
 
   /** The share of a member with the fewest partitions, unless a total fell since `restart`. */
-  lightest(chargeSteps: ChargeSteps): Share {
+  leastLoaded(chargeSteps: ChargeSteps): Share {
     for (;;) {
-      const share = this.#lightest.at(-1);
+      const share = this.#leastLoaded.at(-1);
       if (share === undefined) this.#rise(chargeSteps);
-      else if (share.load.total > this.#level) this.#lightest.pop();
+      else if (share.load.total > this.#level) this.#leastLoaded.pop();
       else return share;
     }
   }
@@ -48,7 +48,7 @@ export class Pool {
   restart(): void {
     this.#above = undefined;
     this.#reached = [];
-    this.#lightest = [];
+    this.#leastLoaded = [];
   }
 
   #rise(chargeSteps: ChargeSteps): void {
@@ -61,7 +61,7 @@ export class Pool {
     while (totalOf(above.at(-1)) <= level) this.#reached.push(above.pop() as Share);
     chargeSteps(this.#reached.length);
     this.#level = level;
-    this.#lightest = this.#reached.filter((share) => totalOf(share) <= level).reverse();
+    this.#leastLoaded = this.#reached.filter((share) => totalOf(share) <= level).reverse();
   }
 }
 
@@ -93,10 +93,10 @@ export function poolsOf(
   // Pools with few subscribers go first, because their partitions have the least choice.
   const pools = [...new Set(byTopic.values())].sort((a, b) => a.shares.size - b.shares.size);
   for (const pool of pools) {
-    for (let left = pool.freeCount; left > 0; left--) changeQuota(pool.lightest(chargeSteps), 1);
+    for (let left = pool.freeCount; left > 0; left--) changeQuota(pool.leastLoaded(chargeSteps), 1);
   }
   do for (const pool of pools) pool.restart();
-  while (evenOut(loads.values(), chargeSteps));
+  while (balance(loads.values(), chargeSteps));
   return byTopic;
 }
 
@@ -146,18 +146,19 @@ function changeQuota(share: Share, change: number): void {
 
 /**
  * Moves quota from member to member, always from the one with the most partitions. So no member
- * gives more than it must. Returns whether anything moved.
+ * loses more than necessary. Returns whether anything moved.
  */
-function evenOut(loads: Iterable<Load>, chargeSteps: ChargeSteps): boolean {
+function balance(loads: Iterable<Load>, chargeSteps: ChargeSteps): boolean {
   const byTotal = groupBy(loads, ({ total }) => total);
   const totals = [...byTotal.keys()].filter((total) => total > 1).sort((a, b) => b - a);
   let hasMoved = false;
   for (const [at, highest] of totals.entries()) {
     const lower = totals[at + 1] ?? 1;
     let givers = byTotal.get(highest) ?? [];
-    // Each round takes one from all that can give, until they are as heavy as the next members.
+    // Each round takes one partition from each of the most loaded members, until they match the
+    // next.
     for (let total = highest; total > lower && givers.length > 0; total--) {
-      givers = givers.filter((load) => giveOne(load, chargeSteps));
+      givers = givers.filter((load) => moveOne(load, chargeSteps));
       hasMoved ||= givers.length > 0;
     }
     for (const load of givers) addTo(byTotal, lower, load);
@@ -165,13 +166,15 @@ function evenOut(loads: Iterable<Load>, chargeSteps: ChargeSteps): boolean {
   return hasMoved;
 }
 
-/** Gives to the lightest member that can take a partition, if that has at least two fewer. */
-function giveOne(load: Load, chargeSteps: ChargeSteps): boolean {
+/**
+ * Moves a partition to the least loaded member that can take it, if that has at least two fewer.
+ */
+function moveOne(load: Load, chargeSteps: ChargeSteps): boolean {
   chargeSteps(load.shares.length);
   let best: { readonly from: Share; readonly to: Share } | undefined;
   for (const from of load.shares) {
     if (from.quota === 0) continue;
-    const to = from.pool.lightest(chargeSteps);
+    const to = from.pool.leastLoaded(chargeSteps);
     if (to.load.total < (best?.to.load.total ?? load.total - 1)) best = { from, to };
   }
   if (best === undefined) return false;

@@ -1,10 +1,10 @@
 /**
- * The assignor `uniform`. Its goals, the most important first: members have equally many
+ * The assignor `uniform`. Its goals, in order of priority: members have the same number of
  * partitions, a member has a replica of its partitions in its rack, and few partitions move.
  *
  * `quotas.ts` decides how many partitions each member gets, and this file which ones. It looks only
- * at those that may move: the free ones, the last ones of a member that must give some away, and
- * those that are far from their member.
+ * at those that may move: unassigned ones, the last ones of a member above its quota, and those
+ * without a replica in their member's rack.
  */
 import { addTo } from '../../../base/group-by';
 import type { Uuid } from '../../../base/ids';
@@ -13,7 +13,7 @@ import type { Assignor, AssignorMember, AssignorTopic, ChargeSteps, Targets } fr
 import { type Pool, poolsOf, type Share } from './quotas';
 
 /** The partitions of one pool that may move. */
-interface Market {
+interface MovableSet {
   readonly pool: Pool;
   /** Only the racks with replicas. To members in other racks, all partitions are equally close. */
   readonly racks: Set<string>;
@@ -24,7 +24,7 @@ interface PlacedTopic {
   readonly topic: AssignorTopic;
   /** Its position among all topics. */
   readonly order: number;
-  readonly market: Market;
+  readonly movableSet: MovableSet;
 }
 
 interface Partition {
@@ -37,23 +37,26 @@ interface Partition {
 const NONE: readonly never[] = [];
 
 export const assignUniformly: Assignor = (input, previous, chargeSteps) => {
-  const { topics, markets } = marketsOf(input.topics, poolsOf(input, previous, chargeSteps));
+  const { topics, movableSets } = movableSetsOf(
+    input.topics,
+    poolsOf(input, previous, chargeSteps),
+  );
   const keptBy = (member: AssignorMember) => previous.kept.get(member)?.target ?? NONE;
   for (const { topicId, partitions } of previous.free) {
     const topic = topics.get(topicId);
-    if (topic !== undefined) offer(topic, partitions, undefined, chargeSteps);
+    if (topic !== undefined) addMovable(topic, partitions, undefined, chargeSteps);
   }
-  for (const member of membersWithOffers(markets)) {
+  for (const member of membersWithMovablePartitions(movableSets)) {
     for (const { topicId, partitions } of keptBy(member)) {
       const topic = topics.get(topicId) as PlacedTopic;
-      const share = topic.market.pool.shares.get(member) as Share;
-      offer(topic, movable(topic, partitions, share), share, chargeSteps);
+      const share = topic.movableSet.pool.shares.get(member) as Share;
+      addMovable(topic, movable(topic, partitions, share), share, chargeSteps);
     }
   }
   const moves = new Map<AssignorMember, Partition[]>();
-  for (const market of markets) {
-    chooseOwners(market);
-    for (const partition of market.partitions) {
+  for (const movableSet of movableSets) {
+    chooseOwners(movableSet);
+    for (const partition of movableSet.partitions) {
       const { previous: from, next: to } = partition;
       if (from === to) continue;
       if (from !== undefined) addTo(moves, from.member, partition);
@@ -67,23 +70,25 @@ export const assignUniformly: Assignor = (input, previous, chargeSteps) => {
   return targets;
 };
 
-function marketsOf(all: readonly AssignorTopic[], pools: ReadonlyMap<Uuid, Pool>) {
-  const markets = new Map<Pool, Market>();
+function movableSetsOf(all: readonly AssignorTopic[], pools: ReadonlyMap<Uuid, Pool>) {
+  const movableSets = new Map<Pool, MovableSet>();
   const topics = new Map<Uuid, PlacedTopic>();
   for (const [order, topic] of all.entries()) {
     const pool = pools.get(topic.id);
     if (pool === undefined) continue;
-    const market = markets.get(pool) ?? { pool, racks: new Set(), partitions: [] };
-    markets.set(pool, market);
-    for (const rack of topic.racks.all) market.racks.add(rack);
-    topics.set(topic.id, { topic, order, market });
+    const movableSet = movableSets.get(pool) ?? { pool, racks: new Set(), partitions: [] };
+    movableSets.set(pool, movableSet);
+    for (const rack of topic.racks.all) movableSet.racks.add(rack);
+    topics.set(topic.id, { topic, order, movableSet });
   }
-  return { topics, markets: [...markets.values()] };
+  return { topics, movableSets: [...movableSets.values()] };
 }
 
-function membersWithOffers(markets: readonly Market[]): ReadonlySet<AssignorMember> {
+function membersWithMovablePartitions(
+  movableSets: readonly MovableSet[],
+): ReadonlySet<AssignorMember> {
   const members = new Set<AssignorMember>();
-  for (const { pool, racks } of markets) {
+  for (const { pool, racks } of movableSets) {
     for (const { member, previous, quota } of pool.shares.values()) {
       if (quota < previous || racks.has(member.rackId ?? '')) members.add(member);
     }
@@ -91,7 +96,7 @@ function membersWithOffers(markets: readonly Market[]): ReadonlySet<AssignorMemb
   return members;
 }
 
-/** The partitions of one topic that a member may lose. It is sure to keep the others. */
+/** The partitions of one topic that a member may lose. It always keeps the others. */
 function movable(of: PlacedTopic, partitions: readonly number[], share: Share): readonly number[] {
   const surplus = share.previous - share.quota;
   if (!of.topic.racks.areAlike) {
@@ -101,7 +106,7 @@ function movable(of: PlacedTopic, partitions: readonly number[], share: Share): 
   return surplus > 0 ? partitions.slice(-surplus) : NONE;
 }
 
-function offer(
+function addMovable(
   of: PlacedTopic,
   partitions: readonly number[],
   previous: Share | undefined,
@@ -109,7 +114,7 @@ function offer(
 ): void {
   chargeSteps(partitions.length);
   for (const index of partitions) {
-    of.market.partitions.push({ of, index, previous, next: undefined });
+    of.movableSet.partitions.push({ of, index, previous, next: undefined });
   }
 }
 
@@ -117,10 +122,10 @@ const racksAt = ({ topic }: PlacedTopic, index: number): readonly string[] =>
   topic.racks.byPartition[index] ?? NONE;
 
 const isRemote = ({ member: { rackId } }: Share, of: PlacedTopic, index: number): boolean =>
-  rackId !== null && of.market.racks.has(rackId) && !racksAt(of, index).includes(rackId);
+  rackId !== null && of.movableSet.racks.has(rackId) && !racksAt(of, index).includes(rackId);
 
 /** Sets `next` of each partition, and uses up the quotas. */
-function chooseOwners({ pool, racks, partitions }: Market): void {
+function chooseOwners({ pool, racks, partitions }: MovableSet): void {
   if (partitions.length === 0) return;
   const shares = [...pool.shares.values()].reverse();
   const byRack = new Map(
@@ -135,7 +140,7 @@ function chooseOwners({ pool, racks, partitions }: Market): void {
   partitions.sort((a, b) => a.index - b.index || a.of.order - b.of.order);
   let open = partitions.filter((one) => !isWanted(one)).concat(partitions.filter(isWanted));
 
-  // What a member is sure to keep has used a part of its quota already.
+  // The partitions that a member always keeps already count towards its quota.
   for (const share of shares) share.quota -= share.previous;
   for (const { previous } of open) if (previous !== undefined) previous.quota += 1;
   const offerTo = (choose: (partition: Partition) => Share | undefined): void => {

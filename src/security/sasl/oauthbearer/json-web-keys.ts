@@ -26,7 +26,7 @@ export class JsonWebKeys {
   #loading: Promise<JWTVerifyGetKey> | undefined;
   /** When the keys should be loaded again, even if none is missing. */
   #refreshAtMs = monotonicMs(0);
-  /** They are not loaded before. */
+  /** The keys are not reloaded before this time. */
   #retryAtMs = monotonicMs(0);
   #backoffMs = 0;
 
@@ -101,7 +101,7 @@ export class JsonWebKeys {
       if (this.#isFile) return createLocalJWKSet(this.#readFile());
       this.#keys = createLocalJWKSet(parse(await network.download(this.#url, LIMITS)));
       this.#backoffMs = 0;
-      // Tokens with unknown keys must not cause a download each.
+      // Rate-limit downloads, because any client can send a token with an unknown key.
       this.#retryAtMs = after(this.#nowMs, maxBackoffMs);
       const refreshMs = settings.get('sasl.oauthbearer.jwks.endpoint.refresh.ms');
       this.#refreshAtMs = after(this.#nowMs, refreshMs);

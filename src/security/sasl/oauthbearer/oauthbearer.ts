@@ -36,7 +36,7 @@ function createValidator(context: SaslContext): TokenValidator {
   const create = VALIDATORS.get(className.slice(className.lastIndexOf('.') + 1));
   if (create !== undefined) return create(context);
   throw new OperatorError(
-    `sasl.server.callback.handler.class is ${className}, which ottla does not have: use ` +
+    `sasl.server.callback.handler.class is ${className}, which ottla does not support: use ` +
       'org.apache.kafka.common.security.oauthbearer.OAuthBearerValidatorCallbackHandler.',
   );
 }
@@ -74,7 +74,7 @@ class OAuthBearerServer implements SaslServer {
   }
 
   get principal(): Principal {
-    invariant(this.#token !== undefined, 'a client is a user only after a valid token');
+    invariant(this.#token !== undefined, 'a principal exists only after the token is verified');
     invariant(this.#rejection === undefined, 'a login that was rejected never succeeds');
     return { type: 'User', name: this.#token.user };
   }
@@ -90,13 +90,13 @@ class OAuthBearerServer implements SaslServer {
   async respond(message: Uint8Array): Promise<Uint8Array> {
     invariant(!this.isComplete, 'a login that is complete has no more steps');
     const text = Buffer.from(message).toString();
-    // A second token would avoid `connection.failed.authentication.delay.ms`.
+    // Accepting a second token would bypass `connection.failed.authentication.delay.ms`.
     if (this.#rejection !== undefined) throw this.#rejection;
     const { token, authorizationId } = parseFirstMessage(text);
     try {
       const valid = await this.validator.validate(token);
       if (authorizationId !== '' && authorizationId !== valid.user) {
-        throw actsAsOther(authorizationId, valid.user);
+        throw authorizationIdMismatch(authorizationId, valid.user);
       }
       this.#token = valid;
       return new Uint8Array();
@@ -108,8 +108,8 @@ class OAuthBearerServer implements SaslServer {
   }
 }
 
-const actsAsOther = (authorizationId: string, user: string): SaslError =>
-  new SaslError('the client wants to act as another user', {
+const authorizationIdMismatch = (authorizationId: string, user: string): SaslError =>
+  new SaslError('the authorization id differs from the user name', {
     user,
     fix: 'remove the authorization id in the client',
     clientMessage:

@@ -95,9 +95,9 @@ function areScopes(claim: unknown): boolean {
 
 /** For the error codes of jose that have a more helpful explanation than its message. */
 const REASONS: Readonly<Record<string, readonly [reason: string, fix: string]>> = {
-  ERR_JWT_EXPIRED: ['the token has expired', 'let the client get a new token'],
+  ERR_JWT_EXPIRED: ['the token has expired', 'refresh the token in the client'],
   ERR_JWS_SIGNATURE_VERIFICATION_FAILED: [
-    'the signature of the token is wrong',
+    'the signature of the token is invalid',
     'get the token from the identity provider of sasl.oauthbearer.jwks.endpoint.url',
   ],
   ERR_JWKS_NO_MATCHING_KEY: [

@@ -24,7 +24,7 @@ export function invalidToken(reason: string, fix: string, neededScope?: string):
   return new SaslError(reason, { fix, clientMessage });
 }
 
-/** Like `JSON.parse`, whose errors quote the text. */
+/** Like `JSON.parse`, but errors do not quote the input. */
 export function parseSecretJson(bytes: Buffer): unknown {
   try {
     return JSON.parse(bytes.toString());

@@ -1,6 +1,6 @@
 /**
  * Accepts tokens without a signature, like Kafka's OAuthBearerUnsecuredValidatorCallbackHandler.
- * Everyone can make such a token, so this is only for tests.
+ * Anyone can create such a token, so this is only for tests.
  */
 
 import { OperatorError } from '../../../base/operator-error';
@@ -41,7 +41,7 @@ export function unsecuredTokens(
         throw invalidToken(`the token has no claim ${userClaim}`, 'add it to the token');
       }
       if (typeof exp !== 'number') {
-        throw invalidToken('the token does not say when it expires', 'add the claim exp to it');
+        throw invalidToken('the token has no expiration time', 'add the claim exp to it');
       }
       if (iat !== undefined && typeof iat !== 'number') {
         throw invalidToken('the claim iat of the token is not a number', 'correct the token');
@@ -51,7 +51,7 @@ export function unsecuredTokens(
         throw invalidToken('the token is not valid yet', 'check the clocks of client and broker');
       }
       if (exp * 1000 <= nowMs - skewMs) {
-        throw invalidToken('the token has expired', 'let the client get a new token');
+        throw invalidToken('the token has expired', 'refresh the token in the client');
       }
       const scopes = scopesOf(claims[scopeClaim]);
       const missing = neededScopes.find((scope) => !scopes.includes(scope));
@@ -75,7 +75,7 @@ function claimsOf(token: string): Claims {
   return decoded;
 }
 
-/** Undefined if the text is not a JSON object in base64url. */
+/** Undefined if the string is not a JSON object in base64url. */
 function decode(text: string): Claims | undefined {
   try {
     const value: unknown = JSON.parse(Buffer.from(text, 'base64url').toString());

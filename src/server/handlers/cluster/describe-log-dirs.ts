@@ -53,7 +53,8 @@ function describe(dir: LogDir, isRequested: Filter, services: Services): Result 
     const isFutureKey = future?.dir === dir;
     if (!isFutureKey && log.dir !== dir) continue;
     const { sizeInBytes: partitionSize, endOffset } = isFutureKey ? future : log;
-    // A copy follows the log, a log follows the high watermark.
+    // The lag of a future log is relative to the current log, and that of a current log to the high
+    // watermark.
     const offsetLag = Math.max((isFutureKey ? log.endOffset : log.highWatermark) - endOffset, 0);
     addTo(topics, topic, { partitionIndex: index, partitionSize, offsetLag, isFutureKey });
   }

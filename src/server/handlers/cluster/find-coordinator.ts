@@ -33,14 +33,14 @@ export const findCoordinator = serve({
   },
   async handle(request, context, services) {
     const { apiVersion, session } = context;
-    const refuse = (errorCode: ErrorCode, message: string) =>
+    const reject = (errorCode: ErrorCode, message: string) =>
       FindCoordinator.errorResponse(request, errorCode, apiVersion, message);
     const type = KEY_TYPES[request.keyType];
     if (type === undefined || (type === 'share' && apiVersion < FIRST_WITH_SHARE_KEYS)) {
-      return refuse(Errors.INVALID_REQUEST, 'This version has no such type of coordinator.');
+      return reject(Errors.INVALID_REQUEST, 'This version does not support the coordinator type.');
     }
     if (type === 'share' && !session.isAllowed('clusterAction', CLUSTER)) {
-      return refuse(ACL_ERRORS.cluster.errorCode, ACL_ERRORS.cluster.errorMessage);
+      return reject(ACL_ERRORS.cluster.errorCode, ACL_ERRORS.cluster.errorMessage);
     }
     const problemOf = (name: string) => {
       if (type === 'share') return SHARE_KEY.test(name) ? undefined : INVALID_SHARE_KEY;
@@ -49,10 +49,11 @@ export const findCoordinator = serve({
     const coordinator = coordinatorFor(type, services);
     const keys = apiVersion < 4 ? [request.key] : request.coordinatorKeys;
     const isMissing = services.image().topicByName(coordinator.topic.name) === undefined;
-    // Looking must not create the topic. Without it, there is no group or transaction to look at.
+    // The console must not create the topic. Without it, there are no groups or transactions to
+    // show.
     if (isMissing && session.isConsole) {
       const code = type === 'group' ? Errors.GROUP_ID_NOT_FOUND : Errors.TRANSACTIONAL_ID_NOT_FOUND;
-      return refuse(code, 'It does not exist.');
+      return reject(code, 'It does not exist.');
     }
     const isTooEarly = isMissing && !services.settings.isLenient('coordinator-at-once');
     const topic = keys.some((key) => problemOf(key) === undefined)

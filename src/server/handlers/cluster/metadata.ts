@@ -83,7 +83,8 @@ export const metadata = serve({
     });
     return Promise.resolve(checked)
       .then(() => {
-        for (const name of creatable.slice(0, MAX_NOTED)) services.activity.onAutoCreation(name);
+        for (const name of creatable.slice(0, MAX_REPORTED_TOPICS))
+          services.activity.onAutoCreation(name);
         return createMissingTopics(creatable, context, services);
       })
       .then((errors) => {
@@ -95,12 +96,12 @@ export const metadata = serve({
   },
 });
 
-/** A consumer with a typing error asks for few topics. */
-const MAX_NOTED = 20;
+/** Enough to detect a mistyped topic name, because a consumer requests only a few topics. */
+const MAX_REPORTED_TOPICS = 20;
 const NO_ERRORS: TopicCreationErrors = new Map();
 
 /**
- * Other clients ask again, or use this request to learn whether a topic exists. One of those,
+ * Other clients retry, or use this request to learn whether a topic exists. One of those,
  * kafka-go, also sends version 6, but after ApiVersions 0. See docs/decisions/new-topics.md.
  */
 const isLikeKafkaJs = ({ apiVersion, session }: RequestContext): boolean =>
@@ -241,7 +242,7 @@ function partitionResponse(
     return { errorCode, partitionIndex, ...response };
   }
   if (apiVersion > 0) return { errorCode: Errors.NONE, partitionIndex, ...response };
-  // Version 0 leaves out the replicas that are not available.
+  // Version 0 omits the replicas that are not available.
   const available = (ids: readonly number[]): readonly number[] =>
     ids.filter((id) => isAlive(image.broker(id), session.listener));
   const replicaNodes = available(partition.replicas);

@@ -25,7 +25,7 @@ import {
   SUBTRACT,
 } from './requested-change';
 
-type Texts = ReadonlyMap<string, string>;
+type ConfigValues = ReadonlyMap<string, string>;
 
 /**
  * An empty name stands for all brokers. Only a controller accepts changes for other nodes. It does
@@ -56,13 +56,17 @@ export function brokerConfigError(
   if (!isForwarded) {
     message ??= isForOther
       ? otherNodeProblem(name, all, services)
-      : workingProblem(all, new Set(changes.map((change) => change.name)), isOneBroker, services);
+      : applyProblem(all, new Set(changes.map((change) => change.name)), isOneBroker, services);
   }
   return message === undefined ? undefined : invalidRequest(message);
 }
 
 /** A controller knows the listeners of another node from its registration. */
-function otherNodeProblem(name: string, all: Texts, { image }: Services): string | undefined {
+function otherNodeProblem(
+  name: string,
+  all: ConfigValues,
+  { image }: Services,
+): string | undefined {
   const id = Number(name);
   const nodes = [image().broker(id), image().controllers.get(id)];
   const listeners = nodes.flatMap((node) => node?.endpoints ?? []).map((one) => one.name);
@@ -85,14 +89,14 @@ function errorOfOperation({ name, configOperation = SET }: ConfigChange): Outcom
 }
 
 /** Like Kafka, ignore existing values that are invalid. */
-function validSettings(name: string, { image }: Services): Texts {
+function validSettings(name: string, { image }: Services): ConfigValues {
   const existing = image().configOf({ type: 'broker', name });
   return new Map(
     [...existing].filter((setting) => updateProblem(new Map([setting]), name !== '') === undefined),
   );
 }
 
-function changed(existing: Texts, changes: readonly ConfigChange[]): Texts {
+function changed(existing: ConfigValues, changes: readonly ConfigChange[]): ConfigValues {
   const all = new Map(existing);
   for (const { name, value, configOperation = SET } of changes) {
     if (configOperation === DELETE || value === null) {
@@ -123,7 +127,7 @@ const ONLY_FOR_LISTENERS = new Set([
 ]);
 
 /** Why the settings cannot be changed while brokers run, or a value is invalid. */
-function updateProblem(settings: Texts, isOneBroker: boolean): string | undefined {
+function updateProblem(settings: ConfigValues, isOneBroker: boolean): string | undefined {
   const names = [...settings.keys()];
   const isFixed = (name: string): boolean =>
     BROKER_SETTINGS.has(name) && BROKER_SETTINGS.get(name)?.update === undefined;
@@ -174,7 +178,7 @@ const listOf = (names: readonly string[]): string => {
   return `[${sorted.map(({ name }) => name).join(', ')}]`;
 };
 
-/** Their number can at most be doubled or halved at once. */
+/** Thread counts can at most be doubled or halved in one change. */
 const THREADS = [
   'background.threads',
   'log.cleaner.threads',
@@ -189,8 +193,8 @@ const THREADS = [
 ];
 
 /** Why this node could not work with the new settings. `requested` are those in the request. */
-function workingProblem(
-  changes: Texts,
+function applyProblem(
+  changes: ConfigValues,
   requested: ReadonlySet<string>,
   isOneBroker: boolean,
   { image, nodeId, settings, listeners }: Services,
@@ -233,7 +237,7 @@ function workingProblem(
 
 /** An open listener can only change its certificates and limits. */
 function fixedListenerProblem(
-  changes: Texts,
+  changes: ConfigValues,
   isUnchanged: (name: string) => boolean,
   listeners: readonly string[],
 ): string | undefined {

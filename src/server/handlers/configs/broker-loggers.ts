@@ -1,6 +1,6 @@
 /**
  * Broker loggers (KIP-412): the log levels of this node, which tools can change until it restarts.
- * Kafka's names of loggers stand for the modules of ottla.
+ * Kafka's logger names map to ottla's modules.
  */
 import type { LogLevels, LogThreshold } from '../../../platform/log-levels';
 import { Errors } from '../../../protocol/errors';

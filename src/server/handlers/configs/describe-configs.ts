@@ -76,7 +76,7 @@ export const describeConfigs = serve({
 /** Without an error, older clients expect null instead of an empty message. */
 const FIRST_WITH_EMPTY_MESSAGE = 4;
 
-/** Remembers the results of `compute`. Most resources have the same value for most settings. */
+/** Memoizes `compute`. Most resources have the same value for most settings. */
 function once<Key, Value>(compute: (key: Key) => Value): (key: Key) => Value {
   const values = new Map<Key, Value>();
   return (key) => {
@@ -86,7 +86,7 @@ function once<Key, Value>(compute: (key: Key) => Value): (key: Key) => Value {
   };
 }
 
-/** Leaves out what the client has not asked for. Version 0 has `isDefault` instead of sources. */
+/** Omits what the client did not request. Version 0 has `isDefault` instead of sources. */
 const shownEntry = (entry: ConfigEntry, request: Request, apiVersion: number): ConfigEntry => ({
   ...entry,
   isDefault: apiVersion === 0 && entry.isDefault,
@@ -94,7 +94,7 @@ const shownEntry = (entry: ConfigEntry, request: Request, apiVersion: number): C
   documentation: request.includeDocumentation ? entry.documentation : null,
 });
 
-/** Joins the keys of a resource that is requested more than once. No keys means all keys. */
+/** Merges the keys of a resource that is requested more than once. No keys means all keys. */
 function withoutDuplicates(resources: readonly Resource[]): readonly Resource[] {
   const byName = new Map<string, { resource: Resource; keys: Set<string> }>();
   for (const resource of resources) {
@@ -140,7 +140,7 @@ interface ConfigEntry {
   /** For a topic, each value that is not its own is a default. */
   readonly isDefault: boolean;
   readonly isSensitive: boolean;
-  /** All places that provide a value. The first one applies. */
+  /** All sources that provide a value. The first one applies. */
   readonly synonyms: readonly ConfigSynonym[];
   readonly configType: number;
   readonly documentation: string | null;
@@ -195,7 +195,7 @@ function checkBrokerId(name: string, nodeId: number, alternative: string): void 
 
 const invalid = (message: string): ApiError => new ApiError(Errors.INVALID_REQUEST, message);
 
-/** The places from which a broker setting can get its value. */
+/** The sources from which a broker setting can get its value. */
 class BrokerValues {
   constructor(
     private readonly settings: Settings,
@@ -247,7 +247,7 @@ class BrokerValues {
     return this.settings.propertiesAndOldDefaults;
   }
 
-  /** All places that provide a value for a setting. The first one applies. */
+  /** All sources that provide a value for a setting. The first one applies. */
   synonyms(name: string): readonly ConfigSynonym[] {
     const names = brokerSynonyms(name);
     const found: ConfigSynonym[] = [];

@@ -8,8 +8,8 @@ export const beginQuorumEpoch = serve({
   api: BeginQuorumEpoch,
   requires: { cluster: 'clusterAction' },
   async handle(request, context, services) {
-    const asked = beginQuorumEpochRequest(request);
-    if (asked === undefined) return { errorCode: Errors.INVALID_REQUEST, topics: [] };
-    return epochResponse(await services.quorum.request(asked), context);
+    const raftRequest = beginQuorumEpochRequest(request);
+    if (raftRequest === undefined) return { errorCode: Errors.INVALID_REQUEST, topics: [] };
+    return epochResponse(await services.quorum.request(raftRequest), context);
   },
 });

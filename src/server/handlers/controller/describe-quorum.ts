@@ -21,18 +21,18 @@ export const describeQuorum = serve({
   handle(request, context, services) {
     const found = metadataPartition(request.topics, ({ partitionIndex }) => partitionIndex);
     if (found === undefined) {
-      return refuse(request, Errors.UNKNOWN_TOPIC_OR_PARTITION);
+      return errorResponse(request, Errors.UNKNOWN_TOPIC_OR_PARTITION);
     }
     const status = services.quorum.status();
     if (status !== undefined) return describe(status, context.apiVersion, services);
     if (context.session.listenerType === 'broker') {
       return services.controller.forward(DescribeQuorum, request, context, services);
     }
-    return refuse(request, Errors.NOT_LEADER_OR_FOLLOWER);
+    return errorResponse(request, Errors.NOT_LEADER_OR_FOLLOWER);
   },
 });
 
-function refuse(request: RequestOf<typeof DescribeQuorum>, errorCode: ErrorCode): Response {
+function errorResponse(request: RequestOf<typeof DescribeQuorum>, errorCode: ErrorCode): Response {
   return {
     errorCode: Errors.NONE,
     topics: request.topics.map(({ topicName, partitions }) => ({

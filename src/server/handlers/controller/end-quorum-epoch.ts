@@ -8,8 +8,8 @@ export const endQuorumEpoch = serve({
   api: EndQuorumEpoch,
   requires: { cluster: 'clusterAction' },
   async handle(request, context, services) {
-    const asked = endQuorumEpochRequest(request);
-    if (asked === undefined) return { errorCode: Errors.INVALID_REQUEST, topics: [] };
-    return epochResponse(await services.quorum.request(asked), context);
+    const raftRequest = endQuorumEpochRequest(request);
+    if (raftRequest === undefined) return { errorCode: Errors.INVALID_REQUEST, topics: [] };
+    return epochResponse(await services.quorum.request(raftRequest), context);
   },
 });

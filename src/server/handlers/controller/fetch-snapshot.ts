@@ -8,8 +8,8 @@ export const fetchSnapshot = serve({
   api: FetchSnapshot,
   requires: { cluster: 'clusterAction' },
   async handle(request, context, services) {
-    const asked = fetchSnapshotRequest(request);
-    if (asked === undefined) return { errorCode: Errors.INVALID_REQUEST, topics: [] };
-    return fetchSnapshotResponse(await services.quorum.request(asked), context);
+    const raftRequest = fetchSnapshotRequest(request);
+    if (raftRequest === undefined) return { errorCode: Errors.INVALID_REQUEST, topics: [] };
+    return fetchSnapshotResponse(await services.quorum.request(raftRequest), context);
   },
 });

@@ -13,10 +13,10 @@ export const quorumFetch = serve({
   listeners: ['controller'],
   requires: { cluster: 'clusterAction' },
   async handle(request, context, services) {
-    const asked = fetchRequest(request, context.apiVersion);
-    if (asked === undefined) {
+    const raftRequest = fetchRequest(request, context.apiVersion);
+    if (raftRequest === undefined) {
       return { errorCode: Errors.INVALID_REQUEST, sessionId: 0, responses: [] };
     }
-    return fetchResponse(await services.quorum.request(asked), context);
+    return fetchResponse(await services.quorum.request(raftRequest), context);
   },
 });

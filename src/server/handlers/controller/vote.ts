@@ -11,8 +11,8 @@ export const vote = serve({
   api: Vote,
   requires: { cluster: 'clusterAction' },
   async handle(request, context, services) {
-    const asked = voteRequest(request);
-    if (asked === undefined) return { errorCode: Errors.INVALID_REQUEST, topics: [] };
-    return voteResponse(await services.quorum.request(asked), context);
+    const raftRequest = voteRequest(request);
+    if (raftRequest === undefined) return { errorCode: Errors.INVALID_REQUEST, topics: [] };
+    return voteResponse(await services.quorum.request(raftRequest), context);
   },
 });

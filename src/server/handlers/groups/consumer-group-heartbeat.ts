@@ -47,7 +47,7 @@ export const consumerGroupHeartbeat = serve({
   },
 });
 
-/** Some clients try again for ever and report nothing. */
+/** Some clients retry forever and report nothing. */
 function warn(
   errorCode: number,
   details: LogFields,

@@ -9,14 +9,14 @@ interface DescribeRequest {
   readonly includeAuthorizedOperations: boolean;
 }
 
-/** What differs between the kinds of groups. */
+/** What differs between the group types. */
 interface Describer<Group> {
-  /** Asks the coordinator. May reject with an ApiError. */
+  /** Calls the coordinator. May reject with an ApiError. */
   describe(groupId: string): Promise<Group>;
   describeError(groupId: string, errorCode: number, errorMessage?: string): Group;
   /** The topics that the description names. The client must be allowed to describe them all. */
   topicsOf(group: Group): readonly string[];
-  /** Kafka's message if it is not. */
+  /** Kafka's error message if the client is not allowed to. */
   readonly deniedMessage: string;
 }
 

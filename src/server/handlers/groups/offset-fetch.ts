@@ -31,9 +31,9 @@ export const offsetFetch = serve({
     'DESCRIBE on each topic, if all are requested': 'the response does not contain the topic',
   },
   async handle(request, { apiVersion, session }, services) {
-    const asked =
+    const requested =
       apiVersion >= FIRST_WITH_GROUPS ? eachGroupOnce(request.groups) : [onlyGroup(request)];
-    const groups = await mapInTurns(asked, services.clock, (group) =>
+    const groups = await mapInTurns(requested, services.clock, (group) =>
       fetchGroup(group, request.requireStable, apiVersion, session, services),
     );
     if (apiVersion >= FIRST_WITH_GROUPS) return { groups };
@@ -52,13 +52,13 @@ function onlyGroup({ groupId, topics }: Request): FetchRequest {
 }
 
 async function fetchGroup(
-  asked: FetchRequest,
+  requested: FetchRequest,
   requireStable: boolean,
   apiVersion: number,
   session: Session,
   services: Services,
 ): Promise<FetchResponse> {
-  const { groupId } = asked;
+  const { groupId } = requested;
   if (!session.isAllowed('describe', { type: 'group', name: groupId })) {
     return { groupId, topics: [], errorCode: Errors.GROUP_AUTHORIZATION_FAILED };
   }
@@ -66,7 +66,7 @@ async function fetchGroup(
   if (apiVersion === 0) await coordinatorTopic(services.groups.topic.name, services);
   const image = services.image();
   const usesIds = apiVersion >= FIRST_WITH_IDS;
-  const each = asked.topics === null ? null : eachOnce(asked.topics, usesIds);
+  const each = requested.topics === null ? null : eachOnce(requested.topics, usesIds);
   const topics = usesIds ? (each?.map((topic) => named(topic, image)) ?? null) : each;
   const errorOf = ({ name = '' }: { readonly name?: string | undefined }): ErrorCode => {
     if (usesIds && name === '') return Errors.UNKNOWN_TOPIC_ID;
@@ -76,7 +76,7 @@ async function fetchGroup(
   const known = topics?.filter((topic) => errorOf(topic) === Errors.NONE) ?? null;
   const response = await services.groups
     .request<FetchResponse>(groupId, (all, ticket) =>
-      all.fetchOffsets({ ...asked, topics: known }, requireStable, ticket),
+      all.fetchOffsets({ ...requested, topics: known }, requireStable, ticket),
     )
     .catch((error) => ({ groupId, topics: [], errorCode: fetchError(errorCodeOf(error)) }));
   if (response.errorCode) return response;
@@ -124,7 +124,7 @@ const named = (topic: Element<FetchRequest['topics']>, image: MetadataImage) => 
   name: image.topicById(topic.topicId)?.name ?? '',
 });
 
-/** Responses with topic ids leave out topics that do not exist any more. */
+/** Responses with topic ids omit topics that do not exist any more. */
 function withIds(topics: readonly ResponseTopic[], image: MetadataImage): readonly ResponseTopic[] {
   return topics.flatMap((topic) => {
     const topicId = image.topicByName(topic.name ?? '')?.id;

@@ -32,8 +32,8 @@ export const deleteRecords = serve({
   api: DeleteRecords,
   checks: { 'DELETE on the topic': 'TOPIC_AUTHORIZATION_FAILED for the topic' },
   async handle(request, context, services) {
-    const topics = await mapPartitionsInTurns(request.topics, services.clock, (name, asked) =>
-      begin(name, asked, context, services),
+    const topics = await mapPartitionsInTurns(request.topics, services.clock, (name, requested) =>
+      begin(name, requested, context, services),
     );
     const all = topics.flatMap(({ partitions }) => partitions);
     const respond = (): Response => ({
@@ -51,15 +51,15 @@ export const deleteRecords = serve({
   },
 });
 
-type Asked = RequestOf<typeof DeleteRecords>['topics'][number]['partitions'][number];
+type RequestedPartition = RequestOf<typeof DeleteRecords>['topics'][number]['partitions'][number];
 
 function begin(
   topic: string,
-  asked: Asked,
+  requested: RequestedPartition,
   { session }: RequestContext,
   { replicas, image }: Services,
 ): Deletion {
-  const { partitionIndex, offset } = asked;
+  const { partitionIndex, offset } = requested;
   const failed = (errorCode: number): Deletion => ({
     partitionIndex,
     partition: undefined,

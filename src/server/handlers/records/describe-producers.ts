@@ -10,7 +10,7 @@ import type { Services } from '../../services';
 import type { Session } from '../../session';
 import { mapPartitionsInTurns } from '../../turns';
 
-type Asked = RequestOf<typeof DescribeProducers>['topics'];
+type RequestedTopics = RequestOf<typeof DescribeProducers>['topics'];
 type Topic = ResponseDraft<typeof DescribeProducers>['topics'][number];
 type Partition = Topic['partitions'][number];
 
@@ -18,11 +18,11 @@ export const describeProducers = serve({
   api: DescribeProducers,
   checks: { 'READ on the topic': 'TOPIC_AUTHORIZATION_FAILED for the topic' },
   async handle(request, { session }, services) {
-    const asked = Array.from(indexesByName(request.topics), ([name, indexes]) => ({
+    const requested = Array.from(indexesByName(request.topics), ([name, indexes]) => ({
       name,
       partitions: [...indexes],
     }));
-    const topics = await mapPartitionsInTurns(asked, services.clock, (name, index) =>
+    const topics = await mapPartitionsInTurns(requested, services.clock, (name, index) =>
       describe(name, index, session, services),
     );
     return { topics };
@@ -30,7 +30,7 @@ export const describeProducers = serve({
 });
 
 /** Removes duplicate partitions. */
-function indexesByName(topics: Asked): ReadonlyMap<string, ReadonlySet<number>> {
+function indexesByName(topics: RequestedTopics): ReadonlyMap<string, ReadonlySet<number>> {
   const byName = new Map<string, Set<number>>();
   for (const { name, partitionIndexes } of topics) {
     const indexes = byName.get(name) ?? new Set();

@@ -17,18 +17,20 @@ import type { Services } from '../../services';
 type Request = RequestOf<typeof Fetch>;
 type Response = ResponseDraft<typeof Fetch>;
 type PartitionResponse = NonNullable<Response['responses']>[number]['partitions'][number];
-type Wanted = Request['topics'][number]['partitions'][number];
+type PendingPartition = Request['topics'][number]['partitions'][number];
 
 /** Unlike batches, messages are in memory until they are sent. So the responses are smaller. */
 const MAX_RESPONSE_BYTES = 16 * 1024 * 1024;
 const MAX_PARTITION_BYTES = 1024 * 1024;
 /**
- * While the responses of all clients take more memory, partitions stay empty, and their clients ask
- * again. That lasts only seconds, because the server closes clients that do not read.
+ * While the responses of all clients take more memory, partitions stay empty, and their clients
+ * fetch again. That lasts only seconds, because the server closes clients that do not read.
  */
 const MAX_TOTAL_BYTES = 128 * 1024 * 1024;
 
-/** The conversions of one node. Their tasks take turns, so each sees what the others have made. */
+/**
+ * The conversions of one node. They run one at a time, so each sees how much memory the others use.
+ */
 interface Running {
   readonly conversions: Set<Conversion>;
   readonly mutex: Mutex;
@@ -70,7 +72,7 @@ async function fetchAndConvert(
     try {
       const response = await conversion.convert(batches);
       // If the batches were only transaction markers, or empty after compaction, the client cannot
-      // learn that it has to skip them. So the broker reads on.
+      // learn that it has to skip them. So the broker keeps reading.
       if (!conversion.hasSkipped) return response;
     } finally {
       for (const slice of slices) slice.release();
@@ -86,7 +88,7 @@ class Conversion {
   /** The response so far, by topic and partition. */
   readonly #converted = new Map<string, Map<number, PartitionResponse>>();
   /** Partitions without a result. Their fetch offsets advance past batches without messages. */
-  readonly #wanted = new Map<string, Map<number, Wanted>>();
+  readonly #wanted = new Map<string, Map<number, PendingPartition>>();
   readonly #maxBytes: number;
   #sizeInBytes = 0;
 
@@ -101,7 +103,7 @@ class Conversion {
     const count = topics.reduce((sum, { partitions }) => sum + partitions.length, 0);
     const share = Math.min(MAX_PARTITION_BYTES, Math.ceil(MAX_RESPONSE_BYTES / count));
     for (const { topic, partitions } of topics) {
-      const ofTopic = this.#wanted.get(topic) ?? new Map<number, Wanted>();
+      const ofTopic = this.#wanted.get(topic) ?? new Map<number, PendingPartition>();
       this.#wanted.set(topic, ofTopic);
       for (const wanted of partitions) {
         const partitionMaxBytes = Math.min(wanted.partitionMaxBytes, share);
@@ -166,7 +168,7 @@ class Conversion {
     }
     if (problem !== undefined || nextOffset <= wanted.fetchOffset) {
       // Also for zstd, because these clients do not know UNSUPPORTED_COMPRESSION_TYPE.
-      return this.#fail(topic, empty, Errors.CORRUPT_MESSAGE, problem ?? 'the log is damaged');
+      return this.#fail(topic, empty, Errors.CORRUPT_MESSAGE, problem ?? 'the log is corrupt');
     }
     this.#wanted.get(topic)?.set(partitionIndex, { ...wanted, fetchOffset: BigInt(nextOffset) });
     this.hasSkipped = true;

@@ -35,7 +35,7 @@ type Request = RequestOf<typeof Fetch>;
 type Response = ResponseDraft<typeof Fetch>;
 type TopicResponse = NonNullable<Response['responses']>[number];
 type PartitionResponse = TopicResponse['partitions'][number];
-type GrowingTopic = { topic: string; topicId: string; partitions: PartitionResponse[] };
+type MutableTopicResponse = { topic: string; topicId: string; partitions: PartitionResponse[] };
 type Session = Extract<FetchContext, { kind: 'fetch' }>;
 
 const READ_COMMITTED = 1;
@@ -127,7 +127,7 @@ function sessionRequest(
   };
 }
 
-/** One request: what it asks of the `PartitionReader`, and its response. */
+/** One Fetch request: reads its partitions with a `PartitionReader` and builds the response. */
 class PartitionsFetch {
   readonly #reader: PartitionReader;
   /** Partitions that the consumer should read from another replica (KIP-392). */
@@ -219,7 +219,7 @@ class PartitionsFetch {
     return selectReplicaInRack(rackId, image.broker(services.nodeId)?.rack ?? null, replicas);
   }
 
-  /** The response to the last read. It releases the slices of partitions that it leaves out. */
+  /** The response to the last read. It releases the slices of partitions that it omits. */
   #respond(): Response {
     const throttleTimeMs = this.#throttleTimeMs();
     if (throttleTimeMs > 0) {
@@ -228,9 +228,9 @@ class PartitionsFetch {
     }
     const nowMs = this.services.clock.monotonicMs();
     const result = this.session.finish(this.#sessionResults(), nowMs);
-    const responses: GrowingTopic[] = [];
+    const responses: MutableTopicResponse[] = [];
     const { observer, isConsole } = this.context.session;
-    // The console and the test helpers only look.
+    // Reads by the console and the test helpers do not count.
     const activity = observer === undefined || isConsole ? undefined : this.services.activity;
     this.#reader.partitions.forEach((wanted, index) => {
       const read = this.#reader.reads[index] ?? EMPTY_READ;
@@ -335,7 +335,7 @@ class PartitionsFetch {
 
 /** Like Kafka, joins consecutive partitions of the same topic and does not sort them. */
 function addPartition(
-  topics: GrowingTopic[],
+  topics: MutableTopicResponse[],
   { topic, topicId }: FetchRequestPartition,
   response: PartitionResponse,
 ): void {

@@ -76,33 +76,33 @@ export const listOffsets = serve({
 });
 
 /** Returns a promise if the search would wait for the disk. */
-function load(topic: string, asked: Partition, { replicas, disk }: Services) {
-  if (asked.timestamp < 0n || !disk.hasPageCache) return undefined;
-  const log = replicas.get(topic, asked.partitionIndex)?.log;
-  return log && loadForSearch(log, Number(asked.timestamp));
+function load(topic: string, requested: Partition, { replicas, disk }: Services) {
+  if (requested.timestamp < 0n || !disk.hasPageCache) return undefined;
+  const log = replicas.get(topic, requested.partitionIndex)?.log;
+  return log && loadForSearch(log, Number(requested.timestamp));
 }
 
 function find(
   topic: string,
-  asked: Partition,
+  requested: Partition,
   from: Offset,
   request: Request,
   { apiVersion }: RequestContext,
   { replicas }: Services,
 ): Found | Unfinished {
-  const timestamp = Number(asked.timestamp);
+  const timestamp = Number(requested.timestamp);
   if (timestamp < 0 && !((SINCE.get(timestamp) ?? Infinity) <= apiVersion)) {
-    return none(asked, Errors.UNSUPPORTED_VERSION);
+    return none(requested, Errors.UNSUPPORTED_VERSION);
   }
-  const partition = replicas.get(topic, asked.partitionIndex);
+  const partition = replicas.get(topic, requested.partitionIndex);
   if (partition === undefined)
-    return none(asked, replicas.missingPartitionError(topic, asked.partitionIndex));
+    return none(requested, replicas.missingPartitionError(topic, requested.partitionIndex));
   const isolation = request.isolationLevel === 1 ? 'last-stable' : 'high-watermark';
   const found = partition.offsetForTimestamp(
     timestamp,
     request.replicaId === CONSUMER ? isolation : undefined,
     {
-      leaderEpoch: asked.currentLeaderEpoch,
+      leaderEpoch: requested.currentLeaderEpoch,
       isLeaderRequired: request.replicaId !== DEBUGGING_CONSUMER,
     },
     from,
@@ -110,12 +110,12 @@ function find(
   if (found.kind === 'rejected') {
     // Clients before version 5 do not know OFFSET_NOT_AVAILABLE.
     const isUnknown = found.errorCode === Errors.OFFSET_NOT_AVAILABLE && apiVersion < 5;
-    return none(asked, isUnknown ? Errors.LEADER_NOT_AVAILABLE : found.errorCode);
+    return none(requested, isUnknown ? Errors.LEADER_NOT_AVAILABLE : found.errorCode);
   }
-  if (found.value === undefined) return none(asked, Errors.NONE);
+  if (found.value === undefined) return none(requested, Errors.NONE);
   const { unfinished } = found.value;
   const response = {
-    partitionIndex: asked.partitionIndex,
+    partitionIndex: requested.partitionIndex,
     errorCode: Errors.NONE,
     timestamp: toTimestamp64(found.value.timestamp),
     offset: found.value.offset,
@@ -127,7 +127,7 @@ function find(
 /** Searches like `find`, and reads large batches on a worker thread. */
 async function findOnWorker(
   topic: string,
-  asked: Partition,
+  requested: Partition,
   search: (from: Offset) => Found | Unfinished,
   { offload, logger }: Services,
 ): Promise<Found> {
@@ -138,7 +138,7 @@ async function findOnWorker(
     if (record === 'too-large') {
       const fields = { topic, fix: 'raise max.decompressed.message.bytes of the topic' };
       logger.warnOncePerMinute('a stored record is too large to search by time', fields, topic);
-      return none(asked, Errors.INVALID_RECORD);
+      return none(requested, Errors.INVALID_RECORD);
     }
     if (record !== undefined) {
       return {
@@ -148,28 +148,28 @@ async function findOnWorker(
       };
     }
     // The matching records of the batch are before the start of the log.
-    if (Number(asked.timestamp) === MAX_TIMESTAMP) return none(asked, Errors.NONE);
+    if (Number(requested.timestamp) === MAX_TIMESTAMP) return none(requested, Errors.NONE);
     from = lastOffset(found.unfinished.bytes, 0) + 1;
   }
 }
 
 function findSegments(
   topic: string,
-  asked: Partition,
+  requested: Partition,
   { replicaId }: Request,
   { replicas }: Services,
 ) {
-  const { partitionIndex } = asked;
+  const { partitionIndex } = requested;
   const partition = replicas.get(topic, partitionIndex);
   if (partition === undefined) {
-    return none(asked, replicas.missingPartitionError(topic, partitionIndex));
+    return none(requested, replicas.missingPartitionError(topic, partitionIndex));
   }
-  const found = partition.segmentOffsets(Number(asked.timestamp), replicaId === CONSUMER, {
+  const found = partition.segmentOffsets(Number(requested.timestamp), replicaId === CONSUMER, {
     leaderEpoch: -1,
     isLeaderRequired: replicaId !== DEBUGGING_CONSUMER,
   });
-  if (found.kind === 'rejected') return none(asked, found.errorCode);
-  const oldStyleOffsets = found.value.slice(0, Math.max(0, asked.maxNumOffsets));
+  if (found.kind === 'rejected') return none(requested, found.errorCode);
+  const oldStyleOffsets = found.value.slice(0, Math.max(0, requested.maxNumOffsets));
   return { partitionIndex, errorCode: Errors.NONE, oldStyleOffsets };
 }
 

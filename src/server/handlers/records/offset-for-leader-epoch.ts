@@ -7,7 +7,7 @@ import { CLUSTER } from '../../../security/authorizer/operations';
 import { serve } from '../../handler';
 import type { Services } from '../../services';
 
-interface Asked {
+interface RequestedPartition {
   readonly partition: number;
   readonly currentLeaderEpoch: number;
   readonly leaderEpoch: number;
@@ -26,8 +26,10 @@ export const offsetForLeaderEpoch = serve({
       const errorCode = Errors.TOPIC_AUTHORIZATION_FAILED;
       return {
         topic,
-        partitions: partitions.map((asked) =>
-          isAllowed ? find(topic, asked, services) : { partition: asked.partition, errorCode },
+        partitions: partitions.map((requested) =>
+          isAllowed
+            ? find(topic, requested, services)
+            : { partition: requested.partition, errorCode },
         ),
       };
     });
@@ -35,19 +37,19 @@ export const offsetForLeaderEpoch = serve({
   },
 });
 
-function find(topic: string, asked: Asked, { replicas }: Services) {
-  const held = replicas.get(topic, asked.partition);
+function find(topic: string, requested: RequestedPartition, { replicas }: Services) {
+  const held = replicas.get(topic, requested.partition);
   const result =
     held === undefined
       ? {
           kind: 'rejected' as const,
-          errorCode: replicas.missingPartitionError(topic, asked.partition),
+          errorCode: replicas.missingPartitionError(topic, requested.partition),
         }
-      : held.endOffsetForEpoch(asked.leaderEpoch, {
-          leaderEpoch: asked.currentLeaderEpoch,
+      : held.endOffsetForEpoch(requested.leaderEpoch, {
+          leaderEpoch: requested.currentLeaderEpoch,
           isLeaderRequired: true,
         });
-  const { partition } = asked;
+  const { partition } = requested;
   if (result.kind === 'rejected') return { partition, errorCode: result.errorCode };
   return {
     partition,

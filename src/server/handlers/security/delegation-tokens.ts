@@ -13,9 +13,9 @@ import { ApiError, type ErrorName, Errors } from '../../../protocol/errors';
 import { NO_BYTES } from '../../../protocol/schema';
 import {
   ANONYMOUS,
+  formatPrincipal,
   type Principal,
   parsePrincipal,
-  principalText,
 } from '../../../security/principal';
 import { handleOnController } from '../../forwarding/handle-on-controller';
 import { serve } from '../../handler';
@@ -59,8 +59,8 @@ function errorOfCreate(
   renewers: readonly { readonly principalType: string }[],
 ): ErrorName | undefined {
   if (!mayUseTokenApis(session)) return 'DELEGATION_TOKEN_REQUEST_NOT_ALLOWED';
-  const user = principalText(owner);
-  const isOwner = user === principalText(session.principal);
+  const user = formatPrincipal(owner);
+  const isOwner = user === formatPrincipal(session.principal);
   if (!isOwner && !session.isAllowed('createTokens', { type: 'user', name: user })) {
     return 'DELEGATION_TOKEN_AUTHORIZATION_FAILED';
   }
@@ -92,7 +92,7 @@ const describeDelegationToken = serve({
       throw new ApiError(Errors.DELEGATION_TOKEN_AUTH_DISABLED, 'there is no secret key');
     }
     const wanted = owners?.map(({ principalType, principalName }) =>
-      principalText({ type: principalType, name: principalName }),
+      formatPrincipal({ type: principalType, name: principalName }),
     );
     const users = new Set(wanted);
     const tokens = [...image().tokensById.values()].filter(
@@ -124,13 +124,13 @@ export const delegationTokens = [
 ];
 
 /**
- * Clients must have proved who they are, and not with a token. Of a forwarded request, the broker
- * has checked the connection.
+ * Clients must have authenticated, and not with a token. For a forwarded request, the broker has
+ * checked the connection.
  */
 function mayUseTokenApis({ principal, securityProtocol, isForwarded }: Session): boolean {
   if (principal.isTokenAuthenticated === true) return false;
   if (isForwarded || securityProtocol.startsWith('SASL_')) return true;
-  return securityProtocol === 'SSL' && principalText(principal) !== principalText(ANONYMOUS);
+  return securityProtocol === 'SSL' && formatPrincipal(principal) !== formatPrincipal(ANONYMOUS);
 }
 
 function checkMayUseTokenApis(session: Session): void {
@@ -141,7 +141,7 @@ function checkMayUseTokenApis(session: Session): void {
 
 function mayDescribe(session: Session, token: DelegationToken): boolean {
   return (
-    usersOf(token).includes(principalText(session.principal)) ||
+    usersOf(token).includes(formatPrincipal(session.principal)) ||
     session.isAllowedSilently('describe', { type: 'delegationToken', name: token.tokenId }) ||
     session.isAllowedSilently('describeTokens', { type: 'user', name: token.owner })
   );

@@ -4,7 +4,7 @@
  * 1. `gathering`: with several partitions, it waits briefly for those that still need the share
  *    coordinator, and acquires nothing. Otherwise the fastest partition would fill each response.
  * 2. `waiting`: it acquires records as soon as there are MinBytes of them, until MaxWaitMs is over.
- * 3. `overdue`: any record will do. It waits a little longer only for the share coordinator.
+ * 3. `overdue`: it accepts any record. It waits a little longer only for the share coordinator.
  */
 import type { RequestOf } from '../../../protocol/api';
 import type { ShareFetch } from '../../../protocol/apis/share-fetch';
@@ -29,7 +29,7 @@ const ALWAYS_READ = 16;
 const MAX_READ_MS = 5;
 /** How long the partitions that are ready wait for those that need the coordinator first. */
 const GATHERING_MS = 100;
-/** How much longer than it has asked a fetch waits if only the coordinator keeps it waiting. */
+/** How long a fetch may exceed MaxWaitMs if it waits only for the coordinator. */
 const GRACE_MS = 500;
 const ANY_RECORD: ByteLimits = { minBytes: 1, maxBytes: 1 };
 
@@ -45,8 +45,8 @@ export class DelayedShareFetch {
   #hasTooFew = false;
   /** Set while it waits. */
   #stopWaiting: (() => void) | undefined;
-  /** Set while it looks at its partitions, because that can make them call `#onChanged`. */
-  #isLooking = false;
+  /** Set while it checks its partitions, because that can make them call `#onChanged`. */
+  #isChecking = false;
   /** The partitions that wait for the coordinator. */
   readonly #preparing = new Set<FetchedPartition>();
   /** When the request arrived, compared with the writes of the share partitions. */
@@ -104,8 +104,9 @@ export class DelayedShareFetch {
   }
 
   /**
-   * Resolves with false if the time is over. An offset reset can make records available, and a
-   * share coordinator on another broker does not report it. So a fetch that finds nothing asks.
+   * Resolves with false on timeout. An offset reset can make records available, and a
+   * share coordinator on another broker does not report it. So a fetch that finds nothing queries
+   * the coordinator.
    */
   async #waitForRecords(untilMs: number): Promise<boolean> {
     const { clock, share } = this.delivery.services;
@@ -127,7 +128,7 @@ export class DelayedShareFetch {
     return first === 0 ? all : all.slice(first).concat(all.slice(0, first));
   }
 
-  /** Resolves with true when an attempt ends the phase, and with false when the time is over. */
+  /** Resolves with true when an attempt ends the phase, and with false on timeout. */
   #wait(waitMs: number): Promise<boolean> {
     return new Promise((resolve) => {
       const stop = (isDone: boolean): void => {
@@ -142,14 +143,16 @@ export class DelayedShareFetch {
     });
   }
 
-  /** A session can have thousands of partitions, so it looks at the others only if it may end. */
+  /**
+   * A session can have thousands of partitions, so the others are checked only if the wait may end.
+   */
   #onChanged(partition: FetchedPartition): void {
     // A partition that an attempt closes calls all fetches that wait for it, including this one.
-    if (this.#isLooking || this.#stopWaiting === undefined) return;
+    if (this.#isChecking || this.#stopWaiting === undefined) return;
     const wasPreparing = this.#preparing.has(partition);
-    this.#isLooking = true;
-    const bytes = this.#lookAt(partition, ANY_RECORD, this.delivery.rules);
-    this.#isLooking = false;
+    this.#isChecking = true;
+    const bytes = this.#check(partition, ANY_RECORD, this.delivery.rules);
+    this.#isChecking = false;
     const hasSettled = wasPreparing
       ? this.#preparing.size === 0
       : partition.sharePartition === undefined;
@@ -175,21 +178,21 @@ export class DelayedShareFetch {
         ? partitions.filter(({ sharePartition }) => sharePartition?.hasRoom(rules)).length
         : 1;
     const limits = { minBytes, maxBytes: Math.ceil(maxBytes / Math.max(1, parts)) };
-    this.#isLooking = true;
+    this.#isChecking = true;
     let available = 0;
-    for (const partition of partitions) available += this.#lookAt(partition, limits, rules);
+    for (const partition of partitions) available += this.#check(partition, limits, rules);
     this.#hasTooFew = available > 0 && available < minBytes;
     const mayAcquire = this.#phase !== 'gathering' && available >= minBytes;
     const hasResult = mayAcquire && this.#acquire(maxBytes, rules);
-    this.#isLooking = false;
+    this.#isChecking = false;
     if (hasResult || partitions.some(({ hasLostLeader }) => hasLostLeader)) return true;
     if (partitions.every(({ errorCode }) => errorCode !== Errors.NONE)) return true;
     // The other two phases wait only for the coordinator.
     return this.#phase !== 'waiting' && this.#preparing.size === 0;
   }
 
-  /** Returns how many bytes the partition has, and notes if it is preparing. */
-  #lookAt(partition: FetchedPartition, limits: ByteLimits, rules: ShareRules): number {
+  /** Returns how many bytes the partition has, and records whether it is preparing. */
+  #check(partition: FetchedPartition, limits: ByteLimits, rules: ShareRules): number {
     const bytes = partition.availableBytes(this.#tick, limits, rules);
     if (partition.sharePartition?.isPreparing(this.#tick, rules) === true)
       this.#preparing.add(partition);

@@ -18,7 +18,7 @@ import { afterOtherClients, mapInTurns } from '../../turns';
 import { currentLeader, NodeEndpoints } from '../records/current-leader';
 import { checkMemberId } from './member-id';
 
-/** Kafka sends this whenever the client has asked the right broker. */
+/** Kafka sends this whenever the request reached the leader. */
 const NO_OTHER_LEADER = { leaderId: 0, leaderEpoch: 0 };
 
 interface Request {
@@ -152,7 +152,7 @@ export class DeliveryRequest {
     );
   }
 
-  /** The leader, if an error says that the client has asked the wrong broker (KIP-951). */
+  /** The leader, if the error means that the request reached the wrong broker (KIP-951). */
   currentLeader({ topicId, partition }: TopicIdPartition, ...errorCodes: readonly number[]) {
     if (!errorCodes.includes(Errors.NOT_LEADER_OR_FOLLOWER)) return NO_OTHER_LEADER;
     const topic = this.services.image().topicById(topicId)?.name ?? '';

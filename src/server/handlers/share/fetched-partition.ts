@@ -27,14 +27,14 @@ export class FetchedPartition {
     private readonly request: DeliveryRequest,
   ) {}
 
-  /** Whether the client must hear at once that the leader has moved. */
+  /** Whether the client must be told at once that the leader has moved. */
   get hasLostLeader(): boolean {
     const { errorCode } = this;
     return errorCode === Errors.NOT_LEADER_OR_FOLLOWER && errorCode !== this.inSession.reported;
   }
 
   /** A response lists only the partitions that are new, or that have records or an error. */
-  get hasNews(): boolean {
+  get mustRespond(): boolean {
     if (this.delivery !== undefined || this.errorCode !== Errors.NONE) return true;
     return this.inSession.reported !== Errors.NONE && this.sharePartition?.isReady === true;
   }
@@ -59,7 +59,7 @@ export class FetchedPartition {
     else if (this.sharePartition === undefined) this.errorCode = Errors.NOT_LEADER_OR_FOLLOWER;
   }
 
-  /** Calls `onChanged` when the partition may have records or news, until `stopWatching`. */
+  /** Calls `onChanged` when the partition may have records or an error, until `stopWatching`. */
   watch(onChanged: () => void): void {
     this.#onChanged = onChanged;
     this.sharePartition?.waiting.add(onChanged);
@@ -97,7 +97,7 @@ export class FetchedPartition {
     if (errorCode === Errors.COORDINATOR_NOT_AVAILABLE) return;
     this.errorCode = errorCode;
     this.checkTopic();
-    // If the coordinator refuses each write, loading again and again would block the event loop.
+    // If the coordinator rejects every write, reloading in a loop would block the event loop.
     if (this.errorCode !== Errors.NONE || this.#wasReloaded) return;
     this.#wasReloaded = true;
     this.open();

@@ -12,7 +12,10 @@ import { callerOf } from '../groups/caller';
 import { describeEach, HAS_DENIED_TOPICS } from '../groups/describe-each';
 import { checkMemberId } from './member-id';
 
-/** How long a response waits for the state of partitions. Later, a heartbeat brings them. */
+/**
+ * How long a response waits for the state of partitions. After that, a later heartbeat assigns
+ * them.
+ */
 const MAX_WAIT_MS = 3_000;
 
 export const heartbeat: Handler<typeof ShareGroupHeartbeat>['handle'] = async (
@@ -22,17 +25,17 @@ export const heartbeat: Handler<typeof ShareGroupHeartbeat>['handle'] = async (
 ) => {
   const { groupId, memberId, subscribedTopicNames: names } = request;
   const { groups, settings, clock } = services;
-  const refusal = (code: Parameters<typeof ShareGroupHeartbeat.errorResponse>[1]) =>
+  const rejection = (code: Parameters<typeof ShareGroupHeartbeat.errorResponse>[1]) =>
     ShareGroupHeartbeat.errorResponse(request, code, context.apiVersion);
   checkMemberId(memberId);
   if (names?.some((name) => !context.session.isAllowed('describe', { type: 'topic', name }))) {
-    return refusal(Errors.TOPIC_AUTHORIZATION_FAILED);
+    return rejection(Errors.TOPIC_AUTHORIZATION_FAILED);
   }
   const send = (timing: AssignmentTiming) =>
     groups.handle<HeartbeatResult>(
       groupId,
       (all, ticket, now) => all.share.heartbeat(request, callerOf(context), timing, ticket, now),
-      (code) => ({ response: refusal(code) }),
+      (code) => ({ response: rejection(code) }),
     );
   const isUrgent = names !== null && settings.isLenient('share-assignment-at-once');
   const { response, lacksState } = await send(isUrgent ? 'with-state' : 'after-interval');
@@ -48,7 +51,7 @@ export const heartbeat: Handler<typeof ShareGroupHeartbeat>['handle'] = async (
   return repeated.response;
 };
 
-/** Resolves when `work` does, or when the time is over. */
+/** Resolves when `work` does, or on timeout. */
 function atMost(timeMs: number, work: Promise<void>, clock: Clock): Promise<void> {
   return new Promise((resolve) => {
     const timer = clock.setTimer(timeMs, resolve);

@@ -18,8 +18,8 @@ import type { Services } from '../../services';
 import type { Session } from '../../session';
 import { mapInTurns, mapPartitionsInTurns } from '../../turns';
 
-type AskedGroup = RequestOf<typeof DescribeShareGroupOffsets>['groups'][number];
-type AskedTopic = NonNullable<AskedGroup['topics']>[number];
+type RequestedGroup = RequestOf<typeof DescribeShareGroupOffsets>['groups'][number];
+type RequestedTopic = NonNullable<RequestedGroup['topics']>[number];
 
 const problem = (errorCode: ErrorCode, errorMessage: string | null): PersisterError => ({
   errorCode,
@@ -53,22 +53,27 @@ interface DescribedPartition extends SharePartitionKey {
   errorMessage: string | null;
 }
 
-/** Each step covers all groups. Steps within each group would all get their turns at once. */
+/**
+ * Each step covers all groups. If each group ran its own steps, they would all run in the same
+ * turn.
+ */
 export const describeOffsets: Handler<typeof DescribeShareGroupOffsets>['handle'] = async (
   request,
   { session, apiVersion },
   services,
 ) => {
   const { share, clock, image } = services;
-  // A few bytes ask for all partitions of a group, so the request must not repeat that.
+  // A few bytes can request all partitions of a group, so duplicates must be removed.
   const seen = new Set<string>();
   const distinct = request.groups.filter(
     ({ groupId, topics }) => topics !== null || (!seen.has(groupId) && seen.add(groupId)),
   );
-  const asked = await mapInTurns(distinct, clock, (group) => askedTopics(group, session, services));
+  const requested = await mapInTurns(distinct, clock, (group) =>
+    requestedTopics(group, session, services),
+  );
 
   const existing: DescribedPartition[] = [];
-  const describeTopic = (groupId: string, { topicName, partitions }: AskedTopic) => {
+  const describeTopic = (groupId: string, { topicName, partitions }: RequestedTopic) => {
     const isAllowed = session.isAllowed('describe', { type: 'topic', name: topicName });
     const topic = isAllowed ? image().topicByName(topicName) : undefined;
     const topicId = topic?.id ?? ZERO_UUID;
@@ -92,7 +97,7 @@ export const describeOffsets: Handler<typeof DescribeShareGroupOffsets>['handle'
     });
     return { topicName, topicId, partitions: described };
   };
-  const groups = await mapInTurns(asked, clock, ({ groupId, errorCode, topics }) => ({
+  const groups = await mapInTurns(requested, clock, ({ groupId, errorCode, topics }) => ({
     groupId,
     errorCode,
     topics: topics.map((topic) => describeTopic(groupId, topic)),
@@ -115,12 +120,12 @@ export const describeOffsets: Handler<typeof DescribeShareGroupOffsets>['handle'
 };
 
 /** The topics that the request names, or else all of the group that the client may see. */
-function askedTopics(
-  { groupId, topics: named }: AskedGroup,
+function requestedTopics(
+  { groupId, topics: named }: RequestedGroup,
   session: Session,
   { groups, image }: Services,
 ) {
-  const result = (errorCode: ErrorCode, topics: readonly AskedTopic[] = []) => {
+  const result = (errorCode: ErrorCode, topics: readonly RequestedTopic[] = []) => {
     return { groupId, errorCode, topics };
   };
   if (!session.isAllowed('describe', { type: 'group', name: groupId })) {
@@ -143,8 +148,8 @@ export const alterOffsets: Handler<typeof AlterShareGroupOffsets>['handle'] = as
   { share, clock, image },
 ) => {
   if (groupId === '') throw new ApiError(Errors.INVALID_GROUP_ID, 'The group id is invalid.');
-  const asked = topics.map(({ topicName: name, partitions }) => ({ name, partitions }));
-  const checked = await mapPartitionsInTurns(asked, clock, (name, one) => {
+  const requested = topics.map(({ topicName: name, partitions }) => ({ name, partitions }));
+  const checked = await mapPartitionsInTurns(requested, clock, (name, one) => {
     const { partitionIndex: partition } = one;
     const startOffset: Offset = Number(one.startOffset);
     const topic = image().topicByName(name);

@@ -1,7 +1,7 @@
 /** The members of share groups choose their own ids, so each request checks them. */
 import { ApiError, Errors } from '../../../protocol/errors';
 
-/** The length of a UUID as text. */
+/** The length of a UUID string. */
 const MAX_LENGTH = 36;
 
 /** Throws INVALID_REQUEST. */

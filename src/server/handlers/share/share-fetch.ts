@@ -34,7 +34,7 @@ export const shareFetch: Handler<typeof ShareFetch>['handle'] = (request, contex
     epoch === OPENING_EPOCH
       ? sessions.open(groupId, memberId, context, maxSessions)
       : sessions.continue(groupId, memberId, epoch);
-  if (session === undefined) return refuseSession(request, delivery);
+  if (session === undefined) return rejectSession(request, delivery);
   return fetchInSession(request, delivery, session);
 };
 
@@ -54,8 +54,8 @@ function checkOptions(request: Request, { hasAcknowledgements }: DeliveryRequest
   }
 }
 
-/** The error comes after the wait, because clients try again at once. */
-function refuseSession({ maxWaitMs }: Request, { context, services }: DeliveryRequest) {
+/** The error comes after the wait, because clients retry at once. */
+function rejectSession({ maxWaitMs }: Request, { context, services }: DeliveryRequest) {
   return new Promise<Response>((_resolve, reject) => {
     const timer = services.clock.setTimer(Math.max(0, maxWaitMs), () => {
       stopListening();
@@ -86,7 +86,7 @@ async function fetchInSession(
     }
     const acknowledged = await acknowledging;
     await updateSession(request, delivery, session, search);
-    // A client above its quota acquires nothing, so that no record loses an attempt by that.
+    // A client above its quota acquires nothing, so that throttling uses up no delivery attempts.
     const waitMs = services.quotas?.recordShareFetch(context, 0) ?? 0;
     if (waitMs === 0 && !request.isRenewAck) await search.run();
     const throttleTimeMs = services.quotas?.recordShareFetch(context, search.bytes) ?? 0;
@@ -123,7 +123,7 @@ interface PartitionResult extends TopicIdPartition {
   acknowledged?: AcknowledgeResult;
 }
 
-/** Lists the partitions that have news or acknowledgements, each of them once. */
+/** Lists the partitions that have changes or acknowledgements, each of them once. */
 async function respond(
   delivery: DeliveryRequest,
   partitions: readonly FetchedPartition[],
@@ -133,7 +133,7 @@ async function respond(
   const { clock } = delivery.services;
   const results = new Map<string, PartitionResult>();
   await mapInTurns(partitions, clock, (fetched) => {
-    if (!fetched.hasNews) return;
+    if (!fetched.mustRespond) return;
     const { inSession } = fetched;
     inSession.reported = fetched.errorCode;
     const { topicId, partition } = inSession;

@@ -54,7 +54,7 @@ export const streamsGroupHeartbeat: Handler<typeof StreamsGroupHeartbeat>['handl
     if (isLarge) await nextTurn(services.clock);
     const { done, problem } = createInternalTopics(groupId, missingTopics, context, services);
     if (response !== undefined) return withReason(response, problem);
-    // The coordinator has put off the join. Next time it responds, even if topics are missing.
+    // The coordinator has deferred the join. Next time it responds, even if topics are missing.
     await done;
     return send(false);
   };

@@ -1,4 +1,6 @@
-/** Creates the changelog and repartition topics of streams groups, with the client's rights. */
+/**
+ * Creates the changelog and repartition topics of streams groups, with the client's permissions.
+ */
 import { BoundedMap } from '../../../base/bounded-map';
 import { summarizeList } from '../../../group/streams/status';
 import type { InternalTopic } from '../../../group/streams/topology';
@@ -20,7 +22,7 @@ type Attempt = Creation & { retryMs: number };
 
 /** A join may wait this long. Clients give a request 30 s. */
 const TIMEOUT_MS = 5_000;
-/** Beyond this number, the oldest attempt is forgotten, and its group may try again sooner. */
+/** Beyond this number, the oldest attempt is evicted, and its group may retry sooner. */
 const MAX_ATTEMPTS = 1_000;
 const MAX_REASON_LENGTH = 1_000;
 /** The controller handles a request in one turn. Later heartbeats create the other topics. */

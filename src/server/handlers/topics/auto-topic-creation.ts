@@ -20,7 +20,7 @@ import type { Services } from '../../services';
 /** How long to wait for a new topic to appear in this node's image. */
 const TOPIC_TIMEOUT_MS = 1_000;
 const TOPIC_CHECK_INTERVAL_MS = 10;
-/** Metadata reports any further topics as unknown, so the client asks for them again. */
+/** Metadata reports any further topics as unknown, so the client requests them again. */
 const MAX_TOPICS_PER_REQUEST = 1000;
 /** In CreateTopics, this number lets the controller use its own setting (KIP-464). */
 const DEFAULT_OF_CONTROLLER = -1;
@@ -72,9 +72,9 @@ const REPLICATION_FACTORS = new Map<string, BrokerSettingName>([
 
 /**
  * Without a persister, Kafka's share groups work on any number of brokers, because they store
- * nothing. ottla stores their state all the same, so it must be able to create the topic.
+ * nothing. ottla stores their state anyway, so it must be able to create the topic.
  */
-const isNeedlessInKafka = ({ name }: CoordinatorTopic, settings: Services['settings']): boolean =>
+const isUnusedInKafka = ({ name }: CoordinatorTopic, settings: Services['settings']): boolean =>
   name === SHARE_STATE_TOPIC &&
   /^$|\.NoOpStatePersister$/.test(settings.get('group.share.persister.class.name'));
 
@@ -86,7 +86,7 @@ function requestFor(
     const setting = REPLICATION_FACTORS.get(topic.name);
     const mayShrink =
       setting !== undefined &&
-      (settings.get('ottla.internal.topics.fit.cluster') || isNeedlessInKafka(topic, settings)) &&
+      (settings.get('ottla.internal.topics.fit.cluster') || isUnusedInKafka(topic, settings)) &&
       !settings.isSet(setting);
     const most = mayShrink ? image().brokers.size : topic.replicationFactor;
     return {
@@ -151,7 +151,7 @@ export async function coordinatorTopic(
   return createCoordinatorTopic(topic, services);
 }
 
-/** The same for a topic that this node has not seen yet. */
+/** Like `coordinatorTopic`, for a topic that this node has not seen yet. */
 export async function createCoordinatorTopic(
   wanted: CoordinatorTopic,
   services: TopicCreator,

@@ -61,7 +61,7 @@ export const createTopics = serve({
 
 /**
  * The controller handles a request in one turn, so it gets many topics in parts. A request that it
- * will refuse as too large stays whole, because then no topic may be created.
+ * will reject as too large is not split, because then no topic may be created.
  */
 function topicsInParts(topics: Topics, defaultPartitions: number): readonly Topics[] {
   let records = 0;

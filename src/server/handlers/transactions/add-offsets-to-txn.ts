@@ -16,7 +16,7 @@ export const addOffsetsToTxn = serve({
   async handle({ groupId, ...request }, context, services) {
     const { groups, transactions } = services;
     const { name: topic } = groups.topic;
-    // The group may be one that only stores offsets, whose coordinator nobody has looked for yet.
+    // The group may be one that only stores offsets, whose coordinator nobody has looked up yet.
     await coordinatorTopic(topic, services);
     const partition = groups.partitionFor(groupId);
     if (partition === undefined) return { errorCode: Errors.COORDINATOR_NOT_AVAILABLE };

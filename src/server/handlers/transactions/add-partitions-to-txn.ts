@@ -21,7 +21,7 @@ type Transaction = Element<Request['transactions']>;
 type Response = ResponseDraft<typeof AddPartitionsToTxn>;
 type Results = Response['resultsByTopicV3AndBelow'];
 
-const FIRST_OF_BROKERS = 4;
+const FIRST_BROKER_VERSION = 4;
 const FIRST_WITH_FENCED = 2;
 
 export const addPartitionsToTxn = serve({
@@ -35,7 +35,7 @@ export const addPartitionsToTxn = serve({
   },
   async handle(request, context, services): Promise<Response> {
     const { apiVersion, session } = context;
-    if (apiVersion < FIRST_OF_BROKERS) {
+    if (apiVersion < FIRST_BROKER_VERSION) {
       const name = request.v3AndBelowTransactionalId;
       if (!session.isAllowed('write', { type: 'transactionalId', name })) {
         throw new ApiError(Errors.TRANSACTIONAL_ID_AUTHORIZATION_FAILED);
@@ -51,7 +51,10 @@ export const addPartitionsToTxn = serve({
     }
     const ids = new Set(request.transactions.map(({ transactionalId }) => transactionalId));
     if (ids.size < request.transactions.length) {
-      throw new ApiError(Errors.INVALID_REQUEST, 'A transactional id is named twice.');
+      throw new ApiError(
+        Errors.INVALID_REQUEST,
+        'The request contains a transactional id more than once.',
+      );
     }
     // The next request of another broker does not depend on this one.
     context.allowNextRequest();

@@ -31,9 +31,12 @@ export const initProducerId = serve({
   handle(request, { apiVersion, session }, services) {
     const { transactionalId, producerId, producerEpoch } = request;
     checkAcls(request, session);
-    // An id without an epoch, or the reverse, names no producer.
+    // An id without an epoch, or the reverse, does not identify a producer.
     if ((producerId === BigInt(NONE)) !== (producerEpoch === NONE)) {
-      throw new ApiError(Errors.INVALID_REQUEST, 'A producer id comes with its epoch.');
+      throw new ApiError(
+        Errors.INVALID_REQUEST,
+        'The producer id and the producer epoch must be set together.',
+      );
     }
     if (transactionalId !== null) return initTransactional(request, apiVersion, services);
     const next = services.producerIds.next();

@@ -158,7 +158,7 @@ class Verifier {
 
   /**
    * While the producer's previous transaction is ending, the coordinator rejects a new one. For
-   * clients of version 2 the broker tries again, so that they need not send the records again.
+   * clients of version 2 the broker retries, so that they need not send the records again.
    */
   async askCoordinator(): Promise<Verifications> {
     const { clock, settings } = this.#services;
@@ -231,7 +231,7 @@ function rejection(code: ErrorCode, support: TransactionSupport): Verification {
   return { kind: 'rejected', errorCode: Errors.NOT_ENOUGH_REPLICAS, message };
 }
 
-/** The coordinator could not answer. */
+/** The coordinator is unavailable. */
 const UNAVAILABLE: ReadonlySet<ErrorCode> = new Set([
   Errors.NETWORK_EXCEPTION,
   Errors.COORDINATOR_LOAD_IN_PROGRESS,

@@ -49,7 +49,7 @@ export const txnOffsetCommit = serve({
       services.settings.isLenient('offsets-without-transaction');
     const topics =
       typeof checked === 'number'
-        ? refused(valid, isIgnored ? Errors.NONE : checked, apiVersion)
+        ? errorResponse(valid, isIgnored ? Errors.NONE : checked, apiVersion)
         : await commit(valid, checked.verification, context, services);
     return { topics: known.respond(topics) };
   },
@@ -130,11 +130,11 @@ async function commit(
     );
     return response.topics;
   } catch (error) {
-    return refused(request, errorCodeOf(error), context.apiVersion);
+    return errorResponse(request, errorCodeOf(error), context.apiVersion);
   }
 }
 
-function refused(
+function errorResponse(
   request: Request,
   errorCode: ErrorCode,
   apiVersion: number,

@@ -33,7 +33,7 @@ const PARTS = {
     initial: undefined,
     save: () => undefined,
     restore() {
-      for (const node of nodes.all) node.forgetQuotaUsage();
+      for (const node of nodes.all) node.resetQuotaUsage();
     },
   }),
   activity: (nodes): StatePart<undefined> => ({

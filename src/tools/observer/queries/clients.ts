@@ -2,7 +2,7 @@
 import { OPERATIONS, PATTERN_TYPES } from '../../../protocol/acl-codes';
 import { ApiError, Errors } from '../../../protocol/errors';
 import type { AclOperation } from '../../../security/authorizer/operations';
-import { principalText } from '../../../security/principal';
+import { formatPrincipal } from '../../../security/principal';
 import type { Services } from '../../../server/services';
 import type { Session } from '../../../server/session';
 import type { ConnectionSummary, Denial, LoggedRequest } from '../reports/client-activity';
@@ -15,7 +15,7 @@ const MAX_REQUESTS = 200;
 
 function watched(session: Session, { activity }: Services) {
   if (maySeeAll(session)) return activity.watch();
-  const message = `${principalText(session.principal)} needs the operation ALTER on the cluster.`;
+  const message = `${formatPrincipal(session.principal)} needs the operation ALTER on the cluster.`;
   throw new ApiError(Errors.CLUSTER_AUTHORIZATION_FAILED, message);
 }
 

@@ -1,7 +1,7 @@
 /** The query `consumers`: the notes about the connections that may belong to a group. */
 import { nextTurn } from '../../../base/next-turn';
 import { Errors } from '../../../protocol/errors';
-import { principalText } from '../../../security/principal';
+import { formatPrincipal } from '../../../security/principal';
 import type { Services } from '../../../server/services';
 import { type ConnectionNotes, deniedTopics } from '../consumer-tracker';
 import type { Denial, PartitionTrace, Trace } from '../reports/consumer-traces';
@@ -81,7 +81,7 @@ function traceOf(notes: ConnectionNotes, services: Services): Omit<Trace, 'parti
   return {
     clientId,
     host: client.clientHost,
-    principal: principalText(client.principal),
+    principal: formatPrincipal(client.principal),
     ageMs: nowMs - notes.openedMs,
     closedAgoMs: ago(notes.closedMs, nowMs),
     group,

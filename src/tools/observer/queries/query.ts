@@ -1,7 +1,7 @@
 /** What the function for a kind of query gets. Anyone who can connect can send any JSON. */
 import { ApiError, Errors } from '../../../protocol/errors';
 import { CLUSTER } from '../../../security/authorizer/operations';
-import { principalText } from '../../../security/principal';
+import { formatPrincipal } from '../../../security/principal';
 import type { RequestContext } from '../../../server/context';
 import type { Services } from '../../../server/services';
 import type { Session } from '../../../server/session';
@@ -41,7 +41,7 @@ export const maySeeAll = (session: Session): boolean =>
  */
 export function visibilityFor(session: Session) {
   if (!session.isAllowedSilently('describe', CLUSTER)) {
-    const message = `${principalText(session.principal)} needs Describe on the cluster.`;
+    const message = `${formatPrincipal(session.principal)} needs Describe on the cluster.`;
     throw new ApiError(Errors.CLUSTER_AUTHORIZATION_FAILED, message);
   }
   const seesAll = maySeeAll(session);

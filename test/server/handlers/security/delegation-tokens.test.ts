@@ -6,7 +6,7 @@ import { RenewDelegationToken } from '../../../../src/protocol/apis/renew-delega
 import { withDefaults } from '../../../../src/protocol/codec/codec';
 import { errorName } from '../../../../src/protocol/errors';
 import type { Authorizer } from '../../../../src/security/authorizer/authorizer';
-import { type Principal, principalText } from '../../../../src/security/principal';
+import { formatPrincipal, type Principal } from '../../../../src/security/principal';
 import type { RequestContext } from '../../../../src/server/context';
 import { handleRequest } from '../../../../src/server/dispatch';
 import { handlers } from '../../../../src/server/handlers';
@@ -40,7 +40,7 @@ class TokenBroker {
 
   constructor(secretKey = 'secret') {
     const forward = async (api: AnyApi, request: unknown, { session }: RequestContext) => {
-      this.controller.principal = principalText(session.principal);
+      this.controller.principal = formatPrincipal(session.principal);
       return this.controller.request(api, request as never);
     };
     this.#services = {
