@@ -40,7 +40,7 @@ function checkQuorum(settings: Settings): void {
   }
   if (isVoter) {
     throw new OperatorError(
-      `process.roles does not include controller, but controller.quorum.voters has node ${nodeId}: ` +
+      `process.roles lacks controller, but controller.quorum.voters has node ${nodeId}: ` +
         'give this broker a node.id of its own.',
     );
   }

@@ -264,8 +264,7 @@ export class SharePartition {
     const maxRanges = Math.max(MAX_RANGES, this.#ranges.length);
     const { ranges, spans } = this.#splitAt(acknowledgements);
     try {
-      if (this.#ranges.length > maxRanges)
-        throw new ApiError(Errors.INVALID_REQUEST, TOO_MANY_RANGES);
+      if (this.#ranges.length > maxRanges) throw new ApiError(Errors.INVALID_REQUEST, RANGE_LIMIT);
       ranges.forEach((range, at) => {
         if (!isLocked(range) || range.lockedUntilMs <= nowMs) throw invalidState(NOT_ACQUIRED);
         if (range.memberId !== memberId) throw invalidState(NOT_OWNER);
@@ -526,7 +525,7 @@ function canMerge(one: Range, other: Range): boolean {
   );
 }
 
-const TOO_MANY_RANGES = `The acknowledgements would split the records into over ${MAX_RANGES} ranges.`;
+const RANGE_LIMIT = `The acknowledgements would split the records into over ${MAX_RANGES} ranges.`;
 // Kafka's messages.
 const NOT_IN_WINDOW =
   'Batch record not found. The request batch offsets are not found in the cache.';

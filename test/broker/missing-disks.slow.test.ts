@@ -312,7 +312,7 @@ const DEFECTS: readonly [string, (disk: Disk, path: string) => unknown][] = [
     'has an unreadable partition',
     (disk, path) => deny(disk, `${path}${path}-0`, 'EACCES', ['list']),
   ],
-  ['has a damaged partition.metadata', overwrite('*-0/partition.metadata', 'x')],
+  ['has a corrupt partition.metadata', overwrite('*-0/partition.metadata', 'x')],
 ];
 
 describe.each(DEFECTS)('a log directory that %s', (_, damage) => {

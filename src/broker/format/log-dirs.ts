@@ -89,7 +89,7 @@ export async function formatNewDirs(
     throw new OperatorError(
       `${metadata} is empty, but ${formatted} was used before. The metadata log belongs in ` +
         `${metadata}: mount its disk, or set metadata.log.dir to the directory with ` +
-        `${METADATA_PARTITION}. If the disk is permanently lost and other nodes have the metadata, ` +
+        `${METADATA_PARTITION}. If the disk is lost and other nodes have the metadata, ` +
         'run `ottla storage format --ignore-formatted`.',
     );
   }

@@ -123,7 +123,7 @@ function missingDirs(
       ? `Mount the disk: nothing is in ${emptyDirs.join(', ')}.`
       : 'Mount its disk and name it in log.dirs (`--set log.dirs=A,B` instead of --data).';
   return new OperatorError(
-    `A log directory is missing: ${places.join('; ')}. ${advice} If the disk is permanently lost, ` +
+    `A log directory is missing: ${places.join('; ')}. ${advice} If the disk is lost, ` +
       `start with ${SETTING}=${missing.map(([id]) => id).join(',')}. Its replicas then start ` +
       'empty, and get their records from other brokers if there are any. In a container, the ' +
       'environment variable KAFKA_OTTLA_LOST_LOG_DIRS sets this.',

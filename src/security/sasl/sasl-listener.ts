@@ -54,7 +54,7 @@ export class SaslListener {
     if (create === undefined) {
       throw new OperatorError(
         `The listener ${this.context.listener} uses the SASL mechanism ${name}, which ottla does ` +
-          `not support: set sasl.enabled.mechanisms to some of ${[...MECHANISMS.keys()].join(', ')}.`,
+          `not support: set sasl.enabled.mechanisms to ${[...MECHANISMS.keys()].join(' or ')}.`,
       );
     }
     const settings = this.context.settings.ofMechanism(name);

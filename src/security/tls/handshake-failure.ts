@@ -3,10 +3,10 @@
  */
 import { errorMessage, systemErrorCode } from '../../base/system-error';
 
-const CLIENT_NOT_TRUSTED =
+const UNTRUSTED_CLIENT =
   'the client has a certificate that ssl.truststore.location of this listener does not trust: ' +
   'add its CA there, or use another certificate in the client';
-const BROKER_NOT_TRUSTED =
+const CERT_REJECTED =
   'the client does not accept the certificate of this broker: add its CA to the trust store of ' +
   'the client, and connect to a host name that the certificate contains';
 const NOT_TLS =
@@ -29,19 +29,19 @@ const CLIENT_PROBLEMS: Readonly<Record<string, string>> = {
   INVALID_PURPOSE:
     'the certificate of the client is only for servers: use one with the extended key usage ' +
     'clientAuth',
-  UNABLE_TO_VERIFY_LEAF_SIGNATURE: CLIENT_NOT_TRUSTED,
-  UNABLE_TO_GET_ISSUER_CERT: CLIENT_NOT_TRUSTED,
-  UNABLE_TO_GET_ISSUER_CERT_LOCALLY: CLIENT_NOT_TRUSTED,
-  SELF_SIGNED_CERT_IN_CHAIN: CLIENT_NOT_TRUSTED,
-  DEPTH_ZERO_SELF_SIGNED_CERT: CLIENT_NOT_TRUSTED,
+  UNABLE_TO_VERIFY_LEAF_SIGNATURE: UNTRUSTED_CLIENT,
+  UNABLE_TO_GET_ISSUER_CERT: UNTRUSTED_CLIENT,
+  UNABLE_TO_GET_ISSUER_CERT_LOCALLY: UNTRUSTED_CLIENT,
+  SELF_SIGNED_CERT_IN_CHAIN: UNTRUSTED_CLIENT,
+  DEPTH_ZERO_SELF_SIGNED_CERT: UNTRUSTED_CLIENT,
   // Java clients send an alert instead, which says why.
-  ECONNRESET: `the client closed the connection during the TLS handshake; perhaps ${BROKER_NOT_TRUSTED}`,
+  ECONNRESET: `the client closed the connection during the TLS handshake; perhaps ${CERT_REJECTED}`,
 };
 
 /** Why a client could not connect to this node. */
 export function handshakeFailure(error: Error): string {
   const code = systemErrorCode(error) ?? '';
-  if (/ALERT.*(UNKNOWN_CA|CERTIFICATE)/.test(code)) return BROKER_NOT_TRUSTED;
+  if (/ALERT.*(UNKNOWN_CA|CERTIFICATE)/.test(code)) return CERT_REJECTED;
   return CLIENT_PROBLEMS[code] ?? `the TLS handshake failed: ${code || errorMessage(error)}`;
 }
 

@@ -41,7 +41,7 @@ function setUp() {
       (reason: unknown) => reason,
     );
     if (error instanceof OperatorError) return error.message;
-    throw new Error('it was not refused', { cause: error });
+    throw new Error('it was not rejected', { cause: error });
   };
   const checkpoint = (path = CHECKPOINT) => {
     const reader = new SnapshotReader(machine.disk, path, { offset: 0, epoch: 0 });

@@ -42,7 +42,7 @@ function setUp() {
       (reason: unknown) => reason,
     );
     if (error instanceof OperatorError) return error.message;
-    throw new Error('it was not refused', { cause: error });
+    throw new Error('it was not rejected', { cause: error });
   };
   return { disk: machine.disk, start, refusal };
 }

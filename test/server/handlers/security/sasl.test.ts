@@ -62,7 +62,7 @@ test.each([
   ['an unknown user', '\0eve\0alice-secret', 'Invalid username or password', 'unknown user'],
   ['the password of another user', '\0bob\0alice-secret', 'Invalid username', 'wrong password'],
   ['no password', '\0alice\0', 'password not specified', 'no password'],
-  ['another user to act as', 'bob\0alice\0alice-secret', 'authorization id', 'another user'],
+  ['another authorization id', 'bob\0alice\0alice-secret', 'authorization id', 'id differs'],
   ['too few parts', 'alice', 'expected 3 tokens, got 1', 'malformed'],
 ])('%s is rejected with one log line', async (_what, message, text, reason) => {
   const { world, begin, linesAbout } = await setUp();
