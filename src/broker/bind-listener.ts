@@ -14,7 +14,7 @@ const ATTEMPTS = 20;
  */
 export type BoundListener = ListenerConfig;
 
-/** What the listener needs to authenticate its clients. */
+/** The TLS and SASL configuration of a listener. */
 type Security = Pick<ListenerOptions, 'tls' | 'sasl'>;
 type Plan = ListenerConfig & Security;
 

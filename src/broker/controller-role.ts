@@ -1,6 +1,6 @@
 /**
- * What a node with the controller role does besides handling requests as the active controller: it
- * registers, detects crashed brokers, and stops after them.
+ * The controller role, apart from handling requests as the active controller: the node registers,
+ * detects crashed brokers, and stops after them.
  */
 import type { Platform } from '../platform/platform';
 import type { ListenerConfig } from '../settings/listeners';

@@ -1,4 +1,4 @@
-/** What the handlers of requests may use of this node. */
+/** Creates the `Services` that request handlers use. */
 import { invariant } from '../base/invariant';
 import { SUPPORTED_FEATURES } from '../metadata/features';
 import type { Platform } from '../platform/platform';

@@ -1,4 +1,4 @@
-/** What request handlers can read: the metadata, the sessions of brokers, and the settings. */
+/** The context of request handlers: the metadata, the sessions of brokers, and the settings. */
 
 import type { NodeId, Offset, Uuid } from '../base/ids';
 import { ELIGIBLE_LEADER_REPLICAS_VERSION, supports } from '../metadata/features';
@@ -58,7 +58,7 @@ export interface ControllerRandom extends RandomSource {
   uuid(): Uuid;
 }
 
-/** What changes with each request: the time, the next offset, random numbers and the quorum. */
+/** The per-request inputs: the time, the next offset, random numbers and the quorum. */
 export interface ControllerNow extends Now {
   /** The offset of the first record that the request writes. */
   readonly nextOffset: Offset;
@@ -133,7 +133,7 @@ export class ControllerContext {
     return registered !== undefined && isActive(registered);
   }
 
-  /** Where the configs of a topic are set, as this node sees it. */
+  /** The config layers of a topic, as this node sees them. */
   layersOf(topic: string): TopicSettingLayers {
     return this.layersWith(this.image.configOf({ type: 'topic', name: topic }));
   }

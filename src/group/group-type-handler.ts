@@ -1,4 +1,4 @@
-/** What `Groups` needs from each group type. */
+/** The interface through which `Groups` delegates to each group type. */
 import type { ErrorCode } from '../protocol/errors';
 import type { Effect, SendResult, Ticket } from '../state-machine/machine';
 import type { HeartbeatRequest, JoinRequest, LeaveRequest, SyncRequest } from './classic/messages';

@@ -1,4 +1,4 @@
-/** What all group types have in common. */
+/** Types that all group types share. */
 import type { WallMs } from '../base/times';
 import type { MetadataImage } from '../metadata/image/image';
 import type { Decision, Now } from '../state-machine/machine';

@@ -1,4 +1,4 @@
-/** What a handler gets besides the body of the request. */
+/** The context that a handler gets with each request. */
 import type { MonotonicMs } from '../base/times';
 import type { Stopwatch } from './quotas/stopwatch';
 import type { Session } from './session';

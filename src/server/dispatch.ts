@@ -219,7 +219,7 @@ const NO_PARTS: readonly Part[] = [];
 const notServed = (reason: string, clientId: string | null, fix: string): CloseConnection =>
   new CloseConnection(reason, { fields: { clientId, fix } });
 
-/** What a client can do if a listener does not serve an API. */
+/** The advice for a client that sends an API which the listener does not serve. */
 function insteadOf({ listeners }: AnyApi, listener: ApiListener): string {
   if (!listeners.includes(listener)) {
     return `connect to the port for ${listener === 'broker' ? 'controllers' : 'clients'}`;

@@ -1,6 +1,6 @@
 /**
- * What the leader of a partition and the group coordinator need from the share coordinator, which
- * can run on any broker (KIP-932).
+ * The interface through which partition leaders and the group coordinator reach the share
+ * coordinator, which can run on any broker (KIP-932).
  */
 import type { LeaderEpoch, Offset, Uuid } from '../base/ids';
 import type { ErrorCode } from '../protocol/errors';

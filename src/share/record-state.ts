@@ -5,13 +5,13 @@
  * | --------- | ---------------------------------------- | ------------------------------------ |
  * | available | acquire: the delivery count rises by one | acquired                             |
  * | acquired  | accept                                   | acknowledged                         |
- * | acquired  | release, lock timeout or end of session  | available, or given up at the limit  |
- * | acquired  | reject                                   | given up                             |
+ * | acquired  | release, lock timeout or end of session  | available, or failed at the limit    |
+ * | acquired  | reject                                   | failed                               |
  * | acquired  | gap: the offset has no record            | archived, never with a dead letter   |
  * | acquired  | renew: the lock starts again             | acquired                             |
  * | archiving | its dead letter is written               | archived                             |
  *
- * A record that is given up is `archiving` if the group has dead letters, and otherwise `archived`.
+ * A failed record is `archiving` if the group has dead letters, and otherwise `archived`.
  */
 
 /** The numbers are those that the share coordinator stores. It never stores `acquired`. */
@@ -19,7 +19,7 @@ export const RecordState = {
   available: 0,
   acquired: 1,
   acknowledged: 2,
-  /** The group has given the record up, and its dead letter is not written yet (KIP-1191). */
+  /** The record has failed, and its dead letter is not written yet (KIP-1191). */
   archiving: 3,
   archived: 4,
 } as const;

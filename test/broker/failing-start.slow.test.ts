@@ -52,7 +52,7 @@ describe.each<[DiskOperation, 'EIO' | 'ENOSPC']>([
       expect(await start()).toHaveProperty('node');
       if (!hasHappened) break;
     }
-    // Past the last one of a start nothing fails any more.
+    // After the last such operation of a startup, nothing fails any more.
     expect(at).toBeLessThan(200);
     expect(failures).toBeGreaterThan(0);
   });

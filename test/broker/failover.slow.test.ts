@@ -48,7 +48,7 @@ async function failoverMs({ fault, isController, settings = {}, seed = 1 }: Case
   });
   const topicId = created.topics[0]?.topicId ?? '';
   expect(await write(cluster, victim, topicId)).toBe(Errors.NONE);
-  // So that each seed has other phases of the timers.
+  // Gives the timers a different phase for each seed.
   await cluster.advance(2_000 + 37 * seed);
   const client = { cluster, topicId, others };
   if (fault === 'kill') cluster.kill(victim);

@@ -1,4 +1,4 @@
-/** The tasks that read records get by with a small heap, whatever a small batch decompresses to. */
+/** The tasks that read records need only a small heap, whatever a small batch decompresses to. */
 import { once } from 'node:events';
 import { join } from 'node:path';
 import { Worker } from 'node:worker_threads';

@@ -108,7 +108,7 @@ test('a new coordinator completes the initialization that the old one began', as
   await cluster.advance(2000);
   const next = await heartbeat(joined.memberEpoch);
   expect(next.assignment?.topicPartitions[0]?.partitions).toEqual(PARTITIONS);
-  // Kafka would take the topic for a known one, and start at 0.
+  // Kafka would mistake the topic for a known one, and start at 0.
   expect(await offsets()).toEqual(PARTITIONS.map((index) => [index + 1, 0]));
 });
 
@@ -119,7 +119,7 @@ test('a coordinator that is cut off stops deleting, because its successor may ad
   const id = coordinator();
   const { share } = cluster.broker(id).services;
   const remove = share.persister.delete.bind(share.persister);
-  // It has recorded that the deletion begins, and then reaches nobody.
+  // It has recorded that the deletion begins, and is then partitioned.
   jest.spyOn(share.persister, 'delete').mockImplementationOnce((...args) => {
     cluster.cutOff(id);
     return remove(...args);

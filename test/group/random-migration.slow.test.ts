@@ -1,6 +1,6 @@
 /**
  * Clients of both protocols send random requests, whether or not the protocol allows them. After
- * each one, the story checks that no invariant has failed, that no partition has two owners, and
+ * each one, the scenario checks that no invariant has failed, that no partition has two owners, and
  * that a compacted log gives the same group.
  */
 import fc from 'fast-check';

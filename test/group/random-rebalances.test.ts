@@ -1,4 +1,4 @@
-/** A coordinator remembers what did not change. That must never show in what it decides. */
+/** A coordinator caches what did not change. That must never affect its decisions. */
 import fc from 'fast-check';
 import { keysOf, topicIdOf } from '../../src/group/epochs/partitions';
 import type { GroupDecision } from '../../src/group/group';

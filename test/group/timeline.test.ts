@@ -3,7 +3,7 @@ import { RebalanceHistory } from '../../src/group/rebalance-history';
 import { ConsumerStory } from '../support/consumer-story';
 import { GroupStory } from '../support/group-story';
 
-/** Runs the inputs of a story. Returns the timeline of the group `g` afterwards. */
+/** Runs the inputs of a scenario. Returns the timeline of the group `g` afterwards. */
 async function play(story: GroupStory | ConsumerStory, ...inputs: string[]) {
   for (const input of inputs) expect((await story.runInput(input)).join()).not.toContain('BUG');
   const { rebalances, total, waitingFor } = story.machine.decider.timelineOf('g');

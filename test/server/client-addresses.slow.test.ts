@@ -89,7 +89,7 @@ describe('without advertised.listeners', () => {
   });
 
   test.each(['x', '0', '70000', '19092:9093', 'localhost:19092'])(
-    'the published port %s is refused with the name of the variable',
+    'the published port %s is rejected with the name of the environment variable',
     async (port) => {
       await expect(start({ ...AUTO, 'ottla.published.ports': port })).rejects.toThrow(
         /OTTLA_PUBLISHED_PORT.*like 19092:9092/,

@@ -19,7 +19,7 @@ function start(commitTimeoutMs?: number) {
   return { machine, runner, add, read, waitFor, ...context };
 }
 
-/** The response as text, or 'waiting'. */
+/** The response as a string, or 'waiting'. */
 function watch(result: Promise<RequestResult<number>>): { readonly text: string } {
   const seen = { text: 'waiting' };
   result.then(

@@ -1,4 +1,4 @@
-/** Transactions stay whole when requests are delayed, repeated or lost, and when clients crash. */
+/** Transactions stay atomic when requests are delayed, repeated or lost, and when clients crash. */
 import { searchTransactions, TRANSACTION_SEARCHES } from '../simulation/transaction-search';
 
 /** `npm run simulate -- --ci` runs many more. */

@@ -18,7 +18,7 @@ import { interBrokerListenerName } from '../../settings/listeners';
 import type { Settings } from '../../settings/settings';
 import { InterBrokerClient } from './inter-broker-client';
 
-/** What differs from one client to another. */
+/** The options that differ between clients. */
 export type ClientOptions = Pick<
   NetworkClientOptions,
   'clientId' | 'requestTimeoutMs' | 'reconnectBackoffMs' | 'reconnectBackoffMaxMs' | 'counters'

@@ -65,7 +65,7 @@ export interface FormatPlatform {
 }
 
 export interface FormatReport {
-  /** What to print. */
+  /** The lines to print. */
   readonly lines: readonly string[];
   /** The directories that this call has formatted. */
   readonly formatted: readonly string[];

@@ -309,8 +309,8 @@ export function isSingleNodeCluster(settings: Settings): boolean {
 }
 
 /**
- * What an interrupted format leaves, what Linux, macOS and Windows put on a new disk, and what
- * keeps an empty directory in git.
+ * Files that do not count as data: leftovers of an interrupted format, files that Linux, macOS and
+ * Windows put on a new disk, and placeholders for empty directories in git.
  */
 const NO_DATA: readonly string[] = [
   ...['.lock', `${META_PROPERTIES_FILE}.tmp`, 'lost+found'],

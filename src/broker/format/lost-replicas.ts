@@ -26,7 +26,9 @@ interface MissingReplicas {
    * id.
    */
   readonly dirs: Map<Uuid, string[]>;
-  /** Those of these partitions that no other broker is known to have completely. */
+  /**
+   * The subset of these partitions for which no other broker is known to have a complete replica.
+   */
   readonly lastCopies: Set<string>;
   /** The paths of partition directories that are gone, by partition name. */
   readonly partitions: Map<string, string>;

@@ -121,7 +121,7 @@ export function withNodesAsSuperUsers(plan: NodePlan, access: ClientAccess | und
   return withSettings(plan, [['super.users', `${given};User:${NODE_USER}`]]);
 }
 
-/** What a client needs to connect, with the names of Kafka's Java client. */
+/** The connection properties for a client, named as in Kafka's Java client. */
 export function clientProperties(
   access: ClientAccess,
   user: string,

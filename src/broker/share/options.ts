@@ -1,4 +1,4 @@
-/** What the parts of share groups need from the rest of the broker. */
+/** The dependencies of the share group components. */
 import type { Platform } from '../../platform/platform';
 import type { Purgatory } from '../../replication/purgatory';
 import type { GroupCoordinator } from '../../server/coordinators';

@@ -32,6 +32,6 @@ export const syncError = (errorCode: ErrorCode): SyncResponse => ({
   assignment: NO_ASSIGNMENT,
 });
 
-/** Adds why the client says that it joins or leaves (KIP-800). */
+/** Appends the client's own reason for joining or leaving (KIP-800). */
 export const withClientReason = (reason: string, ofClient: string | null): string =>
   ofClient ? `${reason}; client's reason: ${ofClient}` : reason;

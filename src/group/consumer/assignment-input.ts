@@ -1,4 +1,4 @@
-/** What the target assignment of a consumer group depends on. */
+/** Builds the assignor's input for a consumer group. */
 
 import type { MetadataImage } from '../../metadata/image/image';
 import type { Topic } from '../../metadata/image/topics';

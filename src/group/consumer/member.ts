@@ -12,11 +12,11 @@ export type Member = MessageOf<(typeof GROUP_RECORDS)['ConsumerGroupMemberMetada
 
 /** The numbers are those of Kafka's records. */
 export const MemberState = {
-  /** It has all partitions of its epoch. */
+  /** The member has all partitions of its epoch. */
   stable: 0,
-  /** It must revoke partitions before it gets the next epoch. */
+  /** The member must revoke partitions before it gets the next epoch. */
   unrevoked: 1,
-  /** It waits for partitions that other members still own. */
+  /** The member waits for partitions that other members still own. */
   unreleased: 2,
 } as const;
 

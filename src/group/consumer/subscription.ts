@@ -1,4 +1,4 @@
-/** What the members of a consumer group subscribe to. Each change raises the group epoch. */
+/** The subscriptions of a consumer group's members. Each change raises the group epoch. */
 import { isDeepStrictEqual } from 'node:util';
 import { areSame } from '../epochs/partitions';
 import { assignorOf } from './assignment-input';

@@ -1,5 +1,5 @@
 /**
- * What consumer groups and streams groups have in common: a partition has one owner. The owner must
+ * Revocation in consumer groups and streams groups, where a partition has one owner. The owner must
  * revoke it before the next one gets it, and only the owner may commit offsets for it.
  */
 import { type ErrorCode, Errors } from '../../protocol/errors';

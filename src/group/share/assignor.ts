@@ -36,7 +36,7 @@ export interface AssignorInput {
   }[];
 }
 
-/** What one member has of one pool. */
+/** One member's share of one pool. */
 interface Share {
   readonly previous: readonly PartitionKey[];
   readonly next: Set<PartitionKey>;

@@ -242,6 +242,6 @@ function missingOf(
     }
   }
   const topics = [...missing.values()];
-  // The order shows only in the text of the status, and hashing thousands of names takes long.
+  // The order shows only in the status message, and hashing thousands of names takes long.
   return topics.length > MAX_ORDERED_TOPICS ? topics : inKafkaOrder(topics, ({ name }) => name);
 }

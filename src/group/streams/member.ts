@@ -11,11 +11,11 @@ export type Member = MessageOf<(typeof GROUP_RECORDS)['StreamsGroupMemberMetadat
 
 /** The numbers are those of Kafka's records. They differ from those of consumer groups. */
 export const MemberState = {
-  /** It has all tasks of its epoch. */
+  /** The member has all tasks of its epoch. */
   stable: 1,
-  /** It must revoke tasks before it gets the next epoch. */
+  /** The member must revoke tasks before it gets the next epoch. */
   unrevoked: 2,
-  /** It waits for tasks that other members still have. */
+  /** The member waits for tasks that other members still have. */
   unreleased: 3,
 } as const;
 

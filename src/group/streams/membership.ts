@@ -52,7 +52,7 @@ export function admit(
   return known ?? newMember(memberId);
 }
 
-/** What the assignor may look at. A static member changes the rest without a rebalance. */
+/** The fields that affect the assignment. A static member changes the rest without a rebalance. */
 const ASSIGNMENT_FIELDS = ['topologyEpoch', 'rackId', 'clientTags', 'processId'] as const;
 
 /** Stores the member if it is new or has changed. */

@@ -1,4 +1,4 @@
-/** What a heartbeat tells a member about its group. A status is not an error: the member stays. */
+/** The group statuses in a heartbeat response. A status is not an error: the member stays. */
 
 export const StatusCode = {
   staleTopology: 0,

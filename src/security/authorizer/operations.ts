@@ -1,4 +1,4 @@
-/** What Kafka's ACLs can allow: operations on resources. */
+/** The operations and resource types of Kafka's ACLs. */
 
 import { CLUSTER_NAME, OPERATIONS, type RESOURCES } from '../../protocol/acl-codes';
 

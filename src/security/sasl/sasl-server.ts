@@ -1,4 +1,4 @@
-/** What a SASL mechanism must implement so that clients can authenticate with it. */
+/** The server-side interface of SASL mechanisms. */
 import type { WallMs } from '../../base/times';
 import type { MetadataImage } from '../../metadata/image/image';
 import type { Clock, Disk, Logger, Network, Random } from '../../platform/platform';
@@ -26,7 +26,7 @@ export interface SaslMechanism {
   createServer(): SaslServer;
 }
 
-/** What mechanisms can use. */
+/** The dependencies of a mechanism. */
 export interface SaslContext {
   readonly listener: string;
   /** The settings of the mechanism on this listener. */
@@ -52,8 +52,8 @@ export class SaslError extends Error {
   /** What the administrator or the user can do about it. */
   readonly fix: string | undefined;
   /**
-   * What the client learns. By default, only that its credentials are invalid: it must not learn
-   * whether the user exists.
+   * The message for the client. By default it says only that its credentials are invalid: it must
+   * not learn whether the user exists.
    */
   readonly clientMessage: string | undefined;
 

@@ -28,7 +28,7 @@ export const saltedPassword = (
   iterations: number,
 ): Buffer => pbkdf2Sync(password, salt, iterations, keyBytes, hash);
 
-/** What the cluster stores of a password. It proves a password, but is not enough to log in. */
+/** The stored form of a password. It can verify a password, but is not enough to log in. */
 export function scramCredential(
   mechanism: ScramMechanism,
   user: string,

@@ -42,17 +42,16 @@ class TruncatedFileError extends Error {
 }
 
 export class SendQueue {
-  /** Those before `#first` are sent, and `#sent` bytes of that one. */
+  /** The parts before `#first` have been sent, and so have the first `#sent` bytes of that one. */
   #parts: Part[] = [];
   #first = 0;
   #sent = 0;
   #waitingBytes = 0;
-  /** It waits until the socket has sent file bytes, for the disk, or for the next turn. */
+  /** The queue waits until the socket has sent file bytes, for the disk, or for the next turn. */
   #isWaiting = false;
-  /** It waits only for the next turn, so `flushAndClose` may send at once. */
+  /** The queue waits only for the next turn, so `flushAndClose` may send at once. */
   #isWaitingForTurn = false;
-  /**
-   * It has just waited for the disk, so it reads the next chunk without checking the page cache
+  /** The queue has just waited for the disk, so it reads the next chunk without checking the page cache
    * again.
    */
   #hasLoaded = false;

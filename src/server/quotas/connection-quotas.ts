@@ -15,7 +15,7 @@ import { type QuotaWindows, Rate } from './rate';
 export interface ConnectionLimits {
   /** `max.connections` and `max.connection.creation.rate` of the listener. */
   readonly ofListener: GroupLimits;
-  /** The same for all listeners together. Undefined for a listener that only nodes use. */
+  /** The same limits for all listeners together. Undefined for a listener that only nodes use. */
   readonly ofBroker: GroupLimits | undefined;
   /** `max.connections.per.ip` */
   readonly maxPerIp: number;
@@ -205,7 +205,7 @@ export class ConnectionQuotas {
     return this.#limitedGroups(connection).map(([group]) => group);
   }
 
-  /** Where a connection counts, with the current limits. */
+  /** The groups that a connection counts towards, with their current limits. */
   #limitedGroups(connection: NewConnection): readonly (readonly [Group, GroupLimits])[] {
     const { ofListener, ofBroker } = this.#options.limitsOf(connection.listener);
     const own = [this.#listenerOf(connection), ofListener] as const;

@@ -57,7 +57,7 @@ export interface Delivery {
   readonly records: FileSlice | undefined;
 }
 
-/** What a fetch waits for, and how much of it one partition may provide. */
+/** The bytes that a fetch waits for, and the most that one partition may provide. */
 export interface ByteLimits {
   readonly minBytes: number;
   readonly maxBytes: number;

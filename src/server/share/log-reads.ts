@@ -1,4 +1,4 @@
-/** What a share partition needs from the log: where its batches are, and where a group starts. */
+/** The log reads of a share partition: finds batch boundaries and a group's start offset. */
 import { groupBy } from '../../base/group-by';
 import type { Offset } from '../../base/ids';
 import { isoDurationMs } from '../../base/iso-duration';

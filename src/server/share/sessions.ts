@@ -49,11 +49,14 @@ const PARTITIONS: SharedResource = {
 };
 
 export class ShareSession {
-  /** What the next request must have. */
+  /** The epoch that the next request must have. */
   epoch = OPENING_EPOCH;
   /** By `partitionKey`. */
   readonly partitions = new Map<string, SessionPartition>();
-  /** Where the member may hold locks, by `partitionKey`. That includes forgotten partitions. */
+  /**
+   * The partitions in which the member may hold locks, by `partitionKey`. That includes forgotten
+   * partitions.
+   */
   readonly used = new Map<string, LeaderSharePartition>();
   /** Ends the fetch that is in progress, which then acquires nothing. */
   endFetch: (() => void) | undefined;

@@ -1,4 +1,4 @@
-/** What this broker does for share groups as the leader of partitions (KIP-932). */
+/** Manages the share sessions and the share partitions that this broker leads (KIP-932). */
 import { BoundedMap } from '../../base/bounded-map';
 import type { Offset } from '../../base/ids';
 import { SHARE_VERSION } from '../../metadata/features';

@@ -119,7 +119,7 @@ export class ClientMetricsManager {
     };
   }
 
-  /** Checks the metrics that a client pushes. Nobody receives them. */
+  /** Checks the metrics that a client pushes. They are then discarded. */
   push(request: RequestOf<typeof PushTelemetry>, context: RequestContext): ErrorCode {
     const { clientInstanceId, terminating } = request;
     if (RESERVED_IDS.includes(clientInstanceId)) return Errors.INVALID_REQUEST;

@@ -40,7 +40,7 @@ export interface ShareNow extends Now {
   readonly image: MetadataImage;
 }
 
-/** What can be done with one share partition. The fields are those of Kafka's APIs 83 to 87. */
+/** The operations on one share partition. The fields are those of Kafka's APIs 83 to 87. */
 interface Operations {
   initialize: { fields: { stateEpoch: number; startOffset: Offset }; result: { isStored: true } };
   read: { fields: { leaderEpoch: LeaderEpoch }; result: StoredState };

@@ -292,7 +292,7 @@ describe('AlterPartition', () => {
       'INVALID_REQUEST',
     ],
     [
-      'someone twice',
+      'a replica twice',
       {
         isr: [
           [1, -1],

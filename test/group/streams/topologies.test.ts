@@ -1,4 +1,4 @@
-/** What the broker makes of a topology, and which requests it rejects outright. */
+/** How the broker lays out a topology, and which requests it rejects outright. */
 import { layoutOf } from '../../../src/group/streams/layout';
 import {
   checkHeartbeat,

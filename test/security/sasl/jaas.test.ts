@@ -15,7 +15,7 @@ test('a login module has a name and options', () => {
   ]);
 });
 
-test('values may contain spaces, signs, escapes and letters of any language', () => {
+test('values may contain spaces, symbols, escapes and letters of any language', () => {
   expect(
     optionsOf(String.raw`a="x = 1; // no comment" b="a\"b\\c" c="tab\t\101" d="ключ";`),
   ).toEqual({

@@ -1,4 +1,4 @@
-/** TLS clients that misbehave. The broker is a real process, because a mistake here is a crash. */
+/** TLS clients that misbehave. The broker is a real process, because a bug here crashes it. */
 import { X509Certificate } from 'node:crypto';
 import { once } from 'node:events';
 import type { Socket } from 'node:net';

@@ -71,7 +71,7 @@ test('a certificate in the trust store needs neither its CA nor a subject', asyn
   expect(node.closedConnections).toEqual([]);
 });
 
-/** Other clients do not notice the mistakes. */
+/** Other clients are not affected. */
 async function useBroker(identity = CLIENT): Promise<void> {
   const socket = await node.connect(identity);
   socket.write(KAFKA_REQUEST);

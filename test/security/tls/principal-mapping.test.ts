@@ -20,7 +20,7 @@ test.each([
   // There is no group 12, and no group 2.
   ['RULE:^CN=(.*?),.*$/$12/', 'Alice2'],
   ['RULE:^CN=(.*?),.*$/$1$2/', 'Alice$2'],
-  // The expression matches the empty text at the end too.
+  // The expression matches the empty string at the end too.
   ['RULE:.*/x/', 'xx'],
 ])('%s', (rules, name) => {
   expect(principalMapper(rules)(ALICE)).toBe(name);

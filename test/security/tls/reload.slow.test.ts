@@ -68,7 +68,7 @@ test('the old path is used again only if its certificate has all names of the ne
 });
 
 test.each([
-  ['a damaged file', 'nothing', /contains no private key/],
+  ['a corrupt file', 'nothing', /contains no private key/],
   ['a certificate with another name', pem(UNTRUSTED), /ssl\.allow\.dn\.changes=true/],
 ])('%s is rejected, and the old certificate stays in use', async (_what, text, reason) => {
   node.files.set('/server.pem', text);

@@ -150,7 +150,7 @@ test.each([
   ],
   ['a key without a certificate', { 'keystore.key': SERVER.key, ...PEM }, /chain is missing/],
   [
-    'damaged PEM text',
+    'corrupt PEM text',
     {
       'keystore.key': SERVER.key.replace('MIGH', 'AAAA'),
       'keystore.certificate.chain': 'x',

@@ -39,7 +39,7 @@ test.each<Record<string, string>>([{}, { 'ssl.cipher.suites': 'TLS_AES_256_GCM_S
   },
 );
 
-test.each(['md5', 'rsa512'] as const)('a client certificate with %s is refused', async (name) => {
+test.each(['md5', 'rsa512'] as const)('a client certificate with %s is rejected', async (name) => {
   await start();
   // The client can see the end of the handshake, or only that the connection closes.
   const socket = await connect({ ...OLD[name], maxVersion: 'TLSv1.2' }).catch(() => undefined);

@@ -23,7 +23,7 @@ async function crowded(maxQueuedBytes: number, maxFrameBytes: number) {
       while (clients.length < count) clients.push(await server.connect());
       return clients;
     },
-    /** A request of 1 MB is answered in less time than any timeout of the server. */
+    /** A request of 1 MB gets its response in less time than any timeout of the server. */
     async expectHealthy(): Promise<void> {
       healthy.link.write(padded(1_000_000));
       await server.world.advance(200);

@@ -1,4 +1,4 @@
-/** What the stories about groups cannot show, because it needs a whole node. */
+/** Behaviour that the group scenarios cannot cover, because it needs a whole node. */
 import {
   ConsumerGroupDescribe,
   ConsumerGroupHeartbeat,

@@ -40,7 +40,7 @@ const READERS: readonly Reader[] = [
   },
 ];
 
-/** Writes to a partition and remembers where each batch begins. */
+/** Writes to a partition and records where each batch begins. */
 class PartitionWriter {
   readonly #starts: { offset: number; position: number }[] = [{ offset: 0, position: 0 }];
   #hasTransaction = false;

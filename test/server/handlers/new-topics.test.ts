@@ -1,4 +1,6 @@
-/** What the Metadata request that creates a topic hears. The versions are those of each client. */
+/**
+ * The response to a Metadata request that creates a topic. The versions are those of each client.
+ */
 import { ApiVersions, Metadata } from '../../../src/protocol/apis';
 import { errorName } from '../../../src/protocol/errors';
 import { WholeNode } from '../support/whole-node';

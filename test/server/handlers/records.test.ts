@@ -187,7 +187,7 @@ describe('Produce', () => {
 
   test.each([
     ['an empty batch', Buffer.alloc(0), Errors.INVALID_RECORD],
-    ['a damaged batch', damaged(batch(['a'])), Errors.CORRUPT_MESSAGE],
+    ['a corrupt batch', damaged(batch(['a'])), Errors.CORRUPT_MESSAGE],
     ['two batches', Buffer.concat([batch(['a']), batch(['b'])]), Errors.INVALID_RECORD],
     ['a batch that is too large', batch(['x'.repeat(2000)]), Errors.MESSAGE_TOO_LARGE],
     [

@@ -1,4 +1,4 @@
-/** What the stories about streams groups cannot show, because it needs a whole node. */
+/** Behaviour that the streams group scenarios cannot cover, because it needs a whole node. */
 import { layoutIn } from '../../../src/group/streams/layout';
 import { Topology } from '../../../src/group/streams/topology';
 import {

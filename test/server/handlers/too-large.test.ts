@@ -1,4 +1,4 @@
-/** Clients only hear that records are too large. The log says which setting rejects them. */
+/** Clients learn only that records are too large. The log says which setting rejects them. */
 import { IncrementalAlterConfigs, ListOffsets, Produce } from '../../../src/protocol/apis';
 import { errorName } from '../../../src/protocol/errors';
 import { buildBatch } from '../../../src/protocol/records/builder';

@@ -29,7 +29,7 @@ async function setUp() {
       })),
       strict,
     });
-  /** The entities as text, such as `user=alice client-id=*`. */
+  /** The entities as strings, such as `user=alice client-id=*`. */
   const find = async (components: readonly Component[], strict = false) =>
     (await describe(components, strict)).entries?.map(({ entity }) =>
       entity.map(({ entityType, entityName }) => `${entityType}=${entityName ?? '*'}`).join(' '),

@@ -157,7 +157,7 @@ describe('duplicates in a request get one response:', () => {
     });
   });
 
-  /** Stands in for a coordinator and records the ids that it is asked for. */
+  /** A stub coordinator that records the requested ids. */
   const coordinator = () => {
     const ids: string[] = [];
     const request = async (id: string) => {

@@ -1,5 +1,5 @@
 /**
- * A busy broker answers new connections soon. The unit is the round trip of an old connection,
+ * A busy broker responds to new connections soon. The unit is the round trip of an old connection,
  * which a busy machine slows down as much as everything else.
  */
 import { once } from 'node:events';
@@ -36,7 +36,7 @@ async function use(socket: Socket, listener: ListenerName): Promise<void> {
 /** So many that the broker is busier than this process, which plays all clients. */
 const REQUESTS_PER_TRIP = 50;
 
-/** Sends requests as soon as the last ones are answered. The result counts the round trips. */
+/** Sends requests as soon as the last responses arrive. The result counts the round trips. */
 async function keepBusy(socket: Socket): Promise<() => number> {
   socket.write(API_VERSIONS);
   const [response] = (await once(socket, 'data')) as [Buffer];

@@ -22,7 +22,9 @@ const RULES: ShareRules = {
   offsetReset: 'earliest',
 };
 
-/** The leader has just loaded its state, so nothing makes it doubt. The log has two records. */
+/**
+ * The leader has just loaded its state, so it has no reason to confirm it. The log has two records.
+ */
 async function start() {
   const broker = await DataBroker.start([{ name: 't' }]);
   const records = buildBatch(new Array(2).fill({ timestamp: 0, value: null }));

@@ -1,4 +1,4 @@
-/** How users and connections share the room for share sessions. */
+/** How users and connections divide the limited number of share sessions. */
 import { ZERO_UUID } from '../../../src/base/ids';
 import { silentLogger } from '../../../src/platform/logger';
 import type { RequestContext } from '../../../src/server/context';

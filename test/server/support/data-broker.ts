@@ -81,7 +81,7 @@ export class DataBroker {
   readonly replicas: ReplicaManager;
   readonly services: Services;
   readonly publisher: MetadataCache;
-  /** Stands in for the transaction coordinator. */
+  /** A stub of the transaction coordinator. */
   readonly coordinator = new ScriptedCoordinator();
   readonly #settings = new Map<string, Readonly<Record<string, string>>>();
   #offset = 0;
@@ -209,7 +209,7 @@ export class DataBroker {
     await this.publishImage(this.recordsOf(topics));
   }
 
-  /** Returns the records that create these topics, and remembers the topics' settings. */
+  /** Returns the records that create these topics, and stores the topics' settings. */
   recordsOf(topics: readonly TopicSpec[]): MetadataRecord[] {
     for (const plan of topics) this.#settings.set(plan.name, plan.settings ?? {});
     return topics.flatMap((plan, index) => topicRecords(plan, this.#offset + index));

@@ -1,4 +1,4 @@
-/** The requests of a share consumer to a partition leader, and their responses as short texts. */
+/** The requests of a share consumer to a partition leader, and their responses as short strings. */
 import type { RequestDraft, ResponseOf } from '../../../src/protocol/api';
 import type { ShareFetch } from '../../../src/protocol/apis/share-fetch';
 import { errorName } from '../../../src/protocol/errors';

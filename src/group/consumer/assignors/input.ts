@@ -22,7 +22,7 @@ export interface AssignorTopic {
   readonly racks: ReplicaRacks;
 }
 
-/** Where the replicas of a topic are. */
+/** The racks of a topic's replicas. */
 export interface ReplicaRacks {
   readonly byPartition: readonly (readonly string[])[];
   readonly all: ReadonlySet<string>;
@@ -45,11 +45,11 @@ export type Targets = Map<AssignorMember, PartitionList>;
 /** Charges the assignor's next steps to its budget. Throws if that is exhausted. */
 export type ChargeSteps = (steps: number) => void;
 
-/** What is left of the previous targets. */
+/** The parts of the previous targets that are still valid. */
 export interface PreviousTargets {
   /** In the order of the members. */
   readonly kept: ReadonlyMap<AssignorMember, RetainedTarget>;
-  /** The partitions that nobody keeps. */
+  /** The unassigned partitions. */
   readonly free: PartitionList;
 }
 

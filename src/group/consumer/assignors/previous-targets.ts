@@ -1,6 +1,6 @@
 /**
- * What is left of the previous targets. It counts the partitions of each topic, and looks at single
- * ones only if the sum is wrong, for example because the topic has grown.
+ * Computes which previous targets are still valid. It counts the partitions of each topic, and
+ * checks individual ones only if the sum is wrong, for example because the topic has grown.
  */
 import type { Uuid } from '../../../base/ids';
 import type { PartitionList } from '../../epochs/partitions';

@@ -12,7 +12,7 @@ interface Load {
   readonly shares: Share[];
 }
 
-/** What one member gets of one pool. */
+/** One member's share of one pool. */
 export interface Share {
   readonly member: AssignorMember;
   readonly load: Load;
@@ -32,7 +32,7 @@ export class Pool {
   /** The shares above the level, the least loaded last. Undefined until the search starts. */
   #above: Share[] | undefined;
   #reached: Share[] = [];
-  /** Those that were at the level when the search reached it. */
+  /** The shares that were at the level when the search reached it. */
   #leastLoaded: Share[] = [];
 
   /** The share of a member with the fewest partitions, unless a total fell since `restart`. */

@@ -1,4 +1,4 @@
-/** What a validator of OAUTHBEARER tokens must implement. */
+/** The interface of OAUTHBEARER token validators. */
 import type { WallMs } from '../../../base/times';
 import { SaslError } from '../sasl-server';
 

@@ -1,4 +1,4 @@
-/** What a client may do with the cluster, for Metadata and DescribeCluster. */
+/** A client's authorized operations on the cluster, for Metadata and DescribeCluster. */
 import { CLUSTER } from '../../../security/authorizer/operations';
 import type { Session } from '../../session';
 

@@ -1,4 +1,4 @@
-/** What ConsumerGroupDescribe, ShareGroupDescribe and StreamsGroupDescribe have in common. */
+/** Shared by ConsumerGroupDescribe, ShareGroupDescribe and StreamsGroupDescribe. */
 import { Errors, errorCodeOf } from '../../../protocol/errors';
 import type { RequestContext } from '../../context';
 import type { Services } from '../../services';

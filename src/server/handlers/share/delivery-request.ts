@@ -1,4 +1,4 @@
-/** What ShareFetch and ShareAcknowledge have in common: their checks, and acknowledgements. */
+/** Validation and acknowledgements, shared by ShareFetch and ShareAcknowledge. */
 import type { Uuid } from '../../../base/ids';
 import { whenReady } from '../../../base/when-ready';
 import { ApiError, type ErrorCode, Errors } from '../../../protocol/errors';

@@ -24,7 +24,7 @@ beforeAll(async () => {
 });
 afterAll(() => broker.stop());
 
-/** The password contains the signs that SCRAM messages escape or separate. */
+/** The password contains the characters that SCRAM messages escape or separate. */
 const passwordFor = (mechanism: string): string => `pass=,${mechanism}`;
 
 async function createCredential(mechanism: (typeof SCRAM_MECHANISMS)[number]): Promise<void> {
