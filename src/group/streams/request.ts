@@ -73,9 +73,8 @@ const charactersOf = (one: Subtopology): number =>
 export function checkHeartbeat(request: StreamsHeartbeatRequest): void {
   const problem = problemOf(request);
   if (problem !== undefined) throw new ApiError(Errors.INVALID_REQUEST, problem);
-  const topologyError = request.topology === null ? undefined : topologyErrorOf(request.topology);
-  if (topologyError !== undefined)
-    throw new ApiError(Errors.STREAMS_INVALID_TOPOLOGY, topologyError);
+  const error = request.topology === null ? undefined : topologyErrorOf(request.topology);
+  if (error !== undefined) throw new ApiError(Errors.STREAMS_INVALID_TOPOLOGY, error);
 }
 
 function problemOf(request: StreamsHeartbeatRequest): string | undefined {

@@ -51,9 +51,7 @@ export class SendQueue {
   #isWaiting = false;
   /** The queue waits only for the next turn, so `flushAndClose` may send at once. */
   #isWaitingForTurn = false;
-  /** The queue has just waited for the disk, so it reads the next chunk without checking the page cache
-   * again.
-   */
+  /** The queue has just waited for the disk, so the next chunk is in the page cache. */
   #hasLoaded = false;
   #isClosed = false;
   #minZeroCopyBytes: number;
