@@ -25,7 +25,8 @@ const STRICT_WAIT_TIMEOUT_MS = 20_000;
 
 export interface HelperOptions {
   /**
-   * The milliseconds after which waits and matchers fail, unless they have a `timeout`. By default the environment variable OTTLA_WAIT_TIMEOUT, or else 4000, or 20,000 with `strict`.
+   * The milliseconds after which waits and matchers fail, unless they have a `timeout`. By default
+   * the environment variable OTTLA_WAIT_TIMEOUT, or else 4000, or 20,000 with `strict`.
    */
   readonly waitTimeout?: number;
   /** Opens the control port on 127.0.0.1, for `connectBroker()` and for other languages. */

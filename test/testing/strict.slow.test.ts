@@ -1,4 +1,4 @@
-/** The test helpers keep their promises on a strict broker. */
+/** The test helpers work on a strict broker. */
 import { Kafka, logLevel } from 'kafkajs';
 import { startBroker, startCluster } from '../../src';
 import { Metadata } from '../../src/protocol/apis';

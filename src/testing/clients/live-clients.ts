@@ -1,5 +1,6 @@
 /**
- * Adjusts the requests of clients that keep running across a reset, and tracks which transactional producers are running. docs/decisions/reset-and-time.md has the reasons.
+ * Adjusts the requests of clients that keep running across a reset, and tracks which transactional
+ * producers are running. docs/decisions/reset-and-time.md has the reasons.
  */
 import { BoundedMap } from '../../base/bounded-map';
 import { deferred } from '../../base/deferred';

@@ -54,7 +54,7 @@ export interface ControlApi {
   waitForHeld(body: { id: number; count?: number } & Helpers.WaitOptions): Helpers.JournalEntry[];
   /** Ends a hold. The held requests proceed. With `drop`, their connections close instead. */
   release(body: { id: number; drop?: boolean }): void;
-  /** Expires the session of each member of a group, and waits until they have joined again. */
+  /** Expires the session of each member of a group, and waits until they have rejoined. */
   rebalance(body: { group: string } & Delivery.RebalanceOptions): Helpers.Group;
   /** Redelivers the records of this test to a group, and waits until it has committed them. */
   redeliver(body: { group: string } & Helpers.WaitOptions): void;
@@ -66,13 +66,13 @@ export interface ControlApi {
   startCheck(body: Delivery.GuaranteeOptions): Delivery.CheckStep;
   /** Call it after producing the input. Fails with the verdict unless the guarantee has held. */
   continueCheck(body: { id: number; cancel?: boolean }): Delivery.CheckStep;
-  /** Empties all topics, and restores the settings, faults, nodes and clock. Clients go on. */
+  /** Empties all topics, and restores the settings, faults, nodes and clock. Clients continue. */
   reset(body: ResetOptions): void;
   /** Saves topics, records, committed offsets, settings and the clock. */
   snapshot(): Snapshot;
   /** Returns to a snapshot. */
   restore(body: { snapshot: Snapshot }): void;
-  /** Moves the clock of the brokers forward by milliseconds, or by a text like `8d`. */
+  /** Moves the clock of the brokers forward by milliseconds, or by a string like `8d`. */
   advanceTime(body: { duration: number | string } & AdvanceTimeOptions): void;
   /** Kills a node, like SIGKILL. Its data stays. */
   kill(body: NodeChoice): void;

@@ -69,7 +69,7 @@ export async function openControlPort(
     if (name === 'info' || !Object.hasOwn(METHODS, name)) {
       throw new HttpError(STATUS.invalidArgument, 'The console has no such control.');
     }
-    // `1e999` is Infinity by now. As null, it would count as missing instead of being refused.
+    // `1e999` is Infinity by now. As null, it would count as missing instead of being rejected.
     const json = JSON.stringify(args, (_, value) =>
       value === Infinity || value === -Infinity ? String(value) : value,
     );

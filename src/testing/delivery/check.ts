@@ -144,7 +144,9 @@ export class Check {
     }
   }
 
-  /** Two phases without faults. Returns whether each output was in a transaction with the offsets. */
+  /**
+   * Two phases without faults. Returns whether each output was in a transaction with the offsets.
+   */
   async *#measureBaseline(): Steps<boolean> {
     const { outputs } = this.options;
     const isInForeground = this.#client === 'kafkajs' || this.#client === 'java';
@@ -358,7 +360,8 @@ export class Check {
 
   /**
    * The broker cannot know which output belongs to which message of an input. But if the latest
-   * commit covers half of an input, then half of its outputs or dead letters should be acknowledged.
+   * commit covers half of an input, then half of its outputs or dead letters should be
+   * acknowledged.
    */
   #checkCommittedPart(inputs: number): void {
     const commit = this.#phase.commits.at(-1);

@@ -178,7 +178,8 @@ export class Delivery implements DeliveryCalls {
     checkFields('rebalance', 'options', options, { wait: BOOLEAN, ...WAIT_OPTIONS });
     const { timeout = TIMEOUT_MS } = options;
     const wait = { timeout, clock: this.cluster.platform.clock, call: `rebalance('${groupId}')` };
-    // If a member's first Fetch came after its removal, we could not attribute the connection to its group.
+    // If a member's first Fetch came after its removal, we could not attribute the connection to
+    // its group.
     await waitFor({ ...wait, timeout: Math.min(timeout, FIRST_FETCH_MS) }, (isLast) => {
       if (!isLast && !this.cluster.traffic.reads.haveAllFetched(groupId, true))
         throw new NotReadyError();

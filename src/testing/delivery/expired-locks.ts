@@ -1,5 +1,6 @@
 /**
- * Makes share groups process each record twice. The first acknowledgement of a record is treated like an expired lock: the record is available again, and the client gets INVALID_RECORD_STATE
+ * Makes share groups process each record twice. The first acknowledgement of a record is treated
+ * like an expired lock: the record is available again, and the client gets INVALID_RECORD_STATE
  * (KIP-932).
  */
 import type { RequestOf, ResponseDraft } from '../../protocol/api';
@@ -18,7 +19,8 @@ type Batch = Request['topics'][number]['partitions'][number]['acknowledgementBat
 export class ExpiredLocks implements Stage {
   readonly type = 'redelivery';
   /**
-   * By group, topic and partition: the offsets that are being redelivered, and those that await redelivery. All others are in their first delivery, possibly from an earlier ShareFetch.
+   * By group, topic and partition: the offsets that are being redelivered, and those that await
+   * redelivery. All others are in their first delivery, possibly from an earlier ShareFetch.
    */
   readonly #offsets = new Map<string, Record<'later' | 'released', Set<number>>>();
 
@@ -81,7 +83,7 @@ export class ExpiredLocks implements Stage {
     const from = Number(batch.firstOffset);
     const length = lengthOf(batch);
     const given = batch.acknowledgeTypes;
-    // The broker refuses such a batch.
+    // The broker rejects such a batch.
     if (given.length !== length && given.length !== 1) return false;
     let hasExpired = false;
     const acknowledgeTypes = Array.from({ length }, (_, index) => {

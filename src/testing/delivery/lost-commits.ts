@@ -2,8 +2,9 @@
  * Makes consumer groups process each record twice, in the way that a crash just before a commit
  * does. docs/decisions/lost-and-repeated-messages.md has the reasons.
  *
- * A plain commit succeeds, because many clients stop permanently if one fails. Then the member's session expires. When it fetches its offset again, it gets the one from before the commit.
- * A commit in a transaction is refused, so that the service has to abort the transaction.
+ * A plain commit succeeds, because many clients stop permanently if one fails. Then the member's
+ * session expires. When it fetches its offset again, it gets the one from before the commit. A
+ * commit in a transaction is rejected, so that the service has to abort the transaction.
  */
 import type { Offset, TopicPartition } from '../../base/ids';
 import { whenReady } from '../../base/when-ready';
@@ -29,7 +30,9 @@ export const commitTimeoutMs = (group: CoordinatedGroup | undefined): number =>
   group?.isKafkaStreams ? 35_000 : 10_000;
 /** A group that never catches up loses its session after this many commit timeouts. */
 const MAX_POSTPONEMENTS = 3;
-/** A service that adds more records to each new attempt must still be able to commit a transaction. */
+/**
+ * A service that adds more records to each new attempt must still be able to commit a transaction.
+ */
 const MAX_ABORTS = 3;
 /** Most services seek back by themselves after an abort, which fails if they lose their session. */
 const ABORT_MS = 3000;
@@ -48,7 +51,7 @@ export interface Repeat extends TopicPartition {
   /**
    * The phases in order. A service that seeks back by itself skips those in the middle.
    * - `lost`, after the commit: the member has not noticed anything.
-   * - `ended`, after a heartbeat: it has to join again.
+   * - `ended`, after a heartbeat: it has to rejoin.
    * - `offsetFetched`, after OffsetFetch: it has received the earlier offset.
    * - `fetched`, after a Fetch at that offset. The commit of the last record then ends the repeat.
    */
@@ -58,11 +61,11 @@ export interface Repeat extends TopicPartition {
   /** The generation or member epoch of the commit. */
   generation: number | undefined;
   lostMs: number;
-  /** How many transactions with these records were refused. */
+  /** How many transactions with these records were rejected. */
   aborts: number;
   /** The commit was rolled back afterwards, by `redeliver`. */
   isRewound?: boolean;
-  /** When the group first fetched a later offset after it had joined again. */
+  /** When the group first fetched a later offset after it had rejoined. */
   passedMs?: number | undefined;
 }
 
@@ -225,7 +228,9 @@ export class LostCommits implements Stage {
     return response;
   }
 
-  /** The records of the transaction must be redelivered, together with those that are still pending. */
+  /**
+   * The records of the transaction must be redelivered, together with those that are still pending.
+   */
   #onRejected(by: Committer, { position, repeat, from, isFirstTime }: CommitEffect): void {
     const offset = Math.max(repeat?.to ?? 0, position.offset);
     if (repeat !== undefined && repeat.phase !== 'fetched') repeat.to = offset;
@@ -360,7 +365,7 @@ export class LostCommits implements Stage {
     return this.#isCommitting(groupId) || this.of(groupId).some(({ phase }) => phase !== 'lost');
   }
 
-  /** Without a commit, a member that joins again might begin at the end, and skip records. */
+  /** Without a commit, a member that rejoins might begin at the end, and skip records. */
   #startOf(groupId: string, name: string): Offset | undefined {
     const reads = this.cluster.traffic.reads.of(groupId, this.#nodes.image);
     return reads.find((one) => partitionName(one) === name)?.offset ?? undefined;
@@ -387,11 +392,12 @@ export class LostCommits implements Stage {
             this.#remove(groupId, repeat);
             return real;
           }
-          // Only the coordinator knows how the transactions before the refused one have ended.
+          // Only the coordinator knows how the transactions before the rejected one have ended.
           if (repeat.aborts > 0 && real.committedOffset >= 0) {
             repeat.from = Number(real.committedOffset);
           }
-          // The member that has committed may only look up its offset, and continue from its position.
+          // The member that has committed may only look up its offset, and continue from its
+          // position.
           const isNewOwner =
             repeat.phase === 'lost' && repeat.memberId !== '' && repeat.memberId !== memberId;
           if (memberId && (repeat.phase === 'ended' || isNewOwner)) {
@@ -460,7 +466,7 @@ export class LostCommits implements Stage {
     times.firstStartMs = undefined;
   }
 
-  /** KafkaJS joins again when a leader has moved. That is 3 s sooner than its next heartbeat. */
+  /** KafkaJS rejoins when a leader has moved. That is 3 s sooner than its next heartbeat. */
   async #triggerRejoin(call: ClientRequest, next: () => unknown, groupId: string, topic: string) {
     const group = this.context.find(groupId);
     copyBuffers(call.request.body);

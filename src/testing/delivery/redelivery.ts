@@ -16,7 +16,7 @@ import type { Redelivery } from './types';
 
 /** The output of one group can be the input of the next. Traffic that never ends must not block. */
 const MAX_ROUNDS = 5;
-/** Some services replace their consumer after a refused transaction. Others may end. */
+/** Some services replace their consumer after a rejected transaction. Others may exit. */
 const RESTART_MS = 10_000;
 const POLL_MS = 10;
 
@@ -112,8 +112,8 @@ export class Redeliveries implements RepeatContext {
   /**
    * Waits until the group has twice committed the records that its topics have now, or until its
    * clients are gone. Returns whether it had to wait. A second commit may take `timeout`, and a
-   * first one `commitTimeout`. Both restart with each commit. `wasRunning` says that the group
-   * was running when the test began to wait.
+   * first one `commitTimeout`. Both restart with each commit. `wasRunning` says that the group was
+   * running when the test began to wait.
    */
   async catchUp(first: Group, timeout: number, commitTimeout = timeout, wasRunning = true) {
     const { groupId } = first;

@@ -1,4 +1,6 @@
-/** The usual fixes for each defect. The broker cannot see the code, so they are only suggestions. */
+/**
+ * The usual fixes for each defect. The broker cannot see the code, so they are only suggestions.
+ */
 
 export type Client = 'kafkajs' | 'librdkafka' | 'java' | 'streams' | 'other';
 export type Defect = keyof typeof FIXES;

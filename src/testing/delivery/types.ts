@@ -6,13 +6,17 @@ import type { Group, JournalEntry, RequestFilter, WaitOptions } from '../helpers
 
 export interface DeliveryHelpers {
   /**
-   * Checks that a running service keeps its guarantee. It delays and fails the service's writes and discards its commits, so the service may have stopped afterwards. Resolves only if
-   * the guarantee has held. Otherwise the error has a timeline, and starts with "<group> loses
+   * Checks that a running service keeps its guarantee. It delays and fails the service's writes and
+   * discards its commits, so the service may have stopped afterwards. Resolves only if the
+   * guarantee has held. Otherwise the error has a timeline, and starts with "<group> loses
    * messages", "<group> repeats messages" or "The check of <group> is inconclusive".
    */
   checkGuarantee(check: GuaranteeCheck): Promise<GuaranteeReport>;
   /**
-   * Redelivers the records that a group has received in this test, and waits until it commits them again. If it has received nothing yet, this returns immediately and applies to the rest of the test, which fails if nothing is redelivered. Commits of transactions and share groups cannot be rolled back, so for those, call it before you produce the input.
+   * Redelivers the records that a group has received in this test, and waits until it commits them
+   * again. If it has received nothing yet, this returns immediately and applies to the rest of the
+   * test, which fails if nothing is redelivered. Commits of transactions and share groups cannot be
+   * rolled back, so for those, call it before you produce the input.
    */
   redeliver(group: string, options?: WaitOptions): Promise<void>;
   /**
@@ -21,7 +25,8 @@ export interface DeliveryHelpers {
    */
   startRedelivery(options?: { readonly groups?: readonly string[] }): Promise<void>;
   /**
-   * The redelivery counts of each group since the broker started, sorted by group. It first waits for pending redeliveries, and rejects if one does not complete.
+   * The redelivery counts of each group since the broker started, sorted by group. It first waits
+   * for pending redeliveries, and rejects if one does not complete.
    */
   redeliveries(options?: WaitOptions): Promise<Redelivery[]>;
   /**
@@ -32,7 +37,7 @@ export interface DeliveryHelpers {
   hold(filter: HoldFilter): Promise<Hold>;
   /**
    * Expires the session of each member of a group, as after a long pause. The members lose their
-   * partitions, and continue at the committed offsets. Waits until they have joined again.
+   * partitions, and continue at the committed offsets. Waits until they have rejoined.
    */
   rebalance(group: string, options?: RebalanceOptions): Promise<Group>;
 }

@@ -1,6 +1,7 @@
 /**
  * `startBroker({ process: true })`. The child process runs an ordinary broker, and the helpers use
- * its control port, like those of `connectBroker()`. Only startup, shutdown, log lines and failures are IPC messages between the two processes.
+ * its control port, like those of `connectBroker()`. Only startup, shutdown, log lines and failures
+ * are IPC messages between the two processes.
  */
 import { join } from 'node:path';
 import { deferred } from '../../base/deferred';

@@ -73,7 +73,9 @@ async function start(options: StartClusterOptions): Promise<RunningCluster> {
   return startNodes(base, options, withFastDefaults(settings, 'tests'), access);
 }
 
-/** Like `startCluster`, for a caller that has read the settings and generated the passwords itself. */
+/**
+ * Like `startCluster`, for a caller that has read the settings and generated the passwords itself.
+ */
 export async function startNodes(
   base: Platform,
   options: Omit<StartClusterOptions, 'settings' | keyof SecurityOptions>,

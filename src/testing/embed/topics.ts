@@ -41,7 +41,7 @@ const OPTION_NAMES: OptionNames<TopicOptions> = {
   ifNotExists: BOOLEAN,
 };
 
-/** Checks the topics, and parses texts like `orders:6,invoices` as `--topics` does. */
+/** Checks the topics, and parses strings like `orders:6,invoices` as `--topics` does. */
 export function topicOptions(topics: Topics): TopicOptions[] {
   check('topics', 'topics', topics, TOPICS);
   const all = Array.from(topics).flatMap((entry) =>
@@ -87,8 +87,8 @@ export async function createTopics(node: KafkaNode, topics: Topics): Promise<voi
 }
 
 /**
- * The settings as strings, without placeholders. Throws if a setting does not exist. (In a properties
- * file this causes only a warning, because the file can contain settings of plug-ins.)
+ * The settings as strings, without placeholders. Throws if a setting does not exist. (In a
+ * properties file this causes only a warning, because the file can contain settings of plug-ins.)
  */
 export function brokerSettings(
   sources: SecretSources,

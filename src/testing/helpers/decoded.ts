@@ -1,6 +1,6 @@
 /**
- * The fields of keys and values that have a schema. They are transferred as JSON, in which times and
- * decimals are strings (docs/guides/schema-registry.md).
+ * The fields of keys and values that have a schema. They are transferred as JSON, in which times
+ * and decimals are strings (docs/guides/schema-registry.md).
  */
 import { compareNumbers } from '../../base/json-tokens';
 import { isLogical, numberOf } from '../../base/value-types';

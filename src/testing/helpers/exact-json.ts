@@ -23,10 +23,10 @@ export function parseExactly(json: string, toNumber: (text: string) => unknown):
   return combine(JSON.parse(json), JSON.parse(withQuotedNumbers(json)));
 }
 
-/** Like `JSON.parse`, but a whole number that a `number` cannot hold becomes a `bigint`. */
+/** Like `JSON.parse`, but an integer that a `number` cannot hold becomes a `bigint`. */
 export const parseWithBigInts = (json: string): unknown =>
   parseExactly(json, (text) =>
-    // BigInt needs a long time for very long texts.
+    // BigInt is slow for very long strings.
     /^-?\d{16,1000}$/.test(text) && !Number.isSafeInteger(Number(text))
       ? BigInt(text)
       : Number(text),

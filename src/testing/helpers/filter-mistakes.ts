@@ -94,7 +94,7 @@ function* findPatternMistake(
   as: Decoding | undefined,
   warn: Warn,
 ) {
-  // A matcher for all headers sees their texts.
+  // A matcher for all headers sees their strings.
   const seen = (value: Buffer | null) => (isMatcher(where.headers) ? value?.toString() : value);
   const headersOf = ({ headers }: Message) =>
     Object.entries(headers).flatMap(([name, all]) =>
@@ -187,7 +187,7 @@ function* findValueMistake(
 
 /**
  * Without a schema that says it is a time, a Date only stands for its text in JSON. Other languages
- * send their times as such a text.
+ * send their times as such a string.
  */
 function* findTimeMistake(path: string, text: string, values: readonly unknown[]) {
   const wanted = numberOf('timestamp', text);
@@ -225,7 +225,7 @@ function* findDecodedMistake(
   const fields = isJsonText ? attempt(() => fieldsOf(given)) : undefined;
   const expected = typeof fields === 'string' ? given : (fields ?? given);
   if (expected !== given && !all.some(({ json }) => json === given)) {
-    // A text matches only the exact JSON. Show that JSON if a record has the same fields.
+    // A string matches only the exact JSON. Show that JSON if a record has the same fields.
     const meant = yield* finding(all, ({ json, type }) =>
       isMatch(fieldsOf(json), expected, [type]),
     );
@@ -357,7 +357,7 @@ function partsOf(pattern: unknown): unknown {
   return /^(Object|Array)Containing$/.test(String(pattern)) ? pattern.sample : undefined;
 }
 
-/** Numbers like 00 00 00 0f are valid UTF-8, but texts have no such control characters. */
+/** Numbers like 00 00 00 0f are valid UTF-8, but strings have no such control characters. */
 export const isBinary = (bytes: Buffer): boolean =>
   !isUtf8(bytes) || bytes.some((byte) => byte < 9);
 
@@ -446,7 +446,7 @@ const wouldMatch = (other: Decoding, present?: Decoding): string =>
   `one would match with { as: '${other}' }` +
   (present === undefined ? '' : `. If where is meant for { as: '${present}' }, pass that option`);
 
-/** A function that turns the value into a text is not meant for JSON. It then fails. */
+/** A function that turns the value into a string is not meant for JSON. It then fails. */
 function withoutToString(message: Message<Decoding>): Message<Decoding> {
   const { value } = message;
   if (isObject(value) || Array.isArray(value)) {

@@ -444,9 +444,9 @@ export class LocalHelpers implements MessageSource {
 }
 
 /**
- * A group that received nothing has no lag, so the wait would prove nothing. This throws NotReadyError,
- * because a service may still pass the test's messages on to the group. `own` are the topics of
- * `produce`.
+ * A group that received nothing has no lag, so the wait would prove nothing. This throws
+ * NotReadyError, because a service may still pass the test's messages on to the group. `own` are
+ * the topics of `produce`.
  */
 function checkReceivedInput(
   { groupId, partitions }: Group,

@@ -1,5 +1,6 @@
 /**
- * A client can get the acknowledgement of a write before consumers can see it. A helper that read in between would find nothing. So the helpers first wait for such writes.
+ * A client can get the acknowledgement of a write before consumers can see it. A helper that read
+ * in between would find nothing. So the helpers first wait for such writes.
  */
 import { TRANSACTIONS_TOPIC } from '../../base/ids';
 import type { ClusterClient } from '../../tools/admin/cluster-client';

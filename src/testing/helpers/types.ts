@@ -53,7 +53,8 @@ export interface TestHelpers {
     options: JsonOptions<Value>,
   ): Promise<Message<'json', Value>[]>;
   /**
-   * Waits for exactly `count` matching messages, which can be 0, and returns them. Rejects if more exist or arrive within `during`, or if the topic does not exist.
+   * Waits for exactly `count` matching messages, which can be 0, and returns them. Rejects if more
+   * exist or arrive within `during`, or if the topic does not exist.
    */
   expectMessages<As extends Decoding = 'buffer'>(
     topic: string,
@@ -72,7 +73,8 @@ export interface TestHelpers {
   /** Only 0 is positional. Any other number could be mistaken for a timeout, so use `maxLag`. */
   waitForLag(group: string, lag: 0, options?: Omit<LagOptions, 'maxLag'>): Promise<Group>;
   /**
-   * Explains why the consumers of a group receive nothing, as far as the broker has evidence. Without a group, it covers up to 50 groups that have members, and rejected clients.
+   * Explains why the consumers of a group receive nothing, as far as the broker has evidence.
+   * Without a group, it covers up to 50 groups that have members, and rejected clients.
    */
   explain(group?: string, options?: WaitOptions): Promise<Explanation[]>;
   /**
@@ -114,7 +116,8 @@ export interface WaitOptions {
 export interface ProduceOptions extends WaitOptions {
   /**
    * Encodes the values with a schema of the registry; `true` means `{}`. They can then contain
-   * bigints, Dates and Buffers. If a value is invalid, nothing is written. Null is still a tombstone.
+   * bigints, Dates and Buffers. If a value is invalid, nothing is written. Null is still a
+   * tombstone.
    */
   readonly schema?: boolean | SchemaChoice;
   /** The same for the keys. */
@@ -161,7 +164,9 @@ export interface NewMessage {
   readonly value: Payload;
   /** As in KafkaJS, an array repeats the header for each of its items. */
   readonly headers?: Readonly<Record<string, Payload>> | undefined;
-  /** By default, the one that Kafka's Java client chooses for the key; without a key, round-robin. */
+  /**
+   * By default, the one that Kafka's Java client chooses for the key; without a key, round-robin.
+   */
   readonly partition?: number | undefined;
   /** Milliseconds since 1970. By default, the time of the broker. */
   readonly timestamp?: number | undefined;
@@ -226,7 +231,10 @@ export interface Group {
   /** Kafka's name, for example `Stable`, `PreparingRebalance` or `Empty`. */
   readonly state: string;
   readonly members: GroupMember[];
-  /** The lag as Kafka defines it and as `ottla groups describe` shows it: the sum of the known lags, or null. */
+  /**
+   * The lag as Kafka defines it and as `ottla groups describe` shows it: the sum of the known lags,
+   * or null.
+   */
   readonly lag: number | null;
   /**
    * What `waitForLag` waits for: the sum for all `partitions`.
@@ -236,10 +244,14 @@ export interface Group {
   /** The sum over its partitions. */
   readonly skipped: number;
   /**
-   * Only for a share group: the records that were rejected or reached the delivery limit. A node's count resets when it restarts.
+   * Only for a share group: the records that were rejected or reached the delivery limit. A node's
+   * count resets when it restarts.
    */
   readonly archived?: number;
-  /** The partitions with a commit, plus those of the subscribed topics (for a group without members, of the topics that it has read). */
+  /**
+   * The partitions with a commit, plus those of the subscribed topics (for a group without members,
+   * of the topics that it has read).
+   */
   readonly partitions: PartitionLag[];
 }
 

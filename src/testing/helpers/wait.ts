@@ -22,8 +22,8 @@ export interface Wait {
 }
 
 /**
- * Calls `attempt` until it does not throw NotReadyError; `isLast` tells it that the timeout has expired.
- * Polls, because that keeps working when leaders move and nodes restart.
+ * Calls `attempt` until it does not throw NotReadyError; `isLast` tells it that the timeout has
+ * expired. Polls, because that keeps working when leaders move and nodes restart.
  */
 export async function waitFor<T>(
   wait: Wait,

@@ -35,7 +35,7 @@ export interface Difference {
   readonly path: string;
   readonly expected: unknown;
   readonly actual: unknown;
-  /** The pattern is for JSON, but `actual` is a text that cannot be parsed. */
+  /** The pattern is for JSON, but `actual` is a string that cannot be parsed. */
   readonly isNotJson?: true;
   /** Why `actual` cannot be decoded. It is then unknown whether its fields match. */
   readonly problem?: string;
@@ -164,7 +164,7 @@ function comparePart(path: 'key' | 'value', message: ReadMessage, given: unknown
   if ('problem' in decoded) {
     const { problem } = decoded;
     const ofBytes = compareBytes(path, bytes, given, as);
-    // A binary key may only look as if it had an id, so a RegExp still finds a text in it.
+    // A binary key may only look as if it had an id, so a RegExp still finds a string in it.
     const isDecided = isForBytes || (kind === 'text' && ofBytes.length === 0);
     return isDecided ? ofBytes : [{ path, expected, actual: bytes, problem }];
   }
@@ -207,7 +207,7 @@ function compareHeaders(headers: Message['headers'], pattern: object, as?: Decod
 const textOf = (bytes: Buffer, as?: Decoding): string =>
   bytes.toString(as === 'base64' ? 'base64' : 'utf8');
 
-/** The pattern decides whether the bytes are compared as they are, as a text, or as JSON. */
+/** The pattern decides whether the bytes are compared as they are, as a string, or as JSON. */
 function compareBytes(path: string, bytes: Content, given: unknown, as?: Decoding): Difference[] {
   const expected = asInJson(given);
   if (bytes === null || bytes === undefined) return compare(path, bytes, expected);
@@ -215,7 +215,7 @@ function compareBytes(path: string, bytes: Content, given: unknown, as?: Decodin
   if (kind === 'bytes') return compare(path, bytes, expected);
   const text = textOf(bytes, as);
   if (as !== 'base64' && !isUtf8(bytes)) {
-    // A RegExp may still find a text among the bytes.
+    // A RegExp may still find a string among the bytes.
     if (kind === 'text' && isMatch(text, expected)) return [];
     return [{ path, expected, actual: bytes, ...(kind === 'json' && { isNotJson: true }) }];
   }
@@ -227,7 +227,7 @@ function compareBytes(path: string, bytes: Content, given: unknown, as?: Decodin
     if (kind === 'text') return compare(path, text, expected);
     return [{ path, expected, actual: text, isNotJson: true }];
   }
-  // A pattern for a text never equals an object or a number, so it stands for their text.
+  // A pattern for a string never equals an object or a number, so it stands for their text.
   const isForText = kind === 'text' && typeof parsed !== 'string' && !isAnyMatcher(expected);
   return compare(path, isForText ? text : parsed, expected);
 }
@@ -305,7 +305,8 @@ function compare(
 
 /**
  * For a matcher with parts. Its test runner still compares objects and arrays, but it would not
- * know that 12.5 is the decimal '12.50'. So each plain value becomes a matcher that calls `compare`.
+ * know that 12.5 is the decimal '12.50'. So each plain value becomes a matcher that calls
+ * `compare`.
  */
 function bySchema(part: unknown, schema: readonly ValueType[]): unknown {
   if (Array.isArray(part)) return part.map((item, at) => bySchema(item, typesAt(schema, at)));
@@ -317,7 +318,7 @@ function bySchema(part: unknown, schema: readonly ValueType[]): unknown {
   );
 }
 
-/** The text, or the bytes if a text would have replacement characters in their place. */
+/** The text, or the bytes if a string would have replacement characters in their place. */
 export const readable = (bytes: Buffer): string | Buffer => (isUtf8(bytes) ? String(bytes) : bytes);
 
 export const positionOf = (topic: string, { partition, offset }: MessagePosition): string =>

@@ -43,7 +43,7 @@ export async function advanceTime(
   await step(0);
   await nodes.when(blocker, () => changeAll(parts, (part) => part.advanceOnce?.(durationMs)));
   // Connections close before sessions end. A member whose session has ended looks for its
-  // coordinator at once, and kafkajs stops for good if the connection closes during that.
+  // coordinator immediately, and kafkajs stops permanently if the connection closes during that.
   if (endsSessions) closeIdleConnections(nodes, durationMs);
   for (let leftMs = durationMs; leftMs > 0; ) leftMs -= await step(leftMs);
 }

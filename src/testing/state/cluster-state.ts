@@ -99,7 +99,7 @@ export class ClusterState implements StateHelpers {
     clients.returning = traffic.consumers.topicsOfReconnecting;
     // All replicas get their new logs in the same turn, so every node must take part.
     await this.cluster.repair();
-    // This removes the injected faults, which could keep the members of groups from joining again.
+    // This removes the injected faults, which could keep the members of groups from rejoining.
     traffic.reset();
     await this.#nodes.until(() => fencedNode(this.#nodes) ?? this.#blocker());
     const running = groupsOf(this.#nodes, this.cluster).filter((group) => group.running.length > 0);

@@ -45,7 +45,8 @@ export const topicsInUse = (nodes: RunningNodes, cluster: TestCluster): Set<stri
   ]);
 
 /**
- * A client may have exited during an outage, and its member would delay the next test. So the first join after the reset removes the group's members that have not reconnected.
+ * A client may have exited during an outage, and its member would delay the next test. So the first
+ * join after the reset removes the group's members that have not reconnected.
  */
 export function removeReconnectingOnJoin(
   groups: readonly CoordinatedGroup[],

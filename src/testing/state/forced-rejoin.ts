@@ -1,5 +1,6 @@
 /**
- * Forces members to revoke their partitions and rejoin, so that they discard their positions and state stores. Only `restore`, and a reset with Kafka Streams, need this.
+ * Forces members to revoke their partitions and rejoin, so that they discard their positions and
+ * state stores. Only `restore`, and a reset with Kafka Streams, need this.
  */
 import { deferred } from '../../base/deferred';
 import { printWarning } from '../../platform/host-process';

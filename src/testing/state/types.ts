@@ -5,7 +5,7 @@ export interface StateHelpers {
   /**
    * Empties all topics, and deletes the groups and transactions of clients that have disconnected.
    * Restores settings, ACLs, quotas, users, faults and the clock. Restarts and resumes nodes.
-   * Running clients go on, and get every record that is written afterwards. The offsets of the
+   * Running clients continue, and get every record that is written afterwards. The offsets of the
    * topics that they read continue. All other topics start at offset 0 again.
    */
   reset(options?: ResetOptions): Promise<void>;
@@ -21,7 +21,7 @@ export interface StateHelpers {
    */
   restore(snapshot: Snapshot): Promise<void>;
   /**
-   * Moves the clock of the brokers forward by milliseconds, or by a text such as `'8d'` or
+   * Moves the clock of the brokers forward by milliseconds, or by a string such as `'8d'` or
    * `'1h 30m'` (`ms`, `s`, `m`, `h`, `d`, `w`). Resolves when transaction timeouts, compaction,
    * retention and the expiry of offsets have happened, in the order in which they became due.
    */

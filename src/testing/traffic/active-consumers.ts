@@ -1,6 +1,7 @@
 /**
- * Which members are running, and which topics running clients have a position in. A client runs
- * until it closes its connection. If a test has dropped the connection, the client will come back.
+ * Tracks which members are running, and in which topics running clients have a position. A client
+ * counts as running until it closes its connection. If the test dropped the connection, the client
+ * is expected to reconnect.
  */
 import type { Session } from '../../server/session';
 import { memberKey, type PartitionNotes } from '../../tools/observer/consumer-tracker';
@@ -8,7 +9,10 @@ import type { GroupReads } from '../../tools/observer/group-reads';
 import type { ClientConnection } from './client-connection';
 
 export class ActiveConsumers {
-  /** By client id, the topics and members of dropped connections. Each stays until that client uses it again. */
+  /**
+   * By client id, the topics and members of dropped connections. Each stays until that client uses
+   * it again.
+   */
   readonly #reconnecting = new Map<string, Record<'topics' | 'members', Set<string>>>();
 
   constructor(
@@ -27,7 +31,9 @@ export class ActiveConsumers {
     };
   }
 
-  /** By group id, the topics of the members that have no connection but are expected to reconnect. */
+  /**
+   * By group id, the topics of the members that have no connection but are expected to reconnect.
+   */
   get topicsOfReconnecting(): Map<string, Set<string>> {
     const { connected, reconnecting } = this.members;
     const topics = new Map<string, Set<string>>();
@@ -44,8 +50,9 @@ export class ActiveConsumers {
   }
 
   /**
-   * The connections that keep a topic in use, but whose close the broker would not notice yet. librdkafka closes
-   * with a request behind its waiting Fetch, and the broker resumes reading only after that Fetch.
+   * The connections that keep a topic in use, but whose close the broker would not notice yet.
+   * librdkafka closes with a request behind its waiting Fetch, and the broker resumes reading only
+   * after that Fetch.
    */
   get uncertain(): ClientConnection[] {
     const assigned = new Set(Array.from(this.reads.assigned(), ({ topic }) => topic));

@@ -188,7 +188,7 @@ function describeUnused({ fault, matchCount }: ActiveFault): string {
   );
 }
 
-/** Calls `run` at once, because the records of a request are only valid now. */
+/** Calls `run` immediately, because the records of a request are only valid now. */
 async function responseOf({ request, services }: ClientRequest, run: Run): Promise<unknown> {
   try {
     return await run(services);

@@ -21,8 +21,8 @@ const REQUEST_ERRORS: readonly number[] = [
 ];
 
 /**
- * Fails the partitions of the matching topics: nothing is acknowledged or locked in them. The broker
- * still gets the request without them, so that the share session stays valid.
+ * Fails the partitions of the matching topics: nothing is acknowledged or locked in them. The
+ * broker still gets the request without them, so that the share session stays valid.
  */
 export async function failedShareResponse(
   { request, connection, entry, services }: ClientRequest,

@@ -42,8 +42,9 @@ async function verdictOn(handler: Handler, given: Case) {
 }
 
 const ignore = () => undefined;
-const surely = (send: () => Promise<unknown>): Promise<unknown> => send().catch(() => surely(send));
-const BY_HAND = { autoCommit: false };
+const reliably = (send: () => Promise<unknown>): Promise<unknown> =>
+  send().catch(() => reliably(send));
+const MANUAL_COMMITS = { autoCommit: false };
 const EXACTLY_ONCE = { autoCommit: false, guarantee: 'exactly-once' } as const;
 const toDeadLetters: Handler = ({ send }) => send().catch(() => send('dead'));
 const offsetsAfterwards: Handler = async ({ transaction, commit }) => {
@@ -54,13 +55,13 @@ const offsetsAfterwards: Handler = async ({ transaction, commit }) => {
 const DOUBLING = { multiplier: 2, maxRetryTime: 30_000 };
 const seen = new Set<string>();
 const KEPT = /^billing kept its guarantee(?![^$]*Warning)/;
-const UNDECIDED = 'The check of billing is inconclusive: ';
+const INCONCLUSIVE = 'The check of billing is inconclusive: ';
 
 const CASES: [string, Handler, Case, RegExp | string][] = [
   ['passes a service that awaits its send', awaitsSend, {}, KEPT],
   ['passes it on three brokers', awaitsSend, { nodes: 3 }, KEPT],
   ['passes a transaction with the offsets', atomic, EXACTLY_ONCE, KEPT],
-  ['passes offsets after a transaction as at least once', offsetsAfterwards, BY_HAND, KEPT],
+  ['passes offsets after a transaction as at least once', offsetsAfterwards, MANUAL_COMMITS, KEPT],
   [
     "passes a service with two outputs and KafkaJS's default retries under Jest",
     ({ send }) => send().then(() => send('audit')),
@@ -114,7 +115,7 @@ const CASES: [string, Handler, Case, RegExp | string][] = [
   [
     'finds a swallowed error of a second send',
     async ({ send }) => {
-      await surely(send);
+      await reliably(send);
       await send().catch(ignore);
     },
     {},
@@ -123,9 +124,9 @@ const CASES: [string, Handler, Case, RegExp | string][] = [
   [
     'finds a swallowed error of a send between two others',
     async ({ send }) => {
-      await surely(send);
+      await reliably(send);
       await send().catch(ignore);
-      await surely(send);
+      await reliably(send);
     },
     {},
     'although its write to invoices had failed',
@@ -139,7 +140,7 @@ const CASES: [string, Handler, Case, RegExp | string][] = [
   [
     'finds a swallowed error of the dead letter for a second output',
     async ({ send }) => {
-      await surely(send);
+      await reliably(send);
       await send('audit').catch(() => send('dead').catch(ignore));
     },
     { outputs: ['invoices', 'audit'], deadLetters: ['dead'] },
@@ -151,7 +152,7 @@ const CASES: [string, Handler, Case, RegExp | string][] = [
       const work = topic === 'orders' ? send('audit') : send().then(() => send());
       await work.then(commit, () => consumer.pause([{ topic }]));
     },
-    { ...BY_HAND, service: { topics: ['orders', 'audit'] } },
+    { ...MANUAL_COMMITS, service: { topics: ['orders', 'audit'] } },
     KEPT,
   ],
   [
@@ -160,11 +161,11 @@ const CASES: [string, Handler, Case, RegExp | string][] = [
       await send().catch(() => consumer.pause([{ topic: 'orders' }]));
       await commit();
     },
-    { ...BY_HAND, size: 2 },
+    { ...MANUAL_COMMITS, size: 2 },
     /^The check .* it committed offset 7 of orders-0 with fewer messages in invoices than usual/,
   ],
   [
-    'does not take a message that each input causes for a dead letter',
+    'does not mistake a message that every input causes for a dead letter',
     ({ send }) =>
       send()
         .catch(ignore)
@@ -179,7 +180,7 @@ const CASES: [string, Handler, Case, RegExp | string][] = [
     KEPT,
   ],
   [
-    'does not let one dead letter stand for two lost messages',
+    'does not accept one dead letter for two lost messages',
     async ({ send }, { message }) => {
       if (message.offset === '6') await send().catch(() => send('dead'));
       else if (message.offset !== '7') await send();
@@ -188,9 +189,9 @@ const CASES: [string, Handler, Case, RegExp | string][] = [
     /^The check .* with fewer messages in invoices than usual/,
   ],
   [
-    'finds a service that leaves out a commit after an error, but commits the next record',
+    'finds a service that skips a commit after an error, but commits the next record',
     ({ send, commit }) => send().then(commit, ignore),
-    BY_HAND,
+    MANUAL_COMMITS,
     'billing loses messages: it committed offset 5 of orders-0 although',
   ],
   [
@@ -202,13 +203,13 @@ const CASES: [string, Handler, Case, RegExp | string][] = [
   [
     'finds a commit before the processing',
     ({ send, commit }) => commit().then(() => send()),
-    BY_HAND,
+    MANUAL_COMMITS,
     'billing loses messages: it committed offset 3 of orders-0 before its write to invoices',
   ],
   [
     'finds offsets that are committed before their transaction',
     ({ transaction, commit }) => transaction((steps) => commit().then(steps.commit)),
-    BY_HAND,
+    MANUAL_COMMITS,
     'while its write to invoices was in an open transaction',
   ],
   [
@@ -245,48 +246,48 @@ const CASES: [string, Handler, Case, RegExp | string][] = [
     'although its write to invoices had failed',
   ],
   [
-    'does not decide about a dead letter topic that it was not told of',
+    'is inconclusive if a dead letter topic is not in deadLetters',
     toDeadLetters,
     {},
     /^The check .* may have kept the message in dead/,
   ],
   [
-    'does not decide if the number of outputs changes',
+    'is inconclusive if the number of outputs changes',
     ({ send }, { message }) => (message.offset === '1' ? send().then(() => send()) : send()),
     {},
-    `${UNDECIDED}two inputs led to 1 and 2 messages in invoices`,
+    `${INCONCLUSIVE}two inputs led to 1 and 2 messages in invoices`,
   ],
   [
-    'does not decide without input',
+    'is inconclusive without input',
     awaitsSend,
     { produce: ignore, timeout: 5000 },
-    `${UNDECIDED}produce(1) wrote nothing`,
+    `${INCONCLUSIVE}produce(1) wrote nothing`,
   ],
   [
-    'does not decide without output',
+    'is inconclusive without output',
     ignore,
     { timeout: 15_000 },
-    `${UNDECIDED}it committed input 1, but invoices got 0 messages`,
+    `${INCONCLUSIVE}it committed input 1, but invoices got 0 messages`,
   ],
   [
-    'does not decide without a commit',
+    'is inconclusive without a commit',
     awaitsSend,
-    { ...BY_HAND, timeout: 5000 },
+    { ...MANUAL_COMMITS, timeout: 5000 },
     /^The check .* it did not commit input 1: (?!.*A commit must)/,
   ],
   [
     'gives a hint to a service that commits the offset of its last record',
     ({ send, consumer }, { topic, partition, message: { offset } }) =>
       send().then(() => consumer.commitOffsets([{ topic, partition, offset }])),
-    { ...BY_HAND, timeout: 15_000 },
+    { ...MANUAL_COMMITS, timeout: 15_000 },
     'A commit must contain the offset after the last processed record',
   ],
-  ['does not decide about another group', awaitsSend, { group: 'x', timeout: 0 }, 'not exist'],
-  ['refuses the input as an output', awaitsSend, { outputs: ['orders'] }, 'is not an output'],
-  ['refuses an output for dead letters', awaitsSend, { deadLetters: ['invoices'] }, 'is in both'],
-  ['refuses an empty list of outputs', awaitsSend, { outputs: [] }, 'a non-empty array'],
+  ['is inconclusive for an unknown group', awaitsSend, { group: 'x', timeout: 0 }, 'not exist'],
+  ['rejects the input as an output', awaitsSend, { outputs: ['orders'] }, 'is not an output'],
+  ['rejects an output for dead letters', awaitsSend, { deadLetters: ['invoices'] }, 'is in both'],
+  ['rejects an empty list of outputs', awaitsSend, { outputs: [] }, 'a non-empty array'],
   [
-    'passes on an error of produce',
+    'rethrows an error of produce',
     awaitsSend,
     { produce: () => Promise.reject(new Error('no input')) },
     /^no input$/,

@@ -24,6 +24,6 @@ test.each([
   ['KafkaJS with more retries', true, [...DOUBLING, 9600], 6, ['INVALID_RECORD']],
   ['KafkaJS under Jest and its next send', true, [...times(16, 1000), 1], 16, ['NONE']],
   ['KafkaJS that never gives up', true, times(17, 1000), 16, ['INVALID_RECORD']],
-])('the errors fit %s', (_, isKafkaJs, pauses, retriable, rest) => {
+])('injects the right errors for %s', (_, isKafkaJs, pauses, retriable, rest) => {
   expect(errorsFor(isKafkaJs, pauses)).toEqual([...times(retriable, RETRIABLE), ...rest]);
 });

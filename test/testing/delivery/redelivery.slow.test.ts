@@ -87,7 +87,7 @@ test('a wait covers the groups that read the output of another group', async () 
   expect((await broker.waitForMessages('audit', 1, LONG_TIMEOUT)).length).toBeGreaterThanOrEqual(4);
 });
 
-test('a service that commits by hand keeps running, and a reset keeps the redelivery', async () => {
+test('a service that commits manually keeps running, and a reset keeps the redelivery', async () => {
   const broker = await oneBroker(TOPICS);
   await broker.startRedelivery();
   const { received } = await startService(broker, ({ commit }) => commit(), { autoCommit: false });
@@ -113,7 +113,7 @@ test('a slow service keeps its session until it has committed its last record', 
   expect(await broker.redeliveries()).toEqual([{ group: 'billing', repeated: 2, aborted: 0 }]);
 });
 
-test('a service that keeps its offsets elsewhere is not said to have got anything twice', async () => {
+test('a service that keeps its offsets elsewhere is not counted as redelivered', async () => {
   const broker = await oneBroker(TOPICS);
   await broker.startRedelivery();
   const { consumer, received } = await startService(broker, () => undefined);
@@ -125,7 +125,7 @@ test('a service that keeps its offsets elsewhere is not said to have got anythin
   expect([received, await broker.redeliveries()]).toEqual([['a'], []]);
 });
 
-test('nobody waits for records that the service has deleted after its commit', async () => {
+test('waits ignore records that the service has deleted after its commit', async () => {
   const broker = await oneBroker(TOPICS);
   const admin = await adminOf(broker);
   await admin.fetchTopicOffsets('orders');
@@ -175,7 +175,7 @@ test('a second delivery that is never committed fails the wait', async () => {
   );
 });
 
-test('a service that dies of its second delivery fails the wait', async () => {
+test('a service that crashes during its redelivery fails the wait', async () => {
   const broker = await oneBroker(TOPICS);
   await broker.startRedelivery();
   const { received, stop } = await startService(
@@ -306,7 +306,7 @@ describe('redeliver(group)', () => {
     expect(received).toEqual(['a', 'a']);
   });
 
-  test('refuses to take back a committed transaction, as Kafka never would', async () => {
+  test('does not roll back a committed transaction, because Kafka never would', async () => {
     const broker = await oneBroker(TOPICS);
     const { received } = await startService(broker, atomic, { autoCommit: false });
     await order(broker, 'a');
@@ -321,7 +321,7 @@ describe('redeliver(group)', () => {
   });
 });
 
-describe.each(TARGETS)('the building blocks on %s', (_, start) => {
+describe.each(TARGETS)('hold and rebalance on %s', (_, start) => {
   test('a held write has no effect until it is released', async () => {
     const broker = await start(TOPICS);
     await startService(broker, awaitsSend);
@@ -335,7 +335,7 @@ describe.each(TARGETS)('the building blocks on %s', (_, start) => {
     expect(values(await broker.messages('invoices', LONG_TIMEOUT))).toEqual(['a']);
   });
 
-  test('a dropped commit and a rebalance bring a record again', async () => {
+  test('a dropped commit and a rebalance redeliver a record', async () => {
     const broker = await start(TOPICS);
     const { received } = await startService(broker, awaitsSend);
     await order(broker, 'a');
@@ -368,7 +368,7 @@ test('a hold that hits nothing fails its wait and the test', async () => {
   await expect(broker.rebalance('billing', { timeout: 0 })).rejects.toThrow('no running member');
 });
 
-test('while a hold keeps a member busy, the errors say what to do about a hold', async () => {
+test('while a hold blocks a member, the errors mention the hold', async () => {
   const broker = await oneBroker(TOPICS);
   await startService(broker, awaitsSend);
   const hold = await broker.hold({ api: 'OffsetCommit' });

@@ -17,7 +17,7 @@ test.each([[[]], [[got('billing', 0)]]])('a run that repeats nothing fails: %j',
   });
 });
 
-test('each chosen group must have got a record twice, from any of the brokers', () => {
+test('each chosen group must have received a record twice, from any of the brokers', () => {
   const all = [got('billing', 0), got('billing', 1), got('mail', 0)];
   expect(summarize(all, ['billing']).isFailure).toBe(false);
   expect(summarize(all, ['billing', 'mail', 'typo'])).toEqual({

@@ -28,7 +28,7 @@ test.each([false, true])(
   },
 );
 
-test('it answers while this process is blocked, and keeps its data across kill and stop', async () => {
+test('it responds while this process is blocked, and keeps its data across kill and stop', async () => {
   const dataDir = mkdtempSync(join(tmpdir(), 'ottla-child-'));
   const lines: string[] = [];
   const onLog = (line: string) => void lines.push(line);
@@ -104,7 +104,7 @@ test.each([
   ['forgets to stop it', `${START}.then(() => console.log('done'))`],
   ['gets SIGKILL', `${START}.then(() => { console.log('done'); ${KILL}; })`],
   ['gets SIGKILL during the start', `${START}; console.log('done'); ${KILL}`],
-])('the child ends if its parent %s', async (_, script) => {
+])('the child exits if its parent %s', async (_, script) => {
   const parent = spawn(process.execPath, ['-e', script]);
   let printed = '';
   for (const stream of [parent.stdout, parent.stderr]) {

@@ -17,7 +17,7 @@ import { join } from 'node:path';
 import { ROOT } from '../../support/root';
 import { sourceMatcher } from '../../support/source-patterns';
 
-/** Prints what the process has loaded when it ends. */
+/** Prints what the process has loaded when it exits. */
 const SPY = `
   const fs = require('node:fs');
   const vm = require('node:vm');
@@ -150,17 +150,17 @@ test('`ottla start --test` loads only the parts for its broker and its control p
   expect(unwanted.filter((module) => builtins.includes(module))).toEqual([]);
 });
 
-describe('a start without any fsync', () => {
-  test.each(['startBroker', 'startCluster'])('is that of %s()', (start) => {
+describe('a startup without any fsync', () => {
+  test.each(['startBroker', 'startCluster'])('applies to %s()', (start) => {
     const program = `require('./index.js').${start}({ topics: ['t'] }).then(report);`;
     expect(run(program).syncs).toBe(0);
   });
 
-  test.each(['start --test', 'start --memory --port=0'])('is that of `ottla %s`', (line) => {
+  test.each(['start --test', 'start --memory --port=0'])('applies to `ottla %s`', (line) => {
     expect(startCommand(line.split(' ')).syncs).toBe(0);
   });
 
-  test('is not that of a node with a directory', () => {
+  test('does not apply to a node with a data directory', () => {
     expect(startCommand().syncs).toBeGreaterThan(0);
   });
 });
@@ -171,7 +171,7 @@ test('a lazy part refuses to work with the main file of another build', () => {
 });
 
 describe('the library', () => {
-  test('saves its code for later processes, which replace it only if it is damaged', () => {
+  test('saves its code for later processes, which replace it only if it is corrupt', () => {
     const files = () => caches().map((name) => statSync(join(dist, name)).mtimeMs);
     expect(startLibrary().scripts).toEqual({ 'library.js': false });
     const saved = files();

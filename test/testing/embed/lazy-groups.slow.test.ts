@@ -52,7 +52,7 @@ test('the worker thread loads the tasks of these groups when it gets the first o
   }
 });
 
-test('a broker loads no code of a kind of group before a client uses that kind', async () => {
+test('a broker loads no code for a group type before a client uses that type', async () => {
   const settings = { 'offsets.topic.num.partitions': 1, 'transaction.state.log.num.partitions': 1 };
   const broker = await startBroker({ topics: ['t', 'u'], settings, console: true });
   const { port } = broker;

@@ -17,7 +17,7 @@ beforeAll(async () => {
 });
 afterAll(() => cluster.stop());
 
-test('requests between nodes meet no faults and are not in the journal', async () => {
+test('requests between nodes bypass faults and are not in the journal', async () => {
   await cluster.inject({ resetConnection: true });
   await cluster.produce('replicated', withValues('a'), LONG_TIMEOUT);
   expect(await cluster.requests()).toEqual([]);

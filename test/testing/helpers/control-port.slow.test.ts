@@ -235,7 +235,7 @@ test('connectBroker explains a wrong address, a wrong token and a stopped broker
   await expect(remote.groups()).rejects.toThrow('Is the broker still running?');
 });
 
-test('connectBroker refuses another version of the control API', async () => {
+test('connectBroker rejects another version of the control API', async () => {
   const other = createServer((_, response) => response.end('{"apiVersion":2,"version":"9.0.0"}'));
   await once(other.listen(0, '127.0.0.1'), 'listening');
   const url = `http://127.0.0.1:${(other.address() as AddressInfo).port}`;

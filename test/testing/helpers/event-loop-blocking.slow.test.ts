@@ -1,4 +1,7 @@
-/** The helpers run on the broker's thread, so no turn of theirs may look into all messages. */
+/**
+ * The helpers run on the broker's thread, so they must not scan all messages in one turn of the
+ * event loop.
+ */
 import { type MessagesOptions, type RunningBroker, startBroker } from '../../../src';
 import { LONG_TIMEOUT, ONCE } from './support';
 
@@ -48,7 +51,7 @@ describe.each(['avro', 'json'])('%s', (topic) => {
   test.each<[string, MessagesOptions]>([
     ['fields', { where: { value: { note: 'coffee', tags: ['b'] } } }],
     ['a function', { as: 'json', where: () => false }],
-  ])('a search with %s that finds nothing takes turns', async (_, options) => {
+  ])('a search with %s that finds nothing yields to the event loop', async (_, options) => {
     const search = async () => {
       expect(await broker.messages(topic, options)).toEqual([]);
       const wait = broker.waitForMessages(topic, 1, { ...options, ...ONCE });
@@ -57,7 +60,7 @@ describe.each(['avro', 'json'])('%s', (topic) => {
     expect(await mostInOneTurn('parse', search)).toBeLessThan(COUNT);
   });
 
-  test('the control port writes its answer in turns', async () => {
+  test('the control port yields to the event loop while it writes a response', async () => {
     const read = async () => {
       const response = await fetch(`${broker.controlUrl}/messages`, {
         method: 'POST',

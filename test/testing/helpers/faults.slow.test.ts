@@ -85,7 +85,7 @@ test.each<Fault>([
   expect((await broker.faults()).filter((event) => event.id === id)).toHaveLength(2);
 });
 
-test('an error for one topic spares the others in the same request', async () => {
+test('an error for one topic skips the others in the same request', async () => {
   const channel = await channelTo(broker);
   await broker.inject({ api: 'Produce', topic: 'other', error: 'NOT_ENOUGH_REPLICAS' });
   const { responses } = await channel.request(Produce, 9, produceTo('other', topic));

@@ -1,6 +1,7 @@
 /**
- * A guess never makes a wait fail, and never hides what is proven. All connections here have the
- * same client id, so nothing but their requests tells them apart.
+ * The broker must guess which group sent a Fetch. A guess must never fail a wait or hide proven
+ * facts. All connections here have the same client id, so nothing but their requests tells them
+ * apart.
  */
 import { type RunningBroker, startBroker } from '../../../src';
 import {
@@ -67,7 +68,7 @@ async function member(name: string) {
           },
         ],
       }),
-    /** Asks on its own connection, as KafkaJS does. */
+    /** Sends the request on its own connection, as KafkaJS does. */
     lookUp(which: 'earliest' | 'latest') {
       const timestamp = which === 'latest' ? -1n : -2n;
       const partitions = [0, 1].map((partitionIndex) => ({ partitionIndex, timestamp }));
@@ -81,7 +82,7 @@ async function member(name: string) {
   };
 }
 
-/** A new connection fetches partition 0 at the offset. Resolves with a function to go on. */
+/** A new connection fetches partition 0 at the offset. Resolves with a function to continue. */
 async function fetcher(first: number, indexes = [0, 1]) {
   const channel = await channelTo(broker);
   const fetch = (offset: number) => {

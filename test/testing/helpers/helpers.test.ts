@@ -86,7 +86,7 @@ describe.each(['in this process', 'over the control port'])('%s, with TLS and AC
     );
   });
 
-  test('a wait that times out says what was there', async () => {
+  test('a wait that times out reports the last state', async () => {
     await expect(helpers.waitForMessages(topic, 1, ONCE)).rejects.toThrow(
       `0 of 1 message; topic ${topic} does not exist`,
     );

@@ -39,7 +39,7 @@ test.each([
   ['values', [{ value: Buffer.alloc(20 * MIB) }]],
   ['records', Array(50_000).fill({})],
   ['headers', [{ headers: Array(100_000).fill({ key: '', value: null }) }]],
-])('messages() refuses %s that would fill the memory', async (topic, entries) => {
+])('messages() rejects %s that would fill the memory', async (topic, entries) => {
   await write(topic, entries);
   await write(topic, entries);
   const count = (from = {}) => broker.messages(topic, { from }).then(({ length }) => length);

@@ -111,7 +111,7 @@ describe.each(['local', 'remote'])('%s helpers', (kind) => {
     await expect(expect(broker).not.toHaveMessage('orders', { value }, NOW)).rejects.toThrow(text);
   });
 
-  test('a function that needs the fields is told to ask for them', async () => {
+  test('a predicate that reads fields gets a hint to use as: json', async () => {
     const where = ({ value }: { value: unknown }) => (value as typeof order).id === BIG;
     await expect(broker.messages('orders', { where })).rejects.toThrow("{ as: 'json' }");
     expect(await broker.messages('orders', { where, as: 'json' })).toHaveLength(1);

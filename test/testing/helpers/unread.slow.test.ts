@@ -86,7 +86,7 @@ test.each<[string, () => Promise<unknown>]>([
   ],
   ['a KIP-848 member', () => subscribe([name, later])],
   ['a KIP-848 member with a pattern', () => subscribe([name], `${name}-l.*`)],
-])('a topic counts that is created after the assignment of %s', async (_who, join) => {
+])('counts a topic that is created after the assignment of %s', async (_who, join) => {
   await join();
   await broker.produce(`other-${later}`, withValues('a'));
   const { partitions } =
@@ -96,14 +96,14 @@ test.each<[string, () => Promise<unknown>]>([
   await expectWait(`${later}-0: not assigned yet`);
 });
 
-test('a partition counts that is added after the assignment', async () => {
+test('counts a partition that is added after the assignment', async () => {
   await subscribeClassic([name]);
   await broker.waitForLag(name, 0, LONG_TIMEOUT);
   await addPartitions(client, name, 2);
   await expectWait(`${name}-1: not assigned yet`);
 });
 
-test('nothing is certain during a rebalance', async () => {
+test('the unread count is unknown during a rebalance', async () => {
   const sync = await joinClassic(encodeSubscription({ topics: [name] }));
   await expectWait('state CompletingRebalance, unread unknown');
   await sync();

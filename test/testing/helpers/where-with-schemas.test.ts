@@ -1,4 +1,4 @@
-/** What `where` finds and refuses in records with a schema. */
+/** What `where` finds and rejects in records with a schema. */
 import type { MessagePattern, MessagesOptions } from '../../../src';
 import type { ReadMessage } from '../../../src/testing/helpers/decoded';
 import { checkMessagesOptions, selectMessages } from '../../../src/testing/helpers/messages';
@@ -194,7 +194,7 @@ test('each version of a schema compares by its own types', () => {
   expect(count(versions, { id: 2, total: 12.5 })).toBe(0);
 });
 
-test('a text can stand for the whole JSON of a record', () => {
+test('a string can stand for the whole JSON of a record', () => {
   const only = [message('AVRO', record({ id: 'int', n: 'int' }), { id: 1, n: 2 })];
   expect(count(only, '{"id":1,"n":2}')).toBe(1);
   expect(count(only, '{"id":2,"n":2}')).toBe(0);
@@ -214,18 +214,18 @@ test('plain JSON among the records does not hide a mistake', () => {
 describe('without a schema', () => {
   const date = new Date(AT);
 
-  test.each([AT, Date.parse(AT)])('a Date for its moment as %j is a mistake', (at) => {
+  test.each([AT, Date.parse(AT)])('a Date that a message stores as %j is a mistake', (at) => {
     expect(() => count([plain({ at })], { at: date })).toThrow('in a message, not');
     expect(count([plain({ at })], { at: new Date(0) })).toBe(0);
   });
 
-  test('a time as a text is a mistake if a message has that moment in another spelling', () => {
+  test('a time as a string is a mistake if a message has the same time in another format', () => {
     const messages = [plain({ at: '2026-01-02T03:04:05Z' })];
     expect(() => count(messages, { at: '2026-01-02T03:04:05+00:00' })).toThrow('in a message, not');
     expect(count(messages, { at: '2026-01-02T03:04:06+00:00' })).toBe(0);
   });
 
-  test('a Date is no mistake if a header has its text, but it is if that has quotes', () => {
+  test('a Date is not a mistake if a header has its text, but it is if that has quotes', () => {
     const where = { key: 'other', headers: { at: date } };
     const find = (text: string) =>
       count([{ ...plain(1), headers: { at: Buffer.from(text) } }], null, { where });

@@ -131,7 +131,7 @@ describe.each(['in this process', 'over the control port'])('%s', (place) => {
     );
   });
 
-  test('nothing is a valid answer if the question is right', async () => {
+  test('a valid filter may match nothing', async () => {
     expect(await helpers.messages('orders', { from: { 0: 4 } })).toEqual([]);
     const where = ({ key }: { key: Buffer | null }) => key?.equals(Buffer.from('eve'));
     expect(await helpers.messages('orders', { where })).toEqual([]);
@@ -144,7 +144,7 @@ describe.each(['in this process', 'over the control port'])('%s', (place) => {
     ['orders', { where: (message) => message.headers.retry, as: 'string' }],
     ['orders', { where: ({ value }) => (value as { error?: string })?.error, as: 'json' }],
     ['mixed', { where: ({ value }) => !/broken|tea/.test(String(value)) }],
-  ])('other messages do not make a right question fail: %s, %p', async (topic, options) => {
+  ])('other messages do not make a valid filter fail: %s, %p', async (topic, options) => {
     expect(await helpers.messages(topic, options)).toEqual([]);
   });
 

@@ -32,7 +32,7 @@ test('with node:test, exactly the tests with an unused fault or hold, or a forgo
   expect(stdout).toMatch(/never hit a request.*Is an 'await' missing/s);
 }, 120_000);
 
-test('a hold ends with the test that has made it', () => {
+test('a hold ends with the test that created it', () => {
   const tests = `
     const { test } = require('node:test');
     const { Kafka } = require(${JSON.stringify(require.resolve('kafkajs'))});

@@ -177,7 +177,7 @@ test('a transactional id expires only after its producer has disconnected', asyn
   });
 });
 
-test('a partition remembers an idempotent producer for a day after its last record', async () => {
+test('a partition keeps the state of an idempotent producer for a day after its last record', async () => {
   const broker = await oneBroker();
   await broker.advanceTime('8d');
   await (await producerOf(broker)).send(toT('a'));
@@ -217,7 +217,7 @@ test('a new OAuth token is valid although the clock of the broker is past its ex
   expect(await admin.listTopics()).toEqual(['t']);
 });
 
-test('a duration is a number of milliseconds or a text with units', () => {
+test('a duration is a number of milliseconds or a string with units', () => {
   expect([0, 250, '5ms', '1.5s', '1h 30m', '1w1d'].map(parseDuration)).toEqual([
     0,
     250,

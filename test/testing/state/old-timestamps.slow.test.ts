@@ -36,7 +36,7 @@ test.each(TARGETS)('on %s, an old record stays for 7 days after its append', asy
   expect(await contents(target)).toEqual(['0:third']);
 });
 
-test('the periodic check spares old records, also in a segment that has rolled', async () => {
+test('the periodic check skips old records, also in a segment that has rolled', async () => {
   const broker = await oneBroker({
     topics: ['t', { topic: 'short', settings: { 'retention.ms': DAY_MS } }],
     settings: { 'log.retention.check.interval.ms': 10 },

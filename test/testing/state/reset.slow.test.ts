@@ -84,7 +84,7 @@ describe('after a reset', () => {
     await producer.send(toT('b'));
   });
 
-  test('a crash brings back no old records of a topic whose offsets go on', async () => {
+  test('a crash brings back no old records of a topic whose offsets continue', async () => {
     const broker = await oneBroker(withDir());
     await consumerOf(broker);
     await broker.produce('t', messages(...'ab'));
@@ -143,7 +143,7 @@ describe('after a reset', () => {
   });
 });
 
-test('reset and restore take back topics, settings, ACLs, quotas and users', async () => {
+test('reset and restore roll back topics, settings, ACLs, quotas and users', async () => {
   const broker = await oneBroker({
     topics: [
       { topic: 't', settings: { 'retention.ms': 5 } },
@@ -255,7 +255,7 @@ describe('a snapshot', () => {
     expect(await contents(broker)).toEqual(['1:kept', '4:commit', '8:later']);
   });
 
-  test('is forgotten when 100 others were used after it', async () => {
+  test('is evicted when 100 others were used after it', async () => {
     const broker = await oneBroker();
     const [used, unused] = [await broker.snapshot(), await broker.snapshot()];
     await broker.restore(used);

@@ -49,7 +49,7 @@ test('what a reset has removed is a gap for a consumer, but what DeleteRecords r
   expect([await again(1), await again(4)]).toEqual(Array(2).fill('OFFSET_OUT_OF_RANGE'));
 });
 
-test('offsets go on only in the topics in which a running consumer has a position', async () => {
+test('offsets continue only in the topics in which a running consumer has a position', async () => {
   const names = ['fetched', 'looked-up', 'described', 'unused'];
   const settings = { 'cleanup.policy': 'compact' };
   const broker = await oneBroker({ topics: names.map((topic) => ({ topic, settings })) });
@@ -102,7 +102,7 @@ test('topics stay with their partitions and settings, unless the option deletes 
   await broker.reset();
   expect(await topics()).toEqual(['automatic:1', 'created:3', 'read:1', 't:1']);
   expect(await contents(broker, 'created')).toEqual([]);
-  // Only a compacted topic refuses this.
+  // Only a compacted topic rejects this.
   await expect(broker.produce('created', messages('no key'))).rejects.toThrow('INVALID_RECORD');
   await expect(broker.createTopics(['created'])).rejects.toThrow('deleteTopics');
   await broker.reset({ deleteTopics: true });

@@ -62,7 +62,7 @@ describe.each(TARGETS)('on %s', (_name, start) => {
     await target.waitForGroup('g', LONG_TIMEOUT);
     await exchange(target, received, 'a');
     consumer.pause([{ topic: 't' }]);
-    // The Fetch that is under way may still bring the first record.
+    // The Fetch that is in progress may still bring the first record.
     await target.produce('t', messages('x'), LONG_TIMEOUT);
     await target.reset();
     await target.produce('t', messages(...'yz'), LONG_TIMEOUT);
@@ -75,7 +75,7 @@ describe.each(TARGETS)('on %s', (_name, start) => {
     expect([received.filter((value) => value !== 'x'), errors]).toEqual([[...'bc'], []]);
   });
 
-  test('an open transaction goes on without its old records and offsets', async () => {
+  test('an open transaction continues without its old records and offsets', async () => {
     const target = await start();
     const producer = await producerOf(target, { transactionalId: 'x' });
     const first = await producer.transaction();
@@ -99,7 +99,7 @@ describe.each(TARGETS)('on %s', (_name, start) => {
   });
 });
 
-test('the transaction of a producer that has ended leaves nothing behind', async () => {
+test('the transaction of a disconnected producer leaves nothing behind', async () => {
   const broker = await oneBroker();
   const ended = await producerOf(broker, { transactionalId: 'x' });
   await (await ended.transaction()).send(toT('old'));
@@ -170,7 +170,7 @@ describe('a member of a KIP-848 group', () => {
     expect(await heartbeat(epoch)).toMatchObject({ errorCode: 25 });
   });
 
-  test('is removed if its client has ended without leaving, and its group with the last one', async () => {
+  test('is removed if its client exited without leaving, and its group with the last one', async () => {
     const broker = await oneBroker();
     const members = [await join(broker, 'a'), await join(broker, 'b')];
     for (const left of [['b'], []]) {
@@ -201,7 +201,7 @@ describe('a member of a KIP-848 group', () => {
     expect(await memberIds(broker)).toEqual(['m']);
   });
 
-  test('that was cut off and leaves during the reset keeps a commit for its return', async () => {
+  test('that was disconnected and leaves during the reset keeps a commit for its return', async () => {
     const broker = await oneBroker();
     const { heartbeat } = await join(broker, 'm');
     await eventually(async () => (await heartbeat(0)).assignment?.topicPartitions.length === 1);
@@ -282,7 +282,7 @@ test.each([false, true])(
   },
 );
 
-test('a restore takes back what a busy handler still writes', async () => {
+test('a restore rolls back what a busy handler still writes', async () => {
   const broker = await oneBroker({ topics: ['t', 'out'] });
   const snapshot = await broker.snapshot();
   let restored: Promise<void> | undefined;

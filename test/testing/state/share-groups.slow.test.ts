@@ -69,7 +69,7 @@ async function memberOf(target: Helpers, topics = ['t']) {
       isDone = true;
     });
     const received: Delivery[] = [];
-    // A real client goes on after any error of a partition. This one would hide it by retrying.
+    // A real client continues after any error of a partition. This one would hide it by retrying.
     const fetching = async () => {
       while (!isDone) received.push(...(await consumer.fetch()));
     };
@@ -198,7 +198,7 @@ describe.each(ALL)('on %s', (_, start) => {
     await fetchDuring(target.waitForGroup('g', LONG_TIMEOUT));
   });
 
-  test('a member goes on after its leader and its coordinator have moved', async () => {
+  test('a member continues after its leader and its coordinator have moved', async () => {
     const target = await start();
     const { consumer, receive } = await memberOf(target);
     await target.produce('t', messages('a'));
@@ -256,7 +256,7 @@ test('a group that starts at the earliest offset has skipped nothing', async () 
   await broker.waitForLag('g', 0, LONG_TIMEOUT);
 });
 
-test('when advanceTime resolves, a record without attempts has its dead letter', async () => {
+test('when advanceTime resolves, a record at its delivery limit has its dead letter', async () => {
   const topics = [
     't',
     { topic: 'dlq.t', settings: { 'errors.deadletterqueue.group.enable': true } },
@@ -277,7 +277,7 @@ test('when advanceTime resolves, a record without attempts has its dead letter',
 describe('an injected error', () => {
   const error = 'NOT_LEADER_OR_FOLLOWER';
 
-  test('in ShareFetch locks nothing in its topic, and spares other topics', async () => {
+  test('in ShareFetch locks nothing in its topic, and skips other topics', async () => {
     const broker = await oneBroker({ settings, topics: ['t', 'u'] });
     const { receive } = await memberOf(broker, ['t', 'u']);
     const fault = await broker.inject({ api: 'ShareFetch', group: 'g', topic: 't', error });
@@ -328,7 +328,7 @@ describe('an injected error', () => {
     expect(await unread(broker)).toBe(0);
   });
 
-  test('in ShareGroupHeartbeat makes the member join again', async () => {
+  test('in ShareGroupHeartbeat makes the member rejoin', async () => {
     const broker = await oneBroker({ settings });
     const { fetchDuring } = await memberOf(broker);
     const filter = { api: 'ShareGroupHeartbeat', group: 'g' } as const;

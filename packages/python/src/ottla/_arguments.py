@@ -30,7 +30,7 @@ def milliseconds(name: str, duration: object, limit: float = 600) -> int | None:
     if not isinstance(duration, (int, float)) or duration is True or not 0 <= duration < math.inf:
         raise ArgumentError(f"{name} must be seconds or a timedelta, at least 0, not {duration!r}.")
     if duration > limit:
-        advice = f"Write {name}={duration / 1000:g}, or timedelta(seconds={duration}) if you mean it."
+        advice = f"Write {name}={duration / 1000:g}, or timedelta(seconds={duration}) if intended."
         raise ArgumentError(
             f"{name} is in seconds, but {duration} looks like milliseconds. {advice}"
         )
@@ -55,7 +55,7 @@ def to_json(given: Any, path: str, allows_bytes: bool = True) -> str:
     if value is None or isinstance(value, (str, int, float)):
         return json.dumps(value, ensure_ascii=False)
     if isinstance(value, Decimal):
-        # The broker reads a fraction in `where` as a float, but a text with all its digits.
+        # The broker reads a fraction in `where` as a float, but a string with all its digits.
         if path.startswith("where") and value == int(value):
             return str(int(value))
         is_rounded = path.startswith("where") and Decimal(str(float(value))) != value

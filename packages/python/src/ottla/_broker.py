@@ -52,7 +52,7 @@ Where = Union[Mapping[str, object], Callable[[Message], object], None]
 Isolation = Literal["read_committed", "read_uncommitted"]
 _API_VERSION = 1
 _ERRORS = {400: ArgumentError, 409: FailedError, 413: ArgumentError, 504: WaitTimeoutError}
-# These go on as long as a service makes progress, for example with its second deliveries.
+# These continue as long as a service makes progress, for example with its second deliveries.
 _WITHOUT_TIMEOUT = (
     *("messages", "waitForMessages", "expectMessages", "waitForLag", "checkFaults"),
     *("redeliver", "redeliveries", "rebalance", "startCheck", "continueCheck"),
@@ -110,8 +110,8 @@ class Broker:
     ) -> Broker:
         """Starts a broker in memory. Use it in `with`, or call `stop()`. Raises NotRunningError.
 
-        The options are those of `ottla exec --help`, and `args` takes any of them as command-line arguments.
-        `topics` are texts like "orders:6". `registry` can be the URL of another schema registry.
+        The options are those of `ottla exec --help`, and `args` takes any of them as arguments.
+        `topics` are strings like "orders:6". `registry` can be the URL of another schema registry.
         `users` are names, which get passwords. `export` adds variable names to `env`.
         `redeliver` gives all groups, or the named ones, each record twice. `stop()` then prints
         what was repeated, and raises FailedError if nothing was. If nobody stops the broker, Python
@@ -511,7 +511,7 @@ class Broker:
     def rebalance(self, group: str, *, wait: bool = True, timeout: Seconds = None) -> Group:
         """Expires each member's session, so that the group continues at its committed offsets.
 
-        With `wait`, it returns when they have joined again. `timeout` is 45 seconds by default.
+        With `wait`, it returns when they have rejoined. `timeout` is 45 seconds by default.
         """
         if wait:
             _must_not_block("rebalance")
@@ -556,12 +556,12 @@ class Broker:
         return str(self._call("snapshot")["id"])
 
     def restore(self, snapshot: str) -> None:
-        """Returns to a snapshot, and waits until running consumers have joined again."""
+        """Returns to a snapshot, and waits until running consumers have rejoined."""
         _must_not_block("restore")
         self._call("restore", snapshot={"id": snapshot})
 
     def advance_time(self, duration: float | timedelta | str, *, sessions: bool = False) -> None:
-        """Moves the broker's clock by seconds, or by a text like "8d", so that old data expires.
+        """Moves the broker's clock by seconds, or by a string like "8d", so that old data expires.
 
         With `sessions`, the members of groups time out too.
         """
@@ -734,7 +734,7 @@ def _awaitable(
         async def wait() -> T:
             self._unawaited.pop(future, None)
             future.set_running_or_notify_cancel()
-            # In the loop's own small pool of threads, waits could hold up the service.
+            # In the loop's own small pool of threads, waits could block the service.
             threading.Thread(target=work, args=[asyncio.get_running_loop()], daemon=True).start()
             return await asyncio.wrap_future(future)
 

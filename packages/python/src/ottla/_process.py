@@ -30,7 +30,7 @@ def command(*arguments: str) -> list[str]:
     name = os.environ.get("OTTLA_NODE") or str(own)
     node = shutil.which(name)
     if node is None:
-        raise NotRunningError(f"Cannot find the executable {name}. Set OTTLA_NODE to the path of Node.js.")
+        raise NotRunningError(f"No executable {name}. Set OTTLA_NODE to the path of Node.js.")
     return [node, str(Path(__file__).parent / "_app" / "dist" / "ottla.js"), *arguments]
 
 

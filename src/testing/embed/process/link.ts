@@ -8,7 +8,9 @@ export class ProcessLink implements Link, LinkOwner {
   #remote = { address: '', port: 0 };
   /** The calls and events that were queued while the link was blocked. */
   #held: (() => void)[] = [];
-  /** The socket requests the buffer for its first read immediately, even if there is no owner yet. */
+  /**
+   * The socket requests the buffer for its first read immediately, even if there is no owner yet.
+   */
   #firstByte: Uint8Array | undefined;
   #isPaused = false;
   #isDestroyed = false;

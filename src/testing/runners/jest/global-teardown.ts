@@ -2,7 +2,7 @@
 import { endRun } from '../redelivery-run';
 import type { SetupGlobals } from './global-setup';
 
-/** Stops the brokers of the global set-up. With `redeliver`, it first judges the run. */
+/** Stops the brokers of the global setup. With `redeliver`, it first judges the run. */
 export default async function globalTeardown(): Promise<void> {
   const { ottlaBrokers = [], ottlaRun } = globalThis as SetupGlobals;
   await endRun(ottlaRun, ...ottlaBrokers);

@@ -2,11 +2,11 @@
 import type { RunnerOptions } from '../../../index';
 import { connectTo, resetForFile, setCurrentBroker } from '../test-broker';
 
-// Jest waits for a set-up file only if the whole module is a function.
+// Jest waits for a setup file only if the whole module is a function.
 module.exports = async (): Promise<void> => {
   const { ottla: options } = globalThis as { readonly ottla?: RunnerOptions };
   const { OTTLA_JEST_BROKERS = '[]', OTTLA_JEST_TIMEOUT, JEST_WORKER_ID } = process.env;
-  // The user's own set-up files run later, so their `jest.setTimeout` wins.
+  // The user's own setup files run later, so their `jest.setTimeout` wins.
   if (OTTLA_JEST_TIMEOUT) require('@jest/globals').jest.setTimeout(Number(OTTLA_JEST_TIMEOUT));
   const env = JSON.parse(OTTLA_JEST_BROKERS)[options?.shared ? 0 : Number(JEST_WORKER_ID) - 1];
   if (env === undefined) {

@@ -10,7 +10,7 @@ declare module 'vitest' {
 
 /**
  * Importing this file calls it. With `isolate: false`, Vitest loads the file only once for several
- * test files. Then call it in a set-up file, so that each test file notices a missing `await`.
+ * test files. Then call it in a setup file, so that each test file notices a missing `await`.
  */
 export function addMatchers(): void {
   expect.extend(matchers);

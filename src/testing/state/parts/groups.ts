@@ -143,7 +143,7 @@ function write(coordinator: Coordinator, all: readonly GroupRecord[]): Promise<u
   return writes;
 }
 
-/** Changes the state at once, and resolves when the records are committed. */
+/** Changes the state immediately, and resolves when the records are committed. */
 async function applyDecision({ runner }: Coordinator, decision: GroupDecision): Promise<void> {
   const result = await runner.request((ticket) => combine([decision, respond(ticket, undefined)]));
   if (result.kind === 'response') return;

@@ -53,8 +53,8 @@ export function createParts(nodes: RunningNodes, cluster: TestCluster): StatePar
 }
 
 /**
- * Declares which part restores each service of a node and each field of the metadata. A new coordinator
- * is a new service, so it does not compile until it has a row here.
+ * Declares which part restores each service of a node and each field of the metadata. A new
+ * coordinator is a new service, so it does not compile until it has a row here.
  */
 // biome-ignore format: a table
 ({

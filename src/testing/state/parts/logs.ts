@@ -91,7 +91,7 @@ export const logsPart = (nodes: RunningNodes, cluster: TestCluster): StatePart<S
       const key = keyOf(replica);
       const endOffset = ends.get(key);
       if (endOffset !== undefined) continueLog(replica, endOffset, saved.get(key), nowMs);
-      // A log that has only seen a producer's marker would refuse its next sequence number.
+      // A log that has only seen a producer's marker would reject its next sequence number.
       for (const state of producers.get(key) ?? []) {
         replica.log?.producers.put({
           ...state,

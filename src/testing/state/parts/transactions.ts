@@ -1,6 +1,7 @@
 /**
- * The transactions. A reset aborts the open ones whose producers have disconnected. All transactional ids
- * keep their epochs, or a running producer would get a fatal error. So there is nothing to save.
+ * The transactions. A reset aborts the open ones whose producers have disconnected. All
+ * transactional ids keep their epochs, or a running producer would get a fatal error. So there is
+ * nothing to save.
  */
 import { OperatorError } from '../../../base/operator-error';
 import { after } from '../../../base/times';

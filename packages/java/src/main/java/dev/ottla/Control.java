@@ -18,7 +18,7 @@ final class Control {
     private static final int API_VERSION = 1;
     /** How much longer than its own timeout a method may take before we give up on the broker. */
     private static final int GRACE_PERIOD_MS = 60_000;
-    /** These go on as long as a service makes progress, for example with its second deliveries. */
+    /** These continue as long as a service makes progress, for example with its second deliveries. */
     private static final Set<String> WITHOUT_TIMEOUT = Set.of("messages", "waitForMessages", "expectMessages", "waitForLag",
             "checkFaults", "redeliver", "redeliveries", "rebalance", "startCheck", "continueCheck");
 
@@ -57,7 +57,7 @@ final class Control {
                     case 400, 413 -> throw new IllegalArgumentException(error);
                     case 401 -> throw new IllegalArgumentException(url + " rejected the token.");
                     case 409, 504 -> throw new AssertionError(error);
-                    default -> throw new IllegalStateException(method + ": " + url + " returned HTTP status " + status + ". " + error);
+                    default -> throw new IllegalStateException(method + ": " + url + " returned HTTP " + status + ". " + error);
                 }
             }
         } catch (IOException error) {

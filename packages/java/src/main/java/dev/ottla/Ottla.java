@@ -277,7 +277,8 @@ public final class Ottla implements AutoCloseable {
     }
 
     /**
-     * Checks that a running service keeps its guarantee. It delays and fails the service's writes and discards its commits, so the service may have stopped afterwards.
+     * Checks that a running service keeps its guarantee. It delays and fails the service's writes and discards its
+     * commits, so the service may have stopped afterwards.
      *
      * @throws AssertionError with a timeline if the service loses or repeats messages, and if the check is inconclusive
      */
@@ -348,7 +349,7 @@ public final class Ottla implements AutoCloseable {
         public void close() { release(); }
     }
 
-    /** Expires the session of each member, and waits until they have joined again. They continue at the committed offsets. */
+    /** Expires the session of each member, and waits until they have rejoined. They continue at the committed offsets. */
     public Group rebalance(String group) { return rebalance(group, true); }
 
     /** Without {@code wait}, it returns as soon as the sessions have ended. Use that if a hold blocks a member. */

@@ -41,7 +41,7 @@ public @interface OttlaTest {
      */
     boolean redeliver() default false;
 
-    /** The same for only these groups. The run fails if one of them has got nothing twice. */
+    /** The same for only these groups. The run fails if one of them has received nothing twice. */
     String[] redeliverGroups() default {};
 
     /** Further options of {@code ottla exec}, such as {@code "--port=9092"}. */

@@ -78,7 +78,7 @@ public @interface EmbeddedOttla {
      */
     boolean redeliver() default false;
 
-    /** The same for only these groups. The run fails if one of them has got nothing twice. */
+    /** The same for only these groups. The run fails if one of them has received nothing twice. */
     String[] redeliverGroups() default {};
 
     /** Empties all topics before each test. Listeners keep running, and get what is written afterwards. */
