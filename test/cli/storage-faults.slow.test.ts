@@ -68,7 +68,7 @@ test('a broker that cannot write exits with 1, and has all acknowledged records 
     for (; ; acknowledged++) await topic.writeToAll(`<${acknowledged}>`.padEnd(20_000));
   };
   await expect(fill()).rejects.toThrow();
-  await expectExit(1, /^ottla: This node cannot work without .*EFBIG.*Make room/);
+  await expectExit(1, /^ottla: This node cannot work without .*EFBIG.*Free up space/);
   await start('-n 1024');
   expect(await topicOf('full').countPartitionsWith(`<${acknowledged - 1}>`)).toBe(1);
 });

@@ -115,7 +115,7 @@ export async function formatDirs(
     const files: string[] = [];
     if (hasBootstrap) {
       const logDir = `${dir}/${METADATA_PARTITION}`;
-      changedDirs.push(...createDir(disk, logDir), logDir);
+      changedDirs.push(...makeDir(disk, logDir), logDir);
       files.push(writeBootstrap(platform, logDir, records, features, voters));
     }
     // The fsyncs need no order, but they must precede `meta.properties`.
@@ -262,7 +262,7 @@ function writeBootstrap(
  */
 function createDir(disk: Disk, path: string): string[] {
   const parents = changedParents(disk, path);
-  disk.createDir(path);
+  disk.makeDir(path);
   return parents;
 }
 

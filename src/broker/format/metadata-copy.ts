@@ -43,6 +43,6 @@ export async function takeOverMetadata(disk: Disk, logDir: string, nodeId: NodeI
   const dir = `${logDir}/${METADATA_PARTITION}`;
   const epoch = readQuorumState(disk, dir)?.epoch ?? 0;
   const state = { epoch, leaderId: undefined, voted: undefined, voters: [nodeId], kraftVersion: 0 };
-  disk.createDir(dir);
+  disk.makeDir(dir);
   await disk.replace(`${dir}/${QUORUM_STATE_FILE}`, encodeQuorumState(state));
 }
