@@ -1,4 +1,4 @@
-/** Questions about host names and IP addresses that need no network. */
+/** Helpers for host names and IP addresses that do not use the network. */
 
 export const isLoopback = (host: string): boolean =>
   /^(localhost|(::ffff:)?127\.[\d.]+|[0:]*:0*1)$/i.test(host);

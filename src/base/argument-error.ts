@@ -1,4 +1,4 @@
-/** The error for a wrong argument of the public API. */
+/** The error for an invalid argument of the public API. */
 
 /**
  * The caller sees a TypeError that says what the argument must be. The class lets the control port

@@ -1,18 +1,18 @@
-/** Finds the name that a person meant who made a typing error. */
+/** Finds the name that was probably meant by a misspelled one. */
 
 /** The candidate that is spelled most like `name`, ignoring case. */
 export function closest(name: string, candidates: readonly string[]): string {
   const typed = name.toLowerCase();
   const distances = candidates.map((candidate) => {
     const one = candidate.toLowerCase();
-    // People often type only the start of a name. That counts as fewer than two typing errors.
+    // Users often type only a prefix of a name. That counts as fewer than two edits.
     // The more of the name they have typed, the closer it is.
     return one.startsWith(typed) ? 2 - (2 * typed.length) / one.length : editDistance(typed, one);
   });
   return candidates[distances.indexOf(Math.min(...distances))] ?? '';
 }
 
-/** How many characters must be added, removed or replaced to turn one text into the other. */
+/** How many characters must be added, removed or replaced to turn one string into the other. */
 export function editDistance(from: string, to: string): number {
   let distances = Array.from({ length: to.length + 1 }, (_, length) => length);
   for (const [index, character] of [...from].entries()) {
@@ -29,7 +29,7 @@ export function editDistance(from: string, to: string): number {
 const SEPARATORS = /[._-]/g;
 
 /**
- * Whether two different names look like the same one with a typing error. Names that differ in a
+ * Whether two different names look like the same one with a typo. Names that differ in a
  * number or in a short word do not: `orders-1` and `orders-2`, or `orders-eu` and `orders-us`.
  */
 export function isTypo(name: string, other: string): boolean {
@@ -43,7 +43,7 @@ export function isTypo(name: string, other: string): boolean {
   const length = Math.max(word.length, meant.length);
   if (length < 4 || length > 40 || word.replace(/\D/g, '') !== meant.replace(/\D/g, ''))
     return false;
-  // Two letters that have changed places count as two edits.
+  // Two transposed letters count as two edits.
   const hasSameLetters = [...word].sort().join() === [...meant].sort().join();
   return editDistance(word, meant) <= (hasSameLetters || length >= 10 ? 2 : 1);
 }

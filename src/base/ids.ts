@@ -6,7 +6,7 @@ export type Offset = number;
 export type LeaderEpoch = number;
 /** The id of a broker or controller. */
 export type NodeId = number;
-/** The offset of a broker's registration record. Each start of a broker has a new one. */
+/** The offset of a broker's registration record. It changes with each restart. */
 export type BrokerEpoch = number;
 /** The controller assigns these ids in blocks; -1 means none. */
 export type ProducerId = number;

@@ -1,4 +1,4 @@
-/** Why a schema registry calls a schema incompatible, for the commands, helpers and console. */
+/** Extracts the reasons why a schema registry considers a schema incompatible. */
 
 /**
  * The sentences in the `messages` of a check. Confluent's API wraps each in braces, and follows the

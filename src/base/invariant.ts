@@ -1,13 +1,13 @@
 /** Checks for bugs in ottla itself. Invalid requests and failed system calls are not bugs. */
 
-/** Something that must always be true is false: ottla has a bug. */
+/** An invariant was violated, which is always a bug in ottla. */
 export class InvariantError extends Error {
   override readonly name = 'InvariantError';
 }
 
 /**
- * Throws if `condition` is false. `sentence` says what must be true. Also runs in production. The
- * caller builds the sentence even if all is well, so in hot code it must be a constant.
+ * Throws if `condition` is false. `sentence` states the invariant. Also runs in production. The
+ * caller builds the sentence even if the check passes, so in hot code it must be a constant.
  */
 export function invariant(condition: unknown, sentence: string): asserts condition {
   if (!condition) throw new InvariantError(sentence);

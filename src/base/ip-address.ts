@@ -1,4 +1,4 @@
-/** IP addresses as text. */
+/** Normalizes IP addresses. */
 
 /**
  * Returns the shortest form of an IP address, so that equal addresses are equal strings. Undefined

@@ -5,8 +5,8 @@ const DURATION = /^P(?=.)(?:(\d+)D)?(?:T(?=.)(?:(\d+)H)?(?:(\d+)M)?(?:(\d+(?:\.\
 const UNITS_MS = [86_400_000, 3_600_000, 60_000, 1000];
 
 /**
- * In whole milliseconds. Undefined if the text is no duration, or has a sign. As in Java's
- * `Duration`, days are the largest unit.
+ * Returns integer milliseconds, or undefined if `text` is not a duration, or has a sign. As in
+ * Java's `Duration`, days are the largest unit.
  */
 export function isoDurationMs(text: string): number | undefined {
   const amounts = DURATION.exec(text.replace(',', '.'))?.slice(1);

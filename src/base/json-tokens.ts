@@ -1,6 +1,6 @@
 /**
- * Reads JSON without changing it: numbers keep their digits, and keys their order and repetitions.
- * The console's page uses this file too, so it needs nothing of Node.js.
+ * Reads JSON without changing it: numbers keep their digits, and keys keep their order and
+ * duplicates. The console also runs this file in the browser, so it must not use Node.js APIs.
  */
 
 /** A value without children, or a bracket. */
@@ -18,7 +18,7 @@ export interface JsonToken {
   readonly hasComma: boolean;
 }
 
-/** Keys and indexes, from the root down. Null stands for any. */
+/** Keys and indexes, from the root down. Null is a wildcard. */
 export type JsonPath = readonly (string | null)[];
 
 export class NotJsonError extends Error {
@@ -111,8 +111,8 @@ export const isOpening = ({ text }: JsonToken): boolean => text === '{' || text 
 export const isClosing = ({ text }: JsonToken): boolean => text === '}' || text === ']';
 
 /**
- * The values at a path as they are in the source, and where each starts. A repeated key gives
- * several. Throws like `jsonTokens`, also after it has yielded values.
+ * The values at a path as they are in the source, and where each starts. A duplicate key yields
+ * several values. Throws like `jsonTokens`, also after it has yielded values.
  */
 export function* jsonAt(source: string, path: JsonPath): Generator<{ text: string; at: number }> {
   // How many of the open brackets are on the path, and where the innermost of them is.

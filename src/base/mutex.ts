@@ -4,12 +4,15 @@ export class Mutex {
   #last: Promise<void> = Promise.resolve();
   #tasks = 0;
 
-  /** Whether a task runs or waits. */
+  /** Whether a task is running or waiting. */
   get isLocked(): boolean {
     return this.#tasks > 0;
   }
 
-  /** Never calls `task` synchronously. Unlike with `SerialQueue`, its error fails no later task. */
+  /**
+   * Never calls `task` synchronously. Unlike with `SerialQueue`, its error does not fail later
+   * tasks.
+   */
   run<Result>(task: () => Promise<Result>): Promise<Result> {
     const result = this.#last.then(task);
     const unlock = (): void => {

@@ -1,6 +1,6 @@
 /**
- * The names of a record's fields, and conditions on them, as texts such as
- * `value.items[*].price >= 10`. The console's page uses this file too.
+ * Parses the names of a record's fields, and conditions on them, such as
+ * `value.items[*].price >= 10`. The console also runs this file in the browser.
  */
 import { ArgumentError } from './argument-error';
 import { isJsonNumber, type JsonPath } from './json-tokens';
@@ -9,7 +9,7 @@ export interface Field {
   readonly source: (typeof SOURCES)[number];
   /** The name of a header. */
   readonly name?: string;
-  /** The place inside the JSON of the key, the value or the header. Empty for all of it. */
+  /** The path inside the JSON of the key, the value or the header. Empty for all of it. */
   readonly path: JsonPath;
 }
 
@@ -18,7 +18,7 @@ export interface Condition {
   readonly operator: Operator;
   /** Without quotes. A time is in milliseconds since 1970. Empty for `exists` and `missing`. */
   readonly operand: string;
-  /** In quotes, `"15"` and `"null"` are only texts. */
+  /** In quotes, `"15"` and `"null"` are plain strings. */
   readonly isQuoted: boolean;
 }
 
@@ -54,7 +54,7 @@ export const hasOperand = (operator: Operator): boolean =>
 const isPosition = ({ source }: Pick<Field, 'source'>): boolean =>
   source === 'partition' || source === 'offset' || source === 'timestamp';
 
-/** The text that `parseField` reads. */
+/** The inverse of `parseField`. */
 export function fieldText({ source, name, path }: Field): string {
   const quoted = (step: string) => `[${JSON.stringify(step)}]`;
   const stepText = (step: string | null): string => {
@@ -70,7 +70,10 @@ export function fieldText({ source, name, path }: Field): string {
 export function parseField(text: string): Field {
   const { field, rest } = takeField(text);
   if (rest === '') return field;
-  throw wrong(text, 'Write a name with spaces or signs in brackets, as in value["first name"].');
+  throw invalidFilter(
+    text,
+    'Put a name with spaces or special characters in brackets, as in value["first name"].',
+  );
 }
 
 /** Throws an ArgumentError that says how to correct the text. */
@@ -78,17 +81,23 @@ export function parseCondition(text: string): Condition {
   const { field, rest } = takeField(text);
   const [taken, sign] = OPERATOR.exec(rest) ?? [];
   if (taken === undefined) {
-    throw wrong(text, `After ${fieldText(field)}, it needs one of ${OPERATORS.join(', ')}.`);
+    throw invalidFilter(
+      text,
+      `After ${fieldText(field)}, it needs one of ${OPERATORS.join(', ')}.`,
+    );
   }
   const operator = (sign === '==' ? '=' : sign) as Operator;
   const given = rest.slice(taken.length);
   if (hasOperand(operator) !== (given !== '')) {
-    const remedy = given === '' ? 'needs a value. An empty text is ""' : 'takes no value';
-    throw wrong(text, `The comparison ${operator} ${remedy}.`);
+    const hint = given === '' ? 'needs a value. Use "" for an empty string' : 'takes no value';
+    throw invalidFilter(text, `The comparison ${operator} ${hint}.`);
   }
   const isQuoted = given.startsWith('"');
   if (!isQuoted && /^['=<>~]|\s(and|or|&&|\|\|)\s/i.test(given)) {
-    throw wrong(text, 'A filter has one comparison. If this is a text, put it in double quotes.');
+    throw invalidFilter(
+      text,
+      'A filter has one comparison. If this is a string, put it in double quotes.',
+    );
   }
   const operand = isQuoted ? stringOf(given, text) : given;
   if (!isPosition(field)) return { field, operator, operand, isQuoted };
@@ -96,20 +105,23 @@ export function parseCondition(text: string): Condition {
   const number = isTime ? String(Date.parse(operand.replace(' ', 'T'))) : operand;
   if (operator === 'contains' || !isJsonNumber(number)) {
     const orTime = field.source === 'timestamp' ? ', or a time such as 2026-01-31T12:00:00Z' : '';
-    throw wrong(text, `Compare the ${field.source} with a number${orTime}.`);
+    throw invalidFilter(text, `Compare the ${field.source} with a number${orTime}.`);
   }
   return { field, operator, operand: number, isQuoted: false };
 }
 
 function takeField(text: string): { field: Field; rest: string } {
   if (text.length > MAX_CONDITION_CHARACTERS) {
-    throw wrong(text, `It may have at most ${MAX_CONDITION_CHARACTERS} characters.`);
+    throw invalidFilter(text, `It must have at most ${MAX_CONDITION_CHARACTERS} characters.`);
   }
   const [word = ''] = /^\w*/.exec(text.trim()) ?? [];
   const source = SOURCES.find((known) => known === (word === 'headers' ? 'header' : word));
   if (source === undefined) {
     const example = `value.${word || 'id'}`;
-    throw wrong(text, `A field starts with one of ${SOURCES.join(', ')}, as in ${example}.`);
+    throw invalidFilter(
+      text,
+      `A field starts with one of ${SOURCES.join(', ')}, as in ${example}.`,
+    );
   }
   let rest = text.trim().slice(word.length);
   const path: (string | null)[] = [];
@@ -122,10 +134,12 @@ function takeField(text: string): { field: Field; rest: string } {
     path.push(step === '*' ? null : (step ?? stringOf(quoted ?? '', text)));
     rest = rest.slice(taken.length);
   }
-  if (path.length > MAX_STEPS) throw wrong(text, `A field has at most ${MAX_STEPS} levels.`);
+  if (path.length > MAX_STEPS)
+    throw invalidFilter(text, `A field has at most ${MAX_STEPS} levels.`);
   if (source !== 'header') return { field: { source, path }, rest };
   const name = path.shift();
-  if (typeof name !== 'string') throw wrong(text, 'Name the header, as in header.trace-id.');
+  if (typeof name !== 'string')
+    throw invalidFilter(text, 'Name the header, as in header.trace-id.');
   return { field: { source, name, path }, rest };
 }
 
@@ -133,9 +147,9 @@ function stringOf(quoted: string, text: string): string {
   try {
     return JSON.parse(quoted);
   } catch {
-    throw wrong(text, 'A text in quotes must be one JSON string, such as "say \\"hello\\"".');
+    throw invalidFilter(text, 'A quoted value must be one JSON string, such as "say \\"hello\\"".');
   }
 }
 
-const wrong = (text: string, remedy: string) =>
-  new ArgumentError(`Cannot read '${text.slice(0, 60)}${text.length > 60 ? '…' : ''}'. ${remedy}`);
+const invalidFilter = (text: string, hint: string) =>
+  new ArgumentError(`Cannot read '${text.slice(0, 60)}${text.length > 60 ? '…' : ''}'. ${hint}`);

@@ -1,4 +1,4 @@
-/** Gives each request one place in the queue of the worker threads. */
+/** Limits each request to one task at a time in the queue of the worker threads. */
 
 /**
  * A small request can contain thousands of tasks. If they all entered the queue at once, the tasks
@@ -7,7 +7,7 @@
 export class SerialQueue {
   #last: Promise<unknown> | undefined;
 
-  /** Starts `work` when the work before it is done. If that fails, this fails with its error. */
+  /** Starts `work` after the previous task. If that task fails, this rejects with its error. */
   run<Result>(work: () => Promise<Result>): Promise<Result> {
     const result = this.#last === undefined ? work() : this.#last.then(work);
     this.#last = result;

@@ -4,7 +4,7 @@ import type { StepClock } from './steps';
 const MAX_STEPS_PER_TURN = 16;
 const MAX_TURN_MS = 2;
 
-/** Resolves when the caller may do one short step, after all who have asked before it. */
+/** Resolves when the caller may do one short step, after all earlier callers. */
 export type TakeTurn = () => Promise<void>;
 
 export function sharedTurns(clock: StepClock): TakeTurn {

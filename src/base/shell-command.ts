@@ -1,11 +1,11 @@
-/** Writes commands for people to paste. The console's page also loads this file. */
+/** Formats commands for users to paste. The console also runs this file. */
 
 /** Control characters, and those that reorder text or have no width. Emoji need U+200D. */
 export const INVISIBLE = /(?!\u200d)[\p{Cc}\p{Cf}\p{Cs}\p{Zl}\p{Zp}]/gu;
 
 /**
- * A command line for a POSIX shell. No word can end its quotes or start another command, not even
- * in a shell that does not know `$'…'` (dash) or has escapes between single quotes (fish).
+ * A command line for a POSIX shell. No argument can escape its quotes or start another command, not
+ * even in a shell that does not know `$'…'` (dash) or has escapes between single quotes (fish).
  */
 export const shellCommand = (words: readonly (string | number)[]): string =>
   words.map((word) => quote(String(word))).join(' ');

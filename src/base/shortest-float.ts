@@ -1,4 +1,4 @@
-/** Shows 32-bit floats without the digits that they get as doubles. */
+/** Prints 32-bit floats without the spurious digits of their conversion to double. */
 
 /** The number with the fewest digits that is the same float: 0.1, not 0.10000000149011612. */
 export function shortestFloat(float: number): number {

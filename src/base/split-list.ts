@@ -1,6 +1,6 @@
-/** Splits the lists that people write in settings, options and variables. */
+/** Splits comma-separated lists from settings, options and environment variables. */
 
-/** The items of a list with commas, without empty ones. */
+/** Skips empty items. */
 export const splitList = (text = ''): string[] =>
   text
     .split(',')

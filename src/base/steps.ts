@@ -11,7 +11,7 @@ export interface StepClock {
 
 /** Far below the limit of 10 ms, because the garbage collector adds its pauses. */
 const TURN_MS = 2;
-/** Small work ends in the turn of its caller, and reads no clock. */
+/** Work with few steps finishes in the caller's turn, without reading the clock. */
 const FREE_STEPS = 16;
 /** A simulated clock does not see how long work takes. */
 const MAX_STEPS = 2000;

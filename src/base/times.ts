@@ -1,4 +1,4 @@
-/** Two types of time that must not be mixed: one for deadlines, one for timestamps. */
+/** Two time types that must not be mixed: one for deadlines, one for timestamps. */
 
 declare const monotonic: unique symbol;
 declare const wall: unique symbol;
@@ -18,7 +18,7 @@ export const after = (from: MonotonicMs, durationMs: number): MonotonicMs =>
 const UNITS_MS = { ms: 1, s: 1e3, m: 6e4, h: 36e5, d: 864e5, w: 6048e5 };
 const DURATION_PART = /(\d{1,16}(?:\.\d{1,16})?) ?(ms|s|m|h|d|w) ?/g;
 
-/** The length of a duration such as `90s` or `1h 30m`. Undefined for any other text. */
+/** The length of a duration such as `90s` or `1h 30m`. Undefined for any other string. */
 export function parseDurationMs(duration: string): number | undefined {
   if (duration === '' || duration.replace(DURATION_PART, '') !== '') return undefined;
   let ms = 0;

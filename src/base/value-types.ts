@@ -1,12 +1,12 @@
 /**
  * What a schema says about the JSON of its records. The JSON alone does not tell whether "1.10" is
- * a decimal or a text, or which other names an enum has. Searches need both.
+ * a decimal or a string, or which other symbols an enum has. Searches need both.
  */
 import { addTo } from './group-by';
 import { compareNumbers, isJsonNumber, type JsonPath, scaleOf } from './json-tokens';
 import { UUID_TEXT } from './uuid-text';
 
-/** The forms of a type name other types by their rows in the table. */
+/** One row of a type table. It refers to other types by their row numbers. */
 export type Form =
   | ScalarForm
   | { readonly kind: 'enum'; readonly values: readonly unknown[] }
@@ -20,18 +20,18 @@ export type Form =
     };
 export interface ScalarForm {
   readonly kind: PlainKind | LogicalKind;
-  /** The most digits after the point. For a time, they are those of the seconds. */
+  /** The maximum number of fraction digits. For a time, they are those of the seconds. */
   readonly scale?: number;
-  /** The most digits before the point. */
+  /** The maximum number of integer digits. */
   readonly wholeDigits?: number;
   readonly range?: readonly [min: string, max: string];
-  /** The schema says what the string means, but allows any other text too. */
+  /** The schema says what the string means, but allows any other string too. */
   readonly isHint?: boolean;
 }
 type PlainKind = 'any' | 'null' | 'boolean' | 'integer' | 'float' | 'number' | 'string' | 'bytes';
 export type LogicalKind = keyof typeof LOGICAL;
 
-/** It has no cycles, so it can go to other threads and processes. */
+/** It has no cycles, so it can be sent to other threads and processes. */
 export interface ValueType {
   readonly table: readonly Form[];
   readonly row: number;
@@ -54,7 +54,7 @@ export function tableOf<Type>(
   return Array.from(rows.keys(), (type) => formOf(type, rowOf));
 }
 
-/** With the branches in the place of each union. */
+/** Replaces each union with its branches. */
 export function formsOf({ table, row }: ValueType): Form[] {
   const rows = new Set([row]);
   return Array.from(rows, (at) => {
@@ -98,27 +98,27 @@ const DAY = '(?<day>(?:\\d{4}|[+-]\\d{6})-\\d\\d-\\d\\d)';
 const TIME = '(?<time>(?!24)\\d\\d:\\d\\d(?::\\d\\d)?)(?:(?<=:..:..)\\.(?<fraction>\\d{1,9}))?';
 
 /** Reads seconds since 1970. As in Avro's bytes, a date or a local time counts as UTC. */
-const moment = (source: string) => {
+const timeParser = (source: string) => {
   const pattern = new RegExp(`^${source}$`);
   return (text: string) => {
     const parts = pattern.exec(text)?.groups;
     const { day = '1970-01-01', time = '00:00', fraction = '', zone = 'Z' } = parts ?? {};
     const ms = Date.parse(`${day}T${time}${zone}`);
     if (parts === undefined || Number.isNaN(ms)) return undefined;
-    // Date.parse takes February 30 for a day in March.
+    // Date.parse accepts February 30 as a day in March.
     const nextMonth = String(Number(day.slice(-5, -3)) + 1).padStart(2, '0');
     if (Date.parse(day) >= Date.parse(`${day.slice(0, -5)}${nextMonth}-01`)) return undefined;
     return `${BigInt(ms) * 1_000_000n + BigInt(fraction.padEnd(9, '0'))}e-9`;
   };
 };
 
-/** Strings that stand for numbers, and so have several spellings. A Date always has a Z. */
+/** Strings that represent numbers, and so have several spellings. A Date always has a Z. */
 const LOGICAL = {
   decimal: ['12.50', (text) => (isJsonNumber(text) ? text : undefined)],
-  timestamp: ['2026-12-27T10:00:00Z', moment(`${DAY}T${TIME}(?<zone>Z|[+-]\\d\\d:\\d\\d)`)],
-  'local timestamp': ['2026-12-27T10:00:00', moment(`${DAY}T${TIME}Z?`)],
-  date: ['2026-12-27', moment(`${DAY}(?:T00:00:00\\.000Z)?`)],
-  'time of day': ['10:00:00', moment(TIME)],
+  timestamp: ['2026-12-27T10:00:00Z', timeParser(`${DAY}T${TIME}(?<zone>Z|[+-]\\d\\d:\\d\\d)`)],
+  'local timestamp': ['2026-12-27T10:00:00', timeParser(`${DAY}T${TIME}Z?`)],
+  date: ['2026-12-27', timeParser(`${DAY}(?:T00:00:00\\.000Z)?`)],
+  'time of day': ['10:00:00', timeParser(TIME)],
   duration: ['1.5s', (text) => /^(-?\d+(?:\.\d+)?)s$/.exec(text)?.[1]],
   UUID: [
     '123e4567-e89b-12d3-a456-426614174000',
@@ -130,20 +130,22 @@ export const isLogical = (kind: string): kind is LogicalKind => Object.hasOwn(LO
 
 export const exampleOf = (kind: LogicalKind): string => LOGICAL[kind][0];
 
-/** The number that a text stands for, for `compareNumbers`. Empty if it is not of this kind. */
+/** The number that a string represents, for `compareNumbers`. Empty if it is not of this kind. */
 export const numberOf = (kind: LogicalKind, text: string): string => LOGICAL[kind][1](text) ?? '';
 
 /** Whether a field of this form can hold the number, decimal or time in `text`. */
 export function canBe(form: ScalarForm, text: string): boolean {
   const number = numberIn(form, text);
-  return form.isHint || (isJsonNumber(number) && limitAgainst(form, number) === '');
+  return form.isHint || (isJsonNumber(number) && violatedLimit(form, number) === '');
 }
 
 const numberIn = ({ kind }: ScalarForm, text: string) =>
   isLogical(kind) ? numberOf(kind, text) : text;
 
-/** Names the limit that the number breaks, as the end of a sentence. Empty if it breaks none. */
-function limitAgainst(form: ScalarForm, number: string): string {
+/**
+ * Describes the limit that the number violates, as the end of a sentence. Empty if there is none.
+ */
+function violatedLimit(form: ScalarForm, number: string): string {
   const { scale = Infinity, wholeDigits, range } = form;
   const magnitude = number.replace(/^-/, '');
   if (wholeDigits !== undefined && compareNumbers(magnitude, `1e${wholeDigits}`) >= 0) {
@@ -169,13 +171,13 @@ function listOf(names: readonly string[], between = ', '): string {
   return all.slice(0, MAX_LISTED).join(between) + (all.length > MAX_LISTED ? ' …' : '');
 }
 
-/** Completes the sentence "The field is". It names only the limits that exclude `misfit`. */
-export function describeTypes(types: readonly ValueType[], misfit = ''): string {
+/** Completes the sentence "The field is". It names only the limits that exclude `mismatch`. */
+export function describeTypes(types: readonly ValueType[], mismatch = ''): string {
   const described = (form: Form): string => {
     const { kind } = form;
     if (form.kind === 'enum') return `one of ${listOf(form.values.map((v) => JSON.stringify(v)))}`;
     if (form.kind === 'record') return `a record with ${listOf(form.fields.map(([name]) => name))}`;
-    const limit = 'of' in form ? '' : limitAgainst(form, numberIn(form, misfit));
+    const limit = 'of' in form ? '' : violatedLimit(form, numberIn(form, mismatch));
     if (isLogical(kind)) return `a ${kind}${limit || ` like "${exampleOf(kind)}"`}`;
     if (kind === 'null' || kind === 'bytes') return kind;
     return `${/^[ai]/.test(kind) ? 'an' : 'a'} ${kind}${limit}`;

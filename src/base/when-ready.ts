@@ -1,6 +1,6 @@
-/** For results that are usually there at once, on paths where a promise costs too much time. */
+/** For results that are usually available synchronously, on paths where a promise is too slow. */
 
-/** Whether a result is still to come. Works for promises of any realm. */
+/** Whether a result is still pending. Works for promises of any realm. */
 export const isPromise = <T>(value: T | Promise<T>): value is Promise<T> =>
   typeof (value as Partial<Promise<T>> | undefined)?.then === 'function';
 

@@ -1,5 +1,5 @@
 /**
- * One connection to a broker or controller. Several requests can be under way at once; their
+ * One connection to a broker or controller. Several requests can be in flight at once; their
  * responses arrive in the order of the requests.
  */
 import { invariant } from '../base/invariant';
@@ -38,7 +38,7 @@ export const channelBuffers = (options: BufferPoolOptions = {}): ChannelBuffers 
 export interface ChannelOptions {
   readonly host: string;
   readonly port: number;
-  /** Called for each connection. Without it, the connection is in plain text. */
+  /** Called for each connection. Without it, the connection is plaintext. */
   readonly tls?: (() => TlsSettings | undefined) | undefined;
   /** Called for each authentication. Without it, this node does not authenticate with SASL. */
   readonly sasl?: (() => SaslClient) | undefined;
@@ -48,7 +48,7 @@ export interface ChannelOptions {
   readonly requestTimeoutMs: number;
   /** The channel is closed if a response is larger. The default is 256 MiB. */
   readonly maxResponseBytes?: number;
-  /** The channel adds to them. Several channels can share them. */
+  /** The channel increments them. Several channels can share them. */
   readonly counters?: ChannelCounters | undefined;
 }
 
@@ -70,13 +70,13 @@ export class ChannelCounters {
 }
 
 const DEFAULT_MAX_RESPONSE_BYTES = 256 * 1024 * 1024;
-/** When to authenticate again, as a part of the time that the other node allows. */
+/** When to authenticate again, as a fraction of the session lifetime. */
 const REAUTHENTICATE_AFTER = 0.85;
 export const SOFTWARE = { clientSoftwareName: 'ottla', clientSoftwareVersion: '0' };
 
 /**
  * - `unreachable`: the connection could not be opened
- * - `unauthenticated`: the other node refused the SASL credentials
+ * - `unauthenticated`: the other node rejected the SASL credentials
  * - `closed`: the connection was closed before the response arrived
  * - `timed-out`: no response arrived in time
  * - `malformed`: the response is not valid
@@ -101,7 +101,7 @@ export class ChannelError extends Error {
     super(message, { cause });
   }
 
-  /** The machine is there, but no process listens at the port. */
+  /** The host is reachable, but no process listens on the port. */
   get isConnectionRefused(): boolean {
     const { failure, cause } = this;
     return failure === 'unreachable' && systemErrorCode(cause) === 'ECONNREFUSED';
@@ -213,7 +213,7 @@ export class Channel {
     else this.#closeListeners.push(listener);
   }
 
-  /** Learns which versions the other node supports. Requests can use `newest` afterwards. */
+  /** Fetches the versions that the other node supports. Requests can use `newest` afterwards. */
   async fetchApiVersions(): Promise<void> {
     let response = await this.request(ApiVersions, ApiVersions.servedVersions[1], SOFTWARE);
     if (response.errorCode === Errors.UNSUPPORTED_VERSION) {
@@ -260,7 +260,9 @@ export class Channel {
 
   /** Closes the connection at once. Pending requests are rejected. */
   close(): void {
-    this.#fail(new ChannelError('closed', `the connection to ${this.#name} was closed here`));
+    this.#fail(
+      new ChannelError('closed', `the connection to ${this.#name} was closed by this node`),
+    );
   }
 
   #request<A extends AnyApi>(
@@ -305,7 +307,7 @@ export class Channel {
       })
       .catch((error: unknown) => {
         if (error instanceof ChannelError) return this.#fail(error);
-        const message = `${this.#name} refused the SASL credentials of this node: ${String(error)}`;
+        const message = `${this.#name} rejected the SASL credentials of this node: ${String(error)}`;
         this.#fail(new ChannelError('unauthenticated', message, error));
       });
     await this.#authentication;

@@ -34,7 +34,7 @@ interface NodeConnection {
   channel: Promise<Channel> | undefined;
   /** Connection attempts that have failed since the last successful one. */
   failures: number;
-  /** Rejects the connection attempt that is under way. */
+  /** Rejects the connection attempt in progress. */
   cancelConnecting: ((error: ChannelError) => void) | undefined;
   isClosed: boolean;
 }
@@ -80,7 +80,7 @@ export class NetworkClient {
     if (connection !== undefined) closeConnection(connection);
   }
 
-  /** Closes all connections for good. */
+  /** Closes all connections permanently. */
   close(): void {
     this.#isClosed = true;
     for (const nodeId of [...this.#connections.keys()]) this.disconnect(nodeId);
@@ -150,7 +150,7 @@ function closeConnection(connection: NodeConnection): void {
   connection.cancelConnecting?.(disconnected());
   connection.channel?.then(
     (channel) => channel.close(),
-    // It was never opened, and whoever waited for it has the error.
+    // It was never opened, and its callers have already received the error.
     () => undefined,
   );
 }

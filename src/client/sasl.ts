@@ -14,7 +14,7 @@ type SendRequest = <A extends AnyApi>(
 
 /**
  * Returns how many milliseconds later this node must have authenticated again; 0 if never. Rejects
- * with an Error that says why the other node refused.
+ * with an Error that says why authentication failed.
  */
 export async function authenticate(
   createClient: () => SaslClient,
@@ -26,7 +26,9 @@ export async function authenticate(
   if (handshake.errorCode !== Errors.NONE) {
     const reason = errorName(handshake.errorCode);
     const enabled = handshake.mechanisms.join(', ');
-    const problem = enabled ? `does not accept ${mechanism}, but ${enabled}` : 'expects no login';
+    const problem = enabled
+      ? `does not accept ${mechanism}, but ${enabled}`
+      : 'does not expect authentication';
     throw new Error(`${reason}: it ${problem}`);
   }
   let sessionLifetimeMs = 0;

@@ -1,7 +1,7 @@
 /**
  * Lets a busy process accept many connections in a row. libuv accepts one connection in each turn
- * of the event loop, and a turn that serves many clients is long. So while connections arrive, the
- * established ones wait after their next read. That makes the turns short.
+ * of the event loop, and a turn that serves many clients is long. While connections arrive,
+ * established ones therefore pause after their next read, which keeps the turns short.
  */
 import timers from 'node:timers';
 
@@ -17,7 +17,9 @@ const MAX_BURST_CPU_MS = 50;
 export const TLS_CONNECTION_WEIGHT = 2;
 
 export class AcceptBursts {
-  /** True from an accepted connection until the first turn without one, or until a limit. */
+  /**
+   * True from an accepted connection until the first turn without one, or until a limit is reached.
+   */
   isRunning = false;
   /**
    * Connections postpone their queued requests while this is true. They cannot use `isRunning`:

@@ -23,7 +23,7 @@ export interface CacheOptions {
 
 /** Each file ends with its hash. V8 itself only checks that cached code is for the same length. */
 const HASH_BYTES = 64;
-/** A cache has that hash, the CRC-32 of the code, and the code. V8 crashes if code is damaged. */
+/** A cache has that hash, the CRC-32 of the code, and the code. V8 crashes if code is corrupt. */
 const HEADER_BYTES = HASH_BYTES + 4;
 const BEFORE = '(function (module, require, __filename, __dirname) {';
 const AFTER = '\n})';
@@ -108,7 +108,7 @@ function readCache(path: string, filename: string, fs: Loading['fs']): Buffer | 
   }
 }
 
-/** Whoever can write a cache can run code in this process. */
+/** Anyone who can write a cache can run code in this process. */
 function isAsSafeAs(code: Fs.Stats, cache: Fs.Stats): boolean {
   const isOwnerTrusted = [code.uid, process.geteuid?.(), 0].includes(cache.uid);
   const allowed = cache.gid === code.gid ? code.mode : code.mode & ~0o020;
@@ -134,7 +134,7 @@ function readAsFunction(filename: string, fs: Loading['fs']): Buffer | null {
 
 /**
  * Many processes and threads may do this at once. On Windows the rename fails while another one
- * reads the file. There is no fsync, because the CRC finds what a power loss has damaged.
+ * reads the file. There is no fsync, because the CRC finds what a power loss has corrupted.
  */
 function save(script: Script, hash: Buffer, path: string, filename: string, fs: Loading['fs']) {
   const temporary = `${path}.${process.getBuiltinModule('node:crypto').randomUUID()}.cache`;

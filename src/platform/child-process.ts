@@ -7,7 +7,10 @@ export interface Child<Message> {
   readonly ended: Promise<string>;
 }
 
-/** The options of this process could load mocks, wait for a debugger or start another broker. */
+/**
+ * Inheriting the options of this process could load mocks, wait for a debugger or start another
+ * broker.
+ */
 export function childEnvironment(): NodeJS.ProcessEnv {
   const { NODE_OPTIONS, ...others } = process.env;
   // Yarn's Plug'n'Play needs NODE_OPTIONS to find packages.
@@ -35,7 +38,7 @@ export function startChild<Sent extends object, Received>(
     ended: new Promise((resolve) => {
       child.on('error', ({ message }) => resolve(`could not run (${message})`));
       child.on('close', (code, signal) =>
-        resolve(signal === null ? `ended with exit code ${code}` : `got ${signal}`),
+        resolve(signal === null ? `exited with code ${code}` : `got ${signal}`),
       );
     }),
   };

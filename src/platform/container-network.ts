@@ -1,4 +1,4 @@
-/** Tells from the address of a client where it runs, as seen from inside a container. */
+/** Infers from the address of a client where it runs, as seen from inside a container. */
 import { isLoopback } from '../base/addresses';
 import { systemErrorCode } from '../base/system-error';
 import type { MonotonicMs } from '../base/times';

@@ -9,7 +9,7 @@ export function crash(clock: Pick<Clock, 'nextTurn'>, error: unknown): void {
   });
 }
 
-/** Stops the node if the error is a failed invariant. Other errors are the caller's concern. */
+/** Stops the node if the error is a failed invariant. The caller handles other errors. */
 export function crashOnBug(clock: Pick<Clock, 'nextTurn'>, error: unknown): void {
   if (error instanceof InvariantError) crash(clock, error);
 }

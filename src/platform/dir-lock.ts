@@ -9,7 +9,7 @@ import { systemErrorCode } from '../base/system-error';
 import type { DiskLock } from './platform';
 
 const WHOLE_FILE = 0;
-/** POSIX allows the first two if somebody else has the lock. Windows answers EBUSY. */
+/** POSIX allows the first two if another process holds the lock. Windows returns EBUSY. */
 const LOCKED_CODES: readonly unknown[] = ['EAGAIN', 'EACCES', 'EBUSY'];
 
 /** Returns undefined if another process or broker has locked the file. */
@@ -28,22 +28,23 @@ export function lockFile(path: string): DiskLock | undefined {
 }
 
 interface NativeLocks {
-  /** Throws if somebody else has the lock. */
+  /** Throws if another process holds the lock. */
   tryLock(descriptor: number, offset: number, length: number, isExclusive: boolean): void;
 }
 
 /** Undefined if the package has no build for this machine, for example with musl. */
 function loadNative(): NativeLocks | undefined {
-  // The package calls a function of libuv that Deno lacks, which would end the process.
+  // The package calls a function of libuv that Deno lacks, which would crash the process.
   if (process.versions.deno !== undefined) return undefined;
   // The builds for Linux need glibc.
   if (fs.existsSync('/etc/alpine-release')) return undefined;
   try {
-    // The package's own loader reads 15 files to find this one, which takes a tenth of a start.
+    // The package's own loader reads 15 files to find this one, which takes a tenth of the startup
+    // time.
     const { platform, arch } = process;
     return require(`fs-native-extensions/prebuilds/${platform}-${arch}/fs-native-extensions.node`);
   } catch {
-    // The caller sees `isEnforced: false`, and the broker logs a warning at the start.
+    // The caller sees `isEnforced: false`, and the broker logs a warning at startup.
     return undefined;
   }
 }

@@ -7,29 +7,31 @@ import { devNull } from 'node:os';
 import { isOutOfDescriptors } from '../base/system-error';
 
 /** An eighth of the limit is reserved for files, but at most this many descriptors. */
-const MOST_KEPT_FOR_FILES = 256;
+const MAX_RESERVED_FOR_FILES = 256;
 
 export class FileDescriptors {
   /** Infinity if the system does not report it. */
   readonly limit: number;
   /** The system assigns the lowest free number, so this one means that few are left. */
-  readonly #firstKept: number;
-  readonly #relievers = new Set<() => void>();
+  readonly #firstReserved: number;
+  readonly #shortageListeners = new Set<() => void>();
 
   constructor(limit = limitOfProcess()) {
     this.limit = limit;
-    this.#firstKept = limit - Math.min(Math.floor(limit / 8), MOST_KEPT_FOR_FILES);
+    this.#firstReserved = limit - Math.min(Math.floor(limit / 8), MAX_RESERVED_FOR_FILES);
   }
 
-  /** `relieve` is called when few descriptors are left; it closes files that can be reopened. */
-  onShortage(relieve: () => void): () => void {
-    this.#relievers.add(relieve);
-    return () => this.#relievers.delete(relieve);
+  /**
+   * `closeUnused` is called when few descriptors are left; it closes files that can be reopened.
+   */
+  onShortage(closeUnused: () => void): () => void {
+    this.#shortageListeners.add(closeUnused);
+    return () => this.#shortageListeners.delete(closeUnused);
   }
 
   open(path: string, flags: number, permissions?: number): number {
     const descriptor = this.retryOnShortage(() => fs.openSync(path, flags, permissions));
-    if (descriptor >= this.#firstKept) this.#relieve();
+    if (descriptor >= this.#firstReserved) this.#notifyShortage();
     return descriptor;
   }
 
@@ -39,7 +41,7 @@ export class FileDescriptors {
       return work();
     } catch (error) {
       if (!isOutOfDescriptors(error)) throw error;
-      this.#relieve();
+      this.#notifyShortage();
       return work();
     }
   }
@@ -58,15 +60,15 @@ export class FileDescriptors {
 
   /** Whether enough descriptors remain for files after a connection was accepted with this one. */
   allowsConnection(descriptor: number): boolean {
-    if (descriptor < this.#firstKept) return true;
-    this.#relieve();
+    if (descriptor < this.#firstReserved) return true;
+    this.#notifyShortage();
     const lowestFree = this.retryOnShortage(() => fs.openSync(devNull, fs.constants.O_RDONLY));
     fs.closeSync(lowestFree);
-    return lowestFree < this.#firstKept;
+    return lowestFree < this.#firstReserved;
   }
 
-  #relieve(): void {
-    for (const relieve of this.#relievers) relieve();
+  #notifyShortage(): void {
+    for (const closeUnused of this.#shortageListeners) closeUnused();
   }
 }
 

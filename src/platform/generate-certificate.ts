@@ -1,6 +1,6 @@
 /**
- * Generates a certificate for a server, and that of the authority which signed it (RFC 5280). The
- * key of the authority is not kept, so nobody can sign other certificates with it.
+ * Generates a certificate for a server, and the CA certificate that signs it (RFC 5280). The CA's
+ * key is discarded, so nobody can sign other certificates with it.
  */
 import {
   createHash,

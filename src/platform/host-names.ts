@@ -7,7 +7,7 @@ import { networkInterfaces } from 'node:os';
 const waiting = new Map<string, Parameters<LookupFunction>[2][]>();
 
 /**
- * The `lookup` of a socket. Connections to one host share the lookup that is under way. Node runs
+ * The `lookup` of a socket. Connections to one host share a lookup that is in progress. Node runs
  * only two at a time, and the name of a stopped container can take seconds to fail. So the many
  * attempts to reach a dead node would delay the connections to all others.
  */

@@ -2,7 +2,7 @@
 
 export const environmentVariable = (name: string): string | undefined => process.env[name];
 
-/** For the rare line that a person must see although the log is off. */
+/** For the rare warning that the user must see even if logging is off. */
 export function printWarning(line: string): void {
   process.stderr.write(`${line}\n`);
 }

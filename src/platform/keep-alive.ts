@@ -3,14 +3,14 @@ import timers from 'node:timers';
 
 const { setInterval, clearInterval } = timers;
 /** The longest delay that Node supports. */
-const SELDOM_MS = 2 ** 31 - 1;
+const MAX_DELAY_MS = 2 ** 31 - 1;
 
 /**
  * Runs `work` and keeps the process alive until it is done. An embedded broker does not keep the
- * process alive, so Node would exit while the caller awaits the start or stop of the broker.
+ * process alive, so Node would exit while the caller waits for the broker to start or stop.
  */
 export async function keepProcessAlive<T>(work: () => Promise<T>): Promise<T> {
-  const timer = setInterval(() => undefined, SELDOM_MS);
+  const timer = setInterval(() => undefined, MAX_DELAY_MS);
   try {
     return await work();
   } finally {
@@ -20,10 +20,10 @@ export async function keepProcessAlive<T>(work: () => Promise<T>): Promise<T> {
 
 /**
  * The timers of a node do not keep the process alive, and a starting node may have no connection
- * yet. So this interval keeps the process alive until the start fails or `process.exit` is called.
+ * yet. So this interval keeps the process alive until startup fails or `process.exit` is called.
  */
 export async function startAndKeepAlive<Node>(start: () => Promise<Node>): Promise<Node> {
-  const hold = setInterval(() => undefined, SELDOM_MS);
+  const hold = setInterval(() => undefined, MAX_DELAY_MS);
   try {
     return await start();
   } catch (error) {

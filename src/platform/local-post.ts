@@ -34,7 +34,7 @@ export async function postLocally(
     socket.on('data', (chunk) => chunks.push(chunk));
     socket.on('error', reject).on('close', () => resolve(Buffer.concat(chunks)));
     const address = { host: hostname.replace(/^\[|\]$/g, ''), port: Number(port || 80) };
-    connectPastMocks(() => socket.connect(address));
+    connectBypassingMocks(() => socket.connect(address));
     socket.write(request.join('\r\n'));
   });
   const bodyStart = response.indexOf('\r\n\r\n') + 4;
@@ -46,9 +46,9 @@ export async function postLocally(
 
 /**
  * nock 15 and msw 3 let a socket pass only after a timer, which never fires under fake timers. They
- * skip that for their own connections, so we use the same way while they offer it.
+ * skip that for their own connections, so we use the same mechanism if it is available.
  */
-function connectPastMocks(connect: () => void): void {
+function connectBypassingMocks(connect: () => void): void {
   const { __MSW_INTERNAL_CONNECTION_CONTEXT: context } = globalThis as {
     readonly __MSW_INTERNAL_CONNECTION_CONTEXT?: { run(connect: () => void): void };
   };

@@ -12,14 +12,14 @@ const MAX_KEY_LENGTH = 100;
 /** Of an array or an object. */
 const MAX_ENTRIES = 50;
 const MAX_DEPTH = 5;
-/** When the values of a line have this many characters together, the others are cut short. */
+/** Once the values of a line total this many characters, the remaining ones are truncated. */
 const LINE_LENGTH = 4_000;
 /** A field keeps this much even then, so that a long value does not hide the ones after it. */
 const MIN_TEXT_LENGTH = 200;
-/** What punctuation and a number cost. */
+/** The length that is charged for punctuation or a number. */
 const ENTRY_LENGTH = 10;
 
-/** Control characters, line separators, broken pairs, and marks that reverse the text. */
+/** Control characters, line separators, lone surrogates, and bidirectional marks. */
 const UNPRINTABLE = /[\p{Cc}\p{Cs}\p{Zl}\p{Zp}\p{Bidi_Control}]/gu;
 
 /** At most `maxLength` characters of the text, with escapes such as `\u000a`, and its length. */
@@ -32,7 +32,7 @@ export function safeText(text: string, maxLength = MAX_TEXT_LENGTH): string {
   return escaped.slice(0, maxLength - note.length) + note;
 }
 
-/** Values that are short and printable stay the same objects. */
+/** Values that are short and printable are not copied. */
 export function safeFields(fields: LogFields): LogFields {
   return new Line().object(fields, 0);
 }

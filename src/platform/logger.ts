@@ -74,13 +74,13 @@ export function createLogger(
   timers?: Timers,
   levels: LogLevels = new LogLevels(),
 ): Logger {
-  return loggerWith(write, levels, timers && new Conditions(timers), {});
+  return loggerWith(write, levels, timers && new RecurringProblems(timers), {});
 }
 
 function loggerWith(
   write: Write,
   levels: LogLevels,
-  conditions: Conditions | undefined,
+  conditions: RecurringProblems | undefined,
   common: LogFields,
 ): Logger {
   const writeSafely = (level: LogLevel, event: string, fields?: LogFields): void => {
@@ -92,8 +92,9 @@ function loggerWith(
   };
   const log = (level: LogLevel, event: string, fields?: LogFields): void => {
     if (!levels.allows(level, fields?.module ?? common.module)) return;
-    const leftOut = (lines: number): void => writeSafely(level, `left out: ${event}`, { lines });
-    if (level !== 'debug' && conditions?.isFlood(event, leftOut) === true) return;
+    const onSuppressed = (lines: number): void =>
+      writeSafely(level, `suppressed: ${event}`, { lines });
+    if (level !== 'debug' && conditions?.isFlood(event, onSuppressed) === true) return;
     writeSafely(level, event, fields);
   };
   return {
@@ -103,7 +104,7 @@ function loggerWith(
     warn: (event, fields) => log('warn', event, fields),
     error: (event, fields) => log('error', event, fields),
     recurring: (level, event, fields, subject = '') => {
-      if (conditions?.isMetAgain(event, subject) === true) return;
+      if (conditions?.countRepeat(event, subject) === true) return;
       // The fields stay in memory until the problem ends, so they are shortened first.
       const kept = safeFields(fields ?? {});
       conditions?.watch(event, subject, (times) => {
@@ -122,10 +123,10 @@ function loggerWith(
 /** A problem that was not reported for this long has ended. All retries are more frequent. */
 const QUIET_MS = 30_000;
 const MUTED_MS = 60_000;
-/** Clients can invent kinds, for example user names. An event gets this many lines per minute. */
+/** Clients control the kinds, for example user names. An event gets this many lines per minute. */
 const MAX_MUTED_KINDS = 100;
 
-/** Clients choose many subjects. Above this number, all new ones of an event count as one. */
+/** Clients control many subjects. Above this number, all new ones of an event count as one. */
 const MAX_SUBJECTS = 1_000;
 /** Subjects and kinds that start with this many equal characters count as one. */
 const MAX_KEY_LENGTH = 500;
@@ -139,8 +140,8 @@ const keyOf = (event: string, subject: string): string =>
   [event, subject.slice(0, MAX_KEY_LENGTH)].join('\n');
 
 /** The recurring problems that were reported recently. */
-class Conditions {
-  readonly #timesMet = new Map<string, number>();
+class RecurringProblems {
+  readonly #reportCounts = new Map<string, number>();
   /** By event. */
   readonly #mutedKinds = new Map<string, Set<string>>();
   /** The number of lines of each event since `#windowStartMs`. */
@@ -149,8 +150,8 @@ class Conditions {
 
   constructor(private readonly timers: Timers) {}
 
-  /** Counts a line. True if there are too many; then `leftOut` later gets their number. */
-  isFlood(event: string, leftOut: (lines: number) => void): boolean {
+  /** Counts a line. True if there are too many; then `onSuppressed` later gets their number. */
+  isFlood(event: string, onSuppressed: (lines: number) => void): boolean {
     const nowMs = this.timers.monotonicMs();
     if (nowMs - this.#windowStartMs >= FLOOD_WINDOW_MS) {
       this.#lines = new Map();
@@ -161,25 +162,25 @@ class Conditions {
     lines.set(event, count);
     if (count === MAX_LINES_PER_EVENT + 1) {
       this.timers.setTimer(this.#windowStartMs + FLOOD_WINDOW_MS - nowMs, () =>
-        leftOut((lines.get(event) ?? count) - MAX_LINES_PER_EVENT),
+        onSuppressed((lines.get(event) ?? count) - MAX_LINES_PER_EVENT),
       );
     }
     return count > MAX_LINES_PER_EVENT;
   }
 
-  /** Counts a report of a problem that is watched. False if it is not. */
-  isMetAgain(event: string, subject: string): boolean {
+  /** Counts another report of a problem. Returns false if the problem is not being watched. */
+  countRepeat(event: string, subject: string): boolean {
     const key = this.#keyOfProblem(event, subject);
-    const times = this.#timesMet.get(key);
-    if (times !== undefined) this.#timesMet.set(key, times + 1);
+    const times = this.#reportCounts.get(key);
+    if (times !== undefined) this.#reportCounts.set(key, times + 1);
     return times !== undefined;
   }
 
   /** Counts the first report. Calls `ended` later, unless it was the only one. */
   watch(event: string, subject: string, ended: (times: number) => void): void {
     const key = this.#keyOfProblem(event, subject);
-    this.#timesMet.set(key, 1);
-    this.#lookLater(key, 1, ended);
+    this.#reportCounts.set(key, 1);
+    this.#scheduleCheck(key, 1, ended);
   }
 
   /** Mutes this kind of the event for a minute. False if it is muted already. */
@@ -194,17 +195,17 @@ class Conditions {
 
   #keyOfProblem(event: string, subject: string): string {
     const own = keyOf(event, subject);
-    return this.#timesMet.size < MAX_SUBJECTS || this.#timesMet.has(own) ? own : event;
+    return this.#reportCounts.size < MAX_SUBJECTS || this.#reportCounts.has(own) ? own : event;
   }
 
-  #lookLater(key: string, timesBefore: number, ended: (times: number) => void): void {
+  #scheduleCheck(key: string, timesBefore: number, ended: (times: number) => void): void {
     this.timers.setTimer(QUIET_MS, () => {
-      const times = this.#timesMet.get(key) ?? 0;
+      const times = this.#reportCounts.get(key) ?? 0;
       if (times > timesBefore) {
-        this.#lookLater(key, times, ended);
+        this.#scheduleCheck(key, times, ended);
         return;
       }
-      this.#timesMet.delete(key);
+      this.#reportCounts.delete(key);
       if (times > 1) ended(times);
     });
   }
@@ -226,7 +227,7 @@ function lineStream(options: NodeLoggerOptions): LogDestination {
   }
   if (destination !== undefined) return destination;
   const stream = (require('pino') as typeof import('pino')).destination({ fd: 2, sync: true });
-  // If the reader of standard error exits (EPIPE), the lines are lost, but the broker goes on.
+  // If the reader of standard error exits (EPIPE), the lines are lost, but the broker continues.
   stream.on('error', () => undefined);
   return stream;
 }

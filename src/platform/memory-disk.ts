@@ -22,7 +22,7 @@ interface Contents {
   readonly kind: 'file';
   readonly bytes: ChunkedBuffer;
   /** The number of names and open files that refer to the contents. At 0 the space is free. */
-  holders: number;
+  refCount: number;
 }
 
 type Inode = Dir | Contents;
@@ -49,11 +49,11 @@ class MemoryDisk implements Disk {
   assertCanOpen(): void {}
 
   open(path: string, mode: OpenMode): DiskFile {
-    const { dir, name } = this.#place(path, 'open');
+    const { dir, name } = this.#locate(path, 'open');
     let contents = dir.entries.get(name);
     if (contents === undefined) {
       if (mode !== 'create') throw diskError('ENOENT', 'open', path);
-      contents = { kind: 'file', bytes: new ChunkedBuffer(), holders: 1 };
+      contents = { kind: 'file', bytes: new ChunkedBuffer(), refCount: 1 };
       dir.entries.set(name, contents);
     }
     if (contents.kind === 'directory') throw diskError('EISDIR', 'open', path);
@@ -98,8 +98,8 @@ class MemoryDisk implements Disk {
   }
 
   rename(from: string, to: string): void {
-    const source = this.#place(from, 'rename');
-    const target = this.#place(to, 'rename');
+    const source = this.#locate(from, 'rename');
+    const target = this.#locate(to, 'rename');
     const moved = source.dir.entries.get(source.name);
     if (moved === undefined) throw diskError('ENOENT', 'rename', from);
     const replaced = target.dir.entries.get(target.name);
@@ -111,7 +111,7 @@ class MemoryDisk implements Disk {
   }
 
   remove(path: string): void {
-    const { dir, name } = this.#place(path, 'unlink');
+    const { dir, name } = this.#locate(path, 'unlink');
     const inode = dir.entries.get(name);
     if (inode === undefined) throw diskError('ENOENT', 'unlink', path);
     if (inode.kind === 'directory') throw diskError('EISDIR', 'unlink', path);
@@ -122,7 +122,7 @@ class MemoryDisk implements Disk {
   removeDir(path: string): void {
     const inode = this.#find(path);
     if (inode === undefined) return;
-    const { dir, name } = this.#place(path, 'rm');
+    const { dir, name } = this.#locate(path, 'rm');
     dir.entries.delete(name);
     this.#space.release(inode);
   }
@@ -175,7 +175,7 @@ class MemoryDisk implements Disk {
     return inode;
   }
 
-  #place(path: string, syscall: string): { readonly dir: Dir; readonly name: string } {
+  #locate(path: string, syscall: string): { readonly dir: Dir; readonly name: string } {
     const dir = this.#find(posix.dirname(path));
     if (dir === undefined) throw diskError('ENOENT', syscall, path);
     if (dir.kind === 'file') throw diskError('ENOTDIR', syscall, path);
@@ -192,7 +192,7 @@ class MemoryFile implements DiskFile {
     readonly contents: Contents,
     readonly space: Space,
   ) {
-    contents.holders += 1;
+    contents.refCount += 1;
   }
 
   read(into: Uint8Array, offset: number, length: number, position: number): number {
@@ -261,8 +261,8 @@ class Space {
       for (const child of inode.entries.values()) this.release(child);
       return;
     }
-    inode.holders -= 1;
-    if (inode.holders === 0) this.usedBytes -= inode.bytes.length;
+    inode.refCount -= 1;
+    if (inode.refCount === 0) this.usedBytes -= inode.bytes.length;
   }
 }
 

@@ -1,4 +1,4 @@
-/** How much memory one task may fill with records, so that a small container is not killed. */
+/** How much memory one task may use for records, so that a small container is not killed. */
 import type * as V8 from 'node:v8';
 
 /** Two threads can each hold several copies of what they read. */

@@ -17,7 +17,7 @@ const nextTick: (callback: () => void) => void = runInThisContext('process').nex
 
 const TICK_MS = 10;
 /** While timers are set, the clock wakes up at least this often, so that it notices gaps. */
-const NAP_MS = 200;
+const MAX_SLEEP_MS = 200;
 
 /** Timers of this clock do not keep the process alive. */
 export function nodeClock(): Clock {
@@ -40,16 +40,16 @@ class Ticker {
   readonly #wheel = new TimerWheel(0);
   readonly #gapListeners = new Set<(gapMs: number) => void>();
   /** Time that does not count, because the event loop did not run. */
-  #leftOutMs = rawMs();
+  #excludedMs = rawMs();
   /** Time after this moment is a gap. Undefined if no timer is set. */
   #limitRawMs: number | undefined;
   /** When the native timer should fire. Undefined if it is not set. */
   #wakeRawMs: number | undefined;
   #native: NodeJS.Timeout | undefined;
-  #isTurning = false;
+  #isAdvancing = false;
 
   nowMs(): number {
-    return Math.min(rawMs(), this.#limitRawMs ?? Number.POSITIVE_INFINITY) - this.#leftOutMs;
+    return Math.min(rawMs(), this.#limitRawMs ?? Number.POSITIVE_INFINITY) - this.#excludedMs;
   }
 
   setTimer(delayMs: number, callback: () => void): Timer {
@@ -57,7 +57,7 @@ class Ticker {
     if (this.#wheel.count === 0) this.#wheel.advance(Math.floor(now / TICK_MS), throwLater);
     const dueTick = Math.ceil((now + Math.max(delayMs, 0)) / TICK_MS);
     const timer = this.#wheel.add(dueTick, callback);
-    if (!this.#isTurning) this.#wakeWithin(dueTick * TICK_MS - now);
+    if (!this.#isAdvancing) this.#wakeWithin(dueTick * TICK_MS - now);
     return timer;
   }
 
@@ -68,7 +68,7 @@ class Ticker {
 
   #wakeWithin(delayMs: number): void {
     const raw = rawMs();
-    const wakeRawMs = raw + Math.min(delayMs, NAP_MS);
+    const wakeRawMs = raw + Math.min(delayMs, MAX_SLEEP_MS);
     if (this.#wakeRawMs !== undefined) {
       // The native timer fires early enough, or is late and will measure its own gap.
       if (this.#wakeRawMs <= wakeRawMs) return;
@@ -76,47 +76,47 @@ class Ticker {
     }
     this.#wakeRawMs = wakeRawMs;
     this.#limitRawMs = wakeRawMs + TOLERATED_LATENESS_MS;
-    this.#native = setTimeout(this.#woken, Math.ceil(wakeRawMs - raw));
+    this.#native = setTimeout(this.#onWakeUp, Math.ceil(wakeRawMs - raw));
     this.#native.unref();
   }
 
-  readonly #woken = (): void => {
+  readonly #onWakeUp = (): void => {
     const lateMs = rawMs() - (this.#wakeRawMs as number);
     this.#wakeRawMs = undefined;
-    if (this.#leaveOutGap()) this.#pollThenTurn(lateMs);
-    else this.#turn();
+    if (this.#excludeGap()) this.#pollThenAdvance(lateMs);
+    else this.#advance();
   };
 
   /** Data that arrived during the gap is handled before timers fire, so that nothing times out. */
-  #pollThenTurn(gapMs: number): void {
-    this.#isTurning = true;
+  #pollThenAdvance(gapMs: number): void {
+    this.#isAdvancing = true;
     setImmediate(() => {
       for (const listener of this.#gapListeners) callSafely(() => listener(gapMs));
-      this.#turn();
+      this.#advance();
     });
   }
 
-  #turn(): void {
-    this.#isTurning = true;
+  #advance(): void {
+    this.#isAdvancing = true;
     const startRawMs = rawMs();
     this.#wheel.advance(Math.floor(this.nowMs() / TICK_MS), throwLater);
-    this.#isTurning = false;
-    if (this.#leaveOutGap()) {
-      this.#pollThenTurn(rawMs() - startRawMs);
+    this.#isAdvancing = false;
+    if (this.#excludeGap()) {
+      this.#pollThenAdvance(rawMs() - startRawMs);
     } else if (this.#wheel.count === 0) {
       this.#limitRawMs = undefined;
     } else {
       const tick = Math.floor(this.nowMs() / TICK_MS);
-      const nextMs = (tick + this.#wheel.ticksToNext(NAP_MS / TICK_MS)) * TICK_MS;
+      const nextMs = (tick + this.#wheel.ticksToNext(MAX_SLEEP_MS / TICK_MS)) * TICK_MS;
       this.#wakeWithin(Math.max(nextMs - this.nowMs(), 0));
     }
   }
 
   /** Excludes the time since the limit, if it has passed. Returns whether there was a gap. */
-  #leaveOutGap(): boolean {
+  #excludeGap(): boolean {
     const raw = rawMs();
     const overMs = raw - (this.#limitRawMs ?? raw);
-    if (overMs > 0) this.#leftOutMs += overMs;
+    if (overMs > 0) this.#excludedMs += overMs;
     this.#limitRawMs = raw + TOLERATED_LATENESS_MS;
     return overMs > 0;
   }

@@ -1,5 +1,5 @@
 /**
- * Files on the real disk. Reads and writes are synchronous, because the page cache answers faster
+ * Files on the real disk. Reads and writes are synchronous, because the page cache is faster
  * than Node's thread pool (2.5 µs instead of 7 to 8 µs for 1 KiB). What has to wait for the disk
  * is asynchronous: an fsync, and loading bytes into the page cache.
  */
@@ -46,7 +46,7 @@ export function nodeDisk(
     hasPageCache: true,
     syncDurations,
     resolve: (path) => resolve(path),
-    onShortage: (relieve) => descriptors.onShortage(relieve),
+    onShortage: (closeUnused) => descriptors.onShortage(closeUnused),
     assertCanOpen: (count) => descriptors.assertFree(count),
     open: (path, mode) => {
       const isPrivate = mode === 'create' && privatePaths.has(dirname(path));
@@ -90,7 +90,7 @@ export function nodeDisk(
 }
 
 /**
- * Replaces Node's recursive mkdir, which hangs if the system answers ENOENT although the parent
+ * Replaces Node's recursive mkdir, which hangs if the system returns ENOENT although the parent
  * exists (as in /proc), and reports a read-only file system as ENOENT.
  */
 function makeDir(path: string): void {
@@ -111,7 +111,8 @@ const PRIVATE_FILE = 0o600;
 const PRIVATE_DIR = 0o700;
 
 /**
- * The files too, because a copy or a backup keeps their permissions, but not always the directory.
+ * Also restricts the files, because a copy or backup keeps their permissions, but not always those
+ * of the directory.
  */
 function makePrivate(path: string): boolean {
   try {
@@ -308,7 +309,7 @@ class NodeFile implements ClosableFile {
 /** Below this size, a copy costs less than a call of the C library. */
 const MIN_LOAD_WITHOUT_COPY_BYTES = 256 * 1024;
 const DISCARDED_BYTES = 512 * 1024;
-/** Nobody looks at these bytes, so all threads can write to them at once. */
+/** These bytes are never read, so all threads can write to them at once. */
 let discarded: Buffer | undefined;
 
 function readAndDiscard(descriptor: number, position: number, length: number): Promise<void> {
@@ -329,7 +330,7 @@ function writeOnThread(descriptor: number, parts: readonly Uint8Array[], positio
 
 const smallFile = Buffer.allocUnsafeSlow(4096);
 
-/** For small files, twice as fast as Node's function. A start reads three for each partition. */
+/** For small files, twice as fast as Node's function. Startup reads three for each partition. */
 function readFile(path: string): Buffer {
   const descriptor = fs.openSync(path, fs.constants.O_RDONLY);
   try {

@@ -1,7 +1,7 @@
 /**
- * Every use of a part of Node.js that is not documented. Each function says what it gains, and what
- * happens in a runtime without that part. Do not add more. `node-internals.slow.test.ts` checks
- * that each one has its effect, and `npm run compat -- node` runs it on several versions.
+ * All uses of undocumented Node.js internals. Each function says what it gains, and what happens in
+ * a runtime without them. Do not add more. `node-internals.slow.test.ts` checks that each one has
+ * its effect, and `npm run compat -- node` runs it on several versions.
  */
 import { type Server, Socket, type SocketConstructorOpts } from 'node:net';
 import type * as Tls from 'node:tls';
@@ -43,7 +43,7 @@ const IP_VERSIONS: Readonly<Record<string, unknown>> = {
 
 /**
  * Before it opens a socket, `listen` loads `node:cluster` and compiles a pattern for IPv6
- * addresses. That takes a tenth of a broker's start, and the usual addresses need neither.
+ * addresses. That takes a tenth of a broker's startup time, and the usual addresses need neither.
  * If this returns false, the caller must call `listen`.
  */
 export function tryFastListen(
@@ -82,7 +82,8 @@ export function reopenWithOnRead(accepted: PrivateSocket, onread: OnRead): Socke
 
 /**
  * Does for a TLS socket what `onread` does: it saves the new buffer that a 'data' event needs for
- * each record. `onRecord` returns whether to read on. Otherwise the socket keeps its 'data' events.
+ * each record. `onRecord` returns whether to keep reading. Otherwise the socket keeps its 'data'
+ * events.
  */
 export function decryptInto(
   socket: PrivateSocket,
@@ -103,14 +104,15 @@ export function decryptInto(
 
 /**
  * `pause` stops only when Node's buffer is full, and TLS messages without data never fill it.
- * Without this, a socket that is about to be destroyed reads on for one turn of the event loop.
+ * Without this, a socket that is about to be destroyed keeps reading for one turn of the event
+ * loop.
  */
 export function stopReading(socket: PrivateSocket | undefined): void {
   socket?._handle?.readStop?.();
 }
 
 /**
- * Without this, a paused socket with 'data' events reads on until it holds 16 or 64 KiB, and a
+ * Without this, a paused socket with 'data' events keeps reading until it holds 16 or 64 KiB, and a
  * client can send these as records of one byte. Node's TLS servers do not pass on their option.
  */
 export function stopReadingAhead(socket: PrivateSocket): void {
@@ -125,7 +127,9 @@ export function allowPartialTrustChain(server: PrivateServer): void {
   server._sharedCreds?.context?.setAllowPartialTrustChain?.();
 }
 
-/** The socket that a TLS socket uses. It tells which handshake of a server has ended. */
+/**
+ * The socket underneath a TLS socket. It identifies which of a server's handshakes has finished.
+ */
 export const socketBelow = (socket: PrivateSocket): Socket | undefined =>
   socket._parent ?? undefined;
 

@@ -122,7 +122,7 @@ export class NodeLink implements Link {
   resume(): void {
     if (!this.#isPaused) return;
     this.#isPaused = false;
-    if (!this.#isReceiving) this.#readOn();
+    if (!this.#isReceiving) this.#continueReading();
   }
 
   end(): void {
@@ -143,7 +143,7 @@ export class NodeLink implements Link {
       this.#early.push(() => this.destroy());
     } else if (socket === undefined || 'encrypted' in socket) {
       // Node emits the events of a TLS socket while OpenSSL is still reading. Destroying the socket
-      // there can free OpenSSL's state, which ends the process with a segmentation fault.
+      // there can free OpenSSL's state, which causes a segmentation fault.
       this.#hasEnded = true;
       stopReading(socket ?? this.#handshake);
       setImmediate(() => (this.#socket ?? this.#handshake)?.destroy());
@@ -173,8 +173,8 @@ export class NodeLink implements Link {
   };
 
   /**
-   * Takes bytes that are valid only during this call. Returns whether the socket may read on. Even
-   * if not, Node still passes on all TLS records that it has read.
+   * Takes bytes that are valid only during this call. Returns whether the socket may keep reading.
+   * Even if not, Node still passes on all TLS records that it has read.
    */
   decrypted(bytes: Uint8Array): boolean {
     const earlier = this.#rest;
@@ -275,11 +275,11 @@ export class NodeLink implements Link {
     this.#isParked = true;
     this.#bursts.afterwards(() => {
       this.#isParked = false;
-      this.#readOn();
+      this.#continueReading();
     });
   }
 
-  #readOn(): void {
+  #continueReading(): void {
     const rest = this.#rest;
     if (rest !== undefined && this.#isReading()) {
       this.#rest = undefined;
@@ -303,7 +303,7 @@ export class NodeLink implements Link {
         buffer = this.#owner?.buffer();
       });
     }
-    // Node asks for memory even if the link is closing.
+    // Node requests a buffer even if the link is closing.
     return buffer ?? Buffer.allocUnsafe(1);
   }
 

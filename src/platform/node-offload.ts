@@ -1,5 +1,5 @@
 /**
- * Runs tasks on a worker thread, which starts with the first task (24 ms, 8 MB) and ends when it
+ * Runs tasks on a worker thread, which starts with the first task (24 ms, 8 MB) and exits when it
  * has been idle for a while. More threads would compete with the event loop for the CPU. So a
  * second one helps only while the first is busy with a long task, which must not delay all others.
  */
@@ -52,14 +52,14 @@ interface Thread {
   /** Undefined while the thread is idle. */
   job?: Job | undefined;
   hasLongTask?: boolean;
-  /** Marks the task as long, or ends the idle thread. */
+  /** Marks the task as long, or terminates the idle thread. */
   timer?: Timer;
 }
 
 class NodeOffload implements Offload {
   readonly #clock: Pick<Clock, 'setTimer'>;
   readonly #options: NodeOffloadOptions;
-  /** Jobs that no thread has yet, oldest first. */
+  /** Jobs that are not assigned to a thread yet, oldest first. */
   readonly #queue: Job[] = [];
   #threads: Thread[] = [];
 
@@ -122,14 +122,14 @@ class NodeOffload implements Offload {
       void this.#end(thread, new WorkerLostError(errorMessage(cause), { cause }));
       this.#assignJobs();
     };
-    worker.on('message', (reply: OffloadReply) => this.#answer(thread, reply));
+    worker.on('message', (reply: OffloadReply) => this.#onReply(thread, reply));
     worker.on('error', lose);
-    worker.on('exit', (code) => lose(new Error(`the worker ended with code ${code}`)));
+    worker.on('exit', (code) => lose(new Error(`the worker exited with code ${code}`)));
     this.#threads.push(thread);
     return thread;
   }
 
-  #answer(thread: Thread, reply: OffloadReply): void {
+  #onReply(thread: Thread, reply: OffloadReply): void {
     if (!this.#threads.includes(thread)) return;
     if ('error' in reply) thread.job?.reject(reply.error);
     else thread.job?.resolve(reply.output);

@@ -1,6 +1,6 @@
 /**
  * TLS for accepted and outgoing connections. `node-network.ts` loads this file only if it is
- * needed, because `node:tls` makes the start about 10 ms slower.
+ * needed, because `node:tls` makes startup about 10 ms slower.
  *
  * Never destroy a socket here. `NodeLink.destroy` waits until OpenSSL has returned.
  */
@@ -24,7 +24,7 @@ import { hasNoLimits, weakCertificateError } from './weak-tls';
 /** The owners of links close handshakes that take too long, so Node's own limit is long. */
 const HANDSHAKE_TIMEOUT_MS = 600_000;
 
-/** Kafka does not renegotiate either. It would let a peer order any number of handshakes. */
+/** Kafka does not renegotiate either. It would let a peer trigger any number of handshakes. */
 const NO_RENEGOTIATION = { secureOptions: constants.SSL_OP_NO_RENEGOTIATION };
 
 /** TLS 1.3 needs new keys after gigabytes of data (RFC 8446 §5.5). */

@@ -22,7 +22,7 @@ interface Options {
 /** Runs the tasks that the main thread requests, one after another. */
 export function serveOffload(tasks: Tasks, { rareTasks, cleanUp }: Options = {}): void {
   const byName = new Map(tasks.map((task) => [task.name, task.work]));
-  function answer({ task, input }: OffloadRequest): OffloadReply {
+  function runTask({ task, input }: OffloadRequest): OffloadReply {
     try {
       const work = byName.get(task) ?? rareTasks?.(task).find(({ name }) => name === task)?.work;
       invariant(work !== undefined, `the worker serves the task ${task}`);
@@ -34,10 +34,10 @@ export function serveOffload(tasks: Tasks, { rareTasks, cleanUp }: Options = {})
     }
   }
   if (parentPort !== null) {
-    parentPort.on('message', (request) => parentPort?.postMessage(answer(request)));
+    parentPort.on('message', (request) => parentPort?.postMessage(runTask(request)));
     return;
   }
-  // The process ends by itself when its parent does, because only the channel keeps it alive.
-  process.on('message', (request) => process.send?.(answer(request as OffloadRequest)));
+  // The process exits by itself when its parent does, because only the channel keeps it alive.
+  process.on('message', (request) => process.send?.(runTask(request as OffloadRequest)));
   process.send?.('ready');
 }

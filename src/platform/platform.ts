@@ -35,7 +35,7 @@ export interface Clock {
   monotonicMs(): MonotonicMs;
   /**
    * Milliseconds with fractions, to measure and limit the work of one turn. Gaps count here.
-   * `monotonicMs` cannot end a turn, because it stands still for the rest of a turn that is late.
+   * `monotonicMs` cannot end a turn, because it does not advance during the rest of a late turn.
    */
   preciseMs(): number;
   wallMs(): WallMs;
@@ -113,10 +113,10 @@ export interface Disk {
    */
   resolve(path: string): string;
   /**
-   * Calls `relieve` when few file descriptors are left, during a call that opens a file. It should
-   * close files that are not in use. Returns a function that removes the listener.
+   * Calls `closeUnused` when few file descriptors are left, during a call that opens a file. It
+   * should close files that are not in use. Returns a function that removes the listener.
    */
-  onShortage(relieve: () => void): () => void;
+  onShortage(closeUnused: () => void): () => void;
   /**
    * Throws EMFILE if fewer than `count` more files can be opened. Call it before a change of
    * several files, so that the change does not fail in the middle.
@@ -136,7 +136,8 @@ export interface Disk {
   makeDir(path: string): void;
   /**
    * Lets only this user read the file, or the directory with its present and future files. Returns
-   * false if the system refuses, for example because another user owns it. Only real disks have it.
+   * false if the system denies it, for example because another user owns it. Only real disks have
+   * it.
    */
   makePrivate?(path: string): boolean;
   /** Moves a file or directory and replaces an existing file. Open files stay open. */
@@ -145,7 +146,7 @@ export interface Disk {
   remove(path: string): void;
   /** Removes a directory with its contents, if it exists. */
   removeDir(path: string): void;
-  /** Makes it durable which files the directory contains. */
+  /** Makes the entries of the directory durable. */
   syncDir(path: string): Promise<void>;
   /**
    * Makes everything durable on the file system that contains the directory, also the files of
@@ -172,7 +173,7 @@ export interface Files {
 
 export interface DiskSpace {
   readonly totalBytes: number;
-  /** The space that is free for processes without special rights. */
+  /** The space that is free for processes without special privileges. */
   readonly usableBytes: number;
 }
 
@@ -199,11 +200,14 @@ export interface DiskFile {
   unshare?(position: number): void;
   /** Writes all parts in order. If it throws, some bytes may have been written. */
   write(parts: readonly Uint8Array[], position: number): void;
-  /** Whether an append should use `writeInBackground`. Ask for each one: it shows the load. */
+  /**
+   * Whether an append should use `writeInBackground`. Call it for each append, because it also
+   * measures the load.
+   */
   prefersBackground?(bytes: number): boolean;
   /**
    * Like `write`, on another thread if one is free. Nothing can stop it. Until it settles, do not
-   * change the parts, write other bytes to the same place, or truncate or close the file.
+   * change the parts, write other bytes to the same position, or truncate or close the file.
    */
   writeInBackground?(parts: readonly Uint8Array[], position: number): Promise<void>;
   truncate(length: number): void;
@@ -233,8 +237,8 @@ export interface DiskLock {
 }
 
 /**
- * Connections. A failure of the other side never throws; the owner of the link gets it by `closed`.
- * If the owner throws, the error is logged and only this link is closed.
+ * Connections. A failure of the other side never throws; the owner of the link gets it through
+ * `closed`. If the owner throws, the error is logged and only this link is closed.
  */
 export interface Network {
   /**
@@ -384,11 +388,11 @@ export interface Offload {
     input: Input,
     requester?: Requester,
   ): Promise<Output>;
-  /** Ends the threads and processes. Running tasks reject. */
+  /** Terminates the threads and processes. Running tasks reject. */
   close(): Promise<void>;
 }
 
-/** For whom a task runs. Use one object for all tasks of a request. */
+/** The client on whose behalf a task runs. Use one object for all tasks of a request. */
 export interface Requester {
   /** Identifies the client. The tasks of different clients take turns. */
   readonly client: string;
@@ -411,8 +415,8 @@ export type LogFields = Readonly<Record<string, unknown>>;
 
 /**
  * Writes log lines: `event` says what happened, in lower case and without a full stop; `fields` has
- * the details. The field `error` can be an Error. Never throws. Fields can hold any text of a
- * client: the logger shortens and escapes it.
+ * the details. The field `error` can be an Error. Never throws. Fields can hold untrusted strings,
+ * because the logger truncates and escapes them.
  */
 export interface Logger {
   log(level: LogLevel, event: string, fields?: LogFields): void;
@@ -427,7 +431,7 @@ export interface Logger {
    */
   recurring(level: LogLevel, event: string, fields?: LogFields, subject?: string): void;
   /**
-   * For a mistake that clients can repeat as often as they like: logs a warning, and then none with
+   * For a client error that can recur without limit: logs a warning, and then none with
    * the same `event` and `kind` for a minute. Say who the client is, and add the field `fix`.
    */
   warnOncePerMinute(event: string, fields: LogFields, kind?: string): void;

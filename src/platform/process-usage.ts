@@ -1,10 +1,13 @@
-/** What this process uses of the machine, for metrics. Load this file only when it is needed. */
+/** The resource usage of this process, for metrics. Load this file only when it is needed. */
 import * as fs from 'node:fs';
 import { monitorEventLoopDelay, performance } from 'node:perf_hooks';
 import { promisify } from 'node:util';
 import { systemErrorCode } from '../base/system-error';
 
-/** Totals count from the start of the process. Undefined means that the system does not tell. */
+/**
+ * Totals count from the start of the process. Undefined means that the system does not report the
+ * value.
+ */
 export interface ProcessUsage {
   /** Since 1970. */
   readonly startedAtMs: number;
@@ -69,7 +72,7 @@ export class ProcessMonitor {
   }
 }
 
-/** In pieces, because there may be 100,000. */
+/** Reads in chunks, because there may be 100,000. */
 async function countDescriptors(): Promise<number> {
   // The directory lists the descriptor with which it is read.
   let count = -1;

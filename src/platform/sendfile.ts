@@ -108,7 +108,7 @@ function loadLibc(): Libc | undefined {
   if (platform !== 'linux' || !isNode || (arch !== 'x64' && arch !== 'arm64')) return undefined;
   // The package causes a segmentation fault if worker threads that use it are terminated.
   if (!process.getBuiltinModule('node:worker_threads').isMainThread) return undefined;
-  // The package's own loader asks for a diagnostic report, which looks up each client's host name.
+  // The package's own loader requests a diagnostic report, which looks up each client's host name.
   const flavor = fs.existsSync('/etc/alpine-release') ? 'musl' : 'gnu';
   try {
     const { createRequire }: typeof import('node:module') = require('node:module');

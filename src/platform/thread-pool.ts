@@ -1,13 +1,16 @@
-/** Decides which writes go to libuv's threads. It knows how many of them wait for the disk. */
+/**
+ * Decides which writes go to libuv's threads. It tracks how many of them are waiting for the disk.
+ */
 import { performance } from 'node:perf_hooks';
 
 /** For a shorter write, waking a thread costs about as much as the write. */
 const MIN_BACKGROUND_BYTES = 32 * 1024;
-/** The event loop is busy if it waits for less than this part of its time. */
+/** The event loop is busy if it waits for less than this fraction of its time. */
 const BUSY_IDLE_SHARE = 0.35;
 /**
  * A single client that waits for each response can keep the event loop busy too, but a thread only
- * delays it. So after a few writes during which no other one came, many stay on the event loop.
+ * delays it. So after a few writes that overlapped with no other, many writes stay on the event
+ * loop.
  */
 const MAX_SOLO_WRITES = 4;
 export const WRITES_AFTER_SOLO_LIMIT = 200;
@@ -20,7 +23,7 @@ export class ThreadPool {
   #lastMs = 0;
   #lastIdleMs = 0;
   #largeWrites = 0;
-  #loneWrites = 0;
+  #soloWrites = 0;
   /** The value of `#largeWrites` from which the threads take writes again. */
   #pausedUntil = 0;
 
@@ -45,9 +48,9 @@ export class ThreadPool {
     const before = this.#largeWrites;
     const result = await write;
     const isLone = appends === 1 && this.#largeWrites === before;
-    this.#loneWrites = isLone ? this.#loneWrites + 1 : 0;
-    if (this.#loneWrites === MAX_SOLO_WRITES) {
-      this.#loneWrites = 0;
+    this.#soloWrites = isLone ? this.#soloWrites + 1 : 0;
+    if (this.#soloWrites === MAX_SOLO_WRITES) {
+      this.#soloWrites = 0;
       this.#pausedUntil = this.#largeWrites + WRITES_AFTER_SOLO_LIMIT;
     }
     return result;

@@ -6,7 +6,7 @@
 import { invariant } from '../base/invariant';
 import type { Timer } from './platform';
 
-/** A slot of level 0 is one tick; a slot of a higher level is one turn of the level below. */
+/** A slot of level 0 is one tick; a slot of a higher level is one rotation of the level below. */
 const LEVEL_BITS = [8, 6, 6, 6] as const;
 const SHIFTS = [0, 8, 14, 20] as const;
 /** The range of the wheel: 7.6 days with ticks of 10 ms. Later timers are moved repeatedly. */
@@ -18,7 +18,7 @@ export class TimerWheel {
   readonly #levels: readonly (readonly Link[])[];
   /** Level 0. */
   readonly #nearest: readonly Link[];
-  readonly #left = (): void => {
+  readonly #onRemoved = (): void => {
     this.#count -= 1;
   };
 
@@ -35,9 +35,9 @@ export class TimerWheel {
 
   /** The timer fires at `dueTick`, or at the next tick if `dueTick` has passed. */
   add(dueTick: number, callback: () => void): Timer {
-    const entry = new Entry(Math.max(dueTick, this.#tick + 1), callback, this.#left);
+    const entry = new Entry(Math.max(dueTick, this.#tick + 1), callback, this.#onRemoved);
     this.#count += 1;
-    this.#file(entry);
+    this.#insert(entry);
     return entry;
   }
 
@@ -62,20 +62,20 @@ export class TimerWheel {
   ticksToNext(limit: number): number {
     for (let ahead = 1; ahead < limit; ahead += 1) {
       const slot = (this.#tick + ahead) & 0xff;
-      // After a turn of level 0, timers may move down from the level above.
+      // After a rotation of level 0, timers may move down from the level above.
       if (slot === 0 || !isEmpty(this.#nearest[slot] as Link)) return ahead;
     }
     return limit;
   }
 
-  #file(entry: Entry): void {
+  #insert(entry: Entry): void {
     const tick = Math.min(entry.dueTick, this.#tick + HORIZON_TICKS);
     let level = 0;
-    while (this.#turnsAhead(level, tick) >= 2 ** (LEVEL_BITS[level] as number)) level += 1;
+    while (this.#slotsAhead(level, tick) >= 2 ** (LEVEL_BITS[level] as number)) level += 1;
     append(this.#slot(level, tick), entry);
   }
 
-  #turnsAhead(level: number, tick: number): number {
+  #slotsAhead(level: number, tick: number): number {
     const ticksPerSlot = 2 ** (SHIFTS[level] as number);
     return Math.floor(tick / ticksPerSlot) - Math.floor(this.#tick / ticksPerSlot);
   }
@@ -88,12 +88,12 @@ export class TimerWheel {
     return slot;
   }
 
-  /** Hands what the upper levels hold for the turn that begins now to the levels below. */
+  /** Moves the timers of the rotation that begins now from the upper levels to the lower ones. */
   #cascade(): void {
     for (let level = LEVEL_BITS.length - 1; level > 0; level -= 1) {
       if (this.#tick % 2 ** (SHIFTS[level] as number) !== 0) continue;
       const slot = this.#slot(level, this.#tick);
-      for (const entry of takeAll(slot)) this.#file(entry);
+      for (const entry of takeAll(slot)) this.#insert(entry);
     }
   }
 
@@ -120,21 +120,21 @@ class Entry implements Link, Timer {
   next: Link = this;
   previous: Link = this;
   #isWaiting = true;
-  readonly #left: () => void;
+  readonly #onRemoved: () => void;
 
   constructor(
     readonly dueTick: number,
     readonly callback: () => void,
-    left: () => void,
+    onRemoved: () => void,
   ) {
-    this.#left = left;
+    this.#onRemoved = onRemoved;
   }
 
   cancel(): void {
     if (!this.#isWaiting) return;
     this.#isWaiting = false;
     unlink(this);
-    this.#left();
+    this.#onRemoved();
   }
 }
 

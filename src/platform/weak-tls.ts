@@ -1,6 +1,7 @@
 /**
  * Java accepts certificates with SHA-1 or a key of 1024 bits, and many old key stores have them.
- * OpenSSL accepts them only if all of its limits are off. So this file puts Java's limits back.
+ * OpenSSL accepts them only if all of its limits are off. So this file enforces Java's limits
+ * instead.
  */
 import { X509Certificate } from 'node:crypto';
 import * as tls from 'node:tls';
@@ -9,7 +10,7 @@ import type { TlsSettings } from './platform';
 const NO_LIMITS = ':@SECLEVEL=0';
 /** The default of Java's `jdk.certpath.disabledAlgorithms`. */
 const MIN_KEY_BITS = 1024;
-/** What OpenSSL demands in Node.js 24 and later. */
+/** What OpenSSL requires in Node.js 24 and later. */
 const STRONG_KEY_BITS = 2048;
 /** Object identifiers in DER (RFC 3279 §2.2): RSA with MD2, MD4 and MD5. */
 const BROKEN_SIGNATURES = [2, 3, 4].map((last) => `06092a864886f70d01010${last}`);
@@ -26,7 +27,7 @@ const certificatesIn = (pem = ''): X509Certificate[] =>
     (one) => new X509Certificate(one),
   );
 
-/** Some versions of OpenSSL find this only in a handshake, so it is not left to them. */
+/** Some versions of OpenSSL detect this only during a handshake, so we check it ourselves. */
 function hasWeakChain({ cert, ca }: TlsSettings): boolean {
   const chain = certificatesIn(cert);
   // OpenSSL completes the chain from the trust store.
@@ -39,7 +40,8 @@ function hasWeakChain({ cert, ca }: TlsSettings): boolean {
 }
 
 /**
- * Returns `settings`, or other ones if the own certificate is weak. Throws if OpenSSL rejects them.
+ * Returns `settings`, or relaxed settings if our own certificate is weak. Throws if OpenSSL rejects
+ * them.
  */
 export function usableSettings(settings: TlsSettings): TlsSettings {
   const usable = hasWeakChain(settings) ? withoutLimits(settings) : settings;
@@ -62,7 +64,7 @@ function withoutLimits(settings: TlsSettings): TlsSettings {
 /** Whether `weakCertificateError` must check the peers of connections with these settings. */
 export const hasNoLimits = ({ ciphers = '' }: TlsSettings): boolean => ciphers.endsWith(NO_LIMITS);
 
-/** The error for a chain that Java refuses. Without a certificate, Node's `peer` is empty. */
+/** The error for a chain that Java rejects. Without a certificate, Node's `peer` is empty. */
 export function weakCertificateError(
   peer: Partial<tls.DetailedPeerCertificate>,
 ): Error | undefined {

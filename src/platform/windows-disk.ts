@@ -1,5 +1,5 @@
 /**
- * Lets a disk with the rules of Windows keep the promises of `Disk`. Windows refuses to rename a
+ * Implements the contract of `Disk` on top of Windows' file semantics. Windows refuses to rename a
  * directory that contains an open file, and to replace an open file. It may keep the name of a
  * removed file until that is closed. Virus scanners and indexers also hold new files for a moment.
  */
@@ -17,10 +17,12 @@ export interface ClosableFile extends DiskFile {
 type OpenArguments = Parameters<Disk['open']>;
 export type SystemDisk = Omit<Disk, 'open'> & { open(...given: OpenArguments): ClosableFile };
 
-/** What Windows answers while another program has a file open. */
+/** The errors that Windows returns while another program has a file open. */
 const BUSY_CODES: readonly unknown[] = ['EPERM', 'EBUSY', 'EACCES'];
-/** These pauses block the event loop, but after a failure the log directory would be offline. */
-const PAUSES_MS = [1, 2, 5, 10, 20, 50, 100, 200, 400, 800];
+/**
+ * These retry delays block the event loop, but after a failure the log directory would be offline.
+ */
+const RETRY_DELAYS_MS = [1, 2, 5, 10, 20, 50, 100, 200, 400, 800];
 
 function blockFor(ms: number): void {
   Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ms);
@@ -29,10 +31,10 @@ function blockFor(ms: number): void {
 let removedCount = 0;
 
 export function windowsDisk(disk: SystemDisk, pause = blockFor): Disk {
-  const places = new Places();
+  const places = new OpenFilePaths();
 
   function retry<Value>(act: () => Value, codes = BUSY_CODES): Value {
-    for (const ms of PAUSES_MS) {
+    for (const ms of RETRY_DELAYS_MS) {
       try {
         return act();
       } catch (error) {
@@ -98,34 +100,34 @@ export function windowsDisk(disk: SystemDisk, pause = blockFor): Disk {
 }
 
 /** Where the open files are now. All paths are resolved. */
-class Places {
-  readonly #places = new Map<MovableFile, string>();
+class OpenFilePaths {
+  readonly #paths = new Map<MovableFile, string>();
   /** Each file is listed under its own path and under those of all its parents. */
   readonly #below = new Map<string, Set<MovableFile>>();
 
   of(file: MovableFile): string | undefined {
-    return this.#places.get(file);
+    return this.#paths.get(file);
   }
 
-  /** The open files at or below `path`, by their places. A file can be open several times. */
+  /** The open files at or below `path`, by their paths. A file can be open several times. */
   within(path: string): ReadonlyMap<string, readonly MovableFile[]> {
-    return groupBy(this.#below.get(path) ?? [], (file) => this.#places.get(file) as string);
+    return groupBy(this.#below.get(path) ?? [], (file) => this.#paths.get(file) as string);
   }
 
   set(file: MovableFile, place: string): void {
     this.delete(file);
-    this.#places.set(file, place);
+    this.#paths.set(file, place);
     for (const path of withParents(place)) {
       this.#below.set(path, (this.#below.get(path) ?? new Set<MovableFile>()).add(file));
     }
   }
 
   delete(file: MovableFile): void {
-    for (const path of withParents(this.#places.get(file) ?? '')) {
+    for (const path of withParents(this.#paths.get(file) ?? '')) {
       const files = this.#below.get(path);
       if (files?.delete(file) && files.size === 0) this.#below.delete(path);
     }
-    this.#places.delete(file);
+    this.#paths.delete(file);
   }
 }
 
@@ -135,7 +137,7 @@ const withParents = (path: string): readonly string[] =>
 /** An open file whose handle is replaced when its directory is renamed. */
 class MovableFile implements DiskFile {
   readonly path: string;
-  readonly #places: Places;
+  readonly #paths: OpenFilePaths;
   readonly #open: (place: string) => ClosableFile;
   /** Undefined from `closeHandle` until the next use. */
   #handle: ClosableFile | undefined;
@@ -144,10 +146,10 @@ class MovableFile implements DiskFile {
   #failedSync: Promise<void> | undefined;
   #isClosed = false;
 
-  constructor(handle: ClosableFile, places: Places, open: (place: string) => ClosableFile) {
+  constructor(handle: ClosableFile, places: OpenFilePaths, open: (place: string) => ClosableFile) {
     this.path = handle.path;
     this.#handle = handle;
-    this.#places = places;
+    this.#paths = places;
     this.#open = open;
   }
 
@@ -157,7 +159,7 @@ class MovableFile implements DiskFile {
 
   async load(position: number, length: number): Promise<void> {
     const loading = this.#use().load?.(position, length);
-    if (loading !== undefined) await this.#keepPlaceDuring(loading);
+    if (loading !== undefined) await this.#trackDuring(loading);
   }
 
   write(parts: readonly Uint8Array[], position: number): void {
@@ -178,13 +180,13 @@ class MovableFile implements DiskFile {
     syncing.catch(() => {
       this.#failedSync = syncing;
     });
-    return this.#keepPlaceDuring(syncing);
+    return this.#trackDuring(syncing);
   }
 
   close(): void {
     this.#isClosed = true;
     this.#handle?.close();
-    this.#forgetIfUnused();
+    this.#untrackIfUnused();
   }
 
   closeHandle(): void {
@@ -198,20 +200,20 @@ class MovableFile implements DiskFile {
 
   #use(): ClosableFile {
     invariant(!this.#isClosed, 'a closed file is not used');
-    this.#handle ??= this.#open(this.#places.of(this) ?? '');
+    this.#handle ??= this.#open(this.#paths.of(this) ?? '');
     return this.#handle;
   }
 
   /** The system's file stays open until its fsyncs and loads are complete. */
-  #keepPlaceDuring(work: Promise<void>): Promise<void> {
+  #trackDuring(work: Promise<void>): Promise<void> {
     this.#running++;
     return work.finally(() => {
       this.#running--;
-      this.#forgetIfUnused();
+      this.#untrackIfUnused();
     });
   }
 
-  #forgetIfUnused(): void {
-    if (this.#isClosed && this.#running === 0) this.#places.delete(this);
+  #untrackIfUnused(): void {
+    if (this.#isClosed && this.#running === 0) this.#paths.delete(this);
   }
 }

@@ -1,7 +1,7 @@
 /**
- * Runs tasks whose time and memory a client controls, in two worker processes. Nobody knows in
- * advance what a task costs, so each one first runs in the process for small tasks. If it needs
- * more memory, or is still running after one time slice while others wait, it starts again in the
+ * Runs tasks whose time and memory a client controls, in two worker processes. The cost of a task
+ * is unknown in advance, so each one first runs in the process for small tasks. If it needs more
+ * memory, or is still running after one time slice while others wait, it starts again in the
  * process for large tasks. docs/decisions/worker-processes.md has the reasons.
  */
 import { FairQueue } from './fair-queue';

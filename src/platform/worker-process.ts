@@ -26,7 +26,7 @@ export interface WorkerProcessOptions {
 export class WorkerProcess {
   readonly #started = deferred<void>();
   readonly #exited = deferred<void>();
-  /** Undefined if the system has refused to create the process. */
+  /** Undefined if the process could not be spawned. */
   readonly #child: ChildProcess | undefined;
   #task: ReturnType<typeof deferred<unknown>> | undefined;
   #checkTimer: Timer | undefined;
@@ -75,7 +75,7 @@ export class WorkerProcess {
    * CPU time of the task, or its elapsed time on systems without /proc.
    */
   async run(request: OffloadRequest, onProgress?: (usedMs: number) => void): Promise<unknown> {
-    if (!this.#isAlive) throw new WorkerCrashError('the worker process has ended');
+    if (!this.#isAlive) throw new WorkerCrashError('the worker process has exited');
     // This fails only if the process is gone, and the event `exit` reports that.
     this.#child?.send(request, () => undefined);
     this.#task = deferred();
@@ -85,7 +85,7 @@ export class WorkerProcess {
     return this.#task.promise;
   }
 
-  /** Resolves when the process has ended. */
+  /** Resolves when the process has exited. */
   kill(reason = new WorkerLostError('the worker process was stopped')): Promise<void> {
     if (this.#isAlive) {
       this.#fail(reason, reason);
@@ -111,7 +111,7 @@ export class WorkerProcess {
   #ended(reason: string): void {
     this.#fail(
       new WorkerLostError(`the worker process could not start: ${reason}`),
-      new WorkerCrashError(`the worker process ended with ${reason}`),
+      new WorkerCrashError(`the worker process exited with ${reason}`),
     );
     this.#exited.resolve();
   }

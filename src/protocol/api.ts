@@ -50,7 +50,7 @@ export function message<const S extends Shape>(definition: {
   };
 }
 
-/** The kind of listener that serves an API. */
+/** The type of listener that serves an API. */
 export type ApiListener = 'broker' | 'controller';
 
 /** The definition of an API, as the files in apis/ write it. */
@@ -68,7 +68,7 @@ export interface ApiDefinition<Req extends Shape, Res extends Shape> {
   readonly isForwardable?: true;
   /** Requires the ClusterAction permission on the cluster. */
   readonly isClusterAction?: true;
-  /** Functions, so that a start does not build the fields of APIs that nobody uses. */
+  /** Functions, so that startup does not build the fields of APIs that nobody uses. */
   readonly request: () => Req;
   readonly response: () => Res;
   /**

@@ -1,7 +1,7 @@
 /** A pool of reusable buffers for incomplete frames and queued responses. */
 import { invariant } from '../base/invariant';
 
-const SMALLEST_BYTES = 1024;
+const MIN_BUFFER_BYTES = 1024;
 /** Larger buffers are not rounded up to a power of two and, by default, not kept for reuse. */
 const LARGEST_ROUNDED_BYTES = 4 * 1024 * 1024;
 const LARGE_STEP_BYTES = 1024 * 1024;
@@ -61,7 +61,10 @@ export class BufferPool {
     while (this.#freeBytes > KEPT_BYTES) this.#dropOne();
   }
 
-  /** Of the size that takes the most memory, so that an earlier load cannot fill the pool. */
+  /**
+   * Drops a free buffer of the size that takes the most memory, so that an earlier load cannot fill
+   * the pool.
+   */
   #dropOne(): void {
     let most: Buffer[] = [];
     let mostBytes = 0;
@@ -81,7 +84,7 @@ export const keepRecords = (records: Buffer): Buffer =>
 
 function capacityFor(bytes: number): number {
   if (bytes > LARGEST_ROUNDED_BYTES) return Math.ceil(bytes / LARGE_STEP_BYTES) * LARGE_STEP_BYTES;
-  let capacity = SMALLEST_BYTES;
+  let capacity = MIN_BUFFER_BYTES;
   while (capacity < bytes) capacity *= 2;
   return capacity;
 }

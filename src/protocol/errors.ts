@@ -161,7 +161,7 @@ export const retriability = (code: number): Retriability => RETRIABILITY.get(cod
 export const isRetriable = (code: number): boolean => retriability(code) !== 'fatal';
 
 /**
- * An error that is returned to the client as an error code: the client's mistake or a temporary
+ * An error that is returned to the client as an error code: an invalid request or a temporary
  * state of the cluster.
  */
 export class ApiError extends Error {
@@ -171,7 +171,7 @@ export class ApiError extends Error {
     readonly code: ErrorCode,
     message: string = errorName(code),
   ) {
-    // It is no bug, so nobody reads its stack. Recording one costs more than most items of a
+    // It is not a bug, so nobody reads its stack. Recording one costs more than most items of a
     // request, and a request can fail for each of its items.
     const { stackTraceLimit } = Error;
     Error.stackTraceLimit = 0;
@@ -239,7 +239,7 @@ const RETRIABILITY: ReadonlyMap<number, Retriability> = new Map([
 
 /**
  * The code of an `ApiError`, for responses in which one item that fails must not fail the others.
- * Throws any other error again, since it is a bug.
+ * Rethrows any other error, since it is a bug.
  */
 export function errorCodeOf(error: unknown): ErrorCode {
   if (error instanceof ApiError) return error.code;

@@ -13,10 +13,10 @@ import { invariant } from '../base/invariant';
 import { type BufferPool, OVERWRITTEN } from './buffer-pool';
 import { MalformedFrameError } from './errors';
 
-/** The greatest size of an incomplete frame that is copied in front of the next read. */
+/** The maximum size of an incomplete frame that is copied in front of the next read. */
 export const HEADROOM_BYTES = 64 * 1024;
 /**
- * The greatest size of a read. 64 KiB lowers throughput by 10 to 15 %; 1 MiB does not improve it.
+ * The maximum size of a read. 64 KiB lowers throughput by 10 to 15 %; 1 MiB does not improve it.
  */
 export const READ_BYTES = 256 * 1024;
 
@@ -49,7 +49,7 @@ export interface FrameSink {
 export interface FrameAssemblerOptions {
   readonly shared: SharedBuffer;
   readonly buffers: BufferPool;
-  /** The greatest size of a frame (`socket.request.max.bytes`). */
+  /** The maximum size of a frame (`socket.request.max.bytes`). */
   readonly maxFrameBytes: number;
 }
 

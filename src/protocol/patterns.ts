@@ -13,19 +13,19 @@ const UNICODE_CLASS_SIZE = 200;
 /** To ignore case in a range, RE2 visits each of its characters. There can be 100,000. */
 const FOLDED_RANGE_SIZE = 4_000;
 
-/** To compile takes about as long as a match against this many characters. */
+/** Compiling takes about as long as a match against this many characters. */
 const COMPILE_STEPS = 300;
 /** The work with patterns that one request may do on the event loop. */
 const INLINE_STEPS = 2_000_000;
-/** One task of the worker thread has this many steps, or a single text. */
+/** One task of the worker thread has this many steps, or a single string. */
 const TASK_STEPS = 2_000_000;
-/** All steps of one request on the worker thread, and those for one text. */
+/** All steps of one request on the worker thread, and those for one string. */
 const OFFLOADED_STEPS = 500_000_000;
 const STEPS_PER_TEXT = 10_000_000;
 
 export interface Pattern {
   readonly source: string;
-  /** Whether the expression matches the whole text. */
+  /** Whether the expression matches the whole string. */
   readonly matches: (text: string) => boolean;
   /** A match takes at most this many steps for each character. */
   readonly size: number;
@@ -75,15 +75,16 @@ interface MatchInput {
   readonly texts: readonly string[];
 }
 
-/** Says for each text whether the pattern matches it. */
+/** Returns for each string whether the pattern matches it. */
 export const matchTask = {
   name: 'match-pattern',
   work: ({ source, texts }: MatchInput): boolean[] => texts.map(compilePattern(source).matches),
 } as const;
 
 /**
- * Says for each text whether it matches. `run` runs `matchTask` on the worker thread, with a part
- * of the texts at a time. Throws INVALID_REGULAR_EXPRESSION at once if the work is too much.
+ * Returns for each string whether it matches. `run` runs `matchTask` on the worker thread, with a
+ * chunk of the strings at a time. Throws INVALID_REGULAR_EXPRESSION immediately if that would be
+ * too expensive.
  */
 export async function matchAll(
   pattern: Pattern,
@@ -111,7 +112,7 @@ export async function matchAll(
 
 const stepsOf = ({ size }: Pattern, text: string): number => size * (text.length + 1);
 
-const tooCostly = (): ApiError => invalid('it needs too much work. Use a shorter one');
+const tooCostly = (): ApiError => invalid('it is too expensive to match. Use a shorter one');
 
 function checkedSize(pattern: string): number {
   if (pattern.length > MAX_LENGTH) throw invalid(`it is longer than ${MAX_LENGTH} characters`);

@@ -179,7 +179,7 @@ class SchemaField<Out, In, P extends Presence> implements Field<Out, In, P> {
   }
 
   atMost(length: number): Field<Out, In, P> {
-    invariant(this.spec.type.kind === 'array', 'only arrays have a greatest length');
+    invariant(this.spec.type.kind === 'array', 'only arrays have a maximum length');
     return this.with({ maxLength: length });
   }
 

@@ -1,6 +1,6 @@
-/** Truncates text that is too long for a string of Kafka's protocol. */
+/** Truncates strings that are too long for Kafka's protocol. */
 
-/** The greatest size of a string in Kafka's protocol. */
+/** The maximum size of a string in Kafka's protocol. */
 export const MAX_STRING_BYTES = 0x7fff;
 
 const ELLIPSIS = '…';
@@ -21,7 +21,7 @@ export function truncateToFit(text: string | null): string | null {
   return `${truncate(text, MAX_STRING_BYTES - ELLIPSIS_BYTES)}${ELLIPSIS}`;
 }
 
-/** The beginning of a text that fits in `maxBytes` bytes. Never splits a character. */
+/** The longest prefix of a string that fits in `maxBytes` bytes. Never splits a character. */
 export function truncate(text: string, maxBytes: number): string {
   if (text.length * MAX_BYTES_PER_UNIT <= maxBytes) return text;
   const room = Buffer.alloc(maxBytes);

@@ -38,7 +38,7 @@ export function uuidOf(bytes: Buffer): Uuid {
   return bytes.toString('base64url');
 }
 
-/** Whether text from outside (a setting, an argument or a file) is a valid uuid. */
+/** Whether an untrusted string (a setting, an argument or a file) is a valid uuid. */
 export function isUuid(text: string): boolean {
   if (text.length !== UUID_LENGTH) return false;
   const bytes = Buffer.from(text, 'base64url');

@@ -1,6 +1,6 @@
 /**
  * This node's member of the quorum. It runs the core (`core/raft.ts`) on a real log, network and
- * clock: it does what the core puts into its outbox, and delivers committed records to the
+ * clock: it performs the actions in the core's outbox, and delivers committed records to the
  * listener.
  */
 import type { LeaderEpoch, NodeId, Offset } from '../base/ids';
@@ -102,7 +102,7 @@ export class RaftClient<R> {
   get election(): ElectionStatus {
     const { state, epoch, leaderId } = this.#raft;
     const self = { id: this.#options.nodeId, directoryId: this.#options.dir.directoryId };
-    // A leader has voted for itself, although its state does not need to remember that.
+    // A leader has voted for itself, although its state does not need to store that.
     const votedId = leaderId === self.id ? self.id : votedFor(state, self)?.id;
     return { state: state.kind, epoch, leaderId, votedId };
   }
@@ -221,8 +221,8 @@ export class RaftClient<R> {
   }
 
   /**
-   * If this node leads: how long ago the voters that keep it in office may last have heard from it.
-   * Otherwise 0. A leader that is cut off resigns only later.
+   * If this node leads: the longest time since the majority that sustains it may last have heard
+   * from it. Otherwise 0. A leader that is cut off resigns only later.
    */
   get leaderSilenceMs(): number {
     const { nodeId, platform } = this.#options;
@@ -233,7 +233,8 @@ export class RaftClient<R> {
       .map(({ lastFetchAtMs = -Infinity }) => platform.clock.monotonicMs() - lastFetchAtMs)
       .sort((one, other) => one - other);
     const ofMajorityMs = silencesMs[Math.floor(voters.length / 2) - 1] ?? Infinity;
-    // The others whose Fetch only waited for records are healthy too, and one of them may be next.
+    // Other voters whose Fetch merely waited for records are healthy too, and may be the next
+    // leader.
     return Math.max(...silencesMs.filter((ms) => ms <= ofMajorityMs + FETCH_MAX_WAIT_MS));
   }
 
@@ -278,14 +279,14 @@ export class RaftClient<R> {
     invariant(!this.#barrier.isActive, 'a node leads only after it has saved that it does');
   }
 
-  /** Passes an event to the core, and does what follows from it. */
+  /** Passes an event to the core, and performs the resulting actions. */
   #input(handle: (nowMs: MonotonicMs) => void): void {
     if (this.#failure !== undefined || this.#isClosed) return;
     this.#orFail(() => handle(this.#options.platform.clock.monotonicMs()));
     this.#drain();
   }
 
-  /** An error here has no caller to go to, so it ends this node's part in the quorum. */
+  /** There is no caller to handle an error here, so the node leaves the quorum. */
   #orFail(work: () => void): void {
     try {
       work();
@@ -294,7 +295,7 @@ export class RaftClient<R> {
     }
   }
 
-  /** Empties the core's outbox, as far as no write has to be waited for. */
+  /** Empties the core's outbox, until it has to wait for a write. */
   #drain(): void {
     this.#orFail(() => {
       while (!this.#barrier.isActive && this.#failure === undefined) {
@@ -321,23 +322,23 @@ export class RaftClient<R> {
   /** The election state must be durable before anything else is done or sent. */
   #process(ready: Ready): void {
     writeLogLines(this.#options.platform.log, ready);
-    if (ready.electionState === undefined) this.#carryOut(ready);
+    if (ready.electionState === undefined) this.#execute(ready);
     else {
       const saved = this.#metadataLog.writeElectionState(ready.electionState);
-      this.#barrier.waitFor(saved, () => this.#carryOut(ready));
+      this.#barrier.waitFor(saved, () => this.#execute(ready));
     }
   }
 
-  #carryOut({ log, sends, replies }: Ready): void {
+  #execute({ log, sends, replies }: Ready): void {
     const remaining = [...log];
     this.#barrier.retryWhileTooManyOpenFiles(() => {
-      for (; remaining[0] !== undefined; remaining.shift()) this.#operate(remaining[0]);
+      for (; remaining[0] !== undefined; remaining.shift()) this.#applyLogOperation(remaining[0]);
       for (const send of sends) this.#send(send);
       for (const { ticket, response } of replies) this.#pendingRequests.respond(ticket, response);
     });
   }
 
-  #operate(operation: LogOperation): void {
+  #applyLogOperation(operation: LogOperation): void {
     const { log } = this.#metadataLog;
     switch (operation.kind) {
       case 'append-control': {

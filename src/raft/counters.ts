@@ -1,4 +1,4 @@
-/** What a member of the quorum has done since its start, for metrics. */
+/** What a member of the quorum has done since startup, for metrics. */
 import type { Offset } from '../base/ids';
 
 export class RaftCounters {
@@ -6,7 +6,7 @@ export class RaftCounters {
   appendedRecords = 0;
   /** Records that it copied from the leader. */
   fetchedRecords = 0;
-  /** Its appends that were committed, and how long they took together. */
+  /** Its appends that were committed, and their total latency. */
   commits = 0;
   commitMs = 0;
   readonly #uncommitted: { readonly endOffset: Offset; readonly atMs: number }[] = [];

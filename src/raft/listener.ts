@@ -45,7 +45,7 @@ export interface LeaderAndEpoch {
 
 /**
  * Called in the order of the log, never from within a call to `RaftClient`. An error that a method
- * throws ends this node's part in the quorum.
+ * throws makes this node leave the quorum.
  */
 export interface RaftListener<R> {
   /** Receives each committed batch once, including those that this node appended. */
@@ -53,7 +53,7 @@ export interface RaftListener<R> {
   /** The snapshot replaces everything received so far. */
   handleLoadSnapshot(snapshot: LoadedSnapshot<R>): void;
   /**
-   * Called once after the start, when the listener has received everything that was committed when
+   * Called once after startup, when the listener has received everything that was committed when
    * this node reached the leader. Everything before may be outdated.
    */
   handleCaughtUp(): void;

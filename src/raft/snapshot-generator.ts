@@ -13,8 +13,8 @@ import type { RaftClientOptions } from './options';
 /** How much of a snapshot is written before other work can run. */
 const SLICE_BYTES = 1024 * 1024;
 /**
- * A start that replays more records writes a snapshot. Each restart of a broker adds two records
- * for each partition, so without this each start would be slower than the one before.
+ * If startup replays more records than this, it writes a snapshot. Each restart of a broker adds
+ * two records for each partition, so without this each startup would be slower than the one before.
  */
 const LONG_REPLAY_RECORDS = 20_000;
 

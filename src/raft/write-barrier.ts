@@ -1,6 +1,6 @@
 /**
- * Holds back all further work on the metadata log while something has to become durable first: the
- * election state or a snapshot. Also while no file can be opened.
+ * Blocks all further work on the metadata log while something has to become durable first: the
+ * election state or a snapshot. It also blocks while no file can be opened.
  */
 import type { Platform } from '../platform/platform';
 import { isTooManyOpenFiles } from '../storage/errors';
@@ -35,7 +35,7 @@ export class WriteBarrier {
     return this.#openError;
   }
 
-  /** Holds back everything else until `write` is done and `next` has run. */
+  /** Blocks everything else until `write` is done and `next` has run. */
   waitFor(write: Promise<void>, next: () => void): void {
     const { isStopped, released, failed } = this.#options;
     const release = (): void => {
@@ -69,7 +69,7 @@ export class WriteBarrier {
     } catch (error) {
       if (!isTooManyOpenFiles(error)) throw error;
       const { clock, log } = this.#platform;
-      log.recurring('warn', 'metadata log waits because too many files are open', { error });
+      log.recurring('warn', 'metadata log is blocked because too many files are open', { error });
       this.#openError = error;
       const retry = () => this.retryWhileTooManyOpenFiles(work);
       this.waitFor(clock.sleep(TOO_MANY_OPEN_FILES_RETRY_MS), retry);

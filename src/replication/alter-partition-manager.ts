@@ -1,7 +1,7 @@
 /**
  * Sends the ISR changes of partitions that this broker leads to the controller (AlterPartition,
- * KIP-497), and repeats them until the controller responds or the metadata image has overtaken
- * them. A response never changes an ISR; only the metadata image does.
+ * KIP-497), and retries them until the controller responds or the metadata image supersedes them. A
+ * response never changes an ISR; only the metadata image does.
  */
 import { groupBy } from '../base/group-by';
 import type { BrokerEpoch, LeaderEpoch, NodeId, Uuid } from '../base/ids';
@@ -13,7 +13,7 @@ import { AlterPartition } from '../protocol/apis/alter-partition';
 import { Errors, errorName } from '../protocol/errors';
 import { type ControllerLink, ControllerRequests } from './controller-requests';
 
-/** The ISR that the leader of one partition asks for. */
+/** The ISR that the leader of one partition proposes. */
 export interface AlterPartitionItem {
   readonly topicId: Uuid;
   readonly partition: number;
@@ -25,7 +25,7 @@ export interface AlterPartitionItem {
     /** -1 = unknown. */
     readonly brokerEpoch: BrokerEpoch;
   }[];
-  /** False once the metadata image has overtaken this change. It is then no longer sent. */
+  /** False once the metadata image has superseded this change. It is then no longer sent. */
   isCurrent(): boolean;
   /** The controller's response for this partition. Only called while the change is current. */
   completed(errorCode: number, partitionEpoch: number): void;

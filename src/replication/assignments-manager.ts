@@ -55,7 +55,7 @@ export class AssignmentsManager {
   }
 
   /** The metadata image is right, or the replica is gone. */
-  forget(topicId: Uuid, partition: number): void {
+  cancel(topicId: Uuid, partition: number): void {
     if (this.#pending.size > 0) this.#pending.delete(keyOf(topicId, partition));
   }
 

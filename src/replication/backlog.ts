@@ -1,7 +1,7 @@
 /** Spreads work for many partitions over several turns, so that clients are served meanwhile. */
 import type { Clock } from '../platform/platform';
 
-/** Creating or deleting a log takes about 0.2 ms, and one request can ask for 10,000. */
+/** Creating or deleting a log takes about 0.2 ms, and one request can create 10,000. */
 const JOBS_PER_TURN = 100;
 const MAX_TURN_MS = 10;
 
@@ -22,14 +22,14 @@ export class Backlog {
 
   /** Runs the job now or in a later turn. It replaces a job that waits for the same partition. */
   add(topic: string, index: number, job: () => void): void {
-    this.#remember(topic, index, job);
+    this.#enqueue(topic, index, job);
     if (this.#immediateJobsLeft-- > 0) this.runNow(topic, index);
     else this.#schedule(JOBS_PER_TURN);
   }
 
   /** Like `add`, for a job that nobody waits for. While only such jobs wait, each turn runs one. */
   addLowPriority(topic: string, index: number, job: () => void): void {
-    this.#remember(topic, index, job);
+    this.#enqueue(topic, index, job);
     this.#schedule(1);
   }
 
@@ -52,7 +52,7 @@ export class Backlog {
     this.#jobs.clear();
   }
 
-  #remember(topic: string, index: number, job: () => void): void {
+  #enqueue(topic: string, index: number, job: () => void): void {
     this.#jobs.set(topic, (this.#jobs.get(topic) ?? new Map<number, () => void>()).set(index, job));
   }
 

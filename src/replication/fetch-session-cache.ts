@@ -1,10 +1,10 @@
 /**
- * The leader's side of incremental fetch sessions (KIP-227). The broker remembers which partitions
- * a client fetches, so that requests contain only changes and responses only partitions with news.
- * Session epoch 0 opens a session, -1 closes it and fetches without one, and any other must be the
- * expected next one.
+ * The leader's side of incremental fetch sessions (KIP-227). The broker caches which partitions
+ * a client fetches, so that requests contain only changes and responses only partitions with new
+ * data. Session epoch 0 opens a session, -1 closes it and fetches without one, and any other must
+ * be the expected next one.
  *
- * A partition that had no news is idle: it is not read again before it changes. (Reading 3,000 idle
+ * A partition without new data is idle: it is not read again before it changes. (Reading 3,000 idle
  * partitions for each fetch of a follower took 60 ms.)
  */
 import { type LeaderEpoch, MAX_TOPIC_LENGTH, type Offset, type Uuid, ZERO_UUID } from '../base/ids';
@@ -39,7 +39,7 @@ export interface FetchRequestPartition extends FetchPartitionKey {
   /** The follower's log start offset; -1 for consumers. */
   readonly logStartOffset: Offset;
   readonly maxBytes: number;
-  /** The high watermark that the follower knows (KIP-1166); the greatest int64 = not given. */
+  /** The high watermark that the follower knows (KIP-1166); the maximum int64 = not given. */
   readonly highWatermark: bigint;
 }
 
@@ -78,7 +78,7 @@ export interface FetchSessionLimits {
   readonly evictionMs: number;
 }
 
-/** A request, completed with what its session remembers. */
+/** A request, completed from the state of its session. */
 export type FetchContext =
   | { readonly kind: 'error'; readonly errorCode: number }
   | {
@@ -168,7 +168,7 @@ export class FetchSessionCache {
   }
 
   /**
-   * Completes a request with what its session remembers. `topicName` resolves topic ids that were
+   * Completes a request from the state of its session. `topicName` resolves topic ids that were
    * unknown when the partition was added.
    */
   newContext(
@@ -180,7 +180,7 @@ export class FetchSessionCache {
     const session = this.#sessions.get(sessionId);
     if (sessionEpoch === INITIAL_EPOCH || sessionEpoch === FINAL_EPOCH) {
       if (session !== undefined) this.#remove(session);
-      return this.#fullContext(request, sessionEpoch === INITIAL_EPOCH && canRemember(request));
+      return this.#fullContext(request, sessionEpoch === INITIAL_EPOCH && isCacheable(request));
     }
     if (session === undefined) return failed(Errors.FETCH_SESSION_ID_NOT_FOUND);
     if (session.epoch !== sessionEpoch) return failed(Errors.INVALID_FETCH_SESSION_EPOCH);
@@ -220,7 +220,7 @@ export class FetchSessionCache {
       return this.#fullContext({ ...request, partitions: [] }, false);
     }
     const isTooLarge = session.partitions.size > request.maxPartitions;
-    if (isTooLarge || this.#partitionCount > this.limits.maxPartitions || !canRemember(request)) {
+    if (isTooLarge || this.#partitionCount > this.limits.maxPartitions || !isCacheable(request)) {
       // The client then sends a full request, which gets no session while the cache is full.
       this.#remove(session);
       return failed(Errors.FETCH_SESSION_ID_NOT_FOUND);
@@ -346,9 +346,10 @@ export class FetchSessionCache {
     for (const session of this.#sessions.values()) {
       const isOld = nowMs - session.createdMs > evictionMs;
       const isEvictable = isOld || (isFromFollower && !session.isFromFollower);
-      if (isEvictable && (weakest === undefined || isWeaker(session, weakest))) weakest = session;
+      if (isEvictable && (weakest === undefined || hasLowerPriority(session, weakest)))
+        weakest = session;
     }
-    if (weakest === undefined || isStronger(weakest, isFromFollower, size)) return false;
+    if (weakest === undefined || hasHigherPriority(weakest, isFromFollower, size)) return false;
     this.#remove(weakest);
     return true;
   }
@@ -373,8 +374,8 @@ export class FetchSessionCache {
   }
 }
 
-/** A session keeps no impossible names, because many long keys are slow to look up. */
-const canRemember = ({ partitions }: FetchSessionRequest): boolean =>
+/** A session does not cache invalid topic names, because many long keys are slow to look up. */
+const isCacheable = ({ partitions }: FetchSessionRequest): boolean =>
   partitions.every(({ topic }) => topic.length <= MAX_TOPIC_LENGTH);
 
 const failed = (errorCode: number): FetchContext => ({ kind: 'error', errorCode });
@@ -407,7 +408,7 @@ const keyOf = (key: FetchPartitionKey): string =>
 /**
  * Sessions of consumers are evicted before those of followers, and small ones before large ones.
  */
-function isWeaker(one: FetchSession, other: FetchSession): boolean {
+function hasLowerPriority(one: FetchSession, other: FetchSession): boolean {
   if (one.isFromFollower !== other.isFromFollower) return other.isFromFollower;
   if (one.partitions.size !== other.partitions.size) {
     return one.partitions.size < other.partitions.size;
@@ -415,7 +416,7 @@ function isWeaker(one: FetchSession, other: FetchSession): boolean {
   return one.id < other.id;
 }
 
-function isStronger(session: FetchSession, isFromFollower: boolean, size: number): boolean {
+function hasHigherPriority(session: FetchSession, isFromFollower: boolean, size: number): boolean {
   if (session.isFromFollower !== isFromFollower) return session.isFromFollower;
   return session.partitions.size > size;
 }
@@ -426,7 +427,7 @@ function resolveName(cached: CachedPartition, topicName: (id: Uuid) => string | 
   if (topic !== undefined) cached.request = { ...cached.request, topic };
 }
 
-/** Remembers the result. Returns whether the client does not know it yet. */
+/** Caches the result. Returns whether it is new to the client. */
 function applyResult(
   session: FetchSession,
   cached: CachedPartition,

@@ -4,7 +4,7 @@
 export const INVALID_SESSION_ID = 0;
 /** A request with this epoch opens a new session. */
 export const INITIAL_EPOCH = 0;
-/** A request with this epoch closes the session that it names and is answered without one. */
+/** A request with this epoch closes the session that it names and is handled without one. */
 export const FINAL_EPOCH = -1;
 export const MAX_INT32 = 0x7fff_ffff;
 

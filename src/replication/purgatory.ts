@@ -1,7 +1,7 @@
 /**
  * Requests that wait until partitions change: Produce with acks=all, Fetch and DeleteRecords.
  * A delayed operation completes once: when it has what it needs, or when it times out. An append
- * only notes the change; the operations are checked after the current turn of the event loop.
+ * only records the change; the operations are checked after the current turn of the event loop.
  */
 import { invariant } from '../base/invariant';
 import type { Clock, Timer } from '../platform/platform';
@@ -80,13 +80,13 @@ export class Purgatory {
   }
 
   /** @internal */
-  noteChanged(watchers: Watchers): void {
+  markChanged(watchers: Watchers): void {
     if (!this.#hasWork()) this.clock.afterTurn(() => this.drain());
     this.#changed.push(watchers);
   }
 
   /** @internal */
-  noteCompletable(operation: DelayedOperation): void {
+  markCompletable(operation: DelayedOperation): void {
     if (!this.#hasWork()) this.clock.afterTurn(() => this.drain());
     this.#completable.push(operation);
   }
@@ -142,12 +142,12 @@ export class Watchers {
     return this.#watches.length;
   }
 
-  /** Notes a change. The operations that wait for it are checked after the turn. */
+  /** Records a change. The operations that wait for it are checked after the turn. */
   changed(changes: Changes): void {
     const isWatched =
       this.#watches.length > 0 || this.#listeners.some(({ isInterested }) => isInterested(changes));
     if (!isWatched) return;
-    if (this.#pending === 0) this.purgatory.noteChanged(this);
+    if (this.#pending === 0) this.purgatory.markChanged(this);
     this.#pending |= changes;
   }
 
@@ -228,7 +228,7 @@ export class DelayedOperation {
       watch.watchers.add(watch);
       this.#measure(watch);
     }
-    if (this.#isCompletable) this.purgatory.noteCompletable(this);
+    if (this.#isCompletable) this.purgatory.markCompletable(this);
   }
 
   /** Stops waiting, for example because the connection closed. `ended` is not called. */

@@ -72,13 +72,13 @@ export interface PartitionListener {
   readyToFetch?(partition: Partition): void;
 }
 
-/** For how many replicas that do not exist yet the broker remembers a directory. */
+/** The maximum number of preferred directories for replicas that do not exist yet. */
 const MAX_PREFERRED_DIRS = 20_000;
 
 export class ReplicaManager {
   /** By topic name, then by partition number. */
   readonly #topics = new Map<string, Map<number, Partition>>();
-  /** New partitions. Each is opened at the latest when someone asks for it. */
+  /** New partitions. Each is opened in the background, or on first use. */
   readonly #toOpen: Backlog;
   /** The logs of removed partitions. */
   readonly #toDelete: Backlog;
@@ -137,7 +137,7 @@ export class ReplicaManager {
   close(): void {
     this.#isClosed = true;
     this.#toOpen.clear();
-    // The next start would keep these logs as strays, and never free their space.
+    // The next startup would keep these logs as strays, and never free their space.
     this.#toDelete.runAll();
     this.#isrTimer?.cancel();
     this.#openTimer?.cancel();
@@ -231,7 +231,7 @@ export class ReplicaManager {
     this.#toDelete.beginChange();
     for (const topic of delta.deletedTopics.values()) this.#removeTopic(topic);
     const isFirstImage = this.#isFirstImage;
-    if (isFirstImage) this.#setAsideStrayLogs(image);
+    if (isFirstImage) this.#moveStrayLogs(image);
     for (const { topic, partitions } of delta.topics.values()) {
       for (const index of partitions) {
         const isHere = topic.partitions.get(index)?.replicas.includes(this.options.nodeId);
@@ -267,7 +267,7 @@ export class ReplicaManager {
     this.#applyRegistration(topic, index, registration);
   }
 
-  /** Starts the moves again that were not complete when the broker stopped. */
+  /** Resumes the moves that were incomplete when the broker stopped. */
   #continueMoves(): void {
     const { logs, logger } = this.options;
     for (const move of [...logs.interruptedMoves]) {
@@ -354,10 +354,10 @@ export class ReplicaManager {
     if (log === undefined || registration === undefined) return;
     const { directoryId } = log.dir;
     const known = directoryOf(registration, this.options.nodeId);
-    // The controller hears of a move before the replica is in the new directory.
+    // The controller learns of a move before the replica is in the new directory.
     const isKnown = known === directoryId || known === this.futureLogOf(partition)?.dir.directoryId;
     const assignments = this.#assignmentsManager;
-    if (isKnown || registration.directories.length === 0) assignments.forget(topicId, index);
+    if (isKnown || registration.directories.length === 0) assignments.cancel(topicId, index);
     else assignments.assign(topicId, index, directoryId);
   }
 
@@ -404,7 +404,7 @@ export class ReplicaManager {
     let existing = logs.get(topic.name, index);
     // Logs of deleted topics with the same name, in directories that failed before the first image.
     while (existing !== undefined && existing.topicId !== topic.id) {
-      this.#setAside(existing);
+      this.#moveToStray(existing);
       existing = logs.get(topic.name, index);
     }
     if (existing !== undefined) return existing.failure === undefined ? existing : undefined;
@@ -453,7 +453,7 @@ export class ReplicaManager {
     const { topic, index, topicId } = partition;
     const log = this.options.logs.get(topic, index);
     this.#moves.cancel(partition);
-    this.#assignmentsManager.forget(topicId, index);
+    this.#assignmentsManager.cancel(topicId, index);
     const partitions = this.#topics.get(topic);
     partitions?.delete(index);
     if (partitions?.size === 0) this.#topics.delete(topic);
@@ -472,8 +472,10 @@ export class ReplicaManager {
     }
   }
 
-  /** Sets aside logs that, according to the first metadata image, do not belong on this broker. */
-  #setAsideStrayLogs(image: MetadataImage): void {
+  /**
+   * Marks logs as stray that, according to the first metadata image, do not belong on this broker.
+   */
+  #moveStrayLogs(image: MetadataImage): void {
     const { logs, nodeId } = this.options;
     for (const log of [...logs.all()]) {
       const topic = image.topicByName(log.topic);
@@ -484,22 +486,22 @@ export class ReplicaManager {
         .logsOf(log, log.topicId)
         .some((other) => other !== log && other.dir.directoryId === assigned);
       const belongsHere = partition?.replicas.includes(nodeId) === true && !isReplaced;
-      // Setting one aside can fail its log directory, and with it the next logs of this loop.
-      if (!belongsHere && log.failure === undefined) this.#setAside(log);
+      // Renaming one can fail its log directory, and with it the next logs of this loop.
+      if (!belongsHere && log.failure === undefined) this.#moveToStray(log);
     }
   }
 
   /** Stops using the log. Its files stay as they are if the log directory is offline. */
-  #setAside(log: Log): void {
+  #moveToStray(log: Log): void {
     const { logs, logger } = this.options;
     const { topic, partition, topicId } = log;
     const fields = { topic, partition, topicId };
-    logger.warn('setting aside a log that belongs to no partition of this broker', fields);
+    logger.warn('found a stray log that belongs to no partition of this broker', fields);
     try {
       logs.moveToStray(log);
     } catch (error) {
       if (!(error instanceof StorageError)) throw error;
-      logger.error('cannot set log aside', { ...fields, error });
+      logger.error('cannot rename stray log', { ...fields, error });
     }
   }
 

@@ -39,7 +39,7 @@ interface Move {
 
 /** How much is copied in one turn of the event loop. */
 const CHUNK_BYTES = 1024 * 1024;
-/** How often a complete copy looks for new records while it waits for the controller. */
+/** How often a complete copy polls for new records while it waits for the controller. */
 const FOLLOW_INTERVAL_MS = 20;
 /**
  * A move ends when the copy is as durable as the log. With constant writes and `flush.messages=1`
@@ -59,12 +59,12 @@ export class ReplicaMoves {
   }
 
   /**
-   * Moves the partition to the directory. Does nothing if it is there or on its way. Returns false
-   * if the name of the topic is too long. Throws StorageError.
+   * Moves the partition to the directory. Does nothing if it is already there or being moved there.
+   * Returns false if the name of the topic is too long. Throws StorageError.
    */
   start(partition: Partition, dir: LogDir): boolean {
     const { log } = partition;
-    // A large request can still be at work when the node stops.
+    // A large request can still be running when the node stops.
     if (this.#isClosed) throw new StorageError('the broker is stopping');
     if (log === undefined) throw new StorageError('the log directory of the partition is offline');
     if (this.futureOf(partition)?.dir === dir) return true;
@@ -87,7 +87,7 @@ export class ReplicaMoves {
     this.options.logs.deleteFuture(move.log);
   }
 
-  /** Stops all moves. The next start begins them again. */
+  /** Stops all moves. The next startup restarts them. */
   close(): void {
     this.#isClosed = true;
     this.#moves.clear();
@@ -114,7 +114,7 @@ export class ReplicaMoves {
     const { clock, quota } = this.options;
     const { log, future } = move;
     // After a power loss, the directory that the controller knows decides between the logs of a
-    // move. So it must not hear of this move before the previous one is durable.
+    // move. So it must not learn of this move before the previous one is durable.
     await log.dir.checkpointsCleaned();
     let flushes = 0;
     // Only a flush writes the leader epochs to their file.

@@ -1,4 +1,4 @@
-/** Keeps a path that somebody else has chosen inside the directories that the operator allows. */
+/** Keeps an untrusted path inside the directories that the operator allows. */
 import { resolve, sep } from 'node:path';
 
 /** The files that settings can name. Both functions throw if the file does not exist. */
@@ -18,7 +18,7 @@ export function allowedFile(
   files: NamedFiles,
 ): string | undefined {
   const realDirs = allowed.flatMap((dir) => existingPath(dir, files) ?? []);
-  // The system must not even look at other paths: on Windows, a path can name another machine.
+  // The system must not even access other paths: on Windows, a path can name another machine.
   const absolute = resolve(path);
   if (!isInside(absolute, [...allowed.map((one) => resolve(one)), ...realDirs])) return undefined;
   const real = existingPath(absolute, files);

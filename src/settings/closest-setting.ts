@@ -1,4 +1,4 @@
-/** Finds the setting that a person meant who wrote a name that no setting has. */
+/** Suggests the setting that was probably meant by an unknown name. */
 import { closest } from '../base/closest';
 import { BROKER_SETTINGS } from './broker-settings';
 import { settingOfListener } from './listener-settings';

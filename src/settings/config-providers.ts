@@ -2,8 +2,8 @@
  * Replaces placeholders such as `${env:PASSWORD}` in the values of settings, like Kafka's providers
  * for environment variables, files and directories (KIP-297, KIP-421, KIP-887, KIP-993).
  *
- * Kafka keeps a placeholder that it cannot replace, and that text then works as a password. Here it
- * is an error. No error contains a value that a provider has read.
+ * Kafka keeps a placeholder that it cannot replace, and the placeholder then works as a password.
+ * Here it is an error. No error contains a value that a provider has read.
  */
 import { isAbsolute, join } from 'node:path';
 import { OperatorError } from '../base/operator-error';
@@ -55,7 +55,7 @@ export class ConfigProviders {
 
   /**
    * The providers that `properties` define. With `only`, just these, and each must have a limit.
-   * Throws an OperatorError if a definition is wrong.
+   * Throws an OperatorError if a definition is invalid.
    */
   constructor(properties: Properties, sources: SecretSources, only?: readonly string[]) {
     const names = readList(properties.get('config.providers') ?? '');
@@ -76,10 +76,13 @@ export class ConfigProviders {
     }
   }
 
-  /** The text without placeholders. `name` says where it is from. Throws OperatorError. */
+  /**
+   * Resolves the placeholders in a string. `name` identifies it in errors. Throws OperatorError.
+   */
   resolve(name: string, text: string): string {
     if (!hasPlaceholder(text)) return text;
-    // A password can contain `${a:`. That is a mistake only if it ends, or if `a` is a provider.
+    // A password can contain `${a:`. That is an error only if it is closed, or if `a` is a
+    // provider.
     const rest = text.replace(PLACEHOLDER, '_');
     const starts = Array.from(rest.matchAll(PLACEHOLDER_START), ([, provider = '']) => provider);
     if (rest.search(PLACEHOLDER) >= 0 || starts.some((one) => this.#names.includes(one.trim()))) {
@@ -146,7 +149,7 @@ function createLookup(
     );
   }
   const setting = `${prefix}param.${providerClass.limit}`;
-  // With a typing error in the name of the limit, the provider could read everything.
+  // With a typo in the name of the limit, the provider could read everything.
   const unknown = [...properties.keys()].find(
     (other) => other.startsWith(prefix) && other !== setting && other !== `${prefix}class`,
   );
@@ -167,7 +170,7 @@ function createLookup(
 function variableLookup(pattern: string | undefined, { variables }: SecretSources): Lookup {
   const allowed = pattern === undefined ? undefined : compile(pattern);
   return (path, name) => {
-    if (path !== '') throw new Error('the name of a variable cannot contain a colon');
+    if (path !== '') throw new Error('the name of an environment variable cannot contain a colon');
     const value = Object.hasOwn(variables, name) ? variables[name] : undefined;
     if (value === undefined) throw new Error('set this environment variable');
     if (allowed?.matches(name) === false) throw new Error('allowlist.pattern does not allow it');

@@ -17,7 +17,7 @@ export const dirList = (text: string): string[] =>
     .map((entry) => entry.trim())
     .filter((entry) => entry !== '');
 
-/** Why the value does not fit `log.dirs`; undefined if it does. */
+/** Why the value is inconsistent with `log.dirs`; undefined if it is valid. */
 export function cordonProblem(
   cordoned: readonly string[],
   dirs: readonly string[],

@@ -1,6 +1,6 @@
 /**
- * What a setting is: its name, type, default and valid values, and how its text is read. The tables
- * of broker, topic, group and client-metrics settings consist of these definitions.
+ * What a setting is: its name, type, default and valid values, and how its value is parsed. The
+ * tables of broker, topic, group and client-metrics settings consist of these definitions.
  */
 import { invariant } from '../base/invariant';
 
@@ -68,7 +68,7 @@ export interface SettingOptions {
    * changed while the broker runs. If absent, a change takes effect after a restart.
    */
   readonly update?: 'per-broker' | 'cluster-wide';
-  /** `Settings.get` keeps the value from the start. Only `currentText` has the dynamic one. */
+  /** `Settings.get` keeps the value from startup. Only `currentText` has the dynamic one. */
   readonly ignoresUpdates?: true;
   /** Kafka has this setting; ottla accepts any value and ignores it. */
   readonly isIgnored?: true;
@@ -92,7 +92,7 @@ export interface SettingDefinition<
   readonly documentation: string;
 }
 
-/** A default that is the value of broker settings: `defaultFromBroker` makes it. */
+/** A default that is the value of broker settings: `defaultFromBroker` creates it. */
 export interface InheritedDefault {
   readonly default: string;
   readonly synonyms: readonly Synonym[];
@@ -184,7 +184,7 @@ export interface SettingProblem {
 
 export type SettingValues = ReadonlyMap<string, SettingValue>;
 
-/** The settings of one kind of resource, in the order in which Kafka validates them. */
+/** The settings of one resource type, in the order in which Kafka validates them. */
 export class SettingsTable<S extends SettingDefinition = SettingDefinition> {
   readonly #byName: ReadonlyMap<string, S>;
   readonly #lastParsed = new Map<

@@ -1,7 +1,7 @@
 /**
- * Where ottla is more forgiving than Apache Kafka 4.4. `npm run docs` writes these rows to
- * docs/reference/differences.md. Whoever adds such a behaviour adds a row here, a test of both
- * modes, and a probe in compat-tests/differences that asks Kafka.
+ * Where ottla is more lenient than Apache Kafka 4.4. `npm run docs` writes these rows to
+ * docs/reference/differences.md. A new behaviour of this kind needs a row here, a test of both
+ * modes, and a probe in compat-tests/differences that checks Kafka.
  */
 import type { BrokerSettingName } from './broker-settings';
 
@@ -69,7 +69,7 @@ export const FAST_DEFAULTS: readonly FastDefault[] = [
     setting: 'ottla.fetch.max.wait.ms',
     value: '50',
     use: 'tests',
-    kafka: 'A Fetch that finds no records waits as long as the consumer has asked for.',
+    kafka: 'A Fetch that finds no records waits as long as the consumer requested.',
   },
   // With one broker, 50 partitions only make the first group, the first transaction and each
   // restart take twice as long. A data directory keeps them, because it may later join a cluster.
@@ -93,7 +93,7 @@ export const FAST_DEFAULTS: readonly FastDefault[] = [
   },
 ];
 
-/** For code that has only the properties of a node. Other code asks `Settings.isLenient`. */
+/** For code that has only the properties of a node. Other code calls `Settings.isLenient`. */
 export const isStrict = (properties: Texts): boolean =>
   properties.get('ottla.strict')?.trim().toLowerCase() === 'true';
 
@@ -104,15 +104,15 @@ export function withFastDefaults(properties: Texts, use: Use): Texts {
   return new Map([...rows.map(({ setting, value }) => [setting, value] as const), ...properties]);
 }
 
-/** Behaviour that `ottla.strict` turns off. The code asks `settings.isLenient(name)`. */
+/** Behaviour that `ottla.strict` turns off. The code checks `settings.isLenient(name)`. */
 export const LENIENCIES = {
   'new-topic-at-once': {
     kafka: 'The Metadata request that creates a topic gets UNKNOWN_TOPIC_OR_PARTITION for it.',
-    ottla: '[kafkajs gets the topic](../decisions/new-topics.md), because it would give up.',
+    ottla: '[kafkajs gets the topic](../decisions/new-topics.md), because it would not retry.',
   },
   'coordinator-at-once': {
     kafka: 'The FindCoordinator that creates an internal topic gets COORDINATOR_NOT_AVAILABLE.',
-    ottla: 'It returns the coordinator.',
+    ottla: 'The request returns the coordinator.',
   },
   'changes-visible-at-once': {
     kafka: 'After CreateTopics and other admin requests, some brokers may not know the change yet.',
@@ -120,7 +120,7 @@ export const LENIENCIES = {
   },
   'crash-detection': {
     kafka: 'The partitions of a crashed broker get new leaders when its session ends, after 9 s.',
-    ottla: 'They get them after 0.5 s.',
+    ottla: 'They get new leaders after 0.5 s.',
   },
   'regex-at-once': {
     kafka:
@@ -130,19 +130,20 @@ export const LENIENCIES = {
   },
   'hidden-unknown-group': {
     kafka: 'A member of a KIP-848 group that no longer exists gets the fatal GROUP_ID_NOT_FOUND.',
-    ottla: 'Brokers for tests tell the member to join again, unless it has left.',
+    ottla: 'Test brokers tell the member to rejoin, unless it has left.',
   },
   'static-member-rejoins': {
-    kafka: 'A static member (KIP-848 or streams) that joins again gets UNRELEASED_INSTANCE_ID.',
-    ottla: 'It may join if it has the same member id.',
+    kafka: 'A static member (KIP-848 or streams) that rejoins gets UNRELEASED_INSTANCE_ID.',
+    ottla: 'The member can rejoin if it has the same member id.',
   },
   'share-assignment-at-once': {
     kafka: 'A member of a new share group gets its partitions with a later heartbeat, after 5 s.',
-    ottla: 'A member gets them in the response to the heartbeat that names its topics.',
+    ottla: 'A member gets its partitions in the response to the heartbeat that names its topics.',
   },
   'share-start-at-assignment': {
     kafka: 'With `latest`, a share group skips what is written before its first fetch.',
-    ottla: 'It gets all records that are written after a member has got the partition.',
+    ottla:
+      'The group gets all records that are written after the partition is assigned to a member.',
   },
   'internal-topics-at-once': {
     kafka: 'A new streams group gets its tasks one heartbeat after its internal topics exist.',
@@ -150,18 +151,18 @@ export const LENIENCIES = {
   },
   'late-source-topics': {
     kafka: 'Kafka Streams fails if a source topic is missing for two heartbeat intervals.',
-    ottla: 'Meanwhile the interval is 5 s, also if the broker has a shorter one.',
+    ottla: 'While a topic is missing, the interval is 5 s, even if the broker has a shorter one.',
   },
   'tasks-again': {
-    kafka: 'A member of a streams group that lists other tasks than its own gets no correction.',
-    ottla: 'It gets its tasks again.',
+    kafka: 'A member of a streams group that reports the wrong tasks is not corrected.',
+    ottla: 'The coordinator sends the member its tasks again.',
   },
   'slow-sync': {
     kafka: 'A member that sends no SyncGroup within the rebalance timeout is removed.',
-    ottla: 'It has at least its session timeout.',
+    ottla: 'The member gets at least its session timeout.',
   },
   'unused-member-ids': {
-    kafka: 'A member id that a client got and never used delays the next rebalance.',
+    kafka: 'A member id that a client received but never used delays the next rebalance.',
     ottla: 'The id is dropped when the connection joins with another one.',
   },
   'large-assignments': {
@@ -170,16 +171,18 @@ export const LENIENCIES = {
   },
   'intervals-beyond-limits': {
     kafka: 'The broker does not start if a default for groups is outside its `min` and `max`.',
-    ottla: 'Only the limits that are set count, not their defaults.',
+    ottla: 'Only limits that are set explicitly are checked.',
   },
   'move-spares-offset-fetch': {
     kafka: 'After a coordinator has moved, OffsetFetch also gets NOT_COORDINATOR.',
-    ottla: '`moveCoordinator()` on one broker spares it, because librdkafka may not recover.',
+    ottla:
+      '`moveCoordinator()` on a single broker does not fail OffsetFetch, because librdkafka may ' +
+      'not recover.',
   },
   'retention-from-append': {
     kafka:
       'Retention counts from the timestamp of a record, so a fixture with an old one is deleted ' +
-      'at the next check. The first check is 30 s after the start.',
+      'at the next check. The first check is 30 s after startup.',
     ottla:
       'On brokers with the test helpers, the default of 7 days counts from the append. A ' +
       'retention that is set for the topic or the broker counts from the timestamp.',
@@ -197,7 +200,7 @@ export const LENIENCIES = {
   },
   'offsets-without-transaction': {
     kafka: 'TxnOffsetCommit of an unknown producer gets INVALID_PRODUCER_ID_MAPPING.',
-    ottla: 'Before version 3 it succeeds, and stores nothing.',
+    ottla: 'Before version 3 the request succeeds, but stores nothing.',
   },
   'null-error-message': {
     kafka: 'DescribeConfigs has an empty error message if there is no error.',
@@ -207,7 +210,8 @@ export const LENIENCIES = {
     kafka:
       '`kafka-features upgrade` to `share.version=1` or to an older `metadata.version` gets ' +
       'INVALID_UPDATE_VERSION, because a new cluster has a higher level.',
-    ottla: 'It succeeds, as it did with the Kafka of that level. The higher level stays.',
+    ottla:
+      'The upgrade succeeds, as in the Kafka release of that level, but the higher level stays.',
   },
   'repeated-nonce': {
     kafka: 'SCRAM rejects the repeated nonce of librdkafka before 2.6.1.',
@@ -223,21 +227,21 @@ export const PERMANENT_DIFFERENCES = {
     kafka: 'There is no reset.',
     ottla:
       'A Fetch for offsets that `reset()` has removed gets the records after them. Groups with ' +
-      'running members get a commit at the start of each emptied partition. A position that ' +
-      'the Java client has only looked up counts as read. In `restore()`, ' +
-      'members are told to join again, and so is Kafka Streams in `reset()`.',
+      'running members get a commit at the start of each emptied partition. A position that the ' +
+      'Java client has only looked up counts as read. In `restore()`, members are told to ' +
+      'rejoin, and so is Kafka Streams in `reset()`.',
     reason: 'Running clients must survive a reset.',
   },
   'replicas-fit-cluster': {
     kafka: 'A topic has one replica by default, and internal topics need three brokers.',
     ottla:
-      'Internal topics fit the number of nodes. In a cluster, all topics have up to three ' +
-      'replicas, and two of three must be in sync.',
+      'The replication factor of internal topics adapts to the number of nodes. In a cluster, ' +
+      'all topics have up to three replicas, and two of three must be in sync.',
     reason: 'Kafka needs the same settings on one node, and most clusters have them.',
   },
   'faster-elections': {
     kafka: 'Controllers need seconds to elect a leader.',
-    ottla: 'They [notice a crash](../decisions/crash-detection.md) and vote sooner.',
+    ottla: 'They [detect a crash](../decisions/crash-detection.md) and vote sooner.',
     reason: 'Clients see only that an admin request takes less time.',
   },
   'transactions-wait': {
@@ -252,7 +256,7 @@ export const PERMANENT_DIFFERENCES = {
     ottla:
       '[Followers](../decisions/replication-differences.md) and [compaction](compaction.md) ' +
       'start sooner. So does retention, if `log.retention.check.interval.ms` is below 30 s.',
-    reason: 'Kafka promises no time for them.',
+    reason: 'Kafka does not guarantee when they start.',
   },
   'rare-sequences': {
     kafka: 'Some rare sequences block a transactional id, a group or a reassignment.',
@@ -263,21 +267,21 @@ export const PERMANENT_DIFFERENCES = {
     kafka:
       'The start offset of a share group is stored late, so `latest` can skip records. An offset ' +
       'reset is ignored while a connection of the group stays open.',
-    ottla: 'The start offset is stored at once, and a reset takes effect at once.',
-    reason: 'These are faults that lose records or changes.',
+    ottla: 'The start offset is stored immediately, and a reset takes effect immediately.',
+    reason: 'These are bugs that lose records or changes.',
   },
   'share-deliveries': {
     kafka:
-      'A share consumer can get records that were deleted or already accepted. A quota can cost ' +
-      'a record an attempt, locks can outlive their session, and `by_duration` can fail.',
+      'A share consumer can get records that were deleted or already accepted. Throttling can ' +
+      'use up a delivery attempt, locks can outlive their session, and `by_duration` can fail.',
     ottla: '[None of this happens](#share-groups).',
-    reason: 'These are faults, and no application can rely on them.',
+    reason: 'These are bugs, and no application can rely on them.',
   },
   'fair-share-sessions': {
     kafka:
       'One connection can open all of `group.share.max.share.sessions`. Every other member then ' +
       'gets SHARE_SESSION_LIMIT_REACHED.',
-    ottla: 'The user or connection that has the most [loses a session](share-groups.md#limits).',
+    ottla: 'The user or connection with the most sessions [loses one](share-groups.md#limits).',
     reason: 'One client must not lock out all others.',
   },
   'schemas-topic': {
@@ -291,29 +295,31 @@ export const PERMANENT_DIFFERENCES = {
     reason: 'The group would skip records that are not written yet, and show a negative lag.',
   },
   'share-offsets-error': {
-    kafka: 'DescribeShareGroupOffsets shows no offset if the share coordinator does not answer.',
+    kafka: 'DescribeShareGroupOffsets shows no offset if the share coordinator does not respond.',
     ottla: 'The partition gets the error.',
-    reason: 'A monitor would take the group for one that has not started.',
+    reason: 'A monitoring tool would conclude that the group has not started.',
   },
   'share-initialization': {
     kafka:
-      'If the initialization of a share group is interrupted, it is repeated after 30 s, and ' +
-      'then starts at offset 0 whatever `share.auto.offset.reset` says.',
-    ottla: 'The next heartbeat repeats it, and the setting applies.',
+      'If the initialization of a share group is interrupted, it is retried after 30 s, and then ' +
+      'starts at offset 0 regardless of `share.auto.offset.reset`.',
+    ottla: 'The next heartbeat retries it, and the setting applies.',
     reason: 'This depends on a failure inside Kafka, which no test can rely on.',
   },
   'streams-faults': {
     kafka:
       'A member of a streams group can miss its tasks after a lost response, keep the endpoint ' +
       'of a member that has left, or get UNKNOWN_SERVER_ERROR for a missing source topic.',
-    ottla: 'It gets the [right answer](#streams-groups).',
-    reason: 'These are faults, and no application can rely on them.',
+    ottla: 'The member gets the [correct response](#streams-groups).',
+    reason: 'These are bugs, and no application can rely on them.',
   },
   'share-write-failures': {
     kafka:
-      'A dead letter is lost after five attempts, or at once if too few replicas are in sync. A ' +
-      'share partition whose snapshot exceeds `max.message.bytes` can store nothing any more.',
-    ottla: 'It tries for a minute after any temporary error. A snapshot may fill a segment.',
+      'A dead letter is lost after five attempts, or immediately if too few replicas are in ' +
+      'sync. A share partition whose snapshot exceeds `max.message.bytes` can no longer store ' +
+      'its state.',
+    ottla:
+      'The broker retries for a minute after any retriable error. A snapshot may fill a segment.',
     reason: 'This depends on a failure inside Kafka, which no test can rely on.',
   },
   'stale-share-state': {
@@ -321,17 +327,19 @@ export const PERMANENT_DIFFERENCES = {
       'After an offset reset, a share partition can show leader epoch 0 until its leader ' +
       'changes. The state of a deleted topic stays if its share coordinator was not running.',
     ottla: 'The leader stores its epoch again, and the next coordinator removes that state.',
-    reason: 'These are faults, and no application can rely on them.',
+    reason: 'These are bugs, and no application can rely on them.',
   },
   'cooperative-upgrade': {
     kafka: "A group with librdkafka's `cooperative-sticky` cannot be upgraded to KIP-848.",
-    ottla: 'It can.',
-    reason: 'Try a migration between group protocols with Kafka itself.',
+    ottla: 'The group can be upgraded.',
+    reason: 'Test a migration between group protocols against Kafka itself.',
   },
   'formatting-and-keys': {
     kafka:
       'The broker needs formatted directories, and rejects the first token with a new OAuth key.',
-    ottla: 'It formats empty directories. It fetches the key at once, but at most every 10 s.',
+    ottla:
+      'The broker formats empty directories. It fetches a new key immediately, but at most every ' +
+      '10 s.',
     reason: 'This concerns operators, not applications.',
   },
 } as const satisfies Record<string, Difference & { readonly reason: string }>;

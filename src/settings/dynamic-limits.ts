@@ -1,6 +1,6 @@
 /**
- * What settings from the network may not do. Whoever has ALTER_CONFIGS is not the operator of the
- * machine, so only the properties of a node decide which files, variables and URLs it uses.
+ * Restrictions on dynamic settings. A user with ALTER_CONFIGS is not the operator of the machine,
+ * so only the properties of a node decide which files, environment variables and URLs it uses.
  */
 import { dirname, resolve } from 'node:path';
 import { OperatorError } from '../base/operator-error';
@@ -39,20 +39,20 @@ export class DynamicLimits {
     this.#providers();
   }
 
-  /** Returns the allowed settings, without placeholders. Adds the others to `refused`. */
-  accept(given: Properties, refused: Map<string, string>): Properties {
+  /** Returns the allowed settings, without placeholders. Adds the others to `rejected`. */
+  accept(given: Properties, rejected: Map<string, string>): Properties {
     const accepted = new Map<string, string>();
     let providers: ConfigProviders | undefined;
     for (const [name, text] of given) {
       const problem = unsafeDynamicProblem(name, text) ?? this.#problem(name, text);
       if (problem !== undefined) {
-        refused.set(name, problem);
+        rejected.set(name, problem);
       } else if (hasPlaceholder(text) && findBrokerSetting(name) !== undefined) {
-        const value = unlessRefused(() => {
+        const value = unlessRejected(() => {
           providers ??= this.#providers();
           return providers?.resolve(name, text);
         });
-        if (value === undefined) refused.set(name, `${name} ${WITHOUT_VALUE}`);
+        if (value === undefined) rejected.set(name, `${name} ${WITHOUT_VALUE}`);
         else accepted.set(name, value);
       } else {
         accepted.set(name, text);
@@ -91,7 +91,7 @@ export class DynamicLimits {
     return `${name} has a URL that is not allowed: add it to ottla.dynamic.allowed.urls.`;
   }
 
-  /** They remember the files that they have read, so each change of settings gets new ones. */
+  /** Providers cache the files that they have read, so each change of settings gets new ones. */
   #providers(): ConfigProviders | undefined {
     const allowed = this.#list('ottla.dynamic.allowed.providers');
     return this.sources && new ConfigProviders(this.properties, this.sources, allowed);
@@ -115,7 +115,7 @@ const WITHOUT_VALUE =
   'has a placeholder without a value: check that ottla.dynamic.allowed.providers of the node ' +
   'contains its provider, and that the provider has the value and may read it.';
 
-function unlessRefused(resolveText: () => string | undefined): string | undefined {
+function unlessRejected(resolveText: () => string | undefined): string | undefined {
   try {
     return resolveText();
   } catch (error) {

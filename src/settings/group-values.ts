@@ -1,4 +1,4 @@
-/** The values in force for one group: its own, or else those of the broker. */
+/** The effective values for one group: its own, or else those of the broker. */
 import type { BrokerSettingName } from './broker-settings';
 import type { Settings } from './settings';
 
@@ -55,8 +55,9 @@ const BOUNDS_BY_NAME = new Map(GROUP_BOUNDS.map((bounds) => [bounds.name as stri
 type NameWithDefault<Name = BrokerSettingName> = Name extends `group.${infer Rest}` ? Rest : never;
 
 /**
- * The number in force for a group that has the settings `own`: its own value, or else the broker's.
- * The broker's limits may have changed since the group got its value, so they apply again.
+ * The effective number for a group that has the settings `own`: its own value, or else the
+ * broker's. The broker's limits may have changed since the group got its value, so they apply
+ * again.
  */
 export function groupNumber(
   own: ReadonlyMap<string, string>,
@@ -71,7 +72,7 @@ export function groupNumber(
   return Math.min(value, max === undefined ? Infinity : ofBroker(max));
 }
 
-/** The boolean in force for a group that has the settings `own`. */
+/** The effective boolean for a group that has the settings `own`. */
 export function groupFlag(
   own: ReadonlyMap<string, string>,
   name: string,

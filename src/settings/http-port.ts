@@ -1,4 +1,4 @@
-/** What must be known of the HTTP ports of a node before their modules are loaded. */
+/** The settings of a node's HTTP ports, which are needed before their modules are loaded. */
 import type { Properties } from './settings';
 
 export const HTTP_PORT = 'ottla.http.port';
@@ -22,7 +22,10 @@ export const enablesHttpPort = (properties: Properties): boolean =>
     ? !disablesHttpPort(properties)
     : properties.get(CONSOLE_ENABLE)?.trim().toLowerCase() === 'true';
 
-/** For nodes on one machine: if `taken` has a port of the node, it gets the next one. Adds that. */
+/**
+ * For nodes on one machine: moves each port of the node to the next one that is not in `taken`, and
+ * adds it to `taken`.
+ */
 export function withOwnHttpPort(properties: Properties, taken: Set<number>): Properties {
   const own = new Map(properties);
   for (const name of [HTTP_PORT, REGISTRY_PORT]) {

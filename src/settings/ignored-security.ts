@@ -1,6 +1,6 @@
 /**
  * Finds settings that the operator relies on for security, and that would have no effect: Java
- * classes that ottla cannot run, and protections whose names are slightly wrong.
+ * classes that ottla cannot run, and misspelled security settings.
  */
 import { editDistance } from '../base/closest';
 import { findBrokerSetting } from './broker-synonyms';
@@ -14,7 +14,10 @@ const kafka = (...names: readonly string[]): string[] =>
 const oauth = (name: string): string[] =>
   kafka(`oauthbearer.${name}`, `oauthbearer.secured.${name}`);
 
-/** Settings that replace a part of Kafka's security, and the values that say what ottla does. */
+/**
+ * Settings that replace a part of Kafka's security, and the values that match ottla's built-in
+ * behaviour.
+ */
 const BUILT_IN = new Map<string, readonly string[]>([
   ['alter.config.policy.class.name', []],
   ['client.quota.callback.class', []],
@@ -90,7 +93,7 @@ const PROTECTIONS = [
 const BITNAMI_CLIENT_AUTH = /^tls\.(.+\.)?client\.auth$/;
 /** Names from Strimzi's and Confluent's plug-ins. */
 const OTHER_PROTECTIONS = /^(authorizer\.class|ldap\..+|broker\.users)$/;
-/** Settings whose value can ask for logins or TLS. `security.protocol` is for clients. */
+/** Settings whose value can enable authentication or TLS. `security.protocol` is for clients. */
 const WITH_PROTOCOL = [
   'advertised.listeners',
   'listener.security.protocol.map',
@@ -100,7 +103,7 @@ const WITH_PROTOCOL = [
 const SECURE_PROTOCOL = /(^|[,:])\s*(SASL_SSL|SASL_PLAINTEXT|SSL)\s*(:\/\/|,|$)/i;
 /** Kafka has no such switches, but people expect them. */
 const SWITCH = /^(?=.*enable)(enable\.)?(sasl|ssl|tls|acls?|auth\w*)(\.enabled?)?$/i;
-const MAX_TYPING_ERRORS = 2;
+const MAX_TYPOS = 2;
 
 /** Why a node must not run with this setting; undefined if it can. `others` are its properties. */
 export function ignoredSecurityProblem(
@@ -120,8 +123,8 @@ export function ignoredSecurityProblem(
     );
   }
   const isKnown = findBrokerSetting(name) !== undefined;
-  const meant = isKnown ? setting : meantProtection(name, setting);
-  if (meant !== undefined && changesNothing(meant, value, others)) return undefined;
+  const meant = isKnown ? setting : intendedSetting(name, setting);
+  if (meant !== undefined && isHarmless(meant, value, others)) return undefined;
   const fix = isKnown
     ? prefixFix(name, setting)
     : (nameFix(name, meant) ?? switchFix(name, value, others));
@@ -129,8 +132,8 @@ export function ignoredSecurityProblem(
 }
 
 /** Whether the node would behave the same with the right name. Then the wrong one does no harm. */
-function changesNothing(meant: string, value: string, others: Properties | undefined): boolean {
-  // It asks for logins with certificates, and a listener with SASL does not inherit it.
+function isHarmless(meant: string, value: string, others: Properties | undefined): boolean {
+  // It requires client certificates, and a listener with SASL does not inherit it.
   if (meant === 'ssl.client.auth') return value.toLowerCase() === 'none';
   if (meant === 'listener.security.protocol.map' && !SECURE_PROTOCOL.test(value)) return true;
   if (others === undefined) return false;
@@ -152,7 +155,9 @@ function hasListenerWith(protocol: RegExp, properties: Properties): boolean {
   );
 }
 
-/** For an unknown setting that asks for logins, TLS or ACLs on a node that has none. */
+/**
+ * For an unknown setting that tries to enable authentication, TLS or ACLs on a node that has none.
+ */
 function switchFix(
   name: string,
   value: string,
@@ -170,8 +175,8 @@ function switchFix(
 }
 
 const isClose = (typed: string, known: string): boolean =>
-  Math.abs(typed.length - known.length) <= MAX_TYPING_ERRORS &&
-  editDistance(typed.toLowerCase(), known) <= MAX_TYPING_ERRORS;
+  Math.abs(typed.length - known.length) <= MAX_TYPOS &&
+  editDistance(typed.toLowerCase(), known) <= MAX_TYPOS;
 
 function nameFix(name: string, meant: string | undefined): string | undefined {
   if (meant !== undefined) return `write ${meant}, or listener.name.<listener>.${meant}`;
@@ -180,7 +185,7 @@ function nameFix(name: string, meant: string | undefined): string | undefined {
     : undefined;
 }
 
-function meantProtection(name: string, setting: string): string | undefined {
+function intendedSetting(name: string, setting: string): string | undefined {
   if (BITNAMI_CLIENT_AUTH.test(name)) return 'ssl.client.auth';
   const lower = setting.toLowerCase();
   // The name can have a mechanism in front, or the rest of a listener's name with dots.
@@ -200,7 +205,7 @@ function prefixFix(name: string, setting: string): string | undefined {
   const mechanism = name.slice(0, -setting.length - 1).split('.')[3];
   const isOfMechanism = !setting.startsWith('ssl.') && setting !== 'sasl.enabled.mechanisms';
   if (mechanism === undefined || (isOfMechanism && MECHANISM.test(mechanism))) return undefined;
-  return `write listener.name.<listener>.${setting}. In a variable, __ stands for _`;
+  return `write listener.name.<listener>.${setting}. In an environment variable, __ stands for _`;
 }
 
 const MECHANISM = /^(plain|scram-sha-(256|512)|oauthbearer|gssapi)$/;

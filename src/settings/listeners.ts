@@ -28,8 +28,7 @@ export interface ListenerConfig extends Endpoint {
   readonly protocol: SecurityProtocol;
   readonly isForControllers: boolean;
   /**
-   * Whether clients learn its address: listeners missing in advertised.listeners are not
-   * advertised.
+   * False if `advertised.listeners` is set and does not contain this listener.
    */
   readonly isAdvertised: boolean;
   /** The address that clients connect to. Port 0 means the port on which the listener opens. */
@@ -50,7 +49,7 @@ const CONTROLLER = /^(?:(\d+)@)?(?:[\w-]+:\/\/)?(?:\[([^\]]+)\]|([^:]*)):(\d+)$/
  */
 export function readListeners(settings: Settings, localHost: () => string): ListenerConfig[] {
   const endpoints = settings.get('listeners').map((text) => parseEndpoint('listeners', text));
-  refuseRepeated(endpoints);
+  rejectDuplicates(endpoints);
   const controllerNames = settings.get('controller.listener.names');
   checkRoles(settings, endpoints, controllerNames);
   const advertised = advertisedEndpoints(settings);
@@ -163,7 +162,7 @@ function advertisedEndpoints(settings: Settings): ReadonlyMap<string, Endpoint> 
   return new Map(endpoints.map((endpoint) => [endpoint.name, endpoint]));
 }
 
-function refuseRepeated(endpoints: readonly Endpoint[]): void {
+function rejectDuplicates(endpoints: readonly Endpoint[]): void {
   const names = endpoints.map((endpoint) => endpoint.name);
   if (new Set(names).size < names.length) {
     throw new OperatorError('listeners contains a name twice: each listener needs its own name.');

@@ -1,7 +1,7 @@
 /** Combines the properties of several sources, such as a file and the environment. */
 import type { Properties } from './settings';
 
-/** Settings that say the same thing in different ways. A source overrides both with either. */
+/** Pairs of equivalent settings. If a source sets either one, it overrides both. */
 const ALTERNATIVES = [
   ['node.id', 'broker.id'],
   ['log.dirs', 'log.dir'],

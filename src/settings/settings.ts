@@ -22,7 +22,7 @@ import { DynamicLimits } from './dynamic-limits';
 import { listenerPrefix, ScopedSettings, settingOfListener } from './listener-settings';
 
 export type Role = 'broker' | 'controller';
-/** Names and values as text, as in `server.properties`. */
+/** Names and values as strings, as in `server.properties`. */
 export type Properties = ReadonlyMap<string, string>;
 
 /** Defaults that have changed since Kafka 2.4, by `ottla.compatibility.level`. */
@@ -56,9 +56,9 @@ export class Settings {
   readonly #sources: SecretSources | undefined;
   /** As the metadata image has them. */
   #givenDynamic: readonly Properties[] = [];
-  /** Without placeholders, and without the refused ones. */
+  /** Without placeholders, and without the rejected ones. */
   #dynamic: readonly Properties[] = [];
-  #refused: ReadonlyMap<string, string> = new Map();
+  #rejected: ReadonlyMap<string, string> = new Map();
 
   /**
    * The placeholders in `properties` must be resolved already. `sources` are for those in dynamic
@@ -97,7 +97,7 @@ export class Settings {
 
   /**
    * Whether the node differs from Kafka in this way. The argument makes sure that the table in
-   * `differences.ts` has a row for each place that asks.
+   * `differences.ts` has a row for each caller.
    */
   isLenient(_difference: Leniency): boolean {
     return !this.get('ottla.strict');
@@ -136,9 +136,9 @@ export class Settings {
     const [lastOfBroker, lastOfCluster] = this.#givenDynamic;
     if (lastOfBroker === ofBroker && lastOfCluster === ofCluster) return false;
     this.#givenDynamic = [ofBroker, ofCluster];
-    const refused = new Map<string, string>();
-    this.#dynamic = this.#givenDynamic.map((given) => this.limits.accept(given, refused));
-    this.#refused = refused;
+    const rejected = new Map<string, string>();
+    this.#dynamic = this.#givenDynamic.map((given) => this.limits.accept(given, rejected));
+    this.#rejected = rejected;
     for (const definition of UPDATABLE) {
       const text = this.#dynamicText(definition.name);
       const isValid = text !== undefined && !isSettingProblem(parseSetting(definition, text));
@@ -157,7 +157,7 @@ export class Settings {
 
   /** The names of the dynamic settings that `limits` does not allow, with the reasons. */
   get rejectedDynamic(): ReadonlyMap<string, string> {
-    return this.#refused;
+    return this.#rejected;
   }
 
   /** Names in the properties that Kafka does not have either. */

@@ -1,4 +1,4 @@
-/** Reads text that a person wrote in an editor or a shell. */
+/** Decodes a text file that was written in an editor or by a shell. */
 
 /** Editors on Windows start a file with a byte order mark, and PowerShell's `>` writes UTF-16. */
 export function textOf(bytes: Buffer): string {

@@ -44,18 +44,18 @@ const throttledReplicas = {
 // biome-ignore format: a table
 const ROWS = [
   int('segment.bytes', defaultFromBroker('log.segment.bytes'), 'medium',
-    'The size at which the log starts a new segment.', { valid: atLeast(1024 * 1024) }),
+    'The size at which the log rolls a new segment.', { valid: atLeast(1024 * 1024) }),
   long('segment.ms',
     defaultFromBroker('log.roll.ms', { name: 'log.roll.hours', factor: HOUR_MS }), 'medium',
-    'The age at which the log starts a new segment, even if the current one is not full.',
+    'The age at which the log rolls a new segment, even if the current one is not full.',
     { valid: atLeast(1) }),
   long('segment.jitter.ms',
     defaultFromBroker('log.roll.jitter.ms', { name: 'log.roll.jitter.hours', factor: HOUR_MS }),
     'medium',
-    'The longest random time that is subtracted from `segment.ms`, so that not all logs start a ' +
-    'new segment at the same time.', { valid: atLeast(0) }),
+    'The maximum random jitter that is subtracted from `segment.ms`, so that not all logs roll ' +
+    'at the same time.', { valid: atLeast(0) }),
   int('segment.index.bytes', defaultFromBroker('log.index.size.max.bytes'), 'medium',
-    'The largest size of an index file; the log starts a new segment when the index is full.',
+    'The maximum size of an index file; the log rolls a new segment when the index is full.',
     { valid: atLeast(4) }),
   long('flush.messages', defaultFromBroker('log.flush.interval.messages'), 'medium',
     'After this many records the log is flushed to disk; 1 flushes each write before it is ' +
@@ -64,7 +64,7 @@ const ROWS = [
     'medium', 'How long a record may be in memory before it is flushed to disk.',
     { valid: atLeast(0) }),
   long('retention.bytes', defaultFromBroker('log.retention.bytes'), 'medium',
-    'The size of a partition above which its oldest segments are deleted; -1 means no limit.'),
+    'The partition size above which its oldest segments are deleted; -1 means no limit.'),
   long('retention.ms',
     defaultFromBroker(
       { name: 'log.retention.ms', hasNoLimitBelowZero: true },
@@ -73,17 +73,17 @@ const ROWS = [
     ), 'medium',
     'How long records are kept before they are deleted; -1 means forever.', { valid: atLeast(-1) }),
   int('max.message.bytes', defaultFromBroker('message.max.bytes'), 'medium',
-    'The size of the largest record batch that producers can write, after compression.',
+    'The maximum size of a record batch that producers can write, after compression.',
     { valid: atLeast(0) }),
   int('max.decompressed.message.bytes', defaultFromBroker('max.decompressed.message.bytes'),
     'medium', 'The size of the largest record in a compressed batch, before compression. Larger ' +
     'records are rejected, and stop compaction and lookups by timestamp.',
     { valid: between(1, 2_147_483_639) }),
   int('index.interval.bytes', defaultFromBroker('log.index.interval.bytes'), 'medium',
-    'How many bytes of records follow before the offset index gets its next entry.',
+    'The number of bytes of records between two entries of the offset index.',
     { valid: atLeast(0) }),
   long('delete.retention.ms', defaultFromBroker('log.cleaner.delete.retention.ms'), 'medium',
-    'How long a compacted topic keeps the information that a key was deleted.',
+    'How long a compacted topic keeps the tombstone of a deleted key.',
     { valid: atLeast(0) }),
   long('min.compaction.lag.ms', defaultFromBroker('log.cleaner.min.compaction.lag.ms'), 'medium',
     'How long a record is kept before it can be compacted.',
@@ -128,10 +128,10 @@ const ROWS = [
     'medium', "How far the timestamp of a new record may be ahead of the broker's clock.",
     { valid: atLeast(0) }),
   list('leader.replication.throttled.replicas', '', 'medium',
-    'The replicas that the leader sends at a limited rate, as partition:broker, or `*` for all.',
+    'The replicas that are throttled on the leader side, as partition:broker, or `*` for all.',
     throttledReplicas),
   list('follower.replication.throttled.replicas', '', 'medium',
-    'The replicas that a follower fetches at a limited rate, as partition:broker, or `*` for all.',
+    'The replicas that are throttled on the follower side, as partition:broker, or `*` for all.',
     throttledReplicas),
   bool('remote.storage.enable', 'false', 'medium',
     'Whether closed segments are copied to remote storage.', { isIgnored: true }),
@@ -153,7 +153,7 @@ const ROWS = [
     'Whether the segments in remote storage are deleted when `remote.storage.enable` becomes ' +
     'false.', { isIgnored: true }),
   bool('errors.deadletterqueue.group.enable', 'false', 'medium',
-    'Whether share groups can write their undelivered records to this topic.'),
+    'Whether share groups can use this topic as a dead-letter topic.'),
   int('internal.segment.bytes', null, 'medium',
     'Replaces `segment.bytes` in tests, which need smaller segments than Kafka allows.',
     { isInternal: true }),
@@ -248,7 +248,7 @@ function inherited(
   return undefined;
 }
 
-/** The controller of Apache Kafka stores any text as a dynamic setting of brokers. */
+/** The controller of Apache Kafka stores any string as a dynamic setting of brokers. */
 function isValidForBrokers(name: string, text: string): boolean {
   const definition = BROKER_SETTINGS.get(name);
   return definition === undefined || !isSettingProblem(parseSetting(definition, text));
@@ -291,7 +291,7 @@ function compactionLagProblem(values: SettingValues): SettingProblem | undefined
   );
 }
 
-/** ottla has no remote storage, so it answers like a Kafka broker on which it is disabled. */
+/** ottla has no remote storage, so it responds like a Kafka broker on which it is disabled. */
 function remoteStorageProblem(values: SettingValues, existing: Texts): SettingProblem | undefined {
   if (values.get('remote.storage.enable') === true) {
     return invalidSetting(

@@ -4,7 +4,7 @@ import { isOutOfDescriptors } from '../base/system-error';
 
 /**
  * A log directory failed or was already offline. Clients get KAFKA_STORAGE_ERROR. The directory
- * stays offline until the next start, except after a TooManyOpenFilesError.
+ * stays offline until the next startup, except after a TooManyOpenFilesError.
  */
 export class StorageError extends OperatorError {
   override readonly name = 'StorageError';
@@ -21,7 +21,7 @@ export function ignoreStorageError(error: unknown): void {
   if (!(error instanceof StorageError)) throw error;
 }
 
-/** A log is damaged in a way that recovery must not repair on its own. */
+/** A log is corrupt in a way that recovery must not repair on its own. */
 export class CorruptLogError extends OperatorError {
   override readonly name = 'CorruptLogError';
 }

@@ -1,5 +1,5 @@
 /**
- * All logs of a broker, in all its log directories (Kafka's LogManager): opens them at the start,
+ * All logs of a broker, in all its log directories (Kafka's LogManager): opens them at startup,
  * creates and deletes them, and closes them at shutdown. The metadata log is not among them; raft
  * opens it.
  */
@@ -264,7 +264,7 @@ export class LogManager {
   }
 
   /**
-   * Vanished logs were deleted or may be created again. Blank directories are in use from now on.
+   * Missing logs were deleted or may be recreated. Blank directories are in use from now on.
    */
   clearMissingLogs(): void {
     for (const locked of this.#locked) {
@@ -291,7 +291,7 @@ export class LogManager {
     } catch (error) {
       if (this.replicaDirs.every(({ isOffline }) => isOffline)) throw error;
       if (!dir.isOffline || directoryId !== undefined) throw error;
-      // The disk is full or broken. The next start must not find the log in two directories.
+      // The disk is full or broken. The next startup must not find the log in two directories.
       this.#context.deleteLater(path, 'directory', 0);
       return this.create(partition, topicId);
     }
@@ -334,8 +334,8 @@ export class LogManager {
 
   /**
    * Deletes a log and uses its complete copy instead. Returns the new log. As in Kafka, the old
-   * directory is renamed first. After a crash or an error in between, the next start adopts the
-   * copy. If a power loss undoes only the first rename, the next start finds both: see `logsOf`.
+   * directory is renamed first. After a crash or an error in between, the next startup adopts the
+   * copy. If a power loss undoes only the first rename, the next startup finds both: see `logsOf`.
    */
   replaceWithFuture(log: Log, future: Log): Log {
     const { topic, partition, startOffset, highWatermark, settings } = log;
@@ -381,7 +381,7 @@ export class LogManager {
     this.#context.log.warn('log does not belong to this cluster, renamed it', { path });
   }
 
-  /** Takes directories offline that somebody has deleted or unmounted. */
+  /** Takes directories offline that were deleted or unmounted. */
   checkDirs(): void {
     for (const dir of this.dirs) dir.checkAvailable(this.#context.disk);
   }
@@ -393,7 +393,7 @@ export class LogManager {
 
   /**
    * Flushes and closes all logs and unlocks the directories. Close the metadata log first. Does not
-   * reject if a directory fails: the next start recovers its logs.
+   * reject if a directory fails: the next startup recovers its logs.
    */
   async close(
     brokerEpoch: BrokerEpoch,
@@ -417,7 +417,7 @@ export class LogManager {
     }
   }
 
-  /** Closes everything as a crash would, without flushing. The next start recovers the logs. */
+  /** Closes everything as a crash would, without flushing. The next startup recovers the logs. */
   async closeWithoutFlush(): Promise<void> {
     await this.#stopTasks();
     for (const log of this.#logs.values()) log.closeWithoutFlush();
@@ -451,7 +451,7 @@ export class LogManager {
       // The topic id was durable. Without it the log would count as stray, and its records be lost.
       log.closeWithoutFlush();
       const cause = new CorruptLogError(
-        `${path}/${PARTITION_METADATA_FILE} is missing or damaged, so the topic id of this log ` +
+        `${path}/${PARTITION_METADATA_FILE} is missing or corrupt, so the topic id of this log ` +
           'is unknown. Restore the file, or move the directory out of the log directory.',
       );
       throw log.dir.fail(`opening ${path}`, cause);
@@ -545,12 +545,12 @@ export class LogManager {
     } catch (error) {
       dir.assertAvailable(disk);
       if (disk.exists(from)) throw dir.fail(`renaming ${from}`, error);
-      log.warn('directory of a log is missing, somebody has removed it', { path: from });
+      log.warn('directory of a log is missing, it was removed externally', { path: from });
     }
     return path;
   }
 
-  /** Deletes a copy or an incomplete log. No start must find half of it under its name. */
+  /** Deletes a copy or an incomplete log. Startup must never find a partial log under its name. */
   #discard(log: Log | InterruptedMove): void {
     const trash = `${log.dir.path}/${deletedDirName(log, this.#randomHex(), 'delete')}`;
     this.#context.discard(log.path, 'directory', trash);
@@ -569,7 +569,7 @@ export class LogManager {
 
   #dirFailed(dir: LogDir, error: Error): void {
     const { path } = dir;
-    this.#context.log.error('log directory is offline until the next start', { path, error });
+    this.#context.log.error('log directory is offline until the next startup', { path, error });
     this.#logs.dirFailed();
     this.#context.clock.nextTurn(() => {
       for (const listener of this.#offlineListeners) listener(dir);

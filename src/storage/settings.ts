@@ -14,7 +14,7 @@ export interface LogSettings {
   readonly indexIntervalBytes: number;
   /** `retention.ms`; -1 is unlimited. */
   readonly retentionMs: number;
-  /** Whether a broker for tests counts `retentionMs` from the append of a record. */
+  /** Whether a test broker counts `retentionMs` from the append of a record. */
   readonly countsRetentionFromAppend: boolean;
   /** `retention.bytes`; -1 is unlimited. */
   readonly retentionBytes: number;

@@ -9,7 +9,7 @@ const isJson = (read: () => unknown): boolean => {
   }
 };
 
-test('it accepts exactly the texts that JSON.parse accepts', () => {
+test('it accepts exactly the strings that JSON.parse accepts', () => {
   const parts = ['{', '}', '[', ']', ',', '"a":', '"\\u00e4"', '-1.5e3', '0', ' '];
   let texts = [''];
   for (let length = 0; length < 3; length++) {

@@ -23,7 +23,7 @@ async function turnsOfWaiting(connections: number, cpuMsPerTurn: number): Promis
   return turns;
 }
 
-test('established connections go on after the first turn without a new one', async () => {
+test('established connections continue after the first turn without a new one', async () => {
   expect(await turnsOfWaiting(1, 0)).toBe(2);
   expect(await turnsOfWaiting(20, 0)).toBe(21);
 });

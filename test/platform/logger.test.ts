@@ -111,7 +111,7 @@ describe('a recurring condition', () => {
   });
 });
 
-test('clients that invent kinds of a mistake neither flood the log nor hide other events', () => {
+test('clients that invent kinds of an error neither flood the log nor hide other events', () => {
   const events: string[] = [];
   const log = createLogger((_level, event) => void events.push(event), new ManualClock());
   for (let user = 0; user < 1000; user++) log.warnOncePerMinute('login', {}, `${user}`);
@@ -184,7 +184,7 @@ test('a flood of one event is cut off and counted, and hides no other event', as
   expect(lines.slice(999)).toEqual([
     ['refused', { partition: 999 }],
     ['other', {}],
-    ['left out: refused', { lines: 14_000 }],
+    ['suppressed: refused', { lines: 14_000 }],
     ['refused', {}],
   ]);
 });

@@ -72,7 +72,7 @@ test('one thread runs all tasks, and is replaced after it was idle or died', asy
   expect(await worker.run(task('thread'), null)).toBe(first);
   await expect(worker.run(task('die'), null)).rejects.toMatchObject({
     name: 'WorkerLostError',
-    message: 'the worker ended with code 3',
+    message: 'the worker exited with code 3',
   });
   const second = await worker.run(task('thread'), null);
   expect(second).not.toBe(first);

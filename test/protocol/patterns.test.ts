@@ -4,7 +4,7 @@ test.each([
   ['(^orders-.*)|(^payments$)', 'payments'],
   ['(?i)t-([0-9a-f]{4}-){2}[[:alpha:]]{1,200}', 'T-00ff-1234-x'],
   ['(a+)+\\Q{1000}\\E', 'aa{1000}'],
-])('%s matches %s, but not a longer text', (pattern, text) => {
+])('%s matches %s, but not a longer string', (pattern, text) => {
   const { matches } = compilePattern(pattern);
   expect([matches(text), matches(`-${text}`)]).toEqual([true, false]);
 });

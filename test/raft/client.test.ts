@@ -192,7 +192,7 @@ test.each([
   '{"data_version":7}',
   '{"data_version":1,"leaderId":1,"votedId":-1,"leaderEpoch":"one"}',
 ])(
-  'a damaged quorum-state file (%j) makes the start fail with an error that names the file',
+  'a corrupt quorum-state file (%j) makes the start fail with an error that names the file',
   async (bytes) => {
     const world = new TestWorld();
     const disk = memoryDisk();
@@ -201,7 +201,7 @@ test.each([
     await world.outcome(disk.replace(`${LOG}/quorum-state`, Buffer.from(bytes)));
     const failed = await start(world, disk).catch((error: unknown) => error);
     expect(failed).toBeInstanceOf(OperatorError);
-    expect(String(failed)).toContain(`${LOG}/quorum-state is damaged`);
+    expect(String(failed)).toContain(`${LOG}/quorum-state is corrupt`);
   },
 );
 

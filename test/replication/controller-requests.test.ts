@@ -169,7 +169,7 @@ test('log directories are reported in one request, which is retried until it suc
   directories.assign(TOPICS[0], 1, other);
   directories.assign(TOPICS[1], 0, one);
   directories.assign(TOPICS[1], 1, one);
-  directories.forget(TOPICS[1], 1);
+  directories.cancel(TOPICS[1], 1);
   await world.settle();
   expect(asked[0]?.api).toBe(AssignReplicasToDirs);
   expect(asked[0]?.request).toEqual({

@@ -382,7 +382,7 @@ test('consumers can read from a follower up to its own high watermark', async ()
   expect(beyond).toMatchObject({ errorCode: Errors.OFFSET_OUT_OF_RANGE });
 });
 
-test('records that are damaged on the leader are not copied, and this is logged', async () => {
+test('records that are corrupt on the leader are not copied, and this is logged', async () => {
   const cluster = await ReplicaCluster.start(2);
   await cluster.node(2).kill();
   cluster.createTopic('t', [{ replicas: [1, 2], isr: [1] }]);
@@ -397,7 +397,7 @@ test('records that are damaged on the leader are not copied, and this is logged'
   const lines = cluster.node(2).machine.lines.filter(({ level }) => level === 'warn');
   expect(lines).toMatchObject([
     {
-      event: 'fetching from the leader fails',
+      event: 'fetching from the leader failed',
       fields: { error: 'the batch at offset 0 has a wrong checksum' },
     },
   ]);

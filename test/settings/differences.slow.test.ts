@@ -391,7 +391,7 @@ const CASES: Readonly<Record<Leniency, Case>> = {
 };
 
 describe.each(Object.entries(CASES))('%s', (_name, { observe, usual, strict }) => {
-  test('is forgiven by default', async () => {
+  test('is lenient by default', async () => {
     expect(await observe({})).toEqual(usual);
   });
 

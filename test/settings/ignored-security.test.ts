@@ -9,7 +9,7 @@ import { WholeNode } from '../server/support/whole-node';
 /** Classes that only report or store something. A new class must be added here or be refused. */
 const HARMLESS = /^(group\.(share|streams)|remote\.log)\./;
 
-test('every setting for a Java class that affects security is refused, with any prefix', () => {
+test('every setting for a Java class that affects security is rejected, with any prefix', () => {
   const names = BROKER_SETTINGS.definitions
     .filter(({ name, valid }) => /\.class(\.name)?$/.test(name) && valid?.kind !== 'one-of')
     .map(({ name }) => name)
@@ -92,7 +92,7 @@ describe('a protection with a wrong name', () => {
     ['KAFKA_SSL_TRUSTORE_LOCATION', '/a'],
     ['KAFKA_LISTENER_NAME_A_OAUTHBEARER_SASL_OAUTHBEARER_JWKS_ENDPOINT_URI', 'https://a'],
     [MECHANISMS, 'PLAIN'],
-  ])('is refused only if a listener uses that security: %s', async (name, value) => {
+  ])('is rejected only if a listener uses that security: %s', async (name, value) => {
     await expect(setup({ ...UNUSED, [name]: value })).resolves.toBeUndefined();
     await expect(setup({ ...SASL, [name]: value })).rejects.toThrow('meant to protect');
   });
@@ -106,7 +106,7 @@ describe('a protection with a wrong name', () => {
     ['KAFKA_ENABLE_SASL', 'yes', 'no'],
     ['KAFKA_TLS_ENABLED', 'true', 'false'],
     ['KAFKA_ACL_ENABLE', 'true', 'false'],
-  ])('is refused if it may be meant to turn security on: %s=%s', async (name, on, off) => {
+  ])('is rejected if it may be meant to turn security on: %s=%s', async (name, on, off) => {
     await expect(setup({ [name]: on })).rejects.toThrow(name);
     await expect(setup({ [name]: off })).resolves.toBeUndefined();
   });
@@ -117,7 +117,7 @@ describe('a protection with a wrong name', () => {
     expect(ignoredSecurityProblem('ssl.enabled', 'true', others)).toBeUndefined();
   });
 
-  test('is refused if its value differs, or if a listener does not inherit the value', async () => {
+  test('is rejected if its value differs, or if a listener does not inherit the value', async () => {
     const mechanisms = {
       KAFKA_SASL_ENABLED_MECHANISMS: 'PLAIN,OAUTHBEARER',
       [MECHANISMS]: 'PLAIN',

@@ -21,7 +21,7 @@ function errorOf(properties: Readonly<Record<string, string>>): string {
     if (error instanceof OperatorError) return error.message;
     throw error;
   }
-  throw new Error('it was not refused');
+  throw new Error('it was not rejected');
 }
 
 test('each listener has a protocol, a type and an advertised address', () => {

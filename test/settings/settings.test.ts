@@ -20,7 +20,7 @@ function errorOf(properties: Readonly<Record<string, string>>): string {
     if (error instanceof OperatorError) return error.message;
     throw error;
   }
-  throw new Error('it was not refused');
+  throw new Error('it was not rejected');
 }
 
 test('a value has the type of its setting, and a missing value is the default', () => {

@@ -189,7 +189,7 @@ test('an unformatted directory is offline', async () => {
   expect(failures).toEqual([undefined, expect.stringContaining('/e is not formatted')]);
 });
 
-test('a shutdown does not count as clean if the directory of a log has vanished since', async () => {
+test('a shutdown does not count as clean if the directory of a log has disappeared since', async () => {
   const host = await new Host().format('/d');
   const logs = await host.open('/d');
   fill(logs.create(ORDERS, TOPIC_ID), 3);
@@ -245,7 +245,7 @@ describe('several directories', () => {
     expect(new Set(named.map(({ dir }) => dir.path))).toEqual(new Set(['/e']));
   });
 
-  test('fail independently, and the next start recovers the logs of a failed one', async () => {
+  test('fail independently, and the next startup recovers the logs of a failed one', async () => {
     const host = await new Host().format('/d', '/e');
     const logs = await host.open('/d', '/e');
     const [failing, sound] = range(0, 2).map((partition) =>
@@ -468,7 +468,7 @@ describe('a log directory that somebody removes while the broker is running', ()
   });
 });
 
-describe('a log whose partition.metadata is missing or damaged', () => {
+describe('a log whose partition.metadata is missing or corrupt', () => {
   const METADATA = '/d/orders-0/partition.metadata';
   const DAMAGE: Readonly<Record<string, (disk: Disk) => unknown>> = {
     missing: (disk) => disk.remove(METADATA),
@@ -489,7 +489,7 @@ describe('a log whose partition.metadata is missing or damaged', () => {
       again.lock();
       const failure = await host.world.outcome(again.open()).catch((error: unknown) => error);
       expect(failure).toBeInstanceOf(StorageError);
-      expect(String(failure)).toMatch(/\/d\/orders-0\/partition.metadata is missing or damaged/);
+      expect(String(failure)).toMatch(/\/d\/orders-0\/partition.metadata is missing or corrupt/);
       await host.close(again);
       expect(namesIn(host.disk, '/d/orders-0')).toEqual(names);
     });
@@ -505,7 +505,7 @@ describe('a log whose partition.metadata is missing or damaged', () => {
       await damage(host.disk);
       const again = host.logs(['/d']);
       again.lock();
-      await expect(host.world.outcome(again.open())).rejects.toThrow('is missing or damaged');
+      await expect(host.world.outcome(again.open())).rejects.toThrow('is missing or corrupt');
     });
 
     test('is opened after a crash if the log was never flushed', async () => {
@@ -572,7 +572,7 @@ describe('a deleted log', () => {
     expect(offsetsOf(again.get('orders', 0) as Log)).toEqual([0, 1, 2]);
   });
 
-  test('is removed by the next start if the broker crashed before that', async () => {
+  test('is removed by the next startup if the broker crashed before that', async () => {
     const host = await new Host().format('/d');
     const logs = await host.open('/d');
     logs.delete(logs.create(ORDERS, TOPIC_ID));
@@ -754,7 +754,7 @@ test('a clean shutdown leaves no open file and no lock', async () => {
   host.logs(['/d']).lock();
 });
 
-test('a directory that fails during shutdown is recovered at the next start', async () => {
+test('a directory that fails during shutdown is recovered at the next startup', async () => {
   const host = await new Host().format('/d');
   const logs = await host.open('/d');
   fill(logs.create(ORDERS, TOPIC_ID), 5);

@@ -23,10 +23,10 @@ export function compileDecoder(message: AnyMessage, version: number): Decode {
 /**
  * The smallest encoded size of a value. It limits the number of elements that an array can have.
  */
-function fewestBytes(type: FieldType, version: number, isFlexible: boolean): number {
+function minEncodedBytes(type: FieldType, version: number, isFlexible: boolean): number {
   switch (type.kind) {
     case 'struct':
-      return fewestStructBytes(type.shape, version, isFlexible);
+      return minStructBytes(type.shape, version, isFlexible);
     case 'string':
       return isFlexible ? 1 : 2;
     case 'bytes':
@@ -38,12 +38,12 @@ function fewestBytes(type: FieldType, version: number, isFlexible: boolean): num
   }
 }
 
-function fewestStructBytes(shape: Shape, version: number, isFlexible: boolean): number {
+function minStructBytes(shape: Shape, version: number, isFlexible: boolean): number {
   let total = isFlexible ? 1 : 0;
   for (const { spec } of Object.values(shape)) {
     if (!isPresent(spec, version) || isTagged(spec, version)) continue;
     const canBeNull = spec.type.kind === 'struct' && isNullable(spec, version);
-    total += canBeNull ? 1 : fewestBytes(spec.type, version, isFlexible && !spec.isInflexible);
+    total += canBeNull ? 1 : minEncodedBytes(spec.type, version, isFlexible && !spec.isInflexible);
   }
   return total;
 }
@@ -99,7 +99,7 @@ class DecoderGenerator extends CodeGenerator {
     maxLength: number | undefined,
   ): string {
     const count = this.method('count', canBeNull);
-    const bytes = fewestBytes(element, this.version, this.isFlexible);
+    const bytes = minEncodedBytes(element, this.version, this.isFlexible);
     const value =
       element.kind === 'struct'
         ? `${this.struct(element.shape)}(r)`

@@ -128,7 +128,7 @@ class EncoderGenerator extends CodeGenerator {
         ? `${this.struct(element.shape)}(w, ${variable}[i]);`
         : this.scalar(element.kind as ScalarKind, `${variable}[i]`, false, false);
     const encoded = `if (${variable} instanceof ${this.constant(EncodedElements)})
-      w.pieces(${variable}.parts); else`;
+      w.writeParts(${variable}.parts); else`;
     const whole = `w.ensure(5 + ${fixed} * ${variable}.length); ${count}
       ${element.kind === 'struct' ? encoded : ''}
       for (let i = 0; i < ${variable}.length; i++) { ${value} }`;

@@ -18,7 +18,7 @@ export function invalidFieldPath(
   const given = value as Readonly<Record<string, unknown>>;
   for (const [name, { spec }] of Object.entries(shape)) {
     if (!isPresent(spec, version) || (given[name] === undefined && isOptional(spec))) continue;
-    const fault = faultIn(spec, version, given[name]);
+    const fault = findInvalidIn(spec, version, given[name]);
     if (fault !== undefined)
       return fault.startsWith('[') || fault === '' ? name + fault : `${name}.${fault}`;
   }
@@ -33,18 +33,18 @@ export const isOptional = (spec: FieldSpec): boolean =>
   spec.versions.first > 0 ||
   spec.versions.last !== Number.POSITIVE_INFINITY;
 
-function faultIn(spec: FieldSpec, version: number, value: unknown): string | undefined {
+function findInvalidIn(spec: FieldSpec, version: number, value: unknown): string | undefined {
   if (value === null) return isNullable(spec, version) ? undefined : '';
   if (spec.isTruncated && typeof value === 'string') return undefined;
-  return faultOfType(spec.type, version, value);
+  return findInvalidOfType(spec.type, version, value);
 }
 
-function faultOfType(type: FieldType, version: number, value: unknown): string | undefined {
+function findInvalidOfType(type: FieldType, version: number, value: unknown): string | undefined {
   if (type.kind === 'struct') return invalidFieldPath(type.shape, version, value);
   if (type.kind !== 'array') return FITS[type.kind](value) ? undefined : '';
   if (!Array.isArray(value)) return '';
   for (let i = 0; i < value.length; i++) {
-    const fault = faultOfType(type.element, version, value[i]);
+    const fault = findInvalidOfType(type.element, version, value[i]);
     if (fault !== undefined) return `[${i}]${fault === '' ? '' : `.${fault}`}`;
   }
   return undefined;

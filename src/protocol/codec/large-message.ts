@@ -89,7 +89,7 @@ function layoutOf(whole: AnyMessage, shape: Shape, version: number): Layout {
   const nested: Layout['nested'][number][] = [];
   for (const [name, { spec }] of Object.entries(shape)) {
     const { type } = spec;
-    // The writer needs a tagged field in one piece, to put its length in front.
+    // The writer needs a tagged field in one buffer, to put its length in front.
     if (!isPresent(spec, version) || isTagged(spec, version)) continue;
     const inner = type.kind === 'array' ? type.element : type;
     if (inner.kind === 'struct') {

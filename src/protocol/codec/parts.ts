@@ -44,7 +44,7 @@ export function copyBytes(
   else for (let i = 0; i < length; i++) into[at + i] = from[start + i] as number;
 }
 
-/** Stands in for an array of structs whose `length` elements are already encoded. */
+/** A substitute for an array of structs whose `length` elements are already encoded. */
 export class EncodedElements {
   readonly bytes: number;
 

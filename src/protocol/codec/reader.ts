@@ -12,18 +12,18 @@ import { readUuid, UUID_BYTES } from '../uuid';
 import { maxBytesFor, nameCost, OverBudgetError } from './budget';
 import { StringCache } from './string-cache';
 
-/** The greatest number of array elements and tagged fields in a message without a `limit`. */
+/** The maximum number of array elements and tagged fields in a message without a `limit`. */
 const MAX_ITEMS = 1_000_000;
-/** More than any message has. It is a small integer, which V8 stores without a box. */
+/** More than any message has. It is a small integer, which V8 stores unboxed. */
 const NO_LIMIT = 2 ** 30 - 1;
 /** Decoding text that is not ASCII, and encoding it again, takes this many times as long. */
 const NON_ASCII_COST = 8;
 const PARSING_COST = 3;
-/** The greatest number of tagged fields in a struct. */
+/** The maximum number of tagged fields in a struct. */
 const MAX_TAGGED_FIELDS = 10_000;
 
 /** A string of this size cannot exceed the limit, even if every byte is replaced by U+FFFD. */
-const SURELY_FITTING_BYTES = Math.floor(MAX_STRING_BYTES / 3);
+const ALWAYS_FITTING_BYTES = Math.floor(MAX_STRING_BYTES / 3);
 /** Up to this size, it does not matter what a string contains. */
 const SHORT_BYTES = 64;
 const NOTHING = Buffer.alloc(0);
@@ -216,7 +216,7 @@ export class Reader {
 
   checkLength(count: number, maxLength: number): void {
     if (count > maxLength)
-      fail(`an array has ${count} elements, but at most ${maxLength} make sense`);
+      fail(`an array has ${count} elements, but at most ${maxLength} are allowed`);
   }
 
   /** The number of tagged fields of a struct. */
@@ -272,7 +272,7 @@ export class Reader {
     const text = strings.decode(this.#buffer, this.#view, start, start + length);
     const isAscii = text.length === length && (length <= SHORT_BYTES || !text.includes('\uFFFD'));
     this.spendBytes(isAscii ? length : NON_ASCII_COST * length);
-    if (length <= SURELY_FITTING_BYTES || Buffer.byteLength(text) <= MAX_STRING_BYTES) return text;
+    if (length <= ALWAYS_FITTING_BYTES || Buffer.byteLength(text) <= MAX_STRING_BYTES) return text;
     // The bytes were not UTF-8: each invalid byte became U+FFFD, which takes three bytes. Truncate
     // the text, because otherwise it could not be sent in a response or written to a log.
     return truncate(text, MAX_STRING_BYTES);

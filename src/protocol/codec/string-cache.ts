@@ -1,23 +1,23 @@
 /**
- * Remembers the texts that were decoded last. Clients repeat the same client id, topics, group and
+ * Caches recently decoded strings. Clients repeat the same client id, topics, group and
  * member id in every request. Comparing bytes is cheaper than creating a string, and a string that
  * was used before already has the hash that every lookup in a Map needs.
  */
 
 const SLOT_BITS = 10;
 const SLOTS = 2 ** SLOT_BITS;
-/** Enough for a member id. Longer texts are decoded every time. */
+/** Enough for a member id. Longer strings are decoded every time. */
 const SLOT_BYTES = 96;
 /** We compare four bytes at a time, which is as fast as comparing one. */
 const WORD_BYTES = 4;
-/** A slot has the length of its text, the last word, and the words before that. */
+/** A slot has the length of its string, the last word, and the words before that. */
 const SLOT_WORDS = 1 + SLOT_BYTES / WORD_BYTES;
 /** 2^32 divided by the golden ratio, which spreads similar words over the slots. */
 const MIXER = 0x9e3779b1 | 0;
 
 export class StringCache {
   readonly #words = new Int32Array(SLOTS * SLOT_WORDS);
-  readonly #texts = new Array<string>(SLOTS).fill('');
+  readonly #strings = new Array<string>(SLOTS).fill('');
 
   constructor(private readonly encoding: 'utf8' | 'base64url') {}
 
@@ -44,9 +44,9 @@ export class StringCache {
     if (!isKnown) {
       words[first] = length;
       words[first + 1] = last;
-      this.#texts[slot] = buffer.toString(this.encoding, start, end);
+      this.#strings[slot] = buffer.toString(this.encoding, start, end);
     }
-    return this.#texts[slot] as string;
+    return this.#strings[slot] as string;
   }
 }
 

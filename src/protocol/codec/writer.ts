@@ -1,5 +1,5 @@
 /**
- * Writes the primitive types of Kafka's protocol. The result is a list of parts: small pieces are
+ * Writes the primitive types of Kafka's protocol. The result is a list of parts: small writes are
  * joined in one buffer; large record sets and opaque parts stay as they are.
  *
  * Methods whose names start with `put` do not check for space; call `ensure` before.
@@ -39,7 +39,7 @@ export class Writer {
   #lengthView: DataView;
   #lengthPosition = 0;
 
-  /** `chunkBytes` is the size of the buffers in which small pieces are joined. */
+  /** `chunkBytes` is the size of the buffers in which small writes are joined. */
   constructor(private readonly chunkBytes = CHUNK_BYTES) {
     this.#chunk = Buffer.allocUnsafeSlow(chunkBytes);
     this.#view = viewOf(this.#chunk);
@@ -267,7 +267,7 @@ export class Writer {
 
   records(value: RecordsIn): void {
     this.int32(recordsLength(value));
-    this.pieces(value);
+    this.writeParts(value);
   }
 
   nullableRecords(value: RecordsIn | null): void {
@@ -277,7 +277,7 @@ export class Writer {
 
   compactRecords(value: RecordsIn): void {
     this.uvarint(recordsLength(value) + 1);
-    this.pieces(value);
+    this.writeParts(value);
   }
 
   compactNullableRecords(value: RecordsIn | null): void {
@@ -339,12 +339,12 @@ export class Writer {
   }
 
   /** Writes parts without a length. Large ones are not copied. */
-  pieces(value: RecordsIn): void {
-    if (isList(value)) for (const part of value) this.piece(part);
-    else this.piece(value);
+  writeParts(value: RecordsIn): void {
+    if (isList(value)) for (const part of value) this.writePart(part);
+    else this.writePart(value);
   }
 
-  private piece(part: Part): void {
+  private writePart(part: Part): void {
     if (part.length === 0) return;
     if (part.length <= LARGEST_COPIED_PART && this.#copy(part)) return;
     this.seal();

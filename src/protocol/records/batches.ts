@@ -7,7 +7,7 @@ export const TORN = 0;
 export const CORRUPT = -1;
 
 /** The smallest batch of magic 0 after its length field: CRC, magic, attributes and two sizes. */
-const LEAST_LENGTH = 14;
+const MIN_LENGTH = 14;
 
 /**
  * The size of the batch at `position`, TORN if it extends beyond `end`, or CORRUPT if the magic or
@@ -17,7 +17,7 @@ export function batchSizeAt(buffer: Uint8Array, position: number, end: number): 
   const remaining = end - position;
   if (remaining < LOG_OVERHEAD) return TORN;
   const size = sizeInBytes(buffer, position);
-  if (size < LOG_OVERHEAD + LEAST_LENGTH) return CORRUPT;
+  if (size < LOG_OVERHEAD + MIN_LENGTH) return CORRUPT;
   if (remaining < HEADER_UP_TO_MAGIC) return TORN;
   const version = magic(buffer, position);
   if (version < 0 || version > 2) return CORRUPT;

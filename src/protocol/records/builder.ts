@@ -113,7 +113,7 @@ export function writeBatch<R extends { readonly value: unknown }>(
   let offsetDelta = 0;
   for (const record of records) {
     const body = writer.beginSized();
-    // The attributes and the timestamp delta are 0. Zig-zag doubles a number, and makes 1 of -1.
+    // The attributes and the timestamp delta are 0. Zig-zag doubles a number, and encodes -1 as 1.
     writer.ensure(2);
     writer.putInt16(0);
     writer.uvarint(2 * offsetDelta++);

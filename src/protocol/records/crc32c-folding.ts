@@ -6,20 +6,20 @@
  * A CRC is the remainder of a division by a polynomial, so adding a multiple of that polynomial to
  * the input does not change it. x^5275 + x^4508 + x^2751 + 1 is such a multiple, and so is the same
  * with bytes instead of bits. This means that we may set a byte to zero if we XOR it into the three
- * bytes that come 767, 2,524 and 5,275 places later. We do that from the front, for each byte that
- * has enough bytes behind it. The zeros that this leaves at the front do not count.
+ * bytes that come 767, 2,524 and 5,275 positions later. We do that from the front, for each byte
+ * that has enough bytes behind it. The zeros that this leaves at the front do not count.
  */
 import { xorLoop } from './xor-loop';
 
 const KEPT_BYTES = 5275;
 const DISTANCES = [767, 2524, KEPT_BYTES];
-/** The input is copied into the loop's memory in pieces that fit into the processor's cache. */
-const PIECE_BYTES = 48 * 1024;
+/** The input is copied into the loop's memory in chunks that fit into the processor's cache. */
+const CHUNK_BYTES = 48 * 1024;
 
-/** The memory has the last bytes that were folded at BEFORE, and the next piece behind them. */
-const PIECE = 8 * 1024;
-const BEFORE = PIECE - KEPT_BYTES;
-const RESULT = PIECE + 8 * 1024;
+/** The memory has the last bytes that were folded at BEFORE, followed by the next chunk. */
+const CHUNK = 8 * 1024;
+const BEFORE = CHUNK - KEPT_BYTES;
+const RESULT = CHUNK + 8 * 1024;
 const MEMORY_BYTES = 64 * 1024;
 
 /** The input must have at least 5,279 bytes. The result is valid until the next call. */
@@ -33,16 +33,16 @@ export function loadFolding(): Fold | undefined {
     const result = memory.subarray(RESULT, RESULT + KEPT_BYTES);
     return (bytes) => {
       const foldedBytes = bytes.length - KEPT_BYTES;
-      memory.fill(0, BEFORE, PIECE);
-      for (let at = 0; at < foldedBytes; at += PIECE_BYTES) {
-        const length = Math.min(PIECE_BYTES, foldedBytes - at);
-        memory.set(bytes.subarray(at, at + length), PIECE);
-        if (at === 0) invertStart(memory, PIECE);
-        run(PIECE, BEFORE, length);
-        memory.copyWithin(BEFORE, BEFORE + length, PIECE + length);
+      memory.fill(0, BEFORE, CHUNK);
+      for (let at = 0; at < foldedBytes; at += CHUNK_BYTES) {
+        const length = Math.min(CHUNK_BYTES, foldedBytes - at);
+        memory.set(bytes.subarray(at, at + length), CHUNK);
+        if (at === 0) invertStart(memory, CHUNK);
+        run(CHUNK, BEFORE, length);
+        memory.copyWithin(BEFORE, BEFORE + length, CHUNK + length);
       }
       // The last bytes stay, so they must not be XORed into each other. Zeros take their place.
-      memory.fill(0, PIECE, PIECE + KEPT_BYTES);
+      memory.fill(0, CHUNK, CHUNK + KEPT_BYTES);
       result.set(bytes.subarray(foldedBytes));
       run(RESULT, BEFORE, KEPT_BYTES);
       invertStart(memory, RESULT);

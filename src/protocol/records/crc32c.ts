@@ -15,7 +15,7 @@ const NATIVE_FROM_BYTES = 200;
 /** Below this size, folding saves nothing. */
 export const FOLD_FROM_BYTES = 16 * 1024;
 
-/** Loading a native module takes longer than JavaScript needs for the few batches of a start. */
+/** Loading a native module takes longer than JavaScript needs for the few batches at startup. */
 let bytesUntilLoading = 64 * 1024;
 let longRuns: Crc32cFunction | undefined;
 
@@ -71,9 +71,9 @@ export function crc32cInJavaScript(buffer: Uint8Array, start: number, end: numbe
 /**
  * Eight tables of 256 entries: entry k·256 + b is the effect of byte b followed by k zero bytes.
  */
-const TABLE = makeTable();
+const TABLE = createTable();
 
-function makeTable(): Int32Array {
+function createTable(): Int32Array {
   const reversedPolynomial = 0x82f63b78;
   const table = new Int32Array(8 * 256);
   for (let byte = 0; byte < 256; byte++) {

@@ -24,7 +24,7 @@ export const MAX_MESSAGE_SET_BYTES = 32 * 1024 * 1024;
 /** While it is converted, each message takes about 1 kB. Old clients send up to 10,000 at once. */
 const MAX_PRODUCED_MESSAGES = 32 * 1024;
 
-/** What the messages of a set may still use. */
+/** The remaining budget of a message set. */
 interface Limit {
   remainingBytes: number;
   remainingMessages: number;
@@ -220,8 +220,8 @@ function recordsIn(bytes: Buffer): Iterable<Message> {
   if (batch.magic(bytes, 0) < 2) {
     return readMessages(bytes, storedLimit());
   }
-  // The messages get new checksums, which would hide the damage from the consumer.
-  if (!batch.hasValidCrc(bytes, 0)) throw new CorruptRecordError('a record batch is damaged');
+  // The messages get new checksums, which would hide the corruption from the consumer.
+  if (!batch.hasValidCrc(bytes, 0)) throw new CorruptRecordError('a record batch is corrupt');
   if (batch.isControl(bytes, 0) || batch.recordCount(bytes, 0) === 0) return [];
   if (batch.compression(bytes, 0) !== 'zstd') return readRecords(bytes);
   throw new CorruptRecordError('they use zstd: update the client, or use another compression');

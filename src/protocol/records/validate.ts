@@ -403,7 +403,7 @@ function rebuild(
         records: payload.bytes.subarray(payload.start, payload.end),
         baseTimestamp: batch.exactBaseTimestamp(whole, 0),
       }
-    : encodeAgain(whole, payload);
+    : reencode(whole, payload);
   const header = {
     baseOffset: 0,
     leaderEpoch: batch.NO_LEADER_EPOCH,
@@ -425,7 +425,7 @@ function rebuild(
 }
 
 /** Encodes the records with the offset deltas 0, 1, 2, …, which some clients do not send. */
-function encodeAgain(
+function reencode(
   whole: Buffer,
   payload: RecordsBytes,
 ): { readonly records: Uint8Array; readonly baseTimestamp: bigint } {

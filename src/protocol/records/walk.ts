@@ -13,7 +13,7 @@ import { cursor, readVarint, readVarlong } from './varint';
 export const MAX_RECORD_ERRORS = 1000;
 
 export interface WalkOptions {
-  /** The greatest size of a record, without its length field. */
+  /** The maximum size of a record, without its length field. */
   readonly maxRecordBytes: number;
   readonly requiresKeys: boolean;
   /** `undefined` if timestamps are not checked. */
@@ -57,11 +57,11 @@ export function walkRecords(whole: Uint8Array, records: RecordsBytes, options: W
   return exact;
 }
 
-/** Reads the timestamp of each record and remembers the greatest. */
+/** Reads the timestamp of each record and tracks the maximum. */
 interface Timestamps {
   /** The greatest timestamp so far, and its record. */
   readonly greatest: number | bigint;
-  readonly indexOfGreatest: number;
+  readonly indexOfMax: number;
   /** Whether the last timestamp was in the allowed range. */
   isInRange: boolean;
   /**
@@ -94,8 +94,8 @@ function walkWith(
     at = cursor();
     // In zig-zag encoding, negative numbers have their lowest bit set. A negative length means
     // null.
-    if (requiresKeys && (bytes[at] as number) & 1) note(withoutKey, index);
-    else if (!timestamps.isInRange) note(outOfRange, index);
+    if (requiresKeys && (bytes[at] as number) & 1) addIndex(withoutKey, index);
+    else if (!timestamps.isInRange) addIndex(outOfRange, index);
     at = skipHeaders(bytes, skipField(bytes, skipField(bytes, at)), recordEnd);
     // Positions only increase, so one check at the end detects fields that exceed their record.
     if (at !== recordEnd) throw new CorruptRecordError('wrong size of a record');
@@ -103,14 +103,14 @@ function walkWith(
   if (at !== end) throw new CorruptRecordError('extra bytes after the last record');
   return {
     maxTimestamp: timestamps.greatest,
-    indexOfMaxTimestamp: timestamps.indexOfGreatest,
+    indexOfMaxTimestamp: timestamps.indexOfMax,
     hasConsecutiveOffsets,
     withoutKey,
     outOfRange,
   };
 }
 
-function note(invalidRecords: number[], index: number): void {
+function addIndex(invalidRecords: number[], index: number): void {
   if (invalidRecords.length < MAX_RECORD_ERRORS) invalidRecords.push(index);
 }
 
@@ -152,7 +152,7 @@ const isStamped = (whole: Uint8Array): boolean => batch.timestampType(whole, 0) 
 /** Reads timestamps as numbers. This works for all except those at the ends of the int64 range. */
 class FastTimestamps implements Timestamps {
   isInRange = true;
-  indexOfGreatest = 0;
+  indexOfMax = 0;
   greatest = batch.NO_TIMESTAMP;
   readonly #base: number;
   readonly #isStamped: boolean;
@@ -186,7 +186,7 @@ class FastTimestamps implements Timestamps {
       (timestamp >= this.#oldest && timestamp <= this.#newest) || timestamp === batch.NO_TIMESTAMP;
     if (timestamp > this.greatest) {
       this.greatest = timestamp;
-      this.indexOfGreatest = index;
+      this.indexOfMax = index;
     }
     return at;
   }
@@ -195,7 +195,7 @@ class FastTimestamps implements Timestamps {
 /** Reads timestamps as Kafka does, as 64-bit integers that wrap around. */
 class ExactTimestamps implements Timestamps {
   isInRange = true;
-  indexOfGreatest = 0;
+  indexOfMax = 0;
   #greatest = BigInt(batch.NO_TIMESTAMP);
   readonly #base: bigint;
   readonly #isStamped: boolean;
@@ -220,7 +220,7 @@ class ExactTimestamps implements Timestamps {
     this.isInRange = timestamp === BigInt(batch.NO_TIMESTAMP) || this.#allows(timestamp);
     if (timestamp > this.#greatest) {
       this.#greatest = timestamp;
-      this.indexOfGreatest = index;
+      this.indexOfMax = index;
     }
     return cursor();
   }

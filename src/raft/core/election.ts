@@ -35,7 +35,7 @@ import { describeReplica } from './voter-set';
 /** A voter that denied its vote is asked again after one to two times this long. */
 const VOTE_RETRY_MS = 100;
 
-/** Returns when to call it again at the latest. */
+/** Returns the deadline for the next call. */
 export function pollElection(
   core: Core,
   state: ProspectiveState | CandidateState,

@@ -140,7 +140,7 @@ export function votedFor(state: EpochState, self: ReplicaKey): ReplicaKey | unde
   }
 }
 
-/** What a node must remember across restarts so that no epoch has two leaders. */
+/** What a node must persist across restarts so that no epoch has two leaders. */
 export interface ElectionState {
   readonly epoch: LeaderEpoch;
   readonly leaderId: NodeId | undefined;

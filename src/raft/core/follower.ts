@@ -20,13 +20,16 @@ import { type Destination, destinationOf, voterNeedsUpdate } from './voter-set';
 /** The interval between Fetches while this node has not applied all committed records. */
 const APPLYING_FETCH_INTERVAL_MS = 100;
 
-/** When the leader's process ends, each voter waits for a random part of this before it stands. */
+/**
+ * When the leader's process exits, each voter waits for a random fraction of this before it starts
+ * an election.
+ */
 const ELECTION_SPREAD_MS = 150;
 
 type FetchResponse = Extract<InboundResponse, { kind: 'fetch' }>;
 type FetchSnapshotResponse = Extract<InboundResponse, { kind: 'fetch-snapshot' }>;
 
-/** Returns when to call it again at the latest. */
+/** Returns the deadline for the next call. */
 export function pollUnattached(
   core: Core,
   state: UnattachedState,
@@ -42,7 +45,7 @@ export function pollUnattached(
   return Math.min(fetchAtMs, isVoter ? state.electionAtMs : NEVER) as MonotonicMs;
 }
 
-/** Returns when to call it again at the latest. */
+/** Returns the deadline for the next call. */
 export function pollFollower(core: Core, state: FollowerState, nowMs: MonotonicMs): MonotonicMs {
   if (core.isShuttingDown || core.isInstalling) return NEVER;
   const isVoter = selfIsVoter(core);
@@ -58,7 +61,7 @@ export function pollFollower(core: Core, state: FollowerState, nowMs: MonotonicM
   return Math.min(workAtMs, isVoter ? state.fetchTimeoutAtMs : NEVER) as MonotonicMs;
 }
 
-/** The response has no error. False: it was not useful. */
+/** The response has no error. Returns false if it was not useful. */
 export function handleFetchResponse(
   core: Core,
   state: FollowerState,
@@ -137,9 +140,9 @@ export function handleFetchSnapshotResponse(
 }
 
 /**
- * The leader refuses connections, so its process has probably ended. Voters do not wait for the
- * fetch timeout then, only for a short random time so that they do not all stand at the same
- * moment. If the leader still works, the voters that can reach it deny the pre-vote.
+ * The leader refuses connections, so its process has probably exited. Voters do not wait for the
+ * fetch timeout then, only for a short random time so that they do not all start an election at the
+ * same moment. If the leader still works, the voters that can reach it deny the pre-vote.
  */
 export function onLeaderGone(core: Core, state: FollowerState, nowMs: MonotonicMs): void {
   state.hasFetchedFromLeader = false;

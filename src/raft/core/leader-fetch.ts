@@ -29,7 +29,7 @@ export function handleFetchRequest(
   if (error !== undefined || state.kind !== 'leader') {
     return emptyFetch(core, error ?? 'NOT_LEADER_OR_FOLLOWER', undefined);
   }
-  const response = answerFetch(core, state, request, nowMs);
+  const response = createFetchResponse(core, state, request, nowMs);
   const hasNews =
     response.outcome.kind !== 'nothing' ||
     request.maxWaitMs === 0 ||
@@ -40,14 +40,15 @@ export function handleFetchRequest(
   return undefined;
 }
 
-/** Responds to the delayed Fetches for which there is something new, or whose time is over. */
+/** Responds to the delayed Fetches for which there is something new, or that have expired. */
 export function completeDelayedFetches(core: Core, state: LeaderState, nowMs: MonotonicMs): void {
   if (state.delayedFetches.length === 0) return;
   const waiting: DelayedFetch[] = [];
   for (const fetch of state.delayedFetches) {
     const hasNews =
       fetch.request.fetchOffset < core.log.endOffset || fetch.highWatermark !== state.highWatermark;
-    if (hasNews) respond(core, fetch.ticket, answerFetch(core, state, fetch.request, nowMs));
+    if (hasNews)
+      respond(core, fetch.ticket, createFetchResponse(core, state, fetch.request, nowMs));
     else if (nowMs >= fetch.expiresAtMs) {
       respond(core, fetch.ticket, emptyFetch(core, 'NONE', state.highWatermark));
     } else waiting.push(fetch);
@@ -104,7 +105,7 @@ function checkSnapshot(core: Core, request: FetchSnapshotRequest): ErrorName | u
   return request.position < 0 ? 'POSITION_OUT_OF_RANGE' : undefined;
 }
 
-function answerFetch(
+function createFetchResponse(
   core: Core,
   state: LeaderState,
   request: FetchRequest,

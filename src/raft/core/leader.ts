@@ -17,7 +17,7 @@ import { transitionToResigned, transitionToUnattached } from './transitions';
 import { pollVoterChange } from './voter-changes';
 import { isVoter } from './voter-set';
 
-/** Returns when to call it again at the latest. */
+/** Returns the deadline for the next call. */
 export function pollLeader(core: Core, state: LeaderState, nowMs: MonotonicMs): MonotonicMs {
   const lostQuorum = state.voters.size > 1 && nowMs >= state.checkQuorumAtMs;
   if (lostQuorum) {
@@ -62,7 +62,7 @@ function commit(core: Core, state: LeaderState, nowMs: MonotonicMs): MonotonicMs
   }
 }
 
-/** A removed leader leads on until the new voters are committed (KIP-853). */
+/** A removed leader keeps leading until the new voters are committed (KIP-853). */
 function isRemoved(core: Core, state: LeaderState): boolean {
   const voters = core.history.lastVotersInLog;
   if (voters === undefined || isVoter(core.history.lastVoters, core.self)) return false;
@@ -90,7 +90,7 @@ function sendBeginQuorumEpoch(core: Core, state: LeaderState, nowMs: MonotonicMs
   return state.beginQuorumAtMs;
 }
 
-/** Asks the other voters to elect a new leader. Returns when to call it again at the latest. */
+/** Asks the other voters to elect a new leader. Returns the deadline for the next call. */
 export function pollResigned(core: Core, state: ResignedState, nowMs: MonotonicMs): MonotonicMs {
   let retryAtMs = NEVER;
   for (const id of state.unacknowledged) {

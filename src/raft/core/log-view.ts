@@ -89,7 +89,7 @@ export class LogView {
 
   append(baseOffset: Offset, lastOffset: Offset, epoch: LeaderEpoch): void {
     invariant(baseOffset === this.#endOffset, 'the metadata log has no gaps');
-    invariant(epoch >= this.lastEpoch, 'the epochs of the metadata log never fall');
+    invariant(epoch >= this.lastEpoch, 'the epochs of the metadata log never decrease');
     if (epoch > (this.#epochs.at(-1)?.epoch ?? -1)) {
       this.#epochs.push({ epoch, startOffset: baseOffset });
     }
@@ -113,7 +113,7 @@ export class LogView {
     this.#epochs.length = 0;
     this.#startOffset = id.offset;
     this.#endOffset = id.offset;
-    this.#forgetBefore(id);
+    this.#removeEpochsBefore(id);
   }
 
   /** Everything before this snapshot was deleted. */
@@ -131,7 +131,7 @@ export class LogView {
       if (id.offset < this.#endOffset)
         this.#epochs.unshift({ epoch: first.epoch, startOffset: id.offset });
     }
-    this.#forgetBefore(id);
+    this.#removeEpochsBefore(id);
   }
 
   /** The last epoch up to and including `epoch`, and its end offset. */
@@ -182,7 +182,7 @@ export class LogView {
     return { epoch: lower?.epoch ?? epoch, offset: higher.startOffset };
   }
 
-  #forgetBefore(id: OffsetAndEpoch): void {
+  #removeEpochsBefore(id: OffsetAndEpoch): void {
     this.#snapshots = this.#snapshots.filter((known) => compareOffsetAndEpoch(known, id) >= 0);
   }
 }

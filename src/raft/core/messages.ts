@@ -119,7 +119,7 @@ export type QuorumResponse =
       readonly kind: 'failed';
       readonly error: ErrorName;
       readonly message?: string;
-      /** The node refused the connection, so its process has probably ended. */
+      /** The node refused the connection, so its process has probably exited. */
       readonly isGone?: boolean;
     }
   | {

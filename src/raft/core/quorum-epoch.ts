@@ -32,7 +32,10 @@ export function handleBeginQuorumEpochRequest(
   return epochResponse(core, 'begin-quorum-epoch', error);
 }
 
-/** The leader resigns. The higher it ranks this node as successor, the sooner this node stands. */
+/**
+ * The leader resigns. The higher it ranks this node as successor, the sooner this node starts an
+ * election.
+ */
 export function handleEndQuorumEpochRequest(
   core: Core,
   request: EndQuorumEpochRequest,

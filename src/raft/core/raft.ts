@@ -55,12 +55,12 @@ export interface RaftOptions {
   readonly listenerName: string;
   readonly bootstrapServers: readonly Destination[];
   readonly settings: RaftSettings;
-  /** A whole number from 0 to bound - 1. */
+  /** An integer from 0 to bound - 1. */
   readonly below: (bound: number) => number;
   /** The log on disk. All of it must be durable. */
   readonly log: LogView;
   readonly history: VoterSetHistory;
-  /** Undefined on the first start. */
+  /** Undefined at the first startup. */
   readonly electionState: ElectionState | undefined;
   /** The client calls `applied`. Default: false. */
   readonly reportsAppliedOffset?: boolean;
@@ -260,7 +260,7 @@ export class Raft {
     this.#settle(nowMs);
   }
 
-  /** Resigns and is no candidate any more. `isDone` tells when the node can stop. */
+  /** Resigns and stops being a candidate. `isDone` tells when the node can stop. */
   shutDown(nowMs: MonotonicMs): void {
     this.#core.isShuttingDown = true;
     this.#settle(nowMs);
@@ -366,6 +366,6 @@ function handleRequest(
     case 'update-voter':
       return handleUpdateVoterRequest(core, request, nowMs);
     default:
-      return unreachable(request, 'a request of no known kind');
+      return unreachable(request, 'a request of an unknown kind');
   }
 }

@@ -17,7 +17,7 @@ export interface RequestManagerSettings {
   readonly retryBackoffMs: number;
   /** Where to look for the leader while none is known. */
   readonly bootstrapServers: readonly Destination[];
-  /** A whole number from 0 to bound - 1. */
+  /** An integer from 0 to bound - 1. */
   readonly below: (bound: number) => number;
 }
 

@@ -11,7 +11,10 @@ import { type Core, logEvent } from './shared-state';
 import { transitionToCandidate } from './transitions';
 import { handleApiVersionsResponse } from './voter-changes';
 
-/** False: the response was not useful, and the next request to this node waits for the backoff. */
+/**
+ * Returns false if the response was not useful. Then the next request to this node waits for the
+ * backoff.
+ */
 export function handleResponse(
   core: Core,
   fromId: number,

@@ -145,7 +145,7 @@ export interface Core {
   readonly unavailable: Set<NodeId>;
   /** The last leader that this node fetched from. */
   leaderContact: LeaderContact | undefined;
-  /** How many elections in a row this node stood for and was denied a vote. */
+  /** The number of consecutive elections in which this node was denied a vote. */
   lostElections: number;
   readonly log: LogView;
   readonly history: VoterSetHistory;
@@ -279,7 +279,9 @@ export function appendControlRecords(
   return baseOffset + records.length - 1;
 }
 
-/** Between one and two election timeouts, so that voters rarely stand at the same time. */
+/**
+ * Between one and two election timeouts, so that voters rarely start elections at the same time.
+ */
 export const randomElectionTimeoutMs = (core: Core): number => {
   const { electionTimeoutMs } = core.settings;
   return electionTimeoutMs + (electionTimeoutMs > 0 ? core.below(electionTimeoutMs) : 0);

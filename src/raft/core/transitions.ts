@@ -75,7 +75,7 @@ export function transitionToFollower(
 ): void {
   const { state } = core;
   invariant(leaderId !== core.self.id, 'a node does not follow itself');
-  invariant(leaderEndpoints.length > 0, 'a leader is followed only where it can be reached');
+  invariant(leaderEndpoints.length > 0, 'a follower knows the endpoints of its leader');
   invariant(
     epoch > state.epoch || (epoch === state.epoch && state.kind !== 'leader'),
     'a leader follows nobody in its own epoch',
@@ -101,7 +101,7 @@ export function transitionToProspective(core: Core, nowMs: MonotonicMs): void {
   invariant(selfIsVoter(core), 'only voters stand for election');
   invariant(
     state.kind !== 'leader' && state.kind !== 'prospective',
-    'a leader does not stand again',
+    'a leader does not start an election',
   );
   const leaderEndpoints = state.kind === 'follower' ? state.leaderEndpoints : [];
   const election = newElection(core.history.lastVoters, core.self.id);
@@ -181,7 +181,7 @@ export function grantVote(core: Core, candidate: ReplicaKey, nowMs: MonotonicMs)
   const { state } = core;
   invariant(
     (state.kind === 'unattached' || state.kind === 'prospective') && state.voted === undefined,
-    'a vote is given once an epoch',
+    'a node votes once per epoch',
   );
   invariant(candidate.id !== core.self.id, 'a node does not request a vote from itself');
   const electionAtMs = after(nowMs, randomElectionTimeoutMs(core));
@@ -318,7 +318,7 @@ function chooseInitialState(
   }
   if (leaderId === core.self.id) {
     // This node must not lead in the same epoch again: where a power loss removed records, it would
-    // write different ones at the same offsets. And its vote of this epoch is taken.
+    // write different ones at the same offsets. It has also already voted in this epoch.
     const others = [...core.history.lastVoters.keys()].filter((id) => id !== core.self.id);
     const unacknowledged = new Set(others);
     return { kind: 'resigned', epoch, successors: [], unacknowledged, electionAtMs };

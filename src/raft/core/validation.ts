@@ -1,4 +1,4 @@
-/** Checks that several kinds of requests have in common. */
+/** Checks that are common to several request types. */
 import type { LeaderEpoch, NodeId } from '../../base/ids';
 import type { ErrorName } from '../../protocol/errors';
 import type { QuorumResponse } from './messages';
@@ -11,7 +11,7 @@ const LAST_EPOCH = 0x7fffffff;
  * No cluster has this many elections. Beyond it, a request may only name the next epoch, so that it
  * cannot use up the rest. A node that is further behind learns the epoch from responses.
  */
-const LAST_EPOCH_TO_JUMP_TO = 2 ** 30;
+const MAX_EPOCH_JUMP_TARGET = 2 ** 30;
 
 export const isOfThisCluster = (core: Core, clusterId: string | null): boolean =>
   clusterId === null || clusterId === core.clusterId;
@@ -25,7 +25,7 @@ export function checkElectionRequest(
   epoch: LeaderEpoch,
 ): ErrorName | undefined {
   if (epoch < core.state.epoch) return 'FENCED_LEADER_EPOCH';
-  const isTooHigh = epoch > Math.max(LAST_EPOCH_TO_JUMP_TO, core.state.epoch + 1);
+  const isTooHigh = epoch > Math.max(MAX_EPOCH_JUMP_TARGET, core.state.epoch + 1);
   return senderId < 0 || isTooHigh || epoch >= LAST_EPOCH ? 'INVALID_REQUEST' : undefined;
 }
 

@@ -40,7 +40,7 @@ interface Rejection {
 }
 
 /**
- * First asks the new voter which kraft.version it supports; `handleApiVersionsResponse` goes on.
+ * First asks the new voter which kraft.version it supports; `handleApiVersionsResponse` continues.
  */
 export function handleAddVoterRequest(
   core: Core,
@@ -78,7 +78,10 @@ export function handleAddVoterRequest(
   return undefined;
 }
 
-/** Adds the new voter if it supports the kraft.version and is caught up. False: apply a backoff. */
+/**
+ * Adds the new voter if it supports the kraft.version and is caught up. Returns false to apply a
+ * backoff.
+ */
 export function handleApiVersionsResponse(
   core: Core,
   fromId: number,
@@ -166,7 +169,10 @@ export function handleUpdateVoterRequest(
   return { kind: 'update-voter', error: outcome, leader: knownLeader(core) };
 }
 
-/** Completes a change that is committed or timed out. Returns when to call it again, if needed. */
+/**
+ * Completes a change that is committed or timed out. Returns the deadline for the next call, if
+ * any.
+ */
 export function pollVoterChange(
   core: Core,
   state: LeaderState,

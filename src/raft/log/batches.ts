@@ -23,7 +23,7 @@ export const MAX_BATCH_BYTES = 8 * 1024 * 1024;
 /** A snapshot merges later changes into a record, which must then still fit one batch. */
 const MAX_RECORD_BYTES = MAX_BATCH_BYTES / 2;
 
-/** The metadata log or a snapshot is damaged. */
+/** The metadata log or a snapshot is corrupt. */
 export class CorruptMetadataError extends OperatorError {
   override readonly name = 'CorruptMetadataError';
 }
@@ -56,7 +56,8 @@ export function fetchedBatches(bytes: Uint8Array): {
 /** Calls `visit` with the position of each batch. Throws if the last batch is incomplete. */
 export function eachBatch(buffer: Buffer, visit: (position: number, size: number) => void): void {
   const walk = walkBatches(buffer, 0, buffer.length, visit);
-  if (walk.rest !== 'none') throw new CorruptMetadataError('the metadata log has half a batch');
+  if (walk.rest !== 'none')
+    throw new CorruptMetadataError('the metadata log ends with an incomplete batch');
 }
 
 /** Throws CorruptRecordError, and whatever `serde.decode` throws. */

@@ -72,7 +72,7 @@ export class MetadataLog {
     const log = openMetadataLog(platform, context, dir, path, metadataLogSettings(settings));
     const opened = new MetadataLog(platform, context, dir, path, log);
     opened.#makePrivate();
-    opened.#settleSnapshots();
+    opened.#reconcileSnapshots();
     await log.flush();
     return opened;
   }
@@ -171,12 +171,12 @@ export class MetadataLog {
       this.log.appendAsFollower(batches);
     } catch (error) {
       if (isTooManyOpenFiles(error) && this.log.endOffset > endOffset)
-        this.#takeBack(endOffset, error);
+        this.#rollBack(endOffset, error);
       throw error;
     }
   }
 
-  #takeBack(endOffset: Offset, cause: unknown): void {
+  #rollBack(endOffset: Offset, cause: unknown): void {
     try {
       this.log.truncateTo(endOffset);
     } catch {
@@ -198,9 +198,9 @@ export class MetadataLog {
     this.#removeSnapshotsBefore(id);
   }
 
-  /** `isInDoubt`: write nothing more, because the log may be damaged. Never rejects. */
-  async close(isInDoubt: boolean): Promise<void> {
-    if (isInDoubt) this.log.closeWithoutFlush();
+  /** `mayBeCorrupt`: write nothing more, because the log may be corrupt. Never rejects. */
+  async close(mayBeCorrupt: boolean): Promise<void> {
+    if (mayBeCorrupt) this.log.closeWithoutFlush();
     else await this.log.close().catch(ignoreStorageError);
     this.#context.close();
   }
@@ -230,7 +230,7 @@ export class MetadataLog {
   }
 
   /** Deletes incomplete and outdated snapshots. A snapshot newer than the log replaces it. */
-  #settleSnapshots(): void {
+  #reconcileSnapshots(): void {
     const { startOffset } = this.log;
     const kept: OffsetAndEpoch[] = [];
     const { disk } = this.#platform;

@@ -20,7 +20,7 @@ export function readQuorumState(disk: Disk, dir: string): ElectionState | undefi
     return decodeQuorumState(disk.readFile(path));
   } catch (error) {
     if (!(error instanceof QuorumStateFileError)) throw error;
-    throw new QuorumStateFileError(`${path} is damaged: ${error.message}. ${QUORUM_STATE_ADVICE}`);
+    throw new QuorumStateFileError(`${path} is corrupt: ${error.message}. ${QUORUM_STATE_ADVICE}`);
   }
 }
 
@@ -70,7 +70,7 @@ export function decodeQuorumState(bytes: Uint8Array): ElectionState {
   };
 }
 
-/** The file is damaged. The node cannot start before somebody replaces it. */
+/** The file is corrupt. The node cannot start until it is replaced. */
 class QuorumStateFileError extends OperatorError {
   override readonly name = 'VoteFileError';
 }
@@ -100,7 +100,7 @@ function parse(text: string): Fields {
 function integer(fields: Fields, name: 'leaderId' | 'leaderEpoch' | 'votedId'): number {
   const value = fields[name];
   if (typeof value !== 'number' || !Number.isInteger(value)) {
-    throw new QuorumStateFileError(`quorum-state has no whole number ${name}`);
+    throw new QuorumStateFileError(`quorum-state has no integer ${name}`);
   }
   return value;
 }

@@ -153,7 +153,7 @@ export interface SnapshotHead {
   readonly quorum: QuorumRecords;
 }
 
-/** An open snapshot file. Throws CorruptMetadataError at the first damaged batch. */
+/** An open snapshot file. Throws CorruptMetadataError at the first corrupt batch. */
 export class SnapshotReader {
   readonly head: SnapshotHead;
   readonly sizeBytes: number;
@@ -230,7 +230,7 @@ export class SnapshotReader {
   }
 
   #corrupt(position: number): CorruptMetadataError {
-    return new CorruptMetadataError(`${this.path} is damaged at position ${position}`);
+    return new CorruptMetadataError(`${this.path} is corrupt at position ${position}`);
   }
 }
 

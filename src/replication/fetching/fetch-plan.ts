@@ -57,7 +57,7 @@ export class FetchPlan {
 
   remove(key: string): void {
     this.#states.delete(key);
-    this.#leaveOut(key);
+    this.#exclude(key);
   }
 
   /** False if the partition was removed, or has a newer leader epoch. */
@@ -66,16 +66,16 @@ export class FetchPlan {
   }
 
   /** The partition's position changed, or whether it can be fetched. */
-  noteChange(state: PartitionFetchState): void {
+  markChanged(state: PartitionFetchState): void {
     this.#changed.add(state);
   }
 
-  /** Looks at all delayed partitions again. */
+  /** Rechecks all delayed partitions. */
   retryDelayed(): void {
     for (const state of this.#delayed.keys()) this.#changed.add(state);
   }
 
-  /** Looks at delayed partitions again whose time has come. Returns when the next one is due. */
+  /** Rechecks the delayed partitions that are due. Returns when the next one is due. */
   retryDue(nowMs: MonotonicMs): MonotonicMs | undefined {
     let nextMs: MonotonicMs | undefined;
     for (const [state, atMs] of this.#delayed) {
@@ -106,7 +106,7 @@ export class FetchPlan {
         this.#requested.set(state.key, { state, position });
         session.set(state.key, this.toFetchPartition({ state, position }));
       } else if (this.has(state)) {
-        this.#leaveOut(state.key);
+        this.#exclude(state.key);
       } else {
         this.#delayed.delete(state);
       }
@@ -135,7 +135,7 @@ export class FetchPlan {
       } else {
         // It is delayed. The main request may still contain it with an earlier leader epoch.
         this.#changed.delete(state);
-        this.#leaveOut(state.key);
+        this.#exclude(state.key);
       }
     }
     return express;
@@ -158,7 +158,7 @@ export class FetchPlan {
     return this.has(state) && inFlight.get(state.key)?.state !== state;
   }
 
-  #leaveOut(key: string): void {
+  #exclude(key: string): void {
     this.#requested.delete(key);
     this.#options.session.forget(key);
   }

@@ -10,7 +10,7 @@ const NEXT_LINE_AFTER_MS = 10_000;
 export class LagReporter {
   readonly #leaderId: NodeId;
   readonly #logger: Logger;
-  /** The lagging partitions, with the number of records that they miss. */
+  /** The lagging partitions, with the number of records that they are behind. */
   readonly #lags = new Map<string, Offset>();
   #laggingSinceMs: MonotonicMs | undefined;
   #loggedAtMs: MonotonicMs | undefined;
@@ -22,14 +22,14 @@ export class LagReporter {
     this.#logger = logger;
   }
 
-  /** The partition received `bytes` and still misses `lag` records. */
-  note(key: string, bytes: number, lag: Offset): void {
+  /** The partition received `bytes` and is still `lag` records behind. */
+  record(key: string, bytes: number, lag: Offset): void {
     this.#bytes += bytes;
     if (lag > 0) this.#lags.set(key, lag);
     else this.#lags.delete(key);
   }
 
-  forget(key: string): void {
+  remove(key: string): void {
     this.#lags.delete(key);
   }
 

@@ -51,7 +51,7 @@ export class PartitionFetchState {
     this.#pausedUntilMs = undefined;
   }
 
-  /** Pauses and logs the error. Errors that usually pass are only logged after some time. */
+  /** Pauses and logs the error. Transient errors are only logged after some time. */
   failed(errorCode: number, reason: string): void {
     const { clock, logger, leaderId, backoffMs } = this.#options;
     this.#failures += 1;
@@ -61,7 +61,7 @@ export class PartitionFetchState {
     const { topic, index: partition } = this.partition;
     const { leaderEpoch } = this.followerRole;
     const fields = { topic, partition, leaderId, leaderEpoch, error: reason };
-    logger.recurring('warn', 'fetching from the leader fails', fields, `${this.key} ${reason}`);
+    logger.recurring('warn', 'fetching from the leader failed', fields, `${this.key} ${reason}`);
   }
 }
 

@@ -100,7 +100,7 @@ export class ReplicaFetcher {
     const key = partitionKey(topicId, index);
     this.#plan.remove(key);
     this.#flushing.delete(key);
-    this.#lagReporter.forget(key);
+    this.#lagReporter.remove(key);
   }
 
   /** The partition's last records are flushed. */
@@ -109,7 +109,7 @@ export class ReplicaFetcher {
     const state = this.#plan.get(key);
     if (state === undefined) return;
     this.#flushing.delete(key);
-    this.#noteChange(state);
+    this.#markChanged(state);
   }
 
   /** Ends all pauses, because the leader's address or a quota changed. */
@@ -120,8 +120,8 @@ export class ReplicaFetcher {
     this.#schedule();
   }
 
-  #noteChange(state: PartitionFetchState): void {
-    this.#plan.noteChange(state);
+  #markChanged(state: PartitionFetchState): void {
+    this.#plan.markChanged(state);
     this.#schedule();
   }
 
@@ -224,7 +224,7 @@ export class ReplicaFetcher {
     for (const [key, fetched] of partitionsOf(response)) {
       const requested = connection.requested.get(key);
       if (requested === undefined || !this.#plan.has(requested.state)) continue;
-      this.#plan.noteChange(requested.state);
+      this.#plan.markChanged(requested.state);
       bytesThisTurn += this.#applyPartition(requested, {
         errorCode: fetched.errorCode,
         highWatermark: fetched.highWatermark,
@@ -256,8 +256,8 @@ export class ReplicaFetcher {
       case 'failed':
         state.failed(outcome.errorCode, outcome.reason);
         return 0;
-      case 'damaged':
-        this.#lagReporter.forget(state.key);
+      case 'corrupt':
+        this.#lagReporter.remove(state.key);
         return 0;
       case 'truncated':
       case 'stale':
@@ -269,14 +269,14 @@ export class ReplicaFetcher {
 
   #appended(state: PartitionFetchState, bytes: number): void {
     const { key, partition, followerRole } = state;
-    this.#lagReporter.note(key, bytes, state.lag ?? 0);
+    this.#lagReporter.record(key, bytes, state.lag ?? 0);
     if (bytes === 0) return;
     if (this.#plan.isThrottled(partition)) this.#options.quota.record(bytes);
     if (followerRole.fetchPosition() === undefined) this.#flushing.add(key);
     this.#session.moveLast(key);
   }
 
-  /** The leader does not have the fetch offset: asks where its log starts and ends. */
+  /** The leader does not have the fetch offset, so this requests its log start and end offsets. */
   #resetOffset(state: PartitionFetchState, position: FetchPosition): void {
     state.isFetchingOffsets = true;
     const running = this.#fetchLeaderRange(state, position)
@@ -288,7 +288,7 @@ export class ReplicaFetcher {
       .finally(() => {
         state.isFetchingOffsets = false;
         this.#running.delete(running);
-        this.#noteChange(state);
+        this.#markChanged(state);
       });
     this.#running.add(running);
   }

@@ -54,8 +54,8 @@ export type FetchOutcome =
   | { readonly kind: 'failed'; readonly errorCode: number; readonly reason: string }
   /** The log directory is offline. */
   | { readonly kind: 'offline' }
-  /** The log is damaged, and this was logged. Do not fetch again in this leader epoch. */
-  | { readonly kind: 'damaged' };
+  /** The log is corrupt, and this was logged. Do not fetch again in this leader epoch. */
+  | { readonly kind: 'corrupt' };
 
 export interface FollowerRoleOptions {
   readonly log: Log;
@@ -75,14 +75,14 @@ export class FollowerRole {
   readonly #logger: Logger;
   #hasEnded = false;
 
-  /** Throws StorageError if the log directory fails, CorruptLogError if the log is damaged. */
+  /** Throws StorageError if the log directory fails, CorruptLogError if the log is corrupt. */
   constructor({ log, leaderId, leaderEpoch, watchers, logger }: FollowerRoleOptions) {
     this.leaderId = leaderId;
     this.leaderEpoch = leaderEpoch;
     this.#log = log;
     this.#watchers = watchers;
     this.#logger = logger;
-    // Forget an epoch that began at the end of this log: it has no records, and the leader may not
+    // Remove an epoch that began at the end of this log: it has no records, and the leader may not
     // know it. A log without epochs (old format) can only rely on committed records.
     log.truncateTo(log.latestEpoch === undefined ? log.highWatermark : log.endOffset);
   }
@@ -136,7 +136,7 @@ export class FollowerRole {
       return apply();
     } catch (error) {
       if (error instanceof StorageError) return { kind: 'offline' };
-      if (error instanceof CorruptLogError) return this.#damaged(error);
+      if (error instanceof CorruptLogError) return this.#onCorruptLog(error);
       // The leader sent records that cannot be appended. None of them was.
       const isOutOfOrder = error instanceof OffsetsOutOfOrderError;
       if (!isOutOfOrder && !(error instanceof CorruptRecordError)) throw error;
@@ -144,16 +144,16 @@ export class FollowerRole {
     }
   }
 
-  /** Another attempt would fail again. Like Kafka, the replica waits for the next leader epoch. */
-  #damaged(error: CorruptLogError): FetchOutcome {
+  /** A retry would fail again. Like Kafka, the replica waits for the next leader epoch. */
+  #onCorruptLog(error: CorruptLogError): FetchOutcome {
     this.#hasEnded = true;
-    this.#logger.error('partition log is damaged, stopped fetching until the next leader epoch', {
+    this.#logger.error('partition log is corrupt, stopped fetching until the next leader epoch', {
       leaderId: this.leaderId,
       leaderEpoch: this.leaderEpoch,
       endOffset: this.#log.endOffset,
       error,
     });
-    return { kind: 'damaged' };
+    return { kind: 'corrupt' };
   }
 
   #applyFetched(fetched: FetchedPartition): FetchOutcome {
@@ -185,7 +185,7 @@ export class FollowerRole {
     return { kind: 'failed', errorCode: Errors.UNKNOWN_SERVER_ERROR, reason };
   }
 
-  /** Takes over the leader's high watermark and log start offset, as far as this log reaches. */
+  /** Adopts the leader's high watermark and log start offset, as far as this log reaches. */
   #advanceTo({ highWatermark, startOffset }: FetchedPartition): void {
     const log = this.#log;
     const before = log.highWatermark;

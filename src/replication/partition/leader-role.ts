@@ -42,7 +42,7 @@ export interface LeaderRoleOptions {
   readonly settings: () => PartitionSettings;
 }
 
-/** Lasts as long as this broker is the leader, over several leader epochs if need be. */
+/** Lasts as long as this broker is the leader, possibly over several leader epochs. */
 export class LeaderRole {
   #options: LeaderRoleOptions;
   #state: LeaderState;
@@ -204,7 +204,7 @@ export class LeaderRole {
           error: errorName(errorCode),
           partitionEpoch: epochInResponse,
         });
-        if (!isNeverMade(errorCode, epochInResponse, partitionEpoch)) return;
+        if (!isDefinitelyRejected(errorCode, epochInResponse, partitionEpoch)) return;
         state.cancelIsrChange();
         this.advanceHighWatermark();
       },
@@ -254,7 +254,11 @@ export class LeaderRole {
  * ISR was already as requested, or if a controller that knows the same partition epoch rejected the
  * change. In all other cases the next metadata image decides.
  */
-function isNeverMade(errorCode: number, epochInResponse: number, partitionEpoch: number): boolean {
+function isDefinitelyRejected(
+  errorCode: number,
+  epochInResponse: number,
+  partitionEpoch: number,
+): boolean {
   if (errorCode === Errors.NONE) return epochInResponse === partitionEpoch;
   return errorCode === Errors.INELIGIBLE_REPLICA || errorCode === Errors.OPERATION_NOT_ATTEMPTED;
 }

@@ -192,7 +192,7 @@ export class Partition {
     } catch (error) {
       // A failed log directory reports itself after this turn.
       if (error instanceof CorruptLogError)
-        this.#logger.error('partition log is damaged', { error });
+        this.#logger.error('partition log is corrupt', { error });
       else if (!(error instanceof StorageError)) throw error;
       this.#endRole();
       this.#lacksRole = isTooManyOpenFiles(error);

@@ -185,7 +185,7 @@ function isGapUntil(log: Log, from: Offset, until: Offset): boolean {
 const isWithin = ({ startOffset, endOffset }: Log, offset: Offset): boolean =>
   offset >= startOffset && offset <= endOffset;
 
-/** Builds the object without spreading: most fetches read many partitions that have no news. */
+/** Builds the object without spreading: most fetches read many partitions that have no new data. */
 const readOf = (
   { highWatermark, lastStableOffset, startOffset }: VisibleOffsets,
   slice: FileSlice | undefined,
@@ -273,7 +273,7 @@ export function deleteRecordsBefore(log: Log, offset: bigint): Result<Offset> {
   }
 }
 
-/** The error code for a failed disk or a damaged log. Any other error is a bug and is rethrown. */
+/** The error code for a failed disk or a corrupt log. Any other error is a bug and is rethrown. */
 export function storageErrorCode(error: unknown): number {
   if (error instanceof StorageError) return Errors.KAFKA_STORAGE_ERROR;
   if (error instanceof CorruptLogError) return Errors.CORRUPT_MESSAGE;

@@ -75,19 +75,19 @@ const asLong = (value: number): bigint => (Number.isFinite(value) ? BigInt(value
 
 /** The default of `max.decompressed.message.bytes`, which means no limit. */
 const ANY_RECORD_BYTES = 2_147_483_639;
-const LEAST_DECOMPRESSED_BYTES = 16 * 1024 * 1024;
+const MIN_DECOMPRESSED_BYTES = 16 * 1024 * 1024;
 /** Any broker can decompress this much, however little memory it has. */
 const AFFORDABLE_BYTES = 32 * 1024 * 1024;
 
 /**
- * A batch is decompressed as a whole, so a tiny request could demand much memory. The limit grows
- * only if the operator has said that the topic has large batches or large records, and only as far
- * as the memory allows.
+ * A batch is decompressed as a whole, so a tiny request could need a lot of memory. The limit grows
+ * only if the topic is configured for large batches or large records, and only as far as the memory
+ * allows.
  */
 function maxDecompressedBytes(topic: TopicSettings): number {
   const recordBytes = topic.get('max.decompressed.message.bytes');
   const wantedBytes = Math.max(
-    LEAST_DECOMPRESSED_BYTES,
+    MIN_DECOMPRESSED_BYTES,
     16 * topic.get('max.message.bytes'),
     recordBytes === ANY_RECORD_BYTES ? 0 : 2 * recordBytes,
   );

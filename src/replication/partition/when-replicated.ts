@@ -1,4 +1,4 @@
-/** Waits for the in-sync replicas after an append that the broker has made itself. */
+/** Waits for the in-sync replicas after an append by the broker itself. */
 import type { Offset } from '../../base/ids';
 import { type ErrorCode, Errors } from '../../protocol/errors';
 import { Change, type Purgatory } from '../purgatory';

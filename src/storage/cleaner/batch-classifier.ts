@@ -1,5 +1,5 @@
 /**
- * Finds out what transactions and producers mean for the compaction of each batch (Kafka's
+ * Determines how transactions and producers affect the compaction of each batch (Kafka's
  * CleanedTransactionMetadata). It runs on the main thread and reads only the headers of batches.
  */
 import { groupBy } from '../../base/group-by';

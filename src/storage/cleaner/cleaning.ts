@@ -1,7 +1,7 @@
 /**
  * Compacts one log once (Kafka's Cleaner). It collects the keys of the dirty part. Then it copies
  * the log from its start without the outdated records, and swaps in each new segment. The main
- * thread only reads and writes the files, in small pieces. The worker thread does the rest.
+ * thread only reads and writes the files, in small chunks. The worker thread does the rest.
  */
 import type { Offset } from '../../base/ids';
 import { errorMessage } from '../../base/system-error';
@@ -66,7 +66,8 @@ export class Cleaning {
     const { context, writeCheckpoints } = this.#tools;
     segments.cleaning = this;
     try {
-      // Before the flush: a power loss can take later batches, and then these are the last again.
+      // Before the flush: a power loss can remove later batches, which makes these the last ones
+      // again.
       const producers = this.#log.lastRecordsOfProducers();
       await this.#prepare();
       const endOffset = await this.#collectKeys(new BatchClassifier(this.#log, producers));
@@ -98,8 +99,8 @@ export class Cleaning {
   }
 
   /**
-   * Makes everything durable that the cleaning relies on. A power loss must not take a record that
-   * replaced another one, or bring back a deleted segment. And recovery must learn from the
+   * Makes everything durable that the cleaning relies on. A power loss must not remove a record
+   * that replaced another one, or bring back a deleted segment. And recovery must learn from the
    * checkpoints that the gaps in this part of the log are not lost records.
    */
   async #prepare(): Promise<void> {
@@ -183,7 +184,7 @@ export class Cleaning {
     await this.#finishSwap(this.#swap);
   }
 
-  /** Also finishes while the broker stops. If it fails, the next start does the rest. */
+  /** Also finishes while the broker stops. If it fails, the next startup does the rest. */
   async #finishSwap(steps: Generator<void, void>): Promise<void> {
     const { context, isStopped } = this.#tools;
     const { path, dir } = this.#log;
@@ -227,7 +228,7 @@ export class Cleaning {
           const { path } = segment.data;
           throw new CorruptLogError(`wrong offset at position ${position + at} of ${path}`);
         });
-        // The header that told the size may be an older copy in the read buffer.
+        // The header that gave the size may be an older copy in the read buffer.
         if (end === 0) {
           throw new CorruptLogError(
             `no valid batch at position ${position} of ${segment.data.path}`,
@@ -240,7 +241,7 @@ export class Cleaning {
   }
 
   #inWorker<Input, Output>(task: OffloadTask<Input, Output>, input: Input): Promise<Output> {
-    // Errors lose their class between threads. None of them is the fault of the disk.
+    // Errors lose their class between threads. None of them is a disk error.
     const running = this.#tools.offload.run(task, input).catch((cause: unknown) => {
       if (cause instanceof WorkerLostError) throw cause;
       throw new CorruptLogError(errorMessage(cause), { cause });

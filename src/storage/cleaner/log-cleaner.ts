@@ -33,11 +33,11 @@ interface CleanerTargets {
 
 const MIN_BACKOFF_MS = 10;
 const LOGS_PER_TURN = 256;
-/** More would hold up the event loop. */
+/** More would block the event loop. */
 const MAX_READ_BYTES = 1024 * 1024;
 /** For one cleaning, as in Kafka. */
 const MAX_MAP_BYTES = 2 ** 31 - 1;
-/** If the worker thread ends in this many cleanings of a log in a row, the log is the cause. */
+/** If the worker thread dies in this many cleanings of a log in a row, the log is the cause. */
 const MAX_LOST_WORKERS = 3;
 const COORDINATOR_TOPICS = [OFFSETS_TOPIC, TRANSACTIONS_TOPIC];
 /** About 10,000 commits. */
@@ -183,7 +183,7 @@ export class LogCleaner {
       writeCheckpoints: this.#targets.writeCheckpoints,
       isStopped: () => this.#isStopped || this.#targets.isMoving(plan.log),
     };
-    // Most brokers for tests never compact a log.
+    // Most test brokers never compact a log.
     const loaded: typeof import('./cleaning') = require('./cleaning');
     return new loaded.Cleaning(tools, plan);
   }
@@ -233,10 +233,10 @@ export class LogCleaner {
       return;
     }
     this.#uncleanable.add(log);
-    this.#context.log.error('log cannot be compacted and will grow until the next start', {
+    this.#context.log.error('log cannot be compacted and will grow until the next startup', {
       path,
       error,
-      advice: 'if it is damaged and other replicas are in sync, stop the broker and remove it',
+      advice: 'if it is corrupt and other replicas are in sync, stop the broker and remove it',
     });
   }
 }

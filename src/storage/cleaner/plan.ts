@@ -14,7 +14,7 @@ export interface CleaningPlan {
   readonly firstDirtyOffset: Offset;
   /** The base offset of the first segment that must stay as it is. */
   readonly endOffset: Offset;
-  /** The share of the bytes below `endOffset` that was never compacted, from 0 to 1. */
+  /** The fraction of the bytes below `endOffset` that was never compacted, from 0 to 1. */
   readonly dirtyRatio: number;
 }
 

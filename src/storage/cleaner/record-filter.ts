@@ -1,7 +1,7 @@
 /**
  * The two tasks of compaction that read records, and therefore run in the worker thread: collect
  * the keys of some batches, and remove the records that are no longer needed. Both throw
- * CorruptRecordError if a batch is damaged.
+ * CorruptRecordError if a batch is corrupt.
  */
 import type { Offset } from '../../base/ids';
 import type { WallMs } from '../../base/times';
@@ -97,7 +97,7 @@ function filterRecords(input: FilterInput): Uint8Array {
   for (const [bytes, flags] of checkedBatches(input)) {
     const hasHorizon = batch.hasDeleteHorizon(bytes, 0);
     // A dirty tombstone has a horizon if it did not fit into the last map, or if the leader has
-    // compacted it. It removes its old values only now, so its time starts again.
+    // compacted it. It removes its old values only now, so its delete horizon is reset.
     const isDirty = batch.lastOffset(bytes, 0) >= input.firstDirtyOffset;
     const isRenewed = isDirty && !batch.isControl(bytes, 0);
     const horizon = isRenewed ? newHorizon : batch.baseTimestamp(bytes, 0);
@@ -117,9 +117,9 @@ function filterRecords(input: FilterInput): Uint8Array {
 }
 
 /**
- * Tombstones and unused markers go in two steps (KIP-534). One cleaning gives their batch a delete
- * horizon, and the first cleaning after that time removes them. So consumers have time to see them.
- * Returns undefined if no record stays.
+ * Tombstones and unused markers are removed in two steps (KIP-534). One cleaning gives their batch
+ * a delete horizon, and the first cleaning after that time removes them. So consumers have time to
+ * see them. Returns undefined if no record stays.
  */
 function neededRecords(
   bytes: Buffer,
@@ -155,7 +155,7 @@ function neededRecords(
   return firstTimestamp === undefined ? undefined : { ...needed, firstTimestamp };
 }
 
-/** Checks the CRC, because a rewritten batch gets a new one, which would hide the damage. */
+/** Checks the CRC, because a rewritten batch gets a new one, which would hide the corruption. */
 function* checkedBatches(input: Batches): Generator<[bytes: Buffer, flags: number]> {
   const all = asBuffer(input.bytes);
   for (const [index, at] of batchPositions(all).entries()) {

@@ -1,7 +1,9 @@
 /** Limits how fast all cleanings together read and write: `log.cleaner.io.max.bytes.per.second`. */
 import type { Clock } from '../../platform/platform';
 
-/** A new limit applies after this time at the latest. An idle cleaner saves up no more than it. */
+/**
+ * A new limit applies after this time at the latest. It also limits the credit of an idle cleaner.
+ */
 const CHECK_INTERVAL_MS = 100;
 
 export class Throttler {
@@ -17,14 +19,14 @@ export class Throttler {
     this.#bytesPerSecond = bytesPerSecond;
   }
 
-  /** Counts the bytes, then waits until the limit allows them or the caller no longer cares. */
+  /** Counts the bytes, then waits until the limit allows them or the caller has aborted. */
   async throttle(bytes: number, isAborted: () => boolean): Promise<void> {
     for (let delayMs = this.#add(bytes); delayMs >= 1 && !isAborted(); delayMs = this.#add(0)) {
       await this.#sleep(Math.min(delayMs, CHECK_INTERVAL_MS));
     }
   }
 
-  /** Lets all who wait check at once whether they were aborted. */
+  /** Wakes all waiting cleanings, so that they check whether they were aborted. */
   wakeUp(): void {
     for (const wakeUp of this.#wakeUps) wakeUp();
   }

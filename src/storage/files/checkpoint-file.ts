@@ -13,8 +13,8 @@ export function encodeCheckpoint(entries: readonly string[]): Buffer {
   return Buffer.from(`0\n${entries.length}\n${entries.map((entry) => `${entry}\n`).join('')}`);
 }
 
-/** Returns the words of each entry. Every entry must have `wordCount` of them. */
-export function decodeCheckpoint(bytes: Buffer, wordCount: number): string[][] {
+/** Returns the fields of each entry. Every entry must have `fieldCount` of them. */
+export function decodeCheckpoint(bytes: Buffer, fieldCount: number): string[][] {
   const lines = bytes.toString('utf8').split('\n');
   if (lines[lines.length - 1] === '') lines.pop();
   const [version, count, ...entries] = lines;
@@ -22,12 +22,12 @@ export function decodeCheckpoint(bytes: Buffer, wordCount: number): string[][] {
   if (parseNumber(count?.trim()) !== entries.length) throw malformed(`${count} entries`);
   return entries.map((line) => {
     const words = line.trim().split(/\s+/);
-    if (words.length !== wordCount) throw malformed(line);
+    if (words.length !== fieldCount) throw malformed(line);
     return words;
   });
 }
 
-/** Throws CheckpointError for anything but a whole number that is not negative. */
+/** Throws CheckpointError for anything but a non-negative integer. */
 export function parseNumber(text: string | undefined): number {
   if (text === undefined || !/^\d{1,16}$/.test(text)) throw malformed(text ?? '');
   return Number(text);

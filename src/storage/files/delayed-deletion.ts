@@ -31,7 +31,7 @@ export class DelayedDeletion {
 
   /**
    * Even without a delay, the deletion can end later, so the path must have a name that logs do not
-   * use. If the broker stops first, the next start deletes it. A failure is only logged, because
+   * use. If the broker stops first, the next startup deletes it. A failure is only logged, because
    * nothing depends on the deletion. A client that still reads a large file loses its connection.
    */
   schedule(path: string, kind: 'file' | 'directory', delayMs: number): void {

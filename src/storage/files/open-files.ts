@@ -42,7 +42,7 @@ export class OpenFiles {
   }
 
   /** From now on, only its owner closes the file. */
-  forget(file: ReopenableFile): void {
+  untrack(file: ReopenableFile): void {
     this.#files.delete(file);
     if (file === this.#newest) this.#newest = undefined;
   }
@@ -55,7 +55,7 @@ export class OpenFiles {
   #closeUntil(count: number): void {
     for (const oldest of this.#files) {
       if (this.#files.size <= count) return;
-      this.forget(oldest);
+      this.untrack(oldest);
       oldest.closeHandle();
     }
   }

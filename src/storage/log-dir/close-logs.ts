@@ -34,7 +34,7 @@ export async function closeAllLogs(
   return unclean;
 }
 
-/** Calls `onClosed` for each log. Resolves with false if the next start must recover one. */
+/** Calls `onClosed` for each log. Resolves with false if the next startup must recover one. */
 async function closeLogs(
   { clock, disk }: StorageContext,
   dir: LogDir,

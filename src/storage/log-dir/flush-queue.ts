@@ -8,7 +8,10 @@ export class FlushQueue {
   readonly #waiting = new Set<() => Promise<void>>();
   #running = 0;
 
-  /** Calls `flush` now, or when it is its turn. A function that waits already keeps its place. */
+  /**
+   * Calls `flush` now, or when it is its turn. A function that is already queued keeps its
+   * position.
+   */
   add(flush: () => Promise<void>): void {
     this.#waiting.add(flush);
     this.#startWaiting();

@@ -40,7 +40,7 @@ export class LockedDir {
   }
 
   /**
-   * A directory that is not formatted, damaged or cannot be written to is offline from the
+   * A directory that is not formatted, corrupt or cannot be written to is offline from the
    * beginning. Throws DirLockedError, and TooManyOpenFilesError.
    */
   static lock(context: StorageContext, path: string): LockedDir {
@@ -64,7 +64,7 @@ export class LockedDir {
     return this.#brokerEpoch;
   }
 
-  /** Also removes the file, so that the next start recognizes a crash. */
+  /** Also removes the file, so that the next startup recognizes a crash. */
   async readCleanShutdownFile(): Promise<void> {
     const { disk } = this.#context;
     const path = `${this.dir.path}/${CLEAN_SHUTDOWN_FILE}`;
@@ -156,7 +156,7 @@ function takeLock({ disk, log }: StorageContext, path: string): DiskLock {
 function readDirectoryId(disk: Disk, path: string): Uuid {
   const directoryId = readMetaProperties(disk, path)?.directoryId;
   if (directoryId !== undefined) return directoryId;
-  // This throws the reason if the path is no directory or cannot be read.
+  // This throws the reason if the path is not a directory or cannot be read.
   disk.list(path);
   throw new MetaPropertiesError(`The log directory ${path} is not formatted.`);
 }

@@ -65,8 +65,8 @@ export class LogDir {
   }
 
   /**
-   * Resolves when nothing is left of deleted and moved logs that a start could take for a current
-   * log or its checkpoints. Retries once if files can't be opened.
+   * Resolves when nothing is left of deleted and moved logs that startup could mistake for a
+   * current log or its checkpoints. Retries once if files can't be opened.
    */
   async checkpointsCleaned(): Promise<void> {
     try {
@@ -95,9 +95,9 @@ export class LogDir {
   }
 
   /**
-   * Throws StorageError unless the directory is online and still at its path. Somebody may delete
-   * it or unmount its disk while the broker runs, and another broker may then use the same path.
-   * Files that are open still work, but what is written to them is lost.
+   * Throws StorageError unless the directory is online and still at its path. It can be deleted, or
+   * its disk unmounted, while the broker runs, and another broker may then use the same path. Files
+   * that are open still work, but what is written to them is lost.
    */
   assertAvailable(disk: Disk): void {
     if (this.#failure !== undefined) throw this.#failure;
@@ -153,8 +153,8 @@ export class LogDir {
   }
 
   /**
-   * Takes the directory offline until the next start and notifies the listeners. `action` says what
-   * the broker was doing. Returns the error to throw, which is always the first failure.
+   * Takes the directory offline until the next startup and notifies the listeners. `action` says
+   * what the broker was doing. Returns the error to throw, which is always the first failure.
    */
   fail(action: string, cause: unknown): StorageError {
     if (this.#failure !== undefined) return this.#failure;

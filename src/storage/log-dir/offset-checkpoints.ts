@@ -45,8 +45,8 @@ export class OffsetCheckpoints {
   /** The last write of each file, which may still be running. */
   readonly #writes = new Map<CheckpointFile, Promise<void>>();
 
-  /** What the files said at the start about logs that have vanished. */
-  readonly #vanished = new Map<string, Map<CheckpointFile, Offset>>();
+  /** The entries that the files had at startup for logs that are now missing. */
+  readonly #missing = new Map<string, Map<CheckpointFile, Offset>>();
   #isBlank = false;
 
   constructor(disk: Disk, dir: LogDir, log: Logger) {
@@ -56,7 +56,7 @@ export class OffsetCheckpoints {
   }
 
   /**
-   * Undefined if the file is missing, has no bytes or is damaged. Recovery then reads more than
+   * Undefined if the file is missing, has no bytes or is corrupt. Recovery then reads more than
    * necessary, and logs start at their first segment, as in Kafka.
    */
   read(file: CheckpointFile): OffsetCheckpoint | undefined {
@@ -71,7 +71,7 @@ export class OffsetCheckpoints {
       return offsets;
     } catch (error) {
       if (!(error instanceof CheckpointError)) throw error;
-      this.#log.warn('checkpoint is damaged and ignored', { path, error });
+      this.#log.warn('checkpoint is corrupt and ignored', { path, error });
       // So that the next write replaces it, even if there are no entries.
       this.#written.set(file, Buffer.alloc(0));
       return undefined;
@@ -80,25 +80,25 @@ export class OffsetCheckpoints {
 
   /**
    * Finds the logs that had records according to the files, but do not exist any more. Their lines
-   * stay in the files until `clearMissingLogs`, so that every start notices the loss.
+   * stay in the files until `clearMissingLogs`, so that every startup detects the loss.
    */
   findMissingLogs(exists: (key: string) => boolean): void {
     for (const [file, bytes] of this.#written) {
       for (const [key, offset] of bytes.length === 0 ? [] : decodeOffsets(bytes)) {
         if (exists(key) || (offset === 0 && file !== CLEANER_OFFSET_FILE)) continue;
-        this.#vanished.set(key, (this.#vanished.get(key) ?? new Map()).set(file, offset));
+        this.#missing.set(key, (this.#missing.get(key) ?? new Map()).set(file, offset));
       }
     }
   }
 
-  /** Without an argument, whether any log has vanished. */
+  /** Without an argument, whether any log is missing. */
   hasMissingLog(partition?: TopicPartition): boolean {
-    return partition ? this.#vanished.has(checkpointKey(partition)) : this.#vanished.size > 0;
+    return partition ? this.#missing.has(checkpointKey(partition)) : this.#missing.size > 0;
   }
 
   /**
    * Call it for a directory without logs. If it has no recovery points either, it is new or was
-   * wiped. It stays blank until `clearMissingLogs`, so that every start notices that.
+   * wiped. It stays blank until `clearMissingLogs`, so that every startup detects that.
    */
   checkIfBlank(): void {
     this.#isBlank = !this.#disk.exists(this.#pathOf(RECOVERY_POINT_FILE));
@@ -109,14 +109,14 @@ export class OffsetCheckpoints {
   }
 
   clearMissingLogs(): void {
-    this.#vanished.clear();
+    this.#missing.clear();
     this.#isBlank = false;
   }
 
   /** The file survives a power loss when this resolves. */
   async write(file: CheckpointFile, entries: readonly CheckpointEntry[]): Promise<void> {
     const all = [...entries];
-    for (const [key, offsets] of this.#vanished) {
+    for (const [key, offsets] of this.#missing) {
       const [topic = '', partition] = key.split(' ');
       const offset = offsets.get(file);
       if (offset !== undefined) all.push({ topic, partition: Number(partition), offset });
@@ -149,7 +149,7 @@ export class OffsetCheckpoints {
    */
   remove(partition: TopicPartition): boolean {
     const key = checkpointKey(partition);
-    this.#vanished.delete(key);
+    this.#missing.delete(key);
     for (const [file, written] of this.#written) {
       if (!written.includes(`\n${key} `)) continue;
       // Offset 0 is right for the new log too. In the cleaner's file it says that there are gaps.

@@ -1,6 +1,6 @@
 /**
  * Makes a log durable with fsync: data, indexes, producer snapshots, leader epochs and file names.
- * One flush serves every caller that asked for it before it started; later callers share the next.
+ * One flush serves every caller that requested it before it started; later callers share the next.
  * It also knows which records another thread is still writing.
  */
 import type { Offset } from '../../base/ids';
@@ -144,7 +144,7 @@ export class LogFlusher {
       if (this.#writes !== undefined) throw dir.failure ?? new StorageError(`${path} is closed`);
     }
     if (this.#running === undefined && this.#next === undefined) {
-      // Each start begins a new epoch in every log. Without records, loading drops it anyway.
+      // Each startup begins a new epoch in every log. Without records, loading drops it anyway.
       const { epochs } = this.#options;
       if (!epochs.hasUnsavedChangesBelow(upTo)) epochs.markSaved();
       if (
@@ -194,7 +194,7 @@ export class LogFlusher {
     }
   }
 
-  /** Replacing the file needs two fsyncs in a row. If a crash damages it, recovery rebuilds it. */
+  /** Replacing the file needs two fsyncs in a row. If a crash corrupts it, recovery rebuilds it. */
   #writeEpochsInPlace(): void {
     const { context, path, segments, epochs } = this.#options;
     if (!epochs.hasUnsavedChanges) return;

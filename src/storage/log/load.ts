@@ -6,7 +6,8 @@ import type { Log } from './log';
 
 /**
  * Returns undefined if `log.read(from, { maxBytes })` does not have to wait for the disk. Otherwise
- * read when the promise resolves, without asking again. The log can change or close meanwhile.
+ * read when the promise resolves, without calling this again. The log can change or close
+ * meanwhile.
  */
 export function loadForRead(
   log: Log,

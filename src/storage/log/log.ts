@@ -63,7 +63,7 @@ export * from './types';
 /**
  * Every method that uses the disk throws StorageError once the log directory is offline. If the
  * disk fails during a call, the directory goes offline; a call that throws appends nothing. Reading
- * a damaged batch throws CorruptLogError, and the directory stays online. End offsets are
+ * a corrupt batch throws CorruptLogError, and the directory stays online. End offsets are
  * exclusive. All methods but `flush` and `close` are synchronous, but `appendAsLeader` can leave
  * its write to another thread. If that write fails, recovery removes the part that is in the file.
  */
@@ -125,7 +125,7 @@ export class Log implements LogDirListener {
     this.#highWatermark = this.#withinLog(options.highWatermark);
     this.producers.highWatermarkChanged(this.#highWatermark);
     if (loaded.isNew || !options.isClean || loaded.recoveryPoint < loaded.endOffset) {
-      // The process that created the directory may have ended before its first flush.
+      // The process that created the directory may have exited before its first flush.
       this.segments.fileWritten(`${path}/${PARTITION_METADATA_FILE}`);
       this.#flusher.dirCreated();
     }
@@ -433,7 +433,9 @@ export class Log implements LogDirListener {
     );
   }
 
-  /** Writes and flushes everything, so that the next start can trust it, then closes the files. */
+  /**
+   * Writes and flushes everything, so that the next startup can trust it, then closes the files.
+   */
   async close(syncAll?: SyncAll): Promise<void> {
     if (this.#state === 'closed') return;
     this.#state = 'closing';
@@ -489,7 +491,7 @@ export class Log implements LogDirListener {
       this.producers.endOffset = this.#endOffset;
       for (const aborted of producers.commit()) segment.addAborted(aborted);
     } catch (error) {
-      // An invariant error ends the whole node, so the directory is not to blame.
+      // An invariant error stops the whole node, and must not take the directory offline.
       const isHalfDone = segment.size !== sizeBefore && !(error instanceof InvariantError);
       if (isHalfDone) this.dir.fail(`appending to ${this.path}`, error);
       throw error;
@@ -528,7 +530,7 @@ export class Log implements LogDirListener {
 
   #truncateSegments(offset: Offset): void {
     const index = this.segments.indexOf(offset);
-    // Find damage before the offset while nothing has changed yet.
+    // Detect corruption before the offset while nothing has changed yet.
     this.segments.at(index).prepareChange(true);
     this.segments.at(index).findBatch(offset);
     this.#context.disk.assertCanOpen(FILES_TO_CHANGE_SEGMENTS);

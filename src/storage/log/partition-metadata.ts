@@ -5,7 +5,7 @@ import { CheckpointError } from '../files/checkpoint-file';
 
 export const PARTITION_METADATA_FILE = 'partition.metadata';
 
-/** Undefined if the file is missing or damaged. */
+/** Undefined if the file is missing or corrupt. */
 export function readTopicId(context: StorageContext, path: string): Uuid | undefined {
   const file = `${path}/${PARTITION_METADATA_FILE}`;
   if (!context.disk.exists(file)) return undefined;
@@ -13,7 +13,7 @@ export function readTopicId(context: StorageContext, path: string): Uuid | undef
     return decodePartitionMetadata(context.disk.readFile(file));
   } catch (error) {
     if (!(error instanceof CheckpointError)) throw error;
-    context.log.warn('partition.metadata is damaged, so the topic id is unknown', { file, error });
+    context.log.warn('partition.metadata is corrupt, so the topic id is unknown', { file, error });
     return undefined;
   }
 }

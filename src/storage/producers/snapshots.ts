@@ -45,7 +45,7 @@ export class ProducerSnapshots {
     return segmentPath(this.#dir, offset, '.snapshot');
   }
 
-  /** Does not sync the file. If a power loss damages it, the CRC shows that. */
+  /** Does not sync the file. If a power loss corrupts it, the CRC shows that. */
   write(offset: Offset, states: Iterable<ProducerStateEntry>): void {
     writeFile(this.#disk, this.pathOf(offset), encode([...states]));
     if (!this.#offsets.includes(offset)) {
@@ -54,7 +54,7 @@ export class ProducerSnapshots {
     }
   }
 
-  /** Undefined if the file is damaged. */
+  /** Undefined if the file is corrupt. */
   read(offset: Offset): ProducerStateEntry[] | undefined {
     return decodeSnapshot(this.#disk.readFile(this.pathOf(offset)));
   }
@@ -114,7 +114,7 @@ function encodeEntry(
   bytes.writeBigInt64BE(BigInt(state.currentTxnFirstOffset), at + 38);
 }
 
-/** Undefined if the bytes are damaged. */
+/** Undefined if the bytes are corrupt. */
 export function decodeSnapshot(bytes: Buffer): ProducerStateEntry[] | undefined {
   if (bytes.length < ENTRIES_AT || bytes.readInt16BE(0) !== VERSION) return undefined;
   const count = bytes.readInt32BE(COUNT_AT);

@@ -1,6 +1,6 @@
 /**
  * Finishes or undoes the deletions and compactions that were in progress in a partition's directory
- * when the previous process ended. Compaction writes new segments as `.cleaned`, renames them to
+ * when the previous process exited. Compaction writes new segments as `.cleaned`, renames them to
  * `.swap` when they are complete, then replaces the old segments.
  */
 import type { Offset } from '../../base/ids';
@@ -47,7 +47,7 @@ export function* finishInterruptedChanges(
   const swaps = found.filter(({ state }) => state === '.swap');
   const incomplete = swaps.filter(({ offset }) => offset >= lowestCleaned);
   for (const { path } of incomplete) disk.remove(path);
-  // Only the `.cleaned` files show that these were incomplete, so they must go last.
+  // Only the `.cleaned` files show that these were incomplete, so they must be deleted last.
   if (incomplete.length > 0) yield 'sync';
   for (const { state, path } of found) {
     if (state === '.deleted' || state === '.cleaned') disk.remove(path);

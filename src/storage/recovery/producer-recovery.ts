@@ -17,7 +17,7 @@ const CHUNK_BYTES = 1024 * 1024;
 
 /**
  * Makes `producers` the state at `endOffset`. Removes the snapshots outside [startOffset,
- * endOffset] and damaged ones. Kafka also removes the one at the start offset, and so forgets
+ * endOffset] and corrupt ones. Kafka also removes the one at the start offset, and so loses
  * producers whose records were all deleted. Yields the number of bytes it has processed since the
  * last time.
  */
@@ -38,8 +38,8 @@ export function* rebuildProducerState(
       yield* addSegment(segment, producers, endOffset);
     } catch (error) {
       if (!(error instanceof CorruptLogError)) throw error;
-      // Continue with the next segment. Reads of the damaged batch will report the error.
-      context.log.error('segment is damaged', { path: segment.data.path, error });
+      // Continue with the next segment. Reads of the corrupt batch will report the error.
+      context.log.error('segment is corrupt', { path: segment.data.path, error });
     }
   }
   producers.endOffset = endOffset;
@@ -102,7 +102,7 @@ function loadLatestSnapshot(
       producers.endOffset = offset;
       return;
     }
-    context.log.warn('producer snapshot is damaged and was deleted', {
+    context.log.warn('producer snapshot is corrupt and was deleted', {
       path: snapshots.pathOf(offset),
     });
     snapshots.remove(offset);
@@ -122,7 +122,7 @@ function addBatch(
       info.add(bytes, 0, baseOffset);
     } catch (error) {
       if (!(error instanceof CorruptRecordError)) throw error;
-      throw new CorruptLogError(`the marker at offset ${baseOffset} is damaged`, { cause: error });
+      throw new CorruptLogError(`the marker at offset ${baseOffset} is corrupt`, { cause: error });
     }
     // The transaction index already has the aborted transactions that this returns.
     info.commit();

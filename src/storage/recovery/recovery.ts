@@ -20,7 +20,7 @@ import { SegmentRecovery } from './segment-recovery';
 /** How many bytes to process between two yields. */
 const CHUNK_BYTES = 1024 * 1024;
 
-/** The least `segment.index.bytes` that is used in practice. */
+/** The smallest `segment.index.bytes` that is used in practice. */
 const KAFKA_INDEX_BYTES = 1024;
 
 export interface RecoveryOptions {
@@ -198,7 +198,7 @@ class Recovery {
       this.#epochs = new LeaderEpochCache(decodeEpochs(this.#context.disk.readFile(path)));
     } catch (error) {
       if (!(error instanceof CheckpointError)) throw error;
-      this.#context.log.warn('leader epoch checkpoint is damaged and will be rebuilt', {
+      this.#context.log.warn('leader epoch checkpoint is corrupt and will be rebuilt', {
         path,
         error,
       });
@@ -207,13 +207,13 @@ class Recovery {
     }
   }
 
-  /** Recovers all segments from the first one with a damaged transaction index. */
+  /** Recovers all segments from the first one with a corrupt transaction index. */
   #checkTransactionIndexes(): void {
     for (const [at, segment] of this.#segments.slice(0, this.#recoverFrom).entries()) {
       if (!this.#contents.transactionIndexes.has(segment.baseOffset)) continue;
       const endOffset = this.#segments[at + 1]?.baseOffset ?? Number.POSITIVE_INFINITY;
       if (segment.isTransactionIndexValid(endOffset)) continue;
-      this.#context.log.warn('transaction index is damaged and will be rebuilt', {
+      this.#context.log.warn('transaction index is corrupt and will be rebuilt', {
         path: segment.data.path,
       });
       this.#recoverFrom = at;
@@ -221,7 +221,7 @@ class Recovery {
     }
   }
 
-  /** For trusted segments. A damaged batch remains, and reads of it will report the error. */
+  /** For trusted segments. A corrupt batch remains, and reads of it will report the error. */
   *#rebuildMissingIndexes(): Generator<number, void> {
     for (const segment of this.#segments.slice(0, this.#recoverFrom)) {
       if (!this.#contents.segmentsWithoutIndex.has(segment.baseOffset)) continue;
@@ -229,7 +229,7 @@ class Recovery {
         yield* this.#rebuildIndexes(segment);
       } catch (error) {
         if (!(error instanceof CorruptLogError)) throw error;
-        this.#context.log.error('segment is damaged', { path: segment.data.path, error });
+        this.#context.log.error('segment is corrupt', { path: segment.data.path, error });
       }
       segment.deactivate(this.#context.clock.wallMs());
     }
@@ -249,7 +249,7 @@ class Recovery {
     }
   }
 
-  /** If the last segment is damaged, the shutdown was not clean after all. */
+  /** If the last segment is corrupt, the shutdown was not clean after all. */
   #checkLastBatch(): void {
     const last = this.#segments.length - 1;
     if (this.#recoverFrom <= last) return;
@@ -257,7 +257,7 @@ class Recovery {
       this.#segments[last]?.lastBatch();
     } catch (error) {
       if (!(error instanceof CorruptLogError)) throw error;
-      this.#context.log.warn('log is damaged although it was closed cleanly, recovering it', {
+      this.#context.log.warn('log is corrupt although it was closed cleanly, recovering it', {
         path: this.#options.path,
         error,
       });

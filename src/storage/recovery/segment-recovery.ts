@@ -111,7 +111,7 @@ export class SegmentRecovery {
     return size;
   }
 
-  /** Updates producer state and leader epochs. Returns false if the batch is a damaged marker. */
+  /** Updates producer state and leader epochs. Returns false if the batch is a corrupt marker. */
   #updateState(bytes: Buffer, at: number, baseOffset: Offset, epoch: LeaderEpoch): boolean {
     if (header.hasProducerId(bytes, at)) {
       const info = new ProducerAppendInfo(this.#producers, 'follower');

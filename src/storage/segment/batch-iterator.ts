@@ -40,7 +40,7 @@ export class BatchIterator {
 
   /**
    * Moves to the next batch. Returns false at the end. Throws CorruptLogError if there is no valid
-   * batch. Recovery removes such bytes, so the file was damaged while the broker was running.
+   * batch. Recovery removes such bytes, so the file was corrupted while the broker was running.
    */
   next(): boolean {
     const position = this.#nextPosition;

@@ -183,7 +183,7 @@ export class DataFile {
     if (this.#slices === 0) this.closeHandle();
     else this.#keepOpenForSlices();
     this.#isClosed = true;
-    this.#openFiles.forget(this);
+    this.#openFiles.untrack(this);
   }
 
   /** Undefined if this thread should write the bytes. */

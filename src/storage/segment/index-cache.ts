@@ -42,7 +42,7 @@ export class IndexCache {
   }
 
   /** Call this when the file is changed or removed. */
-  forget(path: string): void {
+  invalidate(path: string): void {
     const cached = this.#cached.get(path);
     if (cached === undefined) return;
     this.#cached.delete(path);
@@ -51,7 +51,7 @@ export class IndexCache {
   }
 
   clear(): void {
-    for (const path of [...this.#cached.keys()]) this.forget(path);
+    for (const path of [...this.#cached.keys()]) this.invalidate(path);
   }
 
   #load(path: string, entryBytes: number): Cached {
@@ -76,7 +76,7 @@ export class IndexCache {
     if (this.#bytes <= this.#limitBytes) return;
     for (const path of this.#cached.keys()) {
       if (this.#bytes <= this.#limitBytes) return;
-      if (path !== keep) this.forget(path);
+      if (path !== keep) this.invalidate(path);
     }
   }
 }

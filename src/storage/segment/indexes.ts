@@ -121,7 +121,7 @@ export class SegmentIndexes {
   write(maxTimestamp: number, relativeOffsetOfMaxTimestamp: number): void {
     if (this.#loaded === undefined) return;
     addTimeEntry(this.#loaded.times, maxTimestamp, relativeOffsetOfMaxTimestamp);
-    this.forget();
+    this.invalidate();
     writeFile(this.#disk, this.#offsetPath(), this.#loaded.offsets.bytes());
     writeFile(this.#disk, this.#timePath(), this.#loaded.times.bytes());
     this.#hasUnsyncedFiles = true;
@@ -144,13 +144,13 @@ export class SegmentIndexes {
   }
 
   /** Removes the files from the index cache. */
-  forget(): void {
-    this.#cache.forget(this.#offsetPath());
-    this.#cache.forget(this.#timePath());
+  invalidate(): void {
+    this.#cache.invalidate(this.#offsetPath());
+    this.#cache.invalidate(this.#timePath());
   }
 
   setFileState(state: FileState): void {
-    this.forget();
+    this.invalidate();
     this.#state = state;
   }
 
@@ -163,7 +163,7 @@ export class SegmentIndexes {
   }
 
   #read(path: string, entryBytes: number): MemoryIndexEntries {
-    this.#cache.forget(path);
+    this.#cache.invalidate(path);
     return new MemoryIndexEntries(entryBytes, this.#disk.readFile(path));
   }
 }

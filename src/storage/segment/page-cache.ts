@@ -17,7 +17,7 @@ const MAX_BLOCKS = 64;
 const READ_AHEAD_FACTOR = 4;
 /** Node.js has four threads for files and host names. The others stay free for fsyncs. */
 const MAX_RUNNING = 2;
-/** With a longer queue, readers block instead. That keeps their clients from asking for more. */
+/** With a longer queue, readers block instead. That applies back pressure to their clients. */
 const MAX_WAITING = 20_000;
 /** A fast producer can push its own records out of a small page cache within a period. */
 const MAX_TAIL_BYTES = 64 * 1024 * 1024;
@@ -72,8 +72,8 @@ export class PageCache {
 
   /**
    * Returns undefined if the bytes from `start` until `end` can be read without waiting. Otherwise
-   * it loads them. Read them when the promise resolves, without asking again. It also resolves if
-   * the disk fails, because that read then reports the error.
+   * it loads them. Read them when the promise resolves, without calling this again. It also
+   * resolves if the disk fails, because that read then reports the error.
    */
   load(
     file: LoadableFile,
@@ -166,7 +166,7 @@ export class PageCache {
   }
 }
 
-/** The read that follows a load meets the same problem of the disk, and reports it. */
+/** The read that follows a load hits the same disk error, and reports it. */
 export function ignoreLoadError(error: unknown): void {
   if (systemErrorCode(error) === undefined && !(error instanceof StorageError)) throw error;
 }
@@ -214,7 +214,7 @@ export class FreshTail {
     return Math.max(this.#fresh.start(this.cache.period(), size), size - MAX_TAIL_BYTES);
   }
 
-  /** True if the tail certainly has the offset. This spares the lookup in the index. */
+  /** True if the tail certainly has the offset. This avoids the index lookup. */
   has(offset: Offset, size: number): boolean {
     const { first } = this.#fresh;
     return offset >= first.offset && this.start(size) === first.position;

@@ -13,7 +13,7 @@ const PAGE_BYTES = 4096;
  */
 const BLOCK_BYTES = 2 * PAGE_BYTES;
 const BLOCK_COUNT = 64;
-/** The first blocks of files are this far apart. It is odd, so that all places are used. */
+/** The first blocks of files are this far apart. It is odd, so that all blocks are used. */
 const FILE_DISTANCE = 25;
 
 /** Bytes of such a file change only when it is truncated. */

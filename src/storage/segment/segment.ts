@@ -237,7 +237,7 @@ export class LogSegment {
     return this.#transactions.collect(from, until, found);
   }
 
-  /** Whether the transaction index, which must exist, is undamaged. */
+  /** Whether the transaction index, which must exist, is intact. */
   isTransactionIndexValid(endOffset: Offset): boolean {
     return this.#transactions.isValid(this.baseOffset, endOffset);
   }
@@ -253,7 +253,7 @@ export class LogSegment {
   }
 
   /**
-   * Where the batch with `offset` starts. Asking for the same offset again reads nothing. All
+   * Where the batch with `offset` starts. Repeating the call for the same offset reads nothing. All
    * fetches that wait at the high watermark do that.
    */
   positionOf(offset: Offset): number {
@@ -469,8 +469,8 @@ export class LogSegment {
   }
 
   close(): void {
-    this.#indexes.forget();
-    this.#transactions.forget();
+    this.#indexes.invalidate();
+    this.#transactions.invalidate();
     this.#data.close();
   }
 
@@ -503,7 +503,7 @@ export class LogSegment {
         this.#offsetOfMaxTimestamp = batches.lastOffset;
       }
     } catch (error) {
-      // The segment is already truncated. Reads of the damaged batch will report the error.
+      // The segment is already truncated. Reads of the corrupt batch will report the error.
       if (!(error instanceof CorruptLogError)) throw error;
     }
   }
@@ -511,7 +511,10 @@ export class LogSegment {
 
 const withoutSuffix = (path: string): string => path.slice(0, path.lastIndexOf('.log'));
 
-/** `segment.jitter.ms`: a random time to subtract from `segment.ms`, so that logs roll apart. */
+/**
+ * `segment.jitter.ms`: a random time to subtract from `segment.ms`, so that logs do not all roll at
+ * once.
+ */
 function rollJitterMs({ random }: StorageContext, settings: LogSettings): number {
   const most = Math.min(settings.segmentJitterMs, settings.segmentMs);
   return most > 0 ? random.below(Math.min(most, MAX_RELATIVE_OFFSET)) : 0;

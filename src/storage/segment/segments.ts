@@ -242,7 +242,7 @@ export class LogSegments {
     }
   }
 
-  /** Renames the files to `….deleted`, which the next start ignores, and deletes them later. */
+  /** Renames the files to `….deleted`, which the next startup ignores, and deletes them later. */
   #deleteFiles(baseOffset: Offset, delayMs: number): void {
     for (const suffix of SEGMENT_SUFFIXES) {
       const path = segmentPath(this.#path, baseOffset, suffix);

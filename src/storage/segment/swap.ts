@@ -1,7 +1,7 @@
 /**
- * Lets a compacted segment take the place of old segments on disk, with Kafka's file names. The new
+ * Lets a compacted segment replace old segments on disk, with Kafka's file names. The new
  * files are written as `.cleaned`. When all of them have been renamed to `.swap`, the swap is
- * decided: after a crash, the next start finishes it with the same steps.
+ * decided: after a crash, the next startup finishes it with the same steps.
  */
 import type { Offset } from '../../base/ids';
 import type { Disk } from '../../platform/platform';
@@ -40,11 +40,12 @@ export function* swapSteps(disk: Disk, swap: Swap): Generator<void, void> {
   yield;
   for (const baseOffset of swap.replaced) {
     swap.deleteSegment(baseOffset);
-    // Recovery cannot know that the segments after the last new batch belong to the swap. They go
-    // one by one, so that a value never outlives the tombstone that deleted it.
+    // Recovery cannot know that the segments after the last new batch belong to the swap. They are
+    // deleted one by one, so that a value never outlives the tombstone that deleted it.
     if (baseOffset >= swap.endOffset || baseOffset === swap.replaced.at(-1)) yield;
   }
-  // The data goes first. As long as it is `.swap`, recovery takes plain indexes for old ones.
+  // The data file is renamed first. As long as it is `.swap`, recovery treats plain indexes as old
+  // ones.
   rename('.log', '.swap', '');
   swap.renamed?.({ data: '', indexes: '.swap' });
   yield;

@@ -68,7 +68,7 @@ export class TransactionIndex {
   }
 
   /**
-   * Whether the file is undamaged and belongs to a segment with offsets in [baseOffset, endOffset).
+   * Whether the file is intact and belongs to a segment with offsets in [baseOffset, endOffset).
    */
   isValid(baseOffset: Offset, endOffset: Offset): boolean {
     const bytes = this.#disk.readFile(this.#path);
@@ -107,7 +107,7 @@ export class TransactionIndex {
       this.#changed = undefined;
       return false;
     }
-    this.#cache.forget(this.#path);
+    this.#cache.invalidate(this.#path);
     writeFile(this.#disk, this.#path, entries.bytes());
     // Only now: if the write fails, these entries exist only in memory.
     this.#changed = undefined;
@@ -132,12 +132,12 @@ export class TransactionIndex {
   }
 
   /** Removes the file from the index cache. */
-  forget(): void {
-    if (this.#hasFile === true) this.#cache.forget(this.#path);
+  invalidate(): void {
+    if (this.#hasFile === true) this.#cache.invalidate(this.#path);
   }
 
   setPath(path: string): void {
-    this.forget();
+    this.invalidate();
     this.#path = path;
   }
 

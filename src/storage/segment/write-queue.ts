@@ -5,7 +5,9 @@
 import type { DiskFile } from '../../platform/platform';
 import { BufferPool } from '../../protocol/buffer-pool';
 
-/** The most bytes that wait in all files together, and for the next write of one file. */
+/**
+ * The maximum number of queued bytes for all files together, and for the next write of one file.
+ */
 const MAX_BYTES = 64 * 1024 * 1024;
 const MAX_WRITE_BYTES = 16 * 1024 * 1024;
 
@@ -114,7 +116,7 @@ export class WriteQueue {
 
   /**
    * Writes everything on this thread. It cannot wait for the running write, or stop it. But that
-   * does no harm, because it writes the same bytes to the same place.
+   * does no harm, because it writes the same bytes to the same position.
    */
   writeNow(): void {
     for (const write of [this.#running, this.#next]) {

@@ -73,11 +73,11 @@ test('a consumer that cannot print leaves its group, and commits nothing', async
   }
 });
 
-test('a tool says if a listener expects no login', async () => {
+test('a tool says if a listener does not expect authentication', async () => {
   const login = 'sasl.mechanism=PLAIN\nsasl.username=a\nsasl.password=b';
   place.write('client', `security.protocol=SASL_PLAINTEXT\n${login}\n`);
   const { stderr } = await place.run(...wordsOf('kafka-topics --list --command-config client'));
-  expect(stderr).toContain('it expects no login');
+  expect(stderr).toContain('it does not expect authentication');
 });
 
 test('kafka-topics names the tool that changes settings', async () => {

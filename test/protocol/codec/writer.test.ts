@@ -134,7 +134,7 @@ test('each byte reaches either the sink or `take`, in order, however much the si
       const writer = new Writer(64);
       const sent: Part[] = [];
       for (const [pieces, room] of all) {
-        writer.pieces(pieces);
+        writer.writeParts(pieces);
         writer.offerTo({
           tryWrite(from, start, end) {
             const length = Math.min(room, end - start);

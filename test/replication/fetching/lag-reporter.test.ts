@@ -15,21 +15,21 @@ function setUp() {
 
 test('replicas that keep lagging are logged at intervals until they have caught up', () => {
   const { catchUp, tell } = setUp();
-  catchUp.note('a', 1000, 500);
-  catchUp.note('b', 1000, 300);
+  catchUp.record('a', 1000, 500);
+  catchUp.record('b', 1000, 300);
   expect(tell(0)).toEqual([]);
   expect(tell(4_999)).toEqual([]);
-  catchUp.note('a', 8000, 400);
+  catchUp.record('a', 8000, 400);
   expect(tell(5_000)).toEqual([
     [
       'replicas are catching up with their leader',
       { leaderId: 7, partitionsBehind: 2, recordsBehind: 700, bytesPerSecond: 2000 },
     ],
   ]);
-  catchUp.note('a', 50_000, 0);
+  catchUp.record('a', 50_000, 0);
   expect(tell(14_999)).toEqual([]);
   expect(tell(15_000)).toMatchObject([[expect.any(String), { partitionsBehind: 1 }]]);
-  catchUp.note('b', 0, 0);
+  catchUp.record('b', 0, 0);
   expect(tell(16_000)).toEqual([
     ['replicas have caught up with their leader', { leaderId: 7, bytes: 60_000, tookMs: 16_000 }],
   ]);
@@ -38,13 +38,13 @@ test('replicas that keep lagging are logged at intervals until they have caught 
 
 test('a short lag is not logged, and removed replicas do not count', () => {
   const { catchUp, tell } = setUp();
-  catchUp.note('a', 10, 1);
+  catchUp.record('a', 10, 1);
   expect(tell(0)).toEqual([]);
-  catchUp.note('a', 10, 0);
+  catchUp.record('a', 10, 0);
   expect(tell(1_000)).toEqual([]);
-  catchUp.note('b', 10, 9);
+  catchUp.record('b', 10, 9);
   tell(2_000);
   expect(tell(8_000)).toHaveLength(1);
-  catchUp.forget('b');
+  catchUp.remove('b');
   expect(tell(9_000)).toMatchObject([['replicas have caught up with their leader', {}]]);
 });

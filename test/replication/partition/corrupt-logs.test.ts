@@ -1,4 +1,4 @@
-/** A damaged log, on disk or from the leader, stops the fetching of that partition only. */
+/** A corrupt log, on disk or from the leader, stops the fetching of that partition only. */
 import { InvariantError } from '../../../src/base/invariant';
 import { Produce } from '../../../src/protocol/apis/produce';
 import { Errors } from '../../../src/protocol/errors';
@@ -70,15 +70,15 @@ function damage({ disk }: StorageFixture, log: Log, baseOffset: number): () => v
   return () => write(before);
 }
 
-test('if a log is damaged where it must be truncated, the follower role ends and logs one line', () => {
+test('if a log is corrupt where it must be truncated, the follower role ends and logs one line', () => {
   const { fixture, log, follow, errors } = setUp();
   const role = follow(1);
   const repair = damage(fixture, log, 2);
   const diverged = { ...DIVERGED, divergingEpoch: { epoch: 0, endOffset: 3 } };
-  expect(apply(role, diverged)).toEqual({ kind: 'damaged' });
+  expect(apply(role, diverged)).toEqual({ kind: 'corrupt' });
   expect(role.fetchPosition()).toBeUndefined();
   expect(errors()).toMatchObject([
-    { event: 'partition log is damaged, stopped fetching until the next leader epoch' },
+    { event: 'partition log is corrupt, stopped fetching until the next leader epoch' },
   ]);
   expect(log).toMatchObject({ endOffset: 5, segmentCount: 3, failure: undefined });
   repair();
@@ -118,7 +118,7 @@ test('a transaction marker without a valid record is rejected too', () => {
   expect(log.endOffset).toBe(5);
 });
 
-test('a failing invariant is not mistaken for a damaged log', () => {
+test('a failing invariant is not mistaken for a corrupt log', () => {
   const { log, follow } = setUp();
   const role = follow(1);
   log.truncateTo = () => {
@@ -136,7 +136,7 @@ const produceTo = async (cluster: ReplicaCluster, index: number) => {
   return response.responses[0]?.partitionResponses[0];
 };
 
-describe('a follower with one damaged log', () => {
+describe('a follower with one corrupt log', () => {
   const setUpCluster = async () => {
     const cluster = await ReplicaCluster.start(2);
     cluster.createTopic('t', [{ replicas: [1, 2] }, { replicas: [1, 2] }]);
@@ -146,7 +146,7 @@ describe('a follower with one damaged log', () => {
   };
   const OK = { errorCode: Errors.NONE };
 
-  test('continues to fetch its other partitions, and the damaged one from its next leader', async () => {
+  test('continues to fetch its other partitions, and the corrupt one from its next leader', async () => {
     const { cluster, follower } = await setUpCluster();
     const { log } = follower.partition('t');
     // The follower must truncate these records in the next leader epoch.
@@ -169,7 +169,7 @@ describe('a follower with one damaged log', () => {
     expect(cluster.isrOf('t')).toEqual([1, 2]);
   });
 
-  test('has no role in a partition if the damage is found while it takes the role', async () => {
+  test('has no role in a partition if the corruption is found while it takes the role', async () => {
     const { cluster, follower } = await setUpCluster();
     const { log } = follower.partition('t');
     if (log === undefined) throw new Error('the partition is offline');

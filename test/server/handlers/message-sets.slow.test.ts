@@ -211,7 +211,7 @@ describe('the conversion of a log', () => {
     const damaged = Buffer.concat([batchOf().subarray(0, -1), Buffer.from('x')]);
     expect(convert(damaged, 1)).toMatchObject({
       nextOffset: 0,
-      problem: 'a record batch is damaged',
+      problem: 'a record batch is corrupt',
     });
   });
 });

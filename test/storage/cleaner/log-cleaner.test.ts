@@ -200,7 +200,7 @@ describe('a log is not compacted', () => {
     ['a record', 66],
     ['an offset', 3],
     ['a length', 9],
-  ])('if %s is damaged; that is logged once, and other logs are compacted', async (_, position) => {
+  ])('if %s is corrupt; that is logged once, and other logs are compacted', async (_, position) => {
     const table = await start();
     table.writeSegments('a=1');
     await table.compact();

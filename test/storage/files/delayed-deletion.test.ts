@@ -40,7 +40,7 @@ test('without a delay small files are deleted at once, and slices stay readable'
   slice?.release();
 });
 
-test('files that still exist at a shutdown are deleted by the next start', async () => {
+test('files that still exist at a shutdown are deleted by the next startup', async () => {
   const fixture = new StorageFixture();
   const log = fixture.create(LARGE);
   log.appendAsLeader(batchOf(1, 1000), 0, 'client');

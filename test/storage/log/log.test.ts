@@ -226,7 +226,7 @@ describe('reading', () => {
     read?.slice?.release();
   });
 
-  test('throws for a damaged batch and leaves the log directory online', () => {
+  test('throws for a corrupt batch and leaves the log directory online', () => {
     const { fixture, log } = logOf(3);
     const file = fixture.disk.open(`${PARTITION_PATH}/00000000000000000000.log`, 'write');
     file.write([Buffer.alloc(20)], 0);
@@ -295,7 +295,7 @@ describe('truncation', () => {
     });
   });
 
-  test('changes nothing if it finds a damaged batch', () => {
+  test('changes nothing if it finds a corrupt batch', () => {
     const { fixture, log } = logOf(40);
     const { segmentCount, sizeInBytes } = log;
     const first = `${PARTITION_PATH}/00000000000000000000.log`;
@@ -304,7 +304,7 @@ describe('truncation', () => {
     expect(log).toMatchObject({ endOffset: 80, segmentCount, sizeInBytes, failure: undefined });
   });
 
-  test('ignores damage far before the new end', () => {
+  test('ignores corruption far before the new end', () => {
     const fixture = new StorageFixture();
     const log = fixture.create({ indexIntervalBytes: 1 });
     const value = Buffer.alloc(16 * 1024);
@@ -468,7 +468,7 @@ describe('flushing', () => {
 });
 
 describe('a failing disk', () => {
-  test('undoes a failed append and takes the log directory offline until the next start', async () => {
+  test('undoes a failed append and takes the log directory offline until the next startup', async () => {
     const disk = new FaultyDisk();
     const fixture = new StorageFixture(disk);
     const log = fixture.create(SMALL);

@@ -300,15 +300,15 @@ describe('the transaction index', () => {
     ['not sorted', (bytes: Buffer) => Buffer.concat([bytes, bytes])],
   ])('is rebuilt if it is %s, even after a clean shutdown', async (_, damage) => {
     const fixture = await closedLog();
-    const damaged = damage(fixture.disk.readFile(index));
+    const corrupt = damage(fixture.disk.readFile(index));
     const file = fixture.disk.open(index, 'create');
-    file.write([damaged], 0);
-    file.truncate(damaged.length);
+    file.write([corrupt], 0);
+    file.truncate(corrupt.length);
     file.close();
     const log = fixture.reopen({}, { recoveryPoint: 4, isClean: true, highWatermark: 4 });
     expect(log.abortedTransactions(0, 4)).toEqual([ABORTED]);
     expect(fixture.machine.lines.map(({ event }) => event)).toContain(
-      'transaction index is damaged and will be rebuilt',
+      'transaction index is corrupt and will be rebuilt',
     );
   });
 

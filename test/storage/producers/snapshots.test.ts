@@ -47,7 +47,7 @@ test('the last entry of a producer is its newest batch, which is the one that Ka
   expect(Number(bytes.readBigInt64BE(last + 14))).toBe(batchAt(4).lastOffset);
 });
 
-test('a damaged snapshot says nothing', () => {
+test('a corrupt snapshot is ignored', () => {
   const disk = memoryDisk();
   disk.makeDir('/log');
   const made = new ProducerSnapshots(disk, '/log', []);
@@ -77,7 +77,7 @@ test('a snapshot has the format of Kafka', () => {
   );
 });
 
-test('a damaged snapshot is recognized, wherever the damage is', () => {
+test('a corrupt snapshot is recognized, wherever the corruption is', () => {
   const disk = memoryDisk();
   disk.makeDir('/log');
   const written = new ProducerSnapshots(disk, '/log', []);
@@ -85,9 +85,9 @@ test('a damaged snapshot is recognized, wherever the damage is', () => {
   const path = written.pathOf(50);
   const sound = disk.readFile(path);
   for (let at = 0; at < sound.length; at++) {
-    const damaged = Buffer.from(sound);
-    damaged[at] = (damaged[at] as number) ^ 1;
-    disk.open(path, 'write').write([damaged], 0);
+    const corrupt = Buffer.from(sound);
+    corrupt[at] = (corrupt[at] as number) ^ 1;
+    disk.open(path, 'write').write([corrupt], 0);
     expect(written.read(50)).toBeUndefined();
   }
   disk.open(path, 'write').truncate(20);

@@ -93,7 +93,7 @@ function withLength(length: number): Buffer {
   return bytes;
 }
 
-test('damage in the middle truncates the log and deletes the later segments', () => {
+test('corruption in the middle truncates the log and deletes the later segments', () => {
   const { fixture } = killedLog();
   const logs = namesIn(fixture.disk, PARTITION_PATH).filter((name) => name.endsWith('.log'));
   expect(logs.length).toBeGreaterThan(2);
@@ -157,7 +157,7 @@ test('no segment is checked after a clean shutdown', async () => {
   expect([again.endOffset, again.flushedEndOffset]).toEqual([40, 40]);
 });
 
-test('a log with a damaged last batch is recovered even after a clean shutdown', async () => {
+test('a log with a corrupt last batch is recovered even after a clean shutdown', async () => {
   const { fixture, log } = killedLog();
   await fixture.done(log.close());
   const file = fixture.disk.open(lastLogFile(fixture), 'write');
@@ -253,7 +253,7 @@ test('a start offset in the middle of a segment is kept', () => {
   expect(log.epochForOffset(15)).toBe(1);
 });
 
-test('a damaged leader epoch checkpoint is rebuilt from the batches', () => {
+test('a corrupt leader epoch checkpoint is rebuilt from the batches', () => {
   const { fixture } = killedLog();
   fixture.disk.open(path('leader-epoch-checkpoint'), 'create').write([Buffer.from('0\nx\n')], 0);
   const log = fixture.reopen(SMALL, { recoveryPoint: 40 });
@@ -275,7 +275,7 @@ test.each([
   );
 });
 
-test('a damaged producer snapshot is replaced by reading the log', async () => {
+test('a corrupt producer snapshot is replaced by reading the log', async () => {
   const { fixture, log } = killedLog();
   await fixture.done(log.close());
   for (const name of namesIn(fixture.disk, PARTITION_PATH)) {

@@ -163,7 +163,7 @@ async function begin(host: CrashingHost, flushMessages: number): Promise<Acknowl
 
 const KINDS = ['process-crash', 'power-loss'] as const;
 
-test.each(KINDS)('a %s at any operation of the disk forgets no transaction', async (kind) => {
+test.each(KINDS)('a %s at any operation of the disk loses no transaction', async (kind) => {
   let total = 0;
   for (let at = 0; at <= total || total === 0; at++) {
     const host = new CrashingHost(11);

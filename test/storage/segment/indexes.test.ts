@@ -142,13 +142,13 @@ describe('the index cache', () => {
     return disk;
   }
 
-  test('reads a file only once until it is forgotten', () => {
+  test('reads a file only once until it is invalidated', () => {
     const disk = diskWith({ '/a': 5 });
     const cache = new IndexCache(disk, 100_000);
     expect(cache.entries('/a', OFFSET_ENTRY_BYTES).count).toBe(5);
     disk.open('/a', 'write').truncate(8);
     expect(cache.entries('/a', OFFSET_ENTRY_BYTES).count).toBe(5);
-    cache.forget('/a');
+    cache.invalidate('/a');
     expect(cache.entries('/a', OFFSET_ENTRY_BYTES).count).toBe(1);
   });
 

@@ -21,17 +21,17 @@ export const MAX_JOINED_BYTES = 2 * 1024 * 1024;
 let garbageBytes = 0;
 let collector: Collector | undefined;
 
-/** Notes that buffers of this size will soon be unused. */
+/** Records that buffers of this size will soon be unused. */
 export function trackGarbage(bytes: number): void {
   garbageBytes += bytes;
 }
 
-/** Collects the garbage of this thread, if enough has been noted. */
+/** Collects the garbage of this thread, if enough has accumulated. */
 export function collectIfDue(type: Collection): void {
   if (garbageBytes < MAX_GARBAGE_BYTES) return;
   garbageBytes = 0;
   collector ??= loadCollector();
-  // Node.js 20 takes `{ type: 'major' }` for a request to collect only the young objects.
+  // Node.js 20 treats `{ type: 'major' }` as a request to collect only the young objects.
   if (type === 'major') collector?.();
   else collector?.({ type });
 }
@@ -44,7 +44,7 @@ function loadCollector(): Collector | undefined {
   const { setFlagsFromString }: typeof V8 = require('node:v8');
   const { runInNewContext }: typeof Vm = require('node:vm');
   const exposed = (): Collector | undefined => runInNewContext('globalThis.gc');
-  // The program around an embedded broker may have set the flag itself, and must keep it.
+  // The host program of an embedded broker may have set the flag itself, and must keep it.
   const ofProgram = exposed();
   if (ofProgram !== undefined) return ofProgram;
   setFlagsFromString('--expose-gc');

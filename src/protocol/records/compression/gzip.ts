@@ -2,9 +2,9 @@
 import { constants, gunzipSync, gzipSync } from 'node:zlib';
 import { CorruptRecordError, DecompressionLimitError } from '../corrupt-record-error';
 
-/** The greatest compression ratio of deflate. */
-const GREATEST_RATIO = 1032;
-const LEAST_CHUNK = 16 * 1024;
+/** The maximum compression ratio of deflate. */
+const MAX_RATIO = 1032;
+const MIN_CHUNK = 16 * 1024;
 
 /** Levels 1 to 9, or -1 for zlib's default, which is also Kafka's. */
 export function compressGzip(bytes: Uint8Array, level = constants.Z_DEFAULT_COMPRESSION): Buffer {
@@ -14,7 +14,7 @@ export function compressGzip(bytes: Uint8Array, level = constants.Z_DEFAULT_COMP
 /** Decompresses all gzip members. As in Java, other bytes at the end are ignored. */
 export function decompressGzip(bytes: Uint8Array, limitBytes: number): Buffer {
   try {
-    const chunkSize = Math.max(Math.min(claimedSize(bytes), limitBytes) + 1, LEAST_CHUNK);
+    const chunkSize = Math.max(Math.min(claimedSize(bytes), limitBytes) + 1, MIN_CHUNK);
     // If the output filled the chunk exactly, zlib would allocate a second one.
     return gunzipSync(bytes, { maxOutputLength: limitBytes, chunkSize });
   } catch (error) {
@@ -30,5 +30,5 @@ function claimedSize(bytes: Uint8Array): number {
   const claimed =
     (bytes[end - 1] ?? 0) * 0x1000000 +
     (((bytes[end - 2] ?? 0) << 16) | ((bytes[end - 3] ?? 0) << 8) | (bytes[end - 4] ?? 0));
-  return claimed > end * GREATEST_RATIO ? 0 : claimed;
+  return claimed > end * MAX_RATIO ? 0 : claimed;
 }

@@ -5,12 +5,12 @@
  */
 import { CorruptRecordError } from '../corrupt-record-error';
 
-const LEAST_MATCH = 4;
+const MIN_MATCH = 4;
 /** The format requires that the last five bytes are literals … */
 const LAST_LITERALS = 5;
 /** … and that no match starts in the last twelve bytes. */
 const MATCH_LIMIT = 12;
-const FARTHEST = 65535;
+const MAX_DISTANCE = 65535;
 const HASH_BITS = 14;
 
 /**
@@ -42,7 +42,7 @@ export function lz4BlockSize(block: Uint8Array, start: number, end: number): num
         match += more;
       } while (more === 255 && at < end);
     }
-    size += match + LEAST_MATCH;
+    size += match + MIN_MATCH;
   }
   throw new CorruptRecordError('an lz4 block must end with literals');
 }
@@ -87,7 +87,7 @@ export function decompressLz4Block(
         match += more;
       } while (more === 255 && at < end);
     }
-    match += LEAST_MATCH;
+    match += MIN_MATCH;
     if (!(at < end && out + match <= outEnd && offset > 0 && offset <= out - position)) break;
     copyMatch(into, out, offset, match);
     out += match;
@@ -124,7 +124,7 @@ function copyMatch(into: Uint8Array, out: number, offset: number, length: number
   }
 }
 
-/** The greatest compressed size of `size` bytes. */
+/** The maximum compressed size of `size` bytes. */
 export const lz4BlockBound = (size: number): number => size + Math.floor(size / 255) + 16;
 
 /**
@@ -151,7 +151,7 @@ export function compressLz4Block(
     heads[slot] = at;
     longest = 0;
     findMatch(bytes, at, end - LAST_LITERALS, candidate, earlier, start, attempts);
-    if (longest < LEAST_MATCH) {
+    if (longest < MIN_MATCH) {
       // Skip faster through incompressible bytes, but only if speed was requested.
       at += attempts === 1 ? 1 + ((at - anchor) >> 6) : 1;
       continue;
@@ -159,7 +159,7 @@ export function compressLz4Block(
     out = writeSequence(bytes, anchor, at, into, out, at - longestAt, longest);
     const matchEnd = at + longest;
     if (attempts > 1)
-      remember(bytes, at + 1, Math.min(matchEnd, end - MATCH_LIMIT), heads, earlier, start);
+      addToChains(bytes, at + 1, Math.min(matchEnd, end - MATCH_LIMIT), heads, earlier, start);
     at = matchEnd;
     anchor = at;
   }
@@ -180,7 +180,7 @@ function findMatch(
   attempts: number,
 ): void {
   let candidate = firstCandidate;
-  for (let left = attempts; left > 0 && candidate >= 0 && at - candidate <= FARTHEST; left--) {
+  for (let left = attempts; left > 0 && candidate >= 0 && at - candidate <= MAX_DISTANCE; left--) {
     let length = 0;
     while (at + length < limit && bytes[candidate + length] === bytes[at + length]) length++;
     if (length > longest) {
@@ -192,7 +192,7 @@ function findMatch(
 }
 
 /** Adds the positions inside a match to the chains, so that later matches can find them. */
-function remember(
+function addToChains(
   bytes: Uint8Array,
   from: number,
   to: number,
@@ -226,7 +226,7 @@ function writeSequence(
   match: number,
 ): number {
   const literals = at - anchor;
-  const beyond = match - LEAST_MATCH;
+  const beyond = match - MIN_MATCH;
   let out = position;
   into[out++] = (Math.min(literals, 15) << 4) | Math.min(beyond, 15);
   if (literals >= 15) out = writeLength(into, out, literals - 15);

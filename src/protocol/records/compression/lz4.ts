@@ -36,7 +36,7 @@ const WRITTEN_BLOCK_KIND = 4;
 const WRITTEN_BLOCK_BYTES = 64 * 1024;
 /** Kafka's default level selects the fast compressor, all other levels the thorough one. */
 const FAST_LEVEL = 9;
-const GREATEST_ATTEMPTS = 256;
+const MAX_ATTEMPTS = 256;
 
 /** `level` is 1 to 17. The default 9 is fast; of the others, higher levels compress better. */
 export function compressLz4(
@@ -55,7 +55,7 @@ export function compressLz4(
     const block =
       level === FAST_LEVEL
         ? provider.compress(raw)
-        : compressInJavaScript(raw, Math.min(1 << (level - 1), GREATEST_ATTEMPTS));
+        : compressInJavaScript(raw, Math.min(1 << (level - 1), MAX_ATTEMPTS));
     const isStored = block.length >= raw.length;
     const length = Buffer.allocUnsafe(4);
     length.writeUInt32LE(isStored ? (raw.length | STORED) >>> 0 : block.length, 0);
@@ -151,7 +151,7 @@ function compressInJavaScript(bytes: Uint8Array, attempts: number): Uint8Array {
 interface Block {
   readonly start: number;
   readonly end: number;
-  /** The greatest decompressed size of a block. */
+  /** The maximum decompressed size of a block. */
   readonly size: number;
   readonly isStored: boolean;
 }
@@ -159,7 +159,7 @@ interface Block {
 interface FrameHeader {
   readonly end: number;
   readonly hasBlockChecksums: boolean;
-  readonly greatestBlockBytes: number;
+  readonly maxBlockBytes: number;
 }
 
 function readHeader(bytes: Uint8Array): FrameHeader {
@@ -185,7 +185,7 @@ function readHeader(bytes: Uint8Array): FrameHeader {
   return {
     end: checksumAt + 1,
     hasBlockChecksums: (flags & BLOCK_CHECKSUM_FLAG) !== 0,
-    greatestBlockBytes: 1 << (2 * kind + 8),
+    maxBlockBytes: 1 << (2 * kind + 8),
   };
 }
 
@@ -202,12 +202,12 @@ function readBlocks(bytes: Uint8Array, limitBytes: number): Block[] {
     if (length === 0) return blocks;
     const start = at + 4;
     const end = start + length;
-    if (length > header.greatestBlockBytes || end > frame.length) {
+    if (length > header.maxBlockBytes || end > frame.length) {
       throw new CorruptRecordError('an lz4 block is incomplete or too large');
     }
     const isStored = field !== length;
     const size = isStored ? length : lz4BlockSize(frame, start, end);
-    if (size > header.greatestBlockBytes) throw new CorruptRecordError('an lz4 block is too large');
+    if (size > header.maxBlockBytes) throw new CorruptRecordError('an lz4 block is too large');
     checkBlockCount(blocks.push({ start, end, size, isStored }), limitBytes);
     at = header.hasBlockChecksums ? checkedEnd(frame, start, end) : end;
   }

@@ -4,8 +4,8 @@
  */
 import { CorruptRecordError } from '../corrupt-record-error';
 
-/** The greatest compression ratio: a copy of three bytes produces at most 64. */
-const GREATEST_RATIO = 22;
+/** The maximum compression ratio: a copy of three bytes produces at most 64. */
+const MAX_RATIO = 22;
 
 let contentAt = 0;
 
@@ -16,7 +16,7 @@ export function snappyBlockSize(block: Uint8Array): number {
     const byte = block[at] as number;
     size += (byte & 0x7f) * scale;
     if (byte >= 0x80) continue;
-    if (size > block.length * GREATEST_RATIO) break;
+    if (size > block.length * MAX_RATIO) break;
     contentAt = at + 1;
     return size;
   }

@@ -7,7 +7,7 @@ import { CorruptRecordError, checkBlockCount } from '../corrupt-record-error';
 export interface ZstdFrame {
   readonly start: number;
   readonly end: number;
-  /** The least and the greatest possible decompressed size. */
+  /** The minimum and maximum possible decompressed size. */
   readonly atLeast: number;
   readonly atMost: number;
   /** The size in the frame header; `undefined` if it has none. It can be wrong. */
@@ -16,13 +16,13 @@ export interface ZstdFrame {
 
 const MAGIC = 0xfd2fb528;
 const SKIPPABLE_MAGIC = 0x184d2a50;
-/** The greatest decompressed size of a block. */
-const GREATEST_BLOCK_BYTES = 128 * 1024;
+/** The maximum decompressed size of a block. */
+const MAX_BLOCK_BYTES = 128 * 1024;
 /**
  * The window descriptor for 128 MiB. Decoders, including those of consumers, reject larger windows
  * by default.
  */
-const GREATEST_WINDOW = (27 - 10) << 3;
+const MAX_WINDOW = (27 - 10) << 3;
 const DICTIONARY_ID_BYTES = [0, 1, 2, 4] as const;
 const RAW = 0;
 const RUN = 1;
@@ -54,7 +54,7 @@ export function readZstdFrames(bytes: Buffer, limitBytes = Infinity): ZstdFrame[
 function readFrame(bytes: Buffer, start: number): ZstdFrame {
   const descriptor = readByte(bytes, start + 4);
   const isSingleSegment = (descriptor & 0x20) !== 0;
-  if (!isSingleSegment && readByte(bytes, start + 5) > GREATEST_WINDOW) {
+  if (!isSingleSegment && readByte(bytes, start + 5) > MAX_WINDOW) {
     throw new CorruptRecordError('the window of a zstd frame is too large');
   }
   const hasChecksum = (descriptor & 0x04) !== 0;
@@ -70,13 +70,13 @@ function readFrame(bytes: Buffer, start: number): ZstdFrame {
       readByte(bytes, at) | (readByte(bytes, at + 1) << 8) | (readByte(bytes, at + 2) << 16);
     const kind = (header >> 1) & 3;
     const size = header >> 3;
-    if (size > GREATEST_BLOCK_BYTES) throw new CorruptRecordError('a zstd block is too large');
+    if (size > MAX_BLOCK_BYTES) throw new CorruptRecordError('a zstd block is too large');
     if (kind !== RAW && kind !== RUN && kind !== COMPRESSED) {
       throw new CorruptRecordError('unknown type of zstd block');
     }
     at += 3 + (kind === RUN ? 1 : size);
     atLeast += kind === COMPRESSED ? 0 : size;
-    atMost += kind === COMPRESSED ? GREATEST_BLOCK_BYTES : size;
+    atMost += kind === COMPRESSED ? MAX_BLOCK_BYTES : size;
     isLast = (header & 1) !== 0;
   }
   const end = hasChecksum ? at + 4 : at;

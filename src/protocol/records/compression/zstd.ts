@@ -143,15 +143,15 @@ function nodeProvider(): ZstdProvider | undefined {
     // Node 22 stops after the first frame, so decompress each frame separately.
     decompress: (bytes, frames, limitBytes) =>
       frameByFrame(frames, limitBytes, (frame, left) => {
-        const chunkSize = Math.min(Math.max(frame.claimedSize ?? 0, LEAST_CHUNK), GREATEST_CHUNK);
+        const chunkSize = Math.min(Math.max(frame.claimedSize ?? 0, MIN_CHUNK), MAX_CHUNK);
         const options = { maxOutputLength: Math.max(left, 1), chunkSize };
         return zstdDecompressSync(bytes.subarray(frame.start, frame.end), options);
       }),
   };
 }
 
-const LEAST_CHUNK = 16 * 1024;
-const GREATEST_CHUNK = 1024 * 1024;
+const MIN_CHUNK = 16 * 1024;
+const MAX_CHUNK = 1024 * 1024;
 
 function nativeProvider(native: typeof import('@toondepauw/node-zstd')): ZstdProvider {
   const encoders = new Map<number, InstanceType<typeof native.Encoder>>();

@@ -327,7 +327,7 @@ describe('lz4', () => {
     expect(() => decompressLz4(reframed(0x40, {}), LIMIT)).toThrow('linked');
   });
 
-  test('with a wrong header checksum is refused', () => {
+  test('with a wrong header checksum is rejected', () => {
     const wrong = Buffer.from(frame);
     wrong[6] = (wrong[6] as number) ^ 1;
     expect(() => decompressLz4(wrong, LIMIT)).toThrow('header');
