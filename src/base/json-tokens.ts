@@ -151,7 +151,7 @@ export const isJsonNumber = (text: string): boolean => NUMBER.test(text);
 
 /**
  * Negative if the first number is less, and 0 if they are equal. It is exact for any number of
- * digits. NaN unless both texts are numbers.
+ * digits. NaN unless both strings are numbers.
  */
 export function compareNumbers(first: string, second: string): number {
   const [a, b] = [decimalOf(first), decimalOf(second)];

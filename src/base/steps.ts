@@ -69,7 +69,7 @@ export function* finding<Item>(items: Iterable<Item>, test: (item: Item) => unkn
 type Order<Item> = (one: Item, other: Item) => number;
 const ITEMS_PER_STEP = 16;
 
-/** Like `toSorted`: it returns a copy, in which equal items keep their order. */
+/** Like `toSorted`: a stable sort that returns a copy. */
 export const sortInTurns = <Item>(clock: StepClock, items: readonly Item[], order: Order<Item>) =>
   inTurns(clock, sorting(items, order));
 

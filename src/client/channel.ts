@@ -307,7 +307,7 @@ export class Channel {
       })
       .catch((error: unknown) => {
         if (error instanceof ChannelError) return this.#fail(error);
-        const message = `${this.#name} rejected the SASL credentials of this node: ${String(error)}`;
+        const message = `${this.#name} rejected this node's SASL credentials: ${String(error)}`;
         this.#fail(new ChannelError('unauthenticated', message, error));
       });
     await this.#authentication;

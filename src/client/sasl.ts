@@ -13,7 +13,7 @@ type SendRequest = <A extends AnyApi>(
 ) => Promise<ResponseOf<A>>;
 
 /**
- * Returns how many milliseconds later this node must have authenticated again; 0 if never. Rejects
+ * Returns the session lifetime in milliseconds, or 0 if the session never expires. Rejects
  * with an Error that says why authentication failed.
  */
 export async function authenticate(

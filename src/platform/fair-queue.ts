@@ -18,7 +18,7 @@ interface Items<Item> {
  * waits forever.
  */
 export class FairQueue<Item extends Queued> {
-  /** The first client is next. No client is without items. */
+  /** The first client is next. Every client has at least one item. */
   readonly #byClient = new Map<string, Items<Item>>();
 
   get isEmpty(): boolean {

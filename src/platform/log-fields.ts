@@ -9,7 +9,7 @@ import type { LogFields } from './platform';
 const MAX_TEXT_LENGTH = 1_000;
 const MAX_STACK_LENGTH = 2_000;
 const MAX_KEY_LENGTH = 100;
-/** Of an array or an object. */
+/** The maximum number of entries of an array or object. */
 const MAX_ENTRIES = 50;
 const MAX_DEPTH = 5;
 /** Once the values of a line total this many characters, the remaining ones are truncated. */

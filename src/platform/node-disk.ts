@@ -18,7 +18,7 @@ import { ThreadPool } from './thread-pool';
 import { unshare } from './unshare';
 import { type ClosableFile, type SystemDisk, windowsDisk } from './windows-disk';
 
-/** Like libuv's threads, all disks of a process share it. */
+/** All disks of a process share this, because they share libuv's threads. */
 const threads = new ThreadPool();
 
 export function nodeDisk(

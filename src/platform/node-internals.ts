@@ -130,24 +130,24 @@ export function allowPartialTrustChain(server: PrivateServer): void {
 /**
  * The socket underneath a TLS socket. It identifies which of a server's handshakes has finished.
  */
-export const socketBelow = (socket: PrivateSocket): Socket | undefined =>
+export const underlyingSocket = (socket: PrivateSocket): Socket | undefined =>
   socket._parent ?? undefined;
 
-/** If `socketBelow` does not work, each handshake needs a TLS server of its own. */
-export function knowsSocketBelow(tls: typeof Tls): boolean {
+/** If `underlyingSocket` does not work, each handshake needs a TLS server of its own. */
+export function hasUnderlyingSocket(tls: typeof Tls): boolean {
   // The other runtimes know it only during a real handshake.
   if (!isNode()) return true;
   const below = new Socket();
   // Without `ca`, Node would parse all of its root certificates.
   const socket = new tls.TLSSocket(below, { secureContext: tls.createSecureContext({ ca: [] }) });
-  const isKnown = socketBelow(socket) === below;
+  const isKnown = underlyingSocket(socket) === below;
   socket.destroy();
   return isKnown;
 }
 
 /**
  * The object from which the running context was created, which `vm` needs to run cached code there.
- * Only a getter of a global gets to see it. Without it, Jest compiles the library for each file.
+ * It is only visible to a getter of a global. Without it, Jest compiles the library for each file.
  */
 export function ownSandbox(): Context | undefined {
   const name = 'ottla sandbox';

@@ -52,9 +52,9 @@ export class NodeLink implements Link {
   #isPaused = false;
   #isParked = false;
   #isReceiving = false;
-  #isGone = false;
+  #isDestroyed = false;
   #hasEnded = false;
-  /** The other side has ended, but the owner does not know it yet. */
+  /** The peer has ended its side, but the owner has not been notified yet. */
   #isEndWaiting = false;
   #budgetBytes = READ_BUDGET_BYTES;
   /** Bytes that were read, but not passed on, because the link was paused in between. */
@@ -136,7 +136,7 @@ export class NodeLink implements Link {
   }
 
   destroy(how?: 'reset'): void {
-    this.#isGone = true;
+    this.#isDestroyed = true;
     this.#rest = undefined;
     const socket = this.#socket;
     if (socket === undefined && this.#handshake === undefined) {
@@ -190,7 +190,7 @@ export class NodeLink implements Link {
    */
   startHandshake(socket: Socket): boolean {
     this.#handshake = socket;
-    if (!this.#isGone) return true;
+    if (!this.#isDestroyed) return true;
     socket.on('close', () => this.handshakeFailed());
     socket.destroy();
     return false;
@@ -198,17 +198,17 @@ export class NodeLink implements Link {
 
   /** Closes the link and tells its owner. */
   handshakeFailed(error?: Error): void {
-    const isExpected = this.#isGone;
+    const isExpected = this.#isDestroyed;
     this.destroy();
     this.#early = [];
     this.#guarded(() => this.#owner?.closed(isExpected ? undefined : error));
   }
 
   /**
-   * `isFed` means that the socket was created without `onread` and emits 'data' events. Pass the
-   * `descriptor` of a connected socket without TLS to enable `tryWrite`.
+   * `usesDataEvents` means that the socket was created without `onread` and emits 'data' events.
+   * Pass the `descriptor` of a connected socket without TLS to enable `tryWrite`.
    */
-  attach(socket: Socket, isFed: boolean, descriptor = -1): void {
+  attach(socket: Socket, usesDataEvents: boolean, descriptor = -1): void {
     this.#descriptor = descriptor;
     this.#socket = socket;
     socket.on('error', (error) => this.fail(error));
@@ -217,11 +217,11 @@ export class NodeLink implements Link {
       this.#reportEnd();
     });
     socket.on('close', () => {
-      this.#isGone = true;
+      this.#isDestroyed = true;
       this.#rest = undefined;
       this.#guarded(() => this.#owner?.closed(this.#error));
     });
-    if (isFed) socket.on('data', (chunk: Uint8Array) => this.#feed(chunk));
+    if (usesDataEvents) socket.on('data', (chunk: Uint8Array) => this.#feed(chunk));
     const early = this.#early;
     this.#early = [];
     for (const action of early) action();
@@ -231,7 +231,7 @@ export class NodeLink implements Link {
   opened(addresses: Partial<LinkAddresses>): void {
     this.localPort = addresses.localPort ?? 0;
     this.remoteAddress = plainAddress(addresses.remoteAddress ?? this.remoteAddress);
-    if (!this.#isGone) this.#guarded(() => this.#owner?.opened?.(this));
+    if (!this.#isDestroyed) this.#guarded(() => this.#owner?.opened?.(this));
   }
 
   /** Starts reading, unless the owner has paused the link. */
@@ -241,7 +241,7 @@ export class NodeLink implements Link {
   }
 
   #isReading(): boolean {
-    return !this.#isPaused && !this.#isParked && !this.#isGone;
+    return !this.#isPaused && !this.#isParked && !this.#isDestroyed;
   }
 
   #receive(length: number): void {
@@ -263,7 +263,7 @@ export class NodeLink implements Link {
       rest = rest.subarray(length);
       this.#receive(length);
     }
-    if (this.#isReading() || this.#isGone) return;
+    if (this.#isReading() || this.#isDestroyed) return;
     if (rest.byteLength > 0) this.#rest = rest;
     this.#socket?.pause();
   }
@@ -298,7 +298,7 @@ export class NodeLink implements Link {
 
   #buffer(): Uint8Array {
     let buffer: Uint8Array | undefined;
-    if (!this.#isGone) {
+    if (!this.#isDestroyed) {
       this.#guarded(() => {
         buffer = this.#owner?.buffer();
       });

@@ -92,18 +92,18 @@ class NodeNetwork implements Network {
     const addresses = { remoteAddress: host, remotePort: port, localAddress: '', localPort: 0 };
     const link = new NodeLink(addresses, this.#log, this.#bursts);
     link.own(owner);
-    const isFed = tls !== undefined || !this.#readsInPlace;
+    const usesDataEvents = tls !== undefined || !this.#readsInPlace;
     let socket: net.Socket;
     if (tls !== undefined) {
       socket = loadTls().connectWithTls(options, tls).setNoDelay();
     } else {
-      const onread = isFed ? {} : { onread: link.onRead };
+      const onread = usesDataEvents ? {} : { onread: link.onRead };
       socket = new net.Socket({ allowHalfOpen: true, ...onread } as net.SocketConstructorOpts);
       const { sharedLookup }: typeof import('./host-names') = require('./host-names');
       socket.connect({ host, port, noDelay: true, lookup: sharedLookup });
     }
     this.#release(socket);
-    link.attach(socket, isFed);
+    link.attach(socket, usesDataEvents);
     socket.once(tls === undefined ? 'connect' : 'secureConnect', () => {
       if (tls !== undefined && this.#readsInPlace) loadTls().decryptIntoSharedMemory(socket, link);
       link.opened(addressesOf(socket) ?? {});

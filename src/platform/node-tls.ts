@@ -13,9 +13,9 @@ import { sharedLookup } from './host-names';
 import {
   allowPartialTrustChain,
   decryptInto,
-  knowsSocketBelow,
-  socketBelow,
+  hasUnderlyingSocket,
   stopReadingAhead,
+  underlyingSocket,
 } from './node-internals';
 import type { NodeLink } from './node-link';
 import type { ConnectOptions, TlsSettings } from './platform';
@@ -35,7 +35,7 @@ export class TlsAcceptor {
   #settings: TlsSettings;
   #server: tls.Server;
   readonly #links = new WeakMap<Socket, NodeLink>();
-  readonly #sharesServer = knowsSocketBelow(tls);
+  readonly #sharesServer = hasUnderlyingSocket(tls);
 
   /** `current` returns another object if the settings have changed. */
   constructor(
@@ -74,7 +74,7 @@ export class TlsAcceptor {
     });
     if (settings.ca !== undefined) allowPartialTrustChain(server);
     server.on('secureConnection', (socket) => {
-      const link = this.#linkOf(only ?? socketBelow(socket));
+      const link = this.#linkOf(only ?? underlyingSocket(socket));
       if (link === undefined) return;
       const { authorized, authorizationError } = socket;
       const weakness =
@@ -102,7 +102,7 @@ export class TlsAcceptor {
     server.on('tlsClientError', (error, socket) => {
       const { authorizationError } = socket;
       const failure = authorizationError ? withCode(authorizationError) : error;
-      const below = only ?? socketBelow(socket);
+      const below = only ?? underlyingSocket(socket);
       // Load balancers check whether the port is open, without sending anything.
       const isCheck = below?.bytesRead === 0;
       this.#linkOf(below)?.handshakeFailed(isCheck ? undefined : failure);

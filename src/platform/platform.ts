@@ -104,7 +104,7 @@ export interface Disk {
   readonly descriptorLimit: number;
   /** Whether a read can have to wait for the disk. Then the files have `load`. */
   readonly hasPageCache?: boolean | undefined;
-  /** Of the fsyncs of files. Only real disks have it. */
+  /** The durations of fsyncs. Only real disks have it. */
   readonly syncDurations?: Readonly<SyncDurations> | undefined;
   /**
    * The absolute form of a path on this disk. Use it instead of `node:path`: the real disk follows
@@ -299,7 +299,7 @@ export interface TlsSettings {
   readonly maxVersion?: TlsVersion;
   /** Names of cipher suites, separated by colons. */
   readonly ciphers?: string;
-  /** Whether clients are asked for a certificate. If they have one, it must be valid. */
+  /** Whether the server requests a client certificate. If they have one, it must be valid. */
   readonly requestCert?: boolean;
   /** With `requestCert`, whether clients must have a certificate. */
   readonly rejectUnauthorized?: boolean;

@@ -9,7 +9,7 @@ import { systemErrorCode } from '../base/system-error';
  * value.
  */
 export interface ProcessUsage {
-  /** Since 1970. */
+  /** Milliseconds since 1970. */
   readonly startedAtMs: number;
   readonly cpuMs: number;
   readonly residentBytes: number;

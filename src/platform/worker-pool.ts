@@ -31,9 +31,9 @@ interface Job extends Requester {
 export class WorkerPool {
   readonly #smallJobs = new FairQueue<Job>();
   readonly #largeJobs = new FairQueue<Job>();
-  /** It runs many jobs, and caches what they have parsed. */
+  /** This process runs many jobs, and caches what they have parsed. */
   #smallWorker: WorkerProcess | undefined;
-  /** Each job gets a new one, so that its result does not depend on earlier jobs. */
+  /** Each job gets a new process, so that its result does not depend on earlier jobs. */
   #largeWorker: WorkerProcess | undefined;
   #hasSmallJob = false;
   #idleTimer: Timer | undefined;

@@ -72,13 +72,13 @@ export class PatternBudget {
 
 interface MatchInput {
   readonly source: string;
-  readonly texts: readonly string[];
+  readonly strings: readonly string[];
 }
 
 /** Returns for each string whether the pattern matches it. */
 export const matchTask = {
   name: 'match-pattern',
-  work: ({ source, texts }: MatchInput): boolean[] => texts.map(compilePattern(source).matches),
+  work: ({ source, strings }: MatchInput): boolean[] => strings.map(compilePattern(source).matches),
 } as const;
 
 /**
@@ -88,13 +88,13 @@ export const matchTask = {
  */
 export async function matchAll(
   pattern: Pattern,
-  texts: readonly string[],
+  strings: readonly string[],
   run: (input: MatchInput) => Promise<readonly boolean[]>,
 ): Promise<boolean[]> {
   const parts: string[][] = [];
   let allSteps = 0;
   let partSteps = Infinity;
-  for (const text of texts) {
+  for (const text of strings) {
     const steps = stepsOf(pattern, text);
     allSteps += steps;
     if (steps > STEPS_PER_TEXT || allSteps > OFFLOADED_STEPS) throw tooCostly();
@@ -106,7 +106,7 @@ export async function matchAll(
     partSteps += steps;
   }
   const results: (readonly boolean[])[] = [];
-  for (const part of parts) results.push(await run({ source: pattern.source, texts: part }));
+  for (const part of parts) results.push(await run({ source: pattern.source, strings: part }));
   return results.flat();
 }
 

@@ -359,7 +359,7 @@ export class RaftClient<R> {
         log.truncateTo(operation.offset);
         return;
       case 'flush':
-        // So that one fsync covers all records that this event leads to.
+        // This lets one fsync cover all records that result from this event.
         this.#options.platform.clock.afterTurn(() => this.#flush());
         return;
       case 'begin-snapshot':

@@ -1,4 +1,4 @@
-/** What a member of the quorum has done since startup, for metrics. */
+/** Counters of a quorum member since startup, for metrics. */
 import type { Offset } from '../base/ids';
 
 export class RaftCounters {

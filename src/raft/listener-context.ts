@@ -1,5 +1,5 @@
 /**
- * Tells the listener what it does not know yet: the leader, the latest snapshot, then every
+ * Delivers updates to the listener: the leader, the latest snapshot, then every
  * committed batch once and in order. It delivers the log in slices, so that other work can run in
  * between.
  */
@@ -16,7 +16,7 @@ import type { RaftClientOptions } from './options';
 /** How much of the log is read and delivered at a time. */
 const SLICE_BYTES = 1024 * 1024;
 
-/** The end of what was delivered, as a snapshot names it. */
+/** The end of the delivered records, in the form of a snapshot id. */
 export interface Delivered {
   readonly end: OffsetAndEpoch;
   readonly lastTimestampMs: WallMs;
@@ -53,7 +53,7 @@ export class ListenerContext<R> {
     return { end, lastTimestampMs: this.#lastTimestampMs };
   }
 
-  /** Whether there is something that the listener does not know. */
+  /** Whether there is anything to deliver to the listener. */
   get hasUpdates(): boolean {
     const highWatermark = this.#raft.highWatermark ?? 0;
     return (

@@ -40,7 +40,7 @@ export interface AlterPartitionManagerOptions {
   readonly brokerEpoch: () => BrokerEpoch;
 }
 
-/** Same as in Kafka. */
+/** The same value as in Kafka. */
 const RETRY_MS = 50;
 /** Keeps a request far below the controller's `ottla.request.max.items`. */
 const MAX_PER_REQUEST = 2000;

@@ -43,7 +43,7 @@ export interface FetchRequestPartition extends FetchPartitionKey {
   readonly highWatermark: bigint;
 }
 
-/** What decides whether the response must contain a partition. */
+/** The fields that decide whether the response must contain a partition. */
 export interface FetchResponsePartition {
   readonly errorCode: number;
   readonly highWatermark: Offset;

@@ -36,7 +36,7 @@ interface Listener {
   readonly isInterested: (changes: Changes) => boolean;
 }
 
-/** What a delayed operation gets from one partition. */
+/** Links a delayed operation to one partition that it watches. */
 interface Watch {
   readonly operation: DelayedOperation;
   readonly watchers: Watchers;

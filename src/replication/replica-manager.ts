@@ -37,7 +37,7 @@ import type { Purgatory } from './purgatory';
 import { ReplicationQuotaManager } from './quota-manager';
 import { ReplicaMoves } from './replica-moves';
 
-/** What a broker needs only if other brokers have replicas too. */
+/** Dependencies that a broker needs only if other brokers have replicas too. */
 export interface ReplicaManagerCluster {
   readonly controller: ControllerLink;
   /** The epoch of this broker's registration; -1 = not registered yet. */

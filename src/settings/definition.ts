@@ -1,6 +1,7 @@
 /**
- * What a setting is: its name, type, default and valid values, and how its value is parsed. The
- * tables of broker, topic, group and client-metrics settings consist of these definitions.
+ * The definition of a setting: its name, type, default and valid values, and how its value is
+ * parsed. The tables of broker, topic, group and client-metrics settings consist of these
+ * definitions.
  */
 import { invariant } from '../base/invariant';
 
@@ -22,9 +23,9 @@ export type SettingType = keyof typeof SETTING_TYPES;
 /** A `long` is a bigint, because a number cannot represent every long. */
 export type SettingValue = boolean | string | number | bigint | readonly string[] | null;
 
-/** Which values are valid, apart from their type. */
+/** The constraints on a value, apart from its type. */
 export type ValidValues =
-  /** Both limits are valid values. */
+  /** Both limits are inclusive. */
   | { readonly kind: 'range'; readonly min: number; readonly max?: number }
   | { readonly kind: 'one-of'; readonly values: readonly string[]; readonly anyCase?: true }
   /** A list of some of `values`; if `values` is empty, any list. */
@@ -204,11 +205,11 @@ export class SettingsTable<S extends SettingDefinition = SettingDefinition> {
     return this.#byName.has(name);
   }
 
-  /** The values of all settings: from `texts`, or the defaults. Ignores unknown names. */
-  parse(texts: ReadonlyMap<string, string>): SettingValues | SettingProblem {
+  /** The values of all settings: from `rawValues`, or the defaults. Ignores unknown names. */
+  parse(rawValues: ReadonlyMap<string, string>): SettingValues | SettingProblem {
     const values = new Map<string, SettingValue>();
     for (const definition of this.definitions) {
-      const text = texts.get(definition.name) ?? definition.default;
+      const text = rawValues.get(definition.name) ?? definition.default;
       const value = text === null ? null : this.#parsed(definition, text);
       if (isSettingProblem(value)) return value;
       values.set(definition.name, value);

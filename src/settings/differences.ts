@@ -5,7 +5,7 @@
  */
 import type { BrokerSettingName } from './broker-settings';
 
-type Texts = ReadonlyMap<string, string>;
+type Properties = ReadonlyMap<string, string>;
 
 export interface Difference {
   /** What Apache Kafka 4.4 does. */
@@ -14,7 +14,7 @@ export interface Difference {
   readonly ottla: string;
 }
 
-/** What a node is used for. Each use also gets the defaults of those before it. */
+/** What a node is used for. Each entry inherits the defaults of the ones before it. */
 const USES = ['development', 'tests', 'tests with one broker in memory'] as const;
 export type Use = (typeof USES)[number];
 
@@ -94,11 +94,11 @@ export const FAST_DEFAULTS: readonly FastDefault[] = [
 ];
 
 /** For code that has only the properties of a node. Other code calls `Settings.isLenient`. */
-export const isStrict = (properties: Texts): boolean =>
+export const isStrict = (properties: Properties): boolean =>
   properties.get('ottla.strict')?.trim().toLowerCase() === 'true';
 
 /** Adds the defaults that `properties` does not override. A strict node gets none. */
-export function withFastDefaults(properties: Texts, use: Use): Texts {
+export function withFastDefaults(properties: Properties, use: Use): Properties {
   if (isStrict(properties)) return properties;
   const rows = FAST_DEFAULTS.filter((row) => USES.indexOf(row.use) <= USES.indexOf(use));
   return new Map([...rows.map(({ setting, value }) => [setting, value] as const), ...properties]);
@@ -221,7 +221,7 @@ export const LENIENCIES = {
 
 export type Leniency = keyof typeof LENIENCIES;
 
-/** These stay in a strict node. `reason` says why. */
+/** Differences that remain in strict mode. `reason` says why. */
 export const PERMANENT_DIFFERENCES = {
   reset: {
     kafka: 'There is no reset.',

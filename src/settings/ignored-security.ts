@@ -73,7 +73,7 @@ const BUILT_IN = new Map<string, readonly string[]>([
   ['ssl.trustmanager.algorithm', ['PKIX', 'SunPKIX', 'SunX509', 'X509', 'X.509']],
 ]);
 
-/** Without these, a node starts and accepts more than the operator wants. */
+/** If one of these is ignored, the node starts but is less secure than the operator intends. */
 const PROTECTIONS = [
   ...BUILT_IN.keys(),
   'authorizer.class.name',
@@ -101,7 +101,7 @@ const WITH_PROTOCOL = [
   'security.inter.broker.protocol',
 ];
 const SECURE_PROTOCOL = /(^|[,:])\s*(SASL_SSL|SASL_PLAINTEXT|SSL)\s*(:\/\/|,|$)/i;
-/** Kafka has no such switches, but people expect them. */
+/** Kafka has no such switches, but users expect them. */
 const SWITCH = /^(?=.*enable)(enable\.)?(sasl|ssl|tls|acls?|auth\w*)(\.enabled?)?$/i;
 const MAX_TYPOS = 2;
 
@@ -131,7 +131,7 @@ export function ignoredSecurityProblem(
   return fix && `${name} would have no effect, but it is meant to protect the node: ${fix}.`;
 }
 
-/** Whether the node would behave the same with the right name. Then the wrong one does no harm. */
+/** Whether the node would behave the same if the name were spelled correctly. */
 function isHarmless(meant: string, value: string, others: Properties | undefined): boolean {
   // It requires client certificates, and a listener with SASL does not inherit it.
   if (meant === 'ssl.client.auth') return value.toLowerCase() === 'none';

@@ -149,8 +149,8 @@ function derive(endpoint: Endpoint, localHost: () => string): Endpoint {
 }
 
 function advertisedEndpoints(settings: Settings): ReadonlyMap<string, Endpoint> {
-  const texts = settings.get('advertised.listeners') ?? [];
-  const endpoints = texts.map((text) => parseEndpoint('advertised.listeners', text));
+  const entries = settings.get('advertised.listeners') ?? [];
+  const endpoints = entries.map((text) => parseEndpoint('advertised.listeners', text));
   for (const { host } of endpoints) {
     // As in Kafka, an empty host means this machine.
     if (host !== '' && isWildcardAddress(host)) {

@@ -50,12 +50,12 @@ export class Settings {
   readonly propertiesAndOldDefaults: Properties;
   readonly nodeId: NodeId;
   readonly roles: readonly Role[];
-  /** What dynamic settings may name. */
+  /** The files, providers and URLs that dynamic settings may use. */
   readonly limits: DynamicLimits;
   readonly #values = new Map<string, SettingValue>();
   readonly #sources: SecretSources | undefined;
-  /** As the metadata image has them. */
-  #givenDynamic: readonly Properties[] = [];
+  /** The dynamic settings as they are in the metadata image. */
+  #rawDynamic: readonly Properties[] = [];
   /** Without placeholders, and without the rejected ones. */
   #dynamic: readonly Properties[] = [];
   #rejected: ReadonlyMap<string, string> = new Map();
@@ -133,11 +133,11 @@ export class Settings {
    * one in `rejectedDynamic`. Returns false if they are the same objects as in the last call.
    */
   applyDynamic(ofBroker: Properties, ofCluster: Properties): boolean {
-    const [lastOfBroker, lastOfCluster] = this.#givenDynamic;
+    const [lastOfBroker, lastOfCluster] = this.#rawDynamic;
     if (lastOfBroker === ofBroker && lastOfCluster === ofCluster) return false;
-    this.#givenDynamic = [ofBroker, ofCluster];
+    this.#rawDynamic = [ofBroker, ofCluster];
     const rejected = new Map<string, string>();
-    this.#dynamic = this.#givenDynamic.map((given) => this.limits.accept(given, rejected));
+    this.#dynamic = this.#rawDynamic.map((given) => this.limits.accept(given, rejected));
     this.#rejected = rejected;
     for (const definition of UPDATABLE) {
       const text = this.#dynamicText(definition.name);

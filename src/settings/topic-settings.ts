@@ -76,7 +76,7 @@ const ROWS = [
     'The maximum size of a record batch that producers can write, after compression.',
     { valid: atLeast(0) }),
   int('max.decompressed.message.bytes', defaultFromBroker('max.decompressed.message.bytes'),
-    'medium', 'The size of the largest record in a compressed batch, before compression. Larger ' +
+    'medium', 'The maximum size of a record in a compressed batch, before compression. Larger ' +
     'records are rejected, and stop compaction and lookups by timestamp.',
     { valid: between(1, 2_147_483_639) }),
   int('index.interval.bytes', defaultFromBroker('log.index.interval.bytes'), 'medium',
@@ -94,7 +94,7 @@ const ROWS = [
   long('file.delete.delay.ms', defaultFromBroker('log.segment.delete.delay.ms'), 'medium',
     'How long the files of a deleted segment stay on disk.', { valid: atLeast(0) }),
   double('min.cleanable.dirty.ratio', defaultFromBroker('log.cleaner.min.cleanable.ratio'),
-    'medium', 'The share of a log that must be new before the log is compacted again.',
+    'medium', 'The fraction of a log that must be dirty before it is compacted again.',
     { valid: between(0, 1) }),
   list('cleanup.policy', defaultFromBroker('log.cleanup.policy'), 'medium',
     'What happens to old records: `delete` deletes old segments, `compact` keeps the newest ' +
@@ -179,22 +179,22 @@ type TopicSettingValue<N extends TopicSettingName> = ValueOf<Extract<Row, { read
 export const TOPIC_SETTINGS = new SettingsTable<SettingDefinition>(ROWS);
 const TOPIC_SETTINGS_2_4 = new SettingsTable<SettingDefinition>([...ROWS, ...OLD_ROWS]);
 
-type Texts = ReadonlyMap<string, string>;
+type RawValues = ReadonlyMap<string, string>;
 
 /** The topic settings that clients see if the properties of the broker are these. */
-export const topicSettingsOf = (brokerProperties: Texts): SettingsTable =>
+export const topicSettingsOf = (brokerProperties: RawValues): SettingsTable =>
   brokerProperties.has('ottla.compatibility.level') ? TOPIC_SETTINGS_2_4 : TOPIC_SETTINGS;
 
 /** Where the value of a topic setting can come from. The first one that has a value applies. */
 export interface TopicSettingLayers {
   /** Set for the topic. */
-  readonly topic?: Texts;
+  readonly topic?: RawValues;
   /** Dynamic settings of one broker. */
-  readonly broker?: Texts;
+  readonly broker?: RawValues;
   /** Dynamic settings of all brokers. */
-  readonly cluster?: Texts;
+  readonly cluster?: RawValues;
   /** The properties of the broker. */
-  readonly static?: Texts;
+  readonly static?: RawValues;
 }
 
 /** The current settings of one topic. */
@@ -235,12 +235,12 @@ export function findTopicSetting(
 
 function inherited(
   { synonyms }: SettingDefinition,
-  texts: Texts | undefined,
+  rawValues: RawValues | undefined,
   source: SettingSource,
 ) {
-  if (texts === undefined || synonyms === undefined) return undefined;
+  if (rawValues === undefined || synonyms === undefined) return undefined;
   for (const synonym of synonyms) {
-    const text = texts.get(synonym.name);
+    const text = rawValues.get(synonym.name);
     if (text === undefined) continue;
     if (source !== 'staticBroker' && !isValidForBrokers(synonym.name, text)) continue;
     return { value: synonymValue(synonym, text), source };
@@ -259,9 +259,9 @@ function isValidForBrokers(name: string, text: string): boolean {
  * the change, `brokerProperties` provide the values of settings that the topic does not have.
  */
 export function validateTopicSettings(
-  topic: Texts,
-  existing: Texts,
-  brokerProperties: Texts,
+  topic: RawValues,
+  existing: RawValues,
+  brokerProperties: RawValues,
 ): SettingProblem | undefined {
   const table = TOPIC_SETTINGS_2_4;
   // This is the row `removed-topic-settings` in `differences.ts`.
@@ -269,14 +269,14 @@ export function validateTopicSettings(
   for (const name of topic.keys()) {
     if (!known.has(name)) return invalidSetting(`Unknown topic config name: ${name}`);
   }
-  const texts = new Map<string, string>();
+  const rawValues = new Map<string, string>();
   for (const definition of table.definitions) {
     // `parse` knows the defaults.
     const value =
       topic.get(definition.name) ?? inherited(definition, brokerProperties, 'staticBroker')?.value;
-    if (typeof value === 'string') texts.set(definition.name, value);
+    if (typeof value === 'string') rawValues.set(definition.name, value);
   }
-  const values = table.parse(texts);
+  const values = table.parse(rawValues);
   if (isSettingProblem(values)) return values;
   return compactionLagProblem(values) ?? remoteStorageProblem(values, existing);
 }
@@ -292,7 +292,10 @@ function compactionLagProblem(values: SettingValues): SettingProblem | undefined
 }
 
 /** ottla has no remote storage, so it responds like a Kafka broker on which it is disabled. */
-function remoteStorageProblem(values: SettingValues, existing: Texts): SettingProblem | undefined {
+function remoteStorageProblem(
+  values: SettingValues,
+  existing: RawValues,
+): SettingProblem | undefined {
   if (values.get('remote.storage.enable') === true) {
     return invalidSetting(
       'Tiered Storage functionality is disabled in the broker. ' +

@@ -1,4 +1,4 @@
-/** What all logs of a broker share: the platform, caches, and limits. */
+/** The context that all logs of a broker share: the platform, caches, and limits. */
 import type { Offset } from '../base/ids';
 import type { WallMs } from '../base/times';
 import type { Clock, Disk, Logger, LogId, Random } from '../platform/platform';

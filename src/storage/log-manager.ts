@@ -525,7 +525,7 @@ export class LogManager {
     return path;
   }
 
-  /** An older log with the same name must not get in the way of a new one, nor its checkpoints. */
+  /** Removes the files and checkpoint entries of an older log with the same name. */
   #removeLeftovers(dir: LogDir, path: string, partition: TopicPartition): void {
     if (this.#context.disk.exists(path)) {
       const stray = this.#rename(dir, path, partition, 'stray');

@@ -34,7 +34,7 @@ test('it accepts exactly the strings that JSON.parse accepts', () => {
   expect(differing).toEqual([]);
 });
 
-test('numbers keep their digits, and keys their order and repetitions', () => {
+test('numbers keep their digits, and keys keep their order and duplicates', () => {
   const source = '{"a": {"2": 9223372036854775807, "1": [1.10, {}], "1": "x"}, "b/~": [0, 1e400]}';
   const at = (...path: (string | null)[]) =>
     Array.from(jsonAt(source, path), ({ text }) => compactJson(text));
@@ -69,6 +69,6 @@ test('numbers compare exactly, however they are written', () => {
   expect(compareNumbers('007', '7')).toBeNaN();
 });
 
-test('deep nesting is an error of syntax, not of the stack', () => {
+test('deep nesting is a syntax error, not a stack overflow', () => {
   expect(() => [...jsonTokens('['.repeat(1e6))]).toThrow('at most 1000 levels');
 });

@@ -1,4 +1,4 @@
-/** Long work gives up the event loop, and has the same result as if it ran at once. */
+/** Long work yields to the event loop, and has the same result as if it ran at once. */
 import { eachInTurns, sortInTurns } from '../../src/base/steps';
 
 /** `work` stands for 0.1 ms. */
@@ -24,19 +24,19 @@ function testClock() {
 
 const numbers = (length: number) => Array.from({ length }, (_, index) => index);
 
-test('small work waits for no turn', async () => {
+test('short work does not wait for the next turn', async () => {
   const clock = testClock();
   expect(await eachInTurns(clock, numbers(10), clock.work)).toEqual(numbers(10));
   expect(clock.turns).toBe(0);
 });
 
-test('a long loop gives up the event loop before it has used half of its 10 ms', async () => {
+test('a long loop yields to the event loop before it has used half of its 10 ms', async () => {
   const clock = testClock();
   expect(await eachInTurns(clock, numbers(1000), clock.work)).toEqual(numbers(1000));
   expect(clock.longestMs).toBeLessThan(5);
 });
 
-test('a long loop also gives up the event loop while the clock stands still', async () => {
+test('a long loop also yields to the event loop while the clock stands still', async () => {
   const clock = testClock();
   await eachInTurns(clock, numbers(10_000), String);
   expect(clock.turns).toBeGreaterThanOrEqual(5);

@@ -47,7 +47,7 @@ const failureOf = async (promise: Promise<unknown>): Promise<unknown> => {
 const metadata = { topics: null };
 const answer = (name: string) => ({ brokers: [], controllerId: 1, clusterId: name, topics: [] });
 
-test('several requests can be under way, and each gets its own response', async () => {
+test('several requests can be in flight, and each gets its own response', async () => {
   const channel = await connect();
   const first = channel.request(Metadata, 5, metadata);
   const second = channel.request(Metadata, 9, metadata);

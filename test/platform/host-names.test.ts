@@ -2,7 +2,7 @@
 import dns from 'node:dns';
 import { sharedLookup } from '../../src/platform/host-names';
 
-test('connections share a lookup while it is under way, and never an old result', () => {
+test('connections share a lookup while it is in progress, and never an old result', () => {
   const pending: ((error: null, address: string) => void)[] = [];
   const start = (_host: string, _options: object, done: (typeof pending)[0]) => pending.push(done);
   const spy = jest.spyOn(dns, 'lookup').mockImplementation(start as never);

@@ -111,7 +111,7 @@ describe('a recurring condition', () => {
   });
 });
 
-test('clients that invent kinds of an error neither flood the log nor hide other events', () => {
+test('clients that cause many kinds of an error neither flood the log nor hide other events', () => {
   const events: string[] = [];
   const log = createLogger((_level, event) => void events.push(event), new ManualClock());
   for (let user = 0; user < 1000; user++) log.warnOncePerMinute('login', {}, `${user}`);

@@ -95,7 +95,7 @@ test('a listener opens its port without `listen`', async () => {
 onUnix.each([
   ['without TLS', undefined],
   ['with TLS', SERVER],
-])('a connection %s receives bytes past the stream', async (_name, settings) => {
+])('a connection %s receives bytes without the stream', async (_name, settings) => {
   const { client, seen } = await connected(settings);
   const slowWay = jest.spyOn(net.Socket.prototype, 'push');
   client.write('b');
@@ -153,7 +153,7 @@ test("cached code runs in the context of Jest's test file", () => {
   expect(loadWithCache('./bundle.js', options)).toBe(Array);
 });
 
-describe('without the private parts', () => {
+describe('without the internals of Node.js', () => {
   test('a server is left to `listen`', () => {
     const server = Object.assign(net.createServer(), { _listen2: undefined }) as net.Server;
     expect(privateNode.tryFastListen(server, HOST, 0, 1)).toBe(false);

@@ -230,7 +230,7 @@ describe.each(['TLSv1.2', 'TLSv1.3'] as const)('with %s', (maxVersion) => {
     ['server', 'received'],
     ['client', 'opened'],
     ['client', 'received'],
-  ])('the %s can destroy its link in `%s`, and hears nothing more', async (side, moment) => {
+  ])('the %s can destroy its link in `%s`, and gets no more callbacks', async (side, moment) => {
     const calls: Record<string, string[]> = { server: [], client: [] };
     const ownerOf = (name: string, linkOf: () => Link): LinkOwner => {
       const note = (call: string): void => {

@@ -54,7 +54,7 @@ test('writes stay on the event loop for a while if nothing else came during the 
   expect(answers.indexOf(true)).toBe(WRITES_AFTER_SOLO_LIMIT);
 });
 
-test('real writes reach their places, also while fsyncs occupy the threads', async () => {
+test('real writes go to the right positions, even while fsyncs occupy the threads', async () => {
   const dir = mkdtempSync(join(os.tmpdir(), 'ottla-threads-'));
   const file = nodeDisk(undefined, false).open(join(dir, 'file'), 'create');
   try {

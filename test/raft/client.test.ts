@@ -192,7 +192,7 @@ test.each([
   '{"data_version":7}',
   '{"data_version":1,"leaderId":1,"votedId":-1,"leaderEpoch":"one"}',
 ])(
-  'a corrupt quorum-state file (%j) makes the start fail with an error that names the file',
+  'a corrupt quorum-state file (%j) makes startup fail with an error that names the file',
   async (bytes) => {
     const world = new TestWorld();
     const disk = memoryDisk();

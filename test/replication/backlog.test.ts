@@ -11,7 +11,7 @@ function setUp() {
   return { backlog, done, turns, runTurn: () => turns.shift()?.() };
 }
 
-test('jobs without hurry run one in each turn, or when somebody needs them', () => {
+test('low-priority jobs run one per turn, or when they are needed', () => {
   const { backlog, done, turns, runTurn } = setUp();
   expect(done).toEqual([]);
   backlog.runNow('state', 2);
@@ -23,7 +23,7 @@ test('jobs without hurry run one in each turn, or when somebody needs them', () 
   expect(turns).toEqual([]);
 });
 
-test('jobs without hurry do not slow down the others', () => {
+test('low-priority jobs do not slow down the others', () => {
   const { backlog, done, runTurn } = setUp();
   for (let index = 0; index < 150; index++) backlog.add('orders', index, () => done.push(index));
   runTurn();

@@ -263,7 +263,7 @@ describe('a replica in an unreadable directory, before the controller has learne
   });
 });
 
-test('if a stray log cannot be set aside, its directory goes offline and the node keeps running', async () => {
+test('if a stray log cannot be renamed, its directory goes offline and the node keeps running', async () => {
   const disk = memoryDisk();
   const broker = await TwoDirs.start(disk);
   await broker.publish(created(OLD, A));

@@ -253,7 +253,7 @@ test("a follower behind the leader's log start offset starts again from there", 
   expect(cluster.isrOf('t')).toEqual([1, 2]);
 });
 
-test("followers take over the log start offset, which raises the leader's low watermark", async () => {
+test("followers adopt the log start offset, which raises the leader's low watermark", async () => {
   const cluster = await ReplicaCluster.start(2);
   cluster.createTopic('t', [{ replicas: [1, 2] }]);
   await cluster.world.advance(50);

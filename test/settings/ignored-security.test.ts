@@ -45,7 +45,7 @@ test.each([
   ['listener.name.sasl.ssl.ssl.client.auth', 'required'],
   ['listener.name.a.b.c.ssl.client.auth', 'required'],
   ['listener.clients.ssl.client.auth', 'required'],
-])('%s=%s prevents the start', async (name, value) => {
+])('%s=%s prevents startup', async (name, value) => {
   await expect(WholeNode.start({ [name]: value })).rejects.toThrow(name);
 });
 
@@ -71,7 +71,7 @@ test.each(['KAFKA_TLS_CLIENT_AUTH', 'KAFKA_SSL_CLIENTAUTH'])(
   },
 );
 
-describe('a protection with a wrong name', () => {
+describe('a misspelled security setting', () => {
   const log = createLogger(() => undefined);
   const setup = async (variables: NodeJS.ProcessEnv) =>
     checkSettings(new Settings(await propertiesOf({ env: true }, variables, log)));
@@ -129,7 +129,7 @@ describe('a protection with a wrong name', () => {
   });
 });
 
-test('ssl.client.auth for a listener that no node has prevents the start of a node with TLS', () => {
+test('ssl.client.auth for a listener that no node has prevents a node with TLS from starting', () => {
   const check = (listener: string, protocol: string) => () => {
     const properties = {
       'process.roles': 'broker,controller',

@@ -267,7 +267,7 @@ describe('several directories', () => {
     expect([again.get('a', 0)?.endOffset, again.get('a', 1)?.endOffset]).toEqual([3, 2]);
   });
 
-  test('with the same partition and topic id keep both logs, until one is set aside', async () => {
+  test('with the same partition and topic id keep both logs, until one is marked as stray', async () => {
     const host = await new Host().format('/d', '/e');
     const logs = await host.open('/d', '/e');
     logs.create(ORDERS, TOPIC_ID, DIRECTORY_ID);
@@ -380,7 +380,7 @@ describe('several directories', () => {
   });
 });
 
-describe('a log directory that somebody removes while the broker is running', () => {
+describe('a log directory that is removed while the broker is running', () => {
   const REMOVALS: Readonly<Record<string, (disk: Disk) => unknown>> = {
     completely: (disk) => disk.removeDir('/d'),
     'and creates again, empty': (disk) => {
@@ -478,7 +478,7 @@ describe('a log whose partition.metadata is missing or corrupt', () => {
   };
 
   describe.each(Object.entries(DAMAGE))('(%s)', (_how, damage) => {
-    test('stops the start after a clean shutdown and stays unchanged', async () => {
+    test('prevents startup after a clean shutdown and stays unchanged', async () => {
       const host = await new Host().format('/d');
       const logs = await host.open('/d');
       fill(logs.create(ORDERS, TOPIC_ID), 3);
@@ -494,7 +494,7 @@ describe('a log whose partition.metadata is missing or corrupt', () => {
       expect(namesIn(host.disk, '/d/orders-0')).toEqual(names);
     });
 
-    test('stops the start after a crash if the log was flushed', async () => {
+    test('prevents startup after a crash if the log was flushed', async () => {
       const host = await new Host().format('/d');
       const logs = await host.open('/d');
       const log = logs.create(ORDERS, TOPIC_ID);
@@ -521,7 +521,7 @@ describe('a log whose partition.metadata is missing or corrupt', () => {
 });
 
 describe('a deleted log', () => {
-  test('does not affect the others if somebody removed its directory before', async () => {
+  test('does not affect the others if its directory was already removed', async () => {
     const host = await new Host().format('/d');
     const logs = await host.open('/d');
     const [removed, other] = [0, 1].map((partition) =>
@@ -767,7 +767,7 @@ test('a directory that fails during shutdown is recovered at the next startup', 
 });
 
 describe('when too many files are open', () => {
-  test('the start fails instead of ignoring a log', async () => {
+  test('startup fails instead of ignoring a log', async () => {
     const host = await new Host().format('/d');
     const logs = await host.open('/d');
     fill(logs.create(ORDERS, TOPIC_ID), 5);

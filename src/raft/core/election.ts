@@ -32,7 +32,7 @@ import {
 import { checkElectionRequest, isForSelf, isOfThisCluster, WRONG_CLUSTER } from './validation';
 import { describeReplica } from './voter-set';
 
-/** A voter that denied its vote is asked again after one to two times this long. */
+/** A denied vote request is retried after one to two times this delay. */
 const VOTE_RETRY_MS = 100;
 
 /** Returns the deadline for the next call. */

@@ -35,7 +35,7 @@ export interface ProspectiveState {
   readonly voted: ReplicaKey | undefined;
   readonly election: Election;
   readonly electionAtMs: MonotonicMs;
-  /** When to ask the voters again that denied the pre-vote. */
+  /** When to retry the voters that denied the pre-vote. */
   retryAtMs: MonotonicMs;
 }
 
@@ -101,7 +101,7 @@ export const isLost = (election: Election): boolean =>
 export const grantingVoters = (election: Election): NodeId[] =>
   [...election.votes].filter(([, vote]) => vote === 'granted').map(([id]) => id);
 
-/** A voter may change its mind in a pre-vote, so it can be asked again. */
+/** A pre-vote is not binding, so a voter that denied it may grant it later. */
 export function clearRejections(election: Election): void {
   for (const [id, vote] of election.votes) if (vote === 'rejected') election.votes.delete(id);
 }

@@ -26,7 +26,7 @@ const CHECK_QUORUM_FACTOR = 1.5;
 export interface LeaderContact {
   readonly nodeId: NodeId;
   readonly atMs: MonotonicMs;
-  /** Since when it refuses connections, if it does. */
+  /** When it began to refuse connections, if it does. */
   readonly goneAtMs?: MonotonicMs;
 }
 

@@ -1,5 +1,5 @@
 /**
- * What a leader does: commit records, announce itself, and resign. `leader-fetch.ts` serves its
+ * The leader commits records, announces itself, and resigns. `leader-fetch.ts` serves its
  * followers; `leader-state.ts` advances the high watermark.
  */
 import { after, type MonotonicMs } from '../../base/times';
@@ -108,7 +108,7 @@ export function pollResigned(core: Core, state: ResignedState, nowMs: MonotonicM
   }
   if (core.isShuttingDown) return retryAtMs;
   if (nowMs < state.electionAtMs) return Math.min(retryAtMs, state.electionAtMs) as MonotonicMs;
-  // In a new epoch, because in this one our responses would still name this node as the leader.
+  // Use a new epoch, because in this one our responses would still name this node as the leader.
   transitionToUnattached(core, state.epoch + 1, undefined, nowMs);
   return nowMs;
 }

@@ -1,5 +1,5 @@
 /**
- * What the core knows about the log: start and end offset, leader epochs, and snapshots. It
+ * The core's view of the log: start and end offset, leader epochs, and snapshots. It
  * describes the log as it will be when everything in the outbox is done.
  */
 import type { LeaderEpoch, Offset } from '../../base/ids';

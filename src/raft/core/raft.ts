@@ -149,7 +149,7 @@ export class Raft {
     return this.#core.highWatermark;
   }
 
-  /** Since this node started, its log once had everything that the leader knew as committed. */
+  /** Whether the log has reached the leader's high watermark at least once since startup. */
   get isCaughtUp(): boolean {
     return this.#core.isCaughtUp;
   }
@@ -171,7 +171,7 @@ export class Raft {
     return this.#nextTickAtMs;
   }
 
-  /** Everything to do since the last call; undefined if there is nothing. */
+  /** The actions that have accumulated since the last call; undefined if there are none. */
   takeReady(): Ready | undefined {
     const { out } = this.#core;
     const isEmpty =
@@ -273,7 +273,7 @@ export class Raft {
       !selfIsVoter(core) ||
       // Until there is a new leader, the others may need our vote.
       (leaderId !== undefined && leaderId !== core.self.id) ||
-      !mayElectAnother(core)
+      !canElectAnotherLeader(core)
     );
   }
 
@@ -316,7 +316,7 @@ export class Raft {
 /**
  * Whether another voter could still win an election, with our vote and those that are available.
  */
-function mayElectAnother(core: Core): boolean {
+function canElectAnotherLeader(core: Core): boolean {
   const voters = core.history.lastVoters;
   const others = [...voters.keys()].filter(
     (id) => id !== core.self.id && !core.unavailable.has(id),

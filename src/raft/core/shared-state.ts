@@ -91,7 +91,7 @@ export interface LogLine {
   readonly fields: Readonly<Record<string, unknown>>;
 }
 
-/** What the client has to do, strictly in the order of the fields. */
+/** The actions that the client must perform, strictly in the order of the fields. */
 export interface Ready {
   /** Must be durable before anything else happens. */
   readonly electionState: ElectionState | undefined;
@@ -152,7 +152,7 @@ export interface Core {
   state: EpochState;
   /** The highest high watermark that this node has known since it started. */
   highWatermark: Offset | undefined;
-  /** Since this node started, its log once had everything that the leader knew as committed. */
+  /** Whether the log has reached the leader's high watermark at least once since startup. */
   isCaughtUp: boolean;
   /**
    * The end (exclusive) of the committed records that this node has applied. It is reported to the

@@ -259,7 +259,7 @@ function nextElectionAtMs(core: Core, nowMs: MonotonicMs): MonotonicMs {
   return after(nowMs, randomElectionTimeoutMs(core));
 }
 
-/** Changes the state and ends what belongs to the old one. */
+/** Changes the state and cleans up the old one. */
 function transition(core: Core, next: EpochState): void {
   const { state } = core;
   if (state.kind === 'follower' && state.fetchingSnapshot !== undefined && !core.isInstalling) {
@@ -287,7 +287,7 @@ export function setInitialState(
  * In a new cluster, the voter with the lowest id starts an election at once; otherwise all voters
  * would wait for the election timeout. If there is a leader already, the pre-vote finds it.
  */
-function beginsQuorum(core: Core): boolean {
+function startsFirstElection(core: Core): boolean {
   return core.log.endOffset === 0 && Math.min(...core.history.lastVoters.keys()) === core.self.id;
 }
 
@@ -306,7 +306,7 @@ function chooseInitialState(
   });
   if (saved === undefined) {
     const state = unattached(core.log.lastEpoch);
-    return beginsQuorum(core) ? { ...state, electionAtMs: nowMs } : state;
+    return startsFirstElection(core) ? { ...state, electionAtMs: nowMs } : state;
   }
   const { epoch, leaderId, voted } = saved;
   if (epoch < core.log.lastEpoch) {

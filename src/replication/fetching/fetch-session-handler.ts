@@ -31,7 +31,7 @@ export class FetchSessionHandler {
   #epoch = INITIAL_EPOCH;
   /** Everything that the next request fetches, by key. */
   readonly #partitions = new Map<string, FetchPartition>();
-  /** What the leader does not know yet. */
+  /** The changes that have not been sent to the leader yet. */
   #changed = new Map<string, FetchPartition>();
   #forgotten = new Map<string, FetchPartition>();
 

@@ -21,7 +21,7 @@ export class PartitionFetchState {
   readonly key: string;
   readonly partition: Partition;
   readonly followerRole: FollowerRole;
-  /** True while the leader is asked for its log start and end offsets. */
+  /** True while a request for the leader's log start and end offsets is in flight. */
   isFetchingOffsets = false;
   readonly #options: PartitionFetchStateOptions;
   #pausedUntilMs: MonotonicMs | undefined;

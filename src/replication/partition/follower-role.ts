@@ -1,5 +1,5 @@
 /**
- * What a partition does while this broker follows another: it says what to fetch next and applies
+ * The follower role of a partition. It determines what to fetch next and applies
  * the leader's responses to its log. It appends records, truncates where the two logs diverge
  * (KIP-101, KIP-279, KIP-595), or starts again at the leader's log start offset.
  */

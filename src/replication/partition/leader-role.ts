@@ -1,5 +1,5 @@
 /**
- * What a partition does while this broker leads it: records its followers' fetches, advances the
+ * The leader role of a partition. It records its followers' fetches, advances the
  * high watermark, asks the controller for ISR changes and throttles replication (KIP-73).
  */
 import type { BrokerEpoch, NodeId, Offset, Uuid } from '../../base/ids';
@@ -16,7 +16,7 @@ import { type BrokerLiveness, type FollowerFetch, LeaderState } from './leader-s
 import type { PartitionRead } from './reads';
 import type { PartitionSettings } from './settings';
 
-/** What all leaders on this broker share. */
+/** The context that all leaders on this broker share. */
 export interface LeaderContext {
   readonly nodeId: NodeId;
   readonly clock: Pick<Clock, 'monotonicMs'>;

@@ -1,5 +1,5 @@
 /**
- * What only the leader of a partition knows: how far each follower is, which gives the high
+ * The leader's state of a partition: the progress of each follower, which determines the high
  * watermark and the low watermark. Pure: time and the state of other brokers are arguments.
  */
 import type { BrokerEpoch, NodeId, Offset } from '../../base/ids';

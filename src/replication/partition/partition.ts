@@ -42,7 +42,7 @@ import {
 } from './reads';
 import type { PartitionSettings } from './settings';
 
-/** What all partitions on this broker share. */
+/** The context that all partitions on this broker share. */
 export interface PartitionContext extends LeaderContext {
   readonly logger: Logger;
   readonly purgatory: Purgatory;
@@ -380,7 +380,7 @@ export class Partition {
     return isThrottled ? 0 : bytes;
   }
 
-  /** Reads for a follower on another broker, and records how far that follower is. */
+  /** Reads for a follower on another broker, and records its progress. */
   readForFollower(id: NodeId, request: FollowerReadRequest): PartitionRead {
     const errorCode = this.checkLeaderEpoch(request);
     const leaderRole = this.#leaderRole;

@@ -66,8 +66,8 @@ export class Cleaning {
     const { context, writeCheckpoints } = this.#tools;
     segments.cleaning = this;
     try {
-      // Before the flush: a power loss can remove later batches, which makes these the last ones
-      // again.
+      // Do this before the flush, because a power loss can remove later batches, which makes these
+      // the last ones again.
       const producers = this.#log.lastRecordsOfProducers();
       await this.#prepare();
       const endOffset = await this.#collectKeys(new BatchClassifier(this.#log, producers));

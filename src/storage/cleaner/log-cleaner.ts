@@ -57,7 +57,7 @@ export class LogCleaner {
    */
   readonly #memories: WeakRef<SharedArrayBuffer>[] = [];
   #timer: Timer | undefined;
-  /** Undefined before the start. */
+  /** Undefined until `start` is called. */
   #backoffMs: number | undefined;
   /** How many have succeeded. */
   #cleanings = 0;

@@ -11,7 +11,7 @@ const HASH_WORDS = 4;
 const SLOT_WORDS = SLOT_BYTES / 4;
 const SLOT_FLOATS = SLOT_BYTES / 8;
 
-/** What the threads pass to each other. The memory is not copied. */
+/** The form in which threads pass the map to each other. The memory is not copied. */
 export interface SharedOffsetMap {
   readonly memory: SharedArrayBuffer;
   readonly slots: number;

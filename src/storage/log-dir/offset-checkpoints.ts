@@ -72,7 +72,7 @@ export class OffsetCheckpoints {
     } catch (error) {
       if (!(error instanceof CheckpointError)) throw error;
       this.#log.warn('checkpoint is corrupt and ignored', { path, error });
-      // So that the next write replaces it, even if there are no entries.
+      // This makes the next write replace it, even if there are no entries.
       this.#written.set(file, Buffer.alloc(0));
       return undefined;
     }

@@ -311,7 +311,7 @@ export class LogFlusher {
     if (disk.exists(path)) await syncFile(disk, path);
   }
 
-  /** What callers of `flush` get. Unless the log is closed, the log directory goes offline. */
+  /** The error for callers of `flush`. Unless the log is closed, the log directory goes offline. */
   #failureOf(cause: unknown): Error {
     const { context, dir, path } = this.#options;
     crashOnBug(context.clock, cause);

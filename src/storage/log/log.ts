@@ -433,9 +433,7 @@ export class Log implements LogDirListener {
     );
   }
 
-  /**
-   * Writes and flushes everything, so that the next startup can trust it, then closes the files.
-   */
+  /** Flushes everything, so that the next startup can skip recovery, then closes the files. */
   async close(syncAll?: SyncAll): Promise<void> {
     if (this.#state === 'closed') return;
     this.#state = 'closing';
@@ -463,7 +461,7 @@ export class Log implements LogDirListener {
   }
 
   dirFailed(error: StorageError): void {
-    // Not now: the call that found the failure may still use the files.
+    // Defer this, because the call that found the failure may still use the files.
     this.#context.clock.nextTurn(() => {
       this.closeWithoutFlush();
       this.#listener?.failed?.(error);

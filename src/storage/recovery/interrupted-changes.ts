@@ -31,7 +31,7 @@ interface FoundFile extends SegmentFileName {
 }
 
 /**
- * Deletes `.deleted` and `.cleaned` files. Lets `.swap` segments replace the old ones. The
+ * Deletes `.deleted` and `.cleaned` files. Replaces the old segments with `.swap` segments. The
  * exception is a `.cleaned` segment at or below them: then not all new files were complete.
  * Deletes indexes without a segment. Other files stay. Yields when the directory must be synced.
  */

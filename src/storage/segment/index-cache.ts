@@ -8,7 +8,7 @@ interface Cached {
   readonly close: () => void;
 }
 
-/** What a cached index costs in addition to its contents. */
+/** The memory overhead of a cached index. */
 const OVERHEAD_BYTES = 1024;
 /** How many large indexes may keep their files open. */
 const MAX_OPEN_FILES = 16;

@@ -13,7 +13,7 @@ const PERIOD_MS = 1000;
 const BLOCK_BYTES = 64 * 1024;
 /** One load has at most 4 MiB. */
 const MAX_BLOCKS = 64;
-/** A reader that continues where it was gets this many times as much loaded in advance. */
+/** For a sequential reader, this many times the requested size is read ahead. */
 const READ_AHEAD_FACTOR = 4;
 /** Node.js has four threads for files and host names. The others stay free for fsyncs. */
 const MAX_RUNNING = 2;
@@ -29,7 +29,7 @@ export interface LoadableFile {
   load(position: number, length: number): Promise<void>;
 }
 
-/** The loads of one kind. */
+/** A queue of loads, for either recent or old bytes. */
 class Queue {
   running = 0;
   /** Also counts those that wait for the load before them in their file. */
@@ -51,8 +51,8 @@ export class PageCache {
   #current: LoadsByBlock = new Map();
   #previous: LoadsByBlock = new Map();
   /**
-   * Behind a replay from a slow disk, a follower that is a few seconds late would never catch up.
-   * So recent bytes have a queue of their own.
+   * A follower that lags by a few seconds would never catch up if it queued behind a replay from a
+   * slow disk. So recent bytes have a queue of their own.
    */
   readonly #recent = new Queue();
   readonly #old = new Queue();

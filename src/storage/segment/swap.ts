@@ -1,5 +1,5 @@
 /**
- * Lets a compacted segment replace old segments on disk, with Kafka's file names. The new
+ * Replaces old segments with a compacted one on disk, with Kafka's file names. The new
  * files are written as `.cleaned`. When all of them have been renamed to `.swap`, the swap is
  * decided: after a crash, the next startup finishes it with the same steps.
  */

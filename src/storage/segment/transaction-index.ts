@@ -109,7 +109,7 @@ export class TransactionIndex {
     }
     this.#cache.invalidate(this.#path);
     writeFile(this.#disk, this.#path, entries.bytes());
-    // Only now: if the write fails, these entries exist only in memory.
+    // Do this last: if the write fails, these entries exist only in memory.
     this.#changed = undefined;
     this.#hasFile = true;
     this.#isUnsynced = true;

@@ -14,7 +14,7 @@ const MAX_WRITE_BYTES = 16 * 1024 * 1024;
 /** `ottla.background.writes` */
 export type BackgroundWriteMode = 'auto' | 'always' | 'never';
 
-/** What the queues of all logs share. */
+/** The state that the write queues of all logs share. */
 export class BackgroundWrites {
   /** For the copies of the batches. */
   readonly buffers: BufferPool;

@@ -155,7 +155,7 @@ test('both nodes log why one cannot log in to the other', async () => {
   });
   const [line] = linesOf('security settings prevent a connection to another node');
   expect(line?.fields.reason).toMatch(
-    /rejected the SASL credentials .*Invalid username or password/,
+    /rejected this node's SASL credentials: .*Invalid username or password/,
   );
   expect(JSON.stringify(cluster.lines)).not.toContain('-secret');
 });

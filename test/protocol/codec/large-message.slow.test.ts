@@ -23,7 +23,7 @@ function enlarged(value: unknown, depth: number): unknown {
     : new Array(depth === 0 ? 2100 : depth > 0 ? 2 : 1).fill(one[0]);
 }
 
-test('arrays in a struct that is no element of an array are encoded in steps too', () => {
+test('arrays in a struct that is not an element of an array are encoded in steps too', () => {
   const inner = struct({ items: array({ id: int32 }) }).nullable();
   const fields = { inner, groups: array({ inner }) };
   const whole = message({ name: 'Nested', versions: [0, 0], flexible: 0, fields });

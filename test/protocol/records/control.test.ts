@@ -132,7 +132,7 @@ describe('reading a control record', () => {
     ['a short marker', '00000001', '000000000b'],
     ['a marker with a negative version', '00000001', 'ffff0000000b'],
     ['an invalid message', '00000006', '0000ff'],
-  ])('refuses %s', (_, key, value) => {
+  ])('rejects %s', (_, key, value) => {
     const record = {
       key: key === null ? null : hex(key),
       value: value === null ? null : hex(value),

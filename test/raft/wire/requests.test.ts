@@ -192,7 +192,7 @@ describe('requests for another topic or another cluster', () => {
     }
   });
 
-  test('do not unseat the leader if they are invalid votes or announcements', async () => {
+  test('do not depose the leader if they are invalid votes or announcements', async () => {
     const cluster = await QuorumCluster.start({ nodes: 1, voters: 1 });
     const send = await connect(cluster);
     const partition = {

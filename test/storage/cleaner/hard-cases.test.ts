@@ -45,7 +45,7 @@ test('a tombstone that did not fit into the map outlives the value that it delet
   expect(await table.compact()).toBe('1:b=1 2:a 3:c=1');
 });
 
-test('the snapshot of an earlier stop does not reopen a transaction whose marker is gone', async () => {
+test('the snapshot of an earlier shutdown does not reopen a transaction whose marker is gone', async () => {
   const table = await start();
   table.write('a=1', { producerId: 1, producerEpoch: 0, baseSequence: 0, isTransactional: true });
   await table.stop(true);

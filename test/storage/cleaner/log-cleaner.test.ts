@@ -106,7 +106,7 @@ describe('records', () => {
     expect(await table.compact()).toBe('0:a=1 1:empty');
   });
 
-  test('aborted records go and replace nothing; markers go after their records and a delay', async () => {
+  test('aborted records are removed and replace nothing; markers are removed after their records and a delay', async () => {
     const table = await start({ deleteRetentionMs: 0 });
     table.write('a=1', inTransaction(1));
     table.write('a=aborted', inTransaction(2));
@@ -347,7 +347,7 @@ describe('during a cleaning', () => {
       expect(await table.compact()).toBe('2:a=2 3:b=2');
     }));
 
-  test('the log can start anew', () =>
+  test('the log can be fully truncated', () =>
     atEachStep(async (table) => {
       table.log.truncateFullyAndStartAt(50);
       table.writeSegments('b=2 b=3');
@@ -424,25 +424,28 @@ describe('a segment that compaction emptied', () => {
     cut: (bytes) => bytes.subarray(0, 4),
   };
 
-  describe.each(Object.entries(LOSSES))('is no lost tail if checkpoints are %s', (_how, lose) => {
-    test.each([[[CHECKPOINT]], [[RECOVERY_POINTS]], [[CHECKPOINT, RECOVERY_POINTS]]])(
-      '(%s), also after more crashes',
-      async (files) => {
-        const table = await crashed();
-        for (const file of files) {
-          const left = lose(table.disk.readFile(file));
-          await (left === undefined ? table.disk.remove(file) : table.disk.replace(file, left));
-        }
-        for (let crashes = 0; crashes < 4; crashes++) {
-          await table.open();
-          expect(table.contents).toBe('1:a=2');
-          await table.stop(false);
-        }
-      },
-    );
-  });
+  describe.each(Object.entries(LOSSES))(
+    'is not a lost tail if checkpoints are %s',
+    (_how, lose) => {
+      test.each([[[CHECKPOINT]], [[RECOVERY_POINTS]], [[CHECKPOINT, RECOVERY_POINTS]]])(
+        '(%s), also after more crashes',
+        async (files) => {
+          const table = await crashed();
+          for (const file of files) {
+            const left = lose(table.disk.readFile(file));
+            await (left === undefined ? table.disk.remove(file) : table.disk.replace(file, left));
+          }
+          for (let crashes = 0; crashes < 4; crashes++) {
+            await table.open();
+            expect(table.contents).toBe('1:a=2');
+            await table.stop(false);
+          }
+        },
+      );
+    },
+  );
 
-  test('is no lost tail if both checkpoints are valid, but have no entries', async () => {
+  test('is not a lost tail if both checkpoints are valid, but have no entries', async () => {
     const table = await crashed();
     for (const file of [CHECKPOINT, RECOVERY_POINTS]) {
       await table.disk.replace(file, Buffer.from('0\n0\n'));
@@ -451,7 +454,7 @@ describe('a segment that compaction emptied', () => {
     expect(table.contents).toBe('1:a=2');
   });
 
-  test('is no lost tail if Kafka was killed before it wrote its checkpoints', async () => {
+  test('is not a lost tail if Kafka was killed before it wrote its checkpoints', async () => {
     const table = await crashed();
     for (const file of [CHECKPOINT, RECOVERY_POINTS]) table.disk.open(file, 'write').truncate(0);
     table.disk.open(segmentPath(table.log.path, 2, '.index'), 'create').truncate(10_240);

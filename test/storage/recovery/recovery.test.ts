@@ -286,7 +286,7 @@ test('a corrupt producer snapshot is replaced by reading the log', async () => {
   expect(again.activeProducers()).toMatchObject([{ producerId: 7, lastSequence: 39 }]);
 });
 
-test('retention deletes the snapshots of earlier shutdowns, so that a start does not wait for it', async () => {
+test('retention deletes the snapshots of earlier shutdowns, so that startup does not wait for it', async () => {
   const fixture = new StorageFixture();
   let log = fixture.create();
   for (const sequence of range(0, 3)) {

@@ -35,7 +35,7 @@ test('the buffer returns what the file contains, while files grow and are trunca
   );
 });
 
-test('consumers that read different files and places in turns do not displace each other', () => {
+test('consumers that read different files and positions in turn do not displace each other', () => {
   const openFiles = new OpenFiles(memoryDisk(), 4);
   const files = ['/a', '/b', '/c'].map((path) => DataFile.create(path, openFiles));
   for (const file of files) void file.append(Buffer.alloc(20_000, file.path));
