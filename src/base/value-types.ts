@@ -142,9 +142,7 @@ export function canBe(form: ScalarForm, text: string): boolean {
 const numberIn = ({ kind }: ScalarForm, text: string) =>
   isLogical(kind) ? numberOf(kind, text) : text;
 
-/**
- * Describes the limit that the number violates, as the end of a sentence. Empty if there is none.
- */
+/** Describes the limit that the number violates, as the end of a sentence, or returns ''. */
 function violatedLimit(form: ScalarForm, number: string): string {
   const { scale = Infinity, wholeDigits, range } = form;
   const magnitude = number.replace(/^-/, '');

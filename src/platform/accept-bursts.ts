@@ -17,9 +17,7 @@ const MAX_BURST_CPU_MS = 50;
 export const TLS_CONNECTION_WEIGHT = 2;
 
 export class AcceptBursts {
-  /**
-   * True from an accepted connection until the first turn without one, or until a limit is reached.
-   */
+  /** True from an accepted connection until a turn without one, or until a limit is reached. */
   isRunning = false;
   /**
    * Connections postpone their queued requests while this is true. They cannot use `isRunning`:

@@ -21,9 +21,7 @@ export class FileDescriptors {
     this.#firstReserved = limit - Math.min(Math.floor(limit / 8), MAX_RESERVED_FOR_FILES);
   }
 
-  /**
-   * `closeUnused` is called when few descriptors are left; it closes files that can be reopened.
-   */
+  /** Calls `closeUnused` when few descriptors are left. It closes files that can be reopened. */
   onShortage(closeUnused: () => void): () => void {
     this.#shortageListeners.add(closeUnused);
     return () => this.#shortageListeners.delete(closeUnused);

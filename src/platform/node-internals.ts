@@ -127,9 +127,7 @@ export function allowPartialTrustChain(server: PrivateServer): void {
   server._sharedCreds?.context?.setAllowPartialTrustChain?.();
 }
 
-/**
- * The socket underneath a TLS socket. It identifies which of a server's handshakes has finished.
- */
+/** The socket underneath a TLS socket. It identifies the handshake that has finished. */
 export const underlyingSocket = (socket: PrivateSocket): Socket | undefined =>
   socket._parent ?? undefined;
 

@@ -1,6 +1,4 @@
-/**
- * Decides which writes go to libuv's threads. It tracks how many of them are waiting for the disk.
- */
+/** Decides which writes go to libuv's threads. It tracks how many threads wait for the disk. */
 import { performance } from 'node:perf_hooks';
 
 /** For a shorter write, waking a thread costs about as much as the write. */

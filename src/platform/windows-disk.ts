@@ -19,9 +19,7 @@ export type SystemDisk = Omit<Disk, 'open'> & { open(...given: OpenArguments): C
 
 /** The errors that Windows returns while another program has a file open. */
 const BUSY_CODES: readonly unknown[] = ['EPERM', 'EBUSY', 'EACCES'];
-/**
- * These retry delays block the event loop, but after a failure the log directory would be offline.
- */
+/** These delays block the event loop, but a failure would take the log directory offline. */
 const RETRY_DELAYS_MS = [1, 2, 5, 10, 20, 50, 100, 200, 400, 800];
 
 function blockFor(ms: number): void {

@@ -472,9 +472,7 @@ export class ReplicaManager {
     }
   }
 
-  /**
-   * Marks logs as stray that, according to the first metadata image, do not belong on this broker.
-   */
+  /** Renames logs that, according to the first metadata image, do not belong on this broker. */
   #moveStrayLogs(image: MetadataImage): void {
     const { logs, nodeId } = this.options;
     for (const log of [...logs.all()]) {

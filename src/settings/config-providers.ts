@@ -76,9 +76,7 @@ export class ConfigProviders {
     }
   }
 
-  /**
-   * Resolves the placeholders in a string. `name` identifies it in errors. Throws OperatorError.
-   */
+  /** Resolves the placeholders in a value. `name` is for errors. Throws OperatorError. */
   resolve(name: string, text: string): string {
     if (!hasPlaceholder(text)) return text;
     // A password can contain `${a:`. That is an error only if it is closed, or if `a` is a

@@ -155,9 +155,7 @@ function hasListenerWith(protocol: RegExp, properties: Properties): boolean {
   );
 }
 
-/**
- * For an unknown setting that tries to enable authentication, TLS or ACLs on a node that has none.
- */
+/** For an unknown setting that tries to enable SASL, TLS or ACLs on a node without them. */
 function switchFix(
   name: string,
   value: string,

@@ -279,9 +279,7 @@ export function appendControlRecords(
   return baseOffset + records.length - 1;
 }
 
-/**
- * Between one and two election timeouts, so that voters rarely start elections at the same time.
- */
+/** Between one and two election timeouts, so that elections rarely start at the same time. */
 export const randomElectionTimeoutMs = (core: Core): number => {
   const { electionTimeoutMs } = core.settings;
   return electionTimeoutMs + (electionTimeoutMs > 0 ? core.below(electionTimeoutMs) : 0);

@@ -1,9 +1,7 @@
 /** Limits how fast all cleanings together read and write: `log.cleaner.io.max.bytes.per.second`. */
 import type { Clock } from '../../platform/platform';
 
-/**
- * A new limit applies after this time at the latest. It also limits the credit of an idle cleaner.
- */
+/** A new limit applies after this time at the latest. It also caps an idle cleaner's credit. */
 const CHECK_INTERVAL_MS = 100;
 
 export class Throttler {

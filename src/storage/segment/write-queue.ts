@@ -5,9 +5,7 @@
 import type { DiskFile } from '../../platform/platform';
 import { BufferPool } from '../../protocol/buffer-pool';
 
-/**
- * The maximum number of queued bytes for all files together, and for the next write of one file.
- */
+/** The limits on queued bytes for all files together, and for the next write of one file. */
 const MAX_BYTES = 64 * 1024 * 1024;
 const MAX_WRITE_BYTES = 16 * 1024 * 1024;
 
