@@ -3,7 +3,7 @@
  * the state that would survive a power loss.
  */
 import { posix } from 'node:path';
-import { Chunks } from '../../../src/platform/chunked-buffer';
+import { ChunkedBuffer } from '../../../src/platform/chunked-buffer';
 import { diskError } from '../../../src/platform/disk-error';
 import type { Stream } from './seeds';
 
@@ -23,8 +23,8 @@ export class ImageDir {
 /** The bytes of a file: `current` in the page cache, `durable` on the disk. */
 export class ImageFile {
   readonly kind = 'file';
-  readonly current = new Chunks();
-  readonly #durable = new Chunks();
+  readonly current = new ChunkedBuffer();
+  readonly #durable = new ChunkedBuffer();
   /** The pages that are not durable, with the number of their last write. */
   readonly #dirty = new Map<number, number>();
   #writes = 0;
@@ -228,13 +228,13 @@ function survivingDir(dir: ImageDir, chance: Stream): ImageDir {
   return survivor;
 }
 
-function pageOf(bytes: Chunks, page: number): Buffer {
+function pageOf(bytes: ChunkedBuffer, page: number): Buffer {
   const into = Buffer.alloc(PAGE_BYTES);
   bytes.read(into, 0, PAGE_BYTES, page * PAGE_BYTES);
   return into;
 }
 
-function copyBytes(from: Chunks, to: Chunks): void {
+function copyBytes(from: ChunkedBuffer, to: ChunkedBuffer): void {
   const bytes = Buffer.allocUnsafe(from.length);
   from.read(bytes, 0, bytes.byteLength, 0);
   to.write(bytes, 0);
