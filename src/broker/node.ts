@@ -15,6 +15,8 @@ import type { StandardAuthorizer } from '../security/authorizer/authorizer';
 import { createAuthorizer } from '../security/authorizer/create-authorizer';
 import { NodeTls } from '../security/tls/node-tls';
 import { ClientAddresses } from '../server/client-addresses';
+import type { ClientObserver } from '../server/client-observer';
+import { Counters } from '../server/counters';
 import type { RequestInterceptor } from '../server/dispatch';
 import { REGISTRY } from '../server/handlers';
 import { ClientQuotas } from '../server/quotas/client-quotas';
@@ -26,7 +28,6 @@ import type { Settings } from '../settings/settings';
 import { StorageError } from '../storage/errors';
 import type { LogDir } from '../storage/log-dir/log-dir';
 import { LogManager } from '../storage/log-manager';
-import { Activity } from '../tools/observer/observer';
 import type { BoundListener } from './bind-listener';
 import { BrokerRole } from './broker-role';
 import { ClientFactory } from './connections/client-factory';
@@ -57,12 +58,22 @@ const CONTROLLED_SHUTDOWN_TIMEOUT_MS = 30_000;
 
 export type StopProgress = (closed: number, total: number) => void;
 
+/** What a `ClientObserver` may use of its node. */
+export interface ObservedNode {
+  readonly clock: Platform['clock'];
+  readonly settings: Settings;
+  readonly metadata: Pick<MetadataCache, 'image' | 'subscribe'>;
+  /** Available as soon as the node handles requests. */
+  services(): Services;
+}
+
 export interface NodeOptions {
   readonly platform: Platform;
   readonly settings: Settings;
   readonly listeners: readonly ListenerConfig[];
   /** Only brokers with test helpers have one. */
   readonly interceptor?: RequestInterceptor | undefined;
+  readonly createObserver?: ((node: ObservedNode) => ClientObserver) | undefined;
   /** Gets the node before its start, to watch `whyNotReady`. */
   readonly onCreated?: ((node: KafkaNode) => void) | undefined;
   /** Runs when the node works, before it opens its fixed ports for clients. */
@@ -78,7 +89,8 @@ export class KafkaNode implements TestableNode {
   readonly #failure = deferred<never>();
   /** Rejects if a bug or the failure of an essential disk has stopped this node. Never resolves. */
   readonly failed: Promise<never> = this.#failure.promise;
-  readonly activity: Activity;
+  readonly counters: Counters;
+  readonly observer: ClientObserver | undefined;
   readonly #options: NodeOptions;
   readonly #metadata: MetadataCache;
   readonly #dirs: LogDirs;
@@ -140,13 +152,10 @@ export class KafkaNode implements TestableNode {
       ...connectionQuotaOptions(settings, options.listeners),
     });
     const image = () => this.#metadata.image;
-    this.activity = new Activity(
-      clock,
-      image,
-      () => this.settings.get('auto.create.topics.enable'),
-      settings.nodeId,
-    );
-    this.#metadata.subscribe((_image, delta) => this.activity.onMetadataUpdate(delta));
+    this.counters = new Counters(image);
+    this.#metadata.subscribe((_image, delta) => this.counters.onMetadataUpdate(delta));
+    const observed = { clock, settings, metadata: this.#metadata, services: () => this.services };
+    this.observer = options.createObserver?.(observed);
     this.#server = new Server({
       clock,
       network: platform.network,
@@ -155,7 +164,8 @@ export class KafkaNode implements TestableNode {
       limits: serverLimits(settings),
       connectionQuotas: this.#connectionQuotas,
       authorizer: this.#authorizer,
-      activity: this.activity,
+      counters: this.counters,
+      observer: this.observer,
       addresses: new ClientAddresses(platform, settings),
       interceptor: options.interceptor,
       poisonsReleasedBuffers: poisonsReleasedBuffers === true,
@@ -354,7 +364,7 @@ export class KafkaNode implements TestableNode {
     if (settings.hasRole('broker')) {
       this.#brokerRole = new BrokerRole({
         ...context,
-        activity: this.activity,
+        counters: this.counters,
         logs: this.#logs,
         partitionSettings: this.#partitionSettings,
         listeners: clientListeners
@@ -370,7 +380,8 @@ export class KafkaNode implements TestableNode {
       ...context,
       registry: REGISTRY,
       authorizer: this.#authorizer,
-      activity: this.activity,
+      counters: this.counters,
+      observer: this.observer,
       unsentBytes: () => this.#server.unsentBytes,
       listeners: this.#listeners,
       broker: this.#brokerRole,

@@ -19,7 +19,8 @@ export interface ServicesContext {
   readonly settings: Settings;
   readonly registry: Registry;
   readonly authorizer: Authorizer | undefined;
-  readonly activity: Services['activity'];
+  readonly counters: Services['counters'];
+  readonly observer: Services['observer'];
   readonly unsentBytes: Services['unsentBytes'];
   readonly listeners: Services['listeners'];
   readonly clusterId: string;
@@ -53,7 +54,8 @@ export function createServices(context: ServicesContext): Services {
       return quotas.isActive ? quotas : undefined;
     },
     authorizer,
-    activity: context.activity,
+    counters: context.counters,
+    observer: context.observer,
     unsentBytes: context.unsentBytes,
     listeners: context.listeners,
     image: () => quorum.metadata.image,

@@ -5,7 +5,7 @@ import type { RequestInterceptor } from '../server/dispatch';
 import { closestSetting } from '../settings/closest-setting';
 import { readListeners } from '../settings/listeners';
 import { type Properties, Settings } from '../settings/settings';
-import { KafkaNode } from './node';
+import { KafkaNode, type NodeOptions } from './node';
 import { checkSettings } from './settings-check';
 
 export interface StartNodeOptions {
@@ -16,6 +16,8 @@ export interface StartNodeOptions {
   readonly localHost: () => string;
   /** Only brokers with test helpers have one. */
   readonly interceptor?: RequestInterceptor | undefined;
+  /** Without an observer, `explain` and the console learn nothing about this node's clients. */
+  readonly createObserver?: NodeOptions['createObserver'];
   /** Gets the node before its start, to watch `whyNotReady`. */
   readonly onCreated?: ((node: KafkaNode) => void) | undefined;
   /** Runs when the node works, before it opens its fixed ports for clients. */
@@ -40,6 +42,7 @@ export async function startNode(options: StartNodeOptions): Promise<KafkaNode> {
     settings,
     listeners,
     interceptor: options.interceptor,
+    createObserver: options.createObserver,
     onCreated: options.onCreated,
     beforeClients: options.beforeClients,
     poisonsReleasedBuffers: poisonsReleasedBuffers === true,

@@ -2,35 +2,8 @@
 import type { MetadataDelta } from '../metadata/image/delta';
 import type { MetadataImage } from '../metadata/image/image';
 import type { AnyApi } from '../protocol/api';
-import { WRITE_HISTORY_SECONDS } from '../tools/observer/reports/evidence';
-
-/** When a topic got records, and from whom it got the last one. Times are monotonic. */
-export class RecentWrites {
-  lastMs = 0;
-  lastClientId = '';
-  /** A ring with the records of each second, up to that of `lastMs`. */
-  readonly #counts = new Uint32Array(WRITE_HISTORY_SECONDS);
-
-  add(count: number, clientId: string, receivedAtMs: number): void {
-    // A request that has waited may have been overtaken by a later one.
-    const nowMs = Math.max(receivedAtMs, this.lastMs);
-    const counts = this.#counts;
-    const second = Math.floor(nowMs / 1000);
-    const passed = Math.min(second - Math.floor(this.lastMs / 1000), counts.length);
-    for (let back = 0; back < passed; back++) counts[(second - back) % counts.length] = 0;
-    (counts[second % counts.length] as number) += count;
-    this.lastMs = nowMs;
-    this.lastClientId = clientId;
-  }
-
-  /** Starts with the current second. */
-  perSecond(nowMs: number): number[] {
-    return Array.from({ length: WRITE_HISTORY_SECONDS }, (_, back) => {
-      const second = Math.floor(nowMs / 1000) - back;
-      return second * 1000 > this.lastMs ? 0 : (this.#counts[second % this.#counts.length] ?? 0);
-    });
-  }
-}
+import { Errors } from '../protocol/errors';
+import { recordCount } from '../protocol/records/batch';
 
 /** Kafka's BrokerTopicMetrics. Requests count once for each of their partitions. */
 export class TopicCounters {
@@ -47,8 +20,6 @@ export class TopicCounters {
   fetchRequests = 0;
   /** As in Kafka, only unexpected errors count: a corrupt log, or a bug. */
   failedFetchRequests = 0;
-  /** Undefined until the topic gets a record. */
-  writes: RecentWrites | undefined;
 
   add(other: TopicCounters): void {
     this.bytesIn += other.bytesIn;
@@ -129,7 +100,7 @@ export class Counters {
   }
 
   /** Undefined if the topic does not exist, so that clients cannot fill the memory with names. */
-  ofTopic(name: string): TopicCounters | undefined {
+  #ofTopic(name: string): TopicCounters | undefined {
     if (name === this.#lastName && this.#last !== undefined) return this.#last;
     let counters = this.#topics.get(name);
     if (counters === undefined && this.image().topicByName(name) !== undefined) {
@@ -144,6 +115,35 @@ export class Counters {
   ofApi({ key, name }: AnyApi): ApiCounters {
     this.#apis[key] ??= new ApiCounters(name);
     return this.#apis[key];
+  }
+
+  onAppended(topic: string, batch: Buffer): void {
+    const counters = this.#ofTopic(topic);
+    if (counters === undefined) return;
+    counters.produceRequests += 1;
+    counters.bytesIn += batch.length;
+    counters.messagesIn += recordCount(batch, 0);
+  }
+
+  /** A partition rejected a batch. `isFailure`: see `failedProduceRequests`. */
+  onProduceRejected(topic: string, isFailure: boolean): void {
+    const counters = this.#ofTopic(topic);
+    if (counters === undefined) return;
+    counters.produceRequests += 1;
+    if (isFailure) counters.failedProduceRequests += 1;
+  }
+
+  /** A consumer or a follower fetched `bytes` from one partition. */
+  onFetched(topic: string, errorCode: number, bytes: number, isForFollower: boolean): void {
+    if (errorCode === Errors.TOPIC_AUTHORIZATION_FAILED) return;
+    const counters = this.#ofTopic(topic);
+    if (counters === undefined) return;
+    counters.fetchRequests += 1;
+    if (isForFollower) counters.replicationBytesOut += bytes;
+    else counters.bytesOut += bytes;
+    if (errorCode === Errors.CORRUPT_MESSAGE || errorCode === Errors.UNKNOWN_SERVER_ERROR) {
+      counters.failedFetchRequests += 1;
+    }
   }
 
   onMetadataUpdate({ deletedTopics }: MetadataDelta): void {

@@ -20,14 +20,15 @@ import { readRequestHeader, writeResponseFrame } from '../protocol/header';
 import type { Part } from '../protocol/schema';
 import { CLUSTER, operationName } from '../security/authorizer/operations';
 import { formatPrincipal } from '../security/principal';
-import type { Activity } from '../tools/observer/observer';
 import { ACL_ERRORS } from './acl-errors';
 import type { ClientAddresses } from './client-addresses';
+import type { ClientObserver } from './client-observer';
 import { CloseConnection } from './close-connection';
 import { InFlightRequest, type RequestConnection } from './connection/in-flight-request';
 import type { SaslAuthenticator } from './connection/sasl-authenticator';
 import { isConsoleClientId, withoutQuotas } from './console-requests';
 import type { RequestContext } from './context';
+import type { Counters } from './counters';
 import { EncodedResponse } from './forwarding/encoded-response';
 import type { AnyHandler } from './handler';
 import { isServed, type Registry, servedVersions } from './registry';
@@ -39,6 +40,7 @@ import {
   LongIds,
   maxItemsOf,
 } from './request-budget';
+import { findErrors } from './response-errors';
 import type { Services } from './services';
 
 /**
@@ -68,7 +70,8 @@ export class Dispatcher {
     private readonly registry: Registry,
     private readonly interceptor?: RequestInterceptor,
     private readonly addresses?: ClientAddresses,
-    private readonly activity?: Activity,
+    private readonly counters?: Counters,
+    private readonly observer?: ClientObserver,
   ) {
     this.#removedVersions = interceptor?.removedVersions ?? new RemovedVersionWarnings('log');
   }
@@ -96,7 +99,6 @@ export class Dispatcher {
     const decode = isLoggingIn ? decodeRequest : decodeWithinBudget;
     const reader = this.#reader.reset(buffer, start, end).limit(maxItems);
     const { api, requestApiVersion, correlationId, clientId } = readRequestHeader(reader);
-    session.deniedCount = 0;
     if (clientId !== session.clientId) {
       session.clientId = clientId ?? '';
       session.isConsole ||= isConsoleClientId(clientId, services);
@@ -151,8 +153,8 @@ export class Dispatcher {
 
   #handle(request: InFlightRequest, services: Services): unknown {
     const { handler, body, session } = request;
+    this.observer?.onRequest(request);
     if (session.isConsole) return handleRequest(handler, body, request, withoutQuotas(services));
-    this.activity?.consumers.onRequest(request);
     if (this.interceptor === undefined) return handleRequest(handler, body, request, services);
     return this.interceptor.handle(request, services);
   }
@@ -186,16 +188,21 @@ export class Dispatcher {
   /** Adds a response to the encoded bytes. Every response that is sent passes here. */
   encode(request: InFlightRequest, result: unknown): void {
     const { handler, apiVersion, correlationId } = request;
-    const { quotas } = this.#services();
+    const { quotas, clock } = this.#services();
     const isExempt = quotas === undefined || request.session.isConsole;
     const response = isExempt ? result : quotas.throttle(request, result);
     const bytesBefore = this.#writer.length;
     if (response instanceof EncodedResponse) response.writeFrame(this.#writer);
     else if (response !== undefined)
       writeResponseFrame(this.#writer, handler.api, apiVersion, correlationId, response);
-    const responseBytes = this.#writer.length - bytesBefore;
+    if (this.counters === undefined || request.session.isConsole) return;
     const { largeResponse: large } = request;
-    this.activity?.onResponse(request, large ?? result, large ?? response, responseBytes);
+    const nowMs = clock.monotonicMs();
+    const counters = this.counters.ofApi(handler.api);
+    counters.add(nowMs - request.receivedAtMs);
+    const error = findErrors(handler.api, apiVersion, large ?? result, counters.errors);
+    const bytes = this.#writer.length - bytesBefore;
+    this.observer?.onResponse(request, large ?? result, large ?? response, bytes, error, nowMs);
   }
 
   /** The number of encoded bytes that `take` would return. */

@@ -11,12 +11,13 @@ import type { Authorizer } from '../security/authorizer/authorizer';
 import type { SaslListener } from '../security/sasl/sasl-listener';
 import type { ListenerTls } from '../security/tls/listener-tls';
 import type { SecurityProtocol } from '../settings/listeners';
-import type { Activity } from '../tools/observer/observer';
 import type { ClientAddresses } from './client-addresses';
+import type { ClientObserver } from './client-observer';
 import { Connection, type ConnectionDependencies } from './connection/connection';
 import { RequestMemoryPool } from './connection/memory-pool';
 import { ResponseBatch } from './connection/response-batch';
 import { SaslAuthenticator } from './connection/sasl-authenticator';
+import type { Counters } from './counters';
 import { Dispatcher, type RequestInterceptor } from './dispatch';
 import type { ConnectionQuotas, NewConnection } from './quotas/connection-quotas';
 import type { Registry } from './registry';
@@ -62,8 +63,9 @@ export interface ServerOptions {
   readonly connectionQuotas?: ConnectionQuotas;
   /** Undefined if everyone may do everything. */
   readonly authorizer?: Authorizer | undefined;
-  /** Undefined if nobody keeps track of what clients do. */
-  readonly activity?: Activity;
+  /** Undefined if responses are neither counted nor reported to the observer. */
+  readonly counters?: Counters;
+  readonly observer?: ClientObserver | undefined;
   /** Undefined if all clients get the registered address, and nobody checks that it works. */
   readonly addresses?: ClientAddresses;
   /** Only brokers with test helpers have one. */
@@ -111,7 +113,8 @@ export class Server {
       registry,
       options.interceptor,
       options.addresses,
-      options.activity,
+      options.counters,
+      options.observer,
     );
     this.#dependencies = {
       clock,
@@ -219,8 +222,7 @@ export class Server {
       local,
       ownAddress: addresses?.ownAddress(listener, clientHost, local),
       authorizer: this.options.authorizer,
-      observer: this.options.activity,
-      openedMs: this.options.clock.wallMs(),
+      observer: this.options.observer,
     });
     this.#nextConnectionId += 1;
     if (sasl !== undefined) {
@@ -229,7 +231,7 @@ export class Server {
     }
     const connection = new Connection(this.#dependencies, link, session, tls);
     this.#connections.add(connection);
-    this.options.activity?.onOpened(session);
+    this.options.observer?.onOpened(session);
     this.#updateMaxResponseBytes();
     this.#admit(connection, link);
     this.#idleCheck ??= this.#scheduleIdleCheck();
@@ -259,7 +261,7 @@ export class Server {
 
   #remove(connection: Connection): void {
     if (!this.#connections.delete(connection)) return;
-    this.options.activity?.onClosed(connection.session);
+    this.options.observer?.onClosed(connection.session);
     this.#updateMaxResponseBytes();
     if (this.#connections.size === 0) this.#onAllClosed?.();
   }

@@ -19,9 +19,10 @@ import type { ReplicaManager } from '../replication/replica-manager';
 import type { Authorizer } from '../security/authorizer/authorizer';
 import type { Settings } from '../settings/settings';
 import type { DeadLetters, Persister, SummaryReader } from '../share/persister';
-import type { Activity } from '../tools/observer/observer';
+import type { ClientObserver } from './client-observer';
 import type { RequestContext } from './context';
 import type { GroupCoordinator, ShareCoordinators, TransactionCoordinator } from './coordinators';
+import type { Counters } from './counters';
 import type { EncodedResponse } from './forwarding/encoded-response';
 import type { ClientQuotas } from './quotas/client-quotas';
 import type { EndOffsets, GroupStates } from './share/group-states';
@@ -43,8 +44,8 @@ export interface Services {
   readonly quotas: ClientQuotas | undefined;
   /** Undefined if everyone may do everything. Handlers call `context.session.isAllowed`. */
   readonly authorizer: Authorizer | undefined;
-  /** What clients do on this node, for metrics and the console. */
-  readonly activity: Activity;
+  readonly counters: Counters;
+  readonly observer: ClientObserver | undefined;
   /** The bytes of responses that wait in memory until their clients read them. */
   unsentBytes(): number;
   /** The current metadata image. */

@@ -16,9 +16,6 @@ import { ANONYMOUS, type Principal } from '../security/principal';
 import type { Address, SecurityProtocol } from '../settings/listeners';
 import type { SaslAuthenticator } from './connection/sasl-authenticator';
 
-/** One request can name 50,000 resources, and reporting each denial would stall the event loop. */
-const MAX_REPORTED_DENIALS = 100;
-
 /** The address at which one client reaches this broker. */
 export interface OwnAddress extends Address {
   readonly nodeId: NodeId;
@@ -32,7 +29,7 @@ export interface Refused {
   readonly fix?: string | undefined;
 }
 
-/** Learns of a client that is turned away. */
+/** The part of `ClientObserver` that a session calls. */
 export interface SessionObserver {
   onDenied(session: Session, operation: AclOperation, resource: Resource): void;
   onRefused(session: Session, refused: Refused): void;
@@ -59,8 +56,6 @@ interface Client {
   readonly authorizer?: Authorizer | undefined;
   /** Undefined for requests from inside this process. */
   readonly observer?: SessionObserver | undefined;
-  /** In milliseconds since 1970. */
-  readonly openedMs?: number;
   readonly clientId?: string;
 }
 
@@ -78,15 +73,12 @@ export class Session implements AclClient {
   readonly isForwarded: boolean;
   readonly authorizer: Authorizer | undefined;
   readonly observer: SessionObserver | undefined;
-  readonly openedMs: number;
   /** The client id of the latest request; empty if there is none. */
   clientId: string;
   /** The socket is not read while requests wait in it. The client may then be gone unnoticed. */
   isReadingPaused = false;
   /** Only in brokers for tests: the offset up to which a reset has removed the records of a log. */
   removedUpTo: ((log: LogId) => Offset) | undefined;
-  /** Only `observer/request-log.ts` uses this. It is here to save a lookup per request. */
-  requestLog: unknown;
   /** Clients report their software with ApiVersions, from version 3 on. */
   clientSoftwareName = 'unknown';
   clientSoftwareVersion = 'unknown';
@@ -100,8 +92,6 @@ export class Session implements AclClient {
    * topics.
    */
   isConsole = false;
-  /** How many operations were denied since the latest request arrived. */
-  deniedCount = 0;
   /** Only on listeners with SASL. */
   authenticator: SaslAuthenticator | undefined;
 
@@ -118,7 +108,6 @@ export class Session implements AclClient {
     this.isForwarded = client.isForwarded ?? false;
     this.authorizer = client.authorizer;
     this.observer = client.observer;
-    this.openedMs = client.openedMs ?? 0;
     this.clientId = client.clientId ?? '';
   }
 
@@ -137,8 +126,7 @@ export class Session implements AclClient {
   isAllowed(operation: AclOperation, resource: Resource): boolean {
     if (this.isAllowedSilently(operation, resource)) return true;
     this.authorizer?.reportDenied(this, operation, resource);
-    if (this.deniedCount++ < MAX_REPORTED_DENIALS)
-      this.observer?.onDenied(this, operation, resource);
+    this.observer?.onDenied(this, operation, resource);
     return false;
   }
 

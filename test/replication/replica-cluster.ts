@@ -25,13 +25,13 @@ import { partitionSettings } from '../../src/replication/partition/settings';
 import { Purgatory } from '../../src/replication/purgatory';
 import { ReplicationQuotaManager } from '../../src/replication/quota-manager';
 import { ReplicaManager } from '../../src/replication/replica-manager';
+import { Counters } from '../../src/server/counters';
 import { handlers } from '../../src/server/handlers';
 import { Registry } from '../../src/server/registry';
 import { Server } from '../../src/server/server';
 import type { Services } from '../../src/server/services';
 import { writeMetaProperties } from '../../src/storage/log-dir/meta-properties';
 import { LogManager } from '../../src/storage/log-manager';
-import { Activity } from '../../src/tools/observer/observer';
 import { RawClient } from '../server/support/raw-client';
 import { testSettings, topicSettings } from '../support/settings';
 import { type TestMachine, TestWorld } from '../support/world';
@@ -238,12 +238,7 @@ export class ReplicaNode {
       settings: testSettings(settings.properties),
       image: () => this.#metadataCache.image,
       replicas: this.replicas,
-      activity: new Activity(
-        clock,
-        () => this.#metadataCache.image,
-        () => false,
-        1,
-      ),
+      counters: new Counters(() => this.#metadataCache.image),
       purgatory,
       fetchSessions: new FetchSessionCache(
         { maxSessions: settings.maxFetchSessions, maxPartitions: 100_000, evictionMs: 120_000 },

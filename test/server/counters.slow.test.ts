@@ -1,17 +1,18 @@
+import type { KafkaNode } from '../../src/broker/node';
 import { ApiVersions } from '../../src/protocol/apis/api-versions';
 import { DeleteTopics } from '../../src/protocol/apis/delete-topics';
 import { Metadata } from '../../src/protocol/apis/metadata';
 import { Errors } from '../../src/protocol/errors';
 import { ApiCounters, DURATION_BOUNDS_MS } from '../../src/server/counters';
-import type { Activity } from '../../src/tools/observer/observer';
+import { countConnections } from '../../src/tools/metrics/node-series';
 import { batchOf, startWatchedNode } from '../tools/observer/support';
 
-const apiOf = ({ counters }: Activity, api: string) =>
+const apiOf = ({ counters }: KafkaNode, api: string) =>
   counters.apis.find(({ name }) => name === api);
 
 test('a topic counts records and bytes, and its sum outlives it', async () => {
-  const { activity, admin, createTopic } = await startWatchedNode();
-  const { counters } = activity;
+  const { node, admin, createTopic } = await startWatchedNode();
+  const { counters } = node;
   const batch = batchOf('a', 'b', 'c');
   await admin.produce('orders', batch);
   await admin.fetch('orders');
@@ -34,20 +35,20 @@ test('a topic counts records and bytes, and its sum outlives it', async () => {
   await createTopic('orders');
   expect(counters.topics.size).toBe(0);
   expect(counters.allTopics()).toMatchObject(expected);
-  activity.reset();
+  counters.reset();
   expect(counters.allTopics().bytesIn).toBe(0);
   expect(counters.apis).toEqual([]);
 });
 
 test('an invalid record is a failed Produce request, but a batch that is too large is not', async () => {
-  const { activity, admin, createTopic } = await startWatchedNode();
+  const { node, admin, createTopic } = await startWatchedNode();
   await createTopic('compacted', [
     { name: 'cleanup.policy', value: 'compact' },
     { name: 'max.message.bytes', value: '200' },
   ]);
   await admin.produce('compacted', batchOf('without a key'));
   await admin.produce('compacted', batchOf('x'.repeat(300)));
-  expect(activity.counters.topics.get('compacted')).toMatchObject({
+  expect(node.counters.topics.get('compacted')).toMatchObject({
     produceRequests: 2,
     failedProduceRequests: 1,
     messagesIn: 0,
@@ -55,21 +56,20 @@ test('an invalid record is a failed Produce request, but a batch that is too lar
 });
 
 test('unknown topics get no counters, but their errors count, also in a large response', async () => {
-  const { activity, admin } = await startWatchedNode();
+  const { node, admin } = await startWatchedNode();
   await admin.produce('missing', batchOf('a'));
   await admin.fetch('missing');
   const topics = Array.from({ length: 3000 }, (_, index) => ({ name: `missing-${index}` }));
   await admin.ask(Metadata, 9, { topics, allowAutoTopicCreation: false });
-  expect(activity.counters.topics.size).toBe(0);
-  const unknown = (api: string) =>
-    apiOf(activity, api)?.errors.get(Errors.UNKNOWN_TOPIC_OR_PARTITION);
+  expect(node.counters.topics.size).toBe(0);
+  const unknown = (api: string) => apiOf(node, api)?.errors.get(Errors.UNKNOWN_TOPIC_OR_PARTITION);
   expect(['Produce', 'Fetch', 'Metadata'].map(unknown)).toEqual([1, 1, 3000]);
 });
 
 test('the duration of a request includes its wait', async () => {
-  const { activity, admin } = await startWatchedNode();
+  const { node, admin } = await startWatchedNode();
   await admin.fetch('orders', 0, { maxWaitMs: 200 });
-  expect(apiOf(activity, 'Fetch')?.buckets[DURATION_BOUNDS_MS.indexOf(256)]).toBe(1);
+  expect(apiOf(node, 'Fetch')?.buckets[DURATION_BOUNDS_MS.indexOf(256)]).toBe(1);
 });
 
 test('a duration is in the first bucket whose bound it does not exceed', () => {
@@ -82,7 +82,7 @@ test('a duration is in the first bucket whose bound it does not exceed', () => {
 });
 
 test('clients cannot create any number of software names, or long ones', async () => {
-  const { world, activity, connect } = await startWatchedNode();
+  const { world, node, connect } = await startWatchedNode();
   for (let index = 0; index < 110; index++) {
     const software = {
       clientSoftwareName: `${index}`.padEnd(500, 'x'),
@@ -91,7 +91,7 @@ test('clients cannot create any number of software names, or long ones', async (
     (await connect()).send(ApiVersions, 3, software);
   }
   await world.advance(10);
-  const { byListener, bySoftware } = activity.connectionCounts();
+  const { byListener, bySoftware } = countConnections(node);
   expect(byListener.get('PLAINTEXT')).toBe(111);
   expect(bySoftware).toHaveLength(101);
   expect(bySoftware.at(-1)).toEqual({ name: 'other', version: 'other', count: 11 });

@@ -8,6 +8,7 @@ import { ELIGIBLE_LEADER_REPLICAS_VERSION } from '../../src/metadata/features';
 import type { Disk, Platform } from '../../src/platform/platform';
 import { uuidOf } from '../../src/protocol/uuid';
 import { withFastDefaults } from '../../src/settings/differences';
+import { createObserver } from '../../src/tools/observer/observer';
 import { singleNodeProperties } from '../support/single-node-properties';
 import { patch } from './planted/plant';
 import type { MetadataLog } from './world/metadata-replay';
@@ -60,6 +61,7 @@ export const startBrokerNode: StartNode = async (platform, nodeId, scenario, ope
   const isAlone = scenario.nodes === 1;
   if (!isAlone) await format(platform, nodeId, scenario);
   const broker = await startNode({
+    createObserver,
     platform,
     properties: new Map([
       ...(isAlone ? soleProperties(nodeId) : clusterProperties(nodeId, scenario)),

@@ -12,6 +12,7 @@ import type { Disk, Platform } from '../../src/platform/platform';
 import type { AnyApi, RequestDraft, ResponseOf } from '../../src/protocol/api';
 import type { SaslClient } from '../../src/security/sasl/sasl-client';
 import { readMetaProperties } from '../../src/storage/log-dir/meta-properties';
+import { createObserver } from '../../src/tools/observer/observer';
 import { Machine, USUAL_TRAITS } from '../simulation/engine/machine';
 import { SimulatedNetworks } from '../simulation/engine/simulated-network';
 import { Simulation } from '../simulation/engine/simulation';
@@ -250,6 +251,7 @@ export class BrokerCluster {
     const properties = this.#properties(node);
     await this.#format(node, platform);
     return startNode({
+      createObserver,
       platform,
       properties,
       localHost: () => hostOf(node.id),

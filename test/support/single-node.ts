@@ -3,6 +3,7 @@
 import type { KafkaNode } from '../../src/broker/node';
 import { startNode } from '../../src/broker/start-node';
 import { withFastDefaults } from '../../src/settings/differences';
+import { createObserver } from '../../src/tools/observer/observer';
 import { singleNodeProperties } from './single-node-properties';
 import type { TestMachine, TestWorld } from './world';
 import { zeroCopy } from './zero-copy';
@@ -23,6 +24,6 @@ export function startSingleNode(
     'development',
   );
   return world.outcome(
-    startNode({ platform: machine, properties, localHost: () => 'one', onCreated }),
+    startNode({ createObserver, platform: machine, properties, localHost: () => 'one', onCreated }),
   );
 }

@@ -84,7 +84,7 @@ export class DeadLetterWriter implements DeadLetters {
   }
 
   async #writeRanges(key: SharePartitionKey, unsorted: readonly DeadLetterRange[]): Promise<void> {
-    const { clock, logger, activity, image } = this.options;
+    const { clock, logger, counters, image } = this.options;
     const { groupId, topicId, partition } = key;
     const topic = image().topicById(topicId)?.name ?? topicId;
     const ranges = [...unsorted].sort((one, other) => one.firstOffset - other.firstOffset);
@@ -99,12 +99,12 @@ export class DeadLetterWriter implements DeadLetters {
       const fields = { groupId, topic, partition, offset, deadLetterTopic: this.#topicOf(groupId) };
       if ('reason' in result) {
         const count = countFrom(ranges, offset);
-        activity.counters.deliveries.lostDeadLetters += count;
+        counters.deliveries.lostDeadLetters += count;
         const lost = { ...fields, count, reason: result.reason };
         logger.recurring('warn', 'records are archived without a dead letter', lost, groupId);
         return;
       }
-      activity.counters.deliveries.deadLetters += result.count;
+      counters.deliveries.deadLetters += result.count;
       if (result.missingCopies > 0) {
         const event = 'dead letters lack their key and value, which are deleted or too large';
         logger.recurring('warn', event, { ...fields, count: result.missingCopies }, groupId);

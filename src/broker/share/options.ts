@@ -2,8 +2,8 @@
 import type { Platform } from '../../platform/platform';
 import type { Purgatory } from '../../replication/purgatory';
 import type { GroupCoordinator } from '../../server/coordinators';
+import type { Counters } from '../../server/counters';
 import type { Settings } from '../../settings/settings';
-import type { Activity } from '../../tools/observer/observer';
 import type { ClientFactory } from '../connections/client-factory';
 import type { ControllerClient } from '../connections/controller-client';
 import type { CoordinatorContext } from '../coordination/runtime';
@@ -15,7 +15,7 @@ export interface ShareServiceOptions extends CoordinatorContext {
   readonly settings: Settings;
   readonly partitionSettings: PartitionSettingsCache;
   readonly purgatory: Purgatory;
-  readonly activity: Activity;
+  readonly counters: Counters;
   readonly clients: ClientFactory;
   readonly controller: ControllerClient;
 }

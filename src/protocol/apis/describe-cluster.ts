@@ -1,6 +1,9 @@
-import { inspection } from '../../tools/observer/reports/inspection';
 import { api } from '../api';
-import { array, bool, int8, int16, int32, string, truncatedString } from '../schema';
+import { OTTLA_TAG } from '../last-rebalance';
+import { array, bool, bytes, int8, int16, int32, string, truncatedString } from '../schema';
+
+/** A query of ottla's own tools, or its result. The broker passes it to its `ClientObserver`. */
+const inspection = bytes.nullable().tag(OTTLA_TAG).default(null).ignorable();
 
 /** Describes brokers or controllers of the cluster (KIP-700, KIP-919). */
 export const DescribeCluster = api({

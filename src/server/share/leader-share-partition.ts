@@ -19,7 +19,7 @@ import {
 } from '../../share/share-partition';
 import { loadForRead } from '../../storage/log/load';
 import type { FileSlice } from '../../storage/log/log';
-import type { Activity } from '../../tools/observer/observer';
+import type { Counters } from '../counters';
 import { readSpans } from './log-reads';
 import {
   type Failure,
@@ -35,7 +35,7 @@ const LOADED_BYTES = 1024 * 1024;
 export const MAX_BATCHES_IN_SAME_TURN = 1000;
 
 export interface SharePartitionContext extends StateStoreContext {
-  readonly activity: Pick<Activity, 'counters'>;
+  readonly counters: Counters;
   readonly deadLetters: DeadLetters;
   rulesOf(groupId: string): ShareRules;
   onClosed(partition: LeaderSharePartition): void;
@@ -351,7 +351,7 @@ export class LeaderSharePartition {
 
   #expireLocks(): void {
     const count = this.records?.expireLocks(this.rules, this.context.clock.monotonicMs()) ?? 0;
-    this.context.activity.counters.deliveries.lockTimeouts += count;
+    this.context.counters.deliveries.lockTimeouts += count;
     this.#afterChange();
     this.waiting.wake();
   }

@@ -4,7 +4,7 @@ import type { MetadataImage } from '../../metadata/image/image';
 import type { RequestOf } from '../../protocol/api';
 import type { ShareFetch } from '../../protocol/apis/share-fetch';
 import type { Session } from '../../server/session';
-import type { ConnectionNotes, ConsumerTraces } from '../../tools/observer/consumer-tracker';
+import type { ConnectionNotes, ConsumerTracker } from '../../tools/observer/consumer-tracker';
 import { partitionKey } from '../state/broker-time';
 
 interface SharePartition {
@@ -24,7 +24,7 @@ export class ClientConnection {
     readonly session: Session,
     readonly clientId: string,
     readonly nodeId: number,
-    readonly traces: ConsumerTraces,
+    readonly traces: ConsumerTracker,
   ) {}
 
   get notes(): ConnectionNotes | undefined {

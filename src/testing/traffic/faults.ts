@@ -10,6 +10,7 @@ import { CloseConnection } from '../../server/close-connection';
 import { errorResponse } from '../../server/dispatch';
 import { withThrottleTime } from '../../server/quotas/throttle-time';
 import type { Services } from '../../server/services';
+import { observerOf } from '../../tools/observer/observer';
 import type { Fault, FaultEffects, FaultEvent, JournalEntry } from '../helpers/types';
 import { copyBuffers, discard, failedResponse, truncated } from './faulty-responses';
 import { matches } from './journal';
@@ -169,7 +170,7 @@ export class Faults implements Stage {
       const inner = wrapped;
       wrapped = () => fault.apply(call, inner);
       entry.fault = entry.fault === null ? fault.name : `${entry.fault}, ${fault.name}`;
-      services.activity.consumers.onFault(call.request, fault);
+      observerOf(services).consumers.onFault(call.request, fault);
       const names = [...entry.groups, ...entry.topics].slice(0, 10).join(', ');
       const request = `${entry.api} #${fault.matchCount}${names && ` (${names})`}`;
       const description = `${fault.name}: ${request} from ${entry.clientId} on node ${entry.node}`;

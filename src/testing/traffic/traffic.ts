@@ -14,6 +14,7 @@ import { findErrors } from '../../server/response-errors';
 import type { Services } from '../../server/services';
 import type { Session } from '../../server/session';
 import { type Coordinators, GroupReads } from '../../tools/observer/group-reads';
+import { observerOf } from '../../tools/observer/observer';
 import { topicName } from '../../tools/observer/request-names';
 import { ActiveConsumers } from './active-consumers';
 import { ClientConnection } from './client-connection';
@@ -140,11 +141,12 @@ export class Traffic implements RequestInterceptor {
   }
 
   /** Undefined if the request comes from another node. */
-  #add(request: InFlightRequest, { nodeId, activity }: Services): ClientConnection | undefined {
+  #add(request: InFlightRequest, services: Services): ClientConnection | undefined {
     const { session } = request;
     const clientId = request.clientId ?? '';
     if (session.listenerType !== 'broker' || BROKER_CLIENT_ID.test(clientId)) return undefined;
-    const connection = new ClientConnection(session, clientId, nodeId, activity.consumers);
+    const { consumers } = observerOf(services);
+    const connection = new ClientConnection(session, clientId, services.nodeId, consumers);
     this.connections.set(session, connection);
     request.onClosed(() => this.connections.delete(session));
     return connection;

@@ -2,6 +2,7 @@
 import type { KafkaNode } from '../../broker/node';
 import { type StartNodeOptions, startNode } from '../../broker/start-node';
 import { REGISTRY_PORT } from '../../settings/http-port';
+import { createObserver } from '../observer/observer';
 import type { RegistryPort } from '../registry/port';
 import type { HttpPort, HttpPortOptions } from './port';
 
@@ -35,6 +36,7 @@ export class NodeHost {
   startNode(options: Omit<StartNodeOptions, 'onCreated'>): Promise<KafkaNode> {
     return startNode({
       ...options,
+      createObserver,
       onCreated: (node) => {
         this.#lastCreated = node;
         this.httpPort?.onNodeCreated();

@@ -5,6 +5,7 @@ import { consoleLink } from '../console/link';
 import { requireKnownHost, requireOwnOrigin } from '../http/guards';
 import { type HttpServerOptions, startHttpServer } from '../http/server';
 import { HttpError, jsonResponse, type Mount, type Route } from '../http/types';
+import { observerOf } from '../observer/observer';
 import { metricsRoute } from './metrics';
 import {
   type HttpPortOptions,
@@ -69,10 +70,11 @@ export async function openHttpPort(options: HttpPortOptions): Promise<HttpPort> 
   );
   // The Clients view also shows what happened before somebody looked.
   const onNodeCreated = () => {
-    const activity = options.node()?.activity;
-    if (activity === undefined || whyNoConsole(options, settings) !== undefined) return;
-    activity.watch();
-    activity.onReset = () => lagHistory?.clear();
+    const node = options.node();
+    if (node === undefined || whyNoConsole(options, settings) !== undefined) return;
+    const observer = observerOf(node);
+    observer.enableRequestLog();
+    observer.onReset = () => lagHistory?.clear();
   };
   onNodeCreated();
   return {

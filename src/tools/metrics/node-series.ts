@@ -6,6 +6,7 @@ import type { MetadataImage } from '../../metadata/image/image';
 import type { ProcessUsage } from '../../platform/process-usage';
 import { SYNC_BOUNDS_MS, SyncDurations } from '../../platform/sync-durations';
 import { type ErrorName, errorName } from '../../protocol/errors';
+import { truncate } from '../../protocol/truncate';
 import { ApiCounters, DURATION_BOUNDS_MS, TopicCounters } from '../../server/counters';
 import type { Exposition } from './exposition';
 import type { RecentTotals } from './recent-totals';
@@ -71,8 +72,33 @@ const ALWAYS_LISTED = new Map<string, ErrorName>([
   ['Fetch', 'OFFSET_OUT_OF_RANGE'],
 ]);
 
-export function* requestSeries(out: Exposition, { activity, listeners }: KafkaNode): Steps {
-  const { byListener, bySoftware } = activity.connectionCounts();
+/** Clients choose the name of their software, and each name becomes a series. */
+const MAX_SOFTWARE_NAMES = 100;
+const MAX_SOFTWARE_BYTES = 64;
+
+/** Counts the open connections. Software beyond the limit has the name and version `other`. */
+export function countConnections({ connections }: KafkaNode) {
+  const byListener = new Map<string, number>();
+  const bySoftware = new Map<string, { name: string; version: string; count: number }>();
+  for (const { session } of connections) {
+    const { listener, clientSoftwareName, clientSoftwareVersion, isConsole } = session;
+    if (isConsole) continue;
+    byListener.set(listener, (byListener.get(listener) ?? 0) + 1);
+    let name = truncate(clientSoftwareName, MAX_SOFTWARE_BYTES);
+    let version = truncate(clientSoftwareVersion, MAX_SOFTWARE_BYTES);
+    if (bySoftware.size >= MAX_SOFTWARE_NAMES && !bySoftware.has(`${name} ${version}`)) {
+      name = version = 'other';
+    }
+    const software = bySoftware.get(`${name} ${version}`) ?? { name, version, count: 0 };
+    software.count += 1;
+    bySoftware.set(`${name} ${version}`, software);
+  }
+  return { byListener, bySoftware: [...bySoftware.values()] };
+}
+
+export function* requestSeries(out: Exposition, node: KafkaNode): Steps {
+  const { counters, listeners } = node;
+  const { byListener, bySoftware } = countConnections(node);
   for (const { name } of listeners) {
     const count = byListener.get(name) ?? 0;
     out.add('kafka_server_socket_server_metrics_connection_count', count, name, 0);
@@ -81,7 +107,7 @@ export function* requestSeries(out: Exposition, { activity, listeners }: KafkaNo
     out.add('ottla_connections', count, name, version);
   }
   const unused = [...ALWAYS_LISTED.keys()].map((name) => new ApiCounters(name));
-  const apis = new Map([...unused, ...activity.counters.apis].map((api) => [api.name, api]));
+  const apis = new Map([...unused, ...counters.apis].map((api) => [api.name, api]));
   for (const [name, api] of apis) {
     yield;
     out.addHistogram('ottla_request_duration_seconds', DURATION_BOUNDS_MS, api, name);
@@ -95,8 +121,8 @@ export function* requestSeries(out: Exposition, { activity, listeners }: KafkaNo
   }
 }
 
-export function addDeliveries(out: Exposition, { activity, brokerRole }: KafkaNode): void {
-  const { acknowledged, lockTimeouts, deadLetters, lostDeadLetters } = activity.counters.deliveries;
+export function addDeliveries(out: Exposition, { counters, brokerRole }: KafkaNode): void {
+  const { acknowledged, lockTimeouts, deadLetters, lostDeadLetters } = counters.deliveries;
   // As in Kafka, gaps are left out, because they are no records.
   const { accept: Accept, release: Release, reject: Reject, renew: Renew } = acknowledged;
   for (const [type, count] of Object.entries({ Accept, Release, Reject, Renew })) {
@@ -125,7 +151,7 @@ const TOPIC_METRICS = TOPIC_COUNTERS.map(
 
 /** A topic has its counters as soon as it has a replica here, so that its first use is a rise. */
 export function* trafficSeries(out: Exposition, node: KafkaNode, image: MetadataImage): Steps {
-  const { counters } = node.activity;
+  const { counters } = node;
   const add = (topic: string, counts: Readonly<TopicCounters>): void => {
     for (const [name, field] of TOPIC_METRICS) out.add(name, counts[field], topic);
   };

@@ -5,37 +5,37 @@
 import type { ResponseDraft } from '../../protocol/api';
 import type { FindCoordinator } from '../../protocol/apis/find-coordinator';
 import type { Metadata } from '../../protocol/apis/metadata';
+import type { ObservedRequest } from '../../server/client-observer';
 import { EncodedResponse } from '../../server/forwarding/encoded-response';
 import type { Session } from '../../server/session';
 import { hostAndPort, isSameAddress } from '../../settings/listeners';
-import { nameOf } from './failure-log';
-import { Incidents, shortened } from './incident-log';
+import { clientNameOf } from './failure-log';
+import { IncidentLog, shorten } from './incident-log';
 import type { Direction, Repeats } from './reports/evidence';
-import type { FinishedRequest } from './request-log';
 import { groupsOf, type Names } from './request-names';
 
 const MAX_ARRIVALS = 1000;
 
 const originOf = ({ listener, clientHost }: Session): string => `${listener} ${clientHost}`;
 
-export class Directions {
+export class AdvertisedAddressLog {
   /** Their times are monotonic. */
-  readonly given = new Incidents<Omit<Direction, keyof Repeats | 'isOpen'>>();
+  readonly entries = new IncidentLog<Omit<Direction, keyof Repeats | 'isOpen'>>();
   /** Of closed connections. The oldest comes first. */
   readonly #arrivals = new Set<string>();
 
   constructor(
     private readonly nodeId: number,
-    private readonly openSessions: ReadonlySet<Session>,
+    private readonly openSessions: ReadonlyMap<Session, unknown>,
   ) {}
 
   get arrivals(): string[] {
-    const open = [...this.openSessions].filter(({ isBootstrapping }) => !isBootstrapping);
+    const open = [...this.openSessions.keys()].filter(({ isBootstrapping }) => !isBootstrapping);
     return [...new Set([...this.#arrivals, ...open.map(originOf)])];
   }
 
   /** Call it for the connections that have only looked for brokers so far. */
-  onResponse({ handler, session, body }: FinishedRequest, response: unknown, nowMs: number): void {
+  onResponse({ handler, session, body }: ObservedRequest, response: unknown, nowMs: number): void {
     const { local, listener, authenticator } = session;
     if (local === undefined || authenticator?.hasAuthenticated === false) return;
     if (response === undefined || response instanceof EncodedResponse) return;
@@ -45,15 +45,15 @@ export class Directions {
     if (isOwn && isSameAddress(told, local)) return;
     const [group] = groupsOf(body as Names);
     const direction = {
-      ...nameOf(session),
+      ...clientNameOf(session),
       listener,
       nodeId: told.nodeId,
       address: hostAndPort(told),
       reached: isOwn ? hostAndPort(local) : null,
       topic: told.topic ?? null,
-      group: group === undefined ? null : shortened(group),
+      group: group === undefined ? null : shorten(group),
     };
-    this.given.add(originOf(session), direction, nowMs);
+    this.entries.add(originOf(session), direction, nowMs);
   }
 
   onClosed(session: Session): void {

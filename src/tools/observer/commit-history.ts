@@ -3,9 +3,9 @@ import type { Offset } from '../../base/ids';
 import type { MetadataImage } from '../../metadata/image/image';
 import type { ResponseDraft } from '../../protocol/api';
 import type { OffsetFetch } from '../../protocol/apis/offset-fetch';
+import type { ObservedRequest } from '../../server/client-observer';
 import type { AcknowledgementBatch } from '../../share/acknowledgements';
-import { shortened } from './incident-log';
-import type { FinishedRequest } from './request-log';
+import { shorten } from './incident-log';
 import { groupsOf, type NamedTopic, type Names, topicName } from './request-names';
 
 /** Beyond these numbers, the group that was noted first is forgotten. Together about 20 MB. */
@@ -63,7 +63,7 @@ export class CommitHistory {
   }
 
   /** Call it for each response without an error. */
-  onSuccess(request: FinishedRequest, response: unknown, nowMs: number): void {
+  onSuccess(request: ObservedRequest, response: unknown, nowMs: number): void {
     const { name } = request.handler.api;
     if (name === 'OffsetCommit' || name === 'TxnOffsetCommit') this.#onCommit(request, nowMs);
     if (name === 'ShareFetch' || name === 'ShareAcknowledge') {
@@ -74,10 +74,10 @@ export class CommitHistory {
     }
   }
 
-  #onCommit({ body, session }: FinishedRequest, nowMs: number): void {
+  #onCommit({ body, session }: ObservedRequest, nowMs: number): void {
     const { groupId, memberId: fullId, topics } = body as Commit;
     const group = this.#groupOf(groupId);
-    const memberId = shortened(fullId);
+    const memberId = shorten(fullId);
     for (const topic of topics) {
       const name = topicName(topic, this.image());
       for (const { partitionIndex, committedOffset } of topic.partitions) {
@@ -92,7 +92,7 @@ export class CommitHistory {
       }
     }
     group.lastMs = nowMs;
-    group.lastClientId = shortened(session.clientId);
+    group.lastClientId = shorten(session.clientId);
     group.isByMember = memberId !== '';
   }
 
@@ -110,7 +110,7 @@ export class CommitHistory {
   }
 
   /** The answer also tells of the commits that this broker has not seen, and of deleted ones. */
-  #onOffsetFetch({ body }: FinishedRequest, response: ResponseDraft<typeof OffsetFetch>): void {
+  #onOffsetFetch({ body }: ObservedRequest, response: ResponseDraft<typeof OffsetFetch>): void {
     const [groupId] = groupsOf(body as Names);
     const topics = response.groups?.[0]?.topics ?? response.topics ?? [];
     if (groupId === undefined || topics.length === 0) return;

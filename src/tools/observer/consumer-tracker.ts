@@ -138,7 +138,7 @@ export class ConnectionNotes {
   }
 }
 
-export class ConsumerTraces {
+export class ConsumerTracker {
   readonly #open = new Map<Session, ConnectionNotes>();
   #closed: ConnectionNotes[] = [];
   /** They have only fetched. Many of these must not push out a client that was refused. */
@@ -148,7 +148,7 @@ export class ConsumerTraces {
   constructor(
     private readonly clock: Pick<Clock, 'monotonicMs'>,
     private readonly image: () => MetadataImage,
-    private readonly openSessions: ReadonlySet<Session>,
+    private readonly openSessions: ReadonlyMap<Session, unknown>,
   ) {}
 
   get all(): ConnectionNotes[] {
@@ -449,7 +449,7 @@ export class ConsumerTraces {
     let notes = this.#open.get(session);
     if (notes !== undefined) return notes;
     const { principal, clientHost } = session;
-    notes = new ConnectionNotes(shortened(clientId ?? ''), { principal, clientHost }, receivedAtMs);
+    notes = new ConnectionNotes(shorten(clientId ?? ''), { principal, clientHost }, receivedAtMs);
     // Nothing would remove the notes of a closed connection, and strangers must not leave any.
     const isKept =
       this.openSessions.has(session) && session.authenticator?.hasAuthenticated !== false;
@@ -511,14 +511,14 @@ function onHeartbeat(notes: ConnectionNotes, request: Heartbeat, response: Heart
   if (!status || (memberEpoch ?? 0) < 0) return;
   notes.statuses = status.map(({ statusCode, statusDetail }) => ({
     code: statusCode,
-    detail: shortened(statusDetail, MAX_STATUS_LENGTH),
+    detail: shorten(statusDetail, MAX_STATUS_LENGTH),
   }));
 }
 
 function setMember(notes: ConnectionNotes, groupId: string, memberId: string): void {
   if (groupId === notes.group && memberId === notes.memberId) return;
   setGroup(notes, groupId);
-  notes.memberId = shortened(memberId);
+  notes.memberId = shorten(memberId);
   notes.members = [...new Set([memberKey({ groupId, memberId }), ...notes.members])].slice(
     0,
     MAX_MEMBERS,
@@ -531,7 +531,7 @@ export interface MemberIds {
 }
 
 export const memberKey = ({ groupId, memberId }: MemberIds): string =>
-  JSON.stringify([shortened(groupId), shortened(memberId)]);
+  JSON.stringify([shorten(groupId), shorten(memberId)]);
 
 function setGroup(notes: ConnectionNotes, group: string): void {
   if (group === notes.group) return;
@@ -540,7 +540,7 @@ function setGroup(notes: ConnectionNotes, group: string): void {
 }
 
 /** Makes a copy, because a slice would keep the whole string in memory. */
-const shortened = (text: string, max = MAX_TRACED_ID): string =>
+const shorten = (text: string, max = MAX_TRACED_ID): string =>
   text.length > max ? [...text.slice(0, max)].join('') : text;
 
 const someTopics = (names: readonly (string | null | undefined)[]): string[] =>

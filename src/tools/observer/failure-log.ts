@@ -7,11 +7,11 @@ import type { RequestOf } from '../../protocol/api';
 import type { Fetch } from '../../protocol/apis/fetch';
 import { Errors } from '../../protocol/errors';
 import { formatPrincipal } from '../../security/principal';
+import type { ObservedRequest } from '../../server/client-observer';
 import type { FirstError } from '../../server/response-errors';
 import type { Session } from '../../server/session';
-import { Incidents, shortened } from './incident-log';
+import { IncidentLog, shorten } from './incident-log';
 import type { ClientName, Departure, Failure, Repeats, Sequel } from './reports/evidence';
-import type { FinishedRequest } from './request-log';
 import { groupsOf, isFromFollower, type NamedTopic, type Names, topicName } from './request-names';
 
 /** The requests of producers and consumers. `consumer-traces.ts` watches Metadata. */
@@ -40,16 +40,16 @@ interface OfMember extends Names {
   readonly members?: readonly { readonly reason: string | null }[];
 }
 
-export const nameOf = (session: Session): ClientName => ({
-  clientId: shortened(session.clientId),
+export const clientNameOf = (session: Session): ClientName => ({
+  clientId: shorten(session.clientId),
   host: session.clientHost,
-  principal: shortened(formatPrincipal(session.principal)),
+  principal: shorten(formatPrincipal(session.principal)),
 });
 
-export class Failures {
+export class FailureLog {
   /** Their times are monotonic. */
-  readonly errors = new Incidents<Noted<Failure> & Watched>();
-  readonly departures = new Incidents<Noted<Departure> & Watched>();
+  readonly errors = new IncidentLog<Noted<Failure> & Watched>();
+  readonly departures = new IncidentLog<Noted<Departure> & Watched>();
   readonly #ofConnection = new Map<Session, Set<Watched>>();
   readonly #joins = new WeakMap<Session, { atMs: number; pollIntervalMs: number }>();
   #invalid: { connectionId: number; code: number; reason: string } | undefined;
@@ -58,10 +58,10 @@ export class Failures {
 
   constructor(
     private readonly image: () => MetadataImage,
-    private readonly openSessions: ReadonlySet<Session>,
+    private readonly openSessions: ReadonlyMap<Session, unknown>,
   ) {}
 
-  onResponse(request: FinishedRequest, result: unknown, error: FirstError | undefined, ms: number) {
+  onResponse(request: ObservedRequest, result: unknown, error: FirstError | undefined, ms: number) {
     const { session } = request;
     const api = request.handler.api.name;
     const body = request.body as OfMember;
@@ -95,12 +95,12 @@ export class Failures {
     const { api, code, topic, body = {}, errorMessage } = failed;
     const [group, instanceId] = [groupsOf(body)[0], body.groupInstanceId ?? body.instanceId];
     const failure = {
-      ...nameOf(session),
+      ...clientNameOf(session),
       api,
       code,
-      topic: topic ? shortened(topic) : null,
-      group: group ? shortened(group) : null,
-      instanceId: instanceId ? shortened(instanceId) : null,
+      topic: topic ? shorten(topic) : null,
+      group: group ? shorten(group) : null,
+      instanceId: instanceId ? shorten(instanceId) : null,
     };
     const invalid = this.#invalid;
     const isInvalid = invalid?.connectionId === session.connectionId && invalid.code === code;
@@ -141,10 +141,10 @@ export class Failures {
       // The client's clock may have started a moment before the response to its join.
       const isLate = pollIntervalMs > 0 && nowMs - atMs >= 0.9 * pollIntervalMs;
       const departure = {
-        ...nameOf(session),
+        ...clientNameOf(session),
         api: api === 'LeaveGroup' ? 'JoinGroup' : api,
         topic: null,
-        group: shortened(body.groupId ?? ''),
+        group: shorten(body.groupId ?? ''),
         pollIntervalMs: isLate ? pollIntervalMs : null,
       };
       const entry = this.departures.add(departure.group, departure, nowMs);
@@ -168,7 +168,7 @@ export class Failures {
       hasRecovered: false,
       isOpen,
       connectionId: session.connectionId,
-      detail: detail ? shortened(detail) : null,
+      detail: detail ? shorten(detail) : null,
     });
     if (!isOpen) return;
     const entries = this.#ofConnection.get(session) ?? new Set();

@@ -20,6 +20,7 @@ import { handleRequest } from '../../server/dispatch';
 import type { Services } from '../../server/services';
 import type { Log } from '../../storage/log/log';
 import type { ConnectionNotes, MemberIds, PartitionNotes } from './consumer-tracker';
+import { observerOf } from './observer';
 import { groupsOfSender, hasSender, type Owner, type Sender } from './reports/fetch-senders';
 import { type NamedTopic, topicName } from './request-names';
 
@@ -181,11 +182,11 @@ export class GroupReads {
     for (const { groupId, skipped, ...id } of saved) this.#entry(groupId, id).skipped = skipped;
   }
 
-  #onFetch({ session }: InFlightRequest, { activity, replicas }: Services): void {
-    const notes = activity.consumers.of(session);
+  #onFetch({ session }: InFlightRequest, services: Services): void {
+    const notes = observerOf(services).consumers.of(session);
     if (notes === undefined) return;
     for (const [topic, partition, at] of notes.fetching()) {
-      const log = replicas.get(topic, partition)?.log;
+      const log = services.replicas.get(topic, partition)?.log;
       if (log === undefined) continue;
       const offset = Math.max(at.offset, session.removedUpTo?.(log) ?? 0);
       if (offset < log.startOffset || offset > log.endOffset) continue;
@@ -267,7 +268,7 @@ export class GroupReads {
     const memberId = newId || body.memberId;
     const isStillThere = (id: string) => this.coordinators.mayHaveMember(groupId, id);
     const assign = (topics: Assignment, startsAnew: boolean) => {
-      const notes = services.activity.consumers.of(request.session);
+      const notes = observerOf(services).consumers.of(request.session);
       if (notes !== undefined) {
         this.#assign(groupId, { memberId, notes }, topics, startsAnew, services.image());
       }

@@ -3,7 +3,7 @@ import { truncate } from '../../protocol/truncate';
 import type { Denial, Refusal, Repeated } from './reports/client-activity';
 
 export type DeniedOperation = Omit<Denial, keyof Repeated | 'isAllowedNow' | 'deniedBy'>;
-export type RefusedClient = Omit<Refusal, keyof Repeated>;
+export type RejectedClient = Omit<Refusal, keyof Repeated>;
 
 const MAX_INCIDENTS = 500;
 /** One source cannot push out the incidents of all others. */
@@ -12,7 +12,7 @@ const MAX_OF_ONE_SOURCE = 100;
 const MAX_TEXT_BYTES = 300;
 
 /** Limits a text that a client has chosen. */
-export function shortened(text: string): string {
+export function shorten(text: string): string {
   const start = truncate(text, MAX_TEXT_BYTES);
   return start.length < text.length ? `${start}…` : start;
 }
@@ -22,7 +22,7 @@ interface Entry<Incident> {
   readonly incident: Incident & Repeated;
 }
 
-export class Incidents<Incident extends object> {
+export class IncidentLog<Incident extends object> {
   /** By the JSON of the incident. Both maps start with the one that happened longest ago. */
   readonly #entries = new Map<string, Entry<Incident>>();
   readonly #keysBySource = new Map<string, Set<string>>();
@@ -32,7 +32,7 @@ export class Incidents<Incident extends object> {
     return Array.from(this.#entries.values(), ({ incident }) => incident).reverse();
   }
 
-  /** The texts of `incident` must be `shortened`, and `source` must follow from them. */
+  /** The texts of `incident` must be `shorten`, and `source` must follow from them. */
   add(source: string, incident: Incident, nowMs: number): Incident & Repeated {
     const key = JSON.stringify(incident);
     const entry = this.#entries.get(key) ?? {

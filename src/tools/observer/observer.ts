@@ -1,216 +1,191 @@
-/** What clients do on this node. The server reports to it; metrics and the console read it. */
-
-import type { MetadataDelta } from '../../metadata/image/delta';
-import type { MetadataImage } from '../../metadata/image/image';
-import type { Clock } from '../../platform/platform';
-import { Errors } from '../../protocol/errors';
+/** Records what clients do on one node, for `explain`, the console and the test helpers. */
+import { BoundedMap } from '../../base/bounded-map';
+import { invariant } from '../../base/invariant';
+import type { ObservedNode } from '../../broker/node';
 import { hasProducerId, recordCount } from '../../protocol/records/batch';
-import { truncate } from '../../protocol/truncate';
 import type { AclOperation, Resource } from '../../security/authorizer/operations';
-import { formatPrincipal } from '../../security/principal';
+import type { ClientObserver, ObservedRequest } from '../../server/client-observer';
 import type { RequestContext } from '../../server/context';
-import { Counters, RecentWrites } from '../../server/counters';
-import { findErrors } from '../../server/response-errors';
-import type { Refused, Session, SessionObserver } from '../../server/session';
-import { Directions } from './advertised-address-log';
+import type { FirstError } from '../../server/response-errors';
+import type { Refused, Session } from '../../server/session';
+import { AdvertisedAddressLog } from './advertised-address-log';
 import { CommitHistory } from './commit-history';
-import { ConsumerTraces } from './consumer-tracker';
-import { Failures } from './failure-log';
-import { type DeniedOperation, Incidents, type RefusedClient, shortened } from './incident-log';
-import type { FinishedRequest, RequestLog } from './request-log';
+import { ConsumerTracker } from './consumer-tracker';
+import { clientNameOf, FailureLog } from './failure-log';
+import { type DeniedOperation, IncidentLog, type RejectedClient, shorten } from './incident-log';
+import { RecentWrites } from './recent-writes';
+import type { RequestLog } from './request-log';
 
-/** Clients choose the name of their software, and each name becomes a series of a metric. */
-const MAX_SOFTWARE_KINDS = 100;
-const MAX_SOFTWARE_BYTES = 64;
-/** One request can name a huge number of resources. To note them all would delay other clients. */
+/** One request can name 50,000 resources. Recording every denial would delay other clients. */
+const MAX_DENIALS_PER_REQUEST = 100;
 const MAX_DENIALS_PER_MS = 50;
 const MAX_AUTO_CREATED = 1000;
+/** A client with a mistyped topic name requests only a few topics. */
+const MAX_AUTO_CREATED_PER_REQUEST = 20;
 
-export interface ConnectionCounts {
-  /** Listeners without connections are missing. */
-  readonly byListener: ReadonlyMap<string, number>;
-  /** At most 100 kinds. The rest have the name and version `other`. */
-  readonly bySoftware: readonly { name: string; version: string; count: number }[];
+/** Pass this to `startNode`. */
+export const createObserver = (node: ObservedNode): ClientObserver => new Observer(node);
+
+/** The observer of a node, or of its services. The node must have got `createObserver`. */
+export function observerOf({ observer }: { observer: ClientObserver | undefined }): Observer {
+  invariant(observer instanceof Observer, 'the node was started with createObserver');
+  return observer;
 }
 
-export class Activity implements SessionObserver {
-  readonly counters: Counters;
-  readonly consumers: ConsumerTraces;
-  readonly failures: Failures;
+export class Observer implements ClientObserver {
+  /** The open connections, including those of consoles, and when each was opened (wall time). */
+  readonly sessions = new Map<Session, number>();
+  readonly consumers: ConsumerTracker;
+  readonly failures: FailureLog;
   readonly commits: CommitHistory;
-  readonly directions: Directions;
-  readonly denials = new Incidents<DeniedOperation>();
-  readonly refusals = new Incidents<RefusedClient>();
-  /** The topics that were last created because a client asked for them. */
-  readonly autoCreated = new Set<string>();
-  readonly #sessions = new Set<Session>();
-  /** For the console, which keeps notes of its own. */
+  readonly addresses: AdvertisedAddressLog;
+  readonly denials = new IncidentLog<DeniedOperation>();
+  readonly rejections = new IncidentLog<RejectedClient>();
+  /** By the name of the topic. */
+  readonly writes = new Map<string, RecentWrites>();
+  /** The topics that were most recently auto-created. */
+  readonly autoCreated = new BoundedMap<string, true>(MAX_AUTO_CREATED);
+  /** Lets the console clear its own history. */
   onReset: (() => void) | undefined;
-  /** Undefined until `watch`. */
-  #log: RequestLog | undefined;
+  /** Undefined until `enableRequestLog`. */
+  #requestLog: RequestLog | undefined;
+  /** Undefined until the first denial, which saves a lookup for each request. */
+  #denialsOfRequest: WeakMap<Session, number> | undefined;
   #lastDenialMs = 0;
   #denialsThisMs = 0;
 
-  constructor(
-    private readonly clock: Pick<Clock, 'monotonicMs' | 'wallMs'>,
-    private readonly image: () => MetadataImage,
-    private readonly createsTopics: () => boolean,
-    nodeId: number,
-  ) {
-    this.failures = new Failures(image, this.#sessions);
+  constructor(private readonly node: ObservedNode) {
+    const image = () => node.metadata.image;
+    this.consumers = new ConsumerTracker(node.clock, image, this.sessions);
+    this.failures = new FailureLog(image, this.sessions);
     this.commits = new CommitHistory(image);
-    this.directions = new Directions(nodeId, this.#sessions);
-    this.counters = new Counters(image);
-    this.consumers = new ConsumerTraces(clock, image, this.#sessions);
-  }
-
-  /** The open connections, also those of consoles. */
-  get sessions(): ReadonlySet<Session> {
-    return this.#sessions;
-  }
-
-  /** Counts the open connections now. */
-  connectionCounts(): ConnectionCounts {
-    const byListener = new Map<string, number>();
-    const bySoftware = new Map<string, ConnectionCounts['bySoftware'][number]>();
-    for (const session of this.#sessions) {
-      const { listener, clientSoftwareName, clientSoftwareVersion, isConsole } = session;
-      if (isConsole) continue;
-      byListener.set(listener, (byListener.get(listener) ?? 0) + 1);
-      let name = truncate(clientSoftwareName, MAX_SOFTWARE_BYTES);
-      let version = truncate(clientSoftwareVersion, MAX_SOFTWARE_BYTES);
-      if (bySoftware.size >= MAX_SOFTWARE_KINDS && !bySoftware.has(`${name} ${version}`)) {
-        name = version = 'other';
+    this.addresses = new AdvertisedAddressLog(node.settings.nodeId, this.sessions);
+    node.metadata.subscribe((_image, { deletedTopics }) => {
+      for (const { name } of deletedTopics.values()) {
+        this.writes.delete(name);
+        this.autoCreated.delete(name);
       }
-      const software = bySoftware.get(`${name} ${version}`) ?? { name, version, count: 0 };
-      software.count += 1;
-      bySoftware.set(`${name} ${version}`, software);
-    }
-    return { byListener, bySoftware: [...bySoftware.values()] };
+    });
   }
 
   /** From now on, keeps the latest requests of each connection. */
-  watch(): RequestLog {
-    if (this.#log !== undefined) return this.#log;
+  enableRequestLog(): RequestLog {
+    if (this.#requestLog !== undefined) return this.#requestLog;
+    const { clock, metadata, settings } = this.node;
     const loaded: typeof import('./request-log') = require('./request-log');
-    this.#log = new loaded.RequestLog(this.clock, this.image, this.createsTopics);
-    for (const session of this.#sessions) this.#log.onOpened(session);
-    return this.#log;
+    const createsTopics = () => settings.get('auto.create.topics.enable');
+    this.#requestLog = new loaded.RequestLog(clock, () => metadata.image, createsTopics);
+    for (const [session, openedMs] of this.sessions) this.#requestLog.onOpened(session, openedMs);
+    return this.#requestLog;
   }
 
   onOpened(session: Session): void {
-    this.#sessions.add(session);
-    this.#log?.onOpened(session);
+    const openedMs = this.node.clock.wallMs();
+    this.sessions.set(session, openedMs);
+    this.#requestLog?.onOpened(session, openedMs);
   }
 
   onClosed(session: Session): void {
-    this.#sessions.delete(session);
+    this.sessions.delete(session);
     this.consumers.onClosed(session);
     this.failures.onClosed(session);
-    this.directions.onClosed(session);
-    this.#log?.onClosed(session);
+    this.addresses.onClosed(session);
+    this.#requestLog?.onClosed(session);
   }
 
-  /**
-   * `result` is what the handler has returned, and `sent` is what a quota has made of it. Both are
-   * undefined for a request without a response.
-   */
-  onResponse(request: FinishedRequest, result: unknown, sent: unknown, sentBytes: number): void {
-    if (request.session.isConsole) return;
-    const { api } = request.handler;
-    const nowMs = this.clock.monotonicMs();
-    const counters = this.counters.ofApi(api);
-    counters.add(nowMs - request.receivedAtMs);
-    const error = findErrors(api, request.apiVersion, result, counters.errors);
-    if (api.name !== 'Produce') this.consumers.onResponse(request, sent, nowMs);
+  onRequest(request: ObservedRequest): void {
+    const { session } = request;
+    this.#denialsOfRequest?.delete(session);
+    if (!session.isConsole) this.consumers.onRequest(request);
+  }
+
+  onResponse(
+    request: ObservedRequest,
+    result: unknown,
+    sent: unknown,
+    sentBytes: number,
+    error: FirstError | undefined,
+    nowMs: number,
+  ): void {
+    if (request.handler.api.name !== 'Produce') this.consumers.onResponse(request, sent, nowMs);
     this.failures.onResponse(request, result, error, nowMs);
     if (error === undefined) this.commits.onSuccess(request, result, nowMs);
-    if (request.session.isBootstrapping) this.directions.onResponse(request, result, nowMs);
-    this.#log?.onResponse(request, result, sentBytes, nowMs, error);
+    if (request.session.isBootstrapping) this.addresses.onResponse(request, result, nowMs);
+    this.#requestLog?.onResponse(request, result, sentBytes, nowMs, error);
   }
 
-  onAutoCreation(topic: string): void {
-    const [oldest = ''] = this.autoCreated.add(shortened(topic));
-    if (this.autoCreated.size > MAX_AUTO_CREATED) this.autoCreated.delete(oldest);
-  }
-
-  onMetadataUpdate(delta: MetadataDelta): void {
-    this.counters.onMetadataUpdate(delta);
-    for (const { name } of delta.deletedTopics.values()) this.autoCreated.delete(name);
-  }
-
-  /** A partition has not accepted records. `isFailure`: see `failedProduceRequests`. */
-  onProduceRejected(topic: string, isFailure: boolean): void {
-    const counters = this.counters.ofTopic(topic);
-    if (counters === undefined) return;
-    counters.produceRequests += 1;
-    if (isFailure) counters.failedProduceRequests += 1;
-  }
-
-  /** Also for the console and the test helpers: their records are in the topic like any others. */
+  /** Includes the records of the console and the test helpers, because consumers get them too. */
   onAppended({ session, receivedAtMs }: RequestContext, topic: string, batch: Buffer): void {
     const count = recordCount(batch, 0);
-    this.#log?.onAppended(session, count, hasProducerId(batch, 0));
-    const counters = this.counters.ofTopic(topic);
-    if (counters === undefined) return;
-    counters.produceRequests += 1;
-    counters.bytesIn += batch.length;
-    counters.messagesIn += count;
-    counters.writes ??= new RecentWrites();
-    counters.writes.add(count, session.clientId, receivedAtMs);
+    this.#requestLog?.onAppended(session, count, hasProducerId(batch, 0));
+    let writes = this.writes.get(topic);
+    if (writes === undefined) {
+      if (this.node.metadata.image.topicByName(topic) === undefined) return;
+      writes = new RecentWrites();
+      this.writes.set(topic, writes);
+    }
+    writes.add(count, session.clientId, receivedAtMs);
     this.failures.onSuccess(session, 'Produce', topic);
   }
 
-  /** A client, or a follower, gets `bytes` from one partition. */
-  onFetched(topic: string, errorCode: number, bytes: number, isForFollower: boolean): void {
-    if (errorCode === Errors.TOPIC_AUTHORIZATION_FAILED) return;
-    const counters = this.counters.ofTopic(topic);
-    if (counters === undefined) return;
-    counters.fetchRequests += 1;
-    if (isForFollower) counters.replicationBytesOut += bytes;
-    else counters.bytesOut += bytes;
-    if (errorCode === Errors.CORRUPT_MESSAGE || errorCode === Errors.UNKNOWN_SERVER_ERROR) {
-      counters.failedFetchRequests += 1;
+  onInvalidBatch(session: Session, errorCode: number, reason: string): void {
+    this.failures.onInvalidBatch(session, errorCode, reason);
+  }
+
+  onUnacknowledgedFailure(session: Session, topic: string, code: number): void {
+    this.failures.add(session, { api: 'Produce', code, topic }, this.node.clock.monotonicMs());
+  }
+
+  onAutoCreation(topics: readonly string[]): void {
+    for (const topic of topics.slice(0, MAX_AUTO_CREATED_PER_REQUEST)) {
+      this.autoCreated.set(shorten(topic), true);
     }
   }
 
   onDenied(session: Session, operation: AclOperation, { type, name }: Resource): void {
-    const nowMs = this.clock.wallMs();
+    this.#denialsOfRequest ??= new WeakMap();
+    const count = this.#denialsOfRequest.get(session) ?? 0;
+    if (count === MAX_DENIALS_PER_REQUEST) return;
+    this.#denialsOfRequest.set(session, count + 1);
+    const nowMs = this.node.clock.wallMs();
     this.#denialsThisMs = nowMs === this.#lastDenialMs ? this.#denialsThisMs + 1 : 1;
     this.#lastDenialMs = nowMs;
     if (this.#denialsThisMs > MAX_DENIALS_PER_MS) return;
-    const principal = shortened(formatPrincipal(session.principal));
-    const client = { principal, host: session.clientHost, clientId: shortened(session.clientId) };
-    const denied = { ...client, operation, resourceType: type, name: shortened(name) };
-    this.denials.add(`${client.host} ${principal}`, denied, nowMs);
+    const denied = { ...clientNameOf(session), operation, resourceType: type, name: shorten(name) };
+    this.denials.add(`${denied.host} ${denied.principal}`, denied, nowMs);
   }
 
   onRefused(session: Session, { kind, reason, user, fix }: Refused): void {
-    const refused: RefusedClient = {
+    const rejected: RejectedClient = {
       kind,
       listener: session.listener,
       host: session.clientHost,
-      clientId: shortened(session.clientId),
-      user: user === undefined ? null : shortened(user),
-      reason: shortened(reason),
-      fix: fix === undefined ? null : shortened(fix),
+      clientId: shorten(session.clientId),
+      user: user === undefined ? null : shorten(user),
+      reason: shorten(reason),
+      fix: fix === undefined ? null : shorten(fix),
     };
-    this.refusals.add(`${refused.host} ${kind}`, refused, this.clock.wallMs());
-    this.#log?.onRefused(session, refused.reason);
+    this.rejections.add(`${rejected.host} ${kind}`, rejected, this.node.clock.wallMs());
+    this.#requestLog?.onRejected(session, rejected.reason);
   }
 
-  /** Forgets the past. The open connections stay, and so do the topics in `autoCreated`. */
+  inspect(query: Uint8Array, session: Session): Promise<Uint8Array | null> {
+    const { runQuery }: typeof import('./queries/run-query') = require('./queries/run-query');
+    return runQuery(query, { session, services: this.node.services(), observed: this });
+  }
+
+  /** Clears the history. Keeps the open connections and `autoCreated`. */
   reset(): void {
     this.onReset?.();
-    this.counters.reset();
+    this.writes.clear();
     this.consumers.reset();
     this.failures.clear();
     this.commits.clear();
-    this.directions.given.clear();
+    this.addresses.entries.clear();
     this.denials.clear();
-    this.refusals.clear();
-    if (this.#log === undefined) return;
-    this.#log = undefined;
-    this.watch();
+    this.rejections.clear();
+    if (this.#requestLog === undefined) return;
+    this.#requestLog = undefined;
+    this.enableRequestLog();
   }
 }

@@ -11,6 +11,7 @@ import type { Produce } from '../../protocol/apis/produce';
 import type { ShareFetch } from '../../protocol/apis/share-fetch';
 import { Errors, errorName } from '../../protocol/errors';
 import { formatPrincipal } from '../../security/principal';
+import type { ObservedRequest } from '../../server/client-observer';
 import type { FirstError } from '../../server/response-errors';
 import type { Session } from '../../server/session';
 import * as incidents from './incident-log';
@@ -19,7 +20,7 @@ import type { NamedTopic, Names } from './request-names';
 import * as requestNames from './request-names';
 
 // In the lazy half of the bundle, each use of an import would call a getter.
-const { shortened } = incidents;
+const { shorten } = incidents;
 const { groupsOf, topicName, topicsOf } = requestNames;
 
 /** Failed requests have their own list, so that good ones cannot push them out. */
@@ -71,17 +72,6 @@ const PASSING: ReadonlySet<number> = new Set([
 /** They are failures if they go on for longer than this. */
 const MAX_RETRY_MS = 10_000;
 
-/** A request that has its response. */
-export interface FinishedRequest {
-  readonly session: Session;
-  readonly clientId: string | null;
-  readonly handler: { readonly api: AnyApi };
-  readonly apiVersion: number;
-  readonly body: unknown;
-  readonly sizeInBytes: number;
-  readonly receivedAtMs: number;
-}
-
 class ConnectionLog {
   requests = 0;
   errors = 0;
@@ -107,7 +97,10 @@ class ConnectionLog {
   /** Most requests name the same topic as the one before, so their entries share this list. */
   lastTopics: readonly string[] = [];
 
-  constructor(readonly isDetailed: boolean) {}
+  constructor(
+    readonly openedMs: number,
+    readonly isDetailed: boolean,
+  ) {}
 
   add(entry: LoggedRequest, api: AnyApi): void {
     this.recent[this.#next] = entry;
@@ -134,9 +127,6 @@ class ConnectionLog {
   }
 }
 
-/** Undefined unless the connection is open. */
-const logOf = (session: Session) => session.requestLog as ConnectionLog | undefined;
-
 export interface LoggedConnection {
   readonly summary: ConnectionSummary;
   readonly log: {
@@ -147,7 +137,7 @@ export interface LoggedConnection {
 
 export class RequestLog {
   readonly sinceMs: number;
-  readonly #open = new Set<Session>();
+  readonly #open = new Map<Session, ConnectionLog>();
   readonly #closed: LoggedConnection[] = [];
   readonly #closedWithProblem: LoggedConnection[] = [];
   #detailedCount = 0;
@@ -168,29 +158,26 @@ export class RequestLog {
   *connections(): Generator<LoggedConnection> {
     yield* this.#closedWithProblem;
     yield* this.#closed;
-    for (const session of this.#open) {
-      const log = logOf(session);
-      if (log && !session.isConsole) yield { summary: summaryOf(session, log, null), log };
+    for (const [session, log] of this.#open) {
+      if (!session.isConsole) yield { summary: summaryOf(session, log, null), log };
     }
   }
 
-  onOpened(session: Session): void {
+  onOpened(session: Session, openedMs: number): void {
     const isDetailed = this.#detailedCount < MAX_DETAILED_CONNECTIONS;
     if (isDetailed) this.#detailedCount += 1;
-    session.requestLog = new ConnectionLog(isDetailed);
-    this.#open.add(session);
+    this.#open.set(session, new ConnectionLog(openedMs, isDetailed));
   }
 
-  onRefused(session: Session, reason: string): void {
-    const log = logOf(session);
+  onRejected(session: Session, reason: string): void {
+    const log = this.#open.get(session);
     if (log !== undefined) log.closeReason ??= reason;
   }
 
   onClosed(session: Session): void {
-    const log = logOf(session);
+    const log = this.#open.get(session);
     if (log === undefined) return;
     this.#open.delete(session);
-    session.requestLog = undefined;
     if (log.isDetailed) this.#detailedCount -= 1;
     // Health checks connect and leave. A stranger who was turned away is listed as a refusal.
     if (session.isConsole || (log.requests === 0 && session.clientId === '')) return;
@@ -201,7 +188,7 @@ export class RequestLog {
   }
 
   onAppended(session: Session, recordCount: number, hasProducerId: boolean): void {
-    const log = logOf(session);
+    const log = this.#open.get(session);
     if (log === undefined) return;
     log.batches += 1;
     log.records += recordCount;
@@ -209,13 +196,13 @@ export class RequestLog {
   }
 
   onResponse(
-    request: FinishedRequest,
+    request: ObservedRequest,
     response: unknown,
     responseBytes: number,
     monotonicMs: number,
     error: FirstError | undefined,
   ): void {
-    const log = logOf(request.session);
+    const log = this.#open.get(request.session);
     if (log === undefined) return;
     if (monotonicMs - this.#wallReadAtMs > MAX_WALL_AGE_MS) {
       this.#wallMs = this.clock.wallMs();
@@ -241,7 +228,7 @@ export class RequestLog {
     entry.responseBytes = responseBytes;
   }
 
-  #isFailure(log: ConnectionLog, request: FinishedRequest, code: number, nowMs: number): boolean {
+  #isFailure(log: ConnectionLog, request: ObservedRequest, code: number, nowMs: number): boolean {
     const { name } = request.handler.api;
     if (NORMAL_STEPS.has(code) || PROBES[name] === code) return false;
     const isCreating =
@@ -258,7 +245,7 @@ export class RequestLog {
   /** The entry of earlier requests of the same kind, or a new one. */
   #entryFor(
     log: ConnectionLog,
-    { session, handler: { api }, apiVersion, body }: FinishedRequest,
+    { session, handler: { api }, apiVersion, body }: ObservedRequest,
     response: unknown,
     error: FirstError | undefined,
     isFailure: boolean,
@@ -291,7 +278,7 @@ export class RequestLog {
       isIdle,
       topics: this.#namesOf(topics, log),
       moreTopics: Math.max(0, topics.length - MAX_TOPICS),
-      group: group === undefined ? null : shortened(group),
+      group: group === undefined ? null : shorten(group),
     };
     if (entry.isFailure) return log.addFailure(entry);
     log.add(entry, api);
@@ -306,7 +293,7 @@ export class RequestLog {
       return lastTopics;
     }
     const first = topics.length > MAX_TOPICS ? topics.slice(0, MAX_TOPICS) : topics;
-    const names = first.map((topic) => shortened(topicName(topic, this.image())));
+    const names = first.map((topic) => shorten(topicName(topic, this.image())));
     log.lastTopics = names.filter((name) => name !== '');
     return log.lastTopics;
   }
@@ -348,13 +335,13 @@ function summaryOf(
   const isLoggedIn = authenticator?.hasAuthenticated ?? true;
   return {
     connectionId: session.connectionId,
-    clientId: shortened(session.clientId),
-    software: name === 'unknown' ? null : `${shortened(name)} ${shortened(version)}`,
-    principal: isLoggedIn ? shortened(formatPrincipal(session.principal)) : null,
+    clientId: shorten(session.clientId),
+    software: name === 'unknown' ? null : `${shorten(name)} ${shorten(version)}`,
+    principal: isLoggedIn ? shorten(formatPrincipal(session.principal)) : null,
     host: session.clientHost,
     port: session.clientPort,
     listener: session.listener,
-    openedMs: session.openedMs,
+    openedMs: log.openedMs,
     closedMs,
     closeReason: log.closeReason,
     lastRequestMs: log.lastRequestMs,

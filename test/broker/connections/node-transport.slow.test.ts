@@ -113,7 +113,7 @@ test('the requests still leave no trace after the other broker has restarted', a
   await cluster.stop(3);
   await cluster.outcome(cluster.boot(3));
   await cluster.outcome(client.toBroker(3, Metadata, NO_TOPICS));
-  const sessions = [...cluster.broker(3).services.activity.sessions];
+  const sessions = Array.from(cluster.broker(3).connections, ({ session }) => session);
   expect(sessions.filter(({ isConsole }) => isConsole)).toHaveLength(1);
 });
 

@@ -67,7 +67,7 @@ test('many dead letters arrive once and in order, in batches that the topic acce
   const message = String(letters[0]?.headers.at(-1)?.value);
   expect(message).toBe('Offset delivery count exceeded the threshold.');
   const counted = { deadLetters: 1200, lostDeadLetters: 0 };
-  expect(services.activity.counters.deliveries).toMatchObject(counted);
+  expect(services.counters.deliveries).toMatchObject(counted);
 });
 
 test('dead letters reach a partition on another broker, also while its leader freezes', async () => {
@@ -119,6 +119,6 @@ test.each([
       count: 4,
       reason: expect.stringContaining(reason),
     });
-    expect(services.activity.counters.deliveries.lostDeadLetters).toBe(4);
+    expect(services.counters.deliveries.lostDeadLetters).toBe(4);
   },
 );

@@ -10,6 +10,7 @@ import { prepareClusterNode } from '../../../src/cli/container/cluster-node';
 import { clientOf } from '../../../src/cli/shared/connect';
 import { nodePlatform } from '../../../src/platform/node';
 import { FindCoordinator } from '../../../src/protocol/apis/find-coordinator';
+import { createObserver } from '../../../src/tools/observer/observer';
 import { eventually } from '../../support/eventually';
 
 jest.setTimeout(300_000);
@@ -47,7 +48,7 @@ async function start(id: number, initialControllers?: string, data = `${id}`) {
     platform,
     localHost,
   );
-  const node = await startNode({ platform, properties, localHost });
+  const node = await startNode({ createObserver, platform, properties, localHost });
   nodes.push(node);
   return node;
 }

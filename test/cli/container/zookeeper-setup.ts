@@ -12,6 +12,7 @@ import { clientOf } from '../../../src/cli/shared/connect';
 import { nodePlatform } from '../../../src/platform/node';
 import type { ClusterClient } from '../../../src/tools/admin/cluster-client';
 import { createTopics } from '../../../src/tools/admin/topics';
+import { createObserver } from '../../../src/tools/observer/observer';
 import { eventually } from '../../support/eventually';
 
 export type Strings = Record<string, string>;
@@ -101,7 +102,8 @@ export async function broker(
     given: planOf(new Map(given)),
     platform: own,
     timeouts,
-    start: (properties) => startNode({ platform: own, properties, localHost: () => '127.0.0.1' }),
+    start: (properties) =>
+      startNode({ createObserver, platform: own, properties, localHost: () => '127.0.0.1' }),
   });
   running.push(started);
   return started;

@@ -7,6 +7,7 @@ import { createLogger } from '../../../src/platform/logger';
 import { memoryDisk } from '../../../src/platform/memory-disk';
 import { nodePlatform } from '../../../src/platform/node';
 import type { LogFields } from '../../../src/platform/platform';
+import { createObserver } from '../../../src/tools/observer/observer';
 import { AUTHORITY, SERVER } from '../../support/certificates';
 import { singleNodeProperties } from '../../support/single-node-properties';
 
@@ -33,7 +34,12 @@ export class TlsNode {
       ...settings,
     });
     const platform = { ...real, disk: memoryDisk(), files: { readFile, realPath: resolve }, log };
-    this.#node = await startNode({ platform, properties, localHost: () => 'localhost' });
+    this.#node = await startNode({
+      createObserver,
+      platform,
+      properties,
+      localHost: () => 'localhost',
+    });
   }
 
   async stop(): Promise<void> {

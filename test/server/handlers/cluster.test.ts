@@ -56,7 +56,6 @@ class Node {
       clusterId: 'cluster',
       clock: { monotonicMs: () => 0, preciseMs: () => 0 },
       listeners: { problemOf: () => undefined },
-      activity: { onAutoCreation: () => undefined },
       image: () => controller.image,
       settings: testSettings({
         'auto.create.topics.enable': this.autoCreate,

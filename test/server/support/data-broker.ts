@@ -16,6 +16,7 @@ import { FetchSessionCache } from '../../../src/replication/fetch-session-cache'
 import { partitionSettings } from '../../../src/replication/partition/settings';
 import { Purgatory } from '../../../src/replication/purgatory';
 import { ReplicaManager } from '../../../src/replication/replica-manager';
+import { Counters } from '../../../src/server/counters';
 import { handlers } from '../../../src/server/handlers';
 import { ClientQuotas } from '../../../src/server/quotas/client-quotas';
 import { Registry } from '../../../src/server/registry';
@@ -27,7 +28,6 @@ import type {
 } from '../../../src/server/services';
 import { writeMetaProperties } from '../../../src/storage/log-dir/meta-properties';
 import { LogManager } from '../../../src/storage/log-manager';
-import { Activity } from '../../../src/tools/observer/observer';
 import { testSettings, topicSettings } from '../../support/settings';
 import { type TestMachine, TestWorld } from '../../support/world';
 import { zeroCopy } from '../../support/zero-copy';
@@ -123,12 +123,7 @@ export class DataBroker {
       image: () => this.publisher.image,
       quorum: { kraftVersion: 1 },
       replicas: this.replicas,
-      activity: new Activity(
-        clock,
-        () => this.publisher.image,
-        () => false,
-        1,
-      ),
+      counters: new Counters(() => this.publisher.image),
       purgatory,
       fetchSessions: new FetchSessionCache(
         { maxSessions: 1000, maxPartitions: 100_000, evictionMs: 120_000 },

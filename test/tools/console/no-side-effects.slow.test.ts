@@ -65,7 +65,7 @@ test.each([
     groups: await cluster.groups(),
     journal: await cluster.requests(),
     hits: await fault.hits(),
-    bytesOut: nodes.map(({ services }) => services.activity.counters.allTopics().bytesOut),
+    bytesOut: nodes.map(({ services }) => services.counters.allTopics().bytesOut),
   });
   const before = await state();
   for (const link of [cluster.consoleUrl, own.link]) {

@@ -11,7 +11,7 @@ import { Errors } from '../../../src/protocol/errors';
 import { ANONYMOUS } from '../../../src/security/principal';
 import type { Session } from '../../../src/server/session';
 import { remedyOf } from '../../../src/tools/admin/denials';
-import { Incidents } from '../../../src/tools/observer/incident-log';
+import { IncidentLog } from '../../../src/tools/observer/incident-log';
 import type { Denial } from '../../../src/tools/observer/reports/client-activity';
 import { RequestLog } from '../../../src/tools/observer/request-log';
 import { batchOf, startWatchedNode } from './support';
@@ -24,7 +24,7 @@ describe('the latest requests', () => {
     const { admin, connect } = started;
     const clientId = (await admin.inspect({ kind: 'clients' })).connections[0]?.clientId ?? '';
     const client = await connect();
-    const connectionId = [...started.activity.sessions].at(-1)?.connectionId;
+    const connectionId = [...started.observer.sessions.keys()].at(-1)?.connectionId;
     const answer = () => admin.inspect({ kind: 'requests', clientId, connectionId });
     return { ...started, client, answer };
   }
@@ -71,7 +71,7 @@ describe('the latest requests', () => {
         principal: ANONYMOUS,
       } as Session;
       const request = { session, clientId: 'c', handler: { api }, apiVersion: 0, body };
-      log.onOpened(session);
+      log.onOpened(session, 0);
       for (const second of seconds) {
         const finished = { ...request, sizeInBytes: 0, receivedAtMs: 0 };
         log.onResponse(finished, {}, 0, 1000 * second, { code, topic: undefined });
@@ -90,7 +90,7 @@ describe('the latest requests', () => {
   });
 
   test('say why the broker has closed a connection', async () => {
-    const { world, client, answer, activity } = await watched();
+    const { world, client, answer, observer } = await watched();
     const partitionData = [{ index: 0, records: batchOf('a') }];
     client.send(Produce, 9, { acks: 0, topicData: [{ name: 'missing', partitionData }] });
     await world.advance(100);
@@ -98,7 +98,7 @@ describe('the latest requests', () => {
     expect((await answer()).connections).toContainEqual(
       expect.objectContaining({ closeReason: reason, closedMs: expect.any(Number) }),
     );
-    expect(activity.refusals.list()).toMatchObject([{ kind: 'closed', reason }]);
+    expect(observer.rejections.list()).toMatchObject([{ kind: 'closed', reason }]);
   });
 });
 
@@ -147,12 +147,12 @@ describe('a denied operation', () => {
   });
 
   test('is noted only for the first resources of a huge request, and again for the next', async () => {
-    const { activity, connect } = await startWatchedNode();
+    const { observer, connect } = await startWatchedNode();
     const alice = await connect('alice');
     const topics = Array.from({ length: 300 }, (_, at) => ({ name: `topic-${at}` }));
     await alice.ask(Metadata, 9, { topics });
     await alice.fetch('orders');
-    const names = activity.denials.list().map(({ name }) => name);
+    const names = observer.denials.list().map(({ name }) => name);
     expect(names[0]).toBe('orders');
     expect(names).toContain('topic-1');
     expect(names).not.toContain('topic-299');
@@ -228,7 +228,7 @@ describe('a query', () => {
 });
 
 test('a flood of incidents pushes out only those of its own source, and all have a limit', () => {
-  const incidents = new Incidents<{ name: string }>();
+  const incidents = new IncidentLog<{ name: string }>();
   incidents.add('quiet', { name: 'quiet' }, 0);
   for (let index = 0; index < 1000; index++) incidents.add('loud', { name: `loud-${index}` }, 1);
   expect(incidents.list()).toHaveLength(101);

@@ -11,6 +11,7 @@ import { withDefaults } from '../../../src/protocol/codec/codec';
 import { errorName } from '../../../src/protocol/errors';
 import { buildBatch } from '../../../src/protocol/records/builder';
 import type { Acl } from '../../../src/tools/admin/acls';
+import { observerOf } from '../../../src/tools/observer/observer';
 import type { Answer, InspectionKind, Query } from '../../../src/tools/observer/reports/inspection';
 import { startSaslNode } from '../../server/support/sasl-node';
 
@@ -99,5 +100,5 @@ export async function startWatchedNode() {
       ],
     });
   await createTopic('orders');
-  return { world, activity: node.activity, admin, connect, createTopic, addAcl };
+  return { world, node, observer: observerOf(node), admin, connect, createTopic, addAcl };
 }

@@ -17,6 +17,7 @@ import { startNode } from '../../../broker/start-node';
 import { generateCertificate } from '../../../platform/generate-certificate';
 import type { Platform } from '../../../platform/platform';
 import { isWildcardAddress } from '../../../settings/listeners';
+import { createObserver } from '../../../tools/observer/observer';
 import {
   type Cluster,
   CONTROLLER_IDS,
@@ -275,7 +276,12 @@ export class Clusters {
       ensemble.map((server) => voterOf(server, cluster)),
       `${this.dir}/${cluster.id}`,
     );
-    const node = await startNode({ platform: this.platform, properties, localHost: hostname });
+    const node = await startNode({
+      createObserver,
+      platform: this.platform,
+      properties,
+      localHost: hostname,
+    });
     node.failed.catch(this.failed);
     this.#controllers.set(cluster.chroot, node);
     const waiting = this.#passwords.filter(({ chroot }) => chroot === cluster.chroot);

@@ -8,7 +8,6 @@ import type { ResponseDraft } from '../../../protocol/api';
 import { DescribeCluster } from '../../../protocol/apis/describe-cluster';
 import { ApiError, type ErrorName, Errors } from '../../../protocol/errors';
 import { CLUSTER } from '../../../security/authorizer/operations';
-import type * as Queries from '../../../tools/observer/queries/run-query';
 import type { RequestContext } from '../../context';
 import { serve } from '../../handler';
 import type { Services } from '../../services';
@@ -78,8 +77,7 @@ async function inspected(
   context: RequestContext,
   services: Services,
 ): Promise<Response> {
-  const { answer }: typeof Queries = require('../../../tools/observer/queries/run-query');
-  const inspection = await answer(query, context, services);
+  const inspection = (await services.observer?.inspect(query, context.session)) ?? null;
   return { errorCode: Errors.NONE, clusterId: services.clusterId, brokers: [], inspection };
 }
 

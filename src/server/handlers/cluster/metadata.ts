@@ -83,8 +83,7 @@ export const metadata = serve({
     });
     return Promise.resolve(checked)
       .then(() => {
-        for (const name of creatable.slice(0, MAX_REPORTED_TOPICS))
-          services.activity.onAutoCreation(name);
+        services.observer?.onAutoCreation(creatable);
         return createMissingTopics(creatable, context, services);
       })
       .then((errors) => {
@@ -95,9 +94,6 @@ export const metadata = serve({
       });
   },
 });
-
-/** Enough to detect a mistyped topic name, because a consumer requests only a few topics. */
-const MAX_REPORTED_TOPICS = 20;
 const NO_ERRORS: TopicCreationErrors = new Map();
 
 /**

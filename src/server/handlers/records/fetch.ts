@@ -229,12 +229,12 @@ class PartitionsFetch {
     const nowMs = this.services.clock.monotonicMs();
     const result = this.session.finish(this.#sessionResults(), nowMs);
     const responses: MutableTopicResponse[] = [];
-    const { observer, isConsole } = this.context.session;
+    const { local, isConsole } = this.context.session;
     // Reads by the console and the test helpers do not count.
-    const activity = observer === undefined || isConsole ? undefined : this.services.activity;
+    const counters = local === undefined || isConsole ? undefined : this.services.counters;
     this.#reader.partitions.forEach((wanted, index) => {
       const read = this.#reader.reads[index] ?? EMPTY_READ;
-      activity?.onFetched(
+      counters?.onFetched(
         wanted.topic,
         read.errorCode,
         read.sizeInBytes,

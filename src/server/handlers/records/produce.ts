@@ -274,7 +274,7 @@ function appendValidated(
     countRejection(topic, validated.errorCode, services);
     const { message: reason, fix, errorCode, recordErrors } = validated;
     const why = recordErrors[0]?.message ?? reason;
-    services.activity.failures.onInvalidBatch(context.session, errorCode, why);
+    services.observer?.onInvalidBatch(context.session, errorCode, why);
     if (fix !== undefined) {
       // The response does not say which limit it was.
       const { session, clientId } = context;
@@ -294,7 +294,8 @@ function appendValidated(
     const response = { index, errorCode, baseOffset: -1, logStartOffset, recordErrors: [] };
     return new AppendResult(topic, response);
   }
-  services.activity.onAppended(context, topic, validated.batch);
+  services.counters.onAppended(topic, validated.batch);
+  services.observer?.onAppended(context, topic, validated.batch);
   const { baseOffset, lastOffset, logAppendTimeMs } = outcome;
   const response = {
     index,
@@ -325,8 +326,8 @@ const WITHOUT_LOG_START: ReadonlySet<number> = new Set([
 ]);
 
 /** The same errors are routine for Kafka: its metrics do not count them as failures. */
-function countRejection(topic: string, errorCode: number, { activity }: Services): void {
-  activity.onProduceRejected(topic, !WITHOUT_LOG_START.has(errorCode));
+function countRejection(topic: string, errorCode: number, { counters }: Services): void {
+  counters.onProduceRejected(topic, !WITHOUT_LOG_START.has(errorCode));
 }
 
 function invalid(partition: Partition, rejected: RejectedBatch, rules: AppendRules): AppendResult {
@@ -460,13 +461,12 @@ const NO_ENDPOINTS: Endpoints = [];
 function closeOnFailure(
   results: readonly AppendResult[],
   { session }: RequestContext,
-  { activity, clock }: Services,
+  { observer }: Services,
 ): void {
   const failed = results.find(({ response }) => response.errorCode !== Errors.NONE);
   if (failed === undefined) return;
   const { topic, response } = failed;
-  const failure = { api: 'Produce', code: response.errorCode, topic };
-  activity.failures.add(session, failure, clock.monotonicMs());
+  observer?.onUnacknowledgedFailure(session, topic, response.errorCode);
   throw closeConnection(`${topic}-${response.index}: ${errorName(response.errorCode)}`);
 }
 

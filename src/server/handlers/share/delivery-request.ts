@@ -141,7 +141,7 @@ export class DeliveryRequest {
       sharePartition.acknowledge(this.memberId, acknowledgements, rules),
       (errorCode) => {
         if (errorCode !== Errors.NONE) return errorCode;
-        const { acknowledged } = this.services.activity.counters.deliveries;
+        const { acknowledged } = this.services.counters.deliveries;
         acknowledgements.forEach(({ firstOffset, lastOffset, type }) => {
           // Offsets below the start offset succeed, but nothing has happened to them.
           const count = sizeOf({ firstOffset: Math.max(firstOffset, startOffset), lastOffset });

@@ -165,7 +165,7 @@ function partitionResponse(delivery: DeliveryRequest, result: PartitionResult) {
   const records = fetched?.delivery?.records;
   const topic = fetched?.sharePartition?.partition.topic;
   if (topic !== undefined) {
-    delivery.services.activity.onFetched(topic, errorCode, records?.length ?? 0, false);
+    delivery.services.counters.onFetched(topic, errorCode, records?.length ?? 0, false);
   }
   return {
     partitionIndex: result.partition,

@@ -2,6 +2,7 @@
 import type { ImageParts } from '../../../metadata/image/image';
 import type { Services } from '../../../server/services';
 import type { SavedReads } from '../../../tools/observer/group-reads';
+import { observerOf } from '../../../tools/observer/observer';
 import type { TestCluster } from '../../cluster';
 import type { StatePart } from '../part';
 import type { RunningNodes } from '../running-nodes';
@@ -41,7 +42,8 @@ const PARTS = {
     save: () => undefined,
     restore() {
       for (const { services, quorum } of nodes.all) {
-        services.activity.reset();
+        services.counters.reset();
+        observerOf(services).reset();
         quorum.uncleanElections = 0;
       }
     },
@@ -59,7 +61,8 @@ export function createParts(nodes: RunningNodes, cluster: TestCluster): StatePar
 // biome-ignore format: a table
 ({
   clock: 'clock', groups: 'groups', transactions: 'transactions', quotas: 'quotas',
-  replicas: 'logs', purgatory: 'logs', activity: 'activity', share: 'shareState',
+  replicas: 'logs', purgatory: 'logs', share: 'shareState',
+  counters: 'activity', observer: 'activity',
   image: 'metadata', settings: 'metadata', authorizer: 'metadata', listeners: 'metadata',
   clientMetrics: 'metadata', features: 'metadata', topicsById: 'metadata',
   topicIdsByName: 'metadata', overridesByResource: 'metadata', quotasByEntity: 'metadata',

@@ -3,24 +3,22 @@ import { OPERATIONS, PATTERN_TYPES } from '../../../protocol/acl-codes';
 import { ApiError, Errors } from '../../../protocol/errors';
 import type { AclOperation } from '../../../security/authorizer/operations';
 import { formatPrincipal } from '../../../security/principal';
-import type { Services } from '../../../server/services';
-import type { Session } from '../../../server/session';
 import type { ConnectionSummary, Denial, LoggedRequest } from '../reports/client-activity';
 import type { LoggedConnection } from '../request-log';
-import { type Inspector, maySeeAll, textOf } from './query';
+import { type Inspector, maySeeAll, type QueryContext, textOf } from './query';
 
 const MAX_CONNECTIONS = 1_200;
 /** An answer has this many good requests, and as many failed ones and connections. */
 const MAX_REQUESTS = 200;
 
-function watched(session: Session, { activity }: Services) {
-  if (maySeeAll(session)) return activity.watch();
+function requestLogOf({ session, observed }: QueryContext) {
+  if (maySeeAll(session)) return observed.enableRequestLog();
   const message = `${formatPrincipal(session.principal)} needs the operation ALTER on the cluster.`;
   throw new ApiError(Errors.CLUSTER_AUTHORIZATION_FAILED, message);
 }
 
-export const clients: Inspector<'clients'> = (_query, { session }, services) => {
-  const log = watched(session, services);
+export const clients: Inspector<'clients'> = (_query, context) => {
+  const log = requestLogOf(context);
   const all = Array.from(log.connections(), ({ summary }) => summary);
   // Those with errors come first, and then the active ones.
   const rank = ({ errors }: ConnectionSummary) => (errors > 0 ? 1 : 0);
@@ -29,14 +27,14 @@ export const clients: Inspector<'clients'> = (_query, { session }, services) => 
     sinceMs: log.sinceMs,
     connections: all.slice(0, MAX_CONNECTIONS),
     omittedConnections: Math.max(0, all.length - MAX_CONNECTIONS),
-    denials: denialsOf(services),
-    refusals: services.activity.refusals.list(),
+    denials: denialsOf(context),
+    refusals: context.observed.rejections.list(),
   };
 };
 
-export const requests: Inspector<'requests'> = (query, { session }, services) => {
+export const requests: Inspector<'requests'> = (query, context) => {
   const clientId = textOf(query, 'clientId');
-  const connections = [...watched(session, services).connections()]
+  const connections = [...requestLogOf(context).connections()]
     .filter(({ summary }) => summary.clientId === clientId)
     .sort((one, other) => latestFirst(one.summary, other.summary));
   const latest = (list: keyof LoggedConnection['log']): LoggedRequest[] =>
@@ -59,8 +57,8 @@ const latestFirst = (one: ConnectionSummary, other: ConnectionSummary): number =
   (other.lastRequestMs ?? other.openedMs) - (one.lastRequestMs ?? one.openedMs);
 
 /** Even a caller's own denials can name a topic that it may not know, if it sent a topic id. */
-function denialsOf({ activity, authorizer }: Services): Denial[] {
-  return activity.denials.list().map((denied) => {
+function denialsOf({ observed, services: { authorizer } }: QueryContext): Denial[] {
+  return observed.denials.list().map((denied) => {
     const resource = { type: denied.resourceType, name: denied.name };
     const [type = '', ...name] = denied.principal.split(':');
     const client = { principal: { type, name: name.join(':') }, clientHost: denied.host };

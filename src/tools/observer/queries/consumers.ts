@@ -16,15 +16,16 @@ const STEPS_PER_TURN = 2000;
 /** A client that is throttled all the time still gets a response now and then. */
 const THROTTLE_MEMORY_MS = 2000;
 
-export const consumers: Inspector<'consumers'> = async (query, { session }, services) => {
+export const consumers: Inspector<'consumers'> = async (query, context) => {
+  const { session, services, observed } = context;
   const { seesAll, sees } = visibilityFor(session);
-  const { clock, activity } = services;
+  const { clock } = services;
   const clientIds = new Set(Array.isArray(query.clientIds) ? query.clientIds : []);
   const topics = new Set(Array.isArray(query.topics) ? query.topics : []);
   const traces: Trace[] = [];
   let [isComplete, room, refused, steps] = [true, MAX_PARTITIONS, 0, 0];
   // The newest come first, so the limits leave out the oldest.
-  for (const notes of activity.consumers.all.sort((one, other) => other.openedMs - one.openedMs)) {
+  for (const notes of observed.consumers.all.sort((one, other) => other.openedMs - one.openedMs)) {
     steps += 1 + notes.topics.size + (notes.lookup?.failed.length ?? 0);
     if (steps > STEPS_PER_TURN) {
       steps = 0;

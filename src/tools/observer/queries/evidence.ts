@@ -1,20 +1,21 @@
 /** The query `evidence`: refusals, writes and commits that can explain why a group gets nothing. */
 import { Errors } from '../../../protocol/errors';
 import type { Services } from '../../../server/services';
-import { shortened } from '../incident-log';
+import { shorten } from '../incident-log';
 import type { Repeated } from '../reports/client-activity';
 import { RECENT_MS } from '../reports/consumer-traces';
 import type { Commits, Evidence, Failure, Sequel } from '../reports/evidence';
-import { type Inspector, visibilityFor } from './query';
+import { type Inspector, type QueryContext, visibilityFor } from './query';
 
 const MAX_ENTRIES = 50;
 const MAX_TOPICS = 200;
 const MAX_OTHER_TOPICS = 3;
 const WRITES = /^Produce$|^AddPartitionsToTxn$/;
 
-export const evidence: Inspector<'evidence'> = (query, { session }, services) => {
+export const evidence: Inspector<'evidence'> = (query, context) => {
+  const { session, services, observed } = context;
   const { seesAll, sees } = visibilityFor(session);
-  const { activity, clock } = services;
+  const { clock } = services;
   const nowMs = clock.monotonicMs();
   const group = typeof query.group === 'string' && sees('group', query.group) ? query.group : null;
   const topics = new Set(
@@ -22,54 +23,52 @@ export const evidence: Inspector<'evidence'> = (query, { session }, services) =>
       (name) => typeof name === 'string' && sees('topic', name),
     ),
   );
-  const noted = group && shortened(group);
+  const noted = group && shorten(group);
   // Without topics, the caller looks for the clients that belong to no group.
   const isWanted = (entry: { topic: string | null; group: string | null }) =>
     (entry.group === null || entry.group === noted || (query.group === null && seesAll)) &&
     (entry.topic === null || topics.has(entry.topic) || topics.size === 0) &&
     sees('topic', entry.topic);
 
-  const failures = recent(activity.failures.errors.list().filter(isWanted), nowMs)
+  const failures = recent(observed.failures.errors.list().filter(isWanted), nowMs)
     .filter((failure) => !isAllowedNow(failure, services))
     // The broker's message about a group can name any topic.
     .map((failure) => ({ ...failure, ...sequelOf(failure, seesAll || failure.api === 'Produce') }));
-  const departures = activity.failures.departures.list().filter(isWanted);
-  const written = [...activity.counters.topics].flatMap(([topic, { writes }]) =>
-    writes === undefined ? [] : { topic, writes },
-  );
+  const departures = observed.failures.departures.list().filter(isWanted);
+  const written = Array.from(observed.writes, ([topic, writes]) => ({ topic, writes }));
   const others = written
     .filter(({ topic, writes }) => !topics.has(topic) && nowMs - writes.lastMs < RECENT_MS)
     .sort((first, second) => second.writes.lastMs - first.writes.lastMs)
     .slice(0, MAX_ENTRIES)
     .filter(({ topic }) => sees('topic', topic))
     .slice(0, MAX_OTHER_TOPICS);
-  const readers = activity.consumers.all.filter((notes) => notes.isOpen && notes.fullFetches > 0);
+  const readers = observed.consumers.all.filter((notes) => notes.isOpen && notes.fullFetches > 0);
   const looking = new Set(
-    [...activity.sessions]
+    [...observed.sessions.keys()]
       .filter(({ isBootstrapping }) => isBootstrapping)
-      .map(({ clientHost, clientId }) => `${clientHost} ${shortened(clientId)}`),
+      .map(({ clientHost, clientId }) => `${clientHost} ${shorten(clientId)}`),
   );
   return {
     nowMs: clock.wallMs(),
     failures,
     departures: recent(departures, nowMs).map((entry) => ({ ...entry, ...sequelOf(entry, true) })),
-    refusals: seesAll ? refusalsOf(services) : [],
-    directions: recent(activity.directions.given.list().filter(isWanted), nowMs).map((to) => ({
+    refusals: seesAll ? refusalsOf(context) : [],
+    directions: recent(observed.addresses.entries.list().filter(isWanted), nowMs).map((to) => ({
       ...to,
       isOpen: looking.has(`${to.host} ${to.clientId}`),
     })),
-    arrivals: activity.directions.arrivals,
+    arrivals: observed.addresses.arrivals,
     writes: [...written.filter(({ topic }) => topics.has(topic)), ...others].map(
       ({ topic, writes }) => ({
         topic,
         lastAgoMs: nowMs - writes.lastMs,
-        lastClientId: shortened(writes.lastClientId),
+        lastClientId: shorten(writes.lastClientId),
         isFetched: !topics.has(topic) && readers.some((notes) => notes.topics.has(topic)),
         perSecond: writes.perSecond(nowMs),
       }),
     ),
-    autoCreated: [...topics].filter((topic) => activity.autoCreated.has(topic)),
-    commits: group === null ? null : commitsOf(group, topics, services),
+    autoCreated: [...topics].filter((topic) => observed.autoCreated.has(topic)),
+    commits: group === null ? null : commitsOf(group, topics, context),
   };
 };
 
@@ -102,15 +101,15 @@ function isAllowedNow(failure: Omit<Failure, keyof Sequel>, { authorizer }: Serv
   return authorizer?.isAllowed(client, 'read', { type: 'group', name: group }) ?? true;
 }
 
-function refusalsOf({ activity, clock }: Services): Evidence['refusals'] {
-  const nowMs = clock.wallMs();
+function refusalsOf({ observed, services }: QueryContext): Evidence['refusals'] {
+  const nowMs = services.clock.wallMs();
   const newest = new Map<string, number>();
-  for (const { listener, clientHost, clientId, openedMs, isBootstrapping } of activity.sessions) {
+  for (const [{ listener, clientHost, clientId, isBootstrapping }, openedMs] of observed.sessions) {
     if (isBootstrapping) continue;
     // A client that fails in a handshake has no id yet.
     for (const id of [clientId, '']) newest.set(`${listener} ${clientHost} ${id}`, openedMs);
   }
-  return recent(activity.refusals.list(), nowMs).filter(
+  return recent(observed.rejections.list(), nowMs).filter(
     ({ listener, host, clientId, reason, lastAgoMs }) =>
       // Such a producer is among the failures, together with its topic.
       !reason.includes('acks=0') &&
@@ -118,8 +117,12 @@ function refusalsOf({ activity, clock }: Services): Evidence['refusals'] {
   );
 }
 
-function commitsOf(group: string, topics: Set<string>, services: Services): Commits | null {
-  const notes = services.activity.commits.of(group);
+function commitsOf(
+  group: string,
+  topics: Set<string>,
+  { observed, services }: QueryContext,
+): Commits | null {
+  const notes = observed.commits.of(group);
   if (notes === undefined) return null;
   const nowMs = services.clock.monotonicMs();
   const ago = (thenMs: number | null) => (thenMs === null ? null : nowMs - thenMs);

@@ -2,22 +2,47 @@
 import { ApiError, Errors } from '../../../protocol/errors';
 import { CLUSTER } from '../../../security/authorizer/operations';
 import { formatPrincipal } from '../../../security/principal';
-import type { RequestContext } from '../../../server/context';
 import type { Services } from '../../../server/services';
 import type { Session } from '../../../server/session';
+import type { AdvertisedAddressLog } from '../advertised-address-log';
+import type { CommitHistory } from '../commit-history';
+import type { ConsumerTracker } from '../consumer-tracker';
+import type { FailureLog } from '../failure-log';
+import type { DeniedOperation, IncidentLog, RejectedClient } from '../incident-log';
+import type { RecentWrites } from '../recent-writes';
 import type { Answer, InspectionKind } from '../reports/inspection';
+import type { RequestLog } from '../request-log';
 
 /** The fields of a query. Nothing has checked them. */
 export type Arguments = Readonly<Record<string, unknown>>;
 
+/** The part of `Observer` that queries read. */
+export interface Observed {
+  readonly sessions: ReadonlyMap<Session, number>;
+  readonly consumers: ConsumerTracker;
+  readonly failures: FailureLog;
+  readonly commits: CommitHistory;
+  readonly addresses: AdvertisedAddressLog;
+  readonly denials: IncidentLog<DeniedOperation>;
+  readonly rejections: IncidentLog<RejectedClient>;
+  readonly writes: ReadonlyMap<string, RecentWrites>;
+  readonly autoCreated: ReadonlyMap<string, true>;
+  enableRequestLog(): RequestLog;
+}
+
+export interface QueryContext {
+  readonly session: Session;
+  readonly services: Services;
+  readonly observed: Observed;
+}
+
 /**
- * Answers one kind of query, on a broker. It must check the ACLs with `context.session`, and limit
- * the size of its answer. It throws an ApiError to refuse.
+ * Handles one kind of query on a broker. It must check the ACLs with `context.session`, and limit
+ * the size of its result. It rejects a query by throwing an ApiError.
  */
 export type Inspector<Kind extends InspectionKind> = (
   query: Arguments,
-  context: RequestContext,
-  services: Services,
+  context: QueryContext,
 ) => Answer<Kind> | Promise<Answer<Kind>>;
 
 /** Throws INVALID_REQUEST if the field is not a string. */

@@ -4,10 +4,10 @@ import type { Inspector } from './query';
 
 const MAX_TOPICS = 10_000;
 
-export const rates: Inspector<'rates'> = (_query, { session }, { activity }) => {
+export const rates: Inspector<'rates'> = (_query, { session, services }) => {
   const topics: TopicTotals['topics'][number][] = [];
   let isTruncated = false;
-  for (const [topic, { messagesIn, bytesIn, bytesOut }] of activity.counters.topics) {
+  for (const [topic, { messagesIn, bytesIn, bytesOut }] of services.counters.topics) {
     if (!session.isAllowedSilently('describe', { type: 'topic', name: topic })) continue;
     isTruncated = topics.length === MAX_TOPICS;
     if (isTruncated) break;

@@ -15,13 +15,13 @@ type Position = Query<'recordAges'>['positions'][number];
 /** After this many markers in a row, the age stays unknown. */
 const MAX_BATCHES = 32;
 
-export const recordAges: Inspector<'recordAges'> = async ({ positions }, context, services) => {
+export const recordAges: Inspector<'recordAges'> = async ({ positions }, context) => {
   const isList = Array.isArray(positions) && positions.length <= MAX_AGE_POSITIONS;
   if (!isList || !positions.every(isPosition)) {
     const message = `The query needs at most ${MAX_AGE_POSITIONS} "positions".`;
     throw new ApiError(Errors.INVALID_REQUEST, message);
   }
-  const { clock, replicas } = services;
+  const { clock, replicas } = context.services;
   const agesMs = await eachInTurns(clock, positions, ({ topic, partition, offset }) => {
     if (!context.session.isAllowed('describe', { type: 'topic', name: topic })) return null;
     const found = replicas.get(topic, partition);

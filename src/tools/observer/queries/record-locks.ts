@@ -3,7 +3,7 @@ import { ApiError, Errors } from '../../../protocol/errors';
 import { MAX_LOCKS, type ShareLock } from '../reports/inspection';
 import { type Inspector, textOf } from './query';
 
-export const recordLocks: Inspector<'recordLocks'> = (query, { session }, services) => {
+export const recordLocks: Inspector<'recordLocks'> = (query, { session, services }) => {
   const groupId = textOf(query, 'groupId');
   if (!session.isAllowed('describe', { type: 'group', name: groupId })) {
     throw new ApiError(Errors.GROUP_AUTHORIZATION_FAILED);

@@ -3,13 +3,11 @@
  * one.
  */
 import { ApiError, Errors } from '../../../protocol/errors';
-import type { RequestContext } from '../../../server/context';
-import type { Services } from '../../../server/services';
 import type { InspectionKind } from '../reports/inspection';
 import { clients, requests } from './clients';
 import { consumers } from './consumers';
 import { evidence } from './evidence';
-import type { Arguments, Inspector } from './query';
+import type { Arguments, Inspector, QueryContext } from './query';
 import { rates } from './rates';
 import { rebalances } from './rebalances';
 import { recordAges } from './record-ages';
@@ -30,15 +28,11 @@ const INSPECTORS: { readonly [Kind in InspectionKind]: Inspector<Kind> } = {
 const MAX_QUERY_BYTES = 256 * 1024;
 
 /** Resolves with null for an unknown kind of query, so that a newer client can do without it. */
-export async function answer(
-  bytes: Uint8Array,
-  context: RequestContext,
-  services: Services,
-): Promise<Buffer | null> {
+export async function runQuery(bytes: Uint8Array, context: QueryContext): Promise<Buffer | null> {
   const query = parse(bytes);
   const { kind } = query;
   if (typeof kind !== 'string' || !Object.hasOwn(INSPECTORS, kind)) return null;
-  const result = await INSPECTORS[kind as InspectionKind](query, context, services);
+  const result = await INSPECTORS[kind as InspectionKind](query, context);
   return Buffer.from(JSON.stringify(result));
 }
 

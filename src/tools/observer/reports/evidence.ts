@@ -5,9 +5,6 @@
 import type { NodeId, Offset, TopicPartition } from '../../../base/ids';
 import type { Refusal } from './client-activity';
 
-/** For how many seconds a broker knows how much was written to a topic. */
-export const WRITE_HISTORY_SECONDS = 60;
-
 export interface EvidenceQuery {
   readonly group: string | null;
   readonly topics: readonly string[];

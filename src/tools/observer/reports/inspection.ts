@@ -3,15 +3,10 @@
  * field of DescribeCluster, so they can contain no bigint and no Map.
  * See docs/decisions/last-rebalance-field.md.
  */
-import { OTTLA_TAG } from '../../../protocol/last-rebalance';
 import type { RebalanceTimeline } from '../../../protocol/rebalances';
-import { bytes } from '../../../protocol/schema';
 import type { ClientsAnswer, ConnectionSummary, LoggedRequest } from './client-activity';
 import type { Traces, TracesQuery } from './consumer-traces';
 import type { Evidence, EvidenceQuery } from './evidence';
-
-/** The field of the request and of the response. */
-export const inspection = bytes.nullable().tag(OTTLA_TAG).default(null).ignorable();
 
 /** Each kind of query: its arguments, and the answer of one broker. */
 export interface Inspections {
