@@ -115,7 +115,7 @@ export async function formatDirs(
     const files: string[] = [];
     if (hasBootstrap) {
       const logDir = `${dir}/${METADATA_PARTITION}`;
-      changedDirs.push(...makeDir(disk, logDir), logDir);
+      changedDirs.push(...createDir(disk, logDir), logDir);
       files.push(writeBootstrap(platform, logDir, records, features, voters));
     }
     // The fsyncs need no order, but they must precede `meta.properties`.
