@@ -61,7 +61,7 @@ export function nodeTransport(node: {
         return local.connect(address);
       }
       if (address.id < 0) throw new ChannelError('unreachable', 'no broker is running');
-      return patient(await clientFor(address.id).channelTo(address.id));
+      return withWaitTime(await clientFor(address.id).channelTo(address.id));
     },
     close() {
       isClosed = true;
@@ -95,7 +95,7 @@ export function inProcessTransport(clock: Clock, running: () => readonly Service
       const [node] = running()
         .filter(({ nodeId }) => id < 0 || nodeId === id)
         .sort((one, other) => other.image().offset - one.image().offset);
-      if (node !== undefined) return patient(localConnection(node, options));
+      if (node !== undefined) return withWaitTime(localConnection(node, options));
       const what = id < 0 ? 'no broker is running' : `broker ${id} is not running`;
       throw new ChannelError('unreachable', what);
     },
@@ -108,8 +108,8 @@ export function inProcessTransport(clock: Clock, running: () => readonly Service
 
 const closed = (): ChannelError => new ChannelError('unreachable', 'this client is closed');
 
-/** Gives each request the time for which it asks the broker to wait. */
-const patient = (connection: Connection): Connection => ({
+/** Extends the timeout of each request by the time that it allows the broker to wait. */
+const withWaitTime = (connection: Connection): Connection => ({
   latestUsableVersion: (api) => connection.latestUsableVersion(api),
   request: (api, version, body) =>
     connection.request(api, version, body, { timeoutMs: RESPONSE_TIMEOUT_MS + waitMs(api, body) }),

@@ -1,4 +1,4 @@
-/** The program of the worker threads and the worker processes. */
+/** The entry point of the worker threads and the worker processes. */
 import { computeTargetsTask } from '../group/consumer/assignors/compute';
 import type * as Shares from '../group/share/assignor';
 import type * as Tasks from '../group/streams/sticky';
@@ -29,7 +29,7 @@ const tasks: readonly OffloadTask<never, unknown>[] = [
   parseLinesTask,
 ];
 
-/** The code of share groups, streams groups and schemas loads with the first task of theirs. */
+/** The code of share groups, streams groups and schemas loads with their first task. */
 function rareTasks(name: string): OffloadTask<never, unknown>[] {
   if (name === 'schema') return [(require('./schemas/schema-worker') as typeof Schemas).schemaTask];
   const { assignSharesTask }: typeof Shares = require('../group/share/assignor');

@@ -103,8 +103,8 @@ export async function expectAccessible(page: Page): Promise<void> {
 }
 
 /**
- * Saves four pictures, light and dark, wide and narrow, if the variable SCREENSHOTS names a
- * directory.
+ * Saves four screenshots, light and dark, wide and narrow, if the environment variable SCREENSHOTS
+ * names a directory.
  */
 export async function screenshots(page: Page, name: string): Promise<void> {
   const dir = process.env.SCREENSHOTS;

@@ -44,7 +44,7 @@ async function produce(kafka: Kafka, topic: string): Promise<void> {
   }
 }
 
-/** Runs the words after `ottla` as the super user. */
+/** Runs `ottla` with these arguments as the super user. */
 async function ottla(words: readonly string[]): Promise<void> {
   const dir = temporaryDir();
   const file = join(dir.path, 'admin.properties');
@@ -125,7 +125,7 @@ describeInBrowser('the Clients view', () => {
     await screenshots(page, 'clients-errors');
   });
 
-  test('shows who was turned away, and the command that allows a denied operation', async () => {
+  test('shows who was rejected, and the command that allows a denied operation', async () => {
     await using broker = await startBroker({
       console: true,
       topics: ['orders'],
@@ -170,7 +170,7 @@ describeInBrowser('the Clients view', () => {
     expect(await page.content()).not.toContain('-secret');
     await expectAccessible(page);
     await screenshots(page, 'clients-logins');
-    await page.getByRole('tab', { name: 'Cut off' }).click();
+    await page.getByRole('tab', { name: 'Disconnected' }).click();
     await page.getByText('The client speaks HTTP').waitFor();
   });
 });

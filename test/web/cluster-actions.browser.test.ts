@@ -17,7 +17,7 @@ async function check(page: Page, name: string): Promise<void> {
   await screenshots(page, name);
 }
 
-describeInBrowser('the actions of the views Cluster and Controls', () => {
+describeInBrowser('the actions of the Cluster and Controls views', () => {
   test('the controls inject a fault, move a leader, advance time and reset', async () => {
     await using cluster = await startCluster({ console: true, control: true, topics: ['orders'] });
     await cluster.inject({ clientId: HOSTILE, latency: 1 });

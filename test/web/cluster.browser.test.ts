@@ -20,7 +20,7 @@ async function confirm(page: Page, action: string): Promise<void> {
   await page.getByRole('form', { name: action }).waitFor({ state: 'detached' });
 }
 
-describeInBrowser('the views Cluster and Controls', () => {
+describeInBrowser('the Cluster and Controls views', () => {
   test('the overview follows nodes that fail and return, also without a quorum', async () => {
     const topics = ['orders:6', 'payments:3'];
     await using cluster = await startCluster({ console: true, control: true, topics });

@@ -43,7 +43,7 @@ const BROKEN: Record<string, [(scene: Scene, groupId: string) => Promise<unknown
 };
 
 describeInBrowser('why a consumer gets nothing', () => {
-  test('the first page leads to the cause of each of five broken set-ups', async () => {
+  test('the first page leads to the cause of each of five broken setups', async () => {
     await using scene = await oneBroker();
     await scene.produce('orders');
     for (const [group, [setUp]] of Object.entries(BROKEN)) await setUp(scene, group);

@@ -28,7 +28,7 @@ async function brokerWithOrders(settings = {}) {
 const rowOf = (page: Page, table: string, text: string | RegExp) =>
   page.getByRole('grid', { name: table }).getByRole('row').filter({ hasText: text });
 
-describeInBrowser('the view Groups', () => {
+describeInBrowser('the Groups view', () => {
   test('shows the locks of a share group, and resets its start offsets', async () => {
     await using broker = await brokerWithOrders();
     using client = new GroupClient(broker, 'worker-1');
@@ -127,7 +127,7 @@ describeInBrowser('the view Groups', () => {
     );
     await page.getByRole('tab', { name: 'Rebalances 2' }).click();
     const newest = page.getByRole('list', { name: 'Rebalances' }).getByRole('listitem').first();
-    await newest.getByText(/<script>.*to join again/).waitFor();
+    await newest.getByText(/<script>.*to rejoin/).waitFor();
     await newest.getByText('running').waitFor();
     await Promise.all([first.rejoin(), joining]);
     await newest.getByText('2, with 2 members').waitFor();

@@ -22,7 +22,7 @@ const footer = (page: Page, text: string | RegExp) =>
 const tab = (page: Page, name: string) => page.getByRole('tab', { name }).click();
 const timeout = 60_000;
 
-describeInBrowser('the view Messages', () => {
+describeInBrowser('the Messages view', () => {
   test('says how to produce on an empty broker, and shows what the form writes', async () => {
     await using broker = await startBroker({ console: true, topics: ['copies:7'] });
     const page = await openPage(broker.consoleUrl);
@@ -187,7 +187,7 @@ describeInBrowser('the view Messages', () => {
     await rowOf(page, 'charge').waitFor();
     expect((await pane(page).boundingBox())?.x).toBe(768);
 
-    // The list holds still while a record is open.
+    // The list is paused while a record is open.
     await end('commit');
     await button(page, '1 new').waitFor();
     expect(await rowOf(page, 'charge').textContent()).not.toContain('open transaction');
@@ -243,7 +243,7 @@ describeInBrowser('the view Messages', () => {
     await page.goBack();
     await footer(page, /^10 records/);
 
-    // A search that never gets an answer runs until it is stopped.
+    // A search that never gets a response runs until it is stopped.
     await page.route(/search=number/, () => undefined, { times: 1 });
     await page.getByRole('searchbox').fill('number 899');
     await button(page, 'Stop').click();
@@ -304,7 +304,7 @@ describeInBrowser('the view Messages', () => {
     await footer(page, 'Skipped 800 records');
     await screenshots(page, 'messages-flood');
     await broker.kill();
-    await page.getByText('This data is old.').waitFor();
+    await page.getByText('This data is stale.').waitFor();
     await rowOf(page, 'flood 999').waitFor();
     await broker.restart();
     await eventually(() =>

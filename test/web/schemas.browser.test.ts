@@ -68,7 +68,7 @@ describeInBrowser('the console with a schema registry', () => {
     await rowOf(page, 'not decoded').waitFor();
 
     await page.getByRole('searchbox').fill('paid');
-    await page.getByText('The search could not look into 1 record.').waitFor();
+    await page.getByText('The search could not check 1 record.').waitFor();
     await link(page, 'See why').click();
     await pane(page, 'Record').getByText('This cannot be decoded.').waitFor();
     await screenshots(page, 'schemas-undecoded');

@@ -14,7 +14,7 @@ describeInBrowser('the shell of the console', () => {
     await page.getByRole('heading', { name: 'This console needs a token' }).waitFor();
     await page.getByLabel('Link or token').fill('wrong');
     await page.keyboard.press('Enter');
-    await page.getByText('The token was refused.').waitFor();
+    await page.getByText('The token was rejected.').waitFor();
     await expectAccessible(page);
     await screenshots(page, 'token');
     await page.getByLabel('Link or token').fill(`${broker.consoleUrl}`);
@@ -34,7 +34,7 @@ describeInBrowser('the shell of the console', () => {
     await tab.getByText('This console has no such view').waitFor();
   });
 
-  test('keeps old data while the broker is away, and goes on after each restart', async () => {
+  test('keeps stale data while the broker is down, and reconnects after each restart', async () => {
     const withToken = { 'ottla.console.token': 'a-token-that-outlives-the-broker' };
     await using first = await startBroker({
       console: true,
@@ -46,7 +46,7 @@ describeInBrowser('the shell of the console', () => {
     await link(page, 'first').waitFor();
     const place = await link(page, 'first').boundingBox();
     await first.stop();
-    await page.getByRole('alert').getByText('This data is old').waitFor();
+    await page.getByRole('alert').getByText('This data is stale').waitFor();
     expect(await link(page, 'first').boundingBox()).toEqual(place);
     await expectAccessible(page);
     await screenshots(page, 'disconnected');
@@ -54,7 +54,7 @@ describeInBrowser('the shell of the console', () => {
     const settings = { ...withToken, ...samePort };
     await using second = await startBroker({ console: true, topics: ['second'], settings });
     await link(page, 'second').waitFor();
-    await page.getByText('This data is old').waitFor({ state: 'detached' });
+    await page.getByText('This data is stale').waitFor({ state: 'detached' });
     await second.stop();
 
     await using third = await startBroker({
@@ -62,7 +62,7 @@ describeInBrowser('the shell of the console', () => {
       topics: ['third'],
       settings: samePort,
     });
-    await page.getByText('The token was refused.').waitFor();
+    await page.getByText('The token was rejected.').waitFor();
     await page.goto(`${third.consoleUrl}`);
     await link(page, 'third').waitFor();
     expect(page.url()).toBe(`${third.httpUrl}/#/topics`);

@@ -15,7 +15,7 @@ const rowOf = (page: Page, name: string) =>
   page.getByRole('row').filter({ has: page.getByRole('link', { name, exact: true }) });
 const button = (page: Page, name: string) => page.getByRole('button', { name, exact: true });
 
-describeInBrowser('the view Topics', () => {
+describeInBrowser('the Topics view', () => {
   test('says what to do on an empty broker, and creates a topic', async () => {
     await using broker = await startBroker({ console: true });
     const page = await openPage(broker.consoleUrl, '#/topics');
@@ -47,7 +47,7 @@ describeInBrowser('the view Topics', () => {
     await page.getByRole('button', { name: /cleanup.policy this topic compact/ }).waitFor();
   });
 
-  test('shows figures and readers, changes a topic, and deletes it after showing the effect', async () => {
+  test('shows statistics and readers, changes a topic, and deletes it after showing the effect', async () => {
     const long = `${'very-long-name.'.repeat(16)}the-end-1`;
     const topics = ['orders:3', 'payments:6', 'orders.dead-letters', 'shipments:2', long];
     await using broker = await startBroker({ console: true, topics });
@@ -91,7 +91,7 @@ describeInBrowser('the view Topics', () => {
     await screenshots(page, 'topics-setting');
     await button(page, 'Save').click();
     await page.getByRole('button', { name: 'retention.ms this topic 1 h 3600000' }).click();
-    await page.getByLabel("Use the broker's value again").check();
+    await page.getByLabel("Reset to the broker's value").check();
     await button(page, 'Save').click();
     await page.getByRole('button', { name: 'retention.ms 7 d 604800000' }).waitFor();
     await screenshots(page, 'topics-settings');

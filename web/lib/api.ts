@@ -5,7 +5,7 @@ import type { Failure } from '../../src/tools/console/failures';
 import { type Params, queryOf } from './route';
 import { isRejected, token } from './token';
 
-/** What a value of the server looks like after its trip as JSON. */
+/** The type of a server value after JSON serialization. */
 export type Json<T> = T extends bigint
   ? string
   : T extends number | string
@@ -14,7 +14,7 @@ export type Json<T> = T extends bigint
       ? { readonly [Key in keyof T]: Json<T[Key]> }
       : T;
 
-/** What an endpoint answers: `ResponseOf<typeof listTopics>`. For a stream, this is one line. */
+/** The response of an endpoint: `ResponseOf<typeof listTopics>`. For a stream, this is one line. */
 export type ResponseOf<Endpoint> =
   Endpoint extends Stream<infer Line>
     ? Json<Line>
@@ -25,7 +25,7 @@ export type ResponseOf<Endpoint> =
 export class RequestError extends Error {
   constructor(
     message: string,
-    /** The HTTP status, or 0 if the server did not answer. */
+    /** The HTTP status, or 0 if the server did not respond. */
     readonly status: number,
     /** Kafka's name for the error, if it has one. */
     readonly kafkaError?: string,
@@ -34,17 +34,17 @@ export class RequestError extends Error {
   }
 }
 
-/** Whether the last request got no answer. */
+/** Whether the last request got no response. */
 export const isOffline = signal(false);
 
-/** Runs a step that uses the network, and gives its failure a plain sentence. */
+/** Runs a step that uses the network, and gives its failure a readable message. */
 async function overNetwork<T>(step: Promise<T>, abort?: AbortSignal | null): Promise<T> {
   try {
     return await step;
   } catch (error) {
     if (abort?.aborted && abort.reason?.name !== 'TimeoutError') throw error;
     isOffline.value = true;
-    throw new RequestError('The server does not answer. Check that it is running.', 0);
+    throw new RequestError('The server is not responding. Check that it is running.', 0);
   }
 }
 
@@ -58,10 +58,10 @@ async function request(path: string, query: Params, init: RequestInit): Promise<
   isOffline.value = false;
   if (response.ok) return response;
   if (response.status === 401 && sent === token.value) isRejected.value = true;
-  // A proxy may answer in another format.
+  // A proxy may respond in another format.
   const { error, kafkaError }: Failure = response.headers.get('content-type')?.includes('json')
     ? await overNetwork(response.json(), init.signal)
-    : { error: `The server answered with the status ${response.status}.` };
+    : { error: `The server responded with status ${response.status}.` };
   throw new RequestError(error, response.status, kafkaError);
 }
 
@@ -75,7 +75,7 @@ export async function get<T>(path: string, query: Params = {}, abort?: AbortSign
   return all.flat() as T;
 }
 
-/** Counts the actions of this tab. After each, all reads ask again. */
+/** Counts the actions of this tab. After each, all reads are repeated. */
 export const actionCount = signal(0);
 
 export async function post<T = unknown>(path: string, body: object): Promise<T> {
@@ -85,7 +85,7 @@ export async function post<T = unknown>(path: string, body: object): Promise<T> 
   return overNetwork(response.json());
 }
 
-/** Yields the lines of a stream in the portions in which they arrive. */
+/** Yields the lines of a stream in the chunks in which they arrive. */
 export async function* lines<T>(
   path: string,
   query: Params,

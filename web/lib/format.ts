@@ -1,4 +1,4 @@
-/** Turns numbers, times and hostile text into text for people. */
+/** Formats numbers, times and untrusted strings for display. */
 import { INVISIBLE } from '../../src/base/shell-command';
 
 export { shellCommand } from '../../src/base/shell-command';

@@ -8,7 +8,7 @@ const RETRY_MS = 1000;
 /** A server that is frozen keeps its connections open, so only a time limit reveals it. */
 const READ_TIMEOUT_MS = 45_000;
 
-/** A hidden tab asks nothing: browsers allow only six connections to a server for all tabs. */
+/** A hidden tab sends no requests: browsers allow only six connections to a server for all tabs. */
 const isVisible = signal(!document.hidden);
 document.addEventListener('visibilitychange', () => {
   isVisible.value = !document.hidden;
@@ -28,14 +28,14 @@ function useLatest<T>(value: T): { readonly current: T } {
 }
 
 export interface Read<T> {
-  /** Undefined until the first answer for this path and query. It stays if a later read fails. */
+  /** Undefined until the first response for this path and query. It stays if a later read fails. */
   readonly data: T | undefined;
-  /** Why the last read failed. If there is also `data`, that is old. */
+  /** Why the last read failed. If there is also `data`, it is stale. */
   readonly error: Error | undefined;
 }
 
 /**
- * Reads an endpoint now, after every action, and `everyMs` after each answer (never for 0).
+ * Reads an endpoint now, after every action, and `everyMs` after each response (never for 0).
  * Reads nothing while `path` is undefined.
  */
 export function useRead<T>(path: string | undefined, query: Params = {}, everyMs = 2000): Read<T> {
@@ -52,7 +52,7 @@ export function useRead<T>(path: string | undefined, query: Params = {}, everyMs
         setState({ key, data: await get<T>(path, query, abort), error: undefined });
       } catch (error) {
         if (stop.signal.aborted) return;
-        // What no longer exists is not old data.
+        // Drop the data if the resource no longer exists.
         const isGone = error instanceof RequestError && error.status === 404;
         setState((old) => {
           const data = old?.key === key && !isGone ? old.data : undefined;
@@ -79,7 +79,7 @@ export interface StreamHandlers<T> {
 
 /**
  * Reads a stream while the tab is visible and `path` is defined. Connects again if the server did
- * not answer, and when the tab becomes visible. Use at most one stream in a view.
+ * not respond, and when the tab becomes visible. Use at most one stream in a view.
  */
 export function useStream<T>(path: string | undefined, query: Params, handlers: StreamHandlers<T>) {
   const key = `${path}${queryOf(query)}`;
@@ -120,7 +120,7 @@ export function useStream<T>(path: string | undefined, query: Params, handlers: 
 export const isNetworkError = (error: unknown): boolean =>
   error instanceof RequestError && error.status === 0;
 
-/** Gives a function that changes something the state that a button needs. `run` never rejects. */
+/** Wraps an action with the busy and error state that a button needs. `run` never rejects. */
 export function useAction<Args extends unknown[]>(action: (...args: Args) => unknown) {
   const [state, setState] = useState<{ isBusy: boolean; error?: Error }>({ isBusy: false });
   const run = async (...args: Args): Promise<void> => {

@@ -8,6 +8,7 @@ export const latestInfo = signal<Info | undefined>(undefined);
 
 /** A component that calls this renders again every few seconds. */
 export function info(): Info {
-  if (latestInfo.value === undefined) throw new Error('a view was shown before /api/info answered');
+  if (latestInfo.value === undefined)
+    throw new Error('a view was shown before /api/info responded');
   return latestInfo.value;
 }

@@ -1,4 +1,4 @@
-/** Reads the schema registry. The answers are those of Confluent's API. */
+/** Reads the schema registry. The responses are those of Confluent's API. */
 import type { Resource } from '../../src/tools/console/schemas';
 import type { Version } from '../../src/tools/schemas/client';
 import type { SchemaType } from '../../src/tools/schemas/formats/format';
@@ -20,7 +20,7 @@ export const TYPE_TITLES = { AVRO: 'Avro', PROTOBUF: 'Protobuf', JSON: 'JSON Sch
 
 export const typeOf = ({ schemaType }: Version): SchemaType => schemaType ?? 'AVRO';
 
-/** The registry can be a remote one with a limit on requests, so this asks seldom. */
+/** The registry can be a remote one with a rate limit, so this polls rarely. */
 export const REGISTRY_MS = 10_000;
 
 /** Reads nothing without a registry, or while `query` is false. */

@@ -2,11 +2,11 @@
 import { signal } from '@preact/signals';
 
 const KEY = 'ottla-token';
-/** Other characters cannot travel in a header. */
+/** Other characters are not allowed in a header. */
 const SENDABLE = /^[\x20-\x7e]+$/;
 
 export const token = signal(sessionStorage.getItem(KEY) ?? undefined);
-/** Whether the server has refused `token`. */
+/** Whether the server has rejected `token`. */
 export const isRejected = signal(false);
 
 export function setToken(value: string): void {

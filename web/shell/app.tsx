@@ -56,8 +56,8 @@ function Console() {
         {info && <Problems />}
         {isOffline.value && info && (
           <p class="offline" role="alert">
-            <strong>Disconnected.</strong> This data is old: it is from{' '}
-            <Time ms={info.nowMs} isShort />. The page reconnects by itself.
+            <strong>Disconnected.</strong> This data is stale: it is from{' '}
+            <Time ms={info.nowMs} isShort />. The page reconnects automatically.
           </p>
         )}
         <Announcements />
@@ -78,7 +78,7 @@ function enterList(event: KeyboardEvent): void {
 function LazyView({ view }: { view: View }) {
   const [loaded, setLoaded] = useState<{ default: ComponentType }>();
   const [loadError, setLoadError] = useState<Error>();
-  // The URL may be what broke the view, so another URL gets a new try.
+  // The URL may be what broke the view, so another URL gets a new attempt.
   const [renderError, tryAgain] = useErrorBoundary((error) => reportError(error));
   useEffect(() => renderError && tryAgain(), [route.value]);
   useEffect(() => void view.load().then(setLoaded, setLoadError), []);

@@ -9,12 +9,12 @@ import { param, route } from '../lib/route';
 import { Button, GroupLink, Sentence } from '../ui';
 
 export function Problems() {
-  // A search sends many requests, which another cluster has to answer over the network.
+  // A search sends many requests, which go over the network to an external cluster.
   const everyMs = info().isInBroker ? 3000 : 30_000;
   const { data, error } = useRead<ResponseOf<typeof problems>>('/groups/problems', {}, everyMs);
   const [isOpen, setOpen] = useState(false);
   const [dismissed, setDismissed] = useState<readonly string[]>([]);
-  // The views show why the cluster does not answer, and the open group has its own explanation.
+  // The views show why the cluster does not respond, and the open group has its own explanation.
   if (data === undefined || error !== undefined) return null;
   const openGroup = route.value.view === 'groups' ? param('group') : undefined;
   const keyOf = (one: (typeof data.problems)[number]) =>

@@ -1,4 +1,4 @@
-/** Asks for the token if the tab has none, or if the server has refused it. */
+/** Asks for the token if the tab has none, or if the server has rejected it. */
 import { useState } from 'preact/hooks';
 import { setToken, token, tokenIn } from '../lib/token';
 import { Form, Notice, TextField } from '../ui';
@@ -11,8 +11,8 @@ export function TokenPage() {
       <h1>This console needs a token</h1>
       {token.value !== undefined && (
         <Notice tone="warning">
-          <strong>The token was refused.</strong> Each start of ottla makes a new one, unless you
-          have set your own.
+          <strong>The token was rejected.</strong> ottla generates a new one each time it starts,
+          unless you have set your own.
         </Notice>
       )}
       <p>

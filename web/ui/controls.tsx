@@ -52,7 +52,7 @@ async function copy(text: string): Promise<void> {
     event.preventDefault();
   };
   document.addEventListener('copy', fill, { once: true });
-  if (!document.execCommand('copy')) throw new Error('the browser refused to copy');
+  if (!document.execCommand('copy')) throw new Error('the browser did not allow copying');
 }
 
 interface CopyProps {
@@ -90,7 +90,7 @@ export function CopyButton({ text, label, hasText, icon = 'copy' }: CopyProps) {
 export const withBootstrapServers = (command: string): string =>
   `${command} ${shellCommand(['-b', info().bootstrapServers])}`;
 
-/** The command line for the args after `ottla`, with the address of this cluster. */
+/** The command line for the arguments after `ottla`, with the address of this cluster. */
 export const ottlaCommand = (args: readonly (string | number)[]): string =>
   withBootstrapServers(shellCommand(['ottla', ...args]));
 

@@ -1,4 +1,4 @@
-/** Tells the user what is going on: errors, empty pages, and data that is loading or old. */
+/** Tells the user what is going on: errors, empty pages, and data that is loading or stale. */
 import { signal } from '@preact/signals';
 import type { ComponentChildren } from 'preact';
 import { RequestError } from '../lib/api';
@@ -12,7 +12,7 @@ export const Notice = ({ tone, children }: { tone?: Tone; children: ComponentChi
   </div>
 );
 
-/** Kafka's name for the error, and the server's sentence. Shows nothing without an error. */
+/** Kafka's name for the error, and the server's message. Shows nothing without an error. */
 export function ErrorBox({ error }: { error: Error | undefined }) {
   if (error === undefined) return null;
   const name = error instanceof RequestError ? error.kafkaError : undefined;
@@ -38,7 +38,7 @@ export const Loading = () => (
   </p>
 );
 
-/** Shows the data of a read once it is there. After a failure it stays, marked as old. */
+/** Shows the data of a read once it is there. After a failure it stays, marked as stale. */
 export function Loaded<T>(props: { read: Read<T>; children: (data: T) => ComponentChildren }) {
   const { data, error } = props.read;
   if (data === undefined) return error ? <ErrorBox error={error} /> : <Loading />;
@@ -47,7 +47,7 @@ export function Loaded<T>(props: { read: Read<T>; children: (data: T) => Compone
       {/* The shell has one banner for a server that does not answer. */}
       {error && !isNetworkError(error) && (
         <Notice tone="warning">
-          <strong>This data is old.</strong> {visible(error.message)}
+          <strong>This data is stale.</strong> {visible(error.message)}
         </Notice>
       )}
       {props.children(data)}

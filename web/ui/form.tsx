@@ -14,7 +14,7 @@ interface FormProps {
   onCancel?: () => void;
   /** What will happen, for example `Moves 3 partitions back by 1,204 records.` */
   effect?: ComponentChildren;
-  /** Nothing can undo the action. Such a form needs an `effect`. */
+  /** The action cannot be undone. Such a form needs an `effect`. */
   isDestructive?: boolean;
   isDisabled?: boolean;
   /** The command line that does the same. */
@@ -94,7 +94,7 @@ interface TextFieldProps {
   hint?: ComponentChildren;
   placeholder?: string;
   isRequired?: boolean;
-  /** Accepts only whole numbers from this one on. */
+  /** Accepts only integers, with this minimum. */
   min?: number;
   /** Makes it a text area with that many lines. */
   rows?: number;

@@ -1,4 +1,4 @@
-/** What several views say about the schema registry. */
+/** Components about the schema registry that several views share. */
 import { info } from '../lib/info';
 import { schemaHref } from '../lib/registry';
 import { Code, ottlaCommand } from './controls';

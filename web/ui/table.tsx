@@ -1,4 +1,4 @@
-/** A table that draws only the rows in sight, so that thousands of them stay smooth. */
+/** A table that draws only the visible rows, so that thousands of them stay smooth. */
 import type { ComponentChildren } from 'preact';
 import { useEffect, useId, useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
 import { param, route, setParams } from '../lib/route';
@@ -43,7 +43,7 @@ interface TableProps<Row> {
   maxRows?: number;
   /** Appears below the titles if there are no rows. */
   empty?: ComponentChildren;
-  /** Reports whether the user points at the rows or has scrolled. A live list then holds still. */
+  /** Reports whether the user points at the rows or has scrolled. A live list then pauses. */
   onHold?: (isHeld: boolean) => void;
   /** Reports the rows that are drawn, as indexes from `first` to before `end`. */
   onRange?: (first: number, end: number) => void;
@@ -64,9 +64,9 @@ export function Table<Row>(props: TableProps<Row>) {
   const order = sortParam && param(sortParam);
   const drawn = useRef({ rows: props.rows, at: route.value });
   const rows = useMemo(() => {
-    // New figures must not sort another row under the pointer. What the user asks for may.
+    // Refreshed data must not move another row under the pointer. A user's action may.
     // A list with `onHold` does this itself.
-    // The answer to a search can arrive long after the URL has changed.
+    // The response to a search can arrive long after the URL has changed.
     const isSearched =
       props.rows.length !== drawn.current.rows.length &&
       document.activeElement?.matches('.search input');

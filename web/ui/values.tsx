@@ -15,7 +15,10 @@ function shown(text: string): string {
   return visible(text.length > MAX_NAME ? `${text.slice(0, half)}…${text.slice(-half)}` : text);
 }
 
-/** Hostile text on one line. If it does not fit, it loses its middle: names differ at the end. */
+/**
+ * An untrusted string on one line. If it does not fit, it loses its middle: names differ at the
+ * end.
+ */
 export function Name({ text }: { text: string }) {
   if (text === '') return <span class="muted">(empty)</span>;
   const whole = shown(text);
@@ -52,7 +55,7 @@ export const ClientLink = ({ clientId }: { clientId: string }) =>
     <Name text={clientId} />
   );
 
-/** Stands for a value that nobody knows, which is not the same as 0. */
+/** Stands for an unknown value, which is not the same as 0. */
 export const Unknown = ({ why }: { why?: string | undefined }) => (
   <span class="muted" title={why}>
     unknown
@@ -85,7 +88,7 @@ export function Amount({ value, why }: { value: Maybe<Count>; why?: string }) {
 }
 
 const WHY_AT_MOST =
-  'A long backlog is counted from offsets, which markers and the gaps of compaction have too. ' +
+  'A long backlog is estimated from offsets, which include markers and compaction gaps. ' +
   'A partition without a commit counts from its start.';
 
 export const Bytes = ({ value }: { value: Maybe<number | string> }) =>

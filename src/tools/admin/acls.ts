@@ -29,7 +29,7 @@ export type AclFilter = {
   readonly [Field in Exclude<keyof Acl, 'patternType'>]?: Acl[Field] | undefined;
 } & { readonly patternType?: keyof typeof PATTERN_TYPES | undefined };
 
-/** What the two usual kinds of clients need, by the type of the resource. */
+/** The operations that producers and consumers need, by resource type. */
 export const ROLES: Readonly<
   Record<'producer' | 'consumer', Partial<Record<ResourceType, readonly Operation[]>>>
 > = {
@@ -59,7 +59,7 @@ export async function listAcls(
   return sorted(client, all());
 }
 
-/** It is no error if an ACL exists. If it rejects, some of the ACLs may have been created. */
+/** Existing ACLs are not an error. After a rejection, some of the ACLs may have been created. */
 export async function createAcls(client: ClusterClient, acls: readonly Acl[]): Promise<void> {
   const creations = acls.map((acl) => ({
     resourceType: RESOURCES[acl.resourceType],
@@ -112,7 +112,7 @@ const decode = (acl: EncodedAcl): Acl => ({
 function nameOfCode<Name extends string>(table: Record<Name, number>, code: number): Name {
   const name = (Object.keys(table) as Name[]).find((one) => table[one] === code);
   if (name !== undefined) return name;
-  throw new ChannelError('malformed', `an ACL contains the unknown number ${code}`);
+  throw new ChannelError('malformed', `an ACL contains the unknown code ${code}`);
 }
 
 /** Also removes duplicates, because several filters can match the same ACL. */

@@ -24,19 +24,19 @@ export interface Client {
   readonly errors: number;
   /** The time of the latest request, or else of the latest connection. */
   readonly lastActiveMs: number;
-  /** Sentences about settings of the client that may not be what its author wants. */
+  /** Warnings about client settings that may be unintended. */
   readonly hints: readonly string[];
 }
 
 export interface Clients {
   /** Sorted by client id. */
   readonly clients: readonly Client[];
-  /** What first happened last comes first. */
+  /** Sorted by first occurrence, newest first. */
   readonly denials: readonly Denial[];
   readonly refusals: readonly Refusal[];
-  /** All brokers that answered have kept requests since then. Null if none answered. */
+  /** All brokers that responded have logged requests since then. Null if none responded. */
   readonly sinceMs: number | null;
-  /** The figures of `clients` leave out this many connections. */
+  /** The totals in `clients` leave out this many connections. */
   readonly omittedConnections: number;
   /** The brokers whose clients are missing. */
   readonly failures: Inspected<'clients'>['failures'];
@@ -140,7 +140,7 @@ function hintsOf(connections: readonly ConnectionSummary[]): string[] {
   ].filter((hint) => hint !== false);
 }
 
-/** Joins the incidents that several brokers have in common. */
+/** Merges the incidents that several brokers have in common. */
 function merged<Incident extends Repeated>(incidents: readonly Incident[]): Incident[] {
   const same = groupBy(incidents, (one) =>
     JSON.stringify({ ...one, count: 0, firstMs: 0, lastMs: 0 }),

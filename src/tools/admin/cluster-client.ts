@@ -1,4 +1,4 @@
-/** A client for any Kafka cluster. It finds leaders and coordinators, and tries again. */
+/** A client for any Kafka cluster. It finds leaders and coordinators, and retries. */
 import { groupBy } from '../../base/group-by';
 import type { NodeId, TopicPartition } from '../../base/ids';
 import { ChannelError } from '../../client/channel';
@@ -16,7 +16,7 @@ export type ClusterMetadata = ResponseOf<typeof Metadata>;
 export type Body<A extends AnyApi> = RequestDraft<A> | CreateBody<A>;
 type CreateBody<A extends AnyApi> = (version: number) => RequestDraft<A>;
 
-/** Something that the user named does not exist. Trying again would not help. */
+/** Something that the user named does not exist. Retrying would not help. */
 export class NotFoundError extends Error {
   override readonly name = 'NotFoundError';
 }
@@ -26,7 +26,7 @@ export class ResponseError extends ApiError {
   constructor(
     code: number,
     subject: string,
-    /** What the broker itself says about it, if anything. */
+    /** The broker's own error message, if any. */
     readonly brokerMessage: string | undefined,
   ) {
     const name = errorName(code);
@@ -47,7 +47,7 @@ const MAX_VERSIONS: Readonly<Record<string, number>> = {
 const RETRY_BACKOFF_MS = 100;
 const KEY_TYPES = { group: 0, transaction: 1 } as const;
 
-/** All methods reject with a ChannelError or an ApiError. Only `retry` tries again. */
+/** All methods reject with a ChannelError or an ApiError. Only `retry` retries. */
 export class ClusterClient {
   #brokers: readonly NodeAddress[] = [];
   /** The broker that last responded to `toAny`. */
@@ -56,7 +56,7 @@ export class ClusterClient {
   constructor(
     readonly platform: Pick<Platform, 'clock' | 'random'>,
     private readonly transport: Transport,
-    /** How long `retry` tries again, and how long a broker may work on a request. */
+    /** How long `retry` keeps trying, and how long a broker may work on a request. */
     readonly timeoutMs: number,
   ) {}
 
@@ -66,18 +66,18 @@ export class ClusterClient {
   }
 
   /**
-   * Runs `attempt` until it succeeds, fails for good, or the time is over. Fails at once if no
+   * Runs `attempt` until it succeeds, fails permanently, or times out. Fails at once if no
    * broker has ever responded, because then the address or the security settings are wrong.
-   * `mayPass` names further errors that are temporary for this caller.
+   * `alsoRetry` selects further errors to retry.
    */
-  async retry<T>(attempt: () => Promise<T>, mayPass?: (error: unknown) => boolean): Promise<T> {
+  async retry<T>(attempt: () => Promise<T>, alsoRetry?: (error: unknown) => boolean): Promise<T> {
     const { clock } = this.platform;
     const deadlineMs = clock.monotonicMs() + this.timeoutMs;
     for (;;) {
       try {
         return await attempt();
       } catch (error) {
-        const isWorthIt = this.hasConnected && (isTemporary(error) || mayPass?.(error));
+        const isWorthIt = this.hasConnected && (isTemporary(error) || alsoRetry?.(error));
         if (!isWorthIt || clock.monotonicMs() >= deadlineMs) throw error;
       }
       await clock.sleep(RETRY_BACKOFF_MS);
@@ -179,7 +179,7 @@ export class ClusterClient {
   }
 }
 
-/** Whether the same call can succeed later. */
+/** Whether the error is retriable. */
 export function isTemporary(error: unknown): boolean {
   if (error instanceof ApiError) return isRetriable(error.code);
   const failures = ['unreachable', 'closed', 'timed-out'];
@@ -205,7 +205,7 @@ export function checked<T extends { errorCode: number; errorMessage?: string | n
   part: T | undefined,
   subject: string,
 ): T {
-  if (part === undefined) throw new ChannelError('malformed', `a response lacks ${subject}`);
+  if (part === undefined) throw new ChannelError('malformed', `the response is missing ${subject}`);
   const { errorCode, errorMessage } = part;
   if (errorCode === Errors.NONE) return part;
   throw new ResponseError(errorCode, subject, errorMessage || undefined);

@@ -1,4 +1,4 @@
-/** The nodes of a cluster, which of them work, and how well the partitions are replicated. */
+/** The nodes of a cluster, which of them are up, and how well the partitions are replicated. */
 import type { NodeId } from '../../base/ids';
 import { inTurns, type Steps, sortInTurns } from '../../base/steps';
 import { ChannelError, withResponseTimeout } from '../../client/channel';
@@ -13,28 +13,31 @@ export const SILENCE_MS = 2_000;
 
 export interface BrokerHealth {
   readonly id: NodeId;
-  /** `host:port`. Null if the cluster does not tell it. */
+  /** `host:port`. Null if the cluster does not report it. */
   readonly address: string | null;
   readonly rack: string | null;
   /** A broker is `unreachable` from its failure until the controller fences it. */
   readonly state: 'running' | 'unreachable' | 'fenced';
 }
 
-/** Asks each broker of `metadata` whether it runs. That takes at most `SILENCE_MS`. */
+/** Probes each broker in `metadata`, which takes at most `SILENCE_MS`. */
 export async function brokerHealth(
   client: ClusterClient,
   metadata: ClusterMetadata,
 ): Promise<BrokerHealth[]> {
   const probes = metadata.brokers.map(async ({ nodeId: id, host, port, rack }) => {
     const probe = client.toBroker(id, Metadata, { topics: [], allowAutoTopicCreation: false });
-    const state = (await answerOf(client, probe)) === undefined ? 'unreachable' : 'running';
+    const state = (await responseInTime(client, probe)) === undefined ? 'unreachable' : 'running';
     return { id, address: `${host}:${port}`, rack, state } as const;
   });
   const described = client.toAny(DescribeCluster, (version) => ({
     includeClusterAuthorizedOperations: false,
     includeFencedBrokers: version >= 2,
   }));
-  const [listed, cluster] = await Promise.all([Promise.all(probes), answerOf(client, described)]);
+  const [listed, cluster] = await Promise.all([
+    Promise.all(probes),
+    responseInTime(client, described),
+  ]);
   const fenced = (cluster === undefined ? [] : checked(cluster, 'cluster').brokers)
     .filter(({ brokerId }) => !listed.some(({ id }) => id === brokerId))
     .map(({ brokerId: id, host, port, rack, isFenced }): BrokerHealth => {
@@ -44,7 +47,10 @@ export async function brokerHealth(
 }
 
 /** Undefined if the node is down, slow, or too old for the request. */
-async function answerOf<T>(client: ClusterClient, response: Promise<T>): Promise<T | undefined> {
+async function responseInTime<T>(
+  client: ClusterClient,
+  response: Promise<T>,
+): Promise<T | undefined> {
   try {
     return await withResponseTimeout(client.platform.clock, 'the node', response, SILENCE_MS);
   } catch (error) {
@@ -78,7 +84,9 @@ export interface ReplicaCounts {
   leading: number;
   following: number;
   outOfSync: number;
-  /** Of those that it leads, how many have no other in-sync replica that could take over. */
+  /**
+   * How many of the partitions that it leads have no other in-sync replica that could take over.
+   */
   irreplaceable: number;
 }
 

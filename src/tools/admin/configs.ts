@@ -29,8 +29,8 @@ const SET = 0;
 const DELETE = 1;
 
 /**
- * All settings, sorted by name. The value of a sensitive one is null. `synonyms` are all places
- * that have a value for the setting, starting with the one that counts (KIP-226).
+ * All settings, sorted by name. The value of a sensitive one is null. `synonyms` lists all sources
+ * of a value, in order of precedence (KIP-226).
  */
 export async function describeConfigs(
   client: ClusterClient,
@@ -66,7 +66,7 @@ export async function listConfigured(
     .map(({ resourceName }) => resourceName);
 }
 
-/** The value null gives a setting its default value again. */
+/** The value null resets a setting to its default. */
 export async function alterConfigs(
   client: ClusterClient,
   resource: Resource,

@@ -1,4 +1,4 @@
-/** For clients that wait for a broker which may not have started yet. */
+/** Classifies connection errors for clients that wait for a broker to start. */
 import { errorMessage, systemErrorCode } from '../../base/system-error';
 import { ChannelError } from '../../client/channel';
 import { isTemporary } from './cluster-client';
@@ -6,15 +6,15 @@ import { isTemporary } from './cluster-client';
 const codeOf = (error: unknown): string =>
   (error instanceof ChannelError && systemErrorCode(error.cause)) || '';
 
-/** A broker can still start, but a certificate that is not trusted stays so. */
+/** A broker may still start, but retrying does not fix an untrusted certificate. */
 export const isRetriableConnectError = (error: unknown): boolean =>
   isTemporary(error) && !/CERT|SIGNATURE/.test(codeOf(error));
 
-/** A line for the user, so that a mistake shows long before the timeout. */
+/** Shown while retrying, so that the user sees a configuration error long before the timeout. */
 export function describeConnectError(error: unknown): string {
   const code = codeOf(error);
   const reason = code === '' ? errorMessage(error) : `${errorMessage(error)} (${code})`;
   const isClosed = error instanceof ChannelError && error.failure === 'closed';
   if (!isClosed && !/SSL|ECONNRESET/.test(code)) return reason;
-  return `${reason}. If the broker runs, check that security.protocol is that of its listener.`;
+  return `${reason}. If the broker is running, check that security.protocol matches its listener.`;
 }

@@ -1,4 +1,4 @@
-/** What to do about an operation that the ACLs have denied. */
+/** The ACL change that would allow a denied operation. */
 import { shellCommand } from '../../base/shell-command';
 import { WILDCARD } from '../../protocol/acl-codes';
 import type { Denial } from '../observer/reports/client-activity';
@@ -7,7 +7,7 @@ import type { Acl } from './acls';
 export interface Remedy {
   /** The ACL to add. If its permission is `deny`, it exists and must be deleted. */
   readonly acl: Acl;
-  /** The command for that, as args. Null if no command would do exactly this. */
+  /** The command for that, as an argument list. Null if no command would do exactly this. */
   readonly args: readonly string[] | null;
   /** The same for a POSIX shell, for example `ottla acls allow User:alice read --topic orders`. */
   readonly command: string | null;
@@ -34,7 +34,7 @@ export function remedyOf(
 }
 
 /**
- * The client has chosen the names. One that ends with `*` would trick the operator into allowing
+ * The client chose the names. One that ends with `*` would trick the operator into allowing
  * far more, control characters would reach the terminal, and one that ends with `…` is incomplete.
  */
 function isExpressible({ resourceType, name, principal, permission }: Acl): boolean {

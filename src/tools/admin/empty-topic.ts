@@ -16,11 +16,11 @@ const WITH_DELETE = new Map([
 const HIGH_WATERMARK = -1n;
 
 /**
- * Empties all partitions, or `only` this one (KIP-107). It waits for leaders by itself.
+ * Empties all partitions, or `only` this one (KIP-107). Waits for leaders.
  *
  * Only ottla's own console may do that to a compacted topic. For other callers, three settings
- * change for a moment, all in one request. If they are never changed back, the topic still behaves
- * as before. `beforeChange` gets the commands that change them back, and an error names them too.
+ * change temporarily, all in one request. If they are never restored, the topic still behaves
+ * as before. `beforeChange` gets the commands that restore them, and an error names them too.
  */
 export async function emptyTopic(
   client: ClusterClient,
@@ -29,9 +29,9 @@ export async function emptyTopic(
   beforeChange?: (undo: string) => void,
 ): Promise<void> {
   const attempt = () => deleteRecords(client, topic, only);
-  const refusal = await orError(() => client.retry(attempt));
-  if (refusal === undefined) return;
-  if (!isRefusal(refusal)) throw refusal;
+  const rejection = await orError(() => client.retry(attempt));
+  if (rejection === undefined) return;
+  if (!isRejection(rejection)) throw rejection;
   const resource = { type: 'topic', name: topic } as const;
   const settings = await client.retry(() => describeConfigs(client, resource));
   const before = new Map(
@@ -39,27 +39,27 @@ export async function emptyTopic(
       .filter(({ name }) => WITH_DELETE.has(name))
       .map(({ name, value, source }) => [name, source === 'topic' ? value : null]),
   );
-  if (settings.find(({ name }) => name === 'cleanup.policy')?.value !== 'compact') throw refusal;
+  if (settings.find(({ name }) => name === 'cleanup.policy')?.value !== 'compact') throw rejection;
   const undo = undoCommand(topic, before);
   beforeChange?.(undo);
   const failure = await orError(() => alterConfigs(client, resource, WITH_DELETE));
-  // Without a clear answer, the settings may have changed all the same.
+  // Unless the broker rejected the request, the settings may have changed.
   if (failure instanceof ApiError && !isTemporary(failure)) throw failure;
   try {
     if (failure !== undefined) throw failure;
     // The leaders learn of the new settings a moment later.
-    await client.retry(attempt, isRefusal);
+    await client.retry(attempt, isRejection);
   } finally {
     await client
       .retry(() => alterConfigs(client, resource, before))
       .catch((error: unknown) => {
-        const problem = `The settings of ${topic} were not changed back (${errorMessage(error)})`;
+        const problem = `The settings of ${topic} were not restored (${errorMessage(error)})`;
         throw new ApiError(Errors.INVALID_CONFIG, `${problem}. Run: ${undo}`);
       });
   }
 }
 
-const isRefusal = (error: unknown): boolean =>
+const isRejection = (error: unknown): boolean =>
   error instanceof ApiError && error.code === Errors.POLICY_VIOLATION;
 
 async function deleteRecords(client: ClusterClient, topic: string, only: number | undefined) {
@@ -78,7 +78,7 @@ async function deleteRecords(client: ClusterClient, topic: string, only: number 
   }
 }
 
-/** The policy goes back first. Otherwise the old retention could delete records meanwhile. */
+/** Restores the policy first. Otherwise the old retention could delete records meanwhile. */
 function undoCommand(topic: string, before: ReadonlyMap<string, string | null>): string {
   const commands = Array.from(WITH_DELETE.keys(), (name) => {
     const value = before.get(name) ?? null;

@@ -31,8 +31,8 @@ export async function describeFeatures(client: ClusterClient, broker?: NodeId) {
 
 /**
  * Changes the levels of features, by name. The client must be connected to a broker, or to the
- * active controller. Rejects if the cluster refuses them all. Before Kafka 4.0 it can refuse some:
- * then the result has an error code for each feature.
+ * active controller. Rejects if the cluster rejects all changes. Before Kafka 4.0 it can reject
+ * only some: then the result has an error code for each feature.
  */
 export async function updateFeatures(
   client: ClusterClient,

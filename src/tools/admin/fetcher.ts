@@ -37,7 +37,7 @@ export type Fetched = TopicPartition &
 const MAX_WAIT_MS = 250;
 const MAX_PARTITION_BYTES = 1024 * 1024;
 const MAX_RESPONSE_BYTES = 16 * MAX_PARTITION_BYTES;
-/** How often to look for new partitions. */
+/** How often to check for new partitions. */
 const METADATA_MAX_AGE_MS = 5_000;
 
 export class Fetcher {
@@ -67,7 +67,7 @@ export class Fetcher {
     const maxWaitMs = mayWait ? Math.min(MAX_WAIT_MS, this.client.timeoutMs >> 1) : 0;
     try {
       if (this.client.platform.clock.monotonicMs() >= this.#refreshAtMs) await this.#refresh();
-      // The first partitions of a request can fill the response, so they take turns.
+      // The first partitions of a request can fill the response, so the order rotates.
       this.#partitions.push(...this.#partitions.splice(0, 1));
       const byLeader = groupBy(this.#unfinished, ({ leader }) => leader);
       const fetches = Array.from(byLeader, ([leader, led]) =>
@@ -80,7 +80,7 @@ export class Fetcher {
     }
   }
 
-  /** Yields up to `max` new records in a result of `fetch`, then moves the cursor behind them. */
+  /** Yields up to `max` new records in a result of `fetch`, then moves the cursor past them. */
   *advance(result: Fetched, max = Number.POSITIVE_INFINITY): Generator<BatchRecord> {
     const { errorCode, records, abortedTransactions } = result;
     const cursor = this.#cursors.get(partitionName(result));

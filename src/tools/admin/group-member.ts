@@ -28,7 +28,7 @@ export interface Membership {
 const HEARTBEAT_INTERVAL_MS = 1_000;
 /** The default of `max.poll.interval.ms`. */
 const REBALANCE_TIMEOUT_MS = 300_000;
-/** After these errors, a member joins again. */
+/** After these errors, a member rejoins. */
 const OUTDATED: readonly number[] = [
   Errors.MEMBER_ID_REQUIRED,
   Errors.REBALANCE_IN_PROGRESS,
@@ -36,7 +36,7 @@ const OUTDATED: readonly number[] = [
   Errors.UNKNOWN_MEMBER_ID,
 ];
 
-/** It has no timer. Its owner calls `mustJoin` between fetches, and that sends the heartbeats. */
+/** Has no timer. The caller calls `mustJoin` between fetches, and that sends the heartbeats. */
 export class GroupMember {
   #memberId = '';
   #generationId = -1;
@@ -56,7 +56,7 @@ export class GroupMember {
     const { group, sessionTimeoutMs } = this.membership;
     for (;;) {
       this.#topics = await this.membership.topics();
-      // Members of all ages can read version 0.
+      // Every client can read version 0.
       const metadata = encodeSubscription({ topics: this.#topics, userData: null }, 0);
       const joined = await client.toCoordinator('group', group, JoinGroup, {
         ...this.#identity,
@@ -94,7 +94,7 @@ export class GroupMember {
     return false;
   }
 
-  /** Returns false if the group has gone on without this member. */
+  /** Returns false if this member is no longer in the current generation. */
   async commit(positions: Iterable<TopicPartition & { readonly offset: Offset }>) {
     const offsets = Array.from(positions, (one) => ({ ...one, newOffset: one.offset }));
     const member = { memberId: this.#memberId, generationIdOrMemberEpoch: this.#generationId };
@@ -107,7 +107,7 @@ export class GroupMember {
     }
   }
 
-  /** Lets the other members take over at once, and not only when the session ends. */
+  /** Lets the other members take over at once, instead of after the session timeout. */
   async leave(): Promise<void> {
     const { groupId, memberId } = this.#identity;
     if (memberId === '') return;
@@ -120,7 +120,7 @@ export class GroupMember {
     return { groupId: this.membership.group, memberId: this.#memberId };
   }
 
-  /** Throws for the errors that joining again does not solve. */
+  /** Throws for the errors that rejoining does not fix. */
   #isOutdated(response: { readonly errorCode: number }): boolean {
     if (response.errorCode === Errors.UNKNOWN_MEMBER_ID) this.#memberId = '';
     if (OUTDATED.includes(response.errorCode)) return true;

@@ -1,6 +1,6 @@
 /**
- * How far groups have come. It works with thousands of groups, a few at a time. What fails stays
- * unknown, and does not hide the rest.
+ * Reads the offsets and lag of groups, in batches, so it scales to thousands of them. A value that
+ * cannot be read is unknown, and does not affect the others.
  */
 import { chunksOf } from '../../base/chunks-of';
 import { groupBy } from '../../base/group-by';
@@ -21,7 +21,7 @@ import {
 } from './cluster-client';
 import { type GroupOffset, offsetsOfGroup, offsetsOfGroups } from './group-offsets';
 import { DESCRIBE, type GroupDescription, type GroupType, subscriptionOf } from './groups';
-import { type Count, lagIn, type Place, unreadIn, unreadRange } from './lag';
+import { type Count, type GroupPosition, lagIn, unreadIn, unreadRange } from './lag';
 import {
   EARLIEST,
   LATEST,
@@ -31,14 +31,14 @@ import {
 } from './partitions';
 import { type Counted, POLLING_BUDGET, RecordCounter } from './record-counter';
 
-export interface PartitionLag extends TopicPartition, Place {
+export interface PartitionLag extends TopicPartition, GroupPosition {
   readonly committed: bigint | null;
   /** -1 if there is none. Null if the partition does not exist. */
   readonly leader: NodeId | null;
-  /** Kafka's figure. */
+  /** The lag as Kafka defines it. */
   readonly lag: number | null;
   readonly unread: Count | null;
-  /** What follows the committed offset. Null if nothing does, or if it was not looked at. */
+  /** What follows the committed offset. Null if nothing does, or if it was not read. */
   readonly ahead: Counted | null;
 }
 
@@ -50,10 +50,13 @@ export interface GroupProgress {
   readonly missingTopics: readonly string[];
 }
 
-/** So many topics or partitions fit into one turn of the event loop, here and on the broker. */
+/** This many topics or partitions fit into one turn of the event loop, here and on the broker. */
 const ITEMS_PER_TURN = 250;
 
-/** One group. What a leader does not tell stays unknown, and `failure` says why. */
+/**
+ * The progress of one group. Offsets that a leader does not report are unknown, and `failure` says
+ * why.
+ */
 export async function progressOf(
   client: ClusterClient,
   description: GroupDescription,
@@ -68,15 +71,15 @@ export async function progressOf(
   return { ...(progress as GroupProgress), failure: reader.failure };
 }
 
-/** For one look at the cluster: it asks only once for each topic. */
+/** Create one per poll: it caches the metadata of each topic. */
 export class ProgressReader {
-  /** The last error with which a leader did not tell an offset. */
+  /** The last error from a request for offsets. */
   failure: RequestError | undefined;
   /** Null if the topic does not exist. */
   readonly #topics = new Map<string, readonly PartitionState[] | null>();
   readonly #starts = new Map<PartitionState, Offset>();
-  /** Each further request to these brokers would wait for its timeout again. */
-  readonly #silent = new Map<NodeId, ChannelError>();
+  /** Brokers that did not respond. They are skipped, because each request would time out again. */
+  readonly #unresponsive = new Map<NodeId, ChannelError>();
 
   /**
    * The `counter` reads the partitions in which at most `maxOffsets` are unread. Without it, unread
@@ -95,7 +98,7 @@ export class ProgressReader {
     groupIds: string[],
   ): Promise<(GroupProgress | RequestError)[]> {
     const { client } = this;
-    const found = await this.#ask(coordinator, async () => ({
+    const found = await this.#request(coordinator, async () => ({
       described: await DESCRIBE[type](
         (api, body) => client.toBroker(coordinator, api, body),
         groupIds,
@@ -155,12 +158,15 @@ export class ProgressReader {
         const commit = commits.get(partitionName(state));
         commits.delete(partitionName(state));
         const [start = null, end = null] = [this.#starts.get(state), ends.get(state)];
-        return figuresOf({ ...state, start, end }, type, commit);
+        return partitionLagOf({ ...state, start, end }, type, commit);
       });
       // Nothing is left to read in a partition that does not exist any more.
       for (const commit of commits.values()) {
-        const place = { ...commit, leader: null, start: null, end: null };
-        partitions.push({ ...figuresOf(place, type, commit), unread: { count: 0, isExact: true } });
+        const position = { ...commit, leader: null, start: null, end: null };
+        partitions.push({
+          ...partitionLagOf(position, type, commit),
+          unread: { count: 0, isExact: true },
+        });
       }
       const missingTopics = subscribed.filter((topic) => this.#topics.get(topic) === null);
       progress.push({ description, partitions, missingTopics });
@@ -186,7 +192,7 @@ export class ProgressReader {
     }
   }
 
-  /** If a leader fails, what it should have told stays unknown. */
+  /** If a leader fails, its offsets stay unknown. */
   async #readOffsets(
     states: readonly PartitionState[],
     timestamp: number,
@@ -207,41 +213,42 @@ export class ProgressReader {
     await Promise.all(
       Array.from(byLeader, async ([leader, led]) => {
         for (const some of chunksOf(led, ITEMS_PER_TURN)) {
-          const result = await this.#ask(leader, () => read(leader, some));
+          const result = await this.#request(leader, () => read(leader, some));
           if (isRequestError(result)) this.failure = result;
         }
       }),
     );
   }
 
-  /** Replaces the upper bounds by exact counts, as far as the counter can afford it. */
-  async #count(partitions: readonly ReturnType<typeof figuresOf>[]): Promise<void> {
+  /** Replaces the upper bounds by exact counts, as far as the counter's budget allows. */
+  async #count(partitions: readonly ReturnType<typeof partitionLagOf>[]): Promise<void> {
     const { counter, maxOffsets } = this;
     for (const some of chunksOf(partitions, ITEMS_PER_TURN)) {
       if (counter === undefined || counter.isExhausted) return;
-      const ranges = some.flatMap((figures) => {
-        const { topic, partition, leader } = figures;
-        const range = unreadRange(figures);
+      const ranges = some.flatMap((state) => {
+        const { topic, partition, leader } = state;
+        const range = unreadRange(state);
         const offsets = range === null ? 0 : range.to - range.from;
         if (range === null || leader === null || offsets === 0 || offsets > maxOffsets) return [];
-        return { topic, partition, leader, ...range, figures };
+        return { topic, partition, leader, ...range, state };
       });
       const counted = await counter.count(ranges);
-      for (const [index, { figures }] of ranges.entries()) {
+      for (const [index, { state }] of ranges.entries()) {
         const ahead = counted[index] as Counted;
         // Whether a share group gets these records depends on a setting of the group.
-        const mayGetAborted = figures.shareLag !== undefined && ahead.aborted + ahead.open > 0;
-        const unread = unreadIn(figures, ahead, mayGetAborted);
-        figures.unread = unread && mayGetAborted ? { ...unread, isExact: false } : unread;
-        figures.ahead = ahead;
+        const mayGetAborted = state.shareLag !== undefined && ahead.aborted + ahead.open > 0;
+        const unread = unreadIn(state, ahead, mayGetAborted);
+        state.unread = unread && mayGetAborted ? { ...unread, isExact: false } : unread;
+        state.ahead = ahead;
       }
       await nextTurn(this.client.platform.clock);
     }
   }
 
-  async #ask<T>(nodeId: NodeId, attempt: () => Promise<T>): Promise<T | RequestError> {
-    const result = this.#silent.get(nodeId) ?? (await orError(attempt));
-    if (result instanceof ChannelError && isTemporary(result)) this.#silent.set(nodeId, result);
+  async #request<T>(nodeId: NodeId, attempt: () => Promise<T>): Promise<T | RequestError> {
+    const result = this.#unresponsive.get(nodeId) ?? (await orError(attempt));
+    if (result instanceof ChannelError && isTemporary(result))
+      this.#unresponsive.set(nodeId, result);
     await nextTurn(this.client.platform.clock);
     return result;
   }
@@ -251,14 +258,14 @@ export class ProgressReader {
   }
 }
 
-function figuresOf(
+function partitionLagOf(
   known: Pick<PartitionLag, 'topic' | 'partition' | 'leader' | 'start' | 'end'>,
   type: GroupType,
   commit: GroupOffset | undefined,
 ) {
   const { topic, partition, leader, start, end } = known;
   const shareLag = type === 'share' ? (commit?.lag ?? null) : undefined;
-  const place = {
+  const position = {
     topic,
     partition,
     leader,
@@ -267,5 +274,10 @@ function figuresOf(
     end,
     shareLag,
   };
-  return { ...place, lag: lagIn(place), unread: unreadIn(place), ahead: null as Counted | null };
+  return {
+    ...position,
+    lag: lagIn(position),
+    unread: unreadIn(position),
+    ahead: null as Counted | null,
+  };
 }

@@ -66,7 +66,9 @@ export interface Member {
   readonly epoch?: number;
   /** The partitions that the member will have after the rebalance. */
   readonly targetAssignment?: readonly TopicPartition[];
-  /** Whether the member still uses the classic protocol. Brokers before Kafka 4.0 do not say it. */
+  /**
+   * Whether the member still uses the classic protocol. Brokers before Kafka 4.0 do not report it.
+   */
   readonly isClassic?: boolean;
   /** Only in streams groups. The threads of one instance have the same process id. */
   readonly processId?: string;
@@ -76,7 +78,7 @@ export interface Member {
   readonly targetTasks?: Tasks;
 }
 
-/** The groups of all kinds, sorted by id. */
+/** The groups of all types, sorted by id. */
 export const listGroups = async (client: ClusterClient) =>
   sortedBy(await listGroupsUnsorted(client), ({ group }) => group);
 
@@ -114,7 +116,7 @@ export const describeGroup = (client: ClusterClient, group: string) =>
 export async function describeAnyGroup(client: ClusterClient, group: string) {
   const found = await describeGroup(client, group);
   if (found !== undefined) return found;
-  // Ask for the type first. Describing either kind would make an ottla broker load its code.
+  // Look up the type first. Describing either type would make an ottla broker load its code.
   const types: GroupType[] = ['share', 'streams'];
   const listed = await client.toCoordinator('group', group, ListGroups, (version) =>
     version >= 5 ? { typesFilter: types } : {},
@@ -139,7 +141,7 @@ export async function describeGroupOfType(client: ClusterClient, group: string, 
 export const findGroup = async (client: ClusterClient, group: string) =>
   (await hasGroups(client)) ? describeAnyGroup(client, group) : undefined;
 
-/** False if `__consumer_offsets` does not exist. Asking for a coordinator would then create it. */
+/** False if `__consumer_offsets` does not exist. FindCoordinator would then create it. */
 export async function hasGroups(client: ClusterClient): Promise<boolean> {
   const { topics } = await client.metadata([OFFSETS_TOPIC]);
   return topics[0]?.errorCode !== Errors.UNKNOWN_TOPIC_OR_PARTITION;
@@ -166,7 +168,7 @@ const HOW_TO_ENABLE: Partial<Record<GroupType, string>> = {
     'ottla features upgrade streams.version=1',
 };
 
-/** Throws if the cluster has disabled share or streams groups. Brokers do not name the fix. */
+/** Throws if the cluster has disabled share or streams groups. Adds the fix, which brokers omit. */
 export function checkEnabled(type: GroupType, errorCode: number | undefined): void {
   const fix = HOW_TO_ENABLE[type];
   if (errorCode !== Errors.UNSUPPORTED_VERSION || fix === undefined) return;

@@ -65,7 +65,7 @@ export function exactJsonOf(
 
 /**
  * Reads such a line. A key or value that is not a string stands for its own JSON text. The headers
- * of `defaults` follow those of the line. Throws an Error that says what is wrong with the line.
+ * of `defaults` follow those of the line. Throws if the line is invalid.
  */
 export function messageFromJson(
   line: string,
@@ -116,7 +116,7 @@ function pairsOf(headers: unknown): (readonly [string, unknown])[] {
   throw new Error('"headers" must be an object, or a list of pairs');
 }
 
-/** Buffer.from would silently leave out what it does not understand. */
+/** Buffer.from would silently skip invalid characters. */
 function decoded(text: string, encoding: BufferEncoding): Buffer {
   const bytes = Buffer.from(text, encoding);
   if (encoding === 'utf8') return bytes;
@@ -135,8 +135,8 @@ function int64(digits: string): bigint {
 const MAX_HEADERS = 1000;
 
 /**
- * Reads lines up to the first invalid one, and skips empty ones. `line` counts from 0. With
- * `partitions`, the number that the topic has, the messages keep their partitions.
+ * Reads lines up to the first invalid one, and skips empty ones. `line` counts from 0. Given
+ * `partitions`, the topic's partition count, the messages keep their partitions.
  */
 export const parseLinesTask: OffloadTask<
   { lines: readonly string[]; timestamp: number; partitions: number | undefined },

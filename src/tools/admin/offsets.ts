@@ -69,8 +69,18 @@ export async function planOffsets(
   const topics = [...offsets.values()].map(({ topic }) => topic);
   const partitions =
     chosen ?? (await partitionsOfAll(client, topics)).filter((one) => committedIn(one) !== null);
+  return planMoves(client, partitions, position, committedIn);
+}
+
+/** As `planOffsets`, for these partitions, whose committed offsets the caller has already read. */
+export async function planMoves<Committed extends Offset | bigint>(
+  client: ClusterClient,
+  partitions: readonly PartitionState[],
+  position: Position,
+  committedIn: (partition: TopicPartition) => Committed | null,
+) {
   const planned = await offsetsAt(client, partitions, position, {
-    relativeTo: (range) => committedIn(range) ?? range.start,
+    relativeTo: (range) => Number(committedIn(range) ?? range.start),
   });
   return planned.map((one) => ({
     topic: one.topic,

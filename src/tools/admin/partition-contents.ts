@@ -1,4 +1,4 @@
-/** How much is in each of thousands of partitions. What fails stays unknown. */
+/** The offsets, sizes and record counts of many partitions. What cannot be read is unknown. */
 import { chunksOf } from '../../base/chunks-of';
 import { groupBy } from '../../base/group-by';
 import type { NodeId, Offset } from '../../base/ids';
@@ -18,7 +18,7 @@ import type { Contents } from './lag';
 import { EARLIEST, LATEST, offsetsOnLeader, type PartitionState } from './partitions';
 import { POLLING_BUDGET, RecordCounter } from './record-counter';
 
-/** A figure is null if the leader did not tell it, for example because an ACL is missing. */
+/** A value is null if the leader did not report it, for example because an ACL is missing. */
 export interface PartitionContents extends PartitionState {
   start: Offset | null;
   /** The high watermark. */
@@ -29,15 +29,15 @@ export interface PartitionContents extends PartitionState {
   counted: Contents | null;
 }
 
-/** So many partitions fit into one turn of the event loop, here and on the broker. */
+/** This many partitions fit into one turn of the event loop, here and on the broker. */
 export const PARTITIONS_PER_TURN = 200;
 
 const UNKNOWN = { start: null, end: null, bytes: null, counted: null };
-/** The size of a log includes deleted records for a while, and not every user may ask for it. */
+/** The size of a log includes deleted records for a while, and not every user may request it. */
 const FEW_OFFSETS = 1_000;
 const MAX_REMEMBERED = 50_000;
 
-/** A page asks every few seconds, and most logs have not changed since. */
+/** The console polls every few seconds, and most logs have not changed since. */
 const remembered = new WeakMap<ClusterClient, Map<string, { state: string; counted: Contents }>>();
 
 /** The sums of some partitions. Each is null unless all its parts are known. */
@@ -48,19 +48,19 @@ export function totalsOf(partitions: readonly PartitionContents[]) {
       return total === null || part === null ? null : total + part;
     }, 0);
   return {
-    /** The records, also those of aborted and open transactions. Markers are no records. */
+    /** The records, also those of aborted and open transactions. Markers do not count. */
     messages: sum(({ counted }) => counted && counted.records + counted.aborted + counted.open),
     aborted: sum(({ counted }) => counted?.aborted ?? null),
     /** Markers and the gaps of compaction also have offsets. */
     offsets: sum(({ start, end }) => (start === null || end === null ? null : end - start)),
     /** The sum of the high watermarks. */
     end: sum(({ end }) => end),
-    /** Without the copies on followers. */
+    /** Excludes the replicas on followers. */
     bytes: sum(({ bytes }) => bytes),
   };
 }
 
-/** For one look at the cluster. */
+/** Create one per poll. */
 export class ContentsReader {
   /** The last error of each broker whose request failed as a whole. */
   readonly failures = new Map<NodeId, RequestError>();
@@ -81,9 +81,9 @@ export class ContentsReader {
       await Promise.all(
         Array.from(byLeader, async ([leader, led]) => {
           // The start comes first, so that it is never after the end.
-          await this.#ask(leader, () => this.#addOffsets(leader, led, 'start'));
-          await this.#ask(leader, () => this.#addOffsets(leader, led, 'end'));
-          await this.#ask(leader, () => this.#addSizes(leader, led));
+          await this.#request(leader, () => this.#addOffsets(leader, led, 'start'));
+          await this.#request(leader, () => this.#addOffsets(leader, led, 'end'));
+          await this.#request(leader, () => this.#addSizes(leader, led));
         }),
       );
       await this.#count(contents);
@@ -118,8 +118,8 @@ export class ContentsReader {
     }
   }
 
-  async #ask(nodeId: NodeId, attempt: () => Promise<void>): Promise<void> {
-    // Each further request to a broker that does not answer would wait for its timeout again.
+  async #request(nodeId: NodeId, attempt: () => Promise<void>): Promise<void> {
+    // Each further request to an unresponsive broker would time out again.
     if (this.failures.get(nodeId) instanceof ChannelError) return;
     const result = await orError(attempt);
     if (isRequestError(result)) this.failures.set(nodeId, result);

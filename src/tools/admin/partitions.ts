@@ -24,7 +24,7 @@ export interface PartitionState extends TopicPartition {
 
 export type LedPartition = Omit<PartitionState, 'replicas' | 'isr'>;
 
-/** A place in a partition. `relative` counts from an offset that the caller chooses. */
+/** A position in a partition. `relative` counts from an offset that the caller chooses. */
 export type Position =
   | { readonly kind: 'earliest' | 'latest' }
   | { readonly kind: 'offset' | 'relative' | 'timestampMs'; readonly value: number }
@@ -40,7 +40,10 @@ export interface OffsetRange extends TopicPartition {
 /** The timestamps that stand for the ends of a log in ListOffsets. */
 export const LATEST = -1;
 export const EARLIEST = -2;
-/** Who asks in ListOffsets. The replica id of debugging tools also sees unreplicated records. */
+/**
+ * The replica id and isolation level for ListOffsets. The replica id of debugging tools also sees
+ * unreplicated records.
+ */
 const READERS = {
   committed: { replicaId: -1, isolationLevel: 1 },
   uncommitted: { replicaId: -1, isolationLevel: 0 },
@@ -177,7 +180,7 @@ export async function listOffsets(
   return offsets;
 }
 
-/** Sends one ListOffsets. Returns each partition with its answer, which can have an error code. */
+/** Sends one ListOffsets. Returns each partition with its result, which can have an error code. */
 export async function offsetsOnLeader<
   Item extends TopicPartition & { readonly currentLeaderEpoch?: LeaderEpoch },
 >(
@@ -205,7 +208,7 @@ export async function offsetsOnLeader<
   );
 }
 
-/** For each topic a text such as `orders:0,1`. */
+/** One string per topic, such as `orders:0,1`. */
 export const topicsWithPartitions = (partitions: readonly TopicPartition[]): string[] =>
   byTopic([...partitions].sort(byPartition), ({ partition }) => partition).map(
     ({ name, partitions }) => `${name}:${partitions}`,

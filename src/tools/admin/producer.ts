@@ -1,6 +1,6 @@
 /**
- * Writes messages to one topic, and never writes one twice. With a producer id (KIP-98), it repeats
- * any request. Without one, it repeats only those that have written nothing.
+ * Writes messages to one topic, and never writes one twice. With a producer id (KIP-98), it retries
+ * any request. Without one, it retries only those that wrote nothing.
  */
 import { groupBy } from '../../base/group-by';
 import type { Offset } from '../../base/ids';
@@ -89,8 +89,8 @@ export class Producer {
   }
 
   /**
-   * Resolves with the position of each message when all in-sync replicas have them. Wait for it
-   * before the next call.
+   * Resolves with the position of each message when all in-sync replicas have them. Calls must not
+   * overlap.
    */
   async send(messages: readonly NewMessage[]): Promise<MessagePosition[]> {
     const placed = messages.map((message) => ({

@@ -33,7 +33,7 @@ import type { LedPartition } from './partitions';
 export interface LogRange extends LedPartition, Range {
   /** The end of the log, if it is after `to`: a transaction in the range may end there. */
   readonly logEnd?: Offset;
-  /** The caller knows that all of it is worth reading. */
+  /** The caller knows that the range is small enough to read completely. */
   readonly isSmall?: boolean;
 }
 
@@ -56,9 +56,9 @@ export interface Budget {
 }
 
 const MIB = 1024 * 1024;
-/** For a page that asks every few seconds. */
+/** For a page that polls every few seconds. */
 export const POLLING_BUDGET: Budget = { bytes: 8 * MIB, requests: 256, rangeBytes: MIB };
-/** A range without records is always found to be empty. */
+/** Reads as much as it takes to tell whether a range is empty. */
 export const EXACT_ZERO_BUDGET: Budget = { bytes: Infinity, requests: Infinity, rangeBytes: MIB };
 
 /** Most ranges are short, or so long that their first bytes are all that is worth reading. */
@@ -66,13 +66,13 @@ const FIRST_BYTES = 16 * 1024;
 const RESPONSE_BYTES = 512 * 1024;
 const RANGES_PER_REQUEST = 25;
 
-/** For one look at the cluster. What it cannot read, or cannot afford to, stays `unseen`. */
+/** Create one per poll. Offsets that fail or exceed the budget stay `unseen`. */
 export class RecordCounter {
   /** The last error of a request or of a partition. */
   failure: RequestError | undefined;
-  readonly #tallies = new Map<string, Tally>();
-  /** Each further request to these brokers would wait for its timeout again. */
-  readonly #silent = new Set<NodeId>();
+  readonly #counters = new Map<string, RangeCounter>();
+  /** Brokers that did not respond. They are skipped, because each request would time out again. */
+  readonly #unresponsive = new Set<NodeId>();
   #bytes = 0;
   #requests = 0;
 
@@ -87,35 +87,35 @@ export class RecordCounter {
 
   /** In the same order. It reads equal ranges only once. */
   async count(ranges: readonly LogRange[]): Promise<Counted[]> {
-    const added: Tally[] = [];
-    const tallies = ranges.map((range) => {
+    const added: RangeCounter[] = [];
+    const counters = ranges.map((range) => {
       const key = `${partitionName(range)} ${range.from} ${range.to}`;
-      const tally = this.#tallies.get(key) ?? new Tally(range);
-      if (!this.#tallies.has(key) && range.from < range.to) added.push(tally);
-      this.#tallies.set(key, tally);
-      return tally;
+      const counter = this.#counters.get(key) ?? new RangeCounter(range);
+      if (!this.#counters.has(key) && range.from < range.to) added.push(counter);
+      this.#counters.set(key, counter);
+      return counter;
     });
     const byLeader = groupBy(added, ({ range }) => range.leader);
     await Promise.all(Array.from(byLeader, ([leader, led]) => this.#readAll(leader, led)));
-    return tallies.map((tally) => tally.result());
+    return counters.map((counter) => counter.result());
   }
 
   /** Works in rounds, so that each range gets its first bytes before any gets more. */
-  async #readAll(leader: NodeId, all: Tally[]): Promise<void> {
+  async #readAll(leader: NodeId, all: RangeCounter[]): Promise<void> {
     for (let open = all; open.length > 0; ) {
       const byIsolation = groupBy(open, ({ isStable }) => isStable).values();
       for (const some of [...byIsolation].flatMap((same) => chunksOf(same, RANGES_PER_REQUEST))) {
-        if (this.isExhausted || this.#silent.has(leader)) return;
+        if (this.isExhausted || this.#unresponsive.has(leader)) return;
         await this.#read(leader, some);
         await nextTurn(this.client.platform.clock);
       }
-      open = open.filter((tally) => tally.wantsMore(this.budget.rangeBytes));
+      open = open.filter((counter) => counter.wantsMore(this.budget.rangeBytes));
     }
   }
 
-  async #read(leader: NodeId, tallies: readonly Tally[]): Promise<void> {
+  async #read(leader: NodeId, counters: readonly RangeCounter[]): Promise<void> {
     // A request can name a partition only once. Its other ranges wait for the next round.
-    const asked = new Map(tallies.map((tally) => [partitionName(tally.range), tally]));
+    const asked = new Map(counters.map((counter) => [partitionName(counter.range), counter]));
     const cursors = Array.from(asked.values(), ({ range, next, bytes }) => ({
       ...range,
       fetchOffset: BigInt(next),
@@ -125,7 +125,7 @@ export class RecordCounter {
       maxWaitMs: 0,
       minBytes: 1,
       maxBytes: RESPONSE_BYTES,
-      isolationLevel: Number(tallies[0]?.isStable),
+      isolationLevel: Number(counters[0]?.isStable),
       topics: byTopic(cursors, (cursor) => cursor).map(({ name, partitions }) => ({
         topic: name,
         partitions,
@@ -134,7 +134,7 @@ export class RecordCounter {
     this.#requests++;
     const response = await orError(() => this.client.toBroker(leader, Fetch, request));
     if (isRequestError(response)) this.failure = response;
-    if (response instanceof ChannelError) this.#silent.add(leader);
+    if (response instanceof ChannelError) this.#unresponsive.add(leader);
     const results = (isRequestError(response) ? [] : response.responses).flatMap(
       ({ topic, partitions }) =>
         partitions.map((found) => ({ ...found, topic, partition: found.partitionIndex })),
@@ -150,25 +150,25 @@ export class RecordCounter {
       } else this.failure = new ResponseError(result.errorCode, `partition ${name}`, undefined);
     }
     // A partition gets no batch if others have filled the response. If none got one, none will.
-    for (const tally of (hasMoved ? unanswered : asked).values()) tally.isOver = true;
+    for (const counter of (hasMoved ? unanswered : asked).values()) counter.isOver = true;
   }
 }
 
-/** Some records that share their fate, and the first of them. */
+/** Records with the same transaction outcome, and the first of them. */
 interface Run {
   readonly count: number;
   readonly offset: Offset;
   readonly timeMs: number | null;
 }
 
-/** What has been read of one range. */
-class Tally {
+/** The progress of counting one range. */
+class RangeCounter {
   next: Offset;
   bytes = 0;
   isOver = false;
   /**
    * Before the last stable offset, the broker names the aborted transactions. After it, only their
-   * markers tell. Nothing is known about that offset before the first response.
+   * markers show the outcome. That offset is unknown until the first response.
    */
   #stableEnd = Infinity;
   #highWatermark = Infinity;
@@ -186,13 +186,13 @@ class Tally {
   }
 
   /** Whether a marker that has not been read may end a transaction of the range. */
-  get #lacksMarkers(): boolean {
+  get #needsMarkers(): boolean {
     return this.#undecided.size > 0 && this.next < (this.range.logEnd ?? this.range.to);
   }
 
   wantsMore(maxBytes: number): boolean {
     const { from, to } = this.range;
-    if (this.isOver || (this.next >= to && !this.#lacksMarkers)) return false;
+    if (this.isOver || (this.next >= to && !this.#needsMarkers)) return false;
     if (this.#committed === undefined || this.range.isSmall) return true;
     return (this.bytes / (this.next - from)) * (to - from) <= maxBytes;
   }
@@ -232,7 +232,7 @@ class Tally {
     const undecided = [...this.#undecided.values()].reduce(joined, undefined);
     const first = joined(this.#committed, undecided);
     const pending = undecided?.count ?? 0;
-    const open = this.#lacksMarkers && this.next < this.#highWatermark ? 0 : pending;
+    const open = this.#needsMarkers && this.next < this.#highWatermark ? 0 : pending;
     return {
       records: this.#committed?.count ?? 0,
       aborted: this.#aborted,
@@ -268,7 +268,7 @@ class Tally {
     }
   }
 
-  /** For a batch that is damaged, or too large to decode on the event loop. */
+  /** For a batch that is corrupt, or too large to decode on the event loop. */
   #skip(offsets: number): undefined {
     this.#unreadable += offsets;
   }

@@ -27,7 +27,7 @@ export function securityOf(
   }
   const tls = usesTls(protocol) ? tlsOf(properties, platform.files) : undefined;
   const sasl = usesSasl(protocol) ? saslOf(properties, platform, timeoutMs) : undefined;
-  // Finds mistakes before the first connection.
+  // Finds configuration errors before the first connection.
   sasl?.();
   return { tls: () => tls, sasl };
 }

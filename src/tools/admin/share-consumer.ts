@@ -1,4 +1,4 @@
-/** A consumer in a share group (KIP-932). It borrows records, and says what became of each. */
+/** A consumer in a share group (KIP-932). It acquires records, and acknowledges each one. */
 import { groupBy } from '../../base/group-by';
 import type { NodeId, Offset, TopicPartition, Uuid } from '../../base/ids';
 import type { ResponseOf } from '../../protocol/api';
@@ -59,7 +59,7 @@ const FINAL_EPOCH = -1;
 const MAX_EPOCH = 2 ** 31 - 1;
 
 /**
- * It has no timer: `fetch` also sends the heartbeats. Call one method at a time, and give each
+ * Has no timer: `fetch` also sends the heartbeats. Call one method at a time, and give each
  * consumer its own client, because a share session belongs to a connection.
  */
 export class ShareConsumer {
@@ -84,7 +84,7 @@ export class ShareConsumer {
     this.memberId = client.platform.random.bytes(16).toString('base64url');
   }
 
-  /** For how long it has had partitions, and their leaders have handed out nothing. */
+  /** How long the assigned partitions have returned no records. */
   get idleMs(): number {
     return this.client.platform.clock.monotonicMs() - this.#busyAtMs;
   }
@@ -105,7 +105,7 @@ export class ShareConsumer {
       this.#busyAtMs = clock.monotonicMs();
       return [];
     }
-    // Each lock uses up an attempt. So the leaders share `max`, and take turns if it is too small.
+    // Each lock uses up an attempt. So the leaders share `max`, and rotate if it is too small.
     this.#turn += 1;
     const results = await Promise.all(
       leaders.map(([leader, sources], at) => {
@@ -125,7 +125,7 @@ export class ShareConsumer {
 
   /**
    * Resolves when the leaders have stored the result. If it rejects, some of the messages can be
-   * delivered again. Do not repeat it: their locks have expired or are gone with their leader.
+   * delivered again. Do not retry it: their locks have expired or are gone with their leader.
    */
   acknowledge(deliveries: readonly Delivery[], type: Acknowledgement): Promise<void> {
     const ranges: (Range & { lastOffset: Offset })[] = [];
@@ -176,7 +176,7 @@ export class ShareConsumer {
       // With the topics, the response repeats the assignment, in case an earlier one was lost.
       subscribedTopicNames: topics,
     });
-    if (!isJoining && MUST_JOIN_AGAIN.includes(response.errorCode)) {
+    if (!isJoining && REJOIN_ERRORS.includes(response.errorCode)) {
       this.#memberEpoch = JOIN_EPOCH;
       return this.#heartbeat();
     }
@@ -271,7 +271,7 @@ export class ShareConsumer {
     if (failure !== undefined) throw failure;
   }
 
-  /** After a failure, nobody knows which epoch the leader expects. The next fetch starts anew. */
+  /** After a failure, the leader's session epoch is unknown. The next fetch opens a new session. */
   async #inSession<Response extends { errorCode: number }>(
     leader: NodeId,
     send: (epoch: number) => Promise<Response>,
@@ -289,7 +289,7 @@ export class ShareConsumer {
   }
 }
 
-const MUST_JOIN_AGAIN: readonly number[] = [
+const REJOIN_ERRORS: readonly number[] = [
   Errors.UNKNOWN_MEMBER_ID,
   Errors.FENCED_MEMBER_EPOCH,
   Errors.GROUP_ID_NOT_FOUND,

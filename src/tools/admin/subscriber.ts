@@ -1,4 +1,4 @@
-/** Reads like a consumer of Kafka. It either joins a group, or reads one chosen partition. */
+/** A consumer that either joins a group or reads one assigned partition. */
 import { deferred } from '../../base/deferred';
 import type { Offset, TopicPartition } from '../../base/ids';
 import { ApiError, Errors } from '../../protocol/errors';
@@ -11,7 +11,7 @@ import { committedOffsets } from './offsets';
 import { offsetRanges, type PartitionState, partitionsOfAll } from './partitions';
 
 export interface SubscriberOptions {
-  /** A pattern never matches the topics of Kafka itself. */
+  /** A pattern never matches internal topics. */
   readonly topics: string | RegExp;
   readonly mayCreate: boolean;
   /** A partition of the topic instead of a group. */
@@ -19,7 +19,7 @@ export interface SubscriberOptions {
   /** Where to start without a valid offset. With `none`, that is a NotFoundError. */
   readonly reset: 'earliest' | 'latest' | 'none';
   readonly isReadCommitted: boolean;
-  /** Called for each failure after which the subscriber goes on. */
+  /** Called for each failure after which the subscriber continues. */
   warn(message: string): void;
 }
 
@@ -41,7 +41,7 @@ const PAUSE_MS = 100;
 export class Subscriber {
   readonly #member: GroupMember | undefined;
   readonly #commitIntervalMs: number | undefined;
-  /** Ends the `poll` that is under way. */
+  /** Ends the pending `poll`. */
   #interrupt = (): void => undefined;
   #isStopped = false;
   /** Undefined until the partitions are known, and during a rebalance. */
@@ -62,8 +62,8 @@ export class Subscriber {
   }
 
   /**
-   * Waits for records, however long the cluster is away, and returns at most `max`. They count as
-   * consumed with the next call, or with `close`. Returns none after `stop`.
+   * Waits for records, however long the cluster is unavailable, and returns at most `max`. They
+   * count as consumed with the next call, or with `close`. Returns none after `stop`.
    */
   async poll(max: number): Promise<Received[]> {
     while (!this.#isStopped) {
@@ -103,7 +103,7 @@ export class Subscriber {
   async #fetch(): Promise<Fetched[]> {
     if (this.#fetcher !== undefined && (await this.#member?.mustJoin())) {
       await this.#commit();
-      // Without commits, nobody else knows how far this member has come.
+      // Without commits, only this member knows its positions.
       const kept = this.#commitIntervalMs === undefined ? this.#fetcher.cursors : [];
       this.#starts = new Map(Array.from(kept, ([name, { offset }]) => [name, offset]));
       this.#fetcher = undefined;

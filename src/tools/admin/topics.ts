@@ -17,11 +17,11 @@ export interface NewTopic {
   readonly replicas?: readonly (readonly NodeId[])[] | undefined;
   /** Kafka's topic settings, for example `retention.ms`. */
   readonly settings?: ReadonlyMap<string, string>;
-  /** It is no error if the topic exists. */
+  /** An existing topic is not an error. */
   readonly ifNotExists?: boolean | undefined;
 }
 
-/** Sorted by name. The topics of Kafka itself and `_schemas` are included only on request. */
+/** Sorted by name. Internal topics and `_schemas` are included only on request. */
 export async function listTopics(client: ClusterClient, withInternal = false) {
   const { topics } = await client.metadata(null);
   return sortedBy(topics, ({ name }) => name ?? '')

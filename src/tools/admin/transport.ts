@@ -6,7 +6,7 @@ import type { Platform } from '../../platform/platform';
 export type Connection = Pick<Channel, 'latestUsableVersion' | 'request'>;
 
 export interface Transport {
-  /** Where the client asks first. These ids are negative, because the real ones are not known. */
+  /** The bootstrap servers. These ids are negative, because the real ones are not known. */
   readonly bootstrap: readonly NodeAddress[];
   /** Rejects with a ChannelError, as the requests of the connection do. */
   connect(node: NodeAddress): Promise<Connection>;
@@ -20,7 +20,7 @@ export interface NetworkOptions extends Pick<ChannelOptions, 'tls' | 'sasl'> {
   readonly timeoutMs: number;
 }
 
-/** After this time, the next broker gets a chance. */
+/** After this time, the client tries the next broker. */
 const CONNECT_TIMEOUT_MS = 10_000;
 
 /** Keeps one connection to each node until it is closed. */

@@ -1,6 +1,6 @@
 /**
- * The unread messages of a group for an observer of its fetches, who waits until there are none.
- * A count of 0 must be certain, so whatever leaves a doubt makes the count unknown.
+ * Counts a group's unread messages for callers that see its fetches and wait until none is left. A
+ * count of 0 must be certain, so any uncertainty makes the count unknown.
  */
 import type { Offset, TopicPartition } from '../../base/ids';
 import { nextTurn } from '../../base/next-turn';
@@ -24,7 +24,7 @@ export interface PartitionProgress extends TopicPartition {
   readonly unread: number | null;
   /** Why `unread` is null. */
   readonly unknownReason?: string;
-  /** The messages that the group has passed over without receiving them. */
+  /** The messages that the group has skipped without receiving them. */
   readonly skipped: number;
 }
 

@@ -18,7 +18,7 @@ export const MECHANISMS: readonly Mechanism[] = SCRAM_MECHANISMS.map(({ name }) 
 export const isMechanism = (name: string): name is Mechanism =>
   MECHANISMS.includes(name as Mechanism);
 
-/** A client, or a node that asks its own controller. */
+/** A client, or a node that sends to its own controller. */
 interface Sender {
   toAny<A extends AnyApi>(api: A, request: RequestDraft<A>): Promise<ResponseOf<A>>;
 }

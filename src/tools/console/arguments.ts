@@ -1,4 +1,4 @@
-/** Reads the arguments of an endpoint from its query or body. A wrong one gives status 400. */
+/** Reads the arguments of an endpoint from its query or body. An invalid one gives status 400. */
 import { HttpError } from '../http/types';
 
 /** A JSON object whose fields are not checked yet. */

@@ -1,10 +1,10 @@
-/** The endpoints of the view Clients. */
+/** The endpoints of the Clients view. */
 import { listClients, requestsOf } from '../admin/clients';
 import { remedyOf } from '../admin/denials';
 import { integer, optional, string } from './arguments';
 import { read } from './endpoint';
 
-/** Each broker limits its own answer. These limits hold for any number of brokers. */
+/** Each broker limits its own response. These limits hold for any number of brokers. */
 const MAX_CLIENTS = 2_000;
 const MAX_ITEMS = 500;
 
@@ -33,7 +33,7 @@ export const clientRequests = read('/clients/requests', async ({ client }, { que
     string(query, 'clientId'),
     only,
   );
-  // Good requests must not push out the failed ones.
+  // Successful requests must not push out the failed ones.
   const failed = new Set(requests.filter(({ isFailure }) => isFailure).slice(0, MAX_ITEMS));
   return {
     connections: connections.slice(0, MAX_ITEMS),

@@ -1,4 +1,4 @@
-/** What the endpoints of the console work with. */
+/** The dependencies of the console's endpoints. */
 import type { Platform } from '../../platform/platform';
 import type { ClusterClient } from '../admin/cluster-client';
 import type { Send } from '../schemas/client';
@@ -17,7 +17,7 @@ export interface ConsoleContext {
   readonly isReadOnly: boolean;
   /** Whoever opens the console's port starts and stops it. */
   readonly lagHistory: LagHistory;
-  /** The addresses for clients, with commas between them. */
+  /** The addresses for clients, comma-separated. */
   bootstrapServers(): string;
   /** The schema registry of this node, or an external one. Undefined if there is none. */
   registry(): Send | undefined;

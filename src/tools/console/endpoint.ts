@@ -41,7 +41,7 @@ export function stream<Line>(path: string, handle: Stream<Line>['handle']): Stre
 }
 
 /**
- * A POST with a JSON object, by default of at most 1 MiB. Read-only mode refuses it, unless it
+ * A POST with a JSON object, by default of at most 1 MiB. Read-only mode rejects it, unless it
  * `changesNothing` and is a POST only because its input does not fit into a URL.
  */
 export function action<Data>(

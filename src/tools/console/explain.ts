@@ -17,13 +17,13 @@ interface Search {
   found: readonly Explanation[];
 }
 
-/** All open tabs share one search for problems. After a slow one, they wait longer. */
-const LEAST_REUSE_MS = 2000;
-const MOST_REUSE_MS = 30_000;
+/** All open tabs share one search for problems. A slow search is reused for longer. */
+const MIN_REUSE_MS = 2000;
+const MAX_REUSE_MS = 30_000;
 const REUSE_FACTOR = 4;
 const searches = new WeakMap<ConsoleContext, Search>();
 
-/** For the list of groups, which cannot see these causes in its own figures. */
+/** Labels for the causes that the list of groups cannot derive from offsets. */
 const LABELS: Partial<Record<Explanation['cause'], string>> = {
   'missing-acl': 'missing ACL',
   'similar-topic': 'mistyped topic?',
@@ -32,7 +32,7 @@ const LABELS: Partial<Record<Explanation['cause'], string>> = {
   'full-window': 'blocked by a record',
   'only-aborted': 'only aborted',
   throttled: 'throttled',
-  'refused-records': 'records refused',
+  'refused-records': 'records rejected',
   'under-min-isr': 'too few replicas',
   'different-subscriptions': 'shared group id',
   'duplicate-instance-id': 'shared instance id',
@@ -42,7 +42,7 @@ const LABELS: Partial<Record<Explanation['cause'], string>> = {
   stuck: 'stuck at a record',
 };
 
-/** A word or two about a group, if the latest search has found a problem. Starts no search. */
+/** A short label for a group, if the latest search has found a problem. Starts no search. */
 export function problemLabelsOf(context: ConsoleContext, group: string): string[] {
   const cause = searches.get(context)?.found.find((one) => one.group === group)?.cause;
   return [cause && LABELS[cause]].filter((label) => label !== undefined);
@@ -64,8 +64,8 @@ export const problems = read('/groups/problems', (context): Promise<Problems> =>
     })
     .finally(() => {
       const nowMs = clock.monotonicMs();
-      const reuseMs = Math.max(LEAST_REUSE_MS, REUSE_FACTOR * (nowMs - startMs));
-      search.untilMs = nowMs + Math.min(reuseMs, MOST_REUSE_MS);
+      const reuseMs = Math.max(MIN_REUSE_MS, REUSE_FACTOR * (nowMs - startMs));
+      search.untilMs = nowMs + Math.min(reuseMs, MAX_REUSE_MS);
     });
   const search: Search = { result, untilMs: Infinity, found: last?.found ?? [] };
   searches.set(context, search);

@@ -22,8 +22,8 @@ const REMEDIES: Readonly<Partial<Record<ErrorName, string>>> = {
   UNKNOWN_TOPIC_OR_PARTITION: 'Check the name, or create the topic.',
   TOPIC_ALREADY_EXISTS: 'Choose another name, or delete that topic first.',
   INVALID_TOPIC_EXCEPTION: "Use at most 249 letters, digits, '.', '_' and '-'.",
-  INVALID_REPLICATION_FACTOR: 'Ask for no more replicas than there are running brokers.',
-  MESSAGE_TOO_LARGE: 'Send less, or raise max.message.bytes of the topic.',
+  INVALID_REPLICATION_FACTOR: 'Use no more replicas than there are running brokers.',
+  MESSAGE_TOO_LARGE: 'Send less data, or raise max.message.bytes of the topic.',
   NOT_ENOUGH_REPLICAS: 'Start the missing brokers, or lower min.insync.replicas.',
   GROUP_ID_NOT_FOUND: 'Check the name of the group.',
   NON_EMPTY_GROUP: 'Stop the members of the group first.',
@@ -33,9 +33,9 @@ const REMEDIES: Readonly<Partial<Record<ErrorName, string>>> = {
   CLUSTER_AUTHORIZATION_FAILED: NEEDS_ACL,
   TRANSACTIONAL_ID_AUTHORIZATION_FAILED: NEEDS_ACL,
 };
-const TRY_AGAIN = 'Check that the nodes run, and try again.';
+const TRY_AGAIN = 'Check that the nodes are running, and try again.';
 
-/** Undefined if the error shows a bug. Status 401 and 403 are only for the token and the origin. */
+/** Undefined if the error is a bug. Status 401 and 403 are only for the token and the origin. */
 export function httpErrorOf(error: unknown): HttpError | undefined {
   if (error instanceof HttpError) return error;
   if (error instanceof ApiError) {
@@ -49,7 +49,7 @@ export function httpErrorOf(error: unknown): HttpError | undefined {
     const remedy = error.failure === 'unsupported' ? undefined : TRY_AGAIN;
     return new HttpError(remedy === undefined ? 409 : 503, sentences(error, remedy));
   }
-  // The broker ends its workers when it stops, also during a search.
+  // The broker terminates its workers when it stops, even during a search.
   if (asError(error).name === 'AbortError' || error instanceof WorkerLostError) {
     return new HttpError(503, `The request was stopped. ${TRY_AGAIN}`);
   }
@@ -59,14 +59,14 @@ export function httpErrorOf(error: unknown): HttpError | undefined {
   return isExpected ? new HttpError(409, sentences(error)) : undefined;
 }
 
-/** For an endpoint that reports the failure of one part next to the others. Throws a bug again. */
+/** For an endpoint that reports the failure of one part next to the others. Rethrows bugs. */
 export function failureOf(error: unknown): Failure {
   const known = httpErrorOf(error);
   if (known === undefined) throw error;
   return { error: known.message, ...known.fields };
 }
 
-/** The messages of `admin` are made for a terminal, where they follow `ottla:`. */
+/** The messages of `admin` are written for a terminal, where they follow `ottla:`. */
 function sentences({ message }: Error, remedy?: string): string {
   const sentence = message
     .replace(/^[a-z]+ /, (word) => word.charAt(0).toUpperCase() + word.slice(1))

@@ -1,4 +1,4 @@
-/** Serves the console: the files of its page, and its endpoints. All its checks are made here. */
+/** Serves the console: the files of its page, and its endpoints. All access checks are here. */
 import { isUtf8 } from 'node:buffer';
 import { join } from 'node:path';
 import { Mutex } from '../../base/mutex';
@@ -32,7 +32,7 @@ const HEADERS = {
   'cache-control': 'no-store',
 };
 
-/** How many requests of each kind can be under way. A tab has one stream. */
+/** The maximum number of concurrent requests of each kind. A tab has one stream. */
 const MAX_RUNNING = { read: 64, stream: 16, action: 16 };
 
 export interface ConsoleAccess {
@@ -65,7 +65,7 @@ export function consoleMounts(
   return guardedMounts(access, handlerOf, endpoints);
 }
 
-/** Like `consoleMounts`, for a caller that answers the requests in its own way. */
+/** Like `consoleMounts`, for a caller that handles the requests in its own way. */
 export function guardedMounts(
   { token, hosts = {} }: ConsoleAccess,
   handlerOf: (endpoint: Endpoint) => Route['handle'],

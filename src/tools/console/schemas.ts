@@ -1,4 +1,4 @@
-/** The endpoints of the view Schemas. None of them changes the registry. */
+/** The endpoints of the Schemas view. None of them changes the registry. */
 import { nextTurn } from '../../base/next-turn';
 import { OperatorError } from '../../base/operator-error';
 import { HttpError } from '../http/types';
@@ -29,7 +29,8 @@ export function registryOf(context: ConsoleContext): Client.RegistryClient | und
   if (send === undefined) return undefined;
   const { RegistryClient }: typeof Client = require('../schemas/client');
   return new RegistryClient(async (...request) => {
-    // The broker's own registry can answer at once, and one scan can need a thousand schemas.
+    // The broker's own registry can respond synchronously, and one scan can need a thousand
+    // schemas.
     await nextTurn(context.platform.clock);
     return send(...request);
   });
@@ -74,7 +75,7 @@ const PATHS = {
 
 export type Resource = keyof typeof PATHS;
 
-/** Answers as Confluent's API does. For `subjects`, the argument `subject` is a prefix. */
+/** Responds like Confluent's API. For `subjects`, the argument `subject` is a prefix. */
 export const readRegistry = read('/schemas/read', async (context, { query }) => {
   const path = PATHS[oneOf(query, 'resource', Object.keys(PATHS) as Resource[])](query);
   const data = await withRegistry(context, (registry) => registry.request<unknown>('GET', path));
@@ -83,7 +84,7 @@ export const readRegistry = read('/schemas/read', async (context, { query }) => 
   throw new OperatorError('The subjects are too many to show. Use `ottla schemas list`.');
 });
 
-/** Whether the subject would take this schema as its next version, and why not. */
+/** Whether the subject would accept this schema as its next version, and why not. */
 export const checkSchema = action(
   '/schemas/check',
   (context, body) => {
@@ -124,7 +125,7 @@ export const sampleJson = read('/schemas/sample', (context, { query }) => {
   return withCodec(context, (codec) => codec.sample(choice));
 });
 
-/** The bytes of a key or a value with the id of its schema. Status 400 names the wrong field. */
+/** The bytes of a key or a value with the id of its schema. Status 400 names the invalid field. */
 export const encodeJson = action(
   '/schemas/encode',
   (context, body) => {

@@ -5,8 +5,8 @@ import { inProcessTransport, nodeTransport } from '../node-transport';
 import { type HttpPortOptions, startedNode } from './options';
 
 /**
- * Both functions throw an HttpError until the node has started. `closed` ends the shared client.
- * `timeoutMs` is how long a request tries again, for example during an election.
+ * Both functions throw an HttpError until the node has started. `closed` closes the shared client.
+ * `timeoutMs` is how long a request is retried, for example during an election.
  */
 export function nodeClients(options: HttpPortOptions, closed: AbortSignal, timeoutMs: number) {
   const { platform, embedded } = options;

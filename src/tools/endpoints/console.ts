@@ -6,7 +6,7 @@ import { consoleMounts } from '../console/mount';
 import { nodeClients } from './clients';
 import { externalRegistry, type HttpPortOptions, type PortSettings, startedNode } from './options';
 
-/** How long a request tries again, for example during an election. */
+/** How long a request is retried, for example during an election. */
 const TIMEOUT_MS = 5_000;
 
 /** `isOn` says whether the console may be used now. */

@@ -1,4 +1,4 @@
-/** What the HTTP port is opened with, and its settings. */
+/** The options and settings of the HTTP port. */
 import { isLoopback } from '../../base/addresses';
 import { OperatorError } from '../../base/operator-error';
 import { splitList } from '../../base/split-list';
@@ -23,9 +23,9 @@ import type { Send } from '../schemas/client';
 export interface HttpPortOptions {
   /** It must not stop with the node, because the port is open before and after the node. */
   readonly platform: Platform;
-  /** Only those of the port are read. Without `ottla.http.port`, it chooses a free port. */
+  /** Only the port's settings are read. Without `ottla.http.port`, it chooses a free port. */
   readonly properties: Properties;
-  /** The node that was created last, whether it starts, runs or has stopped. */
+  /** The node that was created last, whether it is starting, running or stopped. */
   node(): KafkaNode | undefined;
   /** The schema registry for the console. By default, an external one, if one is named. */
   readonly registry?: () => Send | undefined;
@@ -47,10 +47,12 @@ export interface Embedded {
 
 export type PortSettings = ReturnType<typeof portSettings>;
 
-/** A longer token cannot be found by trying. */
+/** A longer token cannot be brute-forced. */
 const SAFE_TOKEN_LENGTH = 16;
 
-/** Where the port listens, and under which names. Throws an OperatorError if a setting is wrong. */
+/**
+ * Where the port listens, and under which names. Throws an OperatorError if a setting is invalid.
+ */
 export function addressSettings(properties: Properties, node?: HttpPortOptions['node']) {
   const host = staticSetting(properties, 'ottla.http.host');
   const port = staticSetting(properties, 'ottla.http.port') ?? 0;
@@ -75,7 +77,7 @@ export const hostRules = (
     'image).',
 });
 
-/** Throws an OperatorError if a setting is wrong. */
+/** Throws an OperatorError if a setting is invalid. */
 export function portSettings({ platform, properties, node, embedded }: HttpPortOptions) {
   const address = addressSettings(properties, node);
   const tokenOf = (name: 'ottla.console.token' | 'ottla.metrics.token', variable: string) => {
@@ -100,7 +102,7 @@ export function portSettings({ platform, properties, node, embedded }: HttpPortO
   }
   return {
     ...address,
-    /** If the user has set a port, its code loads at the start, where it delays no client. */
+    /** If the user has set a port, its code loads at startup, where it delays no client. */
     isEager: staticSetting(properties, 'ottla.http.port') !== null,
     /** Null leaves it to `isProtected`. */
     hasConsole: staticSetting(properties, 'ottla.console.enable'),
@@ -127,7 +129,7 @@ export function externalRegistry(platform: Platform, properties: Properties) {
 export const isProtected = (node: Pick<KafkaNode, 'settings' | 'listeners'>): boolean =>
   node.settings.get('authorizer.class.name').trim() !== '' || listenersWithLogin(node).length > 0;
 
-/** Those on which clients use SASL or certificates. A listener can appear twice. */
+/** The listeners on which clients use SASL or certificates. A listener can appear twice. */
 export function listenersWithLogin({
   settings,
   listeners,

@@ -20,7 +20,9 @@ export type { HttpPortOptions };
 export interface HttpPort {
   /** For example `http://127.0.0.1:8080`. */
   readonly url: string;
-  /** The link with the token. Undefined if the console is off. Read it after the node's start. */
+  /**
+   * The link with the token. Undefined if the console is off. Read it after the node has started.
+   */
   readonly consoleUrl: string | undefined;
   /** Whether the user has chosen the console's token, and so needs no link to learn it. */
   readonly isTokenGiven: boolean;
@@ -40,7 +42,7 @@ export async function openHttpPort(options: HttpPortOptions): Promise<HttpPort> 
   const { host, port, hosts, isLocal, isEager } = settings;
   const closed = new AbortController();
   const dataGuards = [requireKnownHost(hosts), requireOwnOrigin(hosts)];
-  // Health has no data, and load balancers ask for it under names that the node cannot know.
+  // Health checks expose no data, and load balancers use host names that the node cannot know.
   const healthGuards = isLocal ? dataGuards : [requireOwnOrigin(hosts)];
   const mount = (prefix: string, handle: Route['handle'], guards = healthGuards): Mount => ({
     prefix,
@@ -68,7 +70,7 @@ export async function openHttpPort(options: HttpPortOptions): Promise<HttpPort> 
       throw error;
     },
   );
-  // The Clients view also shows what happened before somebody looked.
+  // The Clients view also shows what happened before it was opened.
   const onNodeCreated = () => {
     const node = options.node();
     if (node === undefined || whyNoConsole(options, settings) !== undefined) return;

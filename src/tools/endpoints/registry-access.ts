@@ -70,7 +70,7 @@ async function authenticate(
   const attempt = { user: name, clientHost, signal };
   const isRight = await passwords.verify(node.services, logins, attempt, password);
   if (isRight === true) return { type: 'User', name };
-  if (signal.aborted) throw new HttpError(400, 'The client has left.');
+  if (signal.aborted) throw new HttpError(400, 'The client has disconnected.');
   const event =
     isRight === false
       ? 'a client of the schema registry has a wrong user or password'
@@ -78,7 +78,7 @@ async function authenticate(
   platform.log.recurring('warn', event, { clientHost }, clientHost);
   await platform.clock.sleep(node.settings.get('connection.failed.authentication.delay.ms'));
   if (isRight === false) throw new HttpError(401, 'The user or the password is wrong.', CHALLENGE);
-  const message = 'Too many passwords wait for their check. Try again.';
+  const message = 'Too many password checks are pending. Try again.';
   throw new HttpError(429, message, { 'retry-after': '1' });
 }
 

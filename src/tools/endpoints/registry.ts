@@ -1,4 +1,4 @@
-/** Opens the schema registry of a node. What only requests need loads with the first of them. */
+/** Opens the schema registry of a node. The request handlers load on the first request. */
 import {
   REGISTRY_COMPATIBILITY,
   REGISTRY_HOST,

@@ -1,6 +1,6 @@
 /**
- * The console and the schema registry of `ottla cluster`, whose nodes are processes. Requests go on
- * to a node that is ready, so both URLs keep working when nodes are killed or paused.
+ * The console and the schema registry of `ottla cluster`, whose nodes are processes. Requests are
+ * forwarded to a node that is ready, so both URLs keep working when nodes are killed or paused.
  */
 import { json } from 'node:stream/consumers';
 import type { Clock, Platform } from '../../platform/platform';
@@ -14,9 +14,12 @@ import { HttpError, type HttpResponse, jsonResponse } from '../http/types';
 import { addressSettings, listenError } from './options';
 import { listen } from './port';
 
-/** A node that needs longer to say that it is ready may be paused. */
+/** A node that takes longer to report that it is ready may be paused. */
 const PROBE_MS = 1_000;
-/** A node that is silent for this long loses its requests. A busy one must keep them. */
+/**
+ * Requests to a node are aborted after this long without a response to probes. A busy node must not
+ * reach it.
+ */
 const SILENT_MS = 4_000;
 
 /**
@@ -44,10 +47,13 @@ export async function openRelay(
     return isInfo ? withFields(response, { bootstrapServers }) : response;
   });
   const ofNodes = ['/metrics', '/livez', '/healthz', '/readyz'].map((prefix) => {
-    const refuse = () => {
-      throw new HttpError(404, `Each node has ${prefix} on its own port, which the start printed.`);
+    const rejectAll = () => {
+      throw new HttpError(
+        404,
+        `Each node has ${prefix} on its own port, which was printed at startup.`,
+      );
     };
-    return { prefix, guards: [refuse], routes: [] };
+    return { prefix, guards: [rejectAll], routes: [] };
   });
   mounts.unshift(...ofNodes);
   const { url, close } = await listen({ host, port, mounts, log: platform.log });
@@ -69,7 +75,9 @@ export async function openRegistryRelay(platform: Platform, port: number, urls: 
   return `http://${host}:${opened}`;
 }
 
-/** The same node answers as long as it can, because nodes learn of changes at different times. */
+/**
+ * Sticks to one node for as long as possible, because nodes learn of changes at different times.
+ */
 function chooser(urls: readonly string[], isReady: (url: string) => Promise<boolean>) {
   let current = 0;
   return async (): Promise<string | undefined> => {
@@ -84,7 +92,10 @@ function chooser(urls: readonly string[], isReady: (url: string) => Promise<bool
   };
 }
 
-/** Aborted with `request`, or when the node goes silent: a paused process keeps its connections. */
+/**
+ * Aborted with `request`, or when the node stops responding: a paused process keeps its
+ * connections.
+ */
 function whileAlive(clock: Clock, url: string, request: AbortSignal): AbortSignal {
   const ended = new AbortController();
   const check = async () => {

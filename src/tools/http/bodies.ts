@@ -9,12 +9,12 @@ import { HttpError } from './types';
 const MAX_TOTAL_BYTES = 16 * 1024 * 1024;
 /** Such a body is always accepted, so that large ones cannot keep ordinary requests out. */
 const MAX_SMALL_BYTES = 16 * 1024;
-/** After this time without data, a body is refused if another one needs its memory. */
+/** After this time without data, a body is rejected if another one needs its memory. */
 const STALLED_MS = 2_000;
 
 interface PartialBody {
   lastChunkMs: number;
-  refuse(error: HttpError): void;
+  abort(error: HttpError): void;
 }
 
 export class Bodies {
@@ -28,7 +28,8 @@ export class Bodies {
 
   /**
    * Reads the body and passes it to `work`. It counts until `work` has ended, even if the client
-   * has left. Rejects with status 413 if it has more than `maxBytes`, and 429 if it does not fit.
+   * has disconnected. Rejects with status 413 if it has more than `maxBytes`, and 429 if it does
+   * not fit.
    */
   async use<Result>(
     response: ServerResponse,
@@ -66,15 +67,15 @@ export class Bodies {
     else this.#bytesByClient.set(client, own);
   }
 
-  /** Refuses stalled bodies until `fits` is true. Throws if that is not enough. */
+  /** Aborts stalled bodies until `fits` is true. Throws if that is not enough. */
   #freeMemory(fits: () => boolean): void {
-    for (const { lastChunkMs, refuse } of this.#partialBodies) {
+    for (const { lastChunkMs, abort } of this.#partialBodies) {
       if (fits()) return;
       if (this.clock.preciseMs() - lastChunkMs < STALLED_MS) continue;
-      refuse(new HttpError(408, 'The body has stalled. Send it without a pause.'));
+      abort(new HttpError(408, 'The body has stalled. Send it without a pause.'));
     }
     if (fits()) return;
-    const message = 'The requests under way have too much data. Send fewer at once.';
+    const message = 'The pending requests have too much data. Send fewer at once.';
     throw new HttpError(429, message, { 'retry-after': '1' });
   }
 
@@ -83,7 +84,7 @@ export class Bodies {
     const { promise, resolve, reject } = deferred<Buffer>();
     const chunks: Buffer[] = [];
     let length = 0;
-    const refuse = (error: unknown): void => {
+    const abort = (error: unknown): void => {
       request.off('data', onData);
       this.#partialBodies.delete(partial);
       this.#count(client, -length);
@@ -91,7 +92,7 @@ export class Bodies {
       length = 0;
       reject(error);
     };
-    const partial = { lastChunkMs: 0, refuse };
+    const partial = { lastChunkMs: 0, abort };
     const onData = (chunk: Buffer): void => {
       chunks.push(chunk);
       length += chunk.length;
@@ -101,12 +102,12 @@ export class Bodies {
       try {
         check(length);
       } catch (error) {
-        refuse(error);
+        abort(error);
       }
     };
     finished(request.on('data', onData), (error) => {
       this.#partialBodies.delete(partial);
-      if (error) refuse(new HttpError(400, `The body is incomplete: ${error.message}`));
+      if (error) abort(new HttpError(400, `The body is incomplete: ${error.message}`));
       else resolve(Buffer.concat(chunks.splice(0)));
     });
     return promise;

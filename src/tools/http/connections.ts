@@ -1,4 +1,4 @@
-/** Limits what the connections of a server can take together: time, memory and their number. */
+/** Limits the number of a server's connections, and the time and memory that they use together. */
 import type http from 'node:http';
 import type { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
@@ -9,13 +9,14 @@ import { PacedSocket } from './paced-socket';
 /** How many requests a client may send before it has the responses to the earlier ones. */
 const MAX_PIPELINED = 16;
 /**
- * Connections that are idle, still send their request, or do not take their response. Anyone can
- * hold them, and one turn can read 64 KiB from each. A further one replaces the oldest.
+ * Connections that are idle, are still sending their request, or do not read their response. Anyone
+ * can hold them, and one turn can read 64 KiB from each. A new one replaces the oldest.
  */
 const MAX_UNSERVED = 600;
 /**
- * With more connections, each response ends its own. Otherwise the pool of a busy client would grow
- * until idle connections are closed, and the client would lose the requests that it sends on them.
+ * With more connections, each response closes its connection. Otherwise the pool of a busy client
+ * would grow until idle connections are closed, and the client would lose the requests that it
+ * sends on them.
  */
 const MAX_KEPT_ALIVE = 200;
 const CHECK_MEMORY_AFTER_BYTES = 1024 * 1024;
@@ -23,7 +24,7 @@ const CHECK_MEMORY_AFTER_BYTES = 1024 * 1024;
 type Handler = (request: http.IncomingMessage, response: http.ServerResponse) => void;
 
 export interface ConnectionLimits {
-  /** A further connection replaces the oldest one that is not being served. */
+  /** A new connection replaces the oldest one that is not being served. */
   readonly maxConnections: number;
   /**
    * For the requests and unsent responses of all connections. The one that has the most does not
@@ -36,7 +37,7 @@ export interface ConnectionLimits {
 
 /** Calls `handle` for the requests of each connection, one after another. */
 export function serveConnections(server: http.Server, limits: ConnectionLimits, handle: Handler) {
-  // Bun's HTTP server reads its sockets in native code, so nothing can stand between the two.
+  // Bun's HTTP server reads its sockets in native code, so the socket cannot be wrapped.
   if (process.versions.bun !== undefined) {
     server.on('connection', (socket) => socket.unref()).on('request', handle);
     return;
@@ -47,7 +48,7 @@ export function serveConnections(server: http.Server, limits: ConnectionLimits, 
     open.delete(connection);
     connection.destroy();
   };
-  const refuse = (connection: PacedSocket, fix: string): void => {
+  const reject = (connection: PacedSocket, fix: string): void => {
     log.warnOncePerMinute('an HTTP client sends too much at once, and is closed', { fix }, fix);
     close(connection);
   };
@@ -68,7 +69,7 @@ export function serveConnections(server: http.Server, limits: ConnectionLimits, 
     for (const connection of [...open].sort((a, b) => a.heldBytes - b.heldBytes).slice(0, -1)) {
       heldBytes += connection.heldBytes;
       if (heldBytes <= maxHeldBytes) continue;
-      refuse(connection, 'send fewer large requests at once, and read all responses');
+      reject(connection, 'send fewer large requests at once, and read all responses');
     }
   };
 
@@ -86,16 +87,16 @@ export function serveConnections(server: http.Server, limits: ConnectionLimits, 
     if (connection.destroyed) return;
     connection.onRequest(request);
     if (connection.requests.size > MAX_PIPELINED) {
-      return refuse(connection, `send at most ${MAX_PIPELINED} requests before their responses`);
+      return reject(connection, `send at most ${MAX_PIPELINED} requests before their responses`);
     }
     connection.isOneOfMany = open.size > MAX_KEPT_ALIVE;
     if (connection.isOneOfMany) response.setHeader('connection', 'close');
     response.once('close', () => {
-      connection.onAnswered(request);
+      connection.onResponded(request);
       limitConnections();
     });
     // A pipelined request waits until its response has the socket. Before that, the response
-    // would not notice that the client has left.
+    // would not notice that the client has disconnected.
     if (response.socket === null) response.once('socket', () => handle(request, response));
     else handle(request, response);
   });

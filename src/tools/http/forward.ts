@@ -1,12 +1,12 @@
-/** Passes a request on to another HTTP server of ottla. */
+/** Forwards a request to another HTTP server of ottla. */
 import http from 'node:http';
 import { HttpError, type HttpRequest, type HttpResponse } from './types';
 
 export type Forwarded = HttpResponse & { readonly body: AsyncIterable<Uint8Array> };
 
 /**
- * `url` has no query. Only the token and the body are passed on, so the caller must have checked
- * the host and the origin. Rejects with status 503 if the server does not answer.
+ * `url` has no query. Only the token and the body are forwarded, so the caller must have checked
+ * the host and the origin. Rejects with status 503 if the server does not respond.
  */
 export function forward(
   method: string,
@@ -26,13 +26,13 @@ export function forward(
           statusCode: status = 503,
           headers: { 'content-type': type = '' },
         } = response;
-        resolve({ status, headers: { 'content-type': type }, body: piecesOf(response) });
+        resolve({ status, headers: { 'content-type': type }, body: chunksOf(response) });
       })
       .end(body);
   });
 }
 
-async function* piecesOf(response: http.IncomingMessage): AsyncGenerator<Uint8Array> {
+async function* chunksOf(response: http.IncomingMessage): AsyncGenerator<Uint8Array> {
   try {
     yield* response;
   } catch {

@@ -5,7 +5,7 @@ import { type Guard, HttpError } from './types';
 
 const LOOPBACK_HOST = /^(127\.0\.0\.1|localhost|\[::1\])(:\d+)?$/i;
 
-/** A browser sends the header Origin with each POST, so this refuses those of web pages. */
+/** A browser sends the header Origin with each POST, so this rejects POSTs from web pages. */
 export const rejectOrigins: Guard = ({ origin }) => {
   if (origin !== undefined) {
     throw new HttpError(403, 'Browsers may not use this port. Send no Origin header.');
@@ -26,7 +26,7 @@ export interface HostRules {
   readonly allowed?: readonly string[];
   /** The hosts that the server advertises or listens on. They can have a scheme and a port. */
   readonly ownHosts?: () => readonly string[];
-  /** Tells a person how to allow another name. */
+  /** Tells the user how to allow another name. */
   readonly remedy?: string;
 }
 
@@ -61,12 +61,12 @@ export function requireKnownHost({ allowed = [], ownHosts, remedy }: HostRules):
     const name = nameOf(String(host));
     if (isPrivate(name)) return;
     if ([...allowed, ...(ownHosts?.() ?? [])].some((known) => nameOf(known) === name)) return;
-    const message = `This port does not answer under the public name '${name}'.`;
+    const message = `This port does not accept the public host name '${name}'.`;
     throw new HttpError(403, `${message} ${remedy ?? 'Use 127.0.0.1 or localhost.'}`);
   };
 }
 
-/** Refuses what other web pages send, also those on other ports. They may only link to this one. */
+/** Rejects requests from other origins, including other ports. They may only link to this one. */
 export function requireOwnOrigin({ allowed = [], remedy = '' }: HostRules): Guard {
   const proxies = allowed.filter((name) => name.includes('://')).map((name) => name.toLowerCase());
   return ({ origin, host, 'sec-fetch-site': site, 'sec-fetch-dest': destination }) => {
@@ -86,7 +86,7 @@ export function requireOwnOrigin({ allowed = [], remedy = '' }: HostRules): Guar
 /** Hashes have equal lengths, so the time of a comparison says nothing about a token. */
 const hashOf = (token: string): Buffer => createHash('sha256').update(token).digest();
 
-/** Demands a bearer token (RFC 6750). `source` tells a person where to find it. */
+/** Requires a bearer token (RFC 6750). `source` tells the user where to find it. */
 export function requireToken(tokens: string | readonly string[], source: string): Guard {
   const expected = [tokens].flat().map(hashOf);
   return ({ authorization }) => {

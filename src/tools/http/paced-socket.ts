@@ -1,6 +1,7 @@
 /**
- * Stands between a socket and Node's HTTP server. On its own, that server parses all that has
- * arrived on all connections at once, which can take seconds, and nothing can interrupt it.
+ * Wraps a socket to throttle the input of Node's HTTP server. On its own, that server parses all
+ * that has arrived on all connections at once, which can take seconds, and nothing can interrupt
+ * it.
  */
 import type { IncomingMessage } from 'node:http';
 import type { Socket } from 'node:net';
@@ -12,19 +13,19 @@ import { isChunked } from './bodies';
 const MAX_PARSED_BYTES = 1024;
 /** For a response, or a body of known length. */
 const MAX_COPIED_BYTES = 64 * 1024;
-/** A piece of a body takes about this much memory, however short it is. */
+/** A chunk of a body takes about this much memory, however short it is. */
 const BYTES_PER_READ = 256;
 /** While a request waits for an earlier one, reading stops after this many bytes. */
 const MAX_BYTES_AHEAD = 8 * 1024;
-/** A client that takes nothing of a response for this long loses its connection. */
+/** A client that reads nothing of a response for this long is disconnected. */
 const STALLED_MS = 60_000;
-/** How long a client has to take its response, if the server does not read the rest of its body. */
+/** How long a client has to read its response, if the server does not read the rest of its body. */
 const LINGER_MS = 2_000;
 
 export class PacedSocket extends Duplex {
   /** The requests that have no complete response yet, the oldest first. */
   readonly requests = new Set<IncomingMessage>();
-  /** Undefined if the client had already left when it was accepted. */
+  /** Undefined if the client had already disconnected when it was accepted. */
   readonly remoteAddress: string | undefined;
   /** Whether the server had many connections when the latest request arrived. */
   isOneOfMany = false;
@@ -36,7 +37,7 @@ export class PacedSocket extends Duplex {
   #wantsInput = false;
   #ignoresInput = false;
 
-  /** `onBytes` learns of all that adds to `heldBytes`. */
+  /** `onBytes` is called whenever `heldBytes` grows. */
   constructor(
     private readonly socket: Socket,
     private readonly takeTurn: TakeTurn,
@@ -51,12 +52,12 @@ export class PacedSocket extends Duplex {
     socket.on('readable', () => this.#offerInput()).on('end', () => this.#offerInput());
   }
 
-  /** The memory of the open requests, and of the response that the client has not taken yet. */
+  /** The memory of the open requests, and of the response that the client has not read yet. */
   get heldBytes(): number {
     return this.#requestBytes + this.writableLength;
   }
 
-  /** Whether a route works for the client. A client that waits for its login does not count. */
+  /** Whether a route is handling a request. A client that waits for its login does not count. */
   get isServed(): boolean {
     const [request] = this.requests;
     return request?.readableEnded === true && this.socket.writableLength === 0;
@@ -68,7 +69,7 @@ export class PacedSocket extends Duplex {
     this.#bodyBytesLeft = Number(request.headers['content-length'] ?? 0) - MAX_PARSED_BYTES;
   }
 
-  onAnswered(request: IncomingMessage): void {
+  onResponded(request: IncomingMessage): void {
     this.requests.delete(request);
     if (this.requests.size <= 1) this.#requestBytes = 0;
     this.#offerInput();
@@ -93,7 +94,8 @@ export class PacedSocket extends Duplex {
       this.socket.destroySoon();
       return;
     }
-    // Closing while a refused body still arrives resets the connection, and can lose the response.
+    // Closing while a rejected body is still arriving resets the connection, and can lose the
+    // response.
     this.socket.end();
     request.once('end', () => this.socket.destroySoon());
     // Reading hundreds of such bodies would delay other clients, and a chunked one may never end.
@@ -108,7 +110,7 @@ export class PacedSocket extends Duplex {
 
   get #hasInput(): boolean {
     if (this.#ignoresInput) return false;
-    // Node ends the connection as soon as the client does, so a response under way goes first.
+    // Node ends the connection as soon as the client does, so a pending response goes first.
     if (this.socket.readableEnded) return this.writableLength === 0;
     const isFarAhead = this.requests.size > 1 && this.#requestBytes > MAX_BYTES_AHEAD;
     return this.socket.readableLength > 0 && !isFarAhead;
@@ -137,7 +139,7 @@ export class PacedSocket extends Duplex {
     this.onBytes(length + BYTES_PER_READ);
   }
 
-  /** Writes before it waits, because Node closes right after it answers a malformed request. */
+  /** Writes before it waits, because Node closes right after it rejects a malformed request. */
   async #send(chunks: readonly Buffer[]): Promise<void> {
     const bytes = chunks.reduce((sum, { length }) => sum + length, 0);
     this.onBytes(bytes);

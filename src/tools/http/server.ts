@@ -53,7 +53,7 @@ export async function startHttpServer(options: HttpServerOptions): Promise<Liste
   const { host, port, log, maxHeldBytes = MAX_HELD_BYTES } = options;
   const mounts = options.mounts.map((mount): RoutedMount => ({ ...mount }));
   if (options.isEager) for (const mount of mounts) mount.router = routerOf(mount);
-  // Node would itself answer a request without Host or with an unknown Expect, beyond all limits.
+  // Node would respond to a missing Host or an unknown Expect itself, bypassing all limits.
   const server = http.createServer({ ...TIMEOUTS, requireHostHeader: false });
   // It would also ask for a body (100 Continue) before the client has been admitted.
   for (const event of ['checkExpectation', 'checkContinue']) {
@@ -74,14 +74,14 @@ export async function startHttpServer(options: HttpServerOptions): Promise<Liste
       (mount?.errorResponse ?? errorResponse)(failure(error, log), request.headers),
     );
     const headers = { ...mount?.headers, ...result.headers };
-    // Node would go on to read the body of a refused request, which may never end.
+    // Node would keep reading the body of a rejected request, which may never end.
     if (isChunked(request) && !request.complete) response.setHeader('connection', 'close');
     await send(response, { ...result, headers }, takeTurn).catch((error: unknown) => {
       failure(error, log);
       response.destroy();
     });
   });
-  // Clients do not repeat a POST if the server closes an idle connection at the same moment.
+  // Clients do not retry a POST if the server closes an idle connection at the same moment.
   server.keepAliveTimeout = 0;
   await new Promise<void>((resolve, reject) => {
     // Exclusive: workers of `node:cluster` must not share the port.
@@ -138,7 +138,7 @@ async function respond(
   const method = request.method === 'HEAD' ? 'GET' : (request.method as Route['method']);
   if (method === 'GET' && isChunked(request)) throw new HttpError(400, 'A GET can have no body.');
   // Otherwise a client could escape an ACL that denies its address.
-  if (socket.remoteAddress === undefined) throw new HttpError(400, 'The client has left.');
+  if (socket.remoteAddress === undefined) throw new HttpError(400, 'The client has disconnected.');
   const left = new AbortController();
   response.once('close', () => left.abort());
   const head = {
@@ -180,7 +180,7 @@ async function send(response: http.ServerResponse, result: HttpResponse, takeTur
   response.end();
 }
 
-/** Resolves when the client is ready for more, or has left. */
+/** Resolves when the client is ready for more, or has disconnected. */
 async function write(response: http.ServerResponse, piece: string | Uint8Array): Promise<void> {
   if (response.destroyed || response.write(piece)) return;
   await new Promise<void>((resolve) => {

@@ -1,4 +1,4 @@
-/** Passes whole connections on to another server, without looking at their bytes. */
+/** Forwards connections to another server, without parsing them. */
 import { once } from 'node:events';
 import { type AddressInfo, connect, createServer } from 'node:net';
 import { pipeline } from 'node:stream';

@@ -7,11 +7,12 @@ export interface Mount {
   /** They run in this order, before the route is looked up and before the body is read. */
   readonly guards: readonly Guard[];
   readonly routes: readonly Route[];
-  /** Every response has them, also an error. */
+  /** Every response has them, including errors. */
   readonly headers?: HttpResponse['headers'];
   /**
    * Takes all requests instead of `routes`, for a module that finds its routes by itself. It runs
-   * before the body is read, so it can check a login. Rejects with an HttpError to refuse.
+   * before the body is read, so it can check a login. Rejects with an HttpError to deny the
+   * request.
    */
   accept?(request: RequestHead, method: string, path: string): Promise<Handler>;
   /** For an API that prescribes the shape of its errors. */
@@ -25,13 +26,13 @@ export type Guard = (headers: RequestHeaders) => void;
 export type RequestHeaders = Readonly<Record<string, string | string[] | undefined>>;
 
 export interface Route {
-  /** A route for GET also answers HEAD. */
+  /** A route for GET also handles HEAD. */
   readonly method: 'GET' | 'POST' | 'PUT' | 'DELETE';
   /** The part after the prefix, in the syntax of find-my-way: `/topics/:name`. */
   readonly path: string;
   /** A larger body gets status 413. By default, the route accepts no body. */
   readonly maxBodyBytes?: number;
-  /** Throws an HttpError if it cannot do what was asked. Any other error counts as a bug. */
+  /** Throws an HttpError for expected failures. Any other error counts as a bug. */
   handle(request: HttpRequest): HttpResponse | Promise<HttpResponse>;
 }
 
@@ -51,7 +52,7 @@ export interface HttpRequest {
   readonly body: Buffer;
   /** The IP address of the client, in the form that ACLs have. */
   readonly clientHost: string;
-  /** Aborted when the client leaves, the server closes, or the response is complete. */
+  /** Aborted when the client disconnects, the server closes, or the response is complete. */
   readonly signal: AbortSignal;
 }
 
@@ -59,8 +60,8 @@ export interface HttpResponse {
   readonly status: number;
   readonly headers: Readonly<Record<string, string>>;
   /**
-   * The server asks for the next piece when the client has taken the last one, and stops asking
-   * when the client leaves. If a piece fails, the client sees an incomplete response.
+   * The server pulls the next chunk when the client has read the last one, and stops when the
+   * client disconnects. If a chunk fails, the client sees an incomplete response.
    */
   readonly body: string | Uint8Array | AsyncIterable<string | Uint8Array>;
 }

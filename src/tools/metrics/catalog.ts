@@ -52,21 +52,21 @@ const BROKER = {
   kafka_server_brokertopicmetrics_totalproducerequests_total: counter(
     'Produce requests, once for each partition. Without a topic, the total.', 'topic'),
   kafka_server_brokertopicmetrics_failedproducerequests_total: counter(
-    'Those produce requests that failed.', 'topic'),
+    'Failed produce requests.', 'topic'),
   kafka_server_brokertopicmetrics_totalfetchrequests_total: counter(
     'Fetch requests, once for each partition. Without a topic, the total.', 'topic'),
   kafka_server_brokertopicmetrics_failedfetchrequests_total: counter(
-    'Those fetch requests that failed.', 'topic'),
+    'Failed fetch requests.', 'topic'),
   kafka_server_group_coordinator_metrics_group_count: gauge(
     'Groups that this broker coordinates: classic, consumer, share or streams.', 'protocol'),
   kafka_server_group_coordinator_metrics_classic_group_count: gauge(
-    'Its classic groups by state.', 'state'),
+    'Classic groups on this coordinator, by state.', 'state'),
   kafka_server_group_coordinator_metrics_consumer_group_count: gauge(
-    'Its consumer groups (KIP-848) by state.', 'state'),
+    'Consumer groups (KIP-848) on this coordinator, by state.', 'state'),
   kafka_server_group_coordinator_metrics_share_group_count: gauge(
-    'Its share groups by state.', 'state'),
+    'Share groups on this coordinator, by state.', 'state'),
   kafka_server_group_coordinator_metrics_streams_group_count: gauge(
-    'Its streams groups by state.', 'state'),
+    'Streams groups on this coordinator, by state.', 'state'),
   kafka_server_sharesessioncache_sharesessionscount: gauge('Open share sessions.'),
   kafka_server_sharegroupmetrics_recordacknowledgements_total: counter(
     'Records that share consumers have acknowledged: Accept, Release, Reject or Renew.', 'ackType'),
@@ -114,7 +114,7 @@ const COORDINATOR = {
   kafka_consumergroup_lag_sum: gauge(
     'Sum of the lag in the partitions that have a committed offset.', 'consumergroup', 'topic'),
   ottla_consumergroup_unread_offsets: gauge(
-    'At most so many records are unread, also in partitions without a commit.',
+    'Upper bound of the unread records, including partitions without a commit.',
     'consumergroup', 'topic'),
   ottla_consumergroup_lag_seconds: gauge(
     'Age of the oldest unread batch. 0 if there is none.', 'consumergroup', 'topic'),
@@ -122,7 +122,7 @@ const COORDINATOR = {
     'Partitions without a committed offset, or without a start offset of a share group.',
     'consumergroup', 'topic'),
   ottla_sharegroup_unread_offsets: gauge(
-    'At most so many records are not finished, also in partitions without a start offset.',
+    'Upper bound of the unfinished records, including partitions without a start offset.',
     'consumergroup', 'topic'),
   ottla_sharegroup_lag_seconds: gauge(
     'Age of the oldest batch that is not finished. 0 if there is none.', 'consumergroup', 'topic'),
@@ -155,7 +155,7 @@ const NODE = {
   ottla_request_errors_total: counter(
     "Errors in responses, by Kafka's name of the error code.", 'api', 'error'),
   ottla_connections: gauge(
-    'Open connections by the software that the client names.', 'software_name', 'software_version'),
+    'Open connections by the software name that the client reports.', 'software_name', 'software_version'),
   kafka_server_socket_server_metrics_connection_count: gauge(
     'Open connections. The network processor is always 0.', 'listener', 'networkProcessor'),
   ottla_fsync_duration_seconds: histogram('Time for an fsync of a file.'),
@@ -178,9 +178,9 @@ const NODE = {
     'Average milliseconds until its recent writes were committed. 0 without any.'),
   kafka_server_raftchannelmetrics_request_total: counter(
     'Requests that this node sent to the quorum.'),
-  kafka_server_raftchannelmetrics_response_total: counter('Responses that it got from the quorum.'),
+  kafka_server_raftchannelmetrics_response_total: counter('Responses that this node received from the quorum.'),
   kafka_server_raftchannelmetrics_outgoing_byte_total: counter(
-    'Bytes of its requests to the quorum.'),
+    'Bytes of requests sent to the quorum.'),
   kafka_server_raftchannelmetrics_incoming_byte_total: counter(
     'Bytes of the responses from the quorum.'),
   process_cpu_seconds_total: counter('CPU time of the process.'),

@@ -13,19 +13,19 @@ export interface Durations {
   readonly buckets: readonly number[];
 }
 
-/** The lines of one metric. The format demands that they stay together. */
+/** The lines of one metric. The format requires that they stay together. */
 interface Family {
   readonly labels: readonly string[];
-  readonly pieces: Buffer[];
+  readonly chunks: Buffer[];
   text: string;
 }
 
-const PIECE_LENGTH = 16 * 1024;
+const CHUNK_LENGTH = 16 * 1024;
 
 /** Takes series in any order. The caller adds each only once. */
 export class Exposition {
   readonly #families = new Map<MetricName, Family>();
-  /** The last label that needed work. The series of a group follow each other. */
+  /** Caches the last label that needed escaping. The series of a group follow each other. */
   #escaped = { value: '', text: '' };
   #bytes = 0;
 
@@ -71,11 +71,11 @@ export class Exposition {
     this.#write(family, `${name}_count`, pairs, count);
   }
 
-  /** The whole text, in pieces of about 16 KiB. */
+  /** The whole text, in chunks of about 16 KiB. */
   finish(): Buffer[] {
     this.add('ottla_scrape_truncated', this.isFull);
-    return [...this.#families.values()].flatMap(({ pieces, text }) =>
-      text === '' ? pieces : [...pieces, Buffer.from(text)],
+    return [...this.#families.values()].flatMap(({ chunks, text }) =>
+      text === '' ? chunks : [...chunks, Buffer.from(text)],
     );
   }
 
@@ -85,7 +85,7 @@ export class Exposition {
     if (!this.options.hasPartitions && labels.includes('partition')) return undefined;
     let family = this.#families.get(name);
     if (family === undefined) {
-      family = { labels, pieces: [], text: `# HELP ${name} ${help}\n# TYPE ${name} ${type}\n` };
+      family = { labels, chunks: [], text: `# HELP ${name} ${help}\n# TYPE ${name} ${type}\n` };
       this.#families.set(name, family);
     }
     return family;
@@ -110,11 +110,11 @@ export class Exposition {
 
   #write(family: Family, name: string, pairs: string, value: number): void {
     family.text += pairs === '' ? `${name} ${value}\n` : `${name}{${pairs}} ${value}\n`;
-    if (family.text.length < PIECE_LENGTH) return;
-    const piece = Buffer.from(family.text);
-    family.pieces.push(piece);
+    if (family.text.length < CHUNK_LENGTH) return;
+    const chunk = Buffer.from(family.text);
+    family.chunks.push(chunk);
     family.text = '';
-    this.#bytes += piece.length;
+    this.#bytes += chunk.length;
   }
 }
 
@@ -122,17 +122,17 @@ export class Exposition {
 const MAX_LABEL_LENGTH = 1000;
 const PLAIN = /^[\w.:-]*$/;
 /** Lone surrogates have no UTF-8, and parsers trip over NUL. */
-const UNFIT = /[\p{Surrogate}\0\uFFFD]/gu;
+const UNSAFE = /[\p{Surrogate}\0\uFFFD]/gu;
 
 /**
- * Different values give different texts, or a series would appear twice. So a value that must be
- * changed ends with U+FFFD and its hash, and no value with that character stays as it is.
+ * Different values must give different labels, or a series would appear twice. So a value that must
+ * be changed ends with U+FFFD and its hash, and no value with that character stays as it is.
  */
 function labelText(value: string): string {
   let text = value;
-  if (value.length > MAX_LABEL_LENGTH || value.search(UNFIT) >= 0) {
+  if (value.length > MAX_LABEL_LENGTH || value.search(UNSAFE) >= 0) {
     const hash = createHash('sha256').update(value, 'utf16le').digest('hex').slice(0, 32);
-    text = `${value.slice(0, MAX_LABEL_LENGTH).replace(UNFIT, '\uFFFD')}\uFFFD${hash}`;
+    text = `${value.slice(0, MAX_LABEL_LENGTH).replace(UNSAFE, '\uFFFD')}\uFFFD${hash}`;
   }
   return text.replace(/[\\"]/g, '\\$&').replaceAll('\n', '\\n');
 }

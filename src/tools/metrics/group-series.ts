@@ -12,7 +12,7 @@ import { Errors } from '../../protocol/errors';
 import { CAUSE_KINDS } from '../../protocol/rebalances';
 import { isEnding } from '../../transaction/transaction';
 import type { GroupOffsets } from '../admin/group-offsets';
-import { lagIn, type Place, unreadIn } from '../admin/lag';
+import { type GroupPosition, lagIn, unreadIn } from '../admin/lag';
 import type { Exposition } from './exposition';
 import type { ReadPartition } from './leaders';
 
@@ -24,7 +24,7 @@ const STATES: Readonly<Record<GroupType, readonly string[]>> = {
   streams: ['Empty', 'NotReady', 'Assigning', 'Reconciling', 'Stable'],
 };
 
-type Commit = Pick<Place, 'shareLag'> & { readonly committed: Offset };
+type Commit = Pick<GroupPosition, 'shareLag'> & { readonly committed: Offset };
 
 /** What one group has committed in a topic that it reads, by partition. */
 interface TopicCommits {
@@ -35,7 +35,9 @@ interface TopicCommits {
   readonly partitions: ReadonlyMap<number, ReadPartition>;
 }
 
-/** A copy of the committed offsets, because groups go on while their leaders are asked. */
+/**
+ * A copy of the committed offsets, because groups keep committing while the leaders are queried.
+ */
 export class Commits {
   readonly all: TopicCommits[] = [];
   /** With their subscriptions. A request has to collect their offsets from share coordinators. */
@@ -109,7 +111,7 @@ export function* groupSeries(
   const byState = new Map<string, number>();
   for (const { decider, runner } of [...node.brokerRole.groups.terms.values()]) {
     const { state, live } = decider;
-    // A copy, because a group that is deleted and created meanwhile would come again.
+    // A copy, because a group that is deleted and created meanwhile would be visited twice.
     for (const groupId of runner.phase === 'leading' ? [...state.groupIds()] : []) {
       yield;
       const group = live.find(groupId);
@@ -150,7 +152,7 @@ export function* lagSeries(out: Exposition, { all }: Commits): Steps {
     const { groupId, isShare, topic, commits, partitions } = read;
     let [offsetSum, lagSum, unreadSum, ageMs] = [0, 0, 0, 0];
     for (let index = 0; index < topic.partitions.length; index++) {
-      const place = placeIn(read, index);
+      const place = positionIn(read, index);
       const offset = Number(place.committed);
       const unread = unreadIn(place)?.count ?? Number.NaN;
       offsetSum += offset;
@@ -184,7 +186,7 @@ export function* partitionLagSeries(out: Exposition, { all }: Commits): Steps {
     for (let index = 0; index < topic.partitions.length && !out.isFull; index++) {
       const labels = [groupId, topic.name, index] as const;
       const offset = commits.get(index)?.committed;
-      const lag = lagIn(placeIn(read, index)) ?? undefined;
+      const lag = lagIn(positionIn(read, index)) ?? undefined;
       if (isShare) {
         out.add('ottla_sharegroup_start_offset', offset, ...labels);
         out.add('ottla_sharegroup_partition_lag', lag, ...labels);
@@ -198,7 +200,7 @@ export function* partitionLagSeries(out: Exposition, { all }: Commits): Steps {
   }
 }
 
-function placeIn({ commits, partitions }: TopicCommits, index: number): Place {
+function positionIn({ commits, partitions }: TopicCommits, index: number): GroupPosition {
   const { start = null, end = null } = partitions.get(index) ?? {};
   const { committed = null, shareLag } = commits.get(index) ?? {};
   return { committed, start, end, shareLag };

@@ -1,4 +1,4 @@
-/** Asks the leaders of partitions how far behind the committed offsets are. */
+/** Queries partition leaders for the offsets and timestamps that the lag metrics need. */
 import type { LeaderEpoch, NodeId, Offset, TopicPartition } from '../../base/ids';
 import { nextTurn } from '../../base/next-turn';
 import type { Timer } from '../../platform/platform';
@@ -9,7 +9,7 @@ import { inspect } from '../admin/inspect';
 import { EARLIEST, LATEST, offsetsOnLeader } from '../admin/partitions';
 import { MAX_AGE_POSITIONS } from '../observer/reports/inspection';
 
-/** A partition that groups read. `Leaders.ask` fills in what it can find out. */
+/** A partition that groups read. `Leaders.query` fills in what it can find out. */
 export interface ReadPartition extends TopicPartition {
   readonly currentLeaderEpoch: LeaderEpoch;
   /** The log start offset and the high watermark. */
@@ -26,17 +26,17 @@ const PARTITIONS_PER_REQUEST = 250;
 const GROUPS_PER_REQUEST = 20;
 
 export class Leaders {
-  /** Those that have not answered an earlier scrape yet. They do not delay this one too. */
+  /** Leaders that have not responded to an earlier scrape yet. They are skipped in this one. */
   readonly #busy = new Set<Asked>();
 
   constructor(private readonly client: ClusterClient) {}
 
   /** Changes nothing after it has resolved, which is within two seconds. */
-  async ask(byLeader: ReadonlyMap<NodeId, readonly ReadPartition[]>): Promise<void> {
+  async query(byLeader: ReadonlyMap<NodeId, readonly ReadPartition[]>): Promise<void> {
     await this.#inTime((scrape) =>
       Promise.all(
         Array.from(byLeader, ([leader, partitions]) =>
-          this.#unlessBusy(leader, () => this.#askOne(leader, partitions, scrape)),
+          this.#unlessBusy(leader, () => this.#queryOne(leader, partitions, scrape)),
         ),
       ),
     );
@@ -55,7 +55,7 @@ export class Leaders {
         }
       }),
     );
-    // A late answer would still be added to `found`.
+    // A late response would still be added to `found`.
     return [...found];
   }
 
@@ -91,18 +91,18 @@ export class Leaders {
     }
   }
 
-  async #askOne(leader: NodeId, all: readonly ReadPartition[], scrape: Scrape): Promise<void> {
+  async #queryOne(leader: NodeId, all: readonly ReadPartition[], scrape: Scrape): Promise<void> {
     const { client } = this;
     // First all offsets, because the ages matter less if the time runs out.
     for (const partitions of inParts(all, PARTITIONS_PER_REQUEST, scrape)) {
       await nextTurn(client.platform.clock);
-      await askOffsets(client, leader, partitions, 'start', scrape);
+      await queryOffsets(client, leader, partitions, 'start', scrape);
       await nextTurn(client.platform.clock);
-      await askOffsets(client, leader, partitions, 'end', scrape);
+      await queryOffsets(client, leader, partitions, 'end', scrape);
     }
     for (const positions of inParts(positionsBehind(all), MAX_AGE_POSITIONS, scrape)) {
       await nextTurn(client.platform.clock);
-      await askAges(client, leader, positions, scrape);
+      await queryAges(client, leader, positions, scrape);
     }
   }
 }
@@ -115,7 +115,7 @@ interface Scrape {
 
 type Position = readonly [ReadPartition, Offset];
 
-async function askOffsets(
+async function queryOffsets(
   client: ClusterClient,
   leader: NodeId,
   partitions: readonly ReadPartition[],
@@ -130,7 +130,7 @@ async function askOffsets(
   }
 }
 
-async function askAges(
+async function queryAges(
   client: ClusterClient,
   leader: NodeId,
   asked: readonly Position[],

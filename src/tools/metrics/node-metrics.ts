@@ -45,7 +45,7 @@ export class NodeMetrics {
     this.#node = node;
     this.#clock = platform.clock;
     this.#scrapes = new SharedScrapes(platform.clock, () => this.#collect(), 2 * MAX_SCRAPE_BYTES);
-    // Nothing is tried again: the next scrape comes soon.
+    // Nothing is retried: the next scrape comes soon.
     this.#leaders = new Leaders(new ClusterClient(platform, nodeTransport(node), 0));
     this.#loopTotals = new RecentTotals(clock, startedAtMs);
     this.#raftTotals = new RecentTotals(clock, startedAtMs);
@@ -89,7 +89,7 @@ export class NodeMetrics {
     const commits = await run(groupSeries(out, node, image));
     const shareGroupIds = [...commits.shareGroups.keys()];
     await run(commits.addShareGroups(await this.#leaders.shareOffsets(node.nodeId, shareGroupIds)));
-    await this.#leaders.ask(commits.byLeader);
+    await this.#leaders.query(commits.byLeader);
     await run(lagSeries(out, commits));
     if (hasPartitions) await run(partitionLagSeries(out, commits));
     return out.finish();

@@ -123,7 +123,7 @@ export function* requestSeries(out: Exposition, node: KafkaNode): Steps {
 
 export function addDeliveries(out: Exposition, { counters, brokerRole }: KafkaNode): void {
   const { acknowledged, lockTimeouts, deadLetters, lostDeadLetters } = counters.deliveries;
-  // As in Kafka, gaps are left out, because they are no records.
+  // As in Kafka, gaps are left out, because they are not records.
   const { accept: Accept, release: Release, reject: Reject, renew: Renew } = acknowledged;
   for (const [type, count] of Object.entries({ Accept, Release, Reject, Renew })) {
     out.add('kafka_server_sharegroupmetrics_recordacknowledgements_total', count, type);
@@ -159,7 +159,7 @@ export function* trafficSeries(out: Exposition, node: KafkaNode, image: Metadata
   const unused = new TopicCounters();
   for (const { name, partitions } of image.topics()) {
     yield;
-    // Nobody counts what coordinators write.
+    // Coordinators' writes are not counted.
     if (isInternalTopic(name)) continue;
     const counts = counters.topics.get(name);
     const isHere = () => [...partitions].some(({ replicas }) => replicas.includes(node.nodeId));

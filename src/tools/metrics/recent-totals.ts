@@ -11,7 +11,7 @@ interface Sample<Name extends string> {
 }
 
 /**
- * Needs no timer: it remembers the totals of two earlier scrapes. So the period is longer if
+ * Needs no timer: it keeps the totals of two earlier scrapes. So the period is longer if
  * scrapes are rare, and the first one begins at `startedAtMs`.
  */
 export class RecentTotals<Name extends string> {

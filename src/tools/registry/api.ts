@@ -1,4 +1,4 @@
-/** Finds the route of a request, limits the requests under way, and turns results into JSON. */
+/** Finds the route of a request, limits concurrent requests, and turns results into JSON. */
 import { deferred } from '../../base/deferred';
 import { SCHEMAS_TOPIC } from '../../base/ids';
 import { Mutex } from '../../base/mutex';
@@ -9,7 +9,7 @@ import type { ClusterClient } from '../admin/cluster-client';
 import { HttpError } from '../http/types';
 import { SchemaError } from '../schemas/formats/format';
 import { SchemaWorker } from '../schemas/schema-worker';
-import { refusal, withoutDetails } from './errors';
+import { registryError, withoutDetails } from './errors';
 import { memoryOf } from './memory';
 import { Registrations } from './registrations';
 import { bodyOf } from './requests';
@@ -19,7 +19,7 @@ import { type Reserve, Schemas } from './schemas';
 import { Store } from './store';
 import { deleteAll } from './subjects';
 
-/** The memory that a request counts with, apart from its body and its printed schema. */
+/** The memory charged for a request, apart from its body and its printed schema. */
 const REQUEST_BYTES = 32 * 1024;
 const MAX_TOTAL_BYTES = 2000 * REQUEST_BYTES;
 
@@ -60,7 +60,7 @@ interface Request {
 export class Api {
   #store: Store | undefined;
   readonly #shared = { registrations: new Registrations(), lists: new Mutex() };
-  /** The requests under way, by a function that fails the request. */
+  /** The pending requests, keyed by the function that rejects each. */
   readonly #requests = new Map<(error: unknown) => void, Request>();
 
   constructor(private readonly options: ApiOptions) {}
@@ -130,13 +130,13 @@ export class Api {
       return await promise;
     } catch (error) {
       if (caller.signal?.aborted && error === caller.signal.reason) {
-        throw new HttpError(400, 'The client has left.');
+        throw new HttpError(400, 'The client has disconnected.');
       }
       if (error instanceof WorkerLostError) {
         throw new HttpError(503, `The schema registry cannot parse schemas: ${error.message}.`);
       }
       if (!(error instanceof SchemaError)) throw error;
-      throw refusal('invalidSchema', `Invalid schema: ${error.message}`);
+      throw registryError('invalidSchema', `Invalid schema: ${error.message}`);
     } finally {
       this.#requests.delete(reject);
     }
@@ -150,7 +150,7 @@ export class Api {
       total += client === request.client ? 2 * bytes : bytes;
     }
     if (total <= MAX_TOTAL_BYTES) return;
-    throw new HttpError(429, 'Too many requests are under way. Send fewer at once.');
+    throw new HttpError(429, 'Too many requests are pending. Send fewer at once.');
   }
 }
 
@@ -162,7 +162,7 @@ function routeOf(method: string, path: string) {
   if (routes.length === 0) throw new HttpError(404, `The schema registry has no ${path}.`);
   if (route === undefined) {
     const allow = routes.map((route) => route.method).join(', ');
-    throw new HttpError(405, `This path takes only ${allow}.`, { allow });
+    throw new HttpError(405, `This path accepts only ${allow}.`, { allow });
   }
   try {
     const parts = Object.entries(route.pattern.exec(path)?.groups ?? {});

@@ -25,21 +25,21 @@ const CODES = {
 };
 
 /** The HTTP status is the first three digits of the code. */
-export function refusal(kind: keyof typeof CODES, message: string): HttpError {
+export function registryError(kind: keyof typeof CODES, message: string): HttpError {
   const code = CODES[kind];
   return new HttpError(Math.floor(code / 100), message, {}, { error_code: code });
 }
 
 export const unsupported = (what: string): HttpError =>
-  refusal('notPermitted', `ottla's schema registry does not support ${what}.`);
+  registryError('notPermitted', `ottla's schema registry does not support ${what}.`);
 
-/** For a client that may not read. The message of a refusal can quote schemas and name subjects. */
+/** For a client that may not read. An error message can quote schemas and name subjects. */
 export function withoutDetails(error: unknown): unknown {
   if (!(error instanceof HttpError) || error.status >= 500) return error;
   const { error_code: code } = error.fields as { readonly error_code?: number };
   const kind = Object.entries(CODES).find(([, known]) => known === code)?.[0];
   if (kind === undefined) return error;
   const reason = kind.replace(/[A-Z]/g, (letter) => ` ${letter.toLowerCase()}`);
-  const message = `The change is refused: ${reason}. The details need Read on the topic _schemas.`;
+  const message = `The change was rejected: ${reason}. The details need Read on the topic _schemas.`;
   return new HttpError(error.status, message, {}, error.fields);
 }

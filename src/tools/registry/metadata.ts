@@ -14,7 +14,7 @@ const VERSION = 'confluent:version';
 
 type Fail = (problem: string) => Error;
 
-/** Reads the field of a request or a record. Throws the result of `fail` for a wrong shape. */
+/** Reads the field of a request or a record. Throws the result of `fail` if it is malformed. */
 export function metadataOf(json: unknown, fail: Fail): Metadata | undefined {
   function entries(value: unknown, path: string): [string, unknown][] {
     if (typeof value === 'object' && !Array.isArray(value)) return sortedEntries({ ...value });

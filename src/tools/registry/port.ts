@@ -1,4 +1,4 @@
-/** Opens the port of a schema registry. All else loads with the first request. */
+/** Opens the port of a schema registry. Everything else loads with the first request. */
 import { hostAndPort, isWildcardAddress } from '../../settings/listeners';
 import { type HostRules, requireKnownHost } from '../http/guards';
 import { startHttpServer } from '../http/server';
@@ -19,16 +19,16 @@ const MEDIA_TYPES = [
   'application/json',
 ];
 /** The POST requests that change nothing. */
-const QUESTIONS = /^\/(compatibility\/.*|subjects\/[^/]+\/?)?$/;
+const READ_ONLY_POSTS = /^\/(compatibility\/.*|subjects\/[^/]+\/?)?$/;
 
 export interface RegistryOptions extends Lazy.ApiOptions {
   /** The empty string stands for all interfaces. */
   readonly host: string;
   /** 0 chooses a free port. */
   readonly port: number;
-  /** By default, it answers under no public name. */
+  /** By default, it accepts no public host name. */
   readonly hosts?: HostRules;
-  /** Runs before a body is read from the port. Rejects with an HttpError to refuse. */
+  /** Runs before a body is read from the port. Rejects with an HttpError to deny the request. */
   readonly authorize?: (request: RequestHead, access: 'read' | 'write') => Promise<Login>;
 }
 
@@ -65,7 +65,7 @@ export async function openRegistry(options: RegistryOptions): Promise<RegistryPo
 
   async function accept(request: RequestHead, method: string, path: string): Promise<Handler> {
     const { query, headers, clientHost, signal } = request;
-    const reads = method === 'GET' || (method === 'POST' && QUESTIONS.test(path));
+    const reads = method === 'GET' || (method === 'POST' && READ_ONLY_POSTS.test(path));
     const { user, mayRead } =
       (await authorize?.(request, reads ? 'read' : 'write')) ?? ANONYMOUS_LOGIN;
     const caller = { client: `${user} ${clientHost}`, signal, mayRead };
@@ -126,7 +126,7 @@ const rejectWebPages: Guard = ({ origin, 'sec-fetch-site': site = 'none' }) => {
   }
 };
 
-/** Tools of Windows start a file with a byte order mark, and Confluent's registry follows it. */
+/** Windows tools start a file with a byte order mark, and Confluent's registry follows it. */
 const textOf = (body: Buffer): string =>
   new TextDecoder(body[0] === 0xff ? 'utf-16le' : 'utf-8').decode(body);
 

@@ -1,20 +1,20 @@
-/** Checks the parts of a request. What ottla does not support is refused here. */
+/** Checks the parts of a request. What ottla does not support is rejected here. */
 import type { Steps } from '../../base/steps';
 import { errorMessage } from '../../base/system-error';
 import { HttpError } from '../http/types';
 import { SCHEMA_TYPES, type SchemaType } from '../schemas/formats/format';
 import { MAX_REFERENCES } from '../schemas/references';
-import { refusal, unsupported } from './errors';
+import { registryError, unsupported } from './errors';
 import { type Metadata, metadataOf, stringsOf } from './metadata';
 import { type Content, isNumber, isReference, MAX_SUBJECT_LENGTH, type Scope } from './state';
 
-/** JSON.parse would hold the event loop with a large body that has only tiny values. */
+/** JSON.parse would block the event loop with a large body that has only tiny values. */
 const MAX_VALUES = 10 * MAX_REFERENCES;
 /** Inherited metadata and the references of a version must fit into MAX_VALUES together. */
 const MAX_METADATA_STRINGS = MAX_VALUES / 2;
 /** JSON.stringify would run out of stack. */
 const MAX_LEVELS = 500;
-const SIGNS_PER_STEP = 4096;
+const TOKENS_PER_STEP = 4096;
 const RESERVED_SUBJECTS = ['__GLOBAL', '__EMPTY'];
 
 /** Fields of schemas and configs, and what they are for. */
@@ -47,7 +47,7 @@ export interface SchemaRequest extends Content {
 export function* isTooComplex(text: string): Steps<boolean> {
   let [values, depth, isInString] = [0, 0, false];
   for (let at = 0, steps = 1; at < text.length; at++) {
-    if (steps++ % SIGNS_PER_STEP === 0) yield;
+    if (steps++ % TOKENS_PER_STEP === 0) yield;
     const sign = text[at];
     if (sign === '\\') at++;
     else if (sign === '"') isInString = !isInString;
@@ -91,17 +91,17 @@ export function rejectUnsupported(fields: object, where: string): void {
   if (found !== undefined) throw unsupported(`${found[1]}, but ${where} has '${found[0]}'`);
 }
 
-/** A field as text. As in Confluent's registry, a number or a boolean will do. */
-export function textIn(body: Body, name: string): string | undefined {
+/** A field as a string. As in Confluent's registry, a number or a boolean will do. */
+export function stringIn(body: Body, name: string): string | undefined {
   const value = body[name] ?? undefined;
   if (typeof value !== 'object') return value?.toString();
   throw new HttpError(400, `'${name}' must be a string. Put JSON into a string, with escapes.`);
 }
 
 function numberIn(body: Body, name: string, absent: number): number {
-  const value = Number(textIn(body, name) ?? absent);
+  const value = Number(stringIn(body, name) ?? absent);
   if (isNumber(value, -1)) return value;
-  throw new HttpError(400, `'${name}' must be a whole number from -1 to 2147483647.`);
+  throw new HttpError(400, `'${name}' must be an integer from -1 to 2147483647.`);
 }
 
 function metadataIn(body: Body): Metadata | undefined {
@@ -112,9 +112,9 @@ function metadataIn(body: Body): Metadata | undefined {
 }
 
 export function schemaRequestOf(body: Body, normalize: boolean): SchemaRequest {
-  const schemaType = (textIn(body, 'schemaType') ?? 'AVRO') as SchemaType;
+  const schemaType = (stringIn(body, 'schemaType') ?? 'AVRO') as SchemaType;
   if (!SCHEMA_TYPES.includes(schemaType)) {
-    throw refusal('invalidSchema', `Invalid schema type. Use ${SCHEMA_TYPES.join(', ')}.`);
+    throw registryError('invalidSchema', `Invalid schema type. Use ${SCHEMA_TYPES.join(', ')}.`);
   }
   const listed = body.references ?? [];
   if (!Array.isArray(listed)) throw new HttpError(400, "'references' must be an array.");
@@ -122,9 +122,9 @@ export function schemaRequestOf(body: Body, normalize: boolean): SchemaRequest {
     const { name, subject, version } = fields ?? {};
     const reference = { name, subject, version: typeof version === 'string' ? +version : version };
     if (isReference(reference)) return { ...reference, subject: withoutContext(subject) };
-    throw refusal('invalidSchema', 'Each reference needs a name, a subject and a version.');
+    throw registryError('invalidSchema', 'Each reference needs a name, a subject and a version.');
   });
-  const schema = textIn(body, 'schema') ?? '';
+  const schema = stringIn(body, 'schema') ?? '';
   const [id, version] = [numberIn(body, 'id', -1), numberIn(body, 'version', 0)];
   return { schemaType, references, metadata: metadataIn(body), schema, id, version, normalize };
 }
@@ -134,7 +134,7 @@ export function withoutContext(name: string): string {
   const plain = name.replace(/^:(\.:|\*:|\.$)/, '');
   if (!plain.startsWith(':.')) return plain;
   const problem = `ottla's schema registry does not support contexts, as in '${name}'`;
-  throw refusal('invalidSubject', `${problem}. Use a subject that does not start with ':.'.`);
+  throw registryError('invalidSubject', `${problem}. Use a subject that does not start with ':.'.`);
 }
 
 /** For a scope that a request stores something in. */
@@ -144,7 +144,7 @@ export function valid<Name extends Scope>(scope: Name): Name {
   if (fits && !/\p{Cc}/u.test(scope) && !RESERVED_SUBJECTS.includes(scope)) return scope;
   const rule = `It needs 1 to ${MAX_SUBJECT_LENGTH} characters without control characters`;
   const reserved = `${RESERVED_SUBJECTS.join(' and ')} are reserved`;
-  throw refusal('invalidSubject', `The subject is not valid. ${rule}, and ${reserved}.`);
+  throw registryError('invalidSubject', `The subject is not valid. ${rule}, and ${reserved}.`);
 }
 
 /** -1 for the latest. */
@@ -153,5 +153,5 @@ export function versionOf(text: string): number {
   if (number === -1 || text.trim().toLowerCase() === 'latest') return -1;
   if (isNumber(number)) return number;
   const rule = 'Use a number from 1 to 2147483647, or "latest"';
-  throw refusal('invalidVersion', `'${text}' is not a valid version. ${rule}.`);
+  throw registryError('invalidVersion', `'${text}' is not a valid version. ${rule}.`);
 }

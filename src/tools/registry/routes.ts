@@ -4,7 +4,7 @@ import { eachInTurns, inTurns, sortInTurns } from '../../base/steps';
 import type { Clock } from '../../platform/platform';
 import { HttpError } from '../http/types';
 import { type Form, SCHEMA_TYPES, SchemaError } from '../schemas/formats/format';
-import { refusal, unsupported } from './errors';
+import { registryError, unsupported } from './errors';
 import type { Registrations } from './registrations';
 import { type Body, schemaRequestOf, valid, versionOf, withoutContext } from './requests';
 import type { Schemas } from './schemas';
@@ -41,7 +41,7 @@ export interface Call {
   readonly store: Store;
   readonly schemas: Schemas;
   readonly registrations: Registrations;
-  /** Lists of all subjects are made one at a time, because each needs megabytes meanwhile. */
+  /** Lists of all subjects are built one at a time, because each needs megabytes meanwhile. */
   readonly lists: Mutex;
   readonly params: Readonly<Record<string, string | undefined>>;
   readonly query: URLSearchParams;
@@ -53,9 +53,9 @@ export interface Call {
 /** A string is sent as it is, and anything else as JSON. */
 type Handler = (call: Call) => unknown;
 
-const refuse = (what: string) => () => Promise.reject(unsupported(what));
+const notSupported = (what: string) => () => Promise.reject(unsupported(what));
 
-/** The first that fits counts. `*` stands for any method, or for the rest of a path. */
+/** The first match wins. `*` stands for any method, or for the rest of a path. */
 export const ROUTES: Readonly<Record<string, Handler>> = {
   'GET /': () => ({}),
   'POST /': () => ({}),
@@ -114,11 +114,11 @@ export const ROUTES: Readonly<Record<string, Handler>> = {
   'GET /v1/metadata/deployment': () => ({ attributes: [] }),
   'GET /associations/resources/*': () => [],
   'GET /associations/subjects/*': () => [],
-  '* /associations/*': refuse('associations'),
-  '* /contexts/:context/*': refuse('contexts'),
-  '* /dek-registry/*': refuse('encryption'),
-  '* /exporters/*': refuse('exporters'),
-  'POST /subjects/:subject/versions/:version/tags': refuse('tags'),
+  '* /associations/*': notSupported('associations'),
+  '* /contexts/:context/*': notSupported('contexts'),
+  '* /dek-registry/*': notSupported('encryption'),
+  '* /exporters/*': notSupported('exporters'),
+  'POST /subjects/:subject/versions/:version/tags': notSupported('tags'),
 };
 
 /** Python writes `True`. */
@@ -132,7 +132,7 @@ const requestIn = (call: Call) => schemaRequestOf(call.body, flag(call, 'normali
 function page<Item>({ query }: Call, items: readonly Item[]): Item[] {
   const [offset, limit] = [Number(query.get('offset')), Number(query.get('limit'))];
   if (!Number.isInteger(offset) || !Number.isInteger(limit) || offset < 0) {
-    throw new HttpError(400, "'offset' and 'limit' must be whole numbers, and 'offset' from 0.");
+    throw new HttpError(400, "'offset' and 'limit' must be integers, and 'offset' at least 0.");
   }
   return items.slice(offset, limit > 0 ? offset + limit : undefined);
 }
@@ -151,7 +151,7 @@ async function formatted<Stored extends NewVersion>(call: Call, state: State, st
 async function findSchema({ store, params }: Call, find: (state: State) => Version | undefined) {
   const found = (find(store.known) && find(await store.recent())) ?? find(await store.current());
   if (found !== undefined) return found;
-  throw refusal('unknownSchema', `Schema ${params.id ?? params.guid} not found.`);
+  throw registryError('unknownSchema', `Schema ${params.id ?? params.guid} not found.`);
 }
 
 function idIn({ params: { id = '' } }: Call): number {
@@ -179,7 +179,7 @@ async function getByGuid(call: Call) {
 async function usesOfId(call: Call) {
   const id = idIn(call);
   const uses = (await call.store.current()).byId.get(id);
-  if (uses === undefined) throw refusal('unknownSchema', `Schema ${id} not found.`);
+  if (uses === undefined) throw registryError('unknownSchema', `Schema ${id} not found.`);
   const withDeleted = flag(call, 'deleted');
   return [...uses]
     .filter(({ deleted }) => withDeleted || !deleted)
@@ -260,7 +260,7 @@ async function getByMetadata(call: Call) {
       wanted.every(([key, value]) => metadata.properties?.[key] === value),
   );
   if (found !== undefined) return formatted(call, state, found);
-  throw refusal('unknownSchema', `No version of '${subject}' has these properties.`);
+  throw registryError('unknownSchema', `No version of '${subject}' has these properties.`);
 }
 
 async function listReferrers(call: Call) {
@@ -295,7 +295,7 @@ async function lookUp(call: Call) {
   const versions = versionsOf(state, subject, withDeleted);
   const found = content && (await schemas.lookUp(state, subject, versions, content));
   if (found) return formatted(call, state, found);
-  throw refusal('unknownSchema', `Schema not found in the subject '${subject}'.`);
+  throw registryError('unknownSchema', `Schema not found in the subject '${subject}'.`);
 }
 
 async function check(call: Call) {
@@ -327,7 +327,7 @@ async function getConfig(call: Call) {
   const [scope, state] = [scopeIn(call), await call.store.current()];
   const hasOne = scope === null || state.configs.has(scope) || flag(call, 'defaultToGlobal');
   if (hasOne) return shownConfig(call, state, scope);
-  throw refusal('noConfig', `The subject '${scope}' has no compatibility level of its own.`);
+  throw registryError('noConfig', `The subject '${scope}' has no compatibility level of its own.`);
 }
 
 async function putConfig(call: Call) {
@@ -351,7 +351,7 @@ async function getMode(call: Call) {
   const inherits = scope === null || flag(call, 'defaultToGlobal');
   const mode = inherits ? modeOf(state, scope) : state.modes.get(scope);
   if (mode !== undefined) return { mode };
-  throw refusal('noMode', `The subject '${scope}' has no mode of its own.`);
+  throw registryError('noMode', `The subject '${scope}' has no mode of its own.`);
 }
 
 function putMode(call: Call) {

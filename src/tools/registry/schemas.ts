@@ -11,7 +11,7 @@ import {
 } from '../schemas/formats/format';
 import { type Reference, sourceOf } from '../schemas/references';
 import type { SchemaWorker } from '../schemas/schema-worker';
-import { refusal } from './errors';
+import { registryError } from './errors';
 import {
   comparisonKeyOf,
   matchesVersion,
@@ -148,7 +148,7 @@ export class Schemas {
     checkWritable(state, subject);
     if (isImport !== request.id >= 0) {
       const rule = isImport ? 'is in IMPORT mode, so send an id' : 'takes ids only in IMPORT mode';
-      throw refusal('notPermitted', `The subject '${subject}' ${rule}.`);
+      throw registryError('notPermitted', `The subject '${subject}' ${rule}.`);
     }
     // In Confluent's registry, the new version would inherit these.
     rejectUnsupported(configOf(state, subject), `the config of '${subject}'`);
@@ -165,7 +165,7 @@ export class Schemas {
     const problems = await this.problems(state, subject, content, live);
     if (problems.length === 0) return add(state, subject, content, request);
     const problem = `The schema is incompatible with an earlier schema of the subject '${subject}'`;
-    throw refusal('incompatible', `${problem}, details: [${problems.join(', ')}]`);
+    throw registryError('incompatible', `${problem}, details: [${problems.join(', ')}]`);
   }
 
   /** The last of `versions` that has this text and metadata, or else the last equivalent one. */
@@ -263,20 +263,20 @@ export function add(
   const id = isImport ? request.id : (findIdentical(state, content)?.id ?? state.maxId + 1);
   const owner = state.byId.first(id);
   if (owner !== undefined && !isSame(owner, content, guidOf(content))) {
-    throw refusal('notPermitted', `The id ${id} belongs to another schema.`);
+    throw registryError('notPermitted', `The id ${id} belongs to another schema.`);
   }
   // An import replaces a version, as in Confluent's registry. That must not change other schemas.
   const former = state.find(subject, version);
   if (former !== undefined && former.id !== id && isReferenced(state, former)) {
-    throw refusal('referenced', `Other schemas refer to version ${version} of '${subject}'.`);
+    throw registryError('referenced', `Other schemas refer to version ${version} of '${subject}'.`);
   }
   if (Math.max(id, version) > MAX_NUMBER) {
-    throw refusal('notPermitted', 'The registry has run out of ids or version numbers.');
+    throw registryError('notPermitted', 'The registry has run out of ids or version numbers.');
   }
   checkCapacity(state);
   const { schemaType, references, metadata, schema } = content;
   const result = { subject, version, id, schemaType, references, metadata, schema };
-  // A schema that comes back takes the place of its soft-deleted version.
+  // A schema that is registered again replaces its soft-deleted version.
   const replaced = all.filter(
     (old) => old.deleted && old.id === id && old.version < version && !isReferenced(state, old),
   );

@@ -1,4 +1,4 @@
-/** The records of `_schemas` in Confluent's format, and what follows from them. */
+/** The records of `_schemas` in Confluent's format, and the state that they produce. */
 
 import { createHash } from 'node:crypto';
 import { COMPATIBILITY_LEVELS } from '../../base/compatibility-levels';
@@ -59,13 +59,13 @@ export interface Config {
 /** A subject, or null for the whole registry. */
 export type Scope = string | null;
 
-/** A record to append. Its key is text, because compaction compares the bytes of keys. */
+/** A record to append. Its key is a string, because compaction compares the bytes of keys. */
 export interface Change {
   readonly key: string;
   readonly value: object | null;
 }
 
-/** Removes a version for good. */
+/** Removes a version permanently. */
 export const tombstoneOf = ({ subject, version }: NewVersion): Change => ({
   key: JSON.stringify({ keytype: 'SCHEMA', subject, version, magic: 1 }),
   value: null,

@@ -26,7 +26,7 @@ import {
 import { listGroupsUnsorted } from '../admin/groups';
 import { offsetRanges } from '../admin/partitions';
 import { HttpError } from '../http/types';
-import { refusal } from './errors';
+import { registryError } from './errors';
 import { isTooComplex } from './requests';
 import {
   BadRecordError,
@@ -54,14 +54,14 @@ const MAX_RECORD_BYTES = 4 * 1024 * 1024;
 const MAX_BATCH_BYTES = 32 * 1024 * 1024;
 /** Ten times what librdkafka sends by default. Skipping a million one by one takes seconds. */
 const MAX_BATCH_RECORDS = 100_000;
-/** gzip reaches 1,032. With zstd, 1 MiB of the topic could delay each start by minutes. */
+/** gzip reaches 1,032. With zstd, 1 MiB of the topic could delay each startup by minutes. */
 const MAX_COMPRESSION_RATIO = 1100;
 const SEARCH_STEP_BYTES = 64 * 1024;
 /** The leader and one follower, so that the crash of another follower delays no read. */
 const READ_CONFIRMATIONS = 2;
-/** How long a writer that has lost waits until the batch of the winner is replicated. */
+/** How long the loser of a write race waits for the winner's batch to be replicated. */
 const WINNER_WAIT_MS = 500;
-const PATIENCE_MS = 100;
+const WRITE_TIMEOUT_MS = 100;
 const LOST_ERRORS: readonly number[] = [
   Errors.OUT_OF_ORDER_SEQUENCE_NUMBER,
   Errors.DUPLICATE_SEQUENCE_NUMBER,
@@ -102,10 +102,10 @@ export class Store {
   #replay: Replay;
   #leadership = NO_TOPIC;
   readonly #reads = new Mutex();
-  /** The read that has not started yet. All who ask now can share it. */
+  /** The read that has not started yet. Concurrent callers share it. */
   #nextRead: Promise<void> | undefined;
   readonly #writes = new Mutex();
-  /** The receipt of the batch under way, and whether the replay has accepted that batch. */
+  /** The receipt of the batch in flight, and whether the replay has accepted that batch. */
   #pending = { receipt: '', isWritten: false };
   isClosed = false;
 
@@ -129,10 +129,10 @@ export class Store {
     return this.known;
   }
 
-  /** Like `current` if the leader answers at once. Otherwise it is `known`. Never rejects. */
+  /** Like `current` if the leader responds promptly. Otherwise it is `known`. Never rejects. */
   recent(): Promise<State> {
     return new Promise((resolve) => {
-      const timer = this.platform.clock.setTimer(PATIENCE_MS, () => resolve(this.known));
+      const timer = this.platform.clock.setTimer(WRITE_TIMEOUT_MS, () => resolve(this.known));
       void Promise.allSettled([this.#catchUp()]).then(() => {
         timer.cancel();
         resolve(this.known);
@@ -179,13 +179,13 @@ export class Store {
           deadlineMs = clock.monotonicMs() + this.client.timeoutMs;
         }
       }
-      throw refusal('timedOut', `Other requests kept ${this.topic} busy. Try again.`);
+      throw registryError('timedOut', `Other requests kept ${this.topic} busy. Try again.`);
     });
   }
 
   /**
    * Confluent's registry and Karapace elect their only writer in a group of the protocol `sr`.
-   * They know nothing of our turns, so they could give an id of ours to another schema.
+   * They ignore our compare-and-swap, so they could give an id of ours to another schema.
    */
   async #checkOwner(): Promise<void> {
     const groups = await this.#retry(() => listGroupsUnsorted(this.client));
@@ -194,7 +194,7 @@ export class Store {
     );
     if (owner === undefined) return;
     const problem = `Another schema registry owns ${this.topic} (its group is ${owner.group})`;
-    throw refusal('notPermitted', `${problem}. Send changes to that registry, or stop it.`);
+    throw registryError('notPermitted', `${problem}. Send changes to that registry, or stop it.`);
   }
 
   /** False if the batch was not written, because the log has changed since `turn`. */
@@ -213,11 +213,11 @@ export class Store {
       })),
       { producerId: FIRST_PRODUCER_ID + turn, producerEpoch: 0, baseSequence: 0 },
     );
-    // The replay would skip it, also if the topic takes it.
+    // The replay would skip it, even if the topic accepts it.
     if (records.length > MAX_RECORD_BYTES) throw tooLarge(records, '');
     const isOpen = () => this.known === state && this.#replay.turn === turn;
     if (!isOpen()) return false;
-    // After a failure, the same batch is sent again. Only the log tells whose batch it took.
+    // After a failure, the same batch is sent again. Only the log shows whose batch was appended.
     await this.#retry(async () => {
       const sent = isOpen() && (await orError(() => this.#produce(records)));
       if (sent instanceof ApiError && LOST_ERRORS.includes(sent.code)) {
@@ -229,7 +229,7 @@ export class Store {
     });
     if (pending.isWritten || this.known === state) return pending.isWritten;
     const problem = `${this.topic} was compacted or replaced during the change`;
-    throw refusal('storeFailed', `${problem}, so it may or may not be stored. Try again.`);
+    throw registryError('storeFailed', `${problem}, so it may or may not be stored. Try again.`);
   }
 
   async #produce(records: Buffer): Promise<void> {
@@ -361,7 +361,7 @@ export class Store {
       if (value?.receipt === this.#pending.receipt) this.#pending.isWritten = isIntact;
       return;
     }
-    // Redpanda's writers put the offset that they expect into the key. This one has lost.
+    // Redpanda's writers put the offset that they expect into the key. This writer lost the race.
     if (value !== null && (key.seq ?? record.offset) !== record.offset) return;
     yield* state.replay(key, value, record.timestamp, writer);
   }
@@ -369,13 +369,13 @@ export class Store {
   async #retry<Result>(attempt: () => Promise<Result>): Promise<Result> {
     try {
       return await this.client.retry(() => {
-        if (this.isClosed) throw refusal('storeFailed', 'The schema registry has stopped.');
+        if (this.isClosed) throw registryError('storeFailed', 'The schema registry has stopped.');
         return attempt();
       });
     } catch (error) {
       if (!isRequestError(error)) throw error;
       const message = `The schema registry cannot use the topic ${this.topic}: ${error.message}.`;
-      throw refusal(isTemporary(error) ? 'timedOut' : 'storeFailed', message);
+      throw registryError(isTemporary(error) ? 'timedOut' : 'storeFailed', message);
     }
   }
 }
@@ -393,7 +393,7 @@ function firstBatchOf(changes: readonly Change[]): readonly Change[] {
 
 function tooLarge({ length }: Buffer, otherFix: string) {
   const fix = `Split it with references${otherFix}`;
-  return refusal('tooLarge', `The schema takes ${length} bytes, too many. ${fix}.`);
+  return registryError('tooLarge', `The schema takes ${length} bytes, too many. ${fix}.`);
 }
 
 /**
@@ -402,7 +402,7 @@ function tooLarge({ length }: Buffer, otherFix: string) {
  */
 function* reserveIds(state: State, value: Buffer): Steps {
   for (let at = 0; at < value.length; at += SEARCH_STEP_BYTES) {
-    // The pieces overlap, so that each id is whole in one of them.
+    // The chunks overlap, so that no id is split.
     const text = value.toString('latin1', at, at + SEARCH_STEP_BYTES + 100);
     for (const [, id] of text.matchAll(/"id"\s*:\s*(\d+)\D/g)) {
       if (isNumber(Number(id))) state.maxId = Math.max(state.maxId, Number(id));

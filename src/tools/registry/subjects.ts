@@ -3,8 +3,8 @@
 import { COMPATIBILITY_LEVELS as LEVELS } from '../../base/compatibility-levels';
 import type { Steps } from '../../base/steps';
 import { REGISTRY_MAX_BYTES } from '../../settings/http-port';
-import { refusal, unsupported } from './errors';
-import { type Body, textIn } from './requests';
+import { registryError, unsupported } from './errors';
+import { type Body, stringIn } from './requests';
 import {
   type Change,
   type Config,
@@ -31,14 +31,14 @@ export function modeOf({ modes }: State, scope: Scope): string {
 export function checkWritable(state: State, scope: Scope): void {
   if (!modeOf(state, scope).startsWith('READONLY')) return;
   const what = scope === null ? 'The registry' : `The subject '${scope}'`;
-  throw refusal('notPermitted', `${what} is in read-only mode. Change that with PUT /mode.`);
+  throw registryError('notPermitted', `${what} is in read-only mode. Change that with PUT /mode.`);
 }
 
 export const unknownSubject = (subject: Scope) =>
-  refusal('unknownSubject', `Subject '${subject}' not found.`);
+  registryError('unknownSubject', `Subject '${subject}' not found.`);
 
 export const unknownVersion = (subject: string, number: number) =>
-  refusal('unknownVersion', `Version ${number} not found in the subject '${subject}'.`);
+  registryError('unknownVersion', `Version ${number} not found in the subject '${subject}'.`);
 
 export function versionsOf(state: State, subject: string, withDeleted: boolean): Version[] {
   const versions = state.versions(subject, withDeleted);
@@ -60,7 +60,10 @@ function* checkUnreferenced(state: State, target: Version, isHard: boolean, exce
     if (subject === except || (deleted && !isHard)) continue;
     const problem = `Version ${version} of '${subject}' has a reference to version`;
     const fix = `Delete it ${isHard ? 'permanently ' : ''}first`;
-    throw refusal('referenced', `${problem} ${target.version} of '${target.subject}'. ${fix}.`);
+    throw registryError(
+      'referenced',
+      `${problem} ${target.version} of '${target.subject}'. ${fix}.`,
+    );
   }
 }
 
@@ -69,10 +72,10 @@ export function checkCapacity({ sizeInBytes, maxBytes }: State): void {
   if (sizeInBytes < maxBytes) return;
   const problem = `The registry is full: its schemas take more than ${maxBytes} bytes of memory`;
   const fix = `Delete subjects with permanent=true, or raise ${REGISTRY_MAX_BYTES}`;
-  throw refusal('notPermitted', `${problem}. ${fix}.`);
+  throw registryError('notPermitted', `${problem}. ${fix}.`);
 }
 
-/** They go with the last version. */
+/** A subject's config and mode are removed with its last version. */
 const settingsRemoved = (state: State, subject: Scope): Change[] => [
   ...(state.modes.has(subject) ? [scopeChange('MODE', subject, null)] : []),
   ...(state.configs.has(subject) ? [scopeChange('CONFIG', subject, null)] : []),
@@ -86,16 +89,16 @@ export function* deleteVersion(
 ): Steps<Decision<number>> {
   const found = versionIn(state, subject, number, true);
   const what = `Version ${found.version} of the subject '${subject}'`;
-  if (found.deleted && !isHard) throw refusal('versionIsDeleted', `${what} ${IS_DELETED}`);
+  if (found.deleted && !isHard) throw registryError('versionIsDeleted', `${what} ${IS_DELETED}`);
   checkWritable(state, subject);
   yield* checkUnreferenced(state, found, isHard);
   if (!isHard) return { changes: [versionChange(found, true)], result: found.version };
-  if (!found.deleted) throw refusal('versionIsLive', `${what} ${IS_LIVE}`);
+  if (!found.deleted) throw registryError('versionIsLive', `${what} ${IS_LIVE}`);
   const rest = state.subjects.get(subject)?.length === 1 ? settingsRemoved(state, subject) : [];
   return { changes: [...rest, tombstoneOf(found)], result: found.version };
 }
 
-const IS_DELETED = 'is soft-deleted. Add permanent=true to delete it for good.';
+const IS_DELETED = 'is soft-deleted. Add permanent=true to delete it permanently.';
 const IS_LIVE = 'is not soft-deleted. Delete it without permanent=true first.';
 
 export function* deleteSubject(
@@ -105,12 +108,12 @@ export function* deleteSubject(
 ): Steps<Decision<number[]>> {
   const versions = versionsOf(state, subject, true).filter(({ deleted }) => isHard || !deleted);
   const what = `The subject '${subject}'`;
-  if (versions.length === 0) throw refusal('subjectIsDeleted', `${what} ${IS_DELETED}`);
+  if (versions.length === 0) throw registryError('subjectIsDeleted', `${what} ${IS_DELETED}`);
   checkWritable(state, subject);
   const tombstones: Change[] = [];
   for (const stored of versions) {
     yield* checkUnreferenced(state, stored, isHard, subject);
-    if (isHard && !stored.deleted) throw refusal('subjectIsLive', `${what} ${IS_LIVE}`);
+    if (isHard && !stored.deleted) throw registryError('subjectIsLive', `${what} ${IS_LIVE}`);
     if (isHard) tombstones.push(tombstoneOf(stored));
     yield;
   }
@@ -123,7 +126,7 @@ export function* deleteSubject(
 }
 
 /** Keeps an id readable after `deleteAll`. It has one version, which is soft-deleted. */
-const keeperOf = ({ id }: Version) => ({ subject: `__reset-${id}`, version: 1 });
+const archiveSubjectOf = ({ id }: Version) => ({ subject: `__reset-${id}`, version: 1 });
 
 /**
  * Removes all subjects, configs and modes. After a soft delete, the next test would get other
@@ -139,11 +142,11 @@ export function* deleteAll(state: State): Steps<Decision<void>> {
   for (const versions of state.byId.values()) {
     const [first] = versions;
     if (first === undefined) continue;
-    const keeper = keeperOf(first);
+    const keeper = archiveSubjectOf(first);
     if (!state.subjects.has(keeper.subject)) {
       const references = first.references.map((reference) => {
         const target = state.find(reference.subject, reference.version);
-        return { ...reference, ...(target && keeperOf(target)) };
+        return { ...reference, ...(target && archiveSubjectOf(target)) };
       });
       changes.push(versionChange({ ...first, ...keeper, references }, true));
     }
@@ -158,19 +161,19 @@ export function* deleteAll(state: State): Steps<Decision<void>> {
 
 /** A field that is missing stays as it is, and null removes it. */
 export function updateConfig(state: State, scope: Scope, body: Body) {
-  const level = textIn(body, 'compatibility')?.toUpperCase();
+  const level = stringIn(body, 'compatibility')?.toUpperCase();
   if (level !== undefined && !LEVELS.includes(level)) {
-    throw refusal('invalidLevel', `Invalid compatibility level. Use ${LEVELS.join(', ')}.`);
+    throw registryError('invalidLevel', `Invalid compatibility level. Use ${LEVELS.join(', ')}.`);
   }
-  if ((textIn(body, 'compatibilityPolicy')?.toUpperCase() ?? 'STRICT') !== 'STRICT') {
+  if ((stringIn(body, 'compatibilityPolicy')?.toUpperCase() ?? 'STRICT') !== 'STRICT') {
     throw unsupported('other compatibility policies than STRICT');
   }
-  if (textIn(body, 'validateNewSchemas')?.toLowerCase() === 'false') {
+  if (stringIn(body, 'validateNewSchemas')?.toLowerCase() === 'false') {
     throw unsupported("turning 'validateNewSchemas' off");
   }
   checkWritable(state, scope);
   if (scope !== null && !state.configs.has(scope)) checkCapacity(state);
-  const normalize = textIn(body, 'normalize');
+  const normalize = stringIn(body, 'normalize');
   const config: Config = {
     ...state.configs.get(scope),
     ...('compatibility' in body && { compatibilityLevel: level }),
@@ -181,9 +184,9 @@ export function updateConfig(state: State, scope: Scope, body: Body) {
 }
 
 export function* updateMode(state: State, scope: Scope, body: Body, isForced: boolean) {
-  const mode = textIn(body, 'mode')?.toUpperCase();
+  const mode = stringIn(body, 'mode')?.toUpperCase();
   if (mode !== undefined && !MODES.includes(mode)) {
-    throw refusal('invalidMode', `Invalid mode. Use ${MODES.join(', ')}.`);
+    throw registryError('invalidMode', `Invalid mode. Use ${MODES.join(', ')}.`);
   }
   if (scope !== null && mode !== undefined && !state.modes.has(scope)) checkCapacity(state);
   const changes: Change[] = [];
@@ -191,7 +194,10 @@ export function* updateMode(state: State, scope: Scope, body: Body, isForced: bo
     for (const subject of scope === null ? state.subjects.keys() : [scope]) {
       if (state.find(subject, -1) !== undefined) {
         const fix = 'Delete it, or add force=true';
-        throw refusal('notPermitted', `Cannot import while '${subject}' has versions. ${fix}.`);
+        throw registryError(
+          'notPermitted',
+          `Cannot import while '${subject}' has versions. ${fix}.`,
+        );
       }
       // Soft-deleted versions make room for the imported ones.
       for (const stored of state.versions(subject, true)) {

@@ -8,7 +8,7 @@ import { type ClusterClient, type ClusterMetadata, checked } from '../admin/clus
 import { alterConfigs, describeConfigs } from '../admin/configs';
 import { offsetRanges, partitionsOf } from '../admin/partitions';
 import { createTopics } from '../admin/topics';
-import { refusal } from './errors';
+import { registryError } from './errors';
 
 const COMPACTED = new Map([['cleanup.policy', 'compact']]);
 
@@ -57,11 +57,17 @@ export async function checkTopic(client: ClusterClient, topic: string, log: Logg
   const used = ranges.filter(({ start, end }) => start < end);
   if (used.some(({ partition }) => partition !== 0)) {
     const problem = `The topic ${topic} has records in other partitions than the first`;
-    throw refusal('storeFailed', `${problem}. The registry needs one partition. Delete the topic.`);
+    throw registryError(
+      'storeFailed',
+      `${problem}. The registry needs one partition. Delete the topic.`,
+    );
   }
   if (policy === 'compact') return;
   const problem = `The topic ${topic} has cleanup.policy=${policy}, which would delete schemas`;
-  const notCompacted = refusal('storeFailed', `${problem}. Set cleanup.policy=compact on it.`);
+  const notCompacted = registryError(
+    'storeFailed',
+    `${problem}. Set cleanup.policy=compact on it.`,
+  );
   if (used.length > 0) throw notCompacted;
   await alterConfigs(client, resource, COMPACTED).catch((error: unknown) => {
     const isDenied = error instanceof ApiError && error.code === Errors.TOPIC_AUTHORIZATION_FAILED;
@@ -72,8 +78,8 @@ export async function checkTopic(client: ClusterClient, topic: string, log: Logg
 
 /**
  * A broker that was frozen or cut off can still act as the leader while its successor accepts
- * records. That successor is a replica, so this asks the running replicas until `confirmations` of
- * them, or all, know no newer leader. Without the topic, it asks all brokers. Rejects with a
+ * records. That successor is a replica, so this queries the running replicas until `confirmations`
+ * of them, or all, know no newer leader. Without the topic, it queries all brokers. Rejects with a
  * retriable error if too few confirm.
  */
 export async function findLeader(

@@ -29,7 +29,7 @@ export type Send = (
   body?: string,
 ) => Promise<{ readonly status: number; readonly body: string } | { readonly value: unknown }>;
 
-/** The registry does not do what it is asked, or cannot be reached. */
+/** A request to the registry failed, or the registry is unreachable. */
 export class RegistryFailure extends OperatorError {}
 
 /** A user and a password in `url` are sent with HTTP Basic. Throws an OperatorError. */
@@ -67,7 +67,7 @@ export const withSendTimeout =
       },
     );
 
-/** The registry has refused a request. `code` is its `error_code`, or else the HTTP status. */
+/** The registry rejected a request. `code` is its `error_code`, or else the HTTP status. */
 export class RegistryError extends RegistryFailure {
   override readonly name = 'RegistryError';
 
@@ -87,11 +87,13 @@ export interface Version extends SchemaBody {
   readonly metadata?: object | undefined;
 }
 
-/** The way through a Buffer replaces half characters, for which `encodeURIComponent` throws. */
+/**
+ * The round trip through a Buffer replaces lone surrogates, for which `encodeURIComponent` throws.
+ */
 export const subjectPath = (subject: string): string =>
   `/subjects/${encodeURIComponent(Buffer.from(subject).toString())}`;
 
-/** All methods reject with a RegistryError, or another OperatorError if there is no answer. */
+/** All methods reject with a RegistryError, or another OperatorError if there is no response. */
 export class RegistryClient {
   constructor(private readonly send: Send) {}
 
@@ -114,7 +116,7 @@ export class RegistryClient {
 
   /**
    * `id` is a number or a GUID. Of several subjects with this schema, the registry prefers
-   * `subject`. Older registries do not say the subject and the version.
+   * `subject`. Older registries do not return the subject and the version.
    */
   async schemaOf(id: number | string, subject?: string) {
     const hint = subject === undefined ? '' : `?subject=${encodeURIComponent(subject)}`;

@@ -18,7 +18,7 @@ export interface Frame {
 }
 
 /**
- * Undefined if the key or value names no schema. The opposite proves little, because the number 7
+ * Undefined if the key or value names no schema. A result proves little, because the number 7
  * as a Long also starts with a zero: only a successful decoding does.
  */
 export function framed(

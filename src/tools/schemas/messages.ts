@@ -36,7 +36,7 @@ export async function decodeWithSchemas<Message extends Contents>(
   messages: readonly Message[],
 ): Promise<(Message & { decoded?: DecodedParts })[]> {
   const all: (Message & { decoded?: DecodedParts })[] = [...messages];
-  // Keys come last, because binary ones can use up the codec's patience with unknown ids.
+  // Keys come last, because binary ones can exhaust the codec's limit on unknown ids.
   for (const part of ['value', 'key'] as const) {
     const framing = flatMapping(all.entries(), ([index, message]) => {
       const frame = framed(message[part], message.headers, part);

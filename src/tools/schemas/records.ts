@@ -57,7 +57,7 @@ function typeSharer(): (type: ValueType) => ValueType {
   };
 }
 
-/** It remembers schemas, because only an import can change the meaning of an id. */
+/** Caches schemas, because only an import can change the meaning of an id. */
 export class RecordCodec {
   readonly #work: SchemaWorker;
   readonly #schemas = new Map<Frame['id'], KnownSchema>();

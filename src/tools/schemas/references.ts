@@ -1,4 +1,6 @@
-/** Collects all that a schema refers to. The server reads its state, and a client asks a server. */
+/**
+ * Collects all that a schema refers to. The server reads its state, and a client queries a server.
+ */
 import { SchemaError, type SchemaSource, type SchemaType } from './formats/format';
 
 /** Of one schema, with the references of references. */

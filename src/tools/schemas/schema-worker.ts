@@ -1,4 +1,4 @@
-/** Lets a worker process parse, compare and use schemas. */
+/** Parses, compares and applies schemas in a worker process. */
 import type { Offload, OffloadTask, Requester } from '../../platform/platform';
 import { WorkerCrashError } from '../../platform/worker-lost-error';
 import {

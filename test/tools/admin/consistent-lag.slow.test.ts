@@ -68,7 +68,7 @@ describe.each(['a commit', 'a write with acks=1'])('right after %s', (kind) => {
   });
 });
 
-test('commands and helpers give the same figures for the same cluster', async () => {
+test('commands and helpers report the same lag for the same cluster', async () => {
   const [group, topic] = ['billing', 'orders'];
   await cluster.createTopics([{ topic, partitions: 3 }, 'former']);
   await cluster.produce('former', withValues('a', 'b'), LONG_TIMEOUT);

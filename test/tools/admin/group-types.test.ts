@@ -1,4 +1,4 @@
-/** How the responses about each kind of group become one description. */
+/** How the responses about each type of group become one description. */
 import { nodeClock } from '../../../src/platform/node-clock';
 import { nodeRandom } from '../../../src/platform/node-random';
 import { Errors } from '../../../src/protocol/errors';
@@ -86,7 +86,7 @@ test('a share group has start offsets, and a lag only if the broker knows it', a
   ]);
 });
 
-test('a broker before Kafka 3.0 is asked for one group at a time, and an error stays with its group', async () => {
+test('a broker before Kafka 3.0 gets one request per group, and an error stays with its group', async () => {
   const OffsetFetch = ({ groupId }: { groupId?: string }) => {
     const errorCode = groupId === 'broken' ? Errors.UNSTABLE_OFFSET_COMMIT : Errors.NONE;
     const partitions = [{ partitionIndex: 0, committedOffset: 3n, errorCode }];

@@ -114,7 +114,7 @@ describe('filters', () => {
     ['timestamp > 2026-01-01T10:00', 'a time such as'],
     [`value${'.a'.repeat(33)} exists`, 'at most 32 levels'],
     [`key = ${'a'.repeat(1000)}`, 'at most 1000 characters'],
-  ])('a wrong filter is refused with a remedy (%#)', (text, remedy) => {
+  ])('an invalid filter is rejected with a remedy (%#)', (text, remedy) => {
     expect(() => parseCondition(text)).toThrow(remedy);
   });
 
@@ -205,7 +205,7 @@ describe('formats', () => {
     ['consumer-offsets', '0000', 'no key'],
   ])('%s says why bytes do not fit (%#)', (format, digits, why) => {
     const value = read(format, hex(digits));
-    expect(value?.misfit).toContain(why);
+    expect(value?.decodeError).toContain(why);
     expect(value?.decoded).toBeUndefined();
   });
 
@@ -241,7 +241,7 @@ describe('formats', () => {
       '{"type":"OffsetCommit","group":"g","topic":"t","partition":1}',
       '{"recordVersion":2,"offset":9223372036854775807,"metadata":"","commitTimestamp":5}',
     ]);
-    expect(unknown?.key?.misfit).toBe('the key has the unknown type 32767');
+    expect(unknown?.key?.decodeError).toBe('the key has the unknown type 32767');
   });
 });
 

@@ -106,7 +106,7 @@ test('keys and values with an id in front or in a header are decoded, never on t
     { value: { text: '{"state":"PAID"}', schema: { id: GUID, subject: 't-value', version: 1 } } },
     { key: { encoding: 'bytes' }, value: { text: 'plain' } },
   ]);
-  expect(rows[2]?.key?.misfit).toBeUndefined();
+  expect(rows[2]?.key?.decodeError).toBeUndefined();
   expect(state.offloaded).toBe(1);
 });
 
@@ -117,7 +117,7 @@ test('a filter gets the schema of a part that it reaches only after another one 
   expect(found.undecoded).toBe(0);
 });
 
-test('a search counts the records that it cannot look into, and each of them says why', async () => {
+test('a search counts the records that it cannot check, and each of them says why', async () => {
   const { scan } = setUp();
   const records = [order(1), unknown(9), order(1), order(5), 'paid'].map((value) => ({ value }));
   expect(await scan(records, { search: 'paid' })).toMatchObject({
@@ -128,9 +128,9 @@ test('a search counts the records that it cannot look into, and each of them say
   expect((await scan(records, { search: 'paid', limit: 2 })).undecoded).toBe(1);
   expect((await scan(records, { where: ['offset = 3'] })).undecoded).toBe(0);
   const { rows } = await scan(records);
-  expect(rows[1]?.value?.misfit).toBe('The registry has no schema with the id 9.');
+  expect(rows[1]?.value?.decodeError).toBe('The registry has no schema with the id 9.');
   expect(rows[3]?.value).toMatchObject({
-    misfit: expect.stringContaining('state'),
+    decodeError: expect.stringContaining('state'),
     schema: { id: 7 },
   });
 });
@@ -142,7 +142,7 @@ test('keys that look like thousands of ids cause few requests, and hide no real 
     const real = { key: unknown(8), value: order(1) };
     const { rows } = await scan([...junk, real, real]);
     expect(rows.at(-1)).toMatchObject({ key: { text: '0' }, value: { isDecoded: true } });
-    expect(rows[0]?.key?.misfit).toContain('did not ask');
+    expect(rows[0]?.key?.decodeError).toContain('did not fetch');
   }
   expect(state.paths).toHaveLength(22);
 });
@@ -152,18 +152,18 @@ test('a chosen format overrules the schema', async () => {
   const key = Buffer.from('0000019b00000000', 'hex');
   const { rows } = await scan([{ key, value: 'a' }], { formats: ['t:key=long', 't:value=schema'] });
   expect(rows).toMatchObject([
-    { key: { text: '1765231558656' }, value: { misfit: 'it names no schema' } },
+    { key: { text: '1765231558656' }, value: { decodeError: 'it names no schema' } },
   ]);
   expect(state.paths).toEqual([]);
 });
 
-test('a registry that does not answer is asked once, and again ten seconds later', async () => {
+test('an unresponsive registry is queried once, and again ten seconds later', async () => {
   const { scan, state } = setUp();
   const records = [{ key: unknown(8), value: order(0) }];
   state.isDown = true;
   await scan(records);
   state.isDown = false;
-  expect((await scan(records)).rows[0]?.key?.misfit).toBe('Cannot reach the schema registry.');
+  expect((await scan(records)).rows[0]?.key?.decodeError).toBe('Cannot reach the schema registry.');
   expect(state.paths).toHaveLength(1);
   state.nowMs += 10_000;
   expect((await scan(records)).rows[0]?.key?.text).toBe('0');
@@ -176,7 +176,7 @@ test('records whose decoding exceeds the time limit are listed as bytes', async 
   const { rows } = await setUp().scan([{ value: order(0) }]);
   expect(rows[0]?.value).toMatchObject({
     encoding: 'bytes',
-    misfit: expect.stringContaining('too long'),
+    decodeError: expect.stringContaining('too long'),
   });
 });
 
@@ -185,7 +185,7 @@ test('records whose decoding exceeds the memory limit are listed as bytes', asyn
   state.crashes = true;
   expect((await scan([{ value: order(0) }])).rows[0]?.value).toMatchObject({
     encoding: 'bytes',
-    misfit: expect.stringContaining('too much memory'),
+    decodeError: expect.stringContaining('too much memory'),
   });
 });
 
@@ -207,7 +207,7 @@ test('an export has the fields, and an import of it the same bytes', async () =>
   expect(message).toMatchObject({ key: unknown(9), value: order(1) });
 });
 
-test('a search finds and marks its text where a large value is cut into pieces', async () => {
+test('a search finds and marks its text where a large value is split into chunks', async () => {
   const { scan } = setUp();
   const starts = [32, 64].flatMap((kib) => [-6, -3, 0].map((shift) => 1024 * kib + shift));
   const records = starts.map((start) => ({ value: `${'.'.repeat(start)}Needle.` }));

@@ -121,7 +121,7 @@ describe('the explanation of a share group', () => {
     }
   });
 
-  test('names a topic that does not exist, and a group of another kind', async () => {
+  test('names a topic that does not exist, and a group of another type', async () => {
     await start();
     await worker.borrow('g', 'jbos', 0);
     await expectCause('missing-topic', true, 'if it means jobs');

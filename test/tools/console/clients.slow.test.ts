@@ -20,7 +20,7 @@ async function produce(brokers: readonly string[], clientId: string, acks: numbe
   await producer.disconnect();
 }
 
-test('the clients of all nodes are shown, also from before the first look', async () => {
+test('the clients of all nodes are shown, including those from before the console was opened', async () => {
   const topics = [{ topic: 'orders', partitions: 3, replicationFactor: 3 }];
   await using cluster = await startCluster({ brokers: 3, console: true, topics });
   const list = () => get<Clients>(cluster.consoleUrl, '/clients');

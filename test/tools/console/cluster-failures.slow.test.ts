@@ -58,7 +58,7 @@ test('a broker that freezes is unreachable, then fenced, and runs again when it 
   expect((await look()).partitions?.counts.healthy).toBe(3);
 });
 
-test('it shows the next active controller, and goes on without a quorum', async () => {
+test('it shows the next active controller, and keeps working without a quorum', async () => {
   const { cluster, look } = await start();
   const first = cluster.activeController.nodeId;
   expect((await look()).quorum).toMatchObject({ state: 'active', leaderId: first });
@@ -73,6 +73,6 @@ test('it shows the next active controller, and goes on without a quorum', async 
   cluster.kill(second);
   await cluster.advance(10_000);
   const headless = await look();
-  expect(headless.quorum).toEqual({ state: 'silent' });
+  expect(headless.quorum).toEqual({ state: 'unresponsive' });
   expect(statesOf(headless)).toEqual(['unknown', 'unknown', 'unknown', 'running', 'running']);
 });

@@ -15,7 +15,7 @@ export function send(link: string | undefined, path: string, body?: object): Pro
   return fetch(`${origin}/api${path}`, { headers, ...post });
 }
 
-/** The answer of an endpoint. Rejects with the status and the body if that is not 200. */
+/** The response of an endpoint. Rejects with the status and the body if that is not 200. */
 export async function call<T>(link: string | undefined, path: string, body?: object): Promise<T> {
   const response = await send(link, path, body);
   if (!response.ok) throw new Error(`${response.status} ${await response.text()}`);

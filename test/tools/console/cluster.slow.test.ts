@@ -51,7 +51,7 @@ test('it aborts only the transaction that the user has seen', async () => {
   expect(listed).toMatchObject([{ state: 'Ongoing', partitions: [{ topic: 'orders' }] }]);
   const abort = (startMs = 0) =>
     ask('/cluster/transactions/abort', { transactionalId: 'billing', startMs });
-  await expect(abort(1)).rejects.toThrow('has ended already');
+  await expect(abort(1)).rejects.toThrow('has already ended');
   expect(await ask('/cluster/transactions')).toMatchObject({ listed: [{ isOpen: true }] });
   await abort(listed[0]?.startMs);
   expect(await ask('/cluster/transactions')).toMatchObject({ listed: [{ isOpen: false }] });
@@ -90,7 +90,7 @@ test.each<[string, object]>([
   ['/controls/run', { method: 'kill', args: { node: 9 } }],
   ['/controls/run', { method: 'inject', args: { api: 'Nothing', latency: 1 } }],
   ['/controls/run', { method: 'advanceTime', args: { duration: 1e300 } }],
-])('%s refuses a wrong request (%#)', async (path, body) => {
+])('%s rejects an invalid request (%#)', async (path, body) => {
   expect([400, 404, 409]).toContain((await send(broker.consoleUrl, path, body)).status);
 });
 
@@ -110,7 +110,7 @@ test('the console can kill the only node, and start it again', async () => {
   await control('kill', { node: 1 });
   expect(await ask('/cluster')).toMatchObject({
     nodes: [{ state: 'stopped', replicas: null }],
-    quorum: { state: 'silent' },
+    quorum: { state: 'unresponsive' },
     partitions: null,
   });
   await control('restart', { node: 1 });

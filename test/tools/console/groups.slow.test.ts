@@ -1,4 +1,4 @@
-/** The endpoints of the view Groups, when nodes fail, ACLs forbid, and groups are many. */
+/** The endpoints of the Groups view, when nodes fail, ACLs forbid, and groups are many. */
 import { startBroker, startCluster } from '../../../src';
 import { inspect } from '../../../src/tools/admin/inspect';
 import { partitionsOf } from '../../../src/tools/admin/partitions';
@@ -77,13 +77,13 @@ test('finds the age of the lag in each partition, also behind large batches', as
   );
 });
 
-test('the list marks a group whose problem only the inside shows', async () => {
+test('the list marks a group whose problem only the broker can see', async () => {
   await using broker = await startBroker({ console: true, topics: ['orders'] });
   await broker.produce('orders', records(3));
   const { consumer } = await consume(broker, 'late', 'orders', { fromBeginning: false });
   await eventually(async () => {
     const { get } = callerOf(broker.consoleUrl);
-    // The page asks for this on every view.
+    // The page requests this on every view.
     await get('/groups/problems');
     const { groups } = (await get('/groups', { withProblems: true })).body;
     expect(groups).toMatchObject([{ group: 'late', summary: { problems: ['skipped records'] } }]);
@@ -106,7 +106,7 @@ test('only a client that may describe a group gets its timeline', async () => {
   await expect(asked).rejects.toThrow('GROUP_AUTHORIZATION_FAILED');
 });
 
-test('a group has a history when somebody first looks, and none after reset()', async () => {
+test('a group has a history when it is first viewed, and none after reset()', async () => {
   await using broker = await startBroker({ console: true, topics: ['orders'] });
   using client = new GroupClient(broker);
   const sample = jest.spyOn(LagHistory.prototype, 'sample');

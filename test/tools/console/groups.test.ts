@@ -1,4 +1,4 @@
-/** The endpoints of the view Groups, with one broker. */
+/** The endpoints of the Groups view, with one broker. */
 import { type RunningBroker, startBroker } from '../../../src';
 import { ProgressReader } from '../../../src/tools/admin/group-progress';
 import { inspect } from '../../../src/tools/admin/inspect';
@@ -42,7 +42,7 @@ const committedOf = async (group: string) =>
     .flatMap(({ committed }: { committed: string | null }) => committed ?? [])
     .sort();
 
-test('looking at a broker without groups creates nothing', async () => {
+test('viewing a broker without groups creates nothing', async () => {
   await using empty = await startBroker({ console: true });
   const { get, post } = callerOf(empty.consoleUrl);
   expect((await get('/groups')).body).toMatchObject({ groups: [], total: 0, failures: [] });
@@ -52,7 +52,7 @@ test('looking at a broker without groups creates nothing', async () => {
   expect((await other.client.metadata(null)).topics).toEqual([]);
 });
 
-test('the list has groups of every kind, with their lag and their problems', async () => {
+test('the list has groups of every type, with their lag and their problems', async () => {
   await client.commit('kind-offsets', 'orders', 4, 3);
   await client.join('kind-connect', 'orders', [0], { protocolType: 'connect' });
   await client.join('kind-typo', 'odrers', []);
@@ -203,7 +203,7 @@ describe('a reset', () => {
     [{ to: 'latest', topic: 'missing' }, 404],
     [{ to: 'latest', group: '€'.repeat(1000) }, 404],
     [{ to: 'relative', value: 1, topic: 'orders' }, 409],
-  ])('refuses the wrong arguments number %#', async (query, status) => {
+  ])('rejects invalid arguments (%#)', async (query, status) => {
     await client.commit('wrong', 'orders', 1);
     expect((await api.get('/groups/reset-preview', { group: 'wrong', ...query })).status).toBe(
       status,

@@ -1,4 +1,4 @@
-/** For the tests of the view Messages. */
+/** For the tests of the Messages view. */
 import { Kafka, logLevel } from 'kafkajs';
 import { TopicClient } from '../../../compat-tests/support/topic-client';
 import type { RunningBroker } from '../../../src';

@@ -119,7 +119,7 @@ test('a batch that decompresses to too much is a row that says so, and stops an 
   );
 });
 
-test('a third export at the same time is refused, until another has ended', async () => {
+test('a third export at the same time is rejected, until another has ended', async () => {
   await using broker = await startBroker();
   const platform = nodePlatform();
   const newClient = () => clientOf(platform, [broker.bootstrapServers]);

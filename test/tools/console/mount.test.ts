@@ -106,7 +106,7 @@ test.each([
   [400, '[]'],
   [400, Buffer.from('{"name":"\xff"}', 'latin1')],
   [413, JSON.stringify({ name: 'a'.repeat(30) })],
-])('an action answers %d to %s', async (status, body) => {
+])('an action responds with %d to %s', async (status, body) => {
   const answer = await sendRequest(link, '/api/echo', { method: 'POST', body });
   expect(answer).toMatchObject({ status, body: expect.not.stringContaining('secret') });
 });
@@ -129,7 +129,7 @@ test('a request that loses its worker thread is not reported as a bug', async ()
   expect(await statusOf(link, '/api/lost')).toBe(503);
 });
 
-test('streams are limited, and one whose client leaves makes room', async () => {
+test('streams are limited, and one whose client disconnects makes room', async () => {
   const sockets = await Promise.all(Array.from({ length: 16 }, () => sendRaw(get('/live'))));
   await eventually(() => openStreams === 16);
   expect(await statusOf(link, '/api/live')).toBe(429);
@@ -143,7 +143,7 @@ test('a stream waits for a client that does not read', async () => {
   const socket = await sendRaw(get('/live?flood=true'));
   await eventually(() => openStreams === 1);
   expect(await statusOf(link, '/api/echo')).toBe(200);
-  // The buffers of the operating system hold a few pieces.
+  // The buffers of the operating system hold a few chunks.
   expect(floodPieces).toBeLessThan(64);
   socket.destroy();
 });
@@ -159,7 +159,7 @@ test('clients that never finish their requests lose their connections to new one
   live.destroy();
 });
 
-test('a client that does not take its response loses its connection to a new one', async () => {
+test('a client that does not read its response loses its connection to a new one', async () => {
   await sendRaw(get('/live?flood=true'));
   await eventually(() => openStreams === 1);
   await eventually(async () => {
@@ -190,7 +190,7 @@ test('requests on one connection run one after another, and only a few may wait'
   await socket.whenClosed;
 });
 
-test('a long answer, which is written in turns, is the same JSON as a short one', async () => {
+test('a long response, which is written over several turns, is the same JSON as a short one', async () => {
   const response = await fetch(new URL('/api/list', link), {
     headers: { authorization: 'Bearer t' },
   });

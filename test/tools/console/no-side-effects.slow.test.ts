@@ -1,4 +1,4 @@
-/** Looking changes nothing. These tests call every endpoint that is not an action. */
+/** Reads have no side effects. These tests call every endpoint that is not an action. */
 import { startCluster } from '../../../src';
 import type { KafkaNode } from '../../../src/broker/node';
 import { nodePlatform } from '../../../src/platform/node';
@@ -19,7 +19,7 @@ const queryFor = (name: string) =>
     ...{ node: '2', partition: '0', offset: '0', to: 'earliest', resource: 'subjects' },
   });
 
-/** Returns the paths that have refused their arguments or failed. */
+/** Returns the paths that have rejected their arguments or failed. */
 async function lookAtEverything(link: string | undefined, name: string): Promise<string[]> {
   const refused = [];
   for (const { kind, path } of ENDPOINTS.filter(({ kind }) => kind !== 'action')) {
@@ -51,7 +51,7 @@ async function consoleOf(node: KafkaNode) {
 test.each([
   ['that nobody has used', false],
   ['with records and a transaction', true],
-])('looking at a cluster %s leaves no trace', async (_name, isUsed) => {
+])('viewing a cluster %s leaves no trace', async (_name, isUsed) => {
   await using cluster = await startCluster({ console: true, control: true, topics: ['orders:3'] });
   const nodes = cluster.nodes.map((node) => (node as EmbeddedNode).broker as KafkaNode);
   await using own = await consoleOf(nodes[0] as KafkaNode);

@@ -1,4 +1,4 @@
-/** The endpoints of the view Schemas, with a registry that only notes what it is asked. */
+/** The endpoints of the Schemas view, with a registry that only records its requests. */
 import { buildBatch } from '../../../src/protocol/records/builder';
 import type { ConsoleContext } from '../../../src/tools/console/context';
 import { httpErrorOf } from '../../../src/tools/console/failures';
@@ -46,7 +46,7 @@ test('no argument leads to another path or method of the registry', async () => 
 
 test.each([
   [404, 40401, 404],
-  // The page would take 401 for a refusal of its own token.
+  // The page would take 401 for a rejection of its own token.
   [401, 401, 409],
   [500, 50001, 409],
 ])('status %i of the registry with code %i becomes status %i', async (status, code, expected) => {
@@ -55,7 +55,7 @@ test.each([
   expect(error).toMatchObject({ status: expected, message: expect.stringMatching(/^Why\./) });
 });
 
-test('a list of subjects that would fill the memory is refused', async () => {
+test('a list of subjects that would fill the memory is rejected', async () => {
   const { read } = setUp(200, JSON.stringify(new Array(1100).fill('s'.repeat(4000))));
   await expect(read({ resource: 'subjects' })).rejects.toThrow('too many to show');
 });

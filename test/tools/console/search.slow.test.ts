@@ -64,7 +64,7 @@ test('all topics are one list by time, and a page can start at an offset or a ti
   expect(await offsetsOf({ topic: 'even', from: 'offset:99' })).toEqual([]);
 });
 
-test('a search looks at keys, values and headers, in any case, and knows no patterns', async () => {
+test('a search covers keys, values and headers, ignoring case, and treats patterns literally', async () => {
   const records = [
     { key: 'Ärger', value: '{"user":{"id":9223372036854775807}}' },
     { value: '{"user":{"id":9223372036854775806},"note":"äRGER"}' },

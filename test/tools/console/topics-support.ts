@@ -1,4 +1,4 @@
-/** For the tests of the view Topics. */
+/** For the tests of the Topics view. */
 import type { RunningBroker } from '../../../src';
 import { GroupClient } from './groups-support';
 

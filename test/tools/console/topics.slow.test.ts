@@ -23,7 +23,7 @@ test('many topics arrive in small lines, each topic once', async () => {
   ).toEqual(names.sort());
 });
 
-test('after a node is killed, the figures of its partitions are unknown and the others stay', async () => {
+test('after a node is killed, the statistics of its partitions are unknown and the others stay', async () => {
   await using cluster = await startCluster({ console: true });
   const call = callerOf(cluster.consoleUrl);
   await call.post('/topics/create', { topic: 'single', partitions: 3, replicas: 1 });

@@ -21,7 +21,7 @@ const settingOf = async (topic: string, name: string) =>
     (one: { name: string }) => one.name === name,
   );
 
-test('the list has the figures of each topic', async () => {
+test('the list has the statistics of each topic', async () => {
   const orders = await rowOf('orders');
   expect(orders).toMatchObject({
     partitions: 2,
@@ -35,7 +35,7 @@ test('the list has the figures of each topic', async () => {
   expect(await rowOf('empty')).toMatchObject({ messages: 0, bytes: 0 });
 });
 
-test('the detail has the figures of each partition', async () => {
+test('the detail has the statistics of each partition', async () => {
   const { body } = await call.get('/topics/detail', { topic: 'orders' });
   expect(body.partitions).toMatchObject([
     { partition: 0, leader: 1, replicas: [1], isr: [1], start: 0, end: 2 },
@@ -44,7 +44,7 @@ test('the detail has the figures of each partition', async () => {
   expect(body.summary.bytes).toBe(body.partitions[0].bytes + body.partitions[1].bytes);
 });
 
-test('looking creates no topic', async () => {
+test('viewing creates no topic', async () => {
   for (const path of ['/topics/detail', '/topics/settings']) {
     expect(await call.get(path, { topic: 'missing' })).toMatchObject({ status: 404 });
   }
@@ -102,7 +102,7 @@ test.each<[string, object, number, string?]>([
   ['change-setting', { topic: 'orders', name: 'retention.ms', value: 1 }, 400],
   ['delete', { topic: 'missing' }, 404],
   ['delete', {}, 400],
-])('%s refuses %j with status %d', async (path, body, status, kafkaError = undefined) => {
+])('%s rejects %j with status %d', async (path, body, status, kafkaError = undefined) => {
   const answer = await call.post(`/topics/${path}`, body);
   expect([answer.status, answer.body.kafkaError]).toEqual([status, kafkaError]);
 });

@@ -54,7 +54,7 @@ async function run<Args>(command: AdminCommand<Args>, args: NoInfer<Args>) {
   return JSON.parse(output);
 }
 
-/** A topic with so many records in each partition. */
+/** A topic with this many records in each partition. */
 async function fill(topic: string, ...counts: number[]): Promise<void> {
   await broker.createTopics([{ topic, partitions: counts.length }]);
   await broker.produce(
@@ -63,7 +63,7 @@ async function fill(topic: string, ...counts: number[]): Promise<void> {
   );
 }
 
-/** The group reads the topic of the same name. `offsets` is the figure of the metrics. */
+/** The group reads the topic of the same name. `offsets` is the value in the metrics. */
 async function expectUnread(group: string, unread: object | null, offsets: number | undefined) {
   const metrics = await scrape(broker);
   const readers = await api.lines('/topics/readers', { topic: group });
@@ -144,7 +144,7 @@ describe('unread records', () => {
   });
 });
 
-test('the gaps of compaction are no records', async () => {
+test('the gaps of compaction are not records', async () => {
   const topic = 'compacted';
   const settings = { 'cleanup.policy': 'compact', 'segment.ms': 1, 'min.cleanable.dirty.ratio': 0 };
   await broker.createTopics([{ topic, settings }]);
@@ -252,7 +252,7 @@ describe('emptying a compacted topic', () => {
     expect(await ownSettingsOf(topic)).toEqual(settings);
   });
 
-  test('leaves retention off if it is interrupted, and says how to go back', async () => {
+  test('leaves retention off if it is interrupted, and says how to restore it', async () => {
     await create('interrupted');
     const { client } = groups;
     const toAny = client.toAny.bind(client);
@@ -276,7 +276,7 @@ describe('emptying a compacted topic', () => {
   });
 });
 
-test('the history keeps 15 minutes, has gaps where it knows nothing, and drops deleted groups', async () => {
+test('the history keeps 15 minutes, has gaps where the lag is unknown, and drops deleted groups', async () => {
   let minutes = 0;
   const history = new LagHistory(nodePlatform(), () => minutes * 60_000);
   await fill('sampled', 1);

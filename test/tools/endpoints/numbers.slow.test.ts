@@ -136,7 +136,7 @@ async function bugsIn(base: string, token: string, templates: string[]) {
   return bugs;
 }
 
-test('the control port takes or refuses each number', async () => {
+test('the control port accepts or rejects each number', async () => {
   const [url, token] = [String(broker.controlUrl), String(broker.controlToken)];
   const bugs = await bugsIn(url, token, CONTROLS);
   const direct = Object.entries(METHODS).flatMap(([method, fields]) =>
@@ -157,7 +157,7 @@ test('a number that is out of range does not stand for another one', async () =>
   }
 });
 
-test('the console takes or refuses each number', async () => {
+test('the console accepts or rejects each number', async () => {
   const token = tokenIn(String(broker.consoleUrl));
   expect(await bugsIn(`${broker.httpUrl}/api`, token, CONSOLE)).toEqual([]);
 });

@@ -23,7 +23,7 @@ async function start(options: StartBrokerOptions): Promise<RunningBroker> {
 const readiness = async (url: string | undefined) =>
   JSON.parse((await sendRequest(url, '/readyz')).body);
 
-test('a broker has no HTTP port unless it is asked for', async () => {
+test('a broker has no HTTP port unless it is enabled', async () => {
   expect(await start({})).toMatchObject({ consoleUrl: undefined, httpUrl: undefined });
 });
 
@@ -79,7 +79,7 @@ test('with logins, the console is off and metrics need a token, but health does 
   expect(await statusOf(httpUrl, '/readyz')).toBe(200);
 });
 
-test('with logins, the console works if it is asked for, and the metrics take their token', async () => {
+test('with logins, the console works if it is enabled, and the metrics take their token', async () => {
   const settings = { 'ottla.metrics.token': 'metrics', 'ottla.console.token': 'a+b/c=&#' };
   const { consoleUrl, httpUrl } = await start({ users: ['alice'], console: true, settings });
   expect(tokenIn(String(consoleUrl))).toBe('a+b/c=&#');
@@ -153,7 +153,7 @@ test.each([
   );
 });
 
-test('the console answers under any port, and under the names and proxies that are allowed', async () => {
+test('the console accepts any port, and the host names and proxies that are allowed', async () => {
   const allowed = 'kafka,https://ui.example.com';
   const { consoleUrl } = await start({
     console: true,
@@ -174,7 +174,7 @@ test('the console answers under any port, and under the names and proxies that a
   }
 });
 
-test('a port in use and a wrong token fail the start, with messages that have no token', async () => {
+test('a port in use and a wrong token fail the startup, with messages that have no token', async () => {
   const { port } = await start({ host: '127.0.0.1' });
   const failure = (settings: Record<string, string | number>) =>
     expect(start({ console: true, settings })).rejects;

@@ -44,7 +44,7 @@ const register = async (at: Registry, subject: string, type: string) =>
   (await callRegistry(at, `POST /subjects/${subject}/versions`, { schema: `"${type}"` })).body.id;
 
 describe('startBroker', () => {
-  test('has no registry unless it is asked for, and says what is wrong with the option', async () => {
+  test('has no registry unless it is enabled, and says what is wrong with the option', async () => {
     const broker = await started(startBroker());
     expect([broker.registryUrl, broker.env.SCHEMA_REGISTRY_URL]).toEqual([undefined, undefined]);
     await broker.reset({ deleteSubjects: true });
@@ -107,7 +107,7 @@ describe('startBroker', () => {
   });
 });
 
-test('the registry of a cluster leaves no trace, meets no fault and outlives its node', async () => {
+test('the registry of a cluster leaves no trace, is not hit by faults and outlives its node', async () => {
   const cluster = await started(startCluster({ registry: true }));
   await cluster.inject({ latency: 1, optional: true });
   const ids = [];
@@ -125,7 +125,7 @@ test('the registry of a cluster leaves no trace, meets no fault and outlives its
   for (const node of cluster.nodes) expect(await get(node, '/subjects')).toEqual([]);
 });
 
-test('the registry of a killed node refuses a user whose ACL has gone since', async () => {
+test('the registry of a killed node rejects a user whose ACL was deleted since', async () => {
   const settings = { ...STANDARD_AUTHORIZER, 'super.users': 'User:admin' };
   const users = { admin: 'a', bob: 'b' };
   const cluster = await started(startCluster({ registry: true, users, settings, controllers: 1 }));

@@ -44,7 +44,7 @@ test('only the users of PLAIN get in, and the others are told how to log in', as
   }
 });
 
-test('a wrong password waits for its refusal, and delays no other client', async () => {
+test('a wrong password is rejected after a delay, and delays no other client', async () => {
   const settings = { 'connection.failed.authentication.delay.ms': 3_600_000 };
   const { read } = await start({ users: { alice: 'a' }, settings });
   const wrong = read(basic('alice:b'));
@@ -60,7 +60,7 @@ test.each([
     401,
   ],
   ['no ACL', basic('bob:b'), 403],
-])('a client that has %s is refused before it sends its body', async (_, headers, status) => {
+])('a client that has %s is rejected before it sends its body', async (_, headers, status) => {
   const settings = { ...STANDARD_AUTHORIZER, 'super.users': 'User:alice' };
   const { broker } = await start({ users: { alice: 'a', bob: 'b' }, settings });
   const socket = connect(Number(new URL(String(broker.registryUrl)).port), '127.0.0.1');

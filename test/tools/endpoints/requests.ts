@@ -5,7 +5,7 @@ import { tokenIn } from '../../../src/tools/console/link';
 export interface TestResponse {
   readonly status: number;
   readonly headers: http.IncomingHttpHeaders;
-  /** Of a stream, only the first piece. */
+  /** Of a stream, only the first chunk. */
   readonly body: string;
 }
 

@@ -33,7 +33,7 @@ afterAll(() => broker.stop());
 const isApi = ({ path }: Target) => path.startsWith('/api/');
 const isPage = ({ path }: Target) => /^\/([\w.-]+\.(js|css|svg|txt))?$/.test(path);
 
-/** The routes that answer with another status. */
+/** The routes that respond with another status. */
 async function exceptions(status: number, link: string | undefined, headers = {}, among = routes) {
   const others: string[] = [];
   for (const { method, path } of among) {
@@ -69,11 +69,11 @@ test.each([
   { host: 'evil.example', origin: 'http://evil.example' },
   { host: 'localhost.evil.example' },
   { 'sec-fetch-site': 'same-site', 'sec-fetch-dest': 'script' },
-])('each route refuses %j, even with the token', async (headers) => {
+])('each route rejects %j, even with the token', async (headers) => {
   expect(await exceptions(403, broker.consoleUrl, headers)).toEqual([]);
 });
 
-test('read-only mode refuses all but GET and the check of a schema', async () => {
+test('read-only mode rejects all but GET and the check of a schema', async () => {
   const actions = routes.filter(({ method }) => method !== 'GET');
   expect(await exceptions(403, broker.consoleUrl, {}, actions)).toEqual(['/api/schemas/check']);
 });

@@ -26,7 +26,7 @@ async function send(declared: number, sent = declared, client = `client ${client
 }
 const statusOf = async (declared: number) => (await send(declared)).status;
 
-test('an unfinished body counts with what has arrived, until its client leaves', async () => {
+test('an unfinished body counts with what has arrived, until its client disconnects', async () => {
   await send(16, 0);
   const { req, status } = await send(16, 10);
   expect([await statusOf(7), await statusOf(6), await statusOf(6)]).toEqual([429, 200, 200]);
@@ -34,7 +34,7 @@ test('an unfinished body counts with what has arrived, until its client leaves',
   expect([await status, await statusOf(16)]).toEqual([400, 200]);
 });
 
-test('a body is refused as soon as its rest no longer fits, and frees its memory', async () => {
+test('a body is rejected as soon as its rest no longer fits, and frees its memory', async () => {
   const first = await send(10, 1);
   const second = await send(10, 9);
   first.req.write('a');
@@ -43,7 +43,7 @@ test('a body is refused as soon as its rest no longer fits, and frees its memory
   expect(await second.status).toBe(200);
 });
 
-test('a stalled body is refused only if another one needs its memory', async () => {
+test('a stalled body is rejected only if another one needs its memory', async () => {
   const [first, second] = [await send(8, 7), await send(8, 7)];
   nowMs = 60_000;
   expect([await statusOf(3), await first.status]).toEqual([200, 408]);

@@ -114,7 +114,7 @@ test.each([
   expect(most).toBeLessThan(3000);
 });
 
-test('requests that have waited for the same result are answered over several turns', async () => {
+test('requests that have waited for the same result get their responses over several turns', async () => {
   const clients = await open(50);
   for (const client of clients) client.write(head('GET /shared', 'Connection: close\r\n'));
   while (started < clients.length) await nextTurn();
@@ -163,7 +163,7 @@ test('the oldest of 601 idle connections is closed', async () => {
   expect(await Promise.all(closed)).toEqual(['']);
 });
 
-test('500 clients that connect at once get their answers, and learn not to stay idle', async () => {
+test('500 clients that connect at once get their responses, and learn not to stay idle', async () => {
   const clients = await openSilent(500);
   for (const { socket } of clients) socket.end(head('GET /small'));
   const answers = await Promise.all(clients.map(({ answer }) => answer));
@@ -233,7 +233,7 @@ test('large bodies count until their routes end, and leave memory for small ones
   expect(await responseTo(large)).toContain('200 OK');
 });
 
-test('a client that is refused can finish its body, so it does not lose the response', async () => {
+test('a client that is rejected can finish its body, so it does not lose the response', async () => {
   const socket = connect({ port: server.port, host: '127.0.0.1', allowHalfOpen: true });
   sockets.push(socket.on('error', () => undefined));
   socket.write(put('/missing', LARGE.length));
@@ -241,7 +241,7 @@ test('a client that is refused can finish its body, so it does not lose the resp
   expect(await new Promise((resolve) => socket.write(LARGE, resolve))).toBeFalsy();
 });
 
-test('with many connections, the server responds to a refused request but reads no body', async () => {
+test('with many connections, the server responds to a rejected request but reads no body', async () => {
   await openSilent(200);
   const { mock } = jest.spyOn(IncomingMessage.prototype, 'push');
   const socket = connect({ port: server.port, host: '127.0.0.1', allowHalfOpen: true });
@@ -267,7 +267,7 @@ test.each([
   ['no Host', 'GET /small HTTP/1.1\r\n\r\n', ['400']],
   ['something else than HTTP', 'hello\r\n\r\n', ['400']],
   ['three requests', head('GET /small').repeat(3), ['200', '200', '200']],
-])('a client that sends %s and then ends its side gets its answer', async (_, text, statuses) => {
+])('a client that sends %s and then half-closes gets its response', async (_, text, statuses) => {
   const [client] = (await open(1)) as [Socket];
   expect((await rest(client.end(text))).match(/(?<=HTTP\/1.1 )\d+/g)).toEqual(statuses);
 });

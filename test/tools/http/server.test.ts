@@ -94,7 +94,7 @@ test.each([
   'PUT /api/topics/a HTTP/1.1\r\nhost: localhost\r\nauthorization: Bearer secret\r\ncontent-length: 4\r\n\r\n1',
   'GET * HTTP/1.1\r\nhost: localhost\r\n\r\n',
   '\0\0\0\u0010not http',
-])('the server goes on after %j, and does not count it as a bug', async (bytes) => {
+])('the server keeps running after %j, and does not count it as a bug', async (bytes) => {
   lines.length = 0;
   const socket = connect(server.port, '127.0.0.1').end(bytes).resume();
   await new Promise((resolve) => socket.on('error', resolve).on('close', resolve));

@@ -53,7 +53,7 @@ test('a response that reaches its limit says so, and keeps the series without la
   expect(valuesOf(series, 'ottla_scrape_truncated')).toEqual([1]);
 });
 
-test('a recent value forgets what happened more than a minute ago', () => {
+test('a recent average ignores what happened more than a minute ago', () => {
   let nowMs = 0;
   const recent = new RecentTotals<'records'>({ monotonicMs: () => nowMs } as Clock, 0);
   const periods = [15, 30, 45, 60, 75].map((second) => {

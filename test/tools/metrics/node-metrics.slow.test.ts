@@ -134,7 +134,7 @@ test('a setting removes the series of partitions and keeps the sums', async () =
   expect(valuesOf(series, 'kafka_consumergroup_lag_sum')).toEqual([1]);
 });
 
-test('the query for the ages of records refuses wrong positions and knows no others', async () => {
+test('the query for the ages of records rejects invalid positions, and has no age for unknown ones', async () => {
   await admin.metadata([]);
   const ask = (positions: unknown) =>
     inspect(admin, 1, { kind: 'recordAges', positions: positions as [] });

@@ -1,4 +1,4 @@
-/** The REST API answers as Confluent Schema Registry 8.3.1 does. */
+/** The REST API responds as Confluent Schema Registry 8.3.1 does. */
 
 import { type RunningBroker, startBroker } from '../../../src';
 import { RegistryClient } from '../../../src/tools/schemas/client';
@@ -163,7 +163,7 @@ describe('schemas and versions', () => {
     expect(await ask('GET /v1/metadata/deployment')).toEqual({ attributes: [] });
   });
 
-  test('what ottla cannot do is refused by name, unless it is empty', async () => {
+  test('what ottla cannot do is rejected by name, unless it is empty', async () => {
     const rules = { domainRules: [{ name: 'encrypt', type: 'ENCRYPT' }] };
     const path = '/subjects/s/versions';
     expect(await messageOf(path, { ...A, ruleSet: rules })).toMatch(/not support rules and encr/);
@@ -180,7 +180,7 @@ describe('schemas and versions', () => {
 });
 
 describe('compatibility', () => {
-  test('a refusal names the field, the reason and the version', async () => {
+  test('a rejection names the field, the reason and the version', async () => {
     await register('s', A);
     expect(await register('s', AC)).toBe(40901);
     expect(await messageOf('/subjects/s/versions', AC)).toMatch(
@@ -339,7 +339,7 @@ describe('deletes', () => {
     expect(await ask('GET /config/s')).toBe(40408);
   });
 
-  test('the config of a subject goes with the hard delete of its last version', async () => {
+  test('the config of a subject is removed by the hard delete of its last version', async () => {
     await register('s', A);
     await ask('PUT /config/s', { compatibility: 'FULL' });
     await ask('DELETE /subjects/s/versions/1');
@@ -384,7 +384,7 @@ describe('deletes', () => {
 });
 
 describe('modes', () => {
-  test('READONLY refuses changes, but finds a schema that exists', async () => {
+  test('READONLY rejects changes, but finds a schema that exists', async () => {
     await register('s', A);
     expect(await ask('PUT /mode', { mode: 'readonly' })).toEqual({ mode: 'READONLY' });
     expect(await register('s', A)).toMatchObject({ id: 1 });
@@ -405,7 +405,7 @@ describe('modes', () => {
     expect(await register('s', A)).toBe(42205);
   });
 
-  test('after the import of the highest id, a new schema is refused', async () => {
+  test('after the import of the highest id, a new schema is rejected', async () => {
     await ask('PUT /mode/s', { mode: 'IMPORT' });
     await register('s', { ...A, id: 2 ** 31 - 1 });
     expect(await register('t', AB)).toBe(42205);

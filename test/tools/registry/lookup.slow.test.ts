@@ -154,7 +154,7 @@ describe('metadata', () => {
   const OWNED = properties({ owner: 'shop' });
   const numbered = (version: string) => properties({ 'confluent:version': version });
 
-  test('is sorted, is part of the GUID, and is in all answers, also after a restart', async () => {
+  test('is sorted, is part of the GUID, and is in all responses, also after a restart', async () => {
     const sent = {
       tags: { b: ['Y', 'X', 'Y'], a: [] },
       properties: { z: true, 10: 1, 9: '', ['__proto__']: 'p' },
@@ -249,7 +249,7 @@ describe('metadata', () => {
     ['has a number that would lose digits', { properties: { a: 2 ** 63 } }],
     ['has a tag without an array', { tags: { a: 'PII' } }],
     ['has too many strings', { sensitive: Array.from({ length: 5001 }, (_, at) => `${at}`) }],
-  ])('is refused if it %s', async (_, metadata) => {
+  ])('is rejected if it %s', async (_, metadata) => {
     expect(await register({ ...A, metadata })).toBe(400);
   });
 });

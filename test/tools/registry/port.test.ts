@@ -37,7 +37,7 @@ function request(line: string, headers = {}, body?: string | Buffer) {
 const codeOf = async (...args: Parameters<typeof request>) =>
   (await request(...args)).json.error_code ?? 200;
 
-test('takes the media types of all clients, and answers in one that the client accepts', async () => {
+test('accepts the media types of all clients, and responds in one that the client accepts', async () => {
   for (const type of [V1, 'Application/JSON; charset=utf-8', 'application/octet-stream']) {
     expect(await request('POST /', { 'content-type': type }, BODY)).toMatchObject({
       headers: { 'content-type': V1 },
@@ -71,7 +71,7 @@ test('each error has the body of Confluent', async () => {
   expect(await codeOf('POST /subjects/s/versions', {}, ' '.repeat(3_000_000))).toBe(413);
 });
 
-test('refuses web pages, also under a name that points to loopback', async () => {
+test('rejects web pages, also under a name that points to loopback', async () => {
   expect(await codeOf('GET /', { origin: registry.url })).toBe(403);
   expect(await codeOf('GET /', { 'sec-fetch-site': 'cross-site' })).toBe(403);
   for (const host of ['example.com:8081', 'localhost.example.com', 'example.com.', '1.1.com']) {
@@ -82,7 +82,7 @@ test('refuses web pages, also under a name that points to loopback', async () =>
   }
 });
 
-test('asks for write access for each change, and only for a change', async () => {
+test('requires write access for each change, and only for a change', async () => {
   const reader = { authorization: 'read' };
   expect(await codeOf('POST /subjects/none', reader, '{')).toBe(400);
   expect(await codeOf('POST /compatibility/subjects/s/versions', reader, '{')).toBe(400);

@@ -14,7 +14,7 @@ test.each([
   ['a string', LONG],
   ['a schema', { id: 1, schema: LONG }],
   ['a name in a list', [{ metadata: { [LONG]: 1 } }, 2]],
-])('%s is sent in small pieces, with every character', async (_, result) => {
+])('%s is sent in small chunks, with every character', async (_, result) => {
   const pieces: Buffer[] = [];
   const body = responseOf(nodeClock(), result) as AsyncIterable<string>;
   for await (const piece of body) pieces.push(Buffer.from(piece));

@@ -96,7 +96,7 @@ describe('the topic', () => {
     expect(configs.find(({ name }) => name === 'cleanup.policy')?.value).toBe('compact');
   });
 
-  test('is refused if it has records and no compaction, until that is changed', async () => {
+  test('is rejected if it has records and no compaction, until that is changed', async () => {
     await create(1, new Map());
     await append(schemaEntry('a', 1));
     expect((await first.send('GET', '/subjects')).body).toMatch(/50001.*cleanup.policy=compact/);
@@ -104,7 +104,7 @@ describe('the topic', () => {
     expect(await first.ask('POST /subjects/s/versions', A)).toMatchObject({ id: 2 });
   });
 
-  test('is refused if another partition than the first has records', async () => {
+  test('is rejected if another partition than the first has records', async () => {
     await create(2);
     await broker.produce(topic, [{ key: '{}', value: '{}', partition: 1 }]);
     expect((await first.send('GET', '/subjects')).body).toMatch(/50001.*needs one partition/);
@@ -226,7 +226,7 @@ describe('the replay', () => {
   test.each([
     ['is too large', () => `{"schema":"\\"id\\":99,${' '.repeat(4 * MIB)}","id": 41}`],
     ['has too many values', () => `{"id":41,"schema":"","metadata":[${Array(20_000).fill(0)}]}`],
-    ['has its id between two pieces', () => `${'{'.padEnd(64 * 1024 - 6)}"id":41,`],
+    ['has its id between two chunks', () => `${'{'.padEnd(64 * 1024 - 6)}"id":41,`],
   ])('skips a record that %s, and does not give out its id', async (_, value) => {
     await create();
     await appendCompressed([schemaEntry('skipped', 41)[0], value()]);
@@ -258,7 +258,7 @@ describe('the replay', () => {
     expect(first.lines).toMatchObject([{ reason: expect.stringContaining('100000 records') }]);
   });
 
-  test('never meets a record of its own that is too large', async () => {
+  test('never writes a record that is too large to replay', async () => {
     await create(1, LARGE);
     jest
       .spyOn(first.platform.offload, 'run')
@@ -267,7 +267,7 @@ describe('the replay', () => {
     expect(await broker.messages(topic)).toEqual([]);
   });
 
-  test('limits chains of references, and ends in a circle of them', async () => {
+  test('limits chains of references, and terminates on a cycle', async () => {
     await create();
     const to = (id: number) => ({ references: [{ name: `R${id}`, subject: `${id}`, version: 1 }] });
     const chain = Array.from({ length: 102 }, (_, id) => schemaEntry(`${id}`, id, to(id + 1)));
@@ -313,7 +313,7 @@ describe('the limit on memory', () => {
     }
   });
 
-  test('refuses new schemas, configs and modes, until a subject is deleted permanently', async () => {
+  test('rejects new schemas, configs and modes, until a subject is deleted permanently', async () => {
     for (const name of 'abcd') await first.ask(`POST /subjects/${name}/versions`, large(name));
     const { body } = await first.send('POST', '/subjects/s/versions', JSON.stringify(A));
     expect(body).toMatch(/42205.*is full.*ottla.registry.max.bytes/);
@@ -330,7 +330,7 @@ describe('several registries', () => {
   test.each([
     ['', []],
     [', also after a record of another product', [[{ keytype: 'NOOP', magic: 0 }, null]]],
-  ] as [string, Entry[]][])('the slower one decides again%s', async (_, between) => {
+  ] as [string, Entry[]][])('the slower one retries%s', async (_, between) => {
     await create();
     onProduce(first, async (send) => {
       if (between.length > 0) await append(...between);
@@ -460,7 +460,7 @@ describe('a registration whose check is slow', () => {
   });
 });
 
-test('schema work names its client, and learns when the client has left', async () => {
+test('a schema job names its client, and learns when the client has disconnected', async () => {
   const asked = deferred<Requester | undefined>();
   jest.spyOn(first.platform.offload, 'run').mockImplementation(async (_task, _input, requester) => {
     asked.resolve(requester);

@@ -29,12 +29,12 @@ const codecOf = (schema: unknown, threads = offload) => {
   return new RecordCodec(new RegistryClient(async () => ({ status: 200, body })), threads);
 };
 
-test('work that fills the stack refuses the schema', () => {
+test('a job that overflows the stack rejects the schema', () => {
   const endless = (): number => endless() + 1;
   expect(() => withinTime(endless)).toThrow('The schema is too complex');
 });
 
-test('a worker without memory refuses the schema, and ends the decoding', async () => {
+test('a worker without memory rejects the schema, and ends the decoding', async () => {
   const run = jest.fn(() => Promise.reject(new WorkerCrashError('full')));
   const frames = [1, 2].map((id) => ({ id, payload: Buffer.of(0) }));
   const refused = { problem: expect.stringContaining('too much memory') };
@@ -42,7 +42,7 @@ test('a worker without memory refuses the schema, and ends the decoding', async 
   expect(run).toHaveBeenCalledTimes(1);
 });
 
-test('a schema with too many references is refused', async () => {
+test('a schema with too many references is rejected', async () => {
   const references = times(MAX_REFERENCES + 1, (at) => ({
     name: `${at}`,
     subject: 's',

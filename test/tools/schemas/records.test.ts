@@ -88,7 +88,7 @@ describe('decoding', () => {
     expect(paths.filter((path) => !path.endsWith('3'))).toHaveLength(2);
   });
 
-  test('follows references of references, and ends if they form a circle', async () => {
+  test('follows references of references, and ends if they form a cycle', async () => {
     const to = (name: string) => ({ name, subject: `a/${name}`, version: 1 });
     const { codec } = registryWith({
       '/schemas/ids/1': { schema: record('A', { b: 'B', c: 'C' }), references: [to('B'), to('C')] },
@@ -118,14 +118,14 @@ describe('decoding', () => {
     expect(paths).toHaveLength(3);
   });
 
-  test('asks for a limited number of unknown ids, and does not call the rest unknown', async () => {
+  test('fetches a limited number of unknown ids, and does not call the rest unknown', async () => {
     const { codec, paths } = registryWith({});
     const results = await codec.decode(Array.from({ length: 500 }, (_, index) => frame(index + 1)));
     expect(paths.length).toBeLessThan(200);
     expect(results.at(-1)).toEqual({ problem: expect.stringContaining('gave up') });
   });
 
-  test('asks an unreachable registry only once, and says so for each record', async () => {
+  test('queries an unreachable registry only once, and says so for each record', async () => {
     const problem = 'Cannot reach it.';
     const { codec, paths } = registryWith({ '/schemas/ids/1': new OperatorError(problem) });
     expect(await codec.decode([frame(1), frame(2)])).toMatchObject([{ problem }, { problem }]);
@@ -180,7 +180,7 @@ describe('a registry over HTTP', () => {
   });
 
   test.each(['http://u:p@ss/w@r', 'http://u:1/w@r', 'http://u:1#w@r', 'http://u:1?w@r'])(
-    'is refused as %s, because a part of the password would be taken for the host',
+    'is rejected as %s, because a part of the password would be taken for the host',
     (url) => {
       expect(() => httpSend({ download: jest.fn() }, url)).toThrow('Escape');
     },

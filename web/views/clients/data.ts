@@ -1,4 +1,4 @@
-/** What the endpoints of this view answer, and how its live lists hold still. */
+/** The response types of this view, and a hook that pauses its live lists. */
 import { useRef, useState } from 'preact/hooks';
 import type { clientList, clientRequests } from '../../../src/tools/console/clients';
 import type { ResponseOf } from '../../lib/api';
@@ -12,8 +12,8 @@ export type Connection = ClientRequests['connections'][number];
 export type Request = ClientRequests['requests'][number];
 
 /**
- * While the user holds a list, its rows change, but none comes, goes or moves. `filter` names what
- * the user has chosen to see: if it changes, so do the rows.
+ * While the user holds a list, its rows change, but none is added, removed or moved. `filter` names
+ * what the user has chosen to see: if it changes, so do the rows.
  */
 export function useStableRows<Row>(rows: readonly Row[], keyOf: (row: Row) => string, filter = '') {
   const [isHeld, onHold] = useState(false);

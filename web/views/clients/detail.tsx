@@ -75,7 +75,7 @@ export function ClientPane({ clientId, list }: { clientId: string; list: ClientL
           if (connections.length === 0) {
             return (
               <Empty title="No connection has this client id">
-                <p>The brokers remember only the connections that were closed last.</p>
+                <p>The brokers keep only the most recently closed connections.</p>
               </Empty>
             );
           }
@@ -88,7 +88,7 @@ export function ClientPane({ clientId, list }: { clientId: string; list: ClientL
 }
 
 const ProblemSummary = ({ client }: { client: Client | undefined }) => (
-  <Badge tone="danger">{client?.errors ? formatNumber(client.errors) : 'turned away'}</Badge>
+  <Badge tone="danger">{client?.errors ? formatNumber(client.errors) : 'rejected'}</Badge>
 );
 
 const Names = ({ names, why }: { names: readonly string[]; why: string }) =>
@@ -243,7 +243,7 @@ function Requests(props: Pick<ClientRequests, 'requests' | 'connections'>) {
         onHold={onHold}
         selected={param('request')}
         onOpen={(one) => setParams({ request: requestKey(one) }, { replace: true })}
-        empty="No request is kept. One that still waits appears when it has its response."
+        empty="No requests were logged. A pending request appears once it has a response."
       />
       {opened && <RequestFacts request={opened} connections={props.connections} />}
     </div>
@@ -294,7 +294,7 @@ function Errors(
   props: Pick<ClientRequests, 'requests'> & Pick<ClientList, 'denials' | 'refusals'>,
 ) {
   const { denials, refusals } = props;
-  // Clients try again on other connections.
+  // Clients retry on other connections.
   const kinds = new Map<string, Request>();
   for (const one of props.requests.filter(({ isFailure }) => isFailure)) {
     const key = JSON.stringify([one.error, one.api, one.group, one.topics[0]]);
@@ -302,7 +302,7 @@ function Errors(
     kinds.set(key, { ...latest, count: latest.count + one.count });
   }
   if (kinds.size + denials.length + refusals.length === 0) {
-    return <p class="muted">No request of this client has failed lately.</p>;
+    return <p class="muted">No request of this client has failed recently.</p>;
   }
   // An error that repeats must keep its place.
   const cards = [...kinds]
@@ -347,7 +347,7 @@ const CONNECTION_COLUMNS: Column<Connection>[] = [
       if (closeReason === null) return <span class="muted">closed</span>;
       return (
         <Badge tone="danger" title={visible(closeReason)}>
-          cut off
+          disconnected
         </Badge>
       );
     },

@@ -1,4 +1,4 @@
-/** Shows who was turned away, and what to do about it. */
+/** Shows who was rejected, and what to do about it. */
 import type { ComponentChildren } from 'preact';
 import { formatNumber, visible } from '../../lib/format';
 import {
@@ -158,7 +158,7 @@ const TITLES = {
 const refusalKey = (one: Refusal): string =>
   JSON.stringify([one.kind, one.listener, one.host, one.clientId, one.user, one.reason, one.fix]);
 
-/** The broker's texts are made for log lines. A setting at their start stays as it is. */
+/** The broker's messages are written for logs. A setting at their start stays as it is. */
 const sentence = (text: string): string =>
   `${visible(text.replace(/^[a-z](?=[a-z]* )/, (letter) => letter.toUpperCase()))}.`;
 
@@ -174,7 +174,7 @@ export const MissingNodes = ({ failures }: Pick<ClientList, 'failures'>) => (
 
 export const Refusals = ({ refusals }: { refusals: readonly Refusal[] }) => (
   <Cards
-    label="Refused connections"
+    label="Rejected connections"
     items={refusals}
     keyOf={refusalKey}
     card={(one) => (

@@ -1,4 +1,4 @@
-/** The view Clients: who is connected, what they send, and who was turned away. */
+/** The Clients view: who is connected, what they send, and who was rejected. */
 import { formatNumber, plural } from '../../lib/format';
 import { useRead } from '../../lib/hooks';
 import { info } from '../../lib/info';
@@ -168,7 +168,7 @@ export default function Clients() {
           clients: 'Clients',
           denied: titled('Denied', lists.denied.filter((one) => !one.isAllowedNow).length),
           logins: titled('Failed logins', lists.logins.length),
-          closed: titled('Cut off', lists.closed.length),
+          closed: titled('Disconnected', lists.closed.length),
         }}
         onChange={(next) => setParams({ tab: next === 'clients' ? null : next })}
       />
@@ -213,15 +213,15 @@ function listsOf(list: ClientList | undefined, search: string, isOnlyErrors: boo
   const matches = (...texts: (string | null)[]) =>
     texts.some((text) => text?.toLowerCase().includes(wanted));
   const { clients = [], denials = [], refusals = [] } = list ?? {};
-  const refused = refusals.filter((one) => matches(one.clientId, one.host, one.user, one.reason));
+  const rejected = refusals.filter((one) => matches(one.clientId, one.host, one.user, one.reason));
   return {
     clients: clients
       .filter((one) => matches(one.clientId, ...one.software, ...one.principals, ...one.hosts))
       .filter(({ errors }) => !isOnlyErrors || errors > 0)
       .sort((one, other) => Number(isNode(one)) - Number(isNode(other))),
     denied: denials.filter((one) => matches(one.clientId, one.host, one.principal, one.name)),
-    logins: refused.filter(({ kind }) => kind !== 'closed'),
-    closed: refused.filter(({ kind }) => kind === 'closed'),
+    logins: rejected.filter(({ kind }) => kind !== 'closed'),
+    closed: rejected.filter(({ kind }) => kind === 'closed'),
   };
 }
 
@@ -248,8 +248,8 @@ const NOTHING = {
   denied: ['Nothing was denied', 'If an ACL is missing, the command that adds it appears here.'],
   logins: ['No failed logins', 'Failed logins and TLS handshakes appear here, with the reason.'],
   closed: [
-    'Nobody was cut off',
-    'If a broker closes a connection over a problem, it appears here.',
+    'No client was disconnected',
+    'If a broker closes a connection because of an error, it appears here.',
   ],
 } as const;
 

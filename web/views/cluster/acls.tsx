@@ -44,16 +44,16 @@ const OPTIONS: Record<Acl['resourceType'], string> = {
 };
 
 /** Turns `describeConfigs` into `describe configs`. */
-const inWords = (name: string) => name.replace(/[A-Z]/g, (letter) => ` ${letter.toLowerCase()}`);
+const spaced = (name: string) => name.replace(/[A-Z]/g, (letter) => ` ${letter.toLowerCase()}`);
 const optionsOf = <T extends string>(names: readonly T[]) =>
-  Object.fromEntries(names.map((name) => [name, inWords(name)])) as Record<T, string>;
+  Object.fromEntries(names.map((name) => [name, spaced(name)])) as Record<T, string>;
 const keyOf = (acl: Acl) => JSON.stringify(Object.values(acl));
 
 function sentenceOf({ permission, principal, host, operation, ...on }: Acl): string {
-  const type = inWords(on.resourceType);
+  const type = spaced(on.resourceType);
   const named = on.name === '*' ? `every ${type}` : `the ${type} ${on.name}`;
   const some = on.patternType === 'prefixed' ? `every ${type} that starts with ${on.name}` : named;
-  const what = operation === 'all' ? 'all operations' : `the operation ${inWords(operation)}`;
+  const what = operation === 'all' ? 'all operations' : `the operation ${spaced(operation)}`;
   const verb = permission === 'allow' ? 'Allows' : 'Denies';
   const resource = on.resourceType === 'cluster' ? 'the cluster' : some;
   const from = host === '*' ? 'any host' : host;
@@ -76,7 +76,7 @@ function Resource({ resourceType, name, patternType }: Acl) {
   if (isOne && resourceType === 'group') shown = <GroupLink group={name} />;
   return (
     <span class="cell">
-      <span class="muted">{inWords(resourceType)}</span>
+      <span class="muted">{spaced(resourceType)}</span>
       {shown}
       {patternType === 'prefixed' && <Badge>prefix</Badge>}
     </span>
@@ -91,7 +91,7 @@ const COLUMNS: Column<Acl>[] = [
     cell: ({ permission, operation }) => (
       <span class="cell">
         <Badge tone={permission === 'deny' ? 'warning' : 'neutral'}>{permission}</Badge>
-        {inWords(operation)}
+        {spaced(operation)}
       </span>
     ),
   },
@@ -146,7 +146,7 @@ export function Acls() {
 function AclDetail(acl: Acl) {
   const remove = async () => {
     const { deleted } = await post<{ deleted: number }>('/cluster/acls/delete', acl);
-    announce(deleted === 0 ? 'The ACL was gone already.' : 'Deleted the ACL.');
+    announce(deleted === 0 ? 'The ACL was already deleted.' : 'Deleted the ACL.');
     open();
   };
   const effect =

@@ -7,7 +7,7 @@ import { activeControllerOf, rolesOf, STATES } from './nodes';
 /** The room for one node with its labels, in the units of the diagram. */
 const CELL = 150;
 const RING = 36;
-/** More nodes stand in rows, and have no lines: nobody could follow them. */
+/** More nodes are laid out in rows, without lines, which would be unreadable. */
 const MAX_IN_CIRCLE = 8;
 const KINDS = { leading: 'Leader', following: 'In sync', outOfSync: 'Out of sync' } as const;
 
@@ -74,9 +74,9 @@ export function Diagram({
         ))}
       </svg>
       <figcaption>
-        {Object.entries(KINDS).map(([kind, word]) => (
+        {Object.entries(KINDS).map(([kind, label]) => (
           <span key={kind}>
-            <i class={`diagram-key ${kind}`} /> {word}
+            <i class={`diagram-key ${kind}`} /> {label}
           </span>
         ))}
       </figcaption>
@@ -86,12 +86,12 @@ export function Diagram({
 
 function Node(props: Place & { overview: ClusterOverview; selected: string | undefined }) {
   const { node, x, y, overview } = props;
-  const { word, tone } = STATES[node.state];
+  const { label, tone } = STATES[node.state];
   const isActive = node.id === activeControllerOf(overview);
   const role = isActive ? 'Active controller' : node.isVoter ? 'Controller' : undefined;
   const leads = node.replicas && `leads ${formatNumber(node.replicas.leading)}`;
   const work = node.isBroker ? (leads ?? '') : 'no partitions';
-  const caption = node.state === 'running' ? work : word;
+  const caption = node.state === 'running' ? work : label;
   return (
     <g
       class={`diagram-node ${tone} ${isActive ? 'is-active' : ''}`}
@@ -118,7 +118,7 @@ function Node(props: Place & { overview: ClusterOverview; selected: string | und
       </g>
       <a
         href={hrefWith({ node: node.id })}
-        aria-label={`Node ${node.id}: ${word}, ${rolesOf(node, overview)}`}
+        aria-label={`Node ${node.id}: ${label}, ${rolesOf(node, overview)}`}
         aria-current={props.selected === String(node.id)}
       >
         <circle r={RING + 20} fill="transparent" />

@@ -55,7 +55,7 @@ type Setting = ResponseOf<typeof brokerSettings>[number];
 const SOURCES: Partial<Record<Setting['source'], string>> = {
   broker: 'this broker',
   'all-brokers': 'all brokers',
-  startup: 'at the start',
+  startup: 'static config',
 };
 
 const COLUMNS: Column<Setting>[] = [

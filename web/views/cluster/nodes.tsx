@@ -1,18 +1,26 @@
-/** Words for the states and roles of nodes, and the table of nodes. */
+/** Labels for the states and roles of nodes, and the table of nodes. */
 import type { ClusterNode, ClusterOverview } from '../../../src/tools/console/cluster/overview';
 import { Badge, type Column, Name, None, Num, Table, type Tone, Unknown } from '../../ui';
 
-export const STATES: Record<ClusterNode['state'], { word: string; tone: Tone; hint: string }> = {
-  running: { word: 'Running', tone: 'neutral', hint: 'It responds.' },
-  unreachable: { word: 'Unreachable', tone: 'danger', hint: 'It does not respond.' },
+export const STATES: Record<ClusterNode['state'], { label: string; tone: Tone; hint: string }> = {
+  running: { label: 'Running', tone: 'neutral', hint: 'It is responding.' },
+  unreachable: { label: 'Unreachable', tone: 'danger', hint: 'It is not responding.' },
   fenced: {
-    word: 'Fenced',
+    label: 'Fenced',
     tone: 'danger',
-    hint: 'It is down or still starts, so the controller keeps clients away from it.',
+    hint: 'It is down or still starting, so the controller does not send clients to it.',
   },
-  stopped: { word: 'Stopped', tone: 'danger', hint: 'It was killed or stopped.' },
-  paused: { word: 'Paused', tone: 'warning', hint: 'It keeps its connections, but is silent.' },
-  unknown: { word: 'Unknown', tone: 'warning', hint: 'Only the active controller could tell.' },
+  stopped: { label: 'Stopped', tone: 'danger', hint: 'It was killed or stopped.' },
+  paused: {
+    label: 'Paused',
+    tone: 'warning',
+    hint: 'Its connections stay open, but it does not respond.',
+  },
+  unknown: {
+    label: 'Unknown',
+    tone: 'warning',
+    hint: 'Its state is unknown without an active controller.',
+  },
 };
 
 export const activeControllerOf = ({ quorum }: ClusterOverview): number | undefined =>
@@ -24,10 +32,10 @@ export function rolesOf({ id, isBroker, isVoter }: ClusterNode, overview: Cluste
 }
 
 export function StateBadge({ state }: Pick<ClusterNode, 'state'>) {
-  const { word, tone, hint } = STATES[state];
+  const { label, tone, hint } = STATES[state];
   return (
     <Badge tone={tone} title={hint}>
-      {word}
+      {label}
     </Badge>
   );
 }

@@ -71,15 +71,15 @@ function useKept<T>({ data, error }: Read<T>): Read<T> {
 /** Screen readers hear when it changes. */
 function Verdict({ overview: { nodes, quorum, partitions } }: { overview: ClusterOverview }) {
   const problems: [Tone, string][] = [];
-  for (const [state, { word, tone }] of Object.entries(STATES)) {
+  for (const [state, { label, tone }] of Object.entries(STATES)) {
     const { length } = nodes.filter((node) => node.state === state && state !== 'running');
-    if (length > 0) problems.push([tone, `${plural(length, 'node')} ${word.toLowerCase()}`]);
+    if (length > 0) problems.push([tone, `${plural(length, 'node')} ${label.toLowerCase()}`]);
   }
-  if (quorum.state === 'silent') problems.push(['danger', 'No active controller']);
-  for (const [condition, { word, tone }] of Object.entries(CONDITIONS)) {
+  if (quorum.state === 'unresponsive') problems.push(['danger', 'No active controller']);
+  for (const [condition, { label, tone }] of Object.entries(CONDITIONS)) {
     const count = partitions?.counts[condition as Partition['condition']] ?? 0;
     if (count === 0 || condition === 'healthy') continue;
-    problems.push([tone, `${word}: ${plural(count, 'partition')}`]);
+    problems.push([tone, `${label}: ${plural(count, 'partition')}`]);
   }
   return (
     <div class="row" role="status" aria-label="Health">
@@ -101,7 +101,7 @@ function Summary({ overview }: { overview: ClusterOverview }) {
   const isKnown = voters.length > 0 && voters.every(({ state }) => state !== 'unknown');
   const active = activeControllerOf(overview);
   const total = partitions && Object.values(partitions.counts).reduce((sum, one) => sum + one);
-  const noController = quorum.state === 'silent' ? 'None answers' : <Unknown />;
+  const noController = quorum.state === 'unresponsive' ? 'None responds' : <Unknown />;
   return (
     <>
       <Facts
@@ -119,24 +119,24 @@ function Summary({ overview }: { overview: ClusterOverview }) {
       {partitions === null && (
         <Notice tone="danger">No broker is running. Open a node to restart or resume it.</Notice>
       )}
-      {partitions !== null && quorum.state === 'silent' && (
+      {partitions !== null && quorum.state === 'unresponsive' && (
         <Notice tone="danger">
-          No active controller answers. Until more than half of the controllers run and have elected
-          one, leaders and in-sync replicas cannot change.
+          No active controller responds. Until a majority of the controllers are running and have
+          elected one, leaders and in-sync replicas cannot change.
         </Notice>
       )}
-      {quorum.state === 'refused' && (
+      {quorum.state === 'failed' && (
         <Notice tone="warning">The controllers are not shown. {visible(quorum.error)}</Notice>
       )}
     </>
   );
 }
 
-const CONDITIONS: Record<Partition['condition'], { word: string; tone: Tone }> = {
-  offline: { word: 'No leader', tone: 'danger' },
-  'leader-unreachable': { word: 'Leader is down', tone: 'danger' },
-  'under-replicated': { word: 'Under-replicated', tone: 'warning' },
-  healthy: { word: 'In sync', tone: 'neutral' },
+const CONDITIONS: Record<Partition['condition'], { label: string; tone: Tone }> = {
+  offline: { label: 'No leader', tone: 'danger' },
+  'leader-unreachable': { label: 'Leader is down', tone: 'danger' },
+  'under-replicated': { label: 'Under-replicated', tone: 'warning' },
+  healthy: { label: 'In sync', tone: 'neutral' },
 };
 
 function Replicas({ leader, replicas, isr }: Partition) {
@@ -145,11 +145,11 @@ function Replicas({ leader, replicas, isr }: Partition) {
       {replicas.map((id) => {
         const isInSync = leader >= 0 && isr.includes(id);
         const kind = id === leader ? 'leading' : isInSync ? 'following' : 'outOfSync';
-        const word = { leading: 'leader', following: 'in sync', outOfSync: 'out of sync' }[kind];
+        const label = { leading: 'leader', following: 'in sync', outOfSync: 'out of sync' }[kind];
         return (
-          <span key={id} class={`replica ${kind}`} title={`Node ${id}: ${word}`}>
+          <span key={id} class={`replica ${kind}`} title={`Node ${id}: ${label}`}>
             {id}
-            <span class="unseen"> {word},</span>
+            <span class="unseen"> {label},</span>
           </span>
         );
       })}
@@ -174,7 +174,7 @@ function PartitionList({ listed, wanted }: Partitions) {
       width: 130,
       isOptional: true,
       cell: ({ condition }) => (
-        <Badge tone={CONDITIONS[condition].tone}>{CONDITIONS[condition].word}</Badge>
+        <Badge tone={CONDITIONS[condition].tone}>{CONDITIONS[condition].label}</Badge>
       ),
     },
     info().hasControls &&

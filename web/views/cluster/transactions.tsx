@@ -118,7 +118,7 @@ function TransactionDetail(transaction: Transaction) {
           isDestructive
           effect={
             `Discards what it has written to ${plural(partitionCount, 'partition')}, and fences ` +
-            'its producer. Consumers with read_committed can then go on.'
+            'its producer. Consumers with read_committed can then continue.'
           }
           command={ottlaCommand(['txns', 'abort', transactionalId])}
           onSubmit={abort}

@@ -180,7 +180,7 @@ function Reset() {
           isDestructive
           effect={
             'Deletes all records, committed offsets and faults. Settings, ACLs, quotas and the ' +
-            'clock are then as they were at the start. All nodes run again, and clients go on.'
+            'clock are then as they were at startup. All nodes run again, and clients continue.'
           }
           done={() => 'Reset everything.'}
           onCancel={() => setOpen(false)}
@@ -192,7 +192,7 @@ function Reset() {
           />
         </ControlForm>
       ) : (
-        <p class="muted">Empties all topics, and takes back what tests have changed.</p>
+        <p class="muted">Empties all topics, and reverts what tests have changed.</p>
       )}
     </Section>
   );

@@ -7,9 +7,9 @@ import { activeControllerOf } from '../cluster/nodes';
 import { ControlForm } from './control-form';
 
 const ACTIONS = {
-  kill: { verb: 'Kill', done: 'Killed', what: 'Ends the node at once, like SIGKILL.' },
+  kill: { verb: 'Kill', done: 'Killed', what: 'Kills the node immediately, like SIGKILL.' },
   pause: { verb: 'Pause', done: 'Paused', what: 'Freezes the node. Its connections stay open.' },
-  resume: { verb: 'Resume', done: 'Resumed', what: 'Lets the node go on where it was paused.' },
+  resume: { verb: 'Resume', done: 'Resumed', what: 'Resumes the paused node.' },
   restart: { verb: 'Restart', done: 'Restarted', what: 'Starts the node again with its data.' },
 };
 type Method = keyof typeof ACTIONS;
@@ -19,10 +19,11 @@ function methodsFor({ state }: ClusterNode): Method[] {
   return state === 'paused' ? ['resume', 'kill'] : ['kill', 'pause', 'restart'];
 }
 
-/** What the cluster loses while this node is away. */
+/** What the cluster loses while this node is down. */
 function lossOf(node: ClusterNode, overview: ClusterOverview): string[] {
   const others = overview.nodes.filter(({ id, state }) => id !== node.id && state === 'running');
-  if (others.length === 0) return ['No other node runs, so clients cannot connect meanwhile.'];
+  if (others.length === 0)
+    return ['No other node is running, so clients cannot connect meanwhile.'];
   const { leading = 0, irreplaceable = 0 } = node.replicas ?? {};
   const voters = (nodes: ClusterOverview['nodes']) => nodes.filter(({ isVoter }) => isVoter).length;
   if (overview.quorum.state !== 'active' || 2 * voters(others) <= voters(overview.nodes)) {

@@ -7,7 +7,7 @@ import { CopyButton, ErrorBox, Notice, Sentence, withBootstrapServers } from '..
 
 export function Explanation({ group }: { group: string }) {
   const { data, error } = useRead<ResponseOf<typeof explanation>>('/groups/explanation', { group });
-  // An old reason would be worse than none.
+  // A stale reason would be worse than none.
   if (error !== undefined) return <ErrorBox error={error} />;
   if (data === undefined) return <div class="explanation" />;
   const [command] = data.parts.flatMap((part) =>

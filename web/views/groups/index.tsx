@@ -1,4 +1,4 @@
-/** The view Groups: all groups with their lag, and one of them in detail. */
+/** The Groups view: all groups with their lag, and one of them in detail. */
 import { useRef } from 'preact/hooks';
 import type { GroupList, GroupRow } from '../../../src/tools/console/groups/list';
 import { formatNumber, plural, shellCommand, visible } from '../../lib/format';
@@ -71,10 +71,10 @@ export default function Groups() {
   const withProblems = param('withProblems') !== undefined;
   const query = { search, withProblems, sort: param('sort') === '-Unread' ? 'lag' : 'name' };
   const last = useRef<GroupList>(undefined);
-  // Thousands of groups cost the broker more, so the page asks less often.
-  const everyMs = 2000 * Math.ceil(((last.current?.examined ?? 0) + 1) / 1000);
+  // Thousands of groups cost the broker more, so the page polls less often.
+  const everyMs = 2000 * Math.ceil(((last.current?.checked ?? 0) + 1) / 1000);
   const read = useRead<GroupList>('/groups', query, everyMs);
-  // The list stays while the answer to a new search is on its way.
+  // The list stays while a new search is loading.
   last.current = read.data ?? last.current;
   const list = last.current;
   const isFiltered = search !== '' || withProblems;
@@ -129,14 +129,14 @@ export default function Groups() {
 }
 
 function footerOf(list: GroupList, onlyProblems: boolean): string {
-  const { groups, total, examined, withProblems } = list;
+  const { groups, total, checked, withProblems } = list;
   const matching = onlyProblems ? withProblems : total;
-  const isCut = groups.length < matching || examined < total;
+  const isCut = groups.length < matching || checked < total;
   return [
     isCut
       ? `${formatNumber(groups.length)} of ${plural(matching, 'group')}. Search to find the others.`
       : plural(matching, 'group'),
-    examined < total && `Only ${formatNumber(examined)} were checked for problems.`,
+    checked < total && `Only ${formatNumber(checked)} were checked for problems.`,
   ]
     .filter(Boolean)
     .join(' ');

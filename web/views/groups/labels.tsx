@@ -15,7 +15,7 @@ export function kindOf({ type, protocol }: { type: string; protocol: string }): 
 
 export function Unread({ summary }: { summary: Summary | undefined }) {
   if (summary?.topicCount === 0) return <None />;
-  return <Amount value={summary?.unread} why="That of a partition is not known." />;
+  return <Amount value={summary?.unread} why="The count is unknown for at least one partition." />;
 }
 
 export const PartitionName = ({ topic, partition }: { topic: string; partition: number }) => (

@@ -1,4 +1,4 @@
-/** The members of a group: who they are, what they ask for, and what they have. */
+/** The members of a group: who they are, their subscriptions, and their assignments. */
 import type { ComponentChildren } from 'preact';
 import { formatNumber, plural } from '../../lib/format';
 import { Badge, ClientLink, Name, TopicLink } from '../../ui';

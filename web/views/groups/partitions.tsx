@@ -111,7 +111,7 @@ function Behind({ partition, nowMs }: { partition: Partition; nowMs: number }) {
     </Badge>
   );
   if (partition.leader === null) return <span class="muted">does not exist</span>;
-  if (end === null) return warning('unavailable', 'No leader of the partition answers.');
+  if (end === null) return warning('unavailable', 'The partition has no reachable leader.');
   if (Number(committed) > end)
     return warning('beyond the end', 'The partition does not have the committed offset.');
   if (partition.isHeldBack)

@@ -91,7 +91,7 @@ export function ResetForm({ group, onClose }: { group: Group; onClose: () => voi
       effect={error === undefined && preview && effectOf(moves)}
       command={
         isMoving
-          ? groupCommand('reset', group.group, `--to=${wordOf(to, value)}`, ...scope, '--execute')
+          ? groupCommand('reset', group.group, `--to=${toOption(to, value)}`, ...scope, '--execute')
           : undefined
       }
       onSubmit={apply}
@@ -105,8 +105,7 @@ export function ResetForm({ group, onClose }: { group: Group; onClose: () => voi
       )}
       {group.type === 'share' && (
         <p class="muted">
-          In each partition that moves, the group forgets which records it has finished, and their
-          delivery counts.
+          In each partition that moves, the group loses its acknowledgements and delivery counts.
         </p>
       )}
       <div class="row">
@@ -201,7 +200,7 @@ function effectOf(moves: readonly Move[]): string {
 }
 
 /** The value of `--to`. */
-function wordOf(to: Target, value: number): string {
+function toOption(to: Target, value: number): string {
   if (to === 'timestampMs') return new Date(value).toISOString();
   if (to === 'relative') return value < 0 ? String(value) : `+${value}`;
   return to === 'offset' ? String(value) : to;

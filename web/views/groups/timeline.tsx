@@ -12,9 +12,9 @@ import type { Group } from './labels';
 import { Line, More } from './members';
 
 const STEPS: Record<AwaitedStep, string> = {
-  rejoin: 'to join again',
+  rejoin: 'to rejoin',
   assign: 'to compute the assignment',
-  revoke: 'to give up partitions',
+  revoke: 'to revoke partitions',
 };
 
 export function Timeline({ group }: { group: Group }) {

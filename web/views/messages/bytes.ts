@@ -1,4 +1,4 @@
-/** Converts between bytes and their forms as text. */
+/** Converts between bytes and their string encodings. */
 import type { Marks } from './marks';
 
 export const fromBase64 = (text: string): Uint8Array =>

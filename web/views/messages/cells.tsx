@@ -4,7 +4,7 @@ import { Badge, SubjectLink, Time } from '../../ui';
 import type { Row } from './feed';
 import { inHex, Marked } from './marks';
 
-/** How much stays in sight before the first match, if the column is too narrow for all. */
+/** How much stays visible before the first match, if the column is too narrow for all. */
 const LEAD_CHARACTERS = 12;
 
 /** Null and empty are badges, so that no text can look like them. */
@@ -19,12 +19,12 @@ export function Preview({ of, nullText = 'null' }: { of: Row['value']; nullText?
   const rest = <Marked text={text.slice(cut)} marks={marks} at={cut} />;
   return (
     <>
-      {of.misfit && of.schema ? (
-        <Badge tone="warning" title={visible(of.misfit)}>
+      {of.decodeError && of.schema ? (
+        <Badge tone="warning" title={visible(of.decodeError)}>
           not decoded
         </Badge>
-      ) : of.misfit ? (
-        <Badge tone="warning" title={`This does not fit the format: ${visible(of.misfit)}.`}>
+      ) : of.decodeError ? (
+        <Badge tone="warning" title={`This does not fit the format: ${visible(of.decodeError)}.`}>
           not {of.format}
         </Badge>
       ) : (

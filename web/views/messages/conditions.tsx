@@ -22,7 +22,7 @@ const MAX_SUGGESTIONS = 100;
 const LOCAL_TIME = /^(\d{4}-\d\d-\d\d)(?:[T ](\d\d:\d\d(?::\d\d(?:\.\d+)?)?))?$/;
 const OPERATOR_OPTIONS = Object.fromEntries(OPERATORS.map((sign) => [sign, sign]));
 
-/** Why the server would refuse the filter. Undefined if it would not. */
+/** Why the server would reject the filter. Undefined if it would not. */
 export function conditionError(condition: string): string | undefined {
   try {
     parseCondition(condition);
@@ -57,7 +57,7 @@ function draftOf(text: string) {
 }
 
 function textOf({ field, operator, value }: ReturnType<typeof draftOf>): string {
-  // Somebody has typed all of it into the first box.
+  // The user has typed the whole filter into the first box.
   if (value === '' && !conditionError(field)) return field.trim();
   const [, date, time = '00:00'] = (field === 'timestamp' && LOCAL_TIME.exec(value.trim())) || [];
   const operand = new Date(`${date}T${time}`).toJSON() ?? value.trim();
@@ -91,7 +91,7 @@ export function ConditionForm({ edited, rows, onClose }: ConditionFormProps) {
     const text = textOf(draft);
     const old = listOf('where');
     const all = old.includes(edited) ? old.with(old.indexOf(edited), text) : [...old, text];
-    const tooMany = `The list takes at most ${MAX_CONDITIONS} filters.`;
+    const tooMany = `The list accepts at most ${MAX_CONDITIONS} filters.`;
     const found = all.length > MAX_CONDITIONS ? tooMany : conditionError(text);
     if (found) return setMistake(found);
     setList('where', all);

@@ -25,9 +25,9 @@ interface PartProps {
 }
 
 /** How much is drawn at first. Each click on "Show more" makes it four times as much. */
-const PORTIONS = { lines: 400, text: 100_000, bytes: 4096, headers: 100 };
+const PAGE_SIZES = { lines: 400, text: 100_000, bytes: 4096, headers: 100 };
 /** To reach the first match, it draws up to this much at once. */
-const MAX_FIRST_PORTIONS = 4;
+const MAX_FIRST_PAGES = 4;
 /** On each side of a match that is further away. */
 const EXCERPT_CHARACTERS = 100;
 /** A narrower pane has no room for 16 bytes in a line. */
@@ -126,26 +126,26 @@ function FormatSelect(props: PartProps & { reading: Reading; name: string }) {
 
 function Box({ row, field, part, reading }: PartProps & { reading: Reading }) {
   const { bytes, text, tree } = reading;
-  const { marks, misfit, format = 'bytes' } = part;
+  const { marks, decodeError, format = 'bytes' } = part;
   const isBytes = part.encoding === 'bytes';
   const [asked, setAsked] = useState(1);
   const [firstMark = 0] = marks[0] ?? [];
   const toFirstMark = tree
-    ? tree.tokens.findLastIndex(({ at }) => at <= firstMark) / PORTIONS.lines
-    : firstMark / PORTIONS[isBytes ? 'bytes' : 'text'];
-  const isNear = toFirstMark < MAX_FIRST_PORTIONS;
+    ? tree.tokens.findLastIndex(({ at }) => at <= firstMark) / PAGE_SIZES.lines
+    : firstMark / PAGE_SIZES[isBytes ? 'bytes' : 'text'];
+  const isNear = toFirstMark < MAX_FIRST_PAGES;
   const portions = Math.max(asked, isNear ? Math.floor(toFirstMark) + 1 : 1);
   const from = Math.max(0, firstMark - EXCERPT_CHARACTERS);
   const excerpt = text.slice(from, firstMark + EXCERPT_CHARACTERS);
   const showMore = () => setAsked(4 * portions);
-  const length = portions * PORTIONS[isBytes ? 'bytes' : 'text'];
+  const length = portions * PAGE_SIZES[isBytes ? 'bytes' : 'text'];
   return (
     <>
-      {misfit && (
+      {decodeError && (
         <Notice tone="warning">
           {part.schema
-            ? `This cannot be decoded. ${visible(misfit)}`
-            : `This does not fit the format ${row.formats[format]}: ${visible(misfit)}.`}
+            ? `This cannot be decoded. ${visible(decodeError)}`
+            : `This does not fit the format ${row.formats[format]}: ${visible(decodeError)}.`}
           {part.schema && !part.schema.type && ' If it has no schema, choose its format above.'}
         </Notice>
       )}
@@ -165,7 +165,7 @@ function Box({ row, field, part, reading }: PartProps & { reading: Reading }) {
           tree={tree}
           marks={marks}
           field={field}
-          maxLines={portions * PORTIONS.lines}
+          maxLines={portions * PAGE_SIZES.lines}
           maxCharacters={length}
           onMore={showMore}
         />
@@ -197,7 +197,7 @@ export const isMatch = ({ marks, value }: HeaderOf): boolean =>
   marks.length > 0 || Boolean(value?.marks.length);
 
 export function Headers({ row, headers }: { row: Found } & Pick<RecordDetail, 'headers'>) {
-  const [asked, setAsked] = useState(PORTIONS.headers);
+  const [asked, setAsked] = useState(PAGE_SIZES.headers);
   if (headers.length === 0) return <p class="muted">This record has no headers.</p>;
   const count = Math.max(asked, headers.findIndex(isMatch) + 1);
   return (
@@ -226,7 +226,7 @@ function Header({ row, header }: { row: Found; header: HeaderOf }) {
   const isLong = isBytes
     ? part.size > SHORT_HEADER.bytes
     : text.length > SHORT_HEADER.text || text.includes('\n');
-  const hasBox = isLong || part.misfit !== undefined;
+  const hasBox = isLong || part.decodeError !== undefined;
   const isUsable = !conditionError(`${fieldText(field)} exists`);
   const operand = value === null ? 'null' : isBytes ? undefined : JSON.stringify(text);
   return (

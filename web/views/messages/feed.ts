@@ -12,7 +12,7 @@ export type Row = LineOf<'progress'>['rows'][number];
 export interface Feed {
   /** Newest first. */
   readonly rows: readonly Row[];
-  /** New rows that wait while the list holds still, and how many have arrived in that time. */
+  /** New rows that wait while the list is paused, and how many have arrived in that time. */
   readonly waiting: readonly Row[];
   readonly newCount: number;
   readonly skipped: number;
@@ -21,7 +21,7 @@ export interface Feed {
   /** Whether the oldest rows were dropped to make room. */
   readonly isTrimmed: boolean;
   /** The rows are from an earlier connection. They stay until the new one has its own. */
-  readonly isOld?: boolean;
+  readonly isStale?: boolean;
   readonly progress?: LineOf<'progress'>;
   readonly end?: LineOf<'end'>;
   readonly failure?: LineOf<'failed'> | undefined;
@@ -41,11 +41,11 @@ export const idOf = (row: Pick<Row, 'topic' | 'partition' | 'offset'>): string =
   `${row.topic}:${row.partition}:${row.offset}`;
 
 function withLine(feed: Feed, line: Line, isForward: boolean): Feed {
-  if (line.kind === 'start') return { ...feed, isOld: true };
+  if (line.kind === 'start') return { ...feed, isStale: true };
   if (line.kind === 'failed') return { ...feed, failure: line };
   if (line.kind === 'end') return { ...feed, end: line };
   if (line.kind === 'progress') {
-    const base = feed.isOld ? EMPTY : feed;
+    const base = feed.isStale ? EMPTY : feed;
     const rows = isForward
       ? [...line.rows.toReversed(), ...base.rows]
       : [...base.rows, ...line.rows];

@@ -55,7 +55,7 @@ export function ExportPane({ filter, topic }: { filter: Params; topic: string | 
     announce(`Exported ${plural(count, 'record')}.`);
     if (undecoded === 0) closePane();
     else {
-      const missed = `The filter could not look into ${plural(undecoded, 'record')}`;
+      const missed = `The filter could not check ${plural(undecoded, 'record')}`;
       setProgress(`${missed}, because no schema decodes them.`);
     }
   };
@@ -88,8 +88,8 @@ export function ExportPane({ filter, topic }: { filter: Params; topic: string | 
   );
 }
 
-/** The lines of a file, in portions for one request each. Throws at a line that cannot be sent. */
-async function* portionsOf(file: File): AsyncGenerator<string[]> {
+/** The lines of a file, in batches of one request each. Throws at a line that cannot be sent. */
+async function* batchesOf(file: File): AsyncGenerator<string[]> {
   // Without `fatal`, invalid bytes would silently become other bytes.
   const decoder = new TextDecoder('utf-8', { fatal: true });
   let portion: string[] = [];
@@ -136,7 +136,7 @@ export function ImportPane({ topic = '' }: { topic: string | undefined }) {
     let [count, done] = [0, 0];
     const report = () => `Wrote ${plural(count, 'record')} to ${target.topic}`;
     setProgress('');
-    for await (const portion of portionsOf(file as File)) {
+    for await (const portion of batchesOf(file as File)) {
       if (closing.aborted) return announce(`Stopped the import. ${report()}.`);
       const range = `lines ${formatNumber(done + 1)} to ${formatNumber(done + portion.length)}`;
       const { written, invalid, failure } = await target

@@ -27,7 +27,7 @@ export function turnPage(side: 'before' | 'from', cursor: string | null | undefi
   setParams({ ...LIVE, [side]: cursor, order });
 }
 
-/** A text of the URL that follows what the user types, after a pause. */
+/** A URL parameter that follows what the user types, after a pause. */
 function useTyped(
   value: string,
   apply: (typed: string) => Params,

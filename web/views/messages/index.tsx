@@ -87,7 +87,7 @@ export default function Messages() {
       {!isNetworkError(error) && <ErrorBox error={error} />}
       {failure && (
         <Notice tone="warning">
-          <strong>This data is old.</strong> {visible(failure.error)}
+          <strong>This data is stale.</strong> {visible(failure.error)}
         </Notice>
       )}
       {end?.problems && (
@@ -99,8 +99,8 @@ export default function Messages() {
       )}
       {undecoded > 0 && (
         <Notice tone="warning">
-          <strong>The search could not look into {plural(undecoded, 'record')}.</strong> The key or
-          the value names a schema, but cannot be decoded.{' '}
+          <strong>The search could not check {plural(undecoded, 'record')}.</strong> The key or the
+          value names a schema, but cannot be decoded.{' '}
           {example && <a href={hrefWith({ record: idOf(example), pane: undefined })}>See why</a>}
         </Notice>
       )}
@@ -179,7 +179,7 @@ function columnsOf(
   );
   // Bytes take three characters each, after a badge.
   const keyLengths = rows.map(({ key }) =>
-    key?.encoding === 'bytes' || key?.misfit ? 24 : (key?.text.length ?? 0),
+    key?.encoding === 'bytes' || key?.decodeError ? 24 : (key?.text.length ?? 0),
   );
   // In the internal topics, the key says most.
   const hasDecodedKeys = rows.some(({ key }) => key?.isDecoded && !key.schema);

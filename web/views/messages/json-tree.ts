@@ -1,4 +1,4 @@
-/** The tokens of a JSON text, with how they are nested. */
+/** The tokens of a JSON document, and their nesting. */
 import {
   isClosing,
   isOpening,

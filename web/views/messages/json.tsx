@@ -9,7 +9,7 @@ import { type JsonTree, unfolded } from './json-tree';
 import { Marked, type Marks } from './marks';
 
 const MAX_INDENT = 24;
-/** The least number of lines for which it offers to fold all. */
+/** The minimum number of lines for which it offers to fold all. */
 const LONG_LINES = 8;
 
 interface JsonProps {

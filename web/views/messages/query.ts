@@ -11,7 +11,9 @@ export const paramsOf = (...names: string[]): Params =>
 
 export const isSearch = (): boolean => (param('search') ?? param('where')) !== undefined;
 
-/** The cursor of a page fits only the filter that it was made with. What the user chose stays. */
+/**
+ * The cursor of a page fits only the filter that it was created with. What the user chose stays.
+ */
 export const withoutPage = (): Params =>
   /^(offsets|row):/.test(param('before') ?? param('from') ?? '') ? LIVE : {};
 

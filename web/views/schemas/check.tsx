@@ -1,4 +1,6 @@
-/** The form that asks the registry whether a subject would take a schema. It registers nothing. */
+/**
+ * The form that asks the registry whether a subject would accept a schema. It registers nothing.
+ */
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { reasonsIn } from '../../../src/base/incompatibility-reasons';
 import type { checkSchema } from '../../../src/tools/console/schemas';
@@ -18,7 +20,7 @@ const MEANINGS: Readonly<Record<string, string>> = {
   FORWARD_TRANSITIVE: 'All versions must read records of the new schema.',
   FULL: "The new schema and the latest version must read each other's records.",
   FULL_TRANSITIVE: "The new schema and each version must read each other's records.",
-  NONE: 'This subject takes any valid schema.',
+  NONE: 'This subject accepts any valid schema.',
 };
 
 /** The form starts with the text and the references of `like`. */
@@ -100,7 +102,7 @@ function Verdict({ is_compatible: isCompatible, messages = [] }: ResponseOf<type
     <div ref={box} class="schema-verdict">
       {isCompatible ? (
         <Notice tone="accent">
-          <strong>Compatible.</strong> The subject can take this schema as its next version.
+          <strong>Compatible.</strong> The subject would accept this schema as its next version.
         </Notice>
       ) : (
         <Notice tone="warning">

@@ -1,4 +1,4 @@
-/** The view Schemas: the subjects of the registry, and beside them one subject. */
+/** The Schemas view: the subjects of the registry, and beside them one subject. */
 import './schemas.css';
 import { useEffect, useMemo, useState } from 'preact/hooks';
 import { formatNumber, plural } from '../../lib/format';
@@ -110,8 +110,8 @@ type Summary = Awaited<ReturnType<typeof summaryOf>>;
 type Summaries = ReadonlyMap<string, { readonly atMs: number; readonly found: Summary | Error }>;
 
 /**
- * The API tells about many subjects only together with all their texts. So this asks for the rows
- * in sight, and again from time to time when there is a new `listing`.
+ * The API describes many subjects only together with all their schemas. So this requests the
+ * visible rows, and again from time to time when there is a new `listing`.
  */
 function useSummaries(subjects: readonly string[], listing: unknown): Summaries {
   const [summaries, setSummaries] = useState<Summaries>(new Map());

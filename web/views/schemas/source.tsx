@@ -6,9 +6,9 @@ import { Button } from '../../ui';
 import { difference, type Line, linesOf } from './text';
 
 /** How many lines are drawn at first. Each click on "Show more" makes it four times as many. */
-const PORTION = 1000;
+const PAGE_LINES = 1000;
 const MAX_LINE_LENGTH = 10_000;
-/** So many equal lines stay in sight on each side of a change. */
+/** This many equal lines stay visible on each side of a change. */
 const CONTEXT_LINES = 6;
 /** A shorter difference is shown whole. */
 const SHORT_LINES = 40;
@@ -17,7 +17,7 @@ const TAGS = { same: 'div', removed: 'del', added: 'ins' } as const;
 type Shown = Line | { readonly kind: 'hidden'; readonly count: number };
 
 function Lines({ lines, onUnfold }: { lines: readonly Shown[]; onUnfold?: () => void }) {
-  const [count, setCount] = useState(PORTION);
+  const [count, setCount] = useState(PAGE_LINES);
   return (
     <>
       <div class={onUnfold ? 'schema-text is-difference' : 'schema-text'}>

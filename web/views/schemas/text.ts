@@ -1,8 +1,8 @@
-/** Lays out a schema for people, and finds the lines in which two schemas differ. */
+/** Pretty-prints a schema, and finds the lines in which two schemas differ. */
 import type { JsonToken } from '../../../src/base/json-tokens';
 import { treeOf } from '../messages/json-tree';
 
-/** An object or an array stays in one line if that is at most so long. */
+/** An object or an array stays in one line if that is at most this long. */
 const LINE_LENGTH = 72;
 const MAX_INDENT = 40;
 /** The search for the shortest difference takes the square of this in memory. */

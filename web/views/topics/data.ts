@@ -1,4 +1,4 @@
-/** Reads the list of topics, and derives rates and trends from one answer after another. */
+/** Reads the list of topics, and derives rates and trends from successive responses. */
 import { useMemo, useRef, useState } from 'preact/hooks';
 import type { topicList } from '../../../src/tools/console/topics/list';
 import type { topicReaders } from '../../../src/tools/console/topics/readers';
@@ -10,7 +10,7 @@ type Line = ResponseOf<typeof topicList>;
 type ReadersLine = ResponseOf<typeof topicReaders>;
 export type Reader = ReadersLine['readers'][number];
 
-/** For each second. Null if it is not known, undefined until the second answer. */
+/** Per second. Null if it is not known, undefined until the second response. */
 type Rate = number | null | undefined;
 
 export type Topic = Line['topics'][number] & {
@@ -21,7 +21,7 @@ export type Topic = Line['topics'][number] & {
 };
 
 const TREND_POINTS = 30;
-/** With more topics, an answer costs the broker enough to ask less often. */
+/** With more topics, a response is expensive enough to poll less often. */
 const MANY_TOPICS = 1000;
 
 export function useTopics() {

@@ -1,4 +1,4 @@
-/** One topic: its figures, partitions, groups and settings. */
+/** One topic: its statistics, partitions, groups and settings. */
 import type { topicDetail } from '../../../src/tools/console/topics/detail';
 import { RequestError, type ResponseOf } from '../../lib/api';
 import { formatBytes, formatNumber } from '../../lib/format';

@@ -147,10 +147,10 @@ export function EmptyTopic({ topic, summary, partitions, onClose }: EmptyProps) 
       <strong>
         This empties {subject}, which now has {amountOf(counts ?? UNKNOWN)}.
       </strong>{' '}
-      Nothing can undo this. The settings and the groups stay, and new messages get the next
+      This cannot be undone. The settings and the groups stay, and new messages get the next
       offsets.
       {!policy.includes('delete') &&
-        ' Kafka refuses this for a compacted topic, so for a moment its cleanup.policy also has ' +
+        ' Kafka rejects this for a compacted topic, so its cleanup.policy briefly includes ' +
           'delete, with unlimited retention.'}
     </>
   );
@@ -197,7 +197,7 @@ export function DeleteTopic({ topic, summary, readers, onCancel, onDeleted }: De
       {groups === 1 && '1 group reads this topic, and loses its offsets in it. '}
       {groups > 1 &&
         `${formatNumber(groups)} groups read this topic, and lose their offsets in it. `}
-      Nothing can undo this.
+      This cannot be undone.
     </>
   );
   return (

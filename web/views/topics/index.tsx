@@ -1,4 +1,4 @@
-/** The view Topics: the list, and beside it one topic or the form for a new one. */
+/** The Topics view: the list, and beside it one topic or the form for a new one. */
 import './topics.css';
 import { useMemo } from 'preact/hooks';
 import { formatBytes, formatNumber, plural } from '../../lib/format';
@@ -120,7 +120,7 @@ export default function Topics() {
           <>
             {failures.map(({ nodeId, error }) => (
               <Notice key={nodeId} tone="warning">
-                <strong>Figures from node {nodeId} are missing.</strong> {error}
+                <strong>Statistics from node {nodeId} are missing.</strong> {error}
               </Notice>
             ))}
             {offered.length === 0 && !onlyProblems ? (
@@ -215,7 +215,7 @@ function columnsFor(readers: Readers | undefined, hasTraffic: boolean): (Column<
     {
       ...figure,
       title: 'Rate',
-      hint: `New ${hasTraffic ? 'messages' : 'offsets'} in each second`,
+      hint: `New ${hasTraffic ? 'messages' : 'offsets'} per second`,
       width: 136,
       cell: ({ rates, trend }) => (
         <span class="cell">
@@ -228,7 +228,7 @@ function columnsFor(readers: Readers | undefined, hasTraffic: boolean): (Column<
     {
       ...figure,
       title: 'Size',
-      hint: 'Without the copies on followers',
+      hint: 'Excludes the replicas on followers',
       width: 96,
       cell: ({ bytes }) => <Bytes value={bytes} />,
       sortBy: ({ bytes }) => bytes,

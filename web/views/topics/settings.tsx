@@ -149,7 +149,7 @@ function Change({ topic, setting }: { topic: string; setting: Setting }) {
         <TextField label="Value" value={value} onInput={setValue} hint={meaningOf(name, value)} />
       )}
       {isOwn(setting) && (
-        <Checkbox label="Use the broker's value again" value={inherits} onChange={setInherits} />
+        <Checkbox label="Reset to the broker's value" value={inherits} onChange={setInherits} />
       )}
     </Form>
   );

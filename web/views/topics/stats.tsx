@@ -1,4 +1,4 @@
-/** The figures that both the list and the detail of a topic show. */
+/** The statistics that both the list and the detail of a topic show. */
 import { formatNumber, formatRounded } from '../../lib/format';
 import { Badge, Num, Unknown } from '../../ui';
 import type { Topic } from './data';

@@ -13,11 +13,16 @@ import type { Condition, Field } from '../../../base/record-filter';
 import { kindOfStrings, numberOf, typesAtPath } from '../../../base/value-types';
 import type { BatchRecord } from '../../../protocol/records/record';
 import { searchInChunks } from '../chunked-search';
-import { type Content, MAX_DECODED_BYTES, type Place, type TopicFormats } from './formats/formats';
+import {
+  type Content,
+  MAX_DECODED_BYTES,
+  type RecordPart,
+  type TopicFormats,
+} from './formats/formats';
 
-/** A record must match all of it. */
+/** A record must match the search string and all conditions. */
 export interface Filter {
-  /** Occurs in the key, the value, or the name or value of a header, in upper or lower case. */
+  /** Occurs in the key, the value, or the name or value of a header. Case-insensitive. */
   readonly text?: string | undefined;
   readonly conditions: readonly Condition[];
 }
@@ -32,12 +37,12 @@ export interface Marked extends Content {
   readonly marks: readonly Mark[];
 }
 
-/** What a field is in one record. `at` is where `text` starts in the text of the content. */
+/** A field's value in one record. `at` is the position of `text` in the content. */
 interface Value {
   readonly encoding: Content['encoding'];
   readonly text: string;
   readonly at: number;
-  /** What a string at this place is, if a schema says so. */
+  /** The logical type of a string value, if the schema declares one. */
   readonly kind?: ReturnType<typeof kindOfStrings>;
 }
 
@@ -46,7 +51,7 @@ type TextPattern = Pick<RegExp, 'test'>;
 const MAX_MARKS = 200;
 /** A RegExp can take this many steps for each byte, so it gets only the start of a long search. */
 const MAX_REGEXP_LETTERS = 16;
-/** A value can have many megabytes, so it is put into lower case in pieces of this length. */
+/** A value can have many megabytes, so it is lowercased in chunks of this length. */
 const FOLDED_CHARACTERS = 32 * 1024;
 /** The most UTF-8 bytes that one letter can match, because its upper case can be three letters. */
 const MAX_LETTER_BYTES = 9;
@@ -70,16 +75,17 @@ export class Matcher {
     this.isFiltering = this.#pattern !== undefined || filter.conditions.length > 0;
   }
 
-  /** Most batches of a search have no match, and one look at all their records shows that. */
+  /** Most batches of a search have no match, and one pass over their raw bytes shows that. */
   mayMatch(records: Buffer): boolean {
     return this.#isIn(records) || this.formats.mayDecode(records);
   }
 
   matches(record: BatchRecord): boolean {
     const { conditions } = this.filter;
-    const isMatch = this.#hasText(record) && conditions.every((next) => this.#holds(record, next));
+    const isMatch =
+      this.#hasText(record) && conditions.every((next) => this.#satisfies(record, next));
     const parts = this.#last?.record === record ? [this.#last.key, this.#last.value] : [];
-    if (parts.some((part) => part?.schema && part.misfit)) this.undecoded.push(record.offset);
+    if (parts.some((part) => part?.schema && part.decodeError)) this.undecoded.push(record.offset);
     return isMatch;
   }
 
@@ -104,7 +110,7 @@ export class Matcher {
   }
 
   /** Reads a part of the record, and marks what the search and the conditions find in it. */
-  marked(record: BatchRecord, place: Place, bytes: Buffer | null): Marked | null {
+  marked(record: BatchRecord, place: RecordPart, bytes: Buffer | null): Marked | null {
     if (bytes === null) return null;
     const content = this.#read(record, place, bytes);
     const marks = occurrences(content, this.filter.text ?? '');
@@ -130,7 +136,7 @@ export class Matcher {
     return { ...content, size: text.length, marks: occurrences(content, this.filter.text ?? '') };
   }
 
-  #read(record: BatchRecord, place: Place, bytes: Buffer): Content {
+  #read(record: BatchRecord, place: RecordPart, bytes: Buffer): Content {
     const { source } = place;
     if (source !== 'key' && source !== 'value') return this.formats.read(place, bytes, record);
     if (this.#last?.record !== record) this.#last = { record };
@@ -149,7 +155,7 @@ export class Matcher {
 
   #hasText(record: BatchRecord): boolean {
     if (this.#pattern === undefined) return true;
-    const isIn = (place: Place, bytes: Buffer | null): boolean => {
+    const isIn = (place: RecordPart, bytes: Buffer | null): boolean => {
       if (bytes === null) return false;
       const content =
         this.formats.formatOf(place, bytes, record) && this.#read(record, place, bytes);
@@ -164,11 +170,11 @@ export class Matcher {
   }
 
   /** If a field has several values, one must match, and for `!=` none may be equal. */
-  #holds(record: BatchRecord, condition: Condition): boolean {
+  #satisfies(record: BatchRecord, condition: Condition): boolean {
     const { field, operator } = condition;
     let exists = false;
     for (const value of this.#valuesOf(record, field)) {
-      // A record without a key has the key null, but nobody would say that it exists.
+      // A record without a key has the key null, which does not count as existing.
       if (operator === 'exists' || operator === 'missing') {
         return (value !== NULL || field.source === 'header') === (operator === 'exists');
       }
@@ -200,12 +206,12 @@ function* valuesIn({ encoding, text, isDecoded, type }: Content, path: JsonPath)
   if (path.length === 0) return yield { encoding, text, at: 0, kind };
   const isReadable = isDecoded || (encoding === 'text' && text.length <= MAX_DECODED_BYTES);
   if (!isReadable || !/^\s*[[{]/.test(text)) return;
-  // Only the end of the text shows whether it is JSON, so the values have to wait until then.
+  // The text may turn out not to be JSON, so values are buffered until its end.
   const bounds: number[] = [];
   try {
     for (const found of jsonAt(text, path)) bounds.push(found.at, found.at + found.text.length);
   } catch (error) {
-    // What is not JSON has no fields.
+    // Only JSON has fields.
     if (error instanceof NotJsonError) return;
     throw error;
   }
@@ -228,8 +234,8 @@ function satisfies(value: Value, condition: Condition): boolean {
 }
 
 /**
- * NaN if the two cannot be compared. A number also compares with a text that is a number, because
- * headers are texts, and many programs write 64-bit numbers in quotes.
+ * NaN if the two cannot be compared. A number also compares with a numeric string, because headers
+ * are strings, and many programs write 64-bit numbers in quotes.
  */
 function compare(value: Value, { operator, operand, isQuoted }: Condition): number {
   const isString = value.encoding !== 'json' || value.text.startsWith('"');
@@ -255,7 +261,7 @@ const plainText = ({ encoding, text }: Value): string =>
 const spelled = (text: string, { encoding }: Pick<Content, 'encoding'>): string =>
   encoding === 'bytes' ? Buffer.from(text).toString('latin1') : text;
 
-/** In lower case. Each character stays where it is, and does not depend on its neighbours. */
+/** Lowercases each character on its own, without changing its position. */
 const folded = (text: string): string =>
   text.replaceAll('\u0130', 'i').toLowerCase().replaceAll('\u03c2', '\u03c3');
 
@@ -284,7 +290,7 @@ function merged(marks: Mark[]): Mark[] {
   return result;
 }
 
-/** Matches the UTF-8 bytes of the text, read as Latin-1. No character of it has a meaning. */
+/** Matches the UTF-8 bytes of the text, read as Latin-1. All special characters are escaped. */
 function patternOf(text: string): TextPattern {
   const letters = [...text];
   const escaped = (form: string) => Buffer.from(form).toString('hex').replace(/../g, '\\x$&');

@@ -1,5 +1,5 @@
 /**
- * Follows the ends of partitions. It asks for their offsets instead of fetching all of them, so an
+ * Tails partitions. It polls their end offsets instead of fetching from all of them, so an
  * idle partition costs little, and a flood can be skipped without being read.
  */
 import { BoundedMap } from '../../../base/bounded-map';
@@ -7,7 +7,7 @@ import { eachInTurns } from '../../../base/steps';
 import * as batch from '../../../protocol/records/batch';
 import { partitionName } from '../cluster-client';
 import { EARLIEST, LATEST } from '../partitions';
-import { Lane, merge, PAGE_ROWS, type Undecoded, undecodedIn } from './merge';
+import { merge, PAGE_ROWS, PartitionScanner, type Undecoded, undecodedIn } from './merge';
 import { fetchBatches, type Reader, readRow } from './read';
 import type { Outcome, Row } from './scan';
 import { lookUp, problemOf, problemsIn, type Selection, type Source, sourcesOf } from './sources';
@@ -15,13 +15,13 @@ import { lookUp, problemOf, problemsIn, type Selection, type Source, sourcesOf }
 /** What has changed since the last round. */
 export interface LiveChanges {
   readonly kind: 'live';
-  /** Partitions, by `partitionName`, whose earlier rows are no longer true. */
+  /** Partitions, by `partitionName`, whose earlier rows are no longer in the log. */
   readonly gone: string[];
-  /** Batches of earlier rows whose transaction has another outcome now. */
+  /** Batches of earlier rows whose transaction outcome has changed. */
   readonly ended: { name: string; crc: number; outcome: Outcome }[];
   /** Newest first. */
   readonly rows: Row[];
-  /** How many new offsets were not looked at. */
+  /** How many new offsets were skipped. */
   skipped: number;
   undecoded: Undecoded;
   partitions: number;
@@ -36,14 +36,14 @@ interface Shown {
 }
 
 export const ROUND_MS = 200;
-/** All partitions are asked this often: every 3 s with 10,000 of them. Those with rows, always. */
+/** Limits polling: 10,000 partitions take 3 s. Partitions with rows are polled in every round. */
 const PARTITIONS_PER_ROUND = 700;
 /** The check reads a whole batch. */
 const ROUNDS_PER_IDLE_CHECK = 5;
 const MAX_SHOWN = 500;
-/** Of each partition. */
+/** Per partition. */
 const MAX_PENDING_BATCHES = 1000;
-/** What one round reads at most. The rest is skipped. */
+/** The most that one round reads. The rest is skipped. */
 const ROUND_BYTES = 16 * 1024 * 1024;
 
 const isPending = (outcome: Outcome | undefined) => outcome === 'open' || outcome === 'unknown';
@@ -56,7 +56,7 @@ export class LiveTail {
   #rounds = 0;
   #sweepAtRound = 0;
 
-  /** Follows from the `end` of each source on. */
+  /** Starts at the `end` of each source. */
   constructor(
     private readonly reader: Reader,
     private readonly selection: Selection,
@@ -69,7 +69,7 @@ export class LiveTail {
     }
   }
 
-  /** Notes that the page shows these rows, which are newest first. */
+  /** Records that the page shows these rows, which are newest first. */
   show(rows: readonly Row[]): void {
     for (const row of [...rows].reverse()) {
       const name = partitionName(row);
@@ -87,7 +87,7 @@ export class LiveTail {
     for (const name of [...this.#shown.keys()].slice(0, -MAX_SHOWN)) this.#shown.delete(name);
   }
 
-  /** Call it every `ROUND_MS`. Rejects only if no broker says which topics there are. */
+  /** Call it every `ROUND_MS`. Rejects only if no broker lists the topics. */
   async round(): Promise<LiveChanges> {
     const { client } = this.reader;
     const changes: LiveChanges = {
@@ -107,7 +107,7 @@ export class LiveTail {
     const moved: Source[] = [];
     await lookUp(client, isSweep ? all : shown, LATEST, (source, end) => {
       source.end = end;
-      if (end < source.start) this.#forget(source, changes);
+      if (end < source.start) this.#remove(source, changes);
       if (source.start < end) moved.push(source);
     });
     // After a reset, a log can have its old length again. So idle partitions are checked in turn.
@@ -142,11 +142,11 @@ export class LiveTail {
       }
       this.#sources.set(source.name, isSame ? known : source);
     });
-    await eachInTurns(client.platform.clock, before.values(), (one) => this.#forget(one, changes));
+    await eachInTurns(client.platform.clock, before.values(), (one) => this.#remove(one, changes));
     this.#sweepAtRound = this.#rounds + Math.floor(listed / PARTITIONS_PER_ROUND);
   }
 
-  #forget(source: Source, changes: LiveChanges): void {
+  #remove(source: Source, changes: LiveChanges): void {
     if (source.start > 0) changes.gone.push(source.name);
     source.start = 0;
     this.#shown.delete(source.name);
@@ -163,7 +163,7 @@ export class LiveTail {
       throw error;
     });
     if (!batches?.bytes.length || batch.crc(batches.bytes, 0) !== shown.newest.crc) {
-      return this.#forget(source, changes);
+      return this.#remove(source, changes);
     }
     // The later batches of a producer cannot end before its earlier ones.
     const waiting = new Set<bigint>();
@@ -183,25 +183,27 @@ export class LiveTail {
     await lookUp(this.reader.client, sources, EARLIEST, (source, start) => {
       source.start = Math.min(Math.max(source.start, start), source.end);
     });
-    const lanes = sources.map((source) => new Lane(source, 'older', source.end, source.start));
+    const scanners = sources.map(
+      (source) => new PartitionScanner(source, 'older', source.end, source.start),
+    );
     let bytes = 0;
-    for await (const step of merge(this.reader, lanes.slice(-PAGE_ROWS), 'older')) {
+    for await (const step of merge(this.reader, scanners.slice(-PAGE_ROWS), 'older')) {
       if (typeof step !== 'number') changes.rows.push(step);
       else bytes += step;
       if (bytes > ROUND_BYTES) break;
     }
-    changes.undecoded = undecodedIn(lanes);
-    // What was read already is shown, also if the round could not wait for the other partitions.
-    for (const lane of lanes) {
+    changes.undecoded = undecodedIn(scanners);
+    // Show what was read, even if the round could not wait for the other partitions.
+    for (const scanner of scanners) {
       while (changes.rows.length < PAGE_ROWS) {
-        const row = lane.take();
+        const row = scanner.take();
         if (row === undefined) break;
         changes.rows.push(row);
       }
       // A partition that failed before its first row is read again in a later round.
-      if (lane.source.problem !== undefined && lane.boundary === lane.origin) continue;
-      changes.skipped += lane.offsetsLeft;
-      lane.source.start = lane.source.end;
+      if (scanner.source.problem !== undefined && scanner.boundary === scanner.origin) continue;
+      changes.skipped += scanner.offsetsLeft;
+      scanner.source.start = scanner.source.end;
     }
   }
 }

@@ -1,6 +1,6 @@
 /**
  * Reads many partitions as one list, forward or backward. Each partition keeps the order of its
- * offsets, and the timestamps decide between partitions.
+ * offsets, and partitions are merged by timestamp.
  */
 import type { Offset } from '../../../base/ids';
 import { eachInTurns } from '../../../base/steps';
@@ -12,20 +12,20 @@ export type Direction = 'older' | 'newer';
 
 export const PAGE_ROWS = 200;
 const FIRST_FETCH_BYTES = 32 * 1024;
-/** A step backward aims at this part of what one Fetch returns, so that it seldom misses. */
-const AIM = 0.8;
+/** A backward step aims to fill this fraction of a Fetch response, so that it rarely overshoots. */
+const TARGET_FILL = 0.8;
 
-/** The place of a reader in one partition. */
-export class Lane {
+/** Reads one partition in one direction. */
+export class PartitionScanner {
   /** Rows that were read but not taken. The next one is last. */
   #rows: Row[] = [];
-  /** Between the offsets that were read and the others. */
+  /** The boundary between read and unread offsets. */
   #position: Offset;
   /** How many offsets the next step backward tries to cover. */
   #span = 8;
   #maxBytes = FIRST_FETCH_BYTES;
   #taken = 0;
-  /** How many of the records that were read the filter could not look into. */
+  /** How many records the filter could not check, because they could not be decoded. */
   undecoded = 0;
   /** The offset of one of them. */
   undecodedOffset: Offset | undefined;
@@ -35,9 +35,9 @@ export class Lane {
     private readonly direction: Direction,
     /** Between two offsets: `older` starts with the one below, and `newer` with this one. */
     readonly origin: Offset,
-    /** Where the lane ends. */
+    /** Where reading stops. */
     private readonly bound: Offset,
-    /** About the timestamp of the next record, as long as that is not read. */
+    /** An estimate of the next record's timestamp, used until that record is read. */
     private expectedMs = direction === 'older' ? Infinity : -Infinity,
   ) {
     this.#position = origin;
@@ -54,7 +54,7 @@ export class Lane {
     return Math.abs(this.#position - this.origin);
   }
 
-  /** The offsets between `boundary` and the end of the lane. */
+  /** The offsets between `boundary` and `bound`. */
   get offsetsLeft(): number {
     return Math.abs(this.bound - this.boundary);
   }
@@ -64,7 +64,7 @@ export class Lane {
     return next === undefined ? this.expectedMs : Number(next.timestamp);
   }
 
-  /** Undefined if the lane has to read first. */
+  /** Undefined if `read` has to be called first. */
   take(): Row | undefined {
     const row = this.#rows.pop();
     if (row !== undefined) this.#taken += 1;
@@ -93,7 +93,7 @@ export class Lane {
       return read.bytes;
     }
     const load = Math.max(read.usedBytes / this.#maxBytes, read.bytes / SCAN_BYTES);
-    this.#span = Math.ceil((position - read.from) * Math.min(8, AIM / load));
+    this.#span = Math.ceil((position - read.from) * Math.min(8, TARGET_FILL / load));
     const reached = read.hasMore ? (read.rows[0] as Row).offset : read.from;
     this.#accept(read.rows, reached, read);
     return read.bytes;
@@ -110,15 +110,16 @@ export class Lane {
   }
 }
 
-/** The records that a filter could not look into, because no schema decodes them. */
+/** The records that a filter could not check, because no schema decodes them. */
 export interface Undecoded {
   readonly count: number;
   readonly example?: Pick<Row, 'topic' | 'partition' | 'offset'>;
 }
 
-export function undecodedIn(lanes: readonly Lane[]): Undecoded {
-  const count = lanes.reduce((sum, lane) => sum + lane.undecoded, 0);
-  const { source, undecodedOffset: offset = 0 } = lanes.find((lane) => lane.undecoded > 0) ?? {};
+export function undecodedIn(scanners: readonly PartitionScanner[]): Undecoded {
+  const count = scanners.reduce((sum, scanner) => sum + scanner.undecoded, 0);
+  const { source, undecodedOffset: offset = 0 } =
+    scanners.find((scanner) => scanner.undecoded > 0) ?? {};
   if (source === undefined) return { count };
   return { count, example: { topic: source.topic, partition: source.partition, offset } };
 }
@@ -128,41 +129,43 @@ export const isBefore = (one: Source, other: Pick<Source, 'name'>): boolean =>
   one.name < other.name;
 
 /**
- * Yields up to `PAGE_ROWS` rows, and after each Fetch the number of bytes that it has read. A lane
- * that fails ends, and its source has the `problem`.
+ * Yields up to `PAGE_ROWS` rows, and after each Fetch the number of bytes that it has read. A
+ * partition that fails drops out, and its source gets the `problem`.
  */
 export async function* merge(
   reader: Reader,
-  lanes: readonly Lane[],
+  scanners: readonly PartitionScanner[],
   direction: Direction,
 ): AsyncGenerator<Row | number> {
-  const share = Math.ceil(PAGE_ROWS / lanes.length);
-  const isOlder = (one: Lane, other: Lane): boolean =>
+  const share = Math.ceil(PAGE_ROWS / scanners.length);
+  const isOlder = (one: PartitionScanner, other: PartitionScanner): boolean =>
     one.nextMs === other.nextMs ? isBefore(one.source, other.source) : one.nextMs < other.nextMs;
   const comesFirst =
-    direction === 'newer' ? isOlder : (one: Lane, other: Lane) => isOlder(other, one);
-  // The lane whose turn it is comes last.
-  const queue: Lane[] = [];
-  const enqueue = (lane: Lane): void => {
-    if (lane.offsetsLeft === 0 || lane.source.problem !== undefined) return;
+    direction === 'newer'
+      ? isOlder
+      : (one: PartitionScanner, other: PartitionScanner) => isOlder(other, one);
+  // The partition with the next row comes last.
+  const queue: PartitionScanner[] = [];
+  const enqueue = (scanner: PartitionScanner): void => {
+    if (scanner.offsetsLeft === 0 || scanner.source.problem !== undefined) return;
     let low = 0;
     for (let high = queue.length; low < high; ) {
       const middle = (low + high) >> 1;
-      if (comesFirst(lane, queue[middle] as Lane)) low = middle + 1;
+      if (comesFirst(scanner, queue[middle] as PartitionScanner)) low = middle + 1;
       else high = middle;
     }
-    queue.splice(low, 0, lane);
+    queue.splice(low, 0, scanner);
   };
-  await eachInTurns(reader.client.platform.clock, lanes, enqueue);
-  for (let count = 0, lane = queue.pop(); lane && count < PAGE_ROWS; lane = queue.pop()) {
-    const { source } = lane;
-    const row = lane.take();
+  await eachInTurns(reader.client.platform.clock, scanners, enqueue);
+  for (let count = 0, scanner = queue.pop(); scanner && count < PAGE_ROWS; scanner = queue.pop()) {
+    const { source } = scanner;
+    const row = scanner.take();
     if (row !== undefined) count += 1;
     yield row ??
-      (await lane.read(reader, share).catch((error: unknown) => {
+      (await scanner.read(reader, share).catch((error: unknown) => {
         source.problem = problemOf(error);
         return 0;
       }));
-    enqueue(lane);
+    enqueue(scanner);
   }
 }

@@ -3,12 +3,19 @@ import type { Offset, TopicPartition } from '../../../base/ids';
 import { OperatorError } from '../../../base/operator-error';
 import { eachInTurns } from '../../../base/steps';
 import { type ClusterClient, partitionName } from '../cluster-client';
-import { type Direction, isBefore, Lane, merge, type Undecoded, undecodedIn } from './merge';
+import {
+  type Direction,
+  isBefore,
+  merge,
+  PartitionScanner,
+  type Undecoded,
+  undecodedIn,
+} from './merge';
 import { fetchBatches, MAX_FETCH_BYTES, type Reader, runOn } from './read';
 import { exportTask, type Row } from './scan';
 import { hasRecords, lookUp, problemsIn, type Source } from './sources';
 
-/** A place between two records in each partition. */
+/** A position between two records in each partition. */
 export type Cursor =
   | { readonly kind: 'earliest' | 'latest' }
   /** Before this offset, or before the first record with at least this timestamp. */
@@ -36,7 +43,7 @@ export interface PageProgress {
 
 export interface PageEnd {
   readonly kind: 'end';
-  /** Where the pages beside this one start. Null if there is nothing. */
+  /** Where the adjacent pages start. Null if there is no such page. */
   readonly older: Cursor | null;
   readonly newer: Cursor | null;
   readonly partitions: number;
@@ -61,21 +68,22 @@ export async function* readPage(
   signal: AbortSignal,
 ): AsyncGenerator<PageProgress | PageEnd> {
   const { clock } = reader.client.platform;
-  const lanes = await lanesAt(reader.client, sources.filter(hasRecords), cursor, direction);
-  const sum = (of: (lane: Lane) => number) => lanes.reduce((all, lane) => all + of(lane), 0);
-  const offsets = sum((lane) => lane.offsetsLeft);
+  const scanners = await scannersAt(reader.client, sources.filter(hasRecords), cursor, direction);
+  const sum = (of: (scanner: PartitionScanner) => number) =>
+    scanners.reduce((all, scanner) => all + of(scanner), 0);
+  const offsets = sum((scanner) => scanner.offsetsLeft);
   const rows: Row[] = [];
   let sent = 0;
   let bytesRead = 0;
   const progress = (): PageProgress => {
     const added = rows.slice(sent);
     sent = rows.length;
-    const offsetsRead = sum((lane) => lane.offsetsRead);
-    const undecoded = undecodedIn(lanes);
+    const offsetsRead = sum((scanner) => scanner.offsetsRead);
+    const undecoded = undecodedIn(scanners);
     return { kind: 'progress', rows: added, offsetsRead, offsets, bytesRead, undecoded };
   };
   let dueMs = clock.monotonicMs() + PROGRESS_MS;
-  for await (const step of merge(reader, lanes, direction)) {
+  for await (const step of merge(reader, scanners, direction)) {
     if (signal.aborted) return;
     if (typeof step === 'number') bytesRead += step;
     else rows.push(step);
@@ -86,16 +94,16 @@ export async function* readPage(
   yield progress();
 
   if (direction === 'older') rows.reverse();
-  const low = (lane: Lane) => Math.min(lane.origin, lane.boundary);
-  const high = (lane: Lane) => Math.max(lane.origin, lane.boundary);
-  const hasOlder = lanes.some((lane) => low(lane) > lane.source.start);
-  const hasNewer = lanes.some((lane) => high(lane) < lane.source.end);
-  const [only] = lanes.length === 1 ? lanes : [];
+  const low = (scanner: PartitionScanner) => Math.min(scanner.origin, scanner.boundary);
+  const high = (scanner: PartitionScanner) => Math.max(scanner.origin, scanner.boundary);
+  const hasOlder = scanners.some((scanner) => low(scanner) > scanner.source.start);
+  const hasNewer = scanners.some((scanner) => high(scanner) < scanner.source.end);
+  const [only] = scanners.length === 1 ? scanners : [];
   const { topic = '', partition = 0 } = only?.source ?? {};
   yield {
     kind: 'end',
-    older: hasOlder ? (exactly(lanes, low) ?? beside(rows[0], 0) ?? cursor) : null,
-    newer: hasNewer ? (exactly(lanes, high) ?? beside(rows.at(-1), 1) ?? cursor) : null,
+    older: hasOlder ? (exactly(scanners, low) ?? beside(rows[0], 0) ?? cursor) : null,
+    newer: hasNewer ? (exactly(scanners, high) ?? beside(rows.at(-1), 1) ?? cursor) : null,
     partitions: sources.length,
     range:
       only && low(only) < high(only)
@@ -106,13 +114,16 @@ export async function* readPage(
 }
 
 /** Undefined if there are too many partitions to name them. */
-function exactly(lanes: readonly Lane[], offsetOf: (lane: Lane) => Offset): Cursor | undefined {
+function exactly(
+  scanners: readonly PartitionScanner[],
+  offsetOf: (scanner: PartitionScanner) => Offset,
+): Cursor | undefined {
   const values = new Map<string, Offset>();
   let characters = 0;
-  for (const lane of lanes) {
-    if (offsetOf(lane) === lane.source.start) continue;
-    values.set(lane.source.name, offsetOf(lane));
-    characters += `${lane.source.name}:${offsetOf(lane)},`.length;
+  for (const scanner of scanners) {
+    if (offsetOf(scanner) === scanner.source.start) continue;
+    values.set(scanner.source.name, offsetOf(scanner));
+    characters += `${scanner.source.name}:${offsetOf(scanner)},`.length;
     if (characters > MAX_CURSOR_CHARACTERS) return undefined;
   }
   return { kind: 'offsets', values };
@@ -124,12 +135,12 @@ function beside(row: Row | undefined, step: number): Cursor | undefined {
   return { kind: 'row', topic, partition, offset: offset + step, timestamp };
 }
 
-async function lanesAt(
+async function scannersAt(
   client: ClusterClient,
   sources: readonly Source[],
   cursor: Cursor,
   direction: Direction,
-): Promise<Lane[]> {
+): Promise<PartitionScanner[]> {
   const origins = new Map<Source, Offset>();
   const expected = new Map<Source, number>();
   const seek = (some: readonly Source[], timestamp: bigint) =>
@@ -143,7 +154,7 @@ async function lanesAt(
     await lookUp(client, sources, MAX_TIMESTAMP, (source, _, newest) => {
       expected.set(source, Number(newest));
     });
-    // Kafka before 3.0 cannot answer this. It only saves work, so the partitions are still good.
+    // Kafka before 3.0 does not support this. It is only an optimization, so no partition fails.
     for (const source of sources) source.problem = undefined;
   }
   if (cursor.kind === 'time') await seek(sources, BigInt(cursor.value));
@@ -170,7 +181,7 @@ async function lanesAt(
     const { start, end } = source;
     const origin = Math.min(Math.max(originOf(source), start), end);
     const bound = direction === 'older' ? start : end;
-    return new Lane(source, direction, origin, bound, expected.get(source));
+    return new PartitionScanner(source, direction, origin, bound, expected.get(source));
   });
 }
 

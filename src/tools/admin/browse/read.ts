@@ -1,4 +1,4 @@
-/** Reads one piece of a partition, including its markers and aborted records. */
+/** Reads a range of a partition, including its markers and aborted records. */
 import type { Offset } from '../../../base/ids';
 import { Mutex } from '../../../base/mutex';
 import { nextTurn } from '../../../base/next-turn';
@@ -28,7 +28,7 @@ export interface Reader {
   readonly schemas?: SchemaLookup | undefined;
 }
 
-type Place = Pick<Source, 'topic' | 'partition' | 'leader'>;
+type FetchTarget = Pick<Source, 'topic' | 'partition' | 'leader'>;
 
 export const MAX_FETCH_BYTES = 1024 * 1024;
 /** The event loop reads this much itself, unless it is compressed. Most pages need no worker. */
@@ -39,21 +39,21 @@ const MAX_COPIED_BYTES = 2 * MAX_FETCH_BYTES;
 /** Whole batches from `from` on: at least one, and more up to `maxBytes`. Follows a new leader. */
 export async function fetchBatches(
   client: ClusterClient,
-  place: Place,
+  target: FetchTarget,
   from: Offset,
   maxBytes: number,
 ): Promise<Pick<Batches, 'bytes' | 'aborted'>> {
-  const { topic, partition } = place;
+  const { topic, partition } = target;
   const fetch = async (isolationLevel: number) => {
     const partitions = [{ partition, fetchOffset: BigInt(from), partitionMaxBytes: maxBytes }];
     const request = { maxWaitMs: 0, minBytes: 1, isolationLevel, topics: [{ topic, partitions }] };
-    const { responses } = await client.toBroker(place.leader, Fetch, request);
-    return checked(responses[0]?.partitions[0], `partition ${partitionName(place)}`);
+    const { responses } = await client.toBroker(target.leader, Fetch, request);
+    return checked(responses[0]?.partitions[0], `partition ${partitionName(target)}`);
   };
   // Only a Fetch of committed records lists the aborted transactions.
   const stable = await fetch(1).catch(async (error: unknown) => {
     if (!isTemporary(error)) throw error;
-    place.leader = (await partitionsOf(client, topic, partition))[0]?.leader ?? -1;
+    target.leader = (await partitionsOf(client, topic, partition))[0]?.leader ?? -1;
     return fetch(1);
   });
   if (stable.records?.length) {
@@ -62,7 +62,7 @@ export async function fetchBatches(
   return { bytes: (await fetch(0)).records ?? NO_BYTES, aborted: undefined };
 }
 
-/** Runs a task for those of the batches that start before `to`, in a turn of its own. */
+/** Runs a task for those of the batches that start before `to`, in its own event loop turn. */
 export function runOn<Input extends Batches, Output extends Progress>(
   reader: Reader,
   task: OffloadTask<Input, Output>,
@@ -81,7 +81,7 @@ async function runOnce<Input extends Batches, Output>(
   await nextTurn(client.platform.clock);
   const { bytes, to, aborted } = input;
   const positions = batchPositions(bytes);
-  // Without a list of aborted transactions, the markers behind the range say how they ended.
+  // Without a list of aborted transactions, the markers after the range show how they ended.
   const end = aborted && positions.find((at) => batch.baseOffset(bytes, at) > to);
   const needed = { ...input, bytes: bytes.subarray(0, end) };
   const isPlain = (at: number) => at >= needed.bytes.length || batch.compressionId(bytes, at) === 0;
@@ -97,7 +97,7 @@ async function runOnce<Input extends Batches, Output>(
   return mutex.run(() => runOffloaded(offload, task, sent));
 }
 
-const TOO_LARGE = { problem: 'Decoding this record and those beside it needs too much memory.' };
+const TOO_LARGE = { problem: 'Decoding this record and its neighbours needs too much memory.' };
 
 /**
  * A task with schemas runs in a worker process, because a schema can need any amount of memory. If
@@ -115,17 +115,20 @@ async function runOffloaded<Input extends Batches, Output>(
   } catch (error) {
     if (!(error instanceof WorkerCrashError)) throw error;
     const known = new Map(schemas.map(([id]) => [id, TOO_LARGE]));
-    return offload.run(task, { ...input, schemas: { known, mayAsk: [] } });
+    return offload.run(task, { ...input, schemas: { known, mayFetch: [] } });
   }
 }
 
-/** A hostile batch can need much time and memory, so readers take turns. */
+/** A hostile batch can need much time and memory, so readers run one at a time. */
 const mutexes = new WeakMap<Offload, Mutex>();
 
-/** V8 frees shared memory late, so a reader keeps using the same. It runs one task at a time. */
+/** V8 frees shared memory late, so a reader reuses its buffer. It runs one task at a time. */
 const sharedMemory = new WeakMap<Reader, Uint8Array>();
 
-/** Copies the bytes in turns to memory that the worker thread can read without a further copy. */
+/**
+ * Copies the bytes, over several turns, to memory that the worker thread can read without a further
+ * copy.
+ */
 async function shared(reader: Reader, bytes: Uint8Array): Promise<Uint8Array> {
   let memory = sharedMemory.get(reader);
   if (memory === undefined || memory.length < bytes.length) {
@@ -140,30 +143,30 @@ async function shared(reader: Reader, bytes: Uint8Array): Promise<Uint8Array> {
 }
 
 /**
- * Looks at records from `from` on, and before `to`. `next` says how far it came, and is greater
- * than `from`. With `floor`, it also looks at earlier records of the first batch, down to there.
+ * Scans the records in [`from`, `to`). `next` is where it stopped, and is greater than `from`. With
+ * `floor`, it also scans earlier records of the first batch, down to that offset.
  */
 export async function readRows(
   reader: Reader,
-  place: Place,
+  target: FetchTarget,
   range: { from: Offset; to: Offset; floor?: Offset; maxBytes: number },
   wanted: Wanted,
 ) {
   const { client, filter, formats, columns } = reader;
-  const { topic, partition } = place;
+  const { topic, partition } = target;
   const { to, floor = range.from } = range;
-  const { bytes, aborted } = await fetchBatches(client, place, range.from, range.maxBytes);
+  const { bytes, aborted } = await fetchBatches(client, target, range.from, range.maxBytes);
   const [first] = batchPositions(bytes);
   const firstOffset = first === undefined ? range.from : batch.baseOffset(bytes, first);
   const from = Math.max(floor, Math.min(firstOffset, range.from));
   const input = { topic, partition, bytes, aborted, from, to, filter, formats, columns, ...wanted };
   const scanned = await runOn(reader, scanTask, input);
-  await markOpen(client, place, scanned.rows);
+  await markOpen(client, target, scanned.rows);
   const isEmpty = first === undefined || batch.magic(bytes, first) < 2;
   return {
     ...scanned,
     from,
-    // Nothing comes back if compaction has removed the rest of the partition.
+    // The response is empty if compaction has removed the rest of the partition.
     next: scanned.next > range.from ? scanned.next : to,
     /** The greatest timestamp of the first batch. */
     timestamp: isEmpty ? undefined : batch.maxTimestamp(bytes, 0),
@@ -173,12 +176,16 @@ export async function readRows(
   };
 }
 
-async function markOpen(client: ClusterClient, place: Place, rows: readonly Row[]): Promise<void> {
+async function markOpen(
+  client: ClusterClient,
+  target: FetchTarget,
+  rows: readonly Row[],
+): Promise<void> {
   const undecided = rows.filter(({ transaction }) => transaction?.outcome === 'unknown');
   if (undecided.length === 0) return;
-  const topics = [{ name: place.topic, partitionIndexes: [place.partition] }];
-  const response = await client.toBroker(place.leader, DescribeProducers, { topics });
-  const found = checked(response.topics[0]?.partitions[0], `partition ${partitionName(place)}`);
+  const topics = [{ name: target.topic, partitionIndexes: [target.partition] }];
+  const response = await client.toBroker(target.leader, DescribeProducers, { topics });
+  const found = checked(response.topics[0]?.partitions[0], `partition ${partitionName(target)}`);
   const starts = new Map(
     found.activeProducers.map((one) => [one.producerId, one.currentTxnStartOffset]),
   );
@@ -188,9 +195,14 @@ async function markOpen(client: ClusterClient, place: Place, rows: readonly Row[
   }
 }
 
-/** The record at this offset, whatever the filter says. Undefined if there is none. */
-export async function readRow(reader: Reader, place: Place, offset: Offset, hasDetail: boolean) {
+/** The record at this offset, ignoring the filter. Undefined if there is none. */
+export async function readRow(
+  reader: Reader,
+  target: FetchTarget,
+  offset: Offset,
+  hasDetail: boolean,
+) {
   const range = { from: offset, to: offset + 1, maxBytes: INLINE_BYTES };
-  const wanted = { limit: 1, keeps: 'first', hasDetail, takesAll: true } as const;
-  return (await readRows(reader, place, range, wanted)).rows[0];
+  const wanted = { limit: 1, keeps: 'first', hasDetail, includesAll: true } as const;
+  return (await readRows(reader, target, range, wanted)).rows[0];
 }

@@ -13,10 +13,10 @@ import { type Filter, type Mark, type Marked, Matcher } from './filter';
 import { type Content, type FormatChoice, type Place, TopicFormats } from './formats/formats';
 import type * as WithSchemas from './formats/schemas';
 
-/** A piece of a key or a value: its start, or the place where it matches the filter. */
+/** An excerpt of a key or a value: its start, or the part that matches the filter. */
 export interface Preview extends Omit<Content, 'text'> {
   readonly size: number;
-  /** If the encoding is `bytes`, it has two hexadecimal digits for each. */
+  /** If the encoding is `bytes`, it has two hexadecimal digits per byte. */
   readonly text: string;
   /** Whether something comes before `text`. */
   readonly isExcerpt?: boolean;
@@ -46,13 +46,13 @@ export interface Row extends TopicPartition {
   readonly detail?: ReturnType<typeof detailOf> | undefined;
 }
 
-/** Batches of one partition, and which of their records matter. */
+/** Batches of one partition, and the range of offsets to scan. */
 export interface Batches extends TopicPartition {
   readonly bytes: Uint8Array;
   readonly from: Offset;
-  /** The first offset that does not matter. */
+  /** Exclusive. */
   readonly to: Offset;
-  /** As in a Fetch response. Undefined if the batches are behind the last stable offset. */
+  /** As in a Fetch response. Undefined if the batches are after the last stable offset. */
   readonly aborted: readonly { producerId: ProducerId; firstOffset: Offset }[] | undefined;
   readonly filter: Filter;
   readonly formats: readonly FormatChoice[];
@@ -66,16 +66,16 @@ export interface Wanted {
   readonly keeps: 'first' | 'last';
   readonly columns?: readonly Field[] | undefined;
   /** The filter then only marks what matches. */
-  readonly takesAll?: boolean;
+  readonly includesAll?: boolean;
   readonly hasDetail?: boolean;
 }
 
 export interface Progress {
-  /** The first offset that was not looked at. */
+  /** The first offset that was not scanned. */
   next: Offset;
-  /** The size of the records that were looked at, without compression. */
+  /** The uncompressed size of the scanned records. */
   bytes: number;
-  /** The ids in the batches, if the task has lacked a schema. It should run again with them. */
+  /** The ids in the batches, if a schema was missing. The task should run again with them. */
   readonly needed?: WithSchemas.NeededIds;
 }
 
@@ -104,14 +104,14 @@ const EXPORT_CHARACTERS = 1024 * 1024;
 
 /**
  * `rows` is in the order of the offsets. With `hasMore`, earlier matches were left out. `undecoded`
- * counts the records since then that the filter could not look into.
+ * counts the records since then that the filter could not check.
  */
 export const scanTask = taskOf('scan records', (input: Batches & Wanted, matcher) => {
   const { limit, keeps } = input;
   const progress = { next: input.from, bytes: 0 };
   const found: Found[] = [];
   let count = 0;
-  for (const match of find(input, input.takesAll ? undefined : matcher, progress)) {
+  for (const match of find(input, input.includesAll ? undefined : matcher, progress)) {
     count += 1;
     if (found.push(match) === limit && keeps === 'first') break;
     if (found.length === 2 * limit) found.splice(0, limit);
@@ -147,10 +147,10 @@ function lineOf(place: TopicPartition, matcher: Matcher, record: BatchRecord): s
   const decoded: { key?: string; value?: string } = {};
   let schemas = '';
   for (const part of ['key', 'value'] as const) {
-    const { schema, misfit, text = '' } = matcher.withSchema(record, part) ?? {};
+    const { schema, decodeError, text = '' } = matcher.withSchema(record, part) ?? {};
     if (schema === undefined) continue;
-    schemas += `,"${part}Schema":${JSON.stringify({ ...schema, problem: misfit })}`;
-    if (misfit === undefined) decoded[part] = compactJson(text);
+    schemas += `,"${part}Schema":${JSON.stringify({ ...schema, problem: decodeError })}`;
+    if (decodeError === undefined) decoded[part] = compactJson(text);
   }
   return `${exactJsonOf(place, record, decoded).slice(0, -1)}${schemas}}\n`;
 }
@@ -166,7 +166,7 @@ function taskOf<Input extends Batches, Output extends Progress>(
     const formats = new TopicFormats(topic, input.formats, decoder);
     const run = () => scan(input, new Matcher(filter, partition, formats));
     const output = decoder?.withinTime(run) ?? run();
-    if (!decoder?.isLacking) return output;
+    if (!decoder?.needsSchemas) return output;
     // With more schemas, the filter can reach records and parts that it has not read this time.
     return { ...output, needed: decoder.idsIn(allRecords(input)) };
   };
@@ -179,7 +179,7 @@ function* allRecords(input: Batches): Generator<BatchRecord> {
   }
 }
 
-/** Yields the records that match, and moves `progress` behind each one first. */
+/** Yields the records that match, and moves `progress` past each one first. */
 function* find(input: Batches, matcher: Matcher | undefined, progress: Progress): Generator<Found> {
   const { bytes, from, to } = input;
   const positions = batchPositions(bytes);
@@ -308,7 +308,7 @@ function previewOf(content: Marked | null): Preview | null {
 const copyOf = <Text extends string | null>(text: Text): Text => structuredClone(text);
 
 /**
- * Bytes are in base64, and `decoded` is what a format has made of them. With `isCut`, some bytes or
+ * Bytes are in base64, and `decoded` is the output of their format. With `isCut`, some bytes or
  * some headers are missing.
  */
 function detailOf(bytes: Uint8Array, at: number, matcher: Matcher, record: BatchRecord) {

@@ -10,15 +10,15 @@ import type { NeededIds, Schemas } from './formats/schemas';
 const MAX_FAILURES = 20;
 /** Of the schemas of one scan, which the event loop copies to the worker process. */
 const MAX_LENGTH = 8 * 1024 * 1024;
-/** After this time it asks again, because a live list outlasts an outage of the registry. */
-const MEMORY_MS = 10_000;
+/** Cached results expire after this time, because a live list outlasts a registry outage. */
+const CACHE_MS = 10_000;
 
 export class SchemaLookup {
   /** `known` has the schemas that the topic needed last. */
   readonly #topics = new Map<string, Pick<Schemas, 'known'> & Record<Part, number>>();
-  /** Why the registry did not answer. Each further request could take as long to fail. */
+  /** Why the registry did not respond. Each further request could take as long to fail. */
   #outage: NoSchema | undefined;
-  #forgetAtMs = 0;
+  #expiresAtMs = 0;
   /** The total length of the schemas that were added to `#topics` since it was cleared. */
   #length = 0;
 
@@ -27,19 +27,19 @@ export class SchemaLookup {
     private readonly clock: Clock,
   ) {}
 
-  /** Runs `scan` once more if it has met new ids. */
+  /** Runs `scan` once more if it finds new ids. */
   async run<Output extends { readonly needed?: NeededIds }>(
     topic: string,
     scan: (schemas: Schemas) => Promise<Output>,
   ): Promise<Output> {
-    if (this.clock.monotonicMs() >= this.#forgetAtMs) {
-      this.#forgetTopics();
+    if (this.clock.monotonicMs() >= this.#expiresAtMs) {
+      this.#clearTopics();
       this.#outage = undefined;
-      this.#forgetAtMs = this.clock.monotonicMs() + MEMORY_MS;
+      this.#expiresAtMs = this.clock.monotonicMs() + CACHE_MS;
     }
     const state = this.#topics.get(topic) ?? { known: new Map(), key: 0, value: 0 };
-    const mayAsk = (['key', 'value'] as const).filter((part) => state[part] < MAX_FAILURES);
-    const output = await scan({ known: state.known, mayAsk });
+    const mayFetch = (['key', 'value'] as const).filter((part) => state[part] < MAX_FAILURES);
+    const output = await scan({ known: state.known, mayFetch });
     if (output.needed === undefined) return output;
     const known = new Map<Frame['id'], KnownSchema | NoSchema>();
     let length = 0;
@@ -55,13 +55,13 @@ export class SchemaLookup {
         if (length > MAX_LENGTH) break;
       }
     }
-    if (this.#length + length > MAX_LENGTH) this.#forgetTopics();
+    if (this.#length + length > MAX_LENGTH) this.#clearTopics();
     this.#length += length;
     this.#topics.set(topic, { ...state, known });
-    return scan({ known, mayAsk: [] });
+    return scan({ known, mayFetch: [] });
   }
 
-  #forgetTopics(): void {
+  #clearTopics(): void {
     this.#topics.clear();
     this.#length = 0;
   }
@@ -75,7 +75,7 @@ export class SchemaLookup {
       if (!(error instanceof OperatorError)) throw error;
       if (error instanceof RegistryError) return noSchema(id, error);
       this.#outage = { problem: error.message };
-      this.#forgetAtMs = this.clock.monotonicMs() + MEMORY_MS;
+      this.#expiresAtMs = this.clock.monotonicMs() + CACHE_MS;
       return this.#outage;
     }
   }

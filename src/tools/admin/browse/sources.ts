@@ -1,4 +1,7 @@
-/** The partitions of a reader, and their offsets. One that fails does not stop the others. */
+/**
+ * The partitions that a reader covers, and their offsets. A partition that fails does not stop the
+ * others.
+ */
 import { groupBy } from '../../../base/group-by';
 import {
   type NodeId,
@@ -23,7 +26,7 @@ export interface Selection {
   /** All topics by default. It is a prefix if it ends in `*`, or if no topic has this name. */
   readonly topic?: string | undefined;
   readonly partition?: number | undefined;
-  /** Whether all topics include those of Kafka itself. */
+  /** Whether "all topics" includes internal topics. */
   readonly hasInternal?: boolean;
 }
 
@@ -39,7 +42,7 @@ export interface Source extends TopicPartition {
   problem: string | undefined;
 }
 
-/** With ACLs, Kafka does not tell whether a topic exists that the user may not describe. */
+/** With ACLs, Kafka does not reveal whether a topic exists that the user may not describe. */
 const NO_SUCH_TOPIC: readonly number[] = [
   Errors.UNKNOWN_TOPIC_OR_PARTITION,
   Errors.TOPIC_AUTHORIZATION_FAILED,
@@ -49,8 +52,7 @@ const NO_SUCH_TOPIC: readonly number[] = [
 const PARTITIONS_PER_REQUEST = { ends: 250, times: 50 };
 
 /**
- * The sources are without their offsets. `listed` is the number of partitions that the cluster had
- * to name to find them.
+ * The sources have no offsets yet. `listed` is the number of partitions in the Metadata response.
  */
 export async function sourcesOf(client: ClusterClient, selection: Selection) {
   const { topic = '*', partition, hasInternal } = selection;
@@ -95,7 +97,7 @@ function* sourcesIn(topics: ClusterMetadata['topics'], only: number | undefined)
 }
 
 /**
- * Asks ListOffsets for a timestamp, and calls `found` for each partition that has an answer. The
+ * Sends ListOffsets for a timestamp, and calls `found` for each partition that succeeds. The
  * offset is -1 if no record is that new. Sets or clears the `problem` of each partition.
  */
 export async function lookUp(
@@ -129,7 +131,7 @@ export async function lookUp(
   await Promise.all(requests);
 }
 
-/** Sets `start` and `end`. A partition with a problem keeps what it had. */
+/** Sets `start` and `end`. A partition with a problem keeps its old range. */
 export async function findRanges(client: ClusterClient, sources: readonly Source[]): Promise<void> {
   await lookUp(client, sources, LATEST, (source, end) => {
     source.end = end;
@@ -142,7 +144,7 @@ export async function findRanges(client: ClusterClient, sources: readonly Source
 export const hasRecords = ({ start, end, problem }: Source): boolean =>
   problem === undefined && start < end;
 
-/** Names what went wrong in the cluster. Throws anything else again. */
+/** Describes a request error. Rethrows any other error. */
 export function problemOf(error: unknown): string {
   if (error instanceof ApiError) return errorName(error.code);
   if (error instanceof ChannelError || error instanceof NotFoundError) return error.message;

@@ -9,11 +9,11 @@ import { type Body, invalidArgument, object, oneOf, optional, string } from '../
 import { action, read } from '../endpoint';
 
 const MAX_LISTED = 500;
-/** Any text of this length fits a string of Kafka's protocol. */
+/** Any string of this length fits into a Kafka protocol string. */
 const MAX_NAME = 10_000;
 const keysOf = <Key extends string>(table: Record<Key, unknown>) => Object.keys(table) as Key[];
 
-/** The rows in which a field contains `filter`, in any case. */
+/** The rows in which a field contains `filter`, ignoring case. */
 async function matching<Row>(
   { platform }: ClusterClient,
   rows: readonly Row[],

@@ -24,13 +24,13 @@ export interface ClusterNode extends Omit<BrokerHealth, 'state'> {
   /** Only the test controls know `stopped` and `paused`. */
   readonly state: BrokerHealth['state'] | 'stopped' | 'paused' | 'unknown';
   readonly isBroker: boolean;
-  /** Null if no active controller has answered since the console started. */
+  /** Null if no active controller has responded since the console started. */
   readonly isVoter: boolean | null;
   /** How many records of the metadata log a voter lacks. Null if that is not known. */
   readonly metadataLag: number | null;
-  /** Null if the node is no broker, or if no broker answers. */
+  /** Null if the node is not a broker, or if no broker responds. */
   readonly replicas: ReplicaCounts | null;
-  /** The brokers that copy partitions from this one. */
+  /** The brokers that replicate partitions from this one. */
   readonly followers: readonly number[];
 }
 
@@ -39,11 +39,11 @@ type Voter = ReturnType<typeof voterHealth>[number];
 export type QuorumState =
   | { readonly state: 'active'; readonly leaderId: number; readonly epoch: number }
   /** No active controller answers, or the cluster does not use KRaft. */
-  | { readonly state: 'silent' | 'absent' }
-  | ({ readonly state: 'refused' } & Failure);
+  | { readonly state: 'unresponsive' | 'absent' }
+  | ({ readonly state: 'failed' } & Failure);
 
 const MAX_LISTED = 200;
-/** Only the active controller tells who the voters are, and they matter most when there is none. */
+/** Only the active controller reports the voters, and they matter most when there is none. */
 const lastVoters = new WeakMap<ConsoleContext, readonly Voter[]>();
 
 /**
@@ -56,8 +56,8 @@ export const overview = read('/cluster', async (context, { query }) => {
   const isWanted: PartitionQuery['isWanted'] = (partition, isInternal, condition) =>
     (withInternal || !isInternal || condition !== 'healthy') && partition.topic.includes(topic);
   const [seen, quorum, status] = await Promise.all([
-    lookAtBrokers(context, { isWanted, limit: MAX_LISTED }),
-    lookAtQuorum(context),
+    readBrokers(context, { isWanted, limit: MAX_LISTED }),
+    readQuorum(context),
     context.controls && controlStatus(context),
   ]);
   const voters = lastVoters.get(context);
@@ -112,8 +112,8 @@ export type ClusterOverview = Awaited<ReturnType<typeof overview.handle>>;
 
 const PROCESS_STATES = { running: undefined, paused: 'paused', stopped: 'stopped' } as const;
 
-/** Undefined if no broker answers, but the test controls can start one. */
-async function lookAtBrokers({ client, controls }: ConsoleContext, query: PartitionQuery) {
+/** Undefined if no broker responds, but the test controls can start one. */
+async function readBrokers({ client, controls }: ConsoleContext, query: PartitionQuery) {
   const metadata = await client.metadata(null).catch((error: unknown) => {
     if (controls === undefined || !isTemporary(error)) throw error;
   });
@@ -124,7 +124,7 @@ async function lookAtBrokers({ client, controls }: ConsoleContext, query: Partit
   return { clusterId: metadata.clusterId, brokers, health };
 }
 
-async function lookAtQuorum(context: ConsoleContext): Promise<QuorumState> {
+async function readQuorum(context: ConsoleContext): Promise<QuorumState> {
   // Without an active controller, a broker holds this request, and all that follow it.
   const client = context.newClient();
   try {
@@ -140,7 +140,9 @@ async function lookAtQuorum(context: ConsoleContext): Promise<QuorumState> {
   } catch (error) {
     if (error instanceof ChannelError && error.failure === 'unsupported')
       return { state: 'absent' };
-    return isTemporary(error) ? { state: 'silent' } : { state: 'refused', ...failureOf(error) };
+    return isTemporary(error)
+      ? { state: 'unresponsive' }
+      : { state: 'failed', ...failureOf(error) };
   } finally {
     client.close();
   }

@@ -16,7 +16,7 @@ const MAX_PARTITIONS = 20;
 
 /**
  * The transactional ids that contain `filter`. Open transactions come first, oldest first.
- * `failures` has the brokers that did not answer.
+ * `failures` has the brokers that did not respond.
  */
 export const transactions = read('/cluster/transactions', async ({ client }, { query }) => {
   const filter = optional(query, 'filter', string) ?? '';
@@ -51,7 +51,7 @@ export const abort = action('/cluster/transactions/abort', async ({ client }, bo
   const startMs = integer(body, 'startMs', 0, Number.MAX_SAFE_INTEGER);
   const transaction = await describeTransaction(client, id);
   if (transaction.state !== 'Ongoing' || transaction.startMs !== startMs) {
-    throw new HttpError(409, 'That transaction has ended already. Nothing was aborted.');
+    throw new HttpError(409, 'That transaction has already ended. Nothing was aborted.');
   }
   await client.retry(() => abortTransaction(client, transaction));
   return null;

@@ -7,7 +7,8 @@ import { Errors } from '../../../protocol/errors';
 import { NotFoundError, partitionName, ResponseError } from '../../admin/cluster-client';
 import { offsetsOfGroup, setOffsets, topicsToReset } from '../../admin/group-offsets';
 import { deleteGroup } from '../../admin/groups';
-import { offsetsAt, type Position, partitionsOf, partitionsOfAll } from '../../admin/partitions';
+import { planMoves } from '../../admin/offsets';
+import { type Position, partitionsOf, partitionsOfAll } from '../../admin/partitions';
 import { HttpError } from '../../http/types';
 import { integer, list, object, oneOf, optional, type Source, string } from '../arguments';
 import { action, read } from '../endpoint';
@@ -58,17 +59,7 @@ export const resetPreview = read('/groups/reset-preview', async ({ client }, { q
   const moves = [];
   for (const some of chunksOf(partitions, PARTITIONS_PER_TURN)) {
     await nextTurn(client.platform.clock);
-    const relativeTo = (one: TopicPartition) => Number(committedIn(one));
-    for (const one of await offsetsAt(client, some, position, { relativeTo })) {
-      const { topic, partition, offset: newOffset, end } = one;
-      moves.push({
-        topic,
-        partition,
-        committed: committedIn(one),
-        newOffset,
-        newLag: end - newOffset,
-      });
-    }
+    moves.push(...(await planMoves(client, some, position, committedIn)));
   }
   return { members: description.members.length, moves };
 });
@@ -85,7 +76,7 @@ function positionOf(query: Source): Position {
   return { kind, value: integer(query, 'value', least, MAX_SAFE_INTEGER) };
 }
 
-/** Carries out the `moves` of a preview. Changes nothing if the group has other offsets by now. */
+/** Applies the `moves` of a preview. Changes nothing if the offsets have changed since. */
 export const reset = action(
   '/groups/reset',
   async ({ client }, body) => {

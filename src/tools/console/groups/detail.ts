@@ -81,7 +81,7 @@ export const groupDetail = read('/groups/detail', async (context, { query }) => 
       points: [...points, present],
       isExact: isExact && summary.unread?.isExact !== false,
     },
-    /** The time of the oldest unread record. Null unless that of each partition is known. */
+    /** The time of the oldest unread record. Null unless it is known for every partition. */
     oldestMs: Number.isFinite(oldestMs) && description.type !== 'share' ? oldestMs : null,
     missingTopics: missingTopics.slice(0, MAX_TOPICS),
     members: shownMembers,
@@ -91,11 +91,11 @@ export const groupDetail = read('/groups/detail', async (context, { query }) => 
         ...lock,
         member: shownMembers.findIndex((one) => one.memberId === memberId),
       })) ?? null,
-    /** Null if a broker has not told all its locks. */
+    /** Null if a broker has not reported all its locks. */
     lockCount: hasAllLocks ? locks.length : null,
     topology: topology && (await topologyOf(client, topology)),
     partitionCount: partitions.length,
-    /** Of too many, those that are furthest behind. `owners` are indexes into `members`. */
+    /** If there are too many, those with the most lag. `owners` are indexes into `members`. */
     partitions: byLag.slice(0, MAX_PARTITIONS).map((one) => ({
       ...one,
       isHeldBack: isHeldBack(one, now()),
@@ -146,7 +146,7 @@ async function topologyOf(
   return { epoch, subtopologies: shown, subtopologyCount: subtopologies.length };
 }
 
-/** Clients choose how long their names are, so there is also a limit for all texts together. */
+/** Clients choose how long their names are, so there is also a limit on their total length. */
 function membersOf(members: readonly Member[]) {
   const shown = [];
   let characters = 0;
@@ -173,7 +173,7 @@ function someTasks({ active, standby }: Tasks) {
   return { active: some(active), standby: some(standby) };
 }
 
-/** The partitions of each topic are a text such as `0–3, 7`. */
+/** The partitions of each topic are a string such as `0–3, 7`. */
 function compact(assignment: readonly TopicPartition[]) {
   const byTopic = [...groupBy(assignment, ({ topic }) => topic)];
   const topics = byTopic.slice(0, MAX_TOPICS).map(([topic, all]) => {

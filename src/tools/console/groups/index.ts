@@ -1,4 +1,4 @@
-/** The endpoints of the view Groups. */
+/** The endpoints of the Groups view. */
 import { remove, reset, resetPreview } from './actions';
 import { groupDetail } from './detail';
 import { groupList } from './list';

@@ -1,4 +1,4 @@
-/** Samples the unread records of all groups, so that a page shows their past when it opens. */
+/** Samples the unread records of all groups, so that a page has a history when it opens. */
 import type { Platform, Timer } from '../../../platform/platform';
 import { type ClusterClient, isRequestError, orError } from '../../admin/cluster-client';
 import type { Count } from '../../admin/lag';
@@ -17,7 +17,7 @@ const STEP_MS = 5_000;
  */
 const MAX_WORK_PER_STEP = 4_000;
 const GROUP_WORK = 10;
-/** Nobody may be looking, so it reads less than a page does. */
+/** Sampling also runs while no page is open, so it reads less than a page does. */
 const BUDGET = { ...POLLING_BUDGET, bytes: POLLING_BUDGET.rangeBytes, requests: 32 };
 /** A line between two samples that are further apart than planned would be a guess. */
 const MAX_DELAY_MS = 60_000;
@@ -41,7 +41,7 @@ export class LagHistory {
     private readonly now: () => number,
   ) {}
 
-  /** It leaves out a round while there is no client. Its timer keeps no process alive. */
+  /** Skips rounds while there is no client. The timer does not keep the process alive. */
   start(clientOf: () => ClusterClient | undefined): void {
     this.#timer = this.platform.clock.setTimer(this.#pauseMs, async () => {
       try {
@@ -60,7 +60,7 @@ export class LagHistory {
     this.clear();
   }
 
-  /** Also drops the round that is under way. */
+  /** Also drops the round in progress. */
   clear(): void {
     this.#round.abort();
     this.#round = new AbortController();

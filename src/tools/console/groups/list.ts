@@ -27,7 +27,7 @@ export interface GroupList {
   readonly groups: readonly GroupRow[];
   /** How many groups match the search, were checked, and have problems. */
   readonly total: number;
-  readonly examined: number;
+  readonly checked: number;
   readonly withProblems: number;
   /** The groups of these brokers are missing. */
   readonly failures: readonly (Failure & { readonly nodeId: number })[];
@@ -85,7 +85,7 @@ export const groupList = read('/groups', async (context, { query, signal }): Pro
       trend: lagHistory.of(row.group, TREND_POINTS).points,
     })),
     total: matching.length,
-    examined: rows.length,
+    checked: rows.length,
     withProblems: withProblems.length,
     failures,
   };

@@ -13,7 +13,7 @@ import { MAX_MARKERS } from './summary';
 
 type Listed = ReturnType<typeof groupsIn>[number] & { readonly nodeId: number };
 
-const MAX_EXAMINED = 10_000;
+const MAX_CHECKED = 10_000;
 const GROUPS_PER_REQUEST = 50;
 /** With more groups, logs are read only to tell whether a group has caught up. */
 const FEW_GROUPS = 20;
@@ -27,7 +27,7 @@ export async function* readGroupProgress(
 ) {
   const maxOffsets = listed.length <= FEW_GROUPS ? Infinity : MAX_MARKERS;
   const reader = new ProgressReader(client, new RecordCounter(client, budget), maxOffsets);
-  const batches = groupBy(listed.slice(0, MAX_EXAMINED), (one) => `${one.nodeId} ${one.type}`);
+  const batches = groupBy(listed.slice(0, MAX_CHECKED), (one) => `${one.nodeId} ${one.type}`);
   for (const some of [...batches.values()].flatMap((all) => chunksOf(all, GROUPS_PER_REQUEST))) {
     if (signal.aborted) return;
     const { nodeId, type } = some[0] as (typeof some)[number];

@@ -1,10 +1,10 @@
-/** The figures of a group that its row in the list shows, and what is wrong with it. */
+/** The numbers and problems that the list shows for a group. */
 import { groupBy } from '../../../base/group-by';
 import type { GroupProgress, PartitionLag } from '../../admin/group-progress';
 import { SETTLED_STATES } from '../../admin/groups';
 import { type Count, lagOfAll, sumOf } from '../../admin/lag';
 
-/** The list names so many topics of a group. */
+/** The list shows at most this many topics per group. */
 const MAX_TOPICS = 10;
 /** A consumer that keeps up with a transactional producer always waits for a short one. */
 const LONG_TRANSACTION_MS = 5_000;
@@ -14,14 +14,14 @@ export const MAX_MARKERS = 20;
 
 export interface Summary {
   readonly members: number;
-  /** Null if that of a partition is unknown, or if the group has no partitions. */
+  /** Null if it is unknown for a partition, or if the group has no partitions. */
   readonly unread: Count | null;
-  /** Kafka's figure. */
+  /** The lag as Kafka defines it. */
   readonly lag: number | null;
   /** Those with the most unread records come first. */
   readonly topics: readonly { readonly topic: string; readonly unread: Count | null }[];
   readonly topicCount: number;
-  /** A few words for each problem, the worst first. */
+  /** A short label for each problem, the worst first. */
   readonly problems: readonly string[];
 }
 

@@ -1,4 +1,4 @@
-/** A cursor as a text, which the page keeps in its URL. Names of topics have no `:` or `,`. */
+/** Formats and parses cursors, which the page keeps in its URL. Topic names have no `:` or `,`. */
 import type { Cursor } from '../../admin/browse/page';
 import { invalidArgument, type Source, string } from '../arguments';
 

@@ -1,4 +1,4 @@
-/** The endpoints of the view Messages. `tools/admin/browse/` does the reading. */
+/** The endpoints of the Messages view. `tools/admin/browse/` does the reading. */
 import { MAX_TOPIC_LENGTH } from '../../../base/ids';
 import { nextTurn } from '../../../base/next-turn';
 import {
@@ -33,7 +33,7 @@ const MAX_SEARCH = 200;
 const MAX_FORMATS = 50;
 const MAX_GROUPS = 1000;
 const MAX_LINES = 1000;
-/** Each export keeps its last piece in memory until the client has read it. */
+/** Each export keeps its last chunk in memory until the client has read it. */
 const MAX_EXPORTS = 2;
 /** So does the response with a large record, which can have 20 MB. */
 const MAX_LARGE_RECORDS = 4;
@@ -49,7 +49,7 @@ const selectionOf = (query: Source): Selection => ({
   hasInternal: flag(query, 'internal'),
 });
 
-/** The page joins the items of a list with line ends. */
+/** The page joins the items of a list with newlines. */
 function linesOf(query: Source, name: string, maxCount: number): string[] {
   const lines = optional(query, name, string)?.split('\n').filter(Boolean) ?? [];
   if (lines.length > maxCount) throw invalidArgument(name, `at most ${maxCount} lines`);
@@ -77,7 +77,7 @@ const readerOf = (context: ConsoleContext, client: ClusterClient, query: Source)
 
 /**
  * The page of records `before` or `from` a cursor. Without either, the latest page and then what
- * changes, until the client leaves.
+ * changes, until the client disconnects.
  */
 export const messages = stream('/messages', async function* (context, { query, signal }) {
   const selection = selectionOf(query);
@@ -111,7 +111,7 @@ export const messages = stream('/messages', async function* (context, { query, s
     const tail = new LiveTail(reader, selection, sources);
     tail.show(rows);
     for (let last = ''; !signal.aborted; await context.platform.clock.sleep(ROUND_MS)) {
-      // The stream outlasts a time without any broker.
+      // The stream survives an outage of all brokers.
       const line = await tail
         .round()
         .catch((error: unknown) => ({ kind: 'failed' as const, ...failureOf(error) }));
@@ -135,10 +135,10 @@ export const messages = stream('/messages', async function* (context, { query, s
 /** For all consoles of the process, because they share its memory. */
 let runningExports = 0;
 
-/** The matching records in pieces, each with whole lines of JSON. The last item has `isDone`. */
+/** The matching records in chunks, each with complete lines of JSON. The last item has `isDone`. */
 export const exportMessages = stream('/messages/export', async function* (context, request) {
   if (runningExports === MAX_EXPORTS) {
-    throw new HttpError(429, `${MAX_EXPORTS} exports are running. Wait until one has ended.`);
+    throw new HttpError(429, `${MAX_EXPORTS} exports are running. Wait until one has finished.`);
   }
   const client = context.newClient();
   runningExports += 1;
@@ -202,7 +202,7 @@ export const record = read('/messages/record', async (context, { query, signal }
   throw new NotFoundError(`there is no offset ${offset} in ${partitionName(place)}. ${why}`);
 });
 
-/** The groups that have committed an offset in a partition. `unknown` counts those not asked. */
+/** The groups that have committed an offset in a partition. `unknown` counts those not queried. */
 export const commits = read('/messages/commits', async ({ client }, { query, signal }) => {
   const place = {
     topic: string(query, 'topic', MAX_TOPIC_LENGTH),

@@ -7,15 +7,16 @@ import { integer, list, object, optional, string } from '../arguments';
 import { action } from '../endpoint';
 import { topicOf } from './detail';
 
-/** In UTF-8, so many characters always fit into a string of Kafka's protocol. */
-const MAX_TEXT = 10_000;
+/** In UTF-8, this many characters always fit into a Kafka protocol string. */
+const MAX_STRING_LENGTH = 10_000;
 const MAX_SETTINGS = 200;
 
 /** `partitions` and `replicas` are optional. `settings` is a list of `{name, value}`. */
 export const create = action('/topics/create', async ({ client }, body) => {
   const topic = topicOf(body);
   const settings = list(body, 'settings', object, MAX_SETTINGS).map(
-    (one) => [string(one, 'name', MAX_TEXT), string(one, 'value', MAX_TEXT)] as const,
+    (one) =>
+      [string(one, 'name', MAX_STRING_LENGTH), string(one, 'value', MAX_STRING_LENGTH)] as const,
   );
   await createTopics(client, [
     {
@@ -38,10 +39,10 @@ export const grow = action('/topics/add-partitions', async ({ client }, body) =>
   return {};
 });
 
-/** Without a `value`, the setting `name` gets the broker's value again. */
+/** Without a `value`, the setting `name` is reset to the broker's value. */
 export const changeSetting = action('/topics/change-setting', async ({ client }, body) => {
-  const value = optional(body, 'value', string, MAX_TEXT) ?? null;
-  const changes = new Map([[string(body, 'name', MAX_TEXT), value]]);
+  const value = optional(body, 'value', string, MAX_STRING_LENGTH) ?? null;
+  const changes = new Map([[string(body, 'name', MAX_STRING_LENGTH), value]]);
   await alterConfigs(client, { type: 'topic', name: topicOf(body) }, changes);
   return {};
 });

@@ -13,7 +13,7 @@ const MAX_PARTITIONS = 2_000;
 /** Allows more than the 249 characters of a topic, so that the broker explains that limit. */
 export const topicOf = (source: Source): string => string(source, 'topic', 1_000);
 
-/** The `summary` covers all partitions of `topic`, also if there are too many to list. */
+/** The `summary` covers all partitions of `topic`, even if there are too many to list. */
 export const topicDetail = read('/topics/detail', async ({ client }, { query }) => {
   const all = await new ContentsReader(client).of(await partitionsOf(client, topicOf(query)));
   const partitions = all.slice(0, MAX_PARTITIONS).map((contents) => {

@@ -1,4 +1,4 @@
-/** The endpoints of the view Topics. */
+/** The endpoints of the Topics view. */
 import { changeSetting, create, empty, grow, remove } from './actions';
 import { topicDetail, topicSettings } from './detail';
 import { topicList } from './list';

@@ -1,4 +1,4 @@
-/** The list of all topics, with their figures. */
+/** The list of all topics, with their statistics. */
 import { groupBy } from '../../../base/group-by';
 import { SCHEMAS_TOPIC } from '../../../base/ids';
 import { nextTurn } from '../../../base/next-turn';
@@ -16,15 +16,16 @@ type Traffic = Record<'messagesIn' | 'bytesIn' | 'bytesOut', number>;
 const NO_TRAFFIC: Traffic = { messagesIn: 0, bytesIn: 0, bytesOut: 0 };
 
 /**
- * All topics, in no order. The answer has many lines, because one JSON text for thousands of topics
- * would stall the broker. Rates are the differences between two answers with the same `countedBy`.
+ * All topics, in no order. The response has many lines, because one JSON document for thousands of
+ * topics would stall the broker. Rates are the differences between two responses with the same
+ * `countedBy`.
  */
 export const topicList = stream('/topics', async function* ({ client, platform }, { signal }) {
   const counted = await trafficOf(client);
   const countedAtMs = platform.clock.monotonicMs();
   const metadata = await client.metadata(null);
   const reader = new ContentsReader(client);
-  for (const topics of portionsOf(metadata)) {
+  for (const topics of linesOf(metadata)) {
     await nextTurn(platform.clock);
     if (signal.aborted) return;
     const contents = await reader.of(topics.flatMap(partitionsInTopic));
@@ -38,7 +39,7 @@ export const topicList = stream('/topics', async function* ({ client, platform }
         topic: name ?? '',
         isInternal: isInternal || name === SCHEMAS_TOPIC,
         ...summaryOf(byTopic.get(name ?? '') ?? []),
-        /** Null if it is unknown. Nobody counts what coordinators write to internal topics. */
+        /** Null if it is unknown. Coordinators' writes to internal topics are not counted. */
         traffic: isInternal ? null : (counted?.of(name ?? '') ?? null),
       })),
       failures: Array.from(reader.failures, ([nodeId, error]) => ({ nodeId, ...failureOf(error) })),
@@ -46,8 +47,8 @@ export const topicList = stream('/topics', async function* ({ client, platform }
   }
 });
 
-/** At least one portion, so that a cluster without topics also has a line. */
-function* portionsOf({ topics }: ClusterMetadata) {
+/** At least one chunk, so that a cluster without topics also has a line. */
+function* linesOf({ topics }: ClusterMetadata) {
   let from = 0;
   let partitions = 0;
   for (const [index, topic] of topics.entries()) {

@@ -19,12 +19,12 @@ export const topicReaders = stream(
   async function* ({ client }, { query, signal }) {
     const only = optional(query, 'topic', string);
     const { listed, failures } = await listAllGroups(client);
-    let examined = 0;
+    let checked = 0;
     let characters = 0;
     for await (const some of readGroupProgress(client, listed, signal)) {
       const readers = some.flatMap(({ progress }) => {
         if (progress === undefined || isRequestError(progress)) return [];
-        examined++;
+        checked++;
         const { group, state, members } = progress.description;
         const read = groupBy(progress.partitions, ({ topic }) => topic);
         const topics = new Set([...read.keys(), ...members.flatMap((one) => one.subscribedTopics)]);
@@ -38,6 +38,6 @@ export const topicReaders = stream(
       yield { readers, isComplete: characters <= MAX_CHARACTERS };
       if (characters > MAX_CHARACTERS) return;
     }
-    yield { readers: [], isComplete: failures.length === 0 && examined === listed.length };
+    yield { readers: [], isComplete: failures.length === 0 && checked === listed.length };
   },
 );

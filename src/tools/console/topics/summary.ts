@@ -1,4 +1,4 @@
-/** The figures of a whole topic. */
+/** The totals of a topic. */
 import { type PartitionContents, totalsOf } from '../../admin/partition-contents';
 
 export function summaryOf(partitions: readonly PartitionContents[]) {

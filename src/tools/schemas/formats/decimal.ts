@@ -13,7 +13,7 @@ export const MAX_DIGITS = 2000;
 /** The digits of the exponent are limited, because 1e999999999 would fill the memory. */
 const DECIMAL = /^(-?\d+)(?:\.(\d+))?(?:[eE]([+-]?\d{1,4}))?$/;
 
-/** Reads a number in the syntax of JSON. Undefined for any other text. */
+/** Reads a number in the syntax of JSON. Undefined for any other string. */
 export function parseDecimal(text: string): Decimal | undefined {
   const [, whole, fraction = '', exponent = '0'] = DECIMAL.exec(text) ?? [];
   if (whole === undefined) return undefined;
@@ -33,7 +33,7 @@ export function decimalOf(value: Json): Decimal | undefined {
   return typeof text === 'string' && text.length <= 2 * MAX_DIGITS ? parseDecimal(text) : undefined;
 }
 
-/** Undefined if the value is no number, or if the scale would cut digits off. */
+/** Undefined if the value is not a number, or if the scale would cut digits off. */
 export function unscaledOf(value: Json, scale: number): bigint | undefined {
   const decimal = scale > MAX_DIGITS ? undefined : decimalOf(value);
   return decimal && atScale(decimal, scale);

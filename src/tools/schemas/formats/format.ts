@@ -48,7 +48,7 @@ export interface Incompatibility {
 
 /** What a lookup needs to know about a schema. */
 export interface Identified {
-  /** In the form that was asked for. */
+  /** In the requested form. */
   readonly text: string;
   /** Equal for the schemas that a lookup treats as the same. */
   readonly identity: string;
@@ -68,10 +68,10 @@ export interface Schema {
    * of the schema, so for Protobuf it starts with the path to the message. Throws a DataError.
    */
   decode(payload: Buffer): string;
-  /** Of a payload that `decode` takes. All results have the same table. */
+  /** The type of a payload that `decode` accepts. All results have the same table. */
   typeOf(payload: Buffer): ValueType;
   /**
-   * The opposite of `decode`. `message` names a message of Protobuf, by default the first one.
+   * The inverse of `decode`. `message` names a message of Protobuf, by default the first one.
    * Throws a DataError that names the field.
    */
   encode(value: Json, message?: string): Buffer;

@@ -1,6 +1,6 @@
 /**
- * Everything that a worker process does with schemas. Schemas and records come from anybody, so
- * the event loop never looks into one: it uses `SchemaWorker`.
+ * Everything that a worker process does with schemas. Schemas and records are untrusted, so the
+ * event loop never parses one: it uses `SchemaWorker`.
  */
 import { createHash } from 'node:crypto';
 import { createContext, Script } from 'node:vm';
@@ -46,7 +46,7 @@ const context = createContext();
 
 /**
  * V8 interrupts the code wherever it is, also inside a regular expression. Throws a SchemaError
- * then, and if the stack is full or a text gets too long.
+ * then, and if the stack overflows or a string gets too long.
  */
 export function withinTime<Result>(work: () => Result): Result {
   try {

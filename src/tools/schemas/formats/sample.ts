@@ -1,4 +1,4 @@
-/** What the formats share to make a sample value, which a user edits before producing it. */
+/** Shared limits for generating a sample value, which a user edits before producing it. */
 import { DataError } from './format';
 import { type Json, JsonNumber } from './json';
 

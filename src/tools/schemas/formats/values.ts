@@ -17,13 +17,13 @@ const MAX_LISTED = 10;
 export const bytesAsJson = (bytes: Uint8Array): Json =>
   new Map([['$base64', Buffer.from(bytes).toString('base64')]]);
 
-/** The opposite of `bytesAsJson`. Undefined for any other value. */
+/** The inverse of `bytesAsJson`. Undefined for any other value. */
 export function bytesOfJson(value: Json): Buffer | undefined {
   const text = isObject(value) && value.size === 1 ? value.get('$base64') : undefined;
   return typeof text === 'string' && BASE64.test(text) ? Buffer.from(text, 'base64') : undefined;
 }
 
-/** Undefined if the text has half of a surrogate pair, for which UTF-8 has no bytes. */
+/** Undefined if the string has a lone surrogate, for which UTF-8 has no bytes. */
 export const utf8Of = (text: string): Buffer | undefined =>
   /\p{Surrogate}/u.test(text) ? undefined : Buffer.from(text);
 
@@ -34,7 +34,7 @@ export function floatAsJson(number: number): Json {
   return new JsonNumber(Math.abs(number) < 2 ** 53 ? String(number) : number.toExponential());
 }
 
-/** The opposite of `floatAsJson`. A float has the digits of 0.1, but not those of 16777217. */
+/** The inverse of `floatAsJson`. A float has the digits of 0.1, but not those of 16777217. */
 export function floatOfJson(value: Json, kind: 'float' | 'double'): number | undefined {
   if (value === 'NaN' || value === 'Infinity' || value === '-Infinity') return Number(value);
   if (!(value instanceof JsonNumber)) return undefined;
@@ -76,7 +76,7 @@ export const listed = (words: readonly string[], between = ', '): string =>
   words.slice(0, MAX_LISTED).join(between) + (words.length > MAX_LISTED ? ' …' : '');
 
 /** `expected` is like `a string`. */
-export function misfit(path: string, expected: string, value: Json | undefined): DataError {
+export function mismatch(path: string, expected: string, value: Json | undefined): DataError {
   const subject = fieldAt(path);
   if (value === undefined) return new DataError(`${subject} is missing. It must be ${expected}.`);
   const text = printJson(value);

@@ -74,7 +74,7 @@ describe('schemas', () => {
     expect(() => many.encode(Array(100_000).fill(new Map()))).toThrow('too large');
   });
 
-  test('with a default that contains itself are refused', () => {
+  test('with a default that contains itself are rejected', () => {
     const type = record('R', { a: 'R' }, { a: {} });
     expect(() => schemaOf(type).print('stored')).toThrow('default');
     expect(() => encoded(type, '{}')).toThrow(DataError);
@@ -95,7 +95,7 @@ describe('schemas', () => {
     expect(() => encoded(maps, wrappers)).toThrow(DataError);
   });
 
-  test('that are deep only through names are refused', () => {
+  test('that are deep only through names are rejected', () => {
     const link = (i: number) => record(`T${i}`, { a: nested<unknown>(90, `T${i + 1}`, arrayOf) });
     const chain = [...Array.from({ length: 100 }, (_, i) => link(i)), record('T100', {})];
     expect(() => schemaOf(chain).print('stored')).toThrow(SchemaError);
@@ -107,7 +107,7 @@ describe('schemas', () => {
     expect(() => schemaOf(type)).toThrow('has over 1024 characters');
   });
 
-  test.each(['/*', '"\\', '\\"'])('of only %s are refused', (start) => {
+  test.each(['/*', '"\\', '\\"'])('of only %s are rejected', (start) => {
     const text = start.repeat(100_000);
     expect(() => parseAvro({ type: 'AVRO', text, references: [] })).toThrow(SchemaError);
   });

@@ -61,7 +61,7 @@ test.each<[unknown, string, string]>([
     '{}',
     '{"a":{"$base64":"/w=="},"b":"1970-01-02"}',
   ],
-])('%j takes %s for %s', (type, given, json) => {
+])('%j accepts %s for %s', (type, given, json) => {
   expect(decoded(type, encoded(type, given))).toBe(json);
 });
 
@@ -73,12 +73,12 @@ test('a value that fits two records of a union must name one', () => {
 
 const order = record('Order', { items: arrayOf(['null', record('Item', { n: 'int' })]) });
 test.each<[unknown, string, string]>([
-  [order, '{"items":[null,{"n":"1"}]}', 'The field items[1].n must be an integer of 32 bits'],
+  [order, '{"items":[null,{"n":"1"}]}', 'The field items[1].n must be a 32-bit integer'],
   [order, '{"items":[{"n":1,"m":2}]}', 'There is no field items[0].m. Item has: n.'],
   [order, '{"items":[{}]}', 'The field items[0].n is missing.'],
   [order, '{"items":[1]}', 'The field items[0] must be null or a record Item, but is 1.'],
-  ['int', '2147483648', 'an integer of 32 bits'],
-  ['long', '1.5', 'an integer of 64 bits'],
+  ['int', '2147483648', 'a 32-bit integer'],
+  ['long', '1.5', 'a 64-bit integer'],
   ['float', '16777217', 'without rounding'],
   ['double', '1e999', 'without rounding'],
   ['string', '"\\ud800"', 'must be a string'],
@@ -90,7 +90,7 @@ test.each<[unknown, string, string]>([
   [millis, '"2026-12-27T10:00:00"', 'a time like'],
   [logical('string', 'uuid'), '"a"', 'a UUID'],
   [fixed(2), '{"$base64":"AQ=="}', '2 bytes'],
-])('%j refuses %s', (type, json, message) => {
+])('%j rejects %s', (type, json, message) => {
   expect(() => encoded(type, json)).toThrow(message);
 });
 
@@ -107,6 +107,6 @@ test.each<[unknown, string, string]>([
   ['string', '0461', 'needs 2 bytes, but 1 are left'],
   ['string', '02ff', 'is not valid UTF-8'],
   ['boolean', '02', 'is neither true nor false'],
-])('%j refuses the bytes %s', (type, hex, message) => {
+])('%j rejects the bytes %s', (type, hex, message) => {
   expect(() => decoded(type, hex)).toThrow(message);
 });

@@ -47,11 +47,11 @@ test.each([
   [record('R', { 'a-b': 'int' }), 'The record R uses the name "a-b".'],
   [record('R', { a: { type: 'array' } }), 'The field a of R has a type array without "items".'],
   [record('R', { a: ['int', 'int'] }), 'The field a of R has a union with the branch int twice.'],
-])('an invalid schema gets a message that names the place: %#', (type, message) => {
+])('an invalid schema gets a message that names the location: %#', (type, message) => {
   expect(() => schemaOf(type).print('stored')).toThrow(message);
 });
 
-test('records stay readable if only new schemas are refused for their name or default', () => {
+test('records stay readable if only new schemas are rejected for their name or default', () => {
   const type = record('my-db.Value', { a: 'int' }, { a: null });
   expect(() => schemaOf(type).print('stored')).toThrow('my-db');
   expect(decoded(type, '02')).toBe('{"a":1}');
@@ -89,9 +89,12 @@ test.each([
   ],
   [record('R', {}), record('S', {}), 'NAME_MISMATCH /name: The value is R in the new schema'],
   ['int', 'long', 'TYPE_MISMATCH /: The value is int in the new schema, but long in the old'],
-])('an incompatible change names its kind, its place and the field: %#', (reader, writer, text) => {
-  const problems = schemaOf(reader).problemsReading(schemaOf(writer), ROLES);
-  expect(problems.map(({ errorType, path, reason }) => `${errorType} ${path}: ${reason}`)).toEqual([
-    expect.stringContaining(text),
-  ]);
-});
+])(
+  'an incompatible change names its type, its location and the field: %#',
+  (reader, writer, text) => {
+    const problems = schemaOf(reader).problemsReading(schemaOf(writer), ROLES);
+    expect(
+      problems.map(({ errorType, path, reason }) => `${errorType} ${path}: ${reason}`),
+    ).toEqual([expect.stringContaining(text)]);
+  },
+);

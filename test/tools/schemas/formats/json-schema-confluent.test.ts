@@ -47,7 +47,7 @@ test.each<[object | string, string, References?]>([
   ['{"minItems":1.0}', 'without a fraction'],
   ['{"maxProperties":1e2}', 'or an exponent'],
   ['{"multipleOf":1e-400}', 'must be more than 0'],
-])('%j is refused: %s', (schema, message, references = {}) => {
+])('%j is rejected: %s', (schema, message, references = {}) => {
   expect(() => parse(schema, references).identify('stored')).toThrow(message);
 });
 

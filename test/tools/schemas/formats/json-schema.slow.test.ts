@@ -1,6 +1,6 @@
 import { parseJsonSchema } from '../../../../src/tools/schemas/formats/json-schema';
 
-test('a comparison that would try each branch against each other one is refused', () => {
+test('a comparison that would try each branch against each other one is rejected', () => {
   const choices = (values: number[], title: string) => {
     const text = JSON.stringify({ oneOf: values.map((value) => ({ const: value, title })) });
     return parseJsonSchema({ type: 'JSON', text, references: [] });

@@ -29,7 +29,7 @@ describe('valid schemas', () => {
     [{ ...MODERN, $defs: { a: { type: 'x' } } }, '#/$defs/a/type must be one of'],
     [{ $ref: 'http://127.0.0.1:1/a.json' }, 'which is not in the schema or its references'],
     ['['.repeat(500), 'The schema is not JSON'],
-  ])('%j is refused', (schema, message) => {
+  ])('%j is rejected', (schema, message) => {
     expect(() => parse(schema).identify('stored')).toThrow(message);
   });
 
@@ -214,7 +214,7 @@ describe('records', () => {
       '{"b":1}',
       'b is not allowed',
     ],
-  ])('%j takes %s and refuses %s', (schema, good, bad, message) => {
+  ])('%j accepts %s and rejects %s', (schema, good, bad, message) => {
     expect(parse(schema).encode(parseJson(good)).toString()).toBe(good);
     expect(() => parse(schema).encode(parseJson(bad))).toThrow(message);
   });
@@ -250,13 +250,13 @@ describe('records', () => {
     },
   );
 
-  test('a remembered failure names its own field, also if another has the same value', () => {
+  test('a cached failure names its own field, also if another has the same value', () => {
     const all = { $ref: '#/links/56' };
     const schema = object({ a: { not: all }, b: all }, { links: doubling('anyOf').links });
     expect(() => parse(schema).encode(parseJson('{"a":"x","b":"x"}'))).toThrow(/^The field b/);
   });
 
-  test('decoding keeps the digits, needs no valid schema, and refuses what is not JSON', () => {
+  test('decoding keeps the digits, needs no valid schema, and rejects what is not JSON', () => {
     const decode = (text: string) =>
       parse({ $ref: 'https://x' }).decode(Buffer.from(text, 'latin1'));
     expect(decode('{ "a": 9223372036854775807 }')).toBe('{"a":9223372036854775807}');

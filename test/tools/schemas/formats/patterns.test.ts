@@ -13,7 +13,7 @@ test.each(
     ^\$\{.*}{$ a{,2} {{a}} a{2,1} a{2147483648} ^[^[\]]+$ [] [^] [z-a] [a-\d] [\b] [\1] [&&] a** (a a)
     \e\y \0 \x4 \u{41} \x{110000} \p{Letter} \p{Latin} \p{IsBasicLatin} \p{Script_Extensions=Latn}
     (?P<n>a) (?<a_b>a) (?<n>a)(?<n>b) \k<n> (?#note) (?<=(ab)*) (a)(?<=\1)`),
-)('%s is refused, as in Java', (pattern) => {
+)('%s is rejected, as in Java', (pattern) => {
   expect(() => register({ pattern })).toThrow("#/pattern must be a regular expression in Java's");
   expect(() => register({ patternProperties: { [pattern]: {} } })).toThrow('regular expressions');
 });
@@ -49,7 +49,7 @@ test.each([
   ['over 100000 characters', 'a'.repeat(100_001)],
   ['over 200 levels', `${'(?='.repeat(201)}${')'.repeat(201)}`],
   ['over 200 levels', `${'['.repeat(201)}a${']'.repeat(201)}`],
-])('a pattern with %s is refused', (message, pattern) => {
+])('a pattern with %s is rejected', (message, pattern) => {
   expect(() => register({ pattern })).toThrow(message);
 });
 

@@ -1,4 +1,4 @@
-/** What a format is, and what several of them need. `formats.ts` lists them. */
+/** The interface of a format, and helpers that formats share. `formats.ts` lists them. */
 import { shortestFloat } from '../../../../base/shortest-float';
 
 export interface Format {

@@ -18,9 +18,9 @@ import type * as Internal from './internal-topics';
 import { messagePackAsJson } from './message-pack';
 import type { SchemaDecoder, SchemaName } from './schemas';
 
-/** No format decodes more, and more has no fields. */
+/** Larger values are not decoded, and have no fields. */
 export const MAX_DECODED_BYTES = 4 * 1024 * 1024;
-/** A zero, and the id. */
+/** The magic byte 0 and the schema id. */
 const SCHEMA_PREFIX_BYTES = 5;
 
 /** As Kafka's serializer of that name writes it: big-endian. */
@@ -42,7 +42,7 @@ const internal = (title: string, name: keyof typeof Internal.DECODERS): Format =
 });
 
 const FORMATS = {
-  json: { title: 'JSON', isJson: true, decode: checkedJson },
+  json: { title: 'JSON', isJson: true, decode: validateJson },
   short: number('Short', 2, (bytes) => String(bytes.readInt16BE())),
   integer: number('Integer', 4, (bytes) => String(bytes.readInt32BE())),
   long: number('Long', 8, (bytes) => String(bytes.readBigInt64BE())),
@@ -87,9 +87,9 @@ const KNOWN_HEADER = new RegExp([...HEADER_FORMATS.keys()].join('|'));
 const LONGEST_HEADER = Math.max(...Array.from(HEADER_FORMATS.keys(), ({ length }) => length));
 
 /** The key, the value, or the headers with one name. */
-export type Place = Pick<Field, 'source' | 'name'>;
+export type RecordPart = Pick<Field, 'source' | 'name'>;
 
-export interface FormatChoice extends Place {
+export interface FormatChoice extends RecordPart {
   readonly topic: string;
   readonly format: FormatName;
 }
@@ -103,15 +103,15 @@ export interface Content {
   readonly format?: FormatName;
   /** Whether `text` comes from the format, and not straight from the bytes. */
   readonly isDecoded?: boolean;
-  /** Why the bytes do not fit the format. They are then read as if there were none. */
-  readonly misfit?: string;
-  /** The schema that the bytes name. With it, `misfit` is a whole sentence. */
+  /** Why the bytes do not fit the format. They are then read without a format. */
+  readonly decodeError?: string;
+  /** The schema that the bytes name. With it, `decodeError` is a complete sentence. */
   readonly schema?: SchemaName;
-  /** What that schema says about the fields. Only for filters. */
+  /** The field types from that schema. Only filters use them. */
   readonly type?: ValueType;
 }
 
-/** Reads a text such as `orders:key=long`. Throws an ArgumentError. */
+/** Parses a string such as `orders:key=long`. Throws an ArgumentError. */
 export function parseFormatChoice(text: string): FormatChoice {
   const [, topic, place = '', format = ''] = /^([\w.-]+):(.+)=([\w-]+)$/s.exec(text) ?? [];
   if (topic !== undefined && Object.hasOwn(FORMAT_TITLES, format)) {
@@ -146,7 +146,11 @@ export class TopicFormats {
     return searchInChunks(records, LONGEST_HEADER, (chunk) => KNOWN_HEADER.test(chunk));
   }
 
-  formatOf({ source, name }: Place, bytes: Buffer, record: BatchRecord): FormatName | undefined {
+  formatOf(
+    { source, name }: RecordPart,
+    bytes: Buffer,
+    record: BatchRecord,
+  ): FormatName | undefined {
     const chosen = this.#choices.find((choice) => choice.source === source && choice.name === name);
     if (chosen !== undefined) return chosen.format;
     if (name === undefined)
@@ -156,7 +160,7 @@ export class TopicFormats {
     return known && !isText(bytes) ? known : undefined;
   }
 
-  read(place: Place, bytes: Buffer, record: BatchRecord): Content {
+  read(place: RecordPart, bytes: Buffer, record: BatchRecord): Content {
     const format = this.formatOf(place, bytes, record);
     if (format === undefined) return plain(bytes);
     if (format === 'text' || format === 'bytes') return { ...plain(bytes, format), format };
@@ -168,20 +172,21 @@ export class TopicFormats {
       return { encoding: isJson ? 'json' : 'text', text, format, isDecoded: true };
     } catch (error) {
       if (!(error instanceof FormatError)) throw error;
-      return { ...plain(bytes), format, misfit: error.message };
+      return { ...plain(bytes), format, decodeError: error.message };
     }
   }
 
-  #readWithSchema({ source }: Place, bytes: Buffer, record: BatchRecord): Content {
+  #readWithSchema({ source }: RecordPart, bytes: Buffer, record: BatchRecord): Content {
     const { schemas } = this;
     const format = 'schema';
-    if (schemas === undefined) return { ...plain(bytes), format, misfit: 'there is no registry' };
+    if (schemas === undefined)
+      return { ...plain(bytes), format, decodeError: 'there is no registry' };
     const frame = source === 'header' ? undefined : schemas.frameOf(record, source as Part);
-    if (frame === undefined) return { ...plain(bytes), format, misfit: 'it names no schema' };
+    if (frame === undefined) return { ...plain(bytes), format, decodeError: 'it names no schema' };
     const { schema, ...result } = schemas.decode(frame, source as Part);
     if ('problem' in result || result.json.length > MAX_DECODED_BYTES) {
-      const misfit = 'problem' in result ? result.problem : 'Its fields have more than 4 MiB.';
-      return { ...plain(bytes), format, schema, misfit };
+      const decodeError = 'problem' in result ? result.problem : 'Its fields have more than 4 MiB.';
+      return { ...plain(bytes), format, schema, decodeError };
     }
     return {
       encoding: 'json',
@@ -199,7 +204,7 @@ function plain(bytes: Buffer, chosen?: 'text' | 'bytes'): Content {
   return { encoding, text: bytes.toString(encoding === 'text' ? 'utf8' : 'latin1') };
 }
 
-function checkedJson(bytes: Buffer): string {
+function validateJson(bytes: Buffer): string {
   if (!isText(bytes)) throw new FormatError('it is not text');
   const text = bytes.toString();
   try {
@@ -226,7 +231,7 @@ function withSchemaId(bytes: Buffer): string {
   const withPayload = (json: string) => `{"schemaId":${bytes.readInt32BE(1)},"payload":${json}}`;
   try {
     // A few bytes of Avro can look like a JSON number.
-    if (/^[[{]/.test(payload.toString('latin1', 0, 1))) return withPayload(checkedJson(payload));
+    if (/^[[{]/.test(payload.toString('latin1', 0, 1))) return withPayload(validateJson(payload));
   } catch (error) {
     if (!(error instanceof FormatError)) throw error;
   }

@@ -12,7 +12,7 @@ const MAX_DEPTH = 100;
 const MAX_LENGTH = 8 * 1024 * 1024;
 const TIMESTAMP = -1;
 
-/** Neighbouring types differ in a size, which doubles from one to the next. */
+/** The size doubles from one type code to the next. */
 const sizeOf = (type: number, first: number): number => 1 << (type - first);
 
 /** Throws a FormatError unless the bytes are exactly one value. */
@@ -27,7 +27,7 @@ export function messagePackAsJson(bytes: Buffer): string {
   const unsigned = (size: number) => bytes.readUIntBE(take(size), size);
   const slice = (size: number) => bytes.subarray(take(size), at);
   const number = (text: string) => (Number.isFinite(Number(text)) ? text : `"${text}"`);
-  // Before 2013, MessagePack had one type for texts and bytes.
+  // Before 2013, MessagePack had one type for strings and bytes.
   const string = (part: Buffer) => (isUtf8(part) ? JSON.stringify(`${part}`) : bytesAsJson(part));
   const extension = (size: number): string => {
     const type = bytes.readInt8(take(1));

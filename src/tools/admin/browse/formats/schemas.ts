@@ -1,6 +1,6 @@
 /**
- * Decodes keys and values that name a schema. A scan cannot ask the registry, so it gets the
- * schemas from `SchemaLookup`, and says which others it needs.
+ * Decodes keys and values that name a schema. A scan cannot query the registry, so it gets the
+ * schemas from `SchemaLookup`, and reports the ids that it still needs.
  */
 import type { BatchRecord } from '../../../../protocol/records/record';
 import { SchemaError, type SchemaType } from '../../../schemas/formats/format';
@@ -12,8 +12,8 @@ type Id = Frame['id'];
 
 export interface Schemas {
   readonly known: ReadonlyMap<Id, KnownSchema | NoSchema>;
-  /** The parts for whose other ids it is still worth asking. */
-  readonly mayAsk: readonly Part[];
+  /** The parts (key, value) whose unknown ids are still worth fetching. */
+  readonly mayFetch: readonly Part[];
 }
 
 /** In each part, the most frequent id comes first, because false ids seldom repeat. */
@@ -29,23 +29,25 @@ export interface SchemaName {
 const MAX_IDS = 1000;
 /** A batch can have a million different ids. */
 const MAX_COUNTED_IDS = 100 * MAX_IDS;
-const GAVE_UP = {
-  problem: 'The records name so many schemas that ottla did not ask for this one.',
+const TOO_MANY_IDS = {
+  problem: 'The records name so many schemas that ottla did not fetch this one.',
 };
-const TOO_SLOW = { problem: 'Decoding this record and those beside it took too long.' };
+const TOO_SLOW = { problem: 'Decoding this record and its neighbours took too long.' };
 
 const work = (): typeof Work => require('../../../schemas/formats/jobs');
 
 /** For one scan. */
 export class SchemaDecoder {
-  /** Whether a record has named a schema for which the scan should ask. */
-  isLacking = false;
+  /** Whether a record refers to a schema that has to be fetched. */
+  needsSchemas = false;
   #isTooSlow = false;
   readonly #decoders = new Map<Id, ReturnType<typeof Work.decoderOf>>();
 
   constructor(private readonly schemas: Schemas) {}
 
-  /** A few bytes can decode to megabytes. If `scan` takes too long, it runs again without that. */
+  /**
+   * A few bytes can decode to megabytes. If `scan` takes too long, it runs again without decoding.
+   */
   withinTime<Result>(scan: () => Result): Result {
     if (this.schemas.known.size === 0) return scan();
     try {
@@ -66,8 +68,8 @@ export class SchemaDecoder {
   }
 
   decode({ id, payload }: Frame, part: Part): Work.Decoded & { schema: SchemaName } {
-    const found = this.schemas.known.get(id) ?? GAVE_UP;
-    this.isLacking ||= found === GAVE_UP && this.schemas.mayAsk.includes(part);
+    const found = this.schemas.known.get(id) ?? TOO_MANY_IDS;
+    this.needsSchemas ||= found === TOO_MANY_IDS && this.schemas.mayFetch.includes(part);
     if ('problem' in found) return { problem: found.problem, schema: { id } };
     const { source, subject, version } = found;
     const schema = { id, type: source.type, subject, version };

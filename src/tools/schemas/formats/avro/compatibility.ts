@@ -8,7 +8,7 @@ import { described, isNamed, PairMap, type RecordType, shortName, type Type } fr
 /** A type that is used again and again would repeat its problems exponentially often. */
 const MAX_PROBLEMS = 50;
 
-/** Which other kinds each kind can read. */
+/** Which other types each type can read. */
 const PROMOTIONS: Partial<Record<Type['kind'], readonly string[]>> = {
   long: ['int'],
   float: ['int', 'long'],
@@ -66,7 +66,7 @@ export function problemsReading(readerRoot: Type, writerRoot: Type, roles: Roles
     }
     if (reader.kind === 'record' && writer.kind === 'record') {
       problems.push(
-        ...compared.remember(reader, writer, [], () => compareFields(reader, writer, depth + 1)),
+        ...compared.memoize(reader, writer, [], () => compareFields(reader, writer, depth + 1)),
       );
     }
     return problems;

@@ -12,7 +12,7 @@ import type { Type } from './types';
 /** An item such as null takes no bytes. A tiny record must not keep the worker busy with those. */
 const MAX_LENGTH_PER_BYTE = 1024;
 const MAX_LENGTH_WITHOUT_BYTES = 128 * 1024;
-const MAX_PIECES = 4096;
+const MAX_CHUNKS = 4096;
 
 const FORMS = {
   int: integerForm(32),
@@ -37,9 +37,9 @@ export function formOf(type: Type, rowOf: (inner: Type) => number): Form {
 export function decode(root: Type, payload: Buffer): string {
   const earned = MAX_LENGTH_WITHOUT_BYTES + MAX_LENGTH_PER_BYTE * payload.length;
   const maxLength = Math.min(earned, MAX_DECODED_LENGTH);
-  /** The names, keys and indexes on the way to the current value. */
+  /** The names, keys and indexes on the path to the current value. */
   const path: (string | number)[] = [];
-  const pieces: string[] = [];
+  const chunks: string[] = [];
   let at = 0;
   let length = 0;
   let json = '';
@@ -50,7 +50,7 @@ export function decode(root: Type, payload: Buffer): string {
 
   function write(text: string): void {
     // Millions of tiny strings would take far more memory than their text.
-    if (pieces.push(text) === MAX_PIECES) json += pieces.splice(0).join('');
+    if (chunks.push(text) === MAX_CHUNKS) json += chunks.splice(0).join('');
     length += text.length;
     if (length > maxLength) fail(`makes the JSON longer than ${maxLength} characters`);
   }
@@ -139,5 +139,5 @@ export function decode(root: Type, payload: Buffer): string {
 
   value(root);
   if (at < payload.length) fail(`ends after ${at} of ${payload.length} bytes`);
-  return json + pieces.join('');
+  return json + chunks.join('');
 }

@@ -4,8 +4,8 @@ import { UUID_TEXT } from '../../../../base/uuid-text';
 import { unscaledOf } from '../decimal';
 import { DataError } from '../format';
 import { isObject, type Json, JsonNumber, type JsonObject, MAX_DEPTH } from '../json';
-import { bytesOfJson, floatOfJson, listed, misfit, pathTo, utf8Of } from '../values';
-import { isUuidText, logicalOfBytes, logicalOfInteger } from './logical';
+import { bytesOfJson, floatOfJson, listed, mismatch, pathTo, utf8Of } from '../values';
+import { isUuidString, logicalOfBytes, logicalOfInteger } from './logical';
 import { varint } from './numbers';
 import {
   described,
@@ -18,12 +18,12 @@ import {
 } from './types';
 
 /** `isExact` says that decoding gives the value in the same form, without added defaults. */
-type Fit = { readonly bytes: Buffer; readonly isExact: boolean };
-/** Unions try their branches, so a misfit must be cheap. `progress` finds the closest branch. */
-type Misfit = { readonly error: () => DataError; readonly progress: number };
-type Result = Fit | Misfit;
+type Encoded = { readonly bytes: Buffer; readonly isExact: boolean };
+/** Unions try their branches, so a mismatch must be cheap. `progress` finds the closest branch. */
+type Mismatch = { readonly error: () => DataError; readonly progress: number };
+type Result = Encoded | Mismatch;
 
-interface Place {
+interface Location {
   readonly path: string;
   readonly depth: number;
   /** A default has the forms of Avro's specification: no logical types, and bytes in a string. */
@@ -40,41 +40,42 @@ export function encode(root: Type, given: Json): Buffer {
   const defaults = new Map<Field, Result>();
   let copied = 0;
 
-  function joined(parts: readonly Fit[]): Fit {
+  function joined(parts: readonly Encoded[]): Encoded {
     for (const { bytes } of parts) copied += bytes.length;
     if (copied > MAX_COPIED_BYTES) throw new DataError('The value is too large.');
     const bytes = Buffer.concat(parts.map((part) => part.bytes));
     return { bytes, isExact: parts.every((part) => part.isExact) };
   }
 
-  function value(type: Type, json: Json | undefined, place: Place): Result {
-    if (place.depth > MAX_DEPTH) throw new DataError(`The value has over ${MAX_DEPTH} levels.`);
-    if (json === undefined) return wrong(type, json, place);
+  function value(type: Type, json: Json | undefined, location: Location): Result {
+    if (location.depth > MAX_DEPTH) throw new DataError(`The value has over ${MAX_DEPTH} levels.`);
+    if (json === undefined) return wrong(type, json, location);
     if (type.kind === 'union') {
-      const choose = () => union(type, json, place);
+      const choose = () => union(type, json, location);
       const hasChildren = isObject(json) || Array.isArray(json);
-      return (hasChildren ? chosen.remember(type, json, undefined, choose) : undefined) ?? choose();
+      return (hasChildren ? chosen.memoize(type, json, undefined, choose) : undefined) ?? choose();
     }
-    if (type.kind === 'record' && isObject(json)) return record(type, json, place);
-    if (type.kind === 'array' && Array.isArray(json)) return block(type.of, json.entries(), place);
-    if (type.kind === 'map' && isObject(json)) return block(type.of, json, place);
+    if (type.kind === 'record' && isObject(json)) return record(type, json, location);
+    if (type.kind === 'array' && Array.isArray(json))
+      return block(type.of, json.entries(), location);
+    if (type.kind === 'map' && isObject(json)) return block(type.of, json, location);
     // If the whole schema is `bytes`, Confluent's serializers write no length.
-    return scalar(type, json, place.isDefault, type !== root) ?? wrong(type, json, place);
+    return scalar(type, json, location.isDefault, type !== root) ?? wrong(type, json, location);
   }
 
-  function record(type: RecordType, json: JsonObject, place: Place): Result {
+  function record(type: RecordType, json: JsonObject, location: Location): Result {
     for (const key of json.keys()) {
-      if (place.isDefault || type.fields.has(key)) continue;
+      if (location.isDefault || type.fields.has(key)) continue;
       const error = () => {
         const known = `${type.name} has: ${listed([...type.fields.keys()])}`;
-        return new DataError(`There is no field ${pathTo(place.path, key)}. ${known}.`);
+        return new DataError(`There is no field ${pathTo(location.path, key)}. ${known}.`);
       };
       return { error, progress: 1 };
     }
-    const parts: Fit[] = [];
+    const parts: Encoded[] = [];
     for (const field of type.fields.values()) {
       const child = json.get(field.name);
-      const at = inside(place, field.name);
+      const at = inside(location, field.name);
       const part = child === undefined ? defaultOf(field, at) : value(field.type, child, at);
       if ('error' in part) return { ...part, progress: 2 + parts.length };
       parts.push(part);
@@ -82,19 +83,19 @@ export function encode(root: Type, given: Json): Buffer {
     return joined(parts);
   }
 
-  function defaultOf(field: Field, place: Place): Result {
-    if (field.default === undefined) return wrong(field.type, undefined, place);
+  function defaultOf(field: Field, location: Location): Result {
+    if (field.default === undefined) return wrong(field.type, undefined, location);
     const result =
-      defaults.get(field) ?? value(field.type, field.default, { ...place, isDefault: true });
+      defaults.get(field) ?? value(field.type, field.default, { ...location, isDefault: true });
     defaults.set(field, result);
     return { ...result, isExact: false };
   }
 
-  function block(type: Type, items: Iterable<[string | number, Json]>, place: Place): Result {
-    const parts: Fit[] = [];
+  function block(type: Type, items: Iterable<[string | number, Json]>, location: Location): Result {
+    const parts: Encoded[] = [];
     let count = 0;
     for (const [key, item] of items) {
-      const at = inside(place, key);
+      const at = inside(location, key);
       const name = typeof key === 'number' ? NOTHING : textBytes(key);
       if (name === undefined) throw new DataError(`The key of ${at.path} is not valid Unicode.`);
       const part = value(type, item, at);
@@ -106,15 +107,15 @@ export function encode(root: Type, given: Json): Buffer {
   }
 
   /** Prefers the form that decoding gives, then Avro's `{"type": value}`, then the other forms. */
-  function union(type: Union, json: Json, place: Place): Result {
+  function union(type: Union, json: Json, location: Location): Result {
     const attempt = (branch: Type, index: number, inner: Json) => {
-      const result = value(branch, inner, place);
+      const result = value(branch, inner, location);
       return { branch, ...('error' in result ? result : joined([exact(varint(index)), result])) };
     };
     const attempts = type.branches.map((branch, index) => attempt(branch, index, json));
     const fits = attempts.filter((result) => 'bytes' in result);
     const exacts = fits.filter(({ isExact }) => isExact);
-    if (place.isDefault) return fits[0] ?? wrong(type, json, place);
+    if (location.isDefault) return fits[0] ?? wrong(type, json, location);
     const [member] = exacts.length === 0 && isObject(json) && json.size === 1 ? json : [];
     const named = member && branchNamed(type, member[0]);
     if (member && named) {
@@ -127,11 +128,11 @@ export function encode(root: Type, given: Json): Buffer {
     if (rivals.length > 1) {
       const forms = rivals.map(({ branch }) => `{"${branch.name}": …}`);
       const expected = `${listed(forms, ' or ')}, because it fits several types`;
-      return { error: () => misfit(place.path, expected, json), progress: 2 };
+      return { error: () => mismatch(location.path, expected, json), progress: 2 };
     }
     const closer = (a: Result, b: Result) =>
       'error' in a && 'error' in b && b.progress > a.progress ? b : a;
-    return best[0] ?? attempts.reduce(closer, wrong(type, json, place));
+    return best[0] ?? attempts.reduce(closer, wrong(type, json, location));
   }
 
   const result = value(root, given, { path: '', depth: 0, isDefault: false });
@@ -145,7 +146,12 @@ function branchNamed({ branches }: Union, key: string): Type | undefined {
   return branches.find(({ name }) => name === key) ?? (second ? undefined : first);
 }
 
-function scalar(type: Type, json: Json, isDefault: boolean, hasLength: boolean): Fit | undefined {
+function scalar(
+  type: Type,
+  json: Json,
+  isDefault: boolean,
+  hasLength: boolean,
+): Encoded | undefined {
   const isNumber = json instanceof JsonNumber;
   switch (type.kind) {
     case 'null':
@@ -174,7 +180,7 @@ function scalar(type: Type, json: Json, isDefault: boolean, hasLength: boolean):
       return { bytes, isExact: !isNumber || !/^-?\d{16,}$/.test(json.text) };
     }
     case 'string': {
-      if (typeof json !== 'string' || (isUuidText(type) && !isDefault && !UUID_TEXT.test(json)))
+      if (typeof json !== 'string' || (isUuidString(type) && !isDefault && !UUID_TEXT.test(json)))
         break;
       const bytes = textBytes(json);
       return bytes && exact(bytes);
@@ -203,12 +209,12 @@ function expectedOf(type: Type): string {
   if (type.kind === 'union') return listed(type.branches.map(expectedOf), ' or ') || 'nothing';
   if (type.kind === 'enum') return `one of ${listed(type.symbols)}`;
   const logical = logicalOfInteger(type) ?? logicalOfBytes(type);
-  if (logical !== undefined || isUuidText(type)) return logical?.expected ?? 'a UUID';
+  if (logical !== undefined || isUuidString(type)) return logical?.expected ?? 'a UUID';
   if (type.kind === 'fixed') return `${type.size} bytes as {"$base64":"…"}`;
   const words: Partial<Record<Type['kind'], string>> = {
     null: 'null',
-    int: 'an integer of 32 bits',
-    long: 'an integer of 64 bits',
+    int: 'a 32-bit integer',
+    long: 'a 64-bit integer',
     float: 'a number that a float holds without rounding',
     double: 'a number that a double holds without rounding',
     bytes: 'bytes as {"$base64":"…"}',
@@ -217,16 +223,16 @@ function expectedOf(type: Type): string {
   return words[type.kind] ?? `${type.kind === 'array' ? 'an' : 'a'} ${described(type)}`;
 }
 
-const wrong = (type: Type, json: Json | undefined, { path }: Place): Misfit => ({
-  error: () => misfit(path, expectedOf(type), json),
+const wrong = (type: Type, json: Json | undefined, { path }: Location): Mismatch => ({
+  error: () => mismatch(path, expectedOf(type), json),
   progress: 0,
 });
 
-function inside({ path, depth, isDefault }: Place, step: string | number): Place {
+function inside({ path, depth, isDefault }: Location, step: string | number): Location {
   return { path: pathTo(path, step), depth: depth + 1, isDefault };
 }
 
-function exact(bytes: Buffer): Fit {
+function exact(bytes: Buffer): Encoded {
   return { bytes, isExact: true };
 }
 

@@ -1,4 +1,4 @@
-/** The format Avro. */
+/** The Avro format. */
 import { tableOf, type ValueType } from '../../../../base/value-types';
 import {
   type Form,
@@ -20,7 +20,7 @@ import { sample } from './sample';
 import { isNamed, type Type } from './types';
 
 /**
- * Like Confluent's registry, it refuses bad names and defaults only in a new schema. So `print`
+ * Like Confluent's registry, it rejects bad names and defaults only in a new schema. So `print`
  * throws for them, and records of a schema that an older registry has accepted stay readable.
  */
 export const parseAvro = (source: SchemaSource): Schema => new AvroSchema(source);
@@ -53,7 +53,7 @@ class AvroSchema implements Schema {
   identify(form: Form): Identified {
     if (this.#confluentError !== undefined) throw new SchemaError(this.#confluentError);
     const text = print(this.#type, this.#referenced, form === 'normalized' ? form : 'stored');
-    // This also keeps a text out of the registry that nobody could parse again.
+    // This also keeps schemas that could not be parsed again out of the registry.
     const again = new AvroSchema({ ...this.#source, text });
     const validationError = this.#validationError ?? again.#validationError;
     if (form !== 'normalized') return { text, identity: identityOf(this.#type), validationError };

@@ -1,6 +1,6 @@
 /**
  * Avro's logical types in JSON. A value that has no such form, for example a timestamp after the
- * year 275760, stays a number or bytes, and the encoder takes those too.
+ * year 275760, stays a number or bytes, and the encoder accepts those too.
  */
 
 import { UUID_TEXT, uuidText } from '../../../../base/uuid-text';
@@ -167,5 +167,5 @@ export function logicalOfBytes(type: Type): Logical<Buffer> | undefined {
   return name === 'duration' && size === 12 ? duration : undefined;
 }
 
-export const isUuidText = ({ kind, custom }: Type): boolean =>
+export const isUuidString = ({ kind, custom }: Type): boolean =>
   kind === 'string' && custom.get('logicalType') === 'uuid';

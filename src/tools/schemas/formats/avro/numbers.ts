@@ -16,7 +16,7 @@ export function varint(integer: bigint | number): Buffer {
   return Buffer.from([...bytes, Number(rest)]);
 }
 
-/** The opposite of `varint`. Undefined if the bytes end early, or the number has too many bits. */
+/** The inverse of `varint`. Undefined if the bytes end early, or the number has too many bits. */
 export function varintAt(bytes: Buffer, start: number, bits: number) {
   let zigzag = 0n;
   for (let at = start, shift = 0n; at < bytes.length && shift < bits; at++, shift += 7n) {

@@ -24,11 +24,11 @@ const ASCII_NAME = /^[A-Za-z_]\w*$/;
 const UNICODE_NAME = /^[\p{L}_][\p{L}\p{Nd}_]*$/u;
 const JAVA_DOUBLE = /^[+-]?(NaN|Infinity|(\d+(\.\d*)?|\.\d+)([eE][+-]?\d+)?)$/;
 
-/** A text may use the types of the texts that the parser has read before. */
+/** A schema may use the types of the schemas that were parsed before it. */
 export class Parser {
   /** The first bad name or default. Older registries accepted them, so their records exist. */
   validationError: string | undefined;
-  /** The first of the bad names that Confluent's registry refuses in a lookup too. */
+  /** The first of the bad names that Confluent's registry rejects in a lookup too. */
   confluentError: string | undefined;
   readonly #defined = new Map<string, NamedType>();
   /** Types that are used before their definition ends. It then fills the same object. */
@@ -70,7 +70,7 @@ export class Parser {
     if (json.some(Array.isArray)) throw new SchemaError(`${where} has a union inside a union.`);
     const branches = json.map((branch) => this.#type(branch, space, where));
     const names = branches.map(({ name }) => name);
-    refuseRepeated(names, `${where} has a union with the branch`);
+    rejectDuplicates(names, `${where} has a union with the branch`);
     return { kind: 'union', name: 'union', custom: new Map(), branches };
   }
 
@@ -96,9 +96,10 @@ export class Parser {
     }
     const list = json.get(kind === 'enum' ? 'symbols' : 'fields');
     if (kind === 'enum') {
-      if (!isTexts(list)) throw new SchemaError(`${where} needs "symbols", an array of strings.`);
+      if (!isStringArray(list))
+        throw new SchemaError(`${where} needs "symbols", an array of strings.`);
       this.#checkNames(list, where);
-      refuseRepeated(list, `${where} has the symbol`);
+      rejectDuplicates(list, `${where} has the symbol`);
       const fallback = textOf(json, 'default');
       if (fallback !== undefined && !list.includes(fallback)) {
         throw new SchemaError(`${where} has the default ${fallback}, which is not a symbol of it.`);
@@ -112,7 +113,7 @@ export class Parser {
       throw new SchemaError(`${where} is defined in itself.`);
     const names = fields.map((field) => field.name);
     this.#checkNames(names, where);
-    refuseRepeated(names, `${where} has the field`);
+    rejectDuplicates(names, `${where} has the field`);
     const byName = new Map(fields.map((field) => [field.name, field]));
     return { ...common, kind: 'record', isError: kind === 'error', fields: byName };
   }
@@ -193,7 +194,7 @@ export class Parser {
         return type.branches.some((branch) => this.#fits(branch, value, depth));
       case 'record':
         if (!isObject(value)) return false;
-        return this.#fitting.remember(type, value, false, () =>
+        return this.#fitting.memoize(type, value, false, () =>
           [...type.fields.values()].every((field) =>
             fits(field.type, value.has(field.name) ? value.get(field.name) : field.default),
           ),
@@ -221,7 +222,7 @@ function defaultOf({ kind }: Type, value: Json | undefined): Json | undefined {
 
 function aliasesOf(json: JsonObject, where: string): string[] {
   const aliases = json.has('aliases') ? json.get('aliases') : [];
-  if (isTexts(aliases)) return [...new Set(aliases)];
+  if (isStringArray(aliases)) return [...new Set(aliases)];
   throw new SchemaError(`${where} has "aliases" that are not an array of strings.`);
 }
 
@@ -232,7 +233,7 @@ function nameProblem(names: readonly string[], valid: RegExp, where: string): st
   return `${where} uses the name ${JSON.stringify(bad)}. ${rule}`;
 }
 
-function refuseRepeated(names: readonly string[], start: string): void {
+function rejectDuplicates(names: readonly string[], start: string): void {
   const seen = new Set<string>();
   for (const name of names) {
     if (seen.has(name)) throw new SchemaError(`${start} ${name} twice.`);
@@ -247,7 +248,7 @@ function textOf(json: JsonObject, key: string): string | undefined {
 
 const fullName = (name: string, space: string): string =>
   limitedName(space === '' || name.includes('.') ? name : `${space}.${name}`);
-const isTexts = (json: Json | undefined): json is string[] =>
+const isStringArray = (json: Json | undefined): json is string[] =>
   Array.isArray(json) && json.every((item) => typeof item === 'string');
 const without = (json: JsonObject, keys: readonly string[]): JsonObject =>
   new Map([...json].filter(([key]) => !keys.includes(key)));

@@ -4,7 +4,7 @@ import { shortestFloat } from '../../../../base/shortest-float';
 import { SchemaError } from '../format';
 import { isObject, type Json, JsonNumber, MAX_DEPTH } from '../json';
 import { membersOf, printSchemaJson, rewritten } from '../schema-json';
-import { isUuidText, logicalOfBytes, logicalOfInteger } from './logical';
+import { isUuidString, logicalOfBytes, logicalOfInteger } from './logical';
 import { integerOf } from './numbers';
 import { isNamed, type NamedType, namespaceOf, PRIMITIVES, shortName, type Type } from './types';
 
@@ -30,7 +30,7 @@ export function print(root: Type, known: readonly string[], style: Style): strin
   function jsonOf(type: Type, space: string, depth: number): Json {
     if (depth > MAX_DEPTH) throw new SchemaError(`The schema has more than ${MAX_DEPTH} levels.`);
     if (type.kind === 'union') return type.branches.map((of) => jsonOf(of, space, depth + 1));
-    // Of a repeated key, the first place counts.
+    // A repeated key keeps its first position.
     const custom = [...(isSorted ? logicalMembers(type) : []), ...members(type.custom)];
     if (!isNamed(type)) {
       if (!('of' in type))
@@ -57,7 +57,7 @@ export function print(root: Type, known: readonly string[], style: Style): strin
         ...members(field.custom),
       ),
     );
-    // Confluent's normalization forgets `error`, an empty doc and an empty namespace.
+    // Confluent's normalization drops `error`, an empty doc and an empty namespace.
     const isInherited = own === space || (style === 'normalized' && own === '');
     const aliases = aliasesOf(type.aliases, (alias) =>
       relativeName(style === 'stored' ? alias.replace(/^\./, '') : alias, own),
@@ -89,7 +89,7 @@ function relativeName(name: string, space: string): string {
 
 /** The keys of a valid logical type come before the sorted ones. */
 function logicalMembers(type: Type): Member[] {
-  if (!(logicalOfInteger(type) || logicalOfBytes(type) || isUuidText(type))) return [];
+  if (!(logicalOfInteger(type) || logicalOfBytes(type) || isUuidString(type))) return [];
   const keys = ['logicalType'];
   if (type.custom.get('logicalType') === 'decimal') {
     keys.push('precision', ...(integerOf(type.custom.get('scale'), 32) ? ['scale'] : []));

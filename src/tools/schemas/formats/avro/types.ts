@@ -50,12 +50,12 @@ export function described(type: Type): string {
   return 'of' in type ? `${type.kind} of ${described(type.of)}` : type.name;
 }
 
-/** Recursive types would take exponential time without remembering the results for pairs. */
+/** Recursive types would take exponential time without memoizing the results for pairs. */
 export class PairMap<First, Second, Value> {
   readonly #rows = new Map<First, Map<Second, Value>>();
 
   /** While `compute` runs, the same pair has the value `meanwhile`. */
-  remember(first: First, second: Second, meanwhile: Value, compute: () => Value): Value {
+  memoize(first: First, second: Second, meanwhile: Value, compute: () => Value): Value {
     const row = this.#rows.get(first) ?? new Map<Second, Value>();
     const known = row.get(second);
     if (known !== undefined) return known;

@@ -1,17 +1,18 @@
 /**
- * Decides whether a reader accepts all data of a writer. `rules.ts` judges one pair of schemas.
+ * Decides whether a reader accepts all data of a writer. `rules.ts` compares one pair of schemas.
  *
  * Each pair counts as compatible until a rule finds something. Then the pairs that relied on it are
- * judged again. So recursive schemas end, and no pair is judged once for each way that leads to it.
+ * compared again. So recursion terminates, and a pair is not compared once per path that leads to
+ * it.
  */
 import { type Incompatibility, type Roles, SchemaError } from '../format';
 import type { Node } from './nodes';
 import { type Finding, type Pair, Rules } from './rules';
 import { type Shape, shapeOf } from './shapes';
 
-interface Judged extends Pair {
+interface ComparedPair extends Pair {
   findings: Finding[];
-  readonly reliedOnBy: Set<Judged>;
+  readonly reliedOnBy: Set<ComparedPair>;
 }
 
 /** Deeper pairs wait in a list, so that a long chain of references does not fill the stack. */
@@ -25,13 +26,13 @@ const FREE_STEPS = 300_000;
 const STEPS_PER_PART = 20;
 
 export function incompatibilities(reader: Node, writer: Node, roles: Roles): Incompatibility[] {
-  const pairs = new Map<Shape, Map<Shape, Judged>>();
-  const waiting = new Set<Judged>();
-  const judging: Judged[] = [];
+  const pairs = new Map<Shape, Map<Shape, ComparedPair>>();
+  const waiting = new Set<ComparedPair>();
+  const judging: ComparedPair[] = [];
   const writers = new Set<Shape>();
   let steps = 0;
 
-  const judge = (pair: Judged) => {
+  const judge = (pair: ComparedPair) => {
     judging.push(pair);
     pair.findings = [...rules.findings(pair.reader, pair.writer)];
     judging.pop();
@@ -41,7 +42,7 @@ export function incompatibilities(reader: Node, writer: Node, roles: Roles): Inc
     if (++steps > FREE_STEPS + STEPS_PER_PART * (pairs.size + writers.add(writer).size)) {
       throw new SchemaError(`The schemas are too complex to compare: it took ${steps} steps.`);
     }
-    const ofReader = pairs.get(reader) ?? new Map<Shape, Judged>();
+    const ofReader = pairs.get(reader) ?? new Map<Shape, ComparedPair>();
     let pair = ofReader.get(writer);
     if (pair === undefined) {
       pair = { reader, writer, findings: [], reliedOnBy: new Set() };

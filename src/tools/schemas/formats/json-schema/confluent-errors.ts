@@ -1,4 +1,4 @@
-/** Values of keywords that have a clear meaning, but that Confluent's registry refuses. */
+/** Values of keywords that have a clear meaning, but that Confluent's registry rejects. */
 import { parseDecimal } from '../decimal';
 import { SchemaError } from '../format';
 import { isObject, type Json, JsonNumber, type JsonObject } from '../json';

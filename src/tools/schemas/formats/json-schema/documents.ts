@@ -49,7 +49,7 @@ function draftOf(json: Json): number | undefined {
 export class Documents {
   readonly root: Json;
   /**
-   * Why Confluent's registry would refuse the schema, although its meaning is clear. It is not
+   * Why Confluent's registry would reject the schema, although its meaning is clear. It is not
    * thrown at once, because other registries have such schemas and records that use them.
    */
   confluentError: string | undefined;

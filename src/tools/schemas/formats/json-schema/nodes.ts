@@ -44,7 +44,7 @@ export interface Node extends Subschemas {
   readonly limits: Map<Limit, Decimal>;
   $ref?: Node;
   type?: Type | Type[];
-  /** These two hold the texts of `canonical`. */
+  /** These two hold the results of `canonical`. */
   enum?: Set<string>;
   const?: string;
   multipleOf?: Decimal;
@@ -74,7 +74,7 @@ export function asStored(json: JsonNumber): Json {
 /** The same string for values that are equal in Java, where 1 and 1.0 are not. */
 export const comparedText = (json: Json): string => printJson(rewritten(json, asStored, true));
 
-/** The same text for equal values, such as 1 and 1.0. */
+/** The same string for equal values, such as 1 and 1.0. */
 export const canonical = (json: Json): string =>
   printJson(rewritten(json, ({ text }) => new JsonNumber(shortest(text)), true));
 

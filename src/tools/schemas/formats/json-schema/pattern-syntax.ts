@@ -74,7 +74,7 @@ export function withCase(test: CharacterTest, flags: string): CharacterTest {
   };
 }
 
-/** The most code points that a part can match. NaN if Java refuses it in a lookbehind. */
+/** The most code points that a part can match. NaN if Java rejects it in a lookbehind. */
 function maxLengthOf(part: Part, isRepeated = false): number {
   if (typeof part === 'number' || part.kind === 'class') return 1;
   if (part.kind === 'backreference') return Number.NaN;
@@ -268,7 +268,7 @@ class Parser {
       members.push(this.#take('[') ? this.#nested(() => this.#class()) : this.#range());
     }
     const test: CharacterTest = (code) => operands.every((all) => all.some((one) => one(code)));
-    // `(?i)[^a]` must refuse both cases.
+    // `(?i)[^a]` must reject both cases.
     return isNegated ? not(withCase(test, this.#flags)) : test;
   }
 

@@ -38,7 +38,7 @@ interface State {
   readonly part: Part;
   readonly count: number;
   readonly next: Next;
-  /** In the order of preference. They are made on first use, because a count can be huge. */
+  /** In the order of preference. They are created on first use, because a count can be huge. */
   successors: Next[] | undefined;
 }
 /** Undefined stands for a match. */

@@ -14,14 +14,14 @@ export interface Pair {
   readonly findings: readonly Finding[];
 }
 
-/** `step` leads there in the schema, and `member` in the data: `properties/a` and `.a`. */
-interface Place {
+/** `step` is the path segment in the schema, and `member` in the data: `properties/a` and `.a`. */
+interface Location {
   readonly step?: string;
   readonly member?: string;
 }
 
 /** A problem, or a pair below that has problems, or a problem with a pair that explains it. */
-export interface Finding extends Place {
+export interface Finding extends Location {
   readonly errorType?: string;
   /** Continues a sentence that starts with the property. */
   readonly says?: string;
@@ -112,14 +112,23 @@ export class Rules {
     }
   }
 
-  private differs(errorType: string, inReader: string, inWriter: string, place?: Place): Finding {
+  private differs(
+    errorType: string,
+    inReader: string,
+    inWriter: string,
+    location?: Location,
+  ): Finding {
     const { reader, writer } = this.roles;
-    return { errorType, says: `${inReader} in ${reader}, but ${inWriter} in ${writer}`, ...place };
+    return {
+      errorType,
+      says: `${inReader} in ${reader}, but ${inWriter} in ${writer}`,
+      ...location,
+    };
   }
 
-  private *below(now: Node, old: Node, place: Place): Findings {
+  private *below(now: Node, old: Node, location: Location): Findings {
     const cause = this.failure(shapeOf(now), shapeOf(old));
-    if (cause) yield { cause, ...place };
+    if (cause) yield { cause, ...location };
   }
 
   private *otherKinds(reader: Shape, writer: Shape): Findings {
@@ -178,11 +187,11 @@ export class Rules {
       partners.set(candidate, branch);
       return free.delete(candidate);
     };
-    const place = (branch: Shape, tried: Set<Shape>): boolean => {
+    const location = (branch: Shape, tried: Set<Shape>): boolean => {
       for (const candidate of free) if (take(candidate, branch)) return true;
       for (const [candidate, rival] of partners) {
         if (tried.has(candidate) || this.failure(candidate, branch)) continue;
-        if (!place(rival, tried.add(candidate))) continue;
+        if (!location(rival, tried.add(candidate))) continue;
         partners.set(candidate, branch);
         return true;
       }
@@ -194,7 +203,7 @@ export class Rules {
     for (const [at, [, branch]] of changed.entries()) {
       // If too few old branches remain to take all free ones, the verdict cannot change.
       if (free.size === 0 || (first && free.size > changed.length - at)) break;
-      if (!place(branch, new Set())) first ??= branch;
+      if (!location(branch, new Set())) first ??= branch;
     }
     return { first, free };
   }
@@ -249,25 +258,25 @@ export class Rules {
     const [inReader, inWriter] = [now.properties ?? none, old.properties ?? none];
     for (const name of new Set([...inWriter.keys(), ...inReader.keys()])) {
       const [child, before] = [inReader.get(name), inWriter.get(name)];
-      const place = { step: `properties/${name}`, member: `.${name}` };
+      const location = { step: `properties/${name}`, member: `.${name}` };
       const isRequired = now.required?.has(name);
       const needsValue = isRequired && child && !hasDefault(child);
       if (child && before) {
         if (needsValue && !old.required?.has(name)) {
-          const where = { ...place, step: `required/${name}` };
+          const where = { ...location, step: `required/${name}` };
           yield this.differs('REQUIRED_ATTRIBUTE_ADDED', IS_REQUIRED, 'optional', where);
         }
-        yield* this.below(child, before, place);
+        yield* this.below(child, before, location);
       } else if (before) {
-        yield* this.removed('PROPERTY', undeclaredProperty(now, name), before, place);
+        yield* this.removed('PROPERTY', undeclaredProperty(now, name), before, location);
       } else if (child) {
         const rest = undeclaredProperty(old, name);
         const required = needsValue ? 'REQUIRED_PROPERTY' : 'REQUIRED_PROPERTY_WITH_DEFAULT';
         const what = rest !== true ? 'PROPERTY' : isRequired ? required : 'OPTIONAL_PROPERTY';
-        yield* this.added(what, child, rest, place);
+        yield* this.added(what, child, rest, location);
         if (rest !== true && needsValue) {
           const errorType = 'REQUIRED_PROPERTY_ADDED_TO_UNOPEN_CONTENT_MODEL';
-          yield this.differs(errorType, IS_REQUIRED, 'not declared', place);
+          yield this.differs(errorType, IS_REQUIRED, 'not declared', location);
         }
       }
     }
@@ -283,14 +292,15 @@ export class Rules {
       if (added.length === 0) continue;
       const change = lacking(before ?? [], names).length > 0 ? 'CHANGED' : 'EXTENDED';
       const errorType = `DEPENDENCY_ARRAY_${before?.size ? change : 'ADDED'}`;
-      const place = { step: `dependencies/${name}`, member: `.${name}` };
-      yield this.differs(errorType, `requires ${added.join(', ')}`, 'not', place);
+      const location = { step: `dependencies/${name}`, member: `.${name}` };
+      yield this.differs(errorType, `requires ${added.join(', ')}`, 'not', location);
     }
     for (const [name, child] of now.dependentSchemas ?? []) {
       const before = old.dependentSchemas?.get(name);
-      const place = { step: `dependencies/${name}`, member: `.${name}` };
-      if (before) yield* this.below(child, before, { step: place.step });
-      else yield this.differs('DEPENDENCY_SCHEMA_ADDED', 'brings more conditions', 'none', place);
+      const location = { step: `dependencies/${name}`, member: `.${name}` };
+      if (before) yield* this.below(child, before, { step: location.step });
+      else
+        yield this.differs('DEPENDENCY_SCHEMA_ADDED', 'brings more conditions', 'none', location);
     }
   }
 
@@ -305,46 +315,51 @@ export class Rules {
     const [inReader = [], inWriter = []] = [now.prefixItems, old.prefixItems];
     for (let index = 0; index < Math.max(inReader.length, inWriter.length); index++) {
       const [child, before] = [inReader[index], inWriter[index]];
-      const place = { step: `items/${index}`, member: `[${index}]` };
-      if (child && before) yield* this.below(child, before, place);
-      else if (before) yield* this.removed('ITEM', restNow, before, place);
-      else if (child) yield* this.added('ITEM', child, restBefore, place);
+      const location = { step: `items/${index}`, member: `[${index}]` };
+      if (child && before) yield* this.below(child, before, location);
+      else if (before) yield* this.removed('ITEM', restNow, before, location);
+      else if (child) yield* this.added('ITEM', child, restBefore, location);
     }
     yield* this.rest('additionalItems', now, old);
     yield* this.rest('unevaluatedItems', now, old);
     if (now.uniqueItems && !old.uniqueItems) {
-      const place = { step: 'uniqueItems' };
-      yield this.differs('UNIQUE_ITEMS_ADDED', 'must have unique items', 'not', place);
+      const location = { step: 'uniqueItems' };
+      yield this.differs('UNIQUE_ITEMS_ADDED', 'must have unique items', 'not', location);
     }
     if (now.contains || now.draft < 2019) yield* this.limits('contains', now, old);
   }
 
-  private *added(what: string, child: Node, rest: Node | boolean, place: Place): Findings {
+  private *added(what: string, child: Node, rest: Node | boolean, location: Location): Findings {
     if (rest === true && !isAny(child)) {
       const closing = what === 'ITEM' ? 'additionalItems' : 'additionalProperties';
       const errorType = `${what}_ADDED_TO_OPEN_CONTENT_MODEL`;
-      const open = this.differs(errorType, 'has a schema', 'can have any value', place);
+      const open = this.differs(errorType, 'has a schema', 'can have any value', location);
       yield { ...open, says: `${open.says}, which does not have "${closing}": false` };
     }
     if (typeof rest === 'boolean') return;
-    for (const finding of this.below(child, rest, place)) {
+    for (const finding of this.below(child, rest, location)) {
       yield finding;
       const errorType = `${what}_ADDED_NOT_COVERED_BY_PARTIALLY_OPEN_CONTENT_MODEL`;
-      yield this.differs(errorType, 'is declared', 'falls under a schema with other values', place);
+      yield this.differs(
+        errorType,
+        'is declared',
+        'falls under a schema with other values',
+        location,
+      );
     }
   }
 
-  private *removed(what: string, rest: Node | boolean, before: Node, place: Place): Findings {
+  private *removed(what: string, rest: Node | boolean, before: Node, location: Location): Findings {
     if (rest === false && before.json !== false) {
       const errorType = `${what}_REMOVED_FROM_CLOSED_CONTENT_MODEL`;
-      yield this.differs(errorType, 'is not allowed', 'declared', place);
+      yield this.differs(errorType, 'is not allowed', 'declared', location);
     }
     if (typeof rest === 'boolean') return;
-    for (const finding of this.below(rest, before, place)) {
+    for (const finding of this.below(rest, before, location)) {
       yield finding;
       const errorType = `${what}_REMOVED_NOT_COVERED_BY_PARTIALLY_OPEN_CONTENT_MODEL`;
-      const falls = 'falls under a schema that refuses some of its values';
-      yield this.differs(errorType, falls, 'is declared', place);
+      const falls = 'falls under a schema that rejects some of its values';
+      yield this.differs(errorType, falls, 'is declared', location);
     }
   }
 

@@ -52,7 +52,7 @@ function* allCandidates(parts: Parts, limits: SampleLimits): Generator<Json> {
 
 const fits = (parts: Parts, value: Json) => parts.every((part) => isValid(part, value));
 
-/** Follows `$ref` and `allOf`, and takes one way through each `anyOf`, `oneOf` and `if`. */
+/** Follows `$ref` and `allOf`, and takes one branch of each `anyOf`, `oneOf` and `if`. */
 function* combinations(done: Parts, open: Parts, limits: SampleLimits): Generator<Parts> {
   const [node, ...rest] = open.filter((one) => !done.includes(one));
   if (node === undefined) return yield done;

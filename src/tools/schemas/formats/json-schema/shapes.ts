@@ -18,7 +18,7 @@ export interface Shape {
     | 'not'
     | 'if';
   readonly node: Node;
-  /** Of a combination, each one once, by a text that is the same for equal branches. */
+  /** Of a combination, each one once, by a string that is the same for equal branches. */
   readonly branches?: ReadonlyMap<string, Shape>;
   /** The number of branches, including duplicates. */
   readonly count?: number;

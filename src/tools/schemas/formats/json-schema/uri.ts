@@ -1,4 +1,4 @@
-/** URIs as `java.net.URI` treats them (RFC 2396). `URL` would repair what Java refuses. */
+/** URIs as `java.net.URI` treats them (RFC 2396). `URL` would repair what Java rejects. */
 import { limitedName } from '../format';
 
 const PARTS = /^([^:/?#]*:)?(\/\/[^/?#]*)?([^?#]*)(\?[^#]*)?(#.*)?$/s;
@@ -20,7 +20,7 @@ export function isUri(uri: string): boolean {
   return !/[[\]]/.test(authority.replace(/(?<=[/@])\[[\da-f:.]+\](:\d*)?$/i, '') + path);
 }
 
-/** The error message for a `uri` that `isUri` refuses. It starts with `what`. */
+/** The error message for a `uri` that `isUri` rejects. It starts with `what`. */
 export const notUri = (what: string, uri: string): string =>
   `${what} ${JSON.stringify(uri.slice(0, 200))} is not a valid URI. ` +
   'Escape characters such as a space or < with %.';

@@ -2,10 +2,10 @@
 import { aligned, atScale, type Decimal, isMultiple, parseDecimal, printDecimal } from '../decimal';
 import { DataError, SchemaError } from '../format';
 import { isObject, type Json, JsonNumber, type JsonObject, MAX_DEPTH } from '../json';
-import { fieldAt, listed, misfit, pathTo } from '../values';
+import { fieldAt, listed, mismatch, pathTo } from '../values';
 import { canonical, isUpper, LIMITS, type Node, type Type, written } from './nodes';
 
-/** Most failures are those of branches that nobody sees, so the message is made later. */
+/** Most failures are those of branches that are never reported, so the message is built lazily. */
 interface Failure {
   readonly path: string;
   error(): DataError;
@@ -18,7 +18,7 @@ type Checks = Generator<Failure | undefined>;
 /** Each level of a value can pass through a few references and combinations. */
 const MAX_NESTED_CHECKS = 4 * MAX_DEPTH;
 /** A result that took fewer checks is not worth its memory. */
-const MIN_REMEMBERED_CHECKS = 32;
+const MIN_CACHED_CHECKS = 32;
 const UNITS = {
   string: 'characters',
   object: 'fields',
@@ -27,18 +27,18 @@ const UNITS = {
 };
 
 const whole = (count: number): Decimal => ({ unscaled: BigInt(count), scale: 0 });
-const refusal = (path: string, says: string): Failure => ({
+const rejection = (path: string, says: string): Failure => ({
   path,
   error: () => new DataError(`${fieldAt(path)} ${says}.`),
 });
 const mustBe = (path: string, expected: string, value: Json): Failure => ({
   path,
-  error: () => misfit(path, expected, value),
+  error: () => mismatch(path, expected, value),
 });
 
 function decimalOf(value: JsonNumber, path: string): Decimal {
   const number = parseDecimal(value.text);
-  if (number === undefined) throw misfit(path, 'a number with a smaller exponent', value);
+  if (number === undefined) throw mismatch(path, 'a number with a smaller exponent', value);
   return number;
 }
 
@@ -69,7 +69,7 @@ class Validation {
 
   /** If the value fits, this adds what was evaluated to `outer`. */
   check(node: Node, value: Json, path: string, outer?: Evaluated): Failure | undefined {
-    if (node.json === false) return refusal(path, 'is not allowed by the schema');
+    if (node.json === false) return rejection(path, 'is not allowed by the schema');
     this.count++;
     const known = this.results.get(node)?.get(value);
     // Equal strings are the same key, but a failure must name the right field.
@@ -88,7 +88,7 @@ class Validation {
     const before = this.count;
     const failure = firstFailure(this.checks(node, value, path, evaluated));
     const result = { path, failure, evaluated };
-    if (this.count - before >= MIN_REMEMBERED_CHECKS) {
+    if (this.count - before >= MIN_CACHED_CHECKS) {
       this.results.set(node, (this.results.get(node) ?? new Map()).set(value, result));
     }
     this.depth--;
@@ -110,10 +110,10 @@ class Validation {
       const fitting = results.length - failures.length;
       if (fitting === 0) yield noBranch(keyword, failures, path);
       if (fitting > 1 && keyword === 'oneOf')
-        yield refusal(path, `fits ${fitting} branches of oneOf, but must fit only one`);
+        yield rejection(path, `fits ${fitting} branches of oneOf, but must fit only one`);
     }
     if (node.not && !this.check(node.not, value, path))
-      yield refusal(path, 'fits the schema under "not"');
+      yield rejection(path, 'fits the schema under "not"');
     const consequence = node.if && (apply(node.if) ? node.else : node.then);
     if (consequence) yield apply(consequence);
     if (isObject(value)) yield* this.objectChecks(node, value, path, evaluated);
@@ -123,12 +123,12 @@ class Validation {
   private *objectChecks(node: Node, value: JsonObject, path: string, evaluated: Evaluated): Checks {
     for (const name of node.required ?? []) {
       if (!value.has(name))
-        yield refusal(pathTo(path, name), 'is missing, but the schema requires it');
+        yield rejection(pathTo(path, name), 'is missing, but the schema requires it');
     }
     for (const name of value.keys()) {
       for (const other of node.dependentRequired?.get(name) ?? []) {
         if (!value.has(other))
-          yield refusal(pathTo(path, other), `is missing, but ${name} requires it`);
+          yield rejection(pathTo(path, other), `is missing, but ${name} requires it`);
       }
       const dependent = node.dependentSchemas?.get(name);
       if (dependent) yield this.check(dependent, value, path, evaluated);
@@ -136,7 +136,7 @@ class Validation {
     for (const [name, member] of value) {
       const at = pathTo(path, name);
       if (node.propertyNames && this.check(node.propertyNames, name, at)) {
-        yield refusal(at, 'has a name that propertyNames does not allow');
+        yield rejection(at, 'has a name that propertyNames does not allow');
       }
       const own = (node.patternProperties ?? [])
         .filter(([pattern]) => pattern.isFoundIn(name))
@@ -159,7 +159,7 @@ class Validation {
     for (const [index, item] of value.entries()) {
       const at = pathTo(path, index);
       if (node.uniqueItems && distinct.add(canonical(item)).size <= index) {
-        yield refusal(at, 'repeats an earlier item, but the items must be unique');
+        yield rejection(at, 'repeats an earlier item, but the items must be unique');
       }
       if (node.contains && !this.check(node.contains, item, at)) {
         contained++;
@@ -174,7 +174,7 @@ class Validation {
     yield* limitChecks(node, 'array', whole(value.length), path);
     if (!node.contains) return;
     if (contained === 0 && !node.limits.has('minContains'))
-      yield refusal(path, `has no ${UNITS.contains}`);
+      yield rejection(path, `has no ${UNITS.contains}`);
     yield* limitChecks(node, 'contains', whole(contained), path);
   }
 }
@@ -184,14 +184,14 @@ function firstFailure(checks: Checks): Failure | undefined {
   return undefined;
 }
 
-/** The branch that came furthest is most likely the one that was meant. */
+/** The branch that matched furthest is most likely the one that was meant. */
 function noBranch(keyword: string, failures: Failure[], path: string): Failure {
-  const summary = refusal(path, `fits no branch of ${keyword}`);
+  const summary = rejection(path, `fits no branch of ${keyword}`);
   const furthest = failures.reduce((a, b) => (b.path.length > a.path.length ? b : a), summary);
   if (furthest !== summary) return furthest;
   const reasons = () =>
     [summary, ...failures.slice(0, 3)].map((failure) => failure.error().message);
-  // Many branches can share this failure, so its message is made only once.
+  // Many branches can share this failure, so its message is built only once.
   let error: DataError | undefined;
   return { path, error: () => (error ??= new DataError(reasons().join(' ').slice(0, 1000))) };
 }
@@ -205,7 +205,7 @@ function* simpleChecks(node: Node, value: Json, path: string): Checks {
     yield mustBe(path, node.const, value);
   const { enum: values } = node;
   if (values && !values.has(canonical(value))) {
-    yield { path, error: () => misfit(path, `one of ${listed([...values])}`, value) };
+    yield { path, error: () => mismatch(path, `one of ${listed([...values])}`, value) };
   }
   if (typeof value === 'string') {
     if (node.limits.size > 0) yield* limitChecks(node, 'string', whole([...value].length), path);
@@ -238,7 +238,7 @@ function* limitChecks(
       : ['at least', 'more than'];
     const bound = `${isExclusive ? exclusive : inclusive} ${printDecimal(limit)}`;
     const found = printDecimal(actual);
-    if (kind === 'number') yield refusal(path, `must be ${bound}, but is ${found}`);
-    else yield refusal(path, `must have ${bound} ${UNITS[kind]}, but has ${found}`);
+    if (kind === 'number') yield rejection(path, `must be ${bound}, but is ${found}`);
+    else yield rejection(path, `must have ${bound} ${UNITS[kind]}, but has ${found}`);
   }
 }

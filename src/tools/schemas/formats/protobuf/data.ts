@@ -1,6 +1,6 @@
 /**
  * Records in Protobuf, to JSON and back. The library's `fromBinary` does not look at wire types and
- * reads beyond the end of nested messages, so it would show wrong values for a damaged record.
+ * reads beyond the end of nested messages, so it would show wrong values for a corrupt record.
  */
 
 import { isUtf8 } from 'node:buffer';
@@ -30,7 +30,7 @@ import {
   floatAsJson,
   floatOfJson,
   listed,
-  misfit,
+  mismatch,
   pathTo,
   utf8Of,
 } from '../values';
@@ -40,7 +40,13 @@ type Field = DescField | DescExtension;
 type Type = ScalarType | DescEnum | DescMessage;
 type ScalarName = Lowercase<keyof typeof ScalarType>;
 /** One occurrence of a field. `body` has no tag and no length. */
-type Piece = { number: number; wireType: WireType; body: Uint8Array; start: number; end: number };
+type Occurrence = {
+  number: number;
+  wireType: WireType;
+  body: Uint8Array;
+  start: number;
+  end: number;
+};
 
 /** Holds the bytes of the fields that the schema does not have. No field can have this name. */
 const UNKNOWN = '$unknown';
@@ -49,7 +55,7 @@ const NULL_VALUE = 'google.protobuf.NullValue';
 /** A message can take two levels of JSON, and `parseJson` must be able to read the result. */
 const MAX_MESSAGE_DEPTH = MAX_DEPTH / 2 - 2;
 /** Allows a million occurrences of fields in a record. */
-const PIECE_COST = 16;
+const OCCURRENCE_COST = 16;
 /** Reads as the default of every type of number. */
 const ZEROS = new Uint8Array(8);
 const SCALAR_KINDS: { [name in ScalarName]?: 'number' | 'float' | 'boolean' | 'string' | 'bytes' } =
@@ -86,7 +92,7 @@ function childrenIn(parent: DescFile | DescMessage) {
   return { names, groupCount: groups.size };
 }
 
-/** Some serializers count groups and others do not, and the stored text lacks their places. */
+/** Some serializers count groups and others do not, and the stored text lacks their positions. */
 function childOf(parent: DescFile | DescMessage, index: number): DescMessage {
   const { names, groupCount } = childrenIn(parent);
   const meant = index < 0 ? [] : names.slice(Math.max(0, index - groupCount), index + 1);
@@ -212,9 +218,9 @@ function reading<T>(path: string, read: () => T): T {
   }
 }
 
-function piecesOf(bytes: Uint8Array, path: string, onPiece?: () => void): Piece[] {
+function occurrencesOf(bytes: Uint8Array, path: string, onPiece?: () => void): Occurrence[] {
   const reader = new BinaryReader(bytes);
-  const next = (): Piece => {
+  const next = (): Occurrence => {
     const start = reader.pos;
     const [number, wireType] = reader.tag();
     const endTagSize = wireType === WireType.StartGroup ? reader.pos - start : 0;
@@ -223,12 +229,12 @@ function piecesOf(bytes: Uint8Array, path: string, onPiece?: () => void): Piece[
     const body = endTagSize === 0 ? rest : rest.subarray(0, -endTagSize);
     return { number, wireType, body, start, end: reader.pos };
   };
-  const pieces: Piece[] = [];
+  const occurrences: Occurrence[] = [];
   while (reader.pos < reader.len) {
-    pieces.push(reading(path, next));
+    occurrences.push(reading(path, next));
     onPiece?.();
   }
-  return pieces;
+  return occurrences;
 }
 
 const fieldTables = new WeakMap<DescMessage, Map<number | string, Field>>();
@@ -247,7 +253,7 @@ function fieldTable(registry: FileRegistry, type: DescMessage): Map<number | str
   return table;
 }
 
-function refuseMessageSet({ proto, typeName }: DescMessage): void {
+function rejectMessageSet({ proto, typeName }: DescMessage): void {
   if (proto.options?.messageSetWireFormat !== true) return;
   throw new DataError(`${typeName} has message_set_wire_format, which ottla does not support.`);
 }
@@ -262,7 +268,7 @@ class Decoder {
     if (++this.depth > MAX_MESSAGE_DEPTH) {
       throw new DataError(`The record has more than ${MAX_MESSAGE_DEPTH} levels of messages.`);
     }
-    refuseMessageSet(type);
+    rejectMessageSet(type);
     const fields = this.fields(type, bytes, path);
     let short: Json | undefined;
     if (!fields.has(UNKNOWN)) {
@@ -277,15 +283,15 @@ class Decoder {
 
   private fields(type: DescMessage, bytes: Uint8Array, path: string): JsonObject {
     const table = fieldTable(this.registry, type);
-    const found = new Map<Field, Piece[]>();
+    const found = new Map<Field, Occurrence[]>();
     /** Of the fields of a oneof, the last one counts. */
     const chosen = new Map<DescOneof, Field>();
     const unknown: Uint8Array[] = [];
     this.spend(type.fields.length);
-    for (const piece of piecesOf(bytes, path, () => this.spend(PIECE_COST))) {
-      const field = table.get(piece.number);
+    for (const occurrence of occurrencesOf(bytes, path, () => this.spend(OCCURRENCE_COST))) {
+      const field = table.get(occurrence.number);
       if (field === undefined) {
-        unknown.push(bytes.subarray(piece.start, piece.end));
+        unknown.push(bytes.subarray(occurrence.start, occurrence.end));
         continue;
       }
       if (field.oneof !== undefined) {
@@ -293,29 +299,29 @@ class Decoder {
         if (rival !== undefined && rival !== field) found.delete(rival);
         chosen.set(field.oneof, field);
       }
-      addTo(found, field, piece);
+      addTo(found, field, occurrence);
     }
     const fields: JsonObject = new Map();
     const extensions = [...found.keys()].filter(({ kind }) => kind === 'extension');
     for (const field of [...type.fields, ...extensions]) {
-      const [key, pieces] = [keyOf(field), found.get(field)];
-      if (pieces === undefined && field.presence === Presence.LEGACY_REQUIRED) {
+      const [key, occurrences] = [keyOf(field), found.get(field)];
+      if (occurrences === undefined && field.presence === Presence.LEGACY_REQUIRED) {
         throw new DataError(`The required field ${pathTo(path, key)} is missing.`);
       }
       const isSingle = field.fieldKind !== 'list' && field.fieldKind !== 'map';
-      if (pieces === undefined && isSingle && field.presence !== Presence.IMPLICIT) continue;
+      if (occurrences === undefined && isSingle && field.presence !== Presence.IMPLICIT) continue;
       this.spend(key.length + 4);
-      fields.set(key, this.field(field, pieces ?? [], pathTo(path, key)));
+      fields.set(key, this.field(field, occurrences ?? [], pathTo(path, key)));
     }
     return unknown.length === 0 ? fields : fields.set(UNKNOWN, bytesAsJson(Buffer.concat(unknown)));
   }
 
-  private field(field: Field, pieces: Piece[], path: string): Json {
+  private field(field: Field, occurrences: Occurrence[], path: string): Json {
     const type = typeOf(field);
     if (field.fieldKind === 'map') {
-      const entries = pieces.map((entry): [string, Json] => {
+      const entries = occurrences.map((entry): [string, Json] => {
         const body = this.bodyOf(entry, WireType.LengthDelimited, path);
-        const parts = piecesOf(body, path, () => this.spend(PIECE_COST));
+        const parts = occurrencesOf(body, path, () => this.spend(OCCURRENCE_COST));
         const keys = parts.filter(({ number }) => number === 1);
         const values = parts.filter(({ number }) => number === 2);
         if (keys.length + values.length < parts.length) {
@@ -328,23 +334,29 @@ class Decoder {
       return new Map(entries);
     }
     const wireType = isGroup(field) ? WireType.StartGroup : wireTypeOf(type);
-    if (field.fieldKind !== 'list') return this.value(type, pieces, path, wireType);
+    if (field.fieldKind !== 'list') return this.value(type, occurrences, path, wireType);
     const items: Json[] = [];
-    for (const piece of pieces) {
-      const isPacked = piece.wireType !== wireType && piece.wireType === WireType.LengthDelimited;
+    for (const occurrence of occurrences) {
+      const isPacked =
+        occurrence.wireType !== wireType && occurrence.wireType === WireType.LengthDelimited;
       if (isMessage(type) || !isPacked) {
-        items.push(this.value(type, [piece], pathTo(path, items.length), wireType));
+        items.push(this.value(type, [occurrence], pathTo(path, items.length), wireType));
         continue;
       }
-      const packed = new BinaryReader(piece.body);
+      const packed = new BinaryReader(occurrence.body);
       while (packed.pos < packed.len) items.push(this.scalar(type, packed, path));
     }
     return items;
   }
 
   /** Of several occurrences, messages are merged, and otherwise the last one counts. */
-  private value(type: Type, pieces: Piece[], path: string, wireType = wireTypeOf(type)): Json {
-    const bodies = pieces.map((piece) => this.bodyOf(piece, wireType, path));
+  private value(
+    type: Type,
+    occurrences: Occurrence[],
+    path: string,
+    wireType = wireTypeOf(type),
+  ): Json {
+    const bodies = occurrences.map((occurrence) => this.bodyOf(occurrence, wireType, path));
     const last = bodies.at(-1);
     if (isMessage(type)) {
       return this.message(type, last && bodies.length === 1 ? last : Buffer.concat(bodies), path);
@@ -358,8 +370,8 @@ class Decoder {
     return bytes.toString();
   }
 
-  private bodyOf(piece: Piece, wireType: WireType, path: string): Uint8Array {
-    if (piece.wireType === wireType) return piece.body;
+  private bodyOf(occurrence: Occurrence, wireType: WireType, path: string): Uint8Array {
+    if (occurrence.wireType === wireType) return occurrence.body;
     throw new DataError(`${fieldAt(path)} has another type in the record than in the schema.`);
   }
 
@@ -403,11 +415,11 @@ class Encoder {
   constructor(private readonly registry: FileRegistry) {}
 
   message(type: DescMessage, value: Json, path: string): Uint8Array {
-    refuseMessageSet(type);
+    rejectMessageSet(type);
     const form = SHORT_FORMS.get(type.typeName);
     const expanded = type.typeName === ANY ? this.any(value, path) : form?.expand(value);
     const members = expanded === undefined ? value : new Map(Object.entries(expanded));
-    if (!isObject(members)) throw misfit(path, form?.expected ?? 'an object', value);
+    if (!isObject(members)) throw mismatch(path, form?.expected ?? 'an object', value);
     const pathOf = (field: Field) => (expanded === undefined ? pathTo(path, keyOf(field)) : path);
     const table = fieldTable(this.registry, type);
     const given = new Map<Field, Json>();
@@ -439,8 +451,8 @@ class Encoder {
     const unknown = members.get(UNKNOWN);
     if (unknown === undefined) return writer.finish();
     const bytes = this.value(ScalarType.BYTES, unknown, pathTo(path, UNKNOWN));
-    if (piecesOf(bytes, pathTo(path, UNKNOWN)).some(({ number }) => table.has(number))) {
-      throw misfit(pathTo(path, UNKNOWN), 'fields that the schema does not have', unknown);
+    if (occurrencesOf(bytes, pathTo(path, UNKNOWN)).some(({ number }) => table.has(number))) {
+      throw mismatch(pathTo(path, UNKNOWN), 'fields that the schema does not have', unknown);
     }
     return writer.raw(bytes).finish();
   }
@@ -449,7 +461,7 @@ class Encoder {
     const type = typeOf(field);
     const wireType = isGroup(field) ? WireType.StartGroup : wireTypeOf(type);
     if (field.fieldKind === 'map') {
-      if (!isObject(value)) throw misfit(path, 'an object', value);
+      if (!isObject(value)) throw mismatch(path, 'an object', value);
       for (const [name, item] of value) {
         const isBoolean = field.mapKey === ScalarType.BOOL && /^(true|false)$/.test(name);
         const key = this.value(field.mapKey, isBoolean ? name === 'true' : name, `${path} (a key)`);
@@ -459,7 +471,7 @@ class Encoder {
         writer.join();
       }
     } else if (field.fieldKind === 'list') {
-      if (!Array.isArray(value)) throw misfit(path, 'an array', value);
+      if (!Array.isArray(value)) throw mismatch(path, 'an array', value);
       const items = value.map((item, index) => this.value(type, item, pathTo(path, index)));
       if (!field.packed) for (const item of items) write(writer, field.number, wireType, item);
       else if (items.length > 0)
@@ -485,10 +497,14 @@ class Encoder {
     if (!isObject(value) || url === undefined) return undefined;
     const type = typeof url === 'string' ? typeInUrl(this.registry, url) : undefined;
     if (type === undefined)
-      throw misfit(pathTo(path, '@type'), 'the URL of a message of the schema or its imports', url);
+      throw mismatch(
+        pathTo(path, '@type'),
+        'the URL of a message of the schema or its imports',
+        url,
+      );
     const rest = new Map([...value].filter(([key]) => key !== '@type'));
     const inner = isBoxedInAny(type) ? (rest.size === 1 ? rest.get('value') : undefined) : rest;
-    if (inner === undefined) throw misfit(path, 'an object with only "@type" and "value"', value);
+    if (inner === undefined) throw mismatch(path, 'an object with only "@type" and "value"', value);
     return { type_url: url, value: bytesAsJson(this.message(type, inner, path)) };
   }
 }
@@ -512,7 +528,7 @@ function encodeEnum(type: DescEnum, value: Json, path: string): Uint8Array {
   );
   if (known !== undefined) return new BinaryWriter().int32(known.number).finish();
   if (type.open && value instanceof JsonNumber) return encodeScalar('int32', value, path);
-  throw misfit(path, `one of ${listed(type.values.map((symbol) => symbol.name))}`, value);
+  throw mismatch(path, `one of ${listed(type.values.map((symbol) => symbol.name))}`, value);
 }
 
 function encodeScalar(name: ScalarName, value: Json, path: string): Uint8Array {
@@ -520,28 +536,28 @@ function encodeScalar(name: ScalarName, value: Json, path: string): Uint8Array {
   if (name === 'string') {
     const bytes = typeof value === 'string' ? utf8Of(value) : undefined;
     if (bytes !== undefined) return bytes;
-    throw misfit(path, 'a string', value);
+    throw mismatch(path, 'a string', value);
   }
   if (name === 'bytes') {
     const bytes = bytesOfJson(value);
     if (bytes !== undefined) return bytes;
-    throw misfit(path, 'bytes such as {"$base64":"AQI="}', value);
+    throw mismatch(path, 'bytes such as {"$base64":"AQI="}', value);
   }
   if (name === 'bool') {
     if (typeof value === 'boolean') return writer.bool(value).finish();
-    throw misfit(path, 'true or false', value);
+    throw mismatch(path, 'true or false', value);
   }
   if (name === 'float' || name === 'double') {
     const number = floatOfJson(value, name);
     if (number !== undefined) return writer[name](number).finish();
-    throw misfit(path, `a number that a ${name} can hold`, value);
+    throw mismatch(path, `a number that a ${name} can hold`, value);
   }
   const bits = name.endsWith('32') ? 32n : 64n;
   const min = /^(uint|fixed)/.test(name) ? 0n : -(2n ** (bits - 1n));
   const max = min + 2n ** bits - 1n;
   const integer = unscaledOf(value, 0);
   if (integer === undefined || integer < min || integer > max) {
-    throw misfit(path, `an integer from ${min} to ${max}`, value);
+    throw mismatch(path, `an integer from ${min} to ${max}`, value);
   }
   return writer[name]((bits === 32n ? Number(integer) : integer) as number).finish();
 }

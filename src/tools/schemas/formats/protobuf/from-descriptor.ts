@@ -153,7 +153,7 @@ function byName(messages: readonly DescriptorProto[]): Map<string, DescriptorPro
   throw new SchemaError('The descriptor has two messages with the same name.');
 }
 
-/** The range of a message ends one behind its last number, and that of an enum with it. */
+/** The range of a message excludes its end, and that of an enum includes it. */
 const reserved = (proto: DescriptorProto | EnumDescriptorProto, behind: number): string =>
   [
     ...proto.reservedRange.map(({ start, end }) => `reserved ${range(start, end - behind)};`),

@@ -1,4 +1,4 @@
-/** Finds what a name stands for. */
+/** Resolves names to their definitions. */
 import { SchemaError } from '../format';
 import { type Block, type Field, type File, innerBlocks, isMapEntry, SCALAR } from './tree';
 

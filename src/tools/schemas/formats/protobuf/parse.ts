@@ -2,7 +2,7 @@
  * Reads the text of proto2 and proto3. Like Confluent's registry, it checks little more than the
  * grammar: it accepts unknown options, names with hyphens, and fields with the same number.
  *
- * That registry parses with Square's Wire, which refuses some files that protoc accepts. This
+ * That registry parses with Square's Wire, which rejects some files that protoc accepts. This
  * parser reads those too, because descriptors and stored schemas need that. It only sets
  * `confluentError`.
  */
@@ -40,8 +40,8 @@ const INNER_KINDS: Partial<Record<Block['kind'], readonly Block['kind'][]>> = {
   service: ['rpc'],
 };
 
-/** What Wire refuses, and what to do about it. */
-const REFUSED = {
+/** What Wire rejects, and what to do about it. */
+const REJECTED = {
   byteOrderMark: 'a byte order mark. Save the file as UTF-8 without one',
   trailingComment:
     'anything after a /* comment */ on this line, even the CR of a CRLF. Use // for the comment',
@@ -96,7 +96,7 @@ class Parser {
       const at = this.#at;
       file.syntax = this.#string().toString();
       if (!/^proto[23]$/.test(file.syntax)) {
-        throw new SchemaError(`At ${this.#place(at)}, the syntax must be "proto2" or "proto3".`);
+        throw new SchemaError(`At ${this.#location(at)}, the syntax must be "proto2" or "proto3".`);
       }
       this.#expect(';');
     }
@@ -121,9 +121,9 @@ class Parser {
   #statement(block: Block): void {
     const { kind } = block;
     if (this.#isInGroup && !/^(optional|required|repeated|map)$/.test(this.#token)) {
-      this.#report(REFUSED.group);
+      this.#report(REJECTED.group);
     }
-    if (kind === 'oneof' && this.#token === ';') this.#report(REFUSED.emptyStatement);
+    if (kind === 'oneof' && this.#token === ';') this.#report(REJECTED.emptyStatement);
     if (this.#skip(';')) return;
     const inner = INNER_KINDS[kind]?.find((word) => this.#skip(word));
     if (inner !== undefined) return void block.blocks.push(this.#block(inner));
@@ -152,12 +152,12 @@ class Parser {
   #checkTrailingComment(): void {
     BLOCK_COMMENT.lastIndex = this.#at + 1;
     if (!BLOCK_COMMENT.test(this.text) || this.text[BLOCK_COMMENT.lastIndex] === '\n') return;
-    this.#report(REFUSED.trailingComment, this.#at + 1);
+    this.#report(REJECTED.trailingComment, this.#at + 1);
   }
 
   #block(kind: Block['kind']): Block {
     if (kind === 'service') {
-      if (this.#services.has(this.#token)) this.#report(REFUSED.secondService);
+      if (this.#services.has(this.#token)) this.#report(REJECTED.secondService);
       this.#services.add(this.#token);
     }
     const name = kind === 'extend' ? this.#dottedName() : this.#take(/^\w[\w-]*$/, 'a name');
@@ -178,7 +178,7 @@ class Parser {
   #argument(name: string): Field {
     this.#expect('(');
     const field = { label: this.#any('stream'), type: this.#dottedName(), name };
-    if (SCALAR.test(field.type)) this.#report(REFUSED.scalarArgument);
+    if (SCALAR.test(field.type)) this.#report(REJECTED.scalarArgument);
     this.#expect(')');
     return { ...field, number: 0, options: [] };
   }
@@ -200,14 +200,14 @@ class Parser {
       this.#expect('>');
       return { label, keyType, type: valueType, ...this.#member() };
     }
-    if (type === 'map' || (type === 'group' && isProto3)) this.#report(REFUSED.keywordAsType);
+    if (type === 'map' || (type === 'group' && isProto3)) this.#report(REJECTED.keywordAsType);
     const member = this.#member();
     // Confluent's registry prints the default of bytes without its quotes, and parses the result.
     const value = type !== 'string' && optionOf(member.options, 'default');
     if (typeof value === 'string' && !/^"?[\w.-]+"?$/.test(value))
-      this.#report(REFUSED.quotedDefault);
+      this.#report(REJECTED.quotedDefault);
     if (type !== 'group' || isProto3) return { label, type, ...member };
-    if (this.#isInGroup || member.options.length > 0) this.#report(REFUSED.group);
+    if (this.#isInGroup || member.options.length > 0) this.#report(REJECTED.group);
     this.#isInGroup = true;
     const group = this.#body(newBlock('message', member.name));
     this.#isInGroup = false;
@@ -223,7 +223,7 @@ class Parser {
   #range(block: Block): Range {
     const start = this.#integer();
     if (!this.#skip('to')) return { start };
-    if (/^0x/i.test(this.#token)) this.#report(REFUSED.hex);
+    if (/^0x/i.test(this.#token)) this.#report(REJECTED.hex);
     return { start, end: this.#skip('max') ? maxOf(block) : this.#integer() };
   }
 
@@ -238,7 +238,7 @@ class Parser {
     let name = '';
     do {
       if (/\w\.$/.test(name)) {
-        this.#report(this.#token === '(' ? REFUSED.extensionAfterField : REFUSED.gapInName);
+        this.#report(this.#token === '(' ? REJECTED.extensionAfterField : REJECTED.gapInName);
       }
       const part = this.#skip('(')
         ? `(${this.#dottedName()}${this.#expect(')')}`
@@ -261,11 +261,11 @@ class Parser {
       }
       return list;
     }
-    if (this.#token === '<') this.#report(REFUSED.angleBrackets);
+    if (this.#token === '<') this.#report(REJECTED.angleBrackets);
     const opening = this.#any('{', '<');
     if (opening === '') {
       const sign = this.#sign();
-      if (this.#token.includes('+')) this.#report(REFUSED.plus);
+      if (this.#token.includes('+')) this.#report(REJECTED.plus);
       return sign + this.#take(WORD, 'a value');
     }
     const message = new Map<string, Value>();
@@ -281,9 +281,9 @@ class Parser {
     let key = this.#any('[');
     do key = limitedName(key + this.#dottedName() + this.#any('/'));
     while (key.endsWith('/'));
-    if (key.includes('/')) this.#report(REFUSED.typeUrl);
+    if (key.includes('/')) this.#report(REJECTED.typeUrl);
     if (key.startsWith('[')) key += this.#expect(']');
-    if (this.#token === '[') this.#report(REFUSED.listWithoutColon);
+    if (this.#token === '[') this.#report(REJECTED.listWithoutColon);
     if (!/^[[{<]/.test(this.#token)) this.#expect(':');
     return key;
   }
@@ -297,14 +297,14 @@ class Parser {
 
   /** A minus sign is a token of its own only if a gap follows it. */
   #sign(): string {
-    if (this.#token === '-') this.#report(REFUSED.gapInNumber);
+    if (this.#token === '-') this.#report(REJECTED.gapInNumber);
     return this.#any('-');
   }
 
   #integer(): number {
-    if (/^-0x/i.test(this.#token)) this.#report(REFUSED.hex);
+    if (/^-0x/i.test(this.#token)) this.#report(REJECTED.hex);
     const number = Number(this.#sign() + plainNumber(this.#token));
-    if (!(number <= MAX_INT32 && number >= -MAX_INT32 - 1)) this.#fail('an integer of 32 bits');
+    if (!(number <= MAX_INT32 && number >= -MAX_INT32 - 1)) this.#fail('a 32-bit integer');
     this.#take(/^-?(\d+|0x[\da-f]+)$/i, 'an integer');
     return number;
   }
@@ -317,7 +317,7 @@ class Parser {
   #dottedName(): string {
     let name = limitedName(this.#take(WORD, 'a name'));
     while (this.#token.startsWith('.') || (name.endsWith('.') && WORD.test(this.#token))) {
-      this.#report(REFUSED.gapInName);
+      this.#report(REJECTED.gapInName);
       name = limitedName(name + this.#next());
     }
     return name;
@@ -354,12 +354,12 @@ class Parser {
 
   #checkGap(gap: string): void {
     const isLast = this.#at + gap.length === this.text.length;
-    if (isLast && (gap === '//' || gap === '// ')) this.#report(REFUSED.emptyComment);
+    if (isLast && (gap === '//' || gap === '// ')) this.#report(REJECTED.emptyComment);
     const index = gap.startsWith('/') ? -1 : gap.search(/[^ \t\r\n]/);
     if (index === -1) return;
     const code = gap.charCodeAt(index).toString(16).toUpperCase().padStart(4, '0');
     const other = `the character U+${code}. Replace it with a space`;
-    this.#report(code === 'FEFF' ? REFUSED.byteOrderMark : other, this.#at + index);
+    this.#report(code === 'FEFF' ? REJECTED.byteOrderMark : other, this.#at + index);
   }
 
   /** Takes the token if it is among these. Otherwise returns an empty string. */
@@ -379,20 +379,20 @@ class Parser {
     return pattern.test(this.#token) ? this.#next() : this.#fail(expected);
   }
 
-  /** Keeps the first error. `what` has the form of the values in `REFUSED`. */
+  /** Keeps the first error. `what` has the form of the values in `REJECTED`. */
   #report(what: string, at = this.#at): void {
     const problem = `Confluent's parser does not accept ${what}`;
-    this.#file.confluentError ??= `At ${this.#place(at)}, ${problem}.`;
+    this.#file.confluentError ??= `At ${this.#location(at)}, ${problem}.`;
   }
 
-  #place(at: number): string {
+  #location(at: number): string {
     const lines = this.text.slice(0, at).split('\n');
     return `line ${lines.length}, column ${(lines.at(-1)?.length ?? 0) + 1}`;
   }
 
   #fail(expected: string): never {
-    const place = this.#place(this.#at);
+    const location = this.#location(this.#at);
     const found = this.#token === '' ? 'its end' : this.#token.slice(0, 40);
-    throw new SchemaError(`At ${place}, the schema has ${found} instead of ${expected}.`);
+    throw new SchemaError(`At ${location}, the schema has ${found} instead of ${expected}.`);
   }
 }

@@ -1,6 +1,6 @@
 /**
- * Makes the `FileDescriptorProto` that protoc would make, except that the types of maps and groups
- * follow the declared messages. That is how Confluent's serializers count nested messages.
+ * Builds the `FileDescriptorProto` that protoc would build, except that the types of maps and
+ * groups follow the declared messages. That is how Confluent's serializers count nested messages.
  */
 import {
   create,
@@ -242,7 +242,7 @@ export function descriptorOf(
   });
 }
 
-/** Leaves out the imports that do not exist, and adds those that the text has forgotten. */
+/** Leaves out the imports that do not exist, and adds those that the text omits. */
 function dependenciesOf(file: File, names: Names, usedPaths: ReadonlySet<string>) {
   const known = file.imports.filter(({ path }) => names.file(path) !== undefined);
   const imports = [...new Map(known.map(({ path, modifier }) => [path, modifier]))];
@@ -277,7 +277,7 @@ function checkFields(message: Block): Set<string> {
   return names;
 }
 
-/** The range of a message ends one behind its last number, and that of an enum with it. */
+/** The range of a message excludes its end, and that of an enum includes it. */
 function reservedOf(block: Block, behind: number) {
   const items = block.reserved.flat();
   return {

@@ -50,7 +50,7 @@ export interface File extends Block {
   syntax: string;
   /** The modifier is `public`, `weak` or empty. */
   readonly imports: { readonly modifier: string; readonly path: string }[];
-  /** Why Confluent's registry would refuse the file, although ottla can read it. */
+  /** Why Confluent's registry would reject the file, although ottla can read it. */
   confluentError?: string | undefined;
 }
 

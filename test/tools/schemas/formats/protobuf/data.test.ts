@@ -61,7 +61,7 @@ describe('records in Protobuf', () => {
     expect(() => schema.encode(parseJson('{"g":{}}'))).toThrow('The required field g.b is');
   });
 
-  test('a message beside a group is refused only if its index can mean two messages', () => {
+  test('a message beside a group is rejected only if its index can mean two messages', () => {
     const schema = parse(`message M { optional group G = 1 { optional int32 g = 1; }
       message A { optional int32 a = 1; } message B { optional int32 b = 1; } }`);
     const decode = (indexes: string) => schema.decode(Buffer.from(`${indexes}0801`, 'hex'));
@@ -72,7 +72,7 @@ describe('records in Protobuf', () => {
     expect(() => schema.encode(parseJson('{}'), 'M.G')).toThrow('M.G is a group');
   });
 
-  test('the records of a message set are refused, because they have another encoding', () => {
+  test('the records of a message set are rejected, because they have another encoding', () => {
     const schema = parse('message M { option message_set_wire_format = true; extensions 4; }');
     expect(() => schema.decode(record('0b10040c'))).toThrow('message_set_wire_format');
     expect(() => schema.encode(parseJson('{}'))).toThrow('message_set_wire_format');
@@ -103,7 +103,7 @@ describe('records in Protobuf', () => {
     ['google.protobuf.Timestamp a = 1;', '{"a":"2026-02-30T00:00:00Z"}', 'a must be a time'],
     ['google.protobuf.Timestamp a = 1;', '{"a":"0000-01-01T00:00:00Z"}', 'a must be a time'],
     ['int32 a = 1;', '{"$unknown":{"$base64":"CAE="}}', 'fields that the schema does not have'],
-  ])('%s refuses %s', (fields, json, message) => {
+  ])('%s rejects %s', (fields, json, message) => {
     expect(() => withFields(fields).encode(parseJson(json))).toThrow(message);
   });
 
@@ -113,7 +113,7 @@ describe('records in Protobuf', () => {
     ['0801', 'The field a has another type in the record'],
     ['1201ff', 'The field s is a string, but is not UTF-8.'],
     ['00', 'The value is cut off, or is not Protobuf.'],
-  ])('the bytes %s are refused', (hex, message) => {
+  ])('the bytes %s are rejected', (hex, message) => {
     const decode = () => withFields('N a = 1; string s = 2;').decode(record(hex));
     expect(decode).toThrow(DataError);
     expect(decode).toThrow(message);

@@ -119,7 +119,7 @@ test.each([
     /invalid name/,
   ],
   ['a descriptor of an edition', base64({ name: 'a', syntax: 'editions' }), /"proto2" or "proto3"/],
-])('a schema with %s is refused with the reason', (_, text, reason) => {
+])('a schema with %s is rejected with the reason', (_, text, reason) => {
   expect(() => parse(text)).toThrow(SchemaError);
   expect(() => parse(text)).toThrow(reason);
 });
@@ -163,7 +163,7 @@ describe("the parser of Confluent's registry 8.3.1", () => {
     [`${PROTO3} message group { group g = 1; }`, /full name/],
     ['service S { rpc A (string) returns (bool); }', /scalar/],
     ['service S {} service S {}', /second service/],
-  ])('refuses %j, but a stored schema like it stays readable', (text, reason) => {
+  ])('rejects %j, but a stored schema like it stays readable', (text, reason) => {
     expect(() => identify(text)).toThrow(SchemaError);
     expect(() => identify(text)).toThrow(reason);
     expect(parse(text).print('stored')).not.toBe('');
@@ -186,7 +186,7 @@ describe("the parser of Confluent's registry 8.3.1", () => {
     expect(identify(identify(text).text).text).toBe(identify(text).text);
   });
 
-  test('accepts a normalized large number, and the descriptor of a file that it refuses', () => {
+  test('accepts a normalized large number, and the descriptor of a file that it rejects', () => {
     expect(identify(parse('option a = 1e30;').print('normalized')).text).toContain('1e30');
     const refused = parse(inM('optional double d = 1 [default = 1e+30];'));
     expect(identify(refused.print('serialized')).text).toContain('1e+30');
@@ -225,7 +225,7 @@ test.each([
   ]);
 });
 
-test('a change in an imported message breaks all fields that lead to it, also in a circle', () => {
+test('a change in an imported message breaks all fields that lead to it, also in a cycle', () => {
   const withId = (type: string) =>
     parse(`${PROTO3} import "a.proto"; message M { q.A a = 1; q.Other other = 2; }`, {
       'a.proto': `syntax = "proto3"; package q; message A { B b = 1; } message Other {}
