@@ -101,9 +101,9 @@ export function useStream<T>(path: string | undefined, query: Params, handlers: 
         setState({ key, isDone: true });
       } catch (error) {
         if (stop.signal.aborted) return;
-        const mayPass = isNetworkError(error) || (error as RequestError).status >= 500;
-        setState({ key, isDone: !mayPass, error: error as Error });
-        if (mayPass) timer = window.setTimeout(connect, RETRY_MS);
+        const isRetriable = isNetworkError(error) || (error as RequestError).status >= 500;
+        setState({ key, isDone: !isRetriable, error: error as Error });
+        if (isRetriable) timer = window.setTimeout(connect, RETRY_MS);
       }
     };
     setState(undefined);
@@ -133,8 +133,8 @@ export function useAction<Args extends unknown[]>(action: (...args: Args) => unk
       setState({ isBusy: false, error: error as Error });
     }
   };
-  const forgetError = () => setState((old) => (old.error ? { isBusy: false } : old));
-  return { run, forgetError, isBusy: state.isBusy, error: state.error };
+  const clearError = () => setState((old) => (old.error ? { isBusy: false } : old));
+  return { run, clearError, isBusy: state.isBusy, error: state.error };
 }
 
 /** Calls `handler` when the user presses `key`. Characters do not count while the user types. */

@@ -47,7 +47,7 @@ export function Form(props: FormProps) {
         event.preventDefault();
         void action.run();
       }}
-      onInput={action.forgetError}
+      onInput={action.clearError}
       onKeyDown={(event) => {
         if (event.key !== 'Escape' || onCancel === undefined) return;
         event.preventDefault();

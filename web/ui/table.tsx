@@ -70,17 +70,17 @@ export function Table<Row>(props: TableProps<Row>) {
     const isSearched =
       props.rows.length !== drawn.current.rows.length &&
       document.activeElement?.matches('.search input');
-    const isAsked = isSearched || drawn.current.at !== route.value;
+    const isUserChange = isSearched || drawn.current.at !== route.value;
     const all = sorted(props.rows, allColumns, order);
-    const holdsStill = isPointedAt && !props.onHold && !isAsked;
-    return holdsStill ? inEarlierOrder(all, drawn.current.rows, keyOf) : all;
+    const keepsOrder = isPointedAt && !props.onHold && !isUserChange;
+    return keepsOrder ? inEarlierOrder(all, drawn.current.rows, keyOf) : all;
   }, [props.rows, order, isPointedAt]);
   drawn.current = { rows, at: route.value };
   const indexOf = (key?: string) =>
     key === undefined ? -1 : rows.findIndex((row) => keyOf(row) === key);
-  const rowsInSight = Math.ceil(size.height / ROW_HEIGHT);
-  const first = Math.max(0, Math.min(topRow, rows.length - rowsInSight) - SPARE_ROWS);
-  const end = Math.min(rows.length, first + rowsInSight + 2 * SPARE_ROWS);
+  const visibleRows = Math.ceil(size.height / ROW_HEIGHT);
+  const first = Math.max(0, Math.min(topRow, rows.length - visibleRows) - SPARE_ROWS);
+  const end = Math.min(rows.length, first + visibleRows + 2 * SPARE_ROWS);
   const cursor = Math.max(0, indexOf(cursorKey));
 
   const reveal = (index: number) => {
@@ -123,7 +123,7 @@ export function Table<Row>(props: TableProps<Row>) {
       onOpen?.(current);
       return;
     }
-    const page = Math.max(1, rowsInSight - 2);
+    const page = Math.max(1, visibleRows - 2);
     const steps = { ArrowDown: 1, ArrowUp: -1, PageDown: page, PageUp: -page };
     const step = { ...steps, Home: -rows.length, End: rows.length }[event.key];
     if (step === undefined) return;

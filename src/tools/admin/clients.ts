@@ -50,9 +50,9 @@ export async function listClients(client: ClusterClient): Promise<Clients> {
   const { answers, failures } = await inspectAll(client, { kind: 'clients' });
   const all = answers.map(({ answer }) => answer);
   const connections = all.flatMap((answer) => answer.connections);
-  const asked = new Set([...answers, ...failures].map(({ nodeId }) => nodeId));
+  const requested = new Set([...answers, ...failures].map(({ nodeId }) => nodeId));
   const notRunning = (await fencedBrokers(client))
-    .filter((nodeId) => !asked.has(nodeId))
+    .filter((nodeId) => !requested.has(nodeId))
     .map((nodeId) => ({ nodeId, message: `broker ${nodeId} is not running` }));
   return {
     clients: Array.from(

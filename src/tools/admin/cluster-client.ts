@@ -77,8 +77,8 @@ export class ClusterClient {
       try {
         return await attempt();
       } catch (error) {
-        const isWorthIt = this.hasConnected && (isTemporary(error) || alsoRetry?.(error));
-        if (!isWorthIt || clock.monotonicMs() >= deadlineMs) throw error;
+        const shouldRetry = this.hasConnected && (isTemporary(error) || alsoRetry?.(error));
+        if (!shouldRetry || clock.monotonicMs() >= deadlineMs) throw error;
       }
       await clock.sleep(RETRY_BACKOFF_MS);
     }

@@ -8,8 +8,8 @@ import { type ClusterClient, type ClusterMetadata, checked, isTemporary } from '
 import type { PartitionState } from './partitions';
 import type { Quorum } from './quorum';
 
-/** A node counts as unreachable if it is silent for this long. */
-export const SILENCE_MS = 2_000;
+/** A node counts as unreachable if it does not respond for this long. */
+export const UNREACHABLE_MS = 2_000;
 
 export interface BrokerHealth {
   readonly id: NodeId;
@@ -20,7 +20,7 @@ export interface BrokerHealth {
   readonly state: 'running' | 'unreachable' | 'fenced';
 }
 
-/** Probes each broker in `metadata`, which takes at most `SILENCE_MS`. */
+/** Probes each broker in `metadata`, which takes at most `UNREACHABLE_MS`. */
 export async function brokerHealth(
   client: ClusterClient,
   metadata: ClusterMetadata,
@@ -52,7 +52,7 @@ async function responseInTime<T>(
   response: Promise<T>,
 ): Promise<T | undefined> {
   try {
-    return await withResponseTimeout(client.platform.clock, 'the node', response, SILENCE_MS);
+    return await withResponseTimeout(client.platform.clock, 'the node', response, UNREACHABLE_MS);
   } catch (error) {
     if (error instanceof ChannelError || isTemporary(error)) return undefined;
     throw error;
@@ -65,11 +65,11 @@ export function voterHealth({ leaderId, currentVoters, highWatermark, nodes }: Q
   return currentVoters.map(({ replicaId: id, logEndOffset, lastFetchTimestamp }) => {
     const [listener] = nodes.find(({ nodeId }) => nodeId === id)?.listeners ?? [];
     // Before Kafka 3.3, all times are -1.
-    const isSilent = logEndOffset < 0 || (nowMs ?? -1) - lastFetchTimestamp > SILENCE_MS;
+    const isUnresponsive = logEndOffset < 0 || (nowMs ?? -1) - lastFetchTimestamp > UNREACHABLE_MS;
     return {
       id,
       address: listener === undefined ? null : `${listener.host}:${listener.port}`,
-      isSilent,
+      isUnresponsive,
       lag: logEndOffset < 0 ? null : Math.max(0, highWatermark - logEndOffset),
     };
   });

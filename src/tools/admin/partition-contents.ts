@@ -42,9 +42,9 @@ const remembered = new WeakMap<ClusterClient, Map<string, { state: string; count
 
 /** The sums of some partitions. Each is null unless all its parts are known. */
 export function totalsOf(partitions: readonly PartitionContents[]) {
-  const sum = (figure: (contents: PartitionContents) => number | null) =>
+  const sum = (select: (contents: PartitionContents) => number | null) =>
     partitions.reduce<number | null>((total, contents) => {
-      const part = figure(contents);
+      const part = select(contents);
       return total === null || part === null ? null : total + part;
     }, 0);
   return {
@@ -135,9 +135,9 @@ export class ContentsReader {
 
   async #addSizes(leader: NodeId, led: PartitionContents[]): Promise<void> {
     const byName = new Map(led.map((one) => [partitionName(one), one]));
-    const asked = byTopic(led, ({ partition }) => partition);
+    const requested = byTopic(led, ({ partition }) => partition);
     const { results } = await this.client.toBroker(leader, DescribeLogDirs, {
-      topics: asked.map(({ name, partitions }) => ({ topic: name, partitions })),
+      topics: requested.map(({ name, partitions }) => ({ topic: name, partitions })),
     });
     for (const { name: topic, partitions } of results.flatMap(({ topics }) => topics)) {
       for (const { partitionIndex: partition, partitionSize, isFutureKey } of partitions) {

@@ -199,10 +199,10 @@ export async function offsetsOnLeader<
       timestamp: BigInt(timestamp),
     })),
   });
-  const asked = new Map(partitions.map((one) => [partitionName(one), one]));
+  const requested = new Map(partitions.map((one) => [partitionName(one), one]));
   return topics.flatMap(({ name: topic, partitions: answers }) =>
     answers.flatMap((found) => {
-      const one = asked.get(partitionName({ topic, partition: found.partitionIndex }));
+      const one = requested.get(partitionName({ topic, partition: found.partitionIndex }));
       return one === undefined ? [] : [[one, found] as const];
     }),
   );

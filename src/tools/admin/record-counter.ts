@@ -115,8 +115,8 @@ export class RecordCounter {
 
   async #read(leader: NodeId, counters: readonly RangeCounter[]): Promise<void> {
     // A request can name a partition only once. Its other ranges wait for the next round.
-    const asked = new Map(counters.map((counter) => [partitionName(counter.range), counter]));
-    const cursors = Array.from(asked.values(), ({ range, next, bytes }) => ({
+    const requested = new Map(counters.map((counter) => [partitionName(counter.range), counter]));
+    const cursors = Array.from(requested.values(), ({ range, next, bytes }) => ({
       ...range,
       fetchOffset: BigInt(next),
       partitionMaxBytes: bytes === 0 ? FIRST_BYTES : RESPONSE_BYTES,
@@ -139,18 +139,18 @@ export class RecordCounter {
       ({ topic, partitions }) =>
         partitions.map((found) => ({ ...found, topic, partition: found.partitionIndex })),
     );
-    const unanswered = new Map(asked);
+    const missing = new Map(requested);
     let hasMoved = false;
     for (const result of results) {
       const name = partitionName(result);
       this.#bytes += result.records?.length ?? 0;
       if (result.errorCode === Errors.NONE) {
-        if (asked.get(name)?.add(result)) hasMoved = true;
-        unanswered.delete(name);
+        if (requested.get(name)?.add(result)) hasMoved = true;
+        missing.delete(name);
       } else this.failure = new ResponseError(result.errorCode, `partition ${name}`, undefined);
     }
     // A partition gets no batch if others have filled the response. If none got one, none will.
-    for (const counter of (hasMoved ? unanswered : asked).values()) counter.isOver = true;
+    for (const counter of (hasMoved ? missing : requested).values()) counter.isOver = true;
   }
 }
 

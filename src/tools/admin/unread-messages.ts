@@ -73,10 +73,10 @@ export async function unreadOf(
     const { topic, partition, start, lag } = state;
     const name = partitionName(state);
     const committed = state.committed === null ? null : Number(state.committed);
-    const figures = { topic, partition, committed, end: state.end ?? 0, lag };
+    const row = { topic, partition, committed, end: state.end ?? 0, lag };
     // A topic that only earlier members have read would stay unread forever.
     if (!wanted.has(topic)) {
-      partitions.push({ ...figures, unread: 0, skipped: 0 });
+      partitions.push({ ...row, unread: 0, skipped: 0 });
       continue;
     }
     const logEnd = logEnds.get(name) ?? 0;
@@ -90,9 +90,9 @@ export async function unreadOf(
       skipped += await countMessages(client, state, range, logEnd, group.readsAborted);
     }
     const unknown = (unknownReason: string) =>
-      partitions.push({ ...figures, unread: null, unknownReason, skipped });
+      partitions.push({ ...row, unread: null, unknownReason, skipped });
     const from = committed ?? startsByName.get(name)?.offset;
-    const shareLag = isShare && lag !== null ? lag + logEnd - figures.end : undefined;
+    const shareLag = isShare && lag !== null ? lag + logEnd - row.end : undefined;
     const place = { committed: from ?? null, start, end: logEnd, shareLag };
     const range = unreadRange(place);
     if (pending.has(name)) unknown('its offset is in an open transaction');
@@ -102,15 +102,15 @@ export async function unreadOf(
     else {
       const contents = await contentsOf(client, state, range, logEnd);
       const unread = unreadIn(place, contents, group.readsAborted)?.count ?? null;
-      partitions.push({ ...figures, unread, skipped });
+      partitions.push({ ...row, unread, skipped });
     }
   }
   const isKnown =
     SETTLED_STATES.includes(group.state) &&
     all.some(({ topic }) => wanted.has(topic)) &&
     partitions.every(({ unread }) => unread !== null);
-  const total = (figure: 'unread' | 'skipped') =>
-    partitions.reduce((sum, figures) => sum + (figures[figure] ?? 0), 0);
+  const total = (field: 'unread' | 'skipped') =>
+    partitions.reduce((sum, row) => sum + (row[field] ?? 0), 0);
   const unread = isKnown ? total('unread') : null;
   return { lag: lagOfAll(partitions), unread, skipped: total('skipped'), partitions };
 }

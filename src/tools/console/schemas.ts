@@ -48,8 +48,8 @@ async function withRegistry<Result>(
     if (error instanceof RegistryError && String(error.code).startsWith('404')) {
       throw new HttpError(404, error.message);
     }
-    const isMisfit = error instanceof DataError || error instanceof SchemaError;
-    throw isMisfit ? new HttpError(400, error.message) : error;
+    const isInvalidInput = error instanceof DataError || error instanceof SchemaError;
+    throw isInvalidInput ? new HttpError(400, error.message) : error;
   });
 }
 

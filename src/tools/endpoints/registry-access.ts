@@ -68,16 +68,16 @@ async function authenticate(
     throw new HttpError(401, message, CHALLENGE);
   }
   const attempt = { user: name, clientHost, signal };
-  const isRight = await passwords.verify(node.services, logins, attempt, password);
-  if (isRight === true) return { type: 'User', name };
+  const isValid = await passwords.verify(node.services, logins, attempt, password);
+  if (isValid === true) return { type: 'User', name };
   if (signal.aborted) throw new HttpError(400, 'The client has disconnected.');
   const event =
-    isRight === false
+    isValid === false
       ? 'a client of the schema registry has a wrong user or password'
       : 'a client of the schema registry tries too many passwords at once';
   platform.log.recurring('warn', event, { clientHost }, clientHost);
   await platform.clock.sleep(node.settings.get('connection.failed.authentication.delay.ms'));
-  if (isRight === false) throw new HttpError(401, 'The user or the password is wrong.', CHALLENGE);
+  if (isValid === false) throw new HttpError(401, 'The user or the password is wrong.', CHALLENGE);
   const message = 'Too many password checks are pending. Try again.';
   throw new HttpError(429, message, { 'retry-after': '1' });
 }

@@ -145,8 +145,8 @@ export class PacedSocket extends Duplex {
     this.onBytes(bytes);
     for (const chunk of bytes <= MAX_COPIED_BYTES ? [Buffer.concat(chunks)] : chunks) {
       for (let at = 0; at < chunk.length && !this.socket.destroyed; at += MAX_COPIED_BYTES) {
-        const piece = chunk.subarray(at, at + MAX_COPIED_BYTES);
-        await new Promise((resolve) => this.socket.setTimeout(STALLED_MS).write(piece, resolve));
+        const slice = chunk.subarray(at, at + MAX_COPIED_BYTES);
+        await new Promise((resolve) => this.socket.setTimeout(STALLED_MS).write(slice, resolve));
         this.socket.setTimeout(0);
         await this.takeTurn();
       }

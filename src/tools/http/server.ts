@@ -172,8 +172,8 @@ async function send(response: http.ServerResponse, result: HttpResponse, takeTur
     // Hundreds of requests can have waited for the same source, such as one scrape of the metrics.
     await takeTurn();
     response.writeHead(status, headers);
-    for await (const piece of body) {
-      await write(response, piece);
+    for await (const chunk of body) {
+      await write(response, chunk);
       if (response.destroyed || response.req.method === 'HEAD') break;
     }
   }
@@ -181,14 +181,14 @@ async function send(response: http.ServerResponse, result: HttpResponse, takeTur
 }
 
 /** Resolves when the client is ready for more, or has disconnected. */
-async function write(response: http.ServerResponse, piece: string | Uint8Array): Promise<void> {
-  if (response.destroyed || response.write(piece)) return;
+async function write(response: http.ServerResponse, chunk: string | Uint8Array): Promise<void> {
+  if (response.destroyed || response.write(chunk)) return;
   await new Promise<void>((resolve) => {
-    const goOn = () => {
-      response.off('drain', goOn).off('close', goOn);
+    const resume = () => {
+      response.off('drain', resume).off('close', resume);
       resolve();
     };
-    response.on('drain', goOn).on('close', goOn);
+    response.on('drain', resume).on('close', resume);
   });
 }
 

@@ -155,7 +155,7 @@ const NODE = {
   ottla_request_errors_total: counter(
     "Errors in responses, by Kafka's name of the error code.", 'api', 'error'),
   ottla_connections: gauge(
-    'Open connections by the software name that the client reports.', 'software_name', 'software_version'),
+    'Open connections by client software name and version.', 'software_name', 'software_version'),
   kafka_server_socket_server_metrics_connection_count: gauge(
     'Open connections. The network processor is always 0.', 'listener', 'networkProcessor'),
   ottla_fsync_duration_seconds: histogram('Time for an fsync of a file.'),
@@ -178,7 +178,7 @@ const NODE = {
     'Average milliseconds until its recent writes were committed. 0 without any.'),
   kafka_server_raftchannelmetrics_request_total: counter(
     'Requests that this node sent to the quorum.'),
-  kafka_server_raftchannelmetrics_response_total: counter('Responses that this node received from the quorum.'),
+  kafka_server_raftchannelmetrics_response_total: counter('Responses received from the quorum.'),
   kafka_server_raftchannelmetrics_outgoing_byte_total: counter(
     'Bytes of requests sent to the quorum.'),
   kafka_server_raftchannelmetrics_incoming_byte_total: counter(

@@ -27,7 +27,7 @@ const GROUPS_PER_REQUEST = 20;
 
 export class Leaders {
   /** Leaders that have not responded to an earlier scrape yet. They are skipped in this one. */
-  readonly #busy = new Set<Asked>();
+  readonly #busy = new Set<Target>();
 
   constructor(private readonly client: ClusterClient) {}
 
@@ -63,13 +63,13 @@ export class Leaders {
     this.client.close();
   }
 
-  async #inTime(ask: (scrape: Scrape) => Promise<unknown>): Promise<void> {
+  async #inTime(run: (scrape: Scrape) => Promise<unknown>): Promise<void> {
     const scrape = { isOver: false };
     let timer: Timer | undefined;
     try {
       await new Promise((resolve, reject) => {
         timer = this.client.platform.clock.setTimer(TIMEOUT_MS, () => resolve(undefined));
-        ask(scrape).then(resolve, reject);
+        run(scrape).then(resolve, reject);
       });
     } finally {
       timer?.cancel();
@@ -77,17 +77,17 @@ export class Leaders {
     }
   }
 
-  async #unlessBusy(asked: Asked, ask: () => Promise<void>): Promise<void> {
-    if (this.#busy.has(asked)) return;
-    this.#busy.add(asked);
+  async #unlessBusy(target: Target, run: () => Promise<void>): Promise<void> {
+    if (this.#busy.has(target)) return;
+    this.#busy.add(target);
     try {
       await this.client.metadata([]);
-      await ask();
+      await run();
     } catch (error) {
       // The lag stays unknown. Other metrics show that the leader is gone.
       if (!isRequestError(error)) throw error;
     } finally {
-      this.#busy.delete(asked);
+      this.#busy.delete(target);
     }
   }
 
@@ -107,7 +107,7 @@ export class Leaders {
   }
 }
 
-type Asked = NodeId | 'share groups';
+type Target = NodeId | 'share groups';
 
 interface Scrape {
   readonly isOver: boolean;
@@ -133,13 +133,17 @@ async function queryOffsets(
 async function queryAges(
   client: ClusterClient,
   leader: NodeId,
-  asked: readonly Position[],
+  requested: readonly Position[],
   scrape: Scrape,
 ): Promise<void> {
-  const positions = asked.map(([{ topic, partition }, offset]) => ({ topic, partition, offset }));
+  const positions = requested.map(([{ topic, partition }, offset]) => ({
+    topic,
+    partition,
+    offset,
+  }));
   const answer = await inspect(client, leader, { kind: 'recordAges', positions });
   if (scrape.isOver) return;
-  for (const [at, [{ agesMs }, offset]] of asked.entries()) {
+  for (const [at, [{ agesMs }, offset]] of requested.entries()) {
     agesMs.set(offset, answer?.agesMs[at] ?? undefined);
   }
 }

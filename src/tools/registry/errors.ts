@@ -40,6 +40,6 @@ export function withoutDetails(error: unknown): unknown {
   const kind = Object.entries(CODES).find(([, known]) => known === code)?.[0];
   if (kind === undefined) return error;
   const reason = kind.replace(/[A-Z]/g, (letter) => ` ${letter.toLowerCase()}`);
-  const message = `The change was rejected: ${reason}. The details need Read on the topic _schemas.`;
+  const message = `The change was rejected: ${reason}. Details need Read on the topic _schemas.`;
   return new HttpError(error.status, message, {}, error.fields);
 }

@@ -74,8 +74,8 @@ export function matchesVersion(
   wanted: Metadata | undefined,
   stored: { readonly metadata?: Metadata | undefined; readonly version: number },
 ): boolean {
-  const [asked, kept] = [versionPropertyOf(wanted), versionPropertyOf(stored.metadata)];
-  if (asked !== undefined) return asked === (kept ?? String(stored.version));
+  const [requested, kept] = [versionPropertyOf(wanted), versionPropertyOf(stored.metadata)];
+  if (requested !== undefined) return requested === (kept ?? String(stored.version));
   return kept !== undefined || (wanted === undefined) === (stored.metadata === undefined);
 }
 

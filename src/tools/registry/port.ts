@@ -76,8 +76,8 @@ export async function openRegistry(options: RegistryOptions): Promise<RegistryPo
       maxBodyBytes: MAX_BODY_BYTES,
       client: caller.client,
       async handle({ body }) {
-        const answered = await load().handle(method, path, query, textOf(body), caller);
-        return { status: 200, headers: { 'content-type': type }, body: answered };
+        const result = await load().handle(method, path, query, textOf(body), caller);
+        return { status: 200, headers: { 'content-type': type }, body: result };
       },
     };
   }

@@ -106,8 +106,8 @@ export function guidOf({ schema, references, metadata }: Content): string {
 /** Its key for `State.referrers`. */
 export const targetOf = ({ subject, version }: Omit<Reference, 'name'>) => `${version} ${subject}`;
 
-export const isNumber = (value: unknown, least = 1): value is number =>
-  Number.isInteger(value) && Number(value) >= least && Number(value) <= MAX_NUMBER;
+export const isNumber = (value: unknown, min = 1): value is number =>
+  Number.isInteger(value) && Number(value) >= min && Number(value) <= MAX_NUMBER;
 
 export const isReference = (value: Partial<Reference> | null): value is Reference =>
   typeof value?.name === 'string' &&

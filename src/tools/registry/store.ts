@@ -165,7 +165,7 @@ export class Store {
     const { clock } = this.platform;
     let deadlineMs = clock.monotonicMs() + this.client.timeoutMs;
     return this.#writes.run(async () => {
-      let begun: Decision<Result> | undefined;
+      let firstDecision: Decision<Result> | undefined;
       while (clock.monotonicMs() < deadlineMs) {
         await this.current();
         const { state, turn, topicId } = this.#replay;
@@ -174,8 +174,8 @@ export class Store {
         if (changes.length > 0 && this.#replay.isShared) await this.#checkOwner();
         if (changes.length > 0 && topicId === undefined) await this.#retry(() => this.#create());
         else if (changes.length === 0 || (await this.#append(changes, state, turn))) {
-          begun ??= decision;
-          if (changes.length === decision.changes.length) return begun.result;
+          firstDecision ??= decision;
+          if (changes.length === decision.changes.length) return firstDecision.result;
           deadlineMs = clock.monotonicMs() + this.client.timeoutMs;
         }
       }

@@ -142,16 +142,16 @@ export function* deleteAll(state: State): Steps<Decision<void>> {
   for (const versions of state.byId.values()) {
     const [first] = versions;
     if (first === undefined) continue;
-    const keeper = archiveSubjectOf(first);
-    if (!state.subjects.has(keeper.subject)) {
+    const archive = archiveSubjectOf(first);
+    if (!state.subjects.has(archive.subject)) {
       const references = first.references.map((reference) => {
         const target = state.find(reference.subject, reference.version);
         return { ...reference, ...(target && archiveSubjectOf(target)) };
       });
-      changes.push(versionChange({ ...first, ...keeper, references }, true));
+      changes.push(versionChange({ ...first, ...archive, references }, true));
     }
     for (const stored of versions) {
-      if (stored.subject !== keeper.subject) tombstones.push(tombstoneOf(stored));
+      if (stored.subject !== archive.subject) tombstones.push(tombstoneOf(stored));
       yield;
     }
   }

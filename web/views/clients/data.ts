@@ -20,8 +20,8 @@ export function useStableRows<Row>(rows: readonly Row[], keyOf: (row: Row) => st
   const shown = useRef({ filter, rows });
   const current = new Map(rows.map((row) => [keyOf(row), row]));
   const isFrozen = isHeld && shown.current.filter === filter && shown.current.rows.length > 0;
-  const steady = isFrozen ? shown.current.rows.map((row) => current.get(keyOf(row)) ?? row) : rows;
-  shown.current = { filter, rows: steady };
-  for (const row of steady) current.delete(keyOf(row));
-  return { rows: steady, newCount: current.size, onHold };
+  const stable = isFrozen ? shown.current.rows.map((row) => current.get(keyOf(row)) ?? row) : rows;
+  shown.current = { filter, rows: stable };
+  for (const row of stable) current.delete(keyOf(row));
+  return { rows: stable, newCount: current.size, onHold };
 }

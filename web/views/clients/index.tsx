@@ -126,7 +126,7 @@ export default function Clients() {
   const withErrors = offered.filter(({ errors }) => errors > 0).length;
   const lists = listsOf(list && { ...list, clients: offered }, search, isOnlyErrors);
   const filter = `${isOnlyErrors} ${showsNodes} ${search}`;
-  const steady = useStableRows(lists.clients, (one) => one.clientId, filter);
+  const stable = useStableRows(lists.clients, (one) => one.clientId, filter);
   const titled = (title: string, count: number) => (
     <>
       {title} {count > 0 && <Badge tone="danger">{formatNumber(count)}</Badge>}
@@ -159,7 +159,7 @@ export default function Clients() {
         </>
       }
       detail={clientId !== undefined && <ClientPane clientId={clientId} list={list} />}
-      footer={list && tab === 'clients' && <Footer list={list} {...steady} />}
+      footer={list && tab === 'clients' && <Footer list={list} {...stable} />}
     >
       <Tabs
         label="Lists"
@@ -179,13 +179,13 @@ export default function Clients() {
             {tab === 'clients' && offered.length > 0 ? (
               <Table
                 label="Clients"
-                rows={steady.rows}
+                rows={stable.rows}
                 columns={COLUMNS}
                 keyOf={(one) => one.clientId}
                 selected={clientId}
                 sortParam="sort"
                 onOpen={(one) => setParams({ ...NO_DETAIL, clientId: one.clientId })}
-                onHold={steady.onHold}
+                onHold={stable.onHold}
                 empty="No client matches."
               />
             ) : lists[tab].length === 0 ? (

@@ -75,7 +75,7 @@ export function ConditionForm({ edited, rows, onClose }: ConditionFormProps) {
   const id = useId();
   const first = useRef<HTMLInputElement>(null);
   const [draft, setDraft] = useState(() => draftOf(edited));
-  const [mistake, setMistake] = useState<string>();
+  const [invalid, setInvalid] = useState<string>();
   const suggestions = useMemo(() => suggestionsFrom(rows), [rows.length > 0]);
   useLayoutEffect(() => {
     const opener = document.activeElement as HTMLElement | null;
@@ -84,7 +84,7 @@ export function ConditionForm({ edited, rows, onClose }: ConditionFormProps) {
   }, []);
   const change = (part: Partial<typeof draft>) => {
     setDraft({ ...draft, ...part });
-    setMistake(undefined);
+    setInvalid(undefined);
   };
   const submit = (event: Event) => {
     event.preventDefault();
@@ -93,7 +93,7 @@ export function ConditionForm({ edited, rows, onClose }: ConditionFormProps) {
     const all = old.includes(edited) ? old.with(old.indexOf(edited), text) : [...old, text];
     const tooMany = `The list accepts at most ${MAX_CONDITIONS} filters.`;
     const found = all.length > MAX_CONDITIONS ? tooMany : conditionError(text);
-    if (found) return setMistake(found);
+    if (found) return setInvalid(found);
     setList('where', all);
     onClose();
   };
@@ -142,9 +142,9 @@ export function ConditionForm({ edited, rows, onClose }: ConditionFormProps) {
         </Button>
         <Button onClick={onClose}>Cancel</Button>
       </div>
-      {mistake ? (
-        <small class="mistake" role="alert">
-          {visible(mistake)}
+      {invalid ? (
+        <small class="invalid" role="alert">
+          {visible(invalid)}
         </small>
       ) : (
         <small>

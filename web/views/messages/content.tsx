@@ -128,17 +128,17 @@ function Box({ row, field, part, reading }: PartProps & { reading: Reading }) {
   const { bytes, text, tree } = reading;
   const { marks, decodeError, format = 'bytes' } = part;
   const isBytes = part.encoding === 'bytes';
-  const [asked, setAsked] = useState(1);
+  const [requested, setRequested] = useState(1);
   const [firstMark = 0] = marks[0] ?? [];
   const toFirstMark = tree
     ? tree.tokens.findLastIndex(({ at }) => at <= firstMark) / PAGE_SIZES.lines
     : firstMark / PAGE_SIZES[isBytes ? 'bytes' : 'text'];
   const isNear = toFirstMark < MAX_FIRST_PAGES;
-  const portions = Math.max(asked, isNear ? Math.floor(toFirstMark) + 1 : 1);
+  const pages = Math.max(requested, isNear ? Math.floor(toFirstMark) + 1 : 1);
   const from = Math.max(0, firstMark - EXCERPT_CHARACTERS);
   const excerpt = text.slice(from, firstMark + EXCERPT_CHARACTERS);
-  const showMore = () => setAsked(4 * portions);
-  const length = portions * PAGE_SIZES[isBytes ? 'bytes' : 'text'];
+  const showMore = () => setRequested(4 * pages);
+  const length = pages * PAGE_SIZES[isBytes ? 'bytes' : 'text'];
   return (
     <>
       {decodeError && (
@@ -149,7 +149,7 @@ function Box({ row, field, part, reading }: PartProps & { reading: Reading }) {
           {part.schema && !part.schema.type && ' If it has no schema, choose its format above.'}
         </Notice>
       )}
-      {toFirstMark >= portions && (
+      {toFirstMark >= pages && (
         <Notice>
           The first match comes after what is shown below{isBytes ? '.' : ':'}
           {!isBytes && (
@@ -165,7 +165,7 @@ function Box({ row, field, part, reading }: PartProps & { reading: Reading }) {
           tree={tree}
           marks={marks}
           field={field}
-          maxLines={portions * PAGE_SIZES.lines}
+          maxLines={pages * PAGE_SIZES.lines}
           maxCharacters={length}
           onMore={showMore}
         />
@@ -197,9 +197,9 @@ export const isMatch = ({ marks, value }: HeaderOf): boolean =>
   marks.length > 0 || Boolean(value?.marks.length);
 
 export function Headers({ row, headers }: { row: Found } & Pick<RecordDetail, 'headers'>) {
-  const [asked, setAsked] = useState(PAGE_SIZES.headers);
+  const [requested, setRequested] = useState(PAGE_SIZES.headers);
   if (headers.length === 0) return <p class="muted">This record has no headers.</p>;
-  const count = Math.max(asked, headers.findIndex(isMatch) + 1);
+  const count = Math.max(requested, headers.findIndex(isMatch) + 1);
   return (
     <>
       <dl class="headers">
@@ -207,7 +207,7 @@ export function Headers({ row, headers }: { row: Found } & Pick<RecordDetail, 'h
           <Header key={at} row={row} header={header} />
         ))}
       </dl>
-      {count < headers.length && <ShowMore onClick={() => setAsked(4 * count)} />}
+      {count < headers.length && <ShowMore onClick={() => setRequested(4 * count)} />}
     </>
   );
 }

@@ -40,7 +40,7 @@ export function ExportPane({ filter, topic }: { filter: Params; topic: string | 
       parts.push(part);
       count += text.split('\n').length - 1;
       size += part.size;
-      for (const piece of some) undecoded += piece.undecoded;
+      for (const chunk of some) undecoded += chunk.undecoded;
       isComplete = some.some(({ isDone }) => isDone);
       if (size > MAX_EXPORT_BYTES)
         throw new Error('The file would exceed 1 GiB. Use a filter, or ottla consume.');
@@ -92,7 +92,7 @@ export function ExportPane({ filter, topic }: { filter: Params; topic: string | 
 async function* batchesOf(file: File): AsyncGenerator<string[]> {
   // Without `fatal`, invalid bytes would silently become other bytes.
   const decoder = new TextDecoder('utf-8', { fatal: true });
-  let portion: string[] = [];
+  let batch: string[] = [];
   let characters = 0;
   let number = 0;
   for (let at = 0; at < file.size; ) {
@@ -109,21 +109,21 @@ async function* batchesOf(file: File): AsyncGenerator<string[]> {
         if (found < 0 && !isLast) throw new RangeError();
         line = decoder.decode(bytes.subarray(start, end));
       } catch (cause) {
-        yield portion;
+        yield batch;
         const why = cause instanceof RangeError ? 'longer than 3 MiB' : 'not UTF-8';
         throw new Error(`Line ${formatNumber(number)} is invalid: it is ${why}.`, { cause });
       }
-      if (portion.length === REQUEST_LINES || characters + line.length > REQUEST_CHARACTERS) {
-        yield portion;
-        [portion, characters] = [[], 0];
+      if (batch.length === REQUEST_LINES || characters + line.length > REQUEST_CHARACTERS) {
+        yield batch;
+        [batch, characters] = [[], 0];
       }
-      portion.push(line);
+      batch.push(line);
       characters += line.length;
       start = end + 1;
     }
     at += start;
   }
-  yield portion;
+  yield batch;
 }
 
 export function ImportPane({ topic = '' }: { topic: string | undefined }) {
@@ -136,11 +136,11 @@ export function ImportPane({ topic = '' }: { topic: string | undefined }) {
     let [count, done] = [0, 0];
     const report = () => `Wrote ${plural(count, 'record')} to ${target.topic}`;
     setProgress('');
-    for await (const portion of batchesOf(file as File)) {
+    for await (const batch of batchesOf(file as File)) {
       if (closing.aborted) return announce(`Stopped the import. ${report()}.`);
-      const range = `lines ${formatNumber(done + 1)} to ${formatNumber(done + portion.length)}`;
+      const range = `lines ${formatNumber(done + 1)} to ${formatNumber(done + batch.length)}`;
       const { written, invalid, failure } = await target
-        .send(portion, keepsPartitions)
+        .send(batch, keepsPartitions)
         .catch((error: RequestError) => {
           if (error.status === 0)
             setProgress(`${report()}. The server may also have written ${range}.`);
@@ -154,7 +154,7 @@ export function ImportPane({ topic = '' }: { topic: string | undefined }) {
         setProgress(`${report()}. Of ${range}, that includes ${parts.join(', ') || 'none'}.`);
         throw new RequestError(failure.error, 200, failure.kafkaError);
       }
-      done += invalid?.line ?? portion.length;
+      done += invalid?.line ?? batch.length;
       setProgress(`${report()}, from the first ${plural(done, 'line')}.`);
       if (invalid) throw new Error(`Line ${formatNumber(done + 1)} is invalid: ${invalid.why}.`);
     }

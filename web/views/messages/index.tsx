@@ -149,9 +149,9 @@ function paneOf(filter: Params, topic: string | undefined) {
 }
 
 /** What the longest text needs in the font for data, in coarse steps so that it seldom changes. */
-function widthFor(lengths: readonly number[], least: number, most: number): number {
+function widthFor(lengths: readonly number[], min: number, max: number): number {
   const characters = 4 * Math.ceil(Math.max(0, ...lengths) / 4);
-  return Math.min(most, Math.max(least, Math.ceil(7.3 * characters) + 24));
+  return Math.min(max, Math.max(min, Math.ceil(7.3 * characters) + 24));
 }
 
 /** The columns leave as much as they can to the value. The key says more than the position. */

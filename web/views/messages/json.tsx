@@ -46,8 +46,8 @@ export function Json({ source, tree, marks, field, maxLines, maxCharacters, onMo
   };
   const actionsOf = (index: number, token: JsonToken) => {
     const own = { ...field, path: tree.pathOf(index) };
-    const mistake = conditionError(`${fieldText(own)} exists`);
-    if (mistake) return <div class="field-actions">This field is too long or too deep to use.</div>;
+    const invalid = conditionError(`${fieldText(own)} exists`);
+    if (invalid) return <div class="field-actions">This field is too long or too deep to use.</div>;
     return <FieldActions field={own} operand={isOpening(token) ? undefined : token.text} />;
   };
   const lines = indexes.map((index) => {

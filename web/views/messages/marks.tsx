@@ -15,15 +15,15 @@ interface MarkedProps {
 
 export function Marked({ text, marks = [], at = 0, keepLines = false }: MarkedProps) {
   const shown = (from: number, to?: number) => visible(text.slice(from, to), { keepLines });
-  const pieces: ComponentChildren[] = [];
+  const parts: ComponentChildren[] = [];
   let done = 0;
   for (const [from = 0, to = 0] of marks) {
     if (to <= at || from >= at + text.length) continue;
     const start = Math.max(0, from - at);
-    pieces.push(shown(done, start), <mark>{shown(start, to - at)}</mark>);
+    parts.push(shown(done, start), <mark>{shown(start, to - at)}</mark>);
     done = to - at;
   }
-  return <>{[...pieces, shown(done)]}</>;
+  return <>{[...parts, shown(done)]}</>;
 }
 
 /** Moves marks of bytes to their digits, where each byte has two of them and a space. */

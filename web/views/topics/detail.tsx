@@ -50,7 +50,7 @@ export function TopicDetail({ topic, listed, onClose }: Props) {
   const tab =
     (Object.keys(TABS) as (keyof typeof TABS)[]).find((one) => one === param('tab')) ??
     'partitions';
-  const doing = param('do');
+  const action = param('do');
   const cancel = () => setParams({ do: undefined });
   const actions = read.data && (
     <>
@@ -74,10 +74,10 @@ export function TopicDetail({ topic, listed, onClose }: Props) {
           <>
             {listed?.isInternal === false && (
               <IfWritable>
-                {doing === 'grow' && (
+                {action === 'grow' && (
                   <AddPartitions topic={topic} current={summary.partitions} onClose={cancel} />
                 )}
-                {doing === 'empty' && (
+                {action === 'empty' && (
                   <EmptyTopic
                     topic={topic}
                     summary={summary}
@@ -85,7 +85,7 @@ export function TopicDetail({ topic, listed, onClose }: Props) {
                     onClose={cancel}
                   />
                 )}
-                {doing === 'delete' && (
+                {action === 'delete' && (
                   <DeleteTopic
                     topic={topic}
                     summary={summary}

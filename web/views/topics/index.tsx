@@ -163,9 +163,9 @@ const NoTopics = () => (
 
 function columnsFor(readers: Readers | undefined, hasTraffic: boolean): (Column<Topic> | false)[] {
   const worstOf = ({ topic }: Topic) => readers?.byTopic.get(topic)?.[0];
-  const figure = { isNumber: true, isOptional: true };
+  const numeric = { isNumber: true, isOptional: true };
   const bytesColumn = (title: string, name: 'bytesIn' | 'bytesOut'): Column<Topic> => ({
-    ...figure,
+    ...numeric,
     title,
     width: 110,
     cell: ({ rates }) => <Rate value={rates[name]} format={formatBytes} />,
@@ -193,7 +193,7 @@ function columnsFor(readers: Readers | undefined, hasTraffic: boolean): (Column<
       sortBy: ({ messages, offsets }) => messages ?? offsets,
     },
     {
-      ...figure,
+      ...numeric,
       title: 'Unread',
       hint: 'The unread records of the group that is furthest behind',
       width: 170,
@@ -213,7 +213,7 @@ function columnsFor(readers: Readers | undefined, hasTraffic: boolean): (Column<
       },
     },
     {
-      ...figure,
+      ...numeric,
       title: 'Rate',
       hint: `New ${hasTraffic ? 'messages' : 'offsets'} per second`,
       width: 136,
@@ -226,7 +226,7 @@ function columnsFor(readers: Readers | undefined, hasTraffic: boolean): (Column<
       sortBy: ({ rates }) => rates.messagesIn ?? null,
     },
     {
-      ...figure,
+      ...numeric,
       title: 'Size',
       hint: 'Excludes the replicas on followers',
       width: 96,
@@ -234,14 +234,14 @@ function columnsFor(readers: Readers | undefined, hasTraffic: boolean): (Column<
       sortBy: ({ bytes }) => bytes,
     },
     {
-      ...figure,
+      ...numeric,
       title: 'Partitions',
       width: 96,
       cell: ({ partitions }) => <Num value={partitions} />,
       sortBy: ({ partitions }) => partitions,
     },
     {
-      ...figure,
+      ...numeric,
       title: 'Replicas',
       width: 88,
       cell: ({ replicas }) => <Num value={replicas} />,

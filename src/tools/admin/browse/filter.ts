@@ -270,10 +270,10 @@ function occurrences(content: Pick<Content, 'encoding' | 'text'>, wanted: string
   const part = folded(spelled(wanted, content));
   const marks: Mark[] = [];
   for (let start = 0; start < content.text.length && marks.length < MAX_MARKS; ) {
-    const piece = folded(content.text.slice(start, start + FOLDED_CHARACTERS + part.length));
-    for (let at = piece.indexOf(part); at >= 0 && marks.length < MAX_MARKS; ) {
+    const chunk = folded(content.text.slice(start, start + FOLDED_CHARACTERS + part.length));
+    for (let at = chunk.indexOf(part); at >= 0 && marks.length < MAX_MARKS; ) {
       marks.push([start + at, start + at + part.length]);
-      at = piece.indexOf(part, at + part.length);
+      at = chunk.indexOf(part, at + part.length);
     }
     start = Math.max(start + FOLDED_CHARACTERS, marks.at(-1)?.[1] ?? 0);
   }

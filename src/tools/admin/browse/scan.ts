@@ -291,14 +291,14 @@ function previewOf(content: Marked | null): Preview | null {
   const length = content.encoding === 'bytes' ? PREVIEW_BYTES : PREVIEW_CHARACTERS;
   const [first = 0] = all[0] ?? [];
   const start = first < 0.75 * length ? 0 : first - Math.ceil(length / 16);
-  const piece = copyOf(whole.slice(start, start + length));
+  const excerpt = copyOf(whole.slice(start, start + length));
   const marks = all
     .slice(0, PREVIEW_MARKS)
     .filter(([from]) => from < start + length)
-    .map(([from, to]): Mark => [from - start, Math.min(to - start, piece.length)]);
+    .map(([from, to]): Mark => [from - start, Math.min(to - start, excerpt.length)]);
   return {
     ...facts,
-    text: content.encoding === 'bytes' ? Buffer.from(piece, 'latin1').toString('hex') : piece,
+    text: content.encoding === 'bytes' ? Buffer.from(excerpt, 'latin1').toString('hex') : excerpt,
     ...(start > 0 && { isExcerpt: true }),
     ...(marks.length > 0 && { marks }),
   };

@@ -9,7 +9,7 @@ import {
   type PartitionQuery,
   partitionHealth,
   type ReplicaCounts,
-  SILENCE_MS,
+  UNREACHABLE_MS,
   voterHealth,
 } from '../../admin/cluster-health';
 import { type PartitionState, partitionsOf } from '../../admin/partitions';
@@ -73,8 +73,9 @@ export const overview = read('/cluster', async (context, { query }) => {
     const process = status?.nodes.find(({ nodeId }) => nodeId === id);
     // Before Kafka 4, a fenced broker shows only as a replica.
     const isBroker = (broker ?? process ?? health?.byBroker.get(id)) !== undefined;
-    const heard = quorum.state === 'active' ? voter : undefined;
-    const asVoter = heard === undefined ? 'unknown' : heard.isSilent ? 'unreachable' : 'running';
+    const reported = quorum.state === 'active' ? voter : undefined;
+    const asVoter =
+      reported === undefined ? 'unknown' : reported.isUnresponsive ? 'unreachable' : 'running';
     const state = broker?.state ?? (isBroker && health !== undefined ? 'fenced' : asVoter);
     return {
       id,
@@ -83,7 +84,7 @@ export const overview = read('/cluster', async (context, { query }) => {
       state: (process && PROCESS_STATES[process.state]) ?? state,
       isBroker,
       isVoter: voters === undefined ? null : voter !== undefined,
-      metadataLag: heard?.lag ?? null,
+      metadataLag: reported?.lag ?? null,
       replicas: isBroker && health !== undefined ? (health.byBroker.get(id) ?? NO_REPLICAS) : null,
       followers: [...(health?.followers.get(id) ?? [])],
     };
@@ -133,7 +134,7 @@ async function readQuorum(context: ConsoleContext): Promise<QuorumState> {
       clock,
       'the controller',
       describeQuorum(client),
-      SILENCE_MS,
+      UNREACHABLE_MS,
     );
     lastVoters.set(context, voterHealth(quorum));
     return { state: 'active', leaderId: quorum.leaderId, epoch: quorum.leaderEpoch };

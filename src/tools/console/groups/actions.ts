@@ -72,8 +72,8 @@ function checkMoveCount(count: number): void {
 function positionOf(query: Source): Position {
   const kind = oneOf(query, 'to', ['earliest', 'latest', 'offset', 'relative', 'timestampMs']);
   if (kind === 'earliest' || kind === 'latest') return { kind };
-  const least = kind === 'relative' ? -MAX_SAFE_INTEGER : 0;
-  return { kind, value: integer(query, 'value', least, MAX_SAFE_INTEGER) };
+  const min = kind === 'relative' ? -MAX_SAFE_INTEGER : 0;
+  return { kind, value: integer(query, 'value', min, MAX_SAFE_INTEGER) };
 }
 
 /** Applies the `moves` of a preview. Changes nothing if the offsets have changed since. */

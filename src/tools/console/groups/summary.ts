@@ -41,7 +41,7 @@ export function summaryOf(
     missingTopics.length > 0 && 'unknown topic',
     partitions.some(({ unread, end }) => !unread && end === null) && 'partition unavailable',
     !SETTLED_STATES.includes(state) && (state === 'NotReady' ? 'not ready' : 'rebalancing'),
-    partitions.some((figures) => isHeldBack(figures, nowMs)) && 'open transaction',
+    partitions.some((partition) => isHeldBack(partition, nowMs)) && 'open transaction',
     idle > 0 && (idle === 1 ? '1 idle member' : `${idle} idle members`),
     // A group that only stores offsets never has members.
     members.length === 0 && protocol !== '' && partitions.some(hasUnread) && 'no consumer',

@@ -115,7 +115,7 @@ export const messages = stream('/messages', async function* (context, { query, s
       const line = await tail
         .round()
         .catch((error: unknown) => ({ kind: 'failed' as const, ...failureOf(error) }));
-      const isNews =
+      const hasChanges =
         line.kind === 'live' &&
         line.rows.length +
           line.gone.length +
@@ -124,7 +124,7 @@ export const messages = stream('/messages', async function* (context, { query, s
           line.undecoded.count >
           0;
       const state = JSON.stringify(line.kind === 'live' ? [line.partitions, line.problems] : line);
-      if (isNews || state !== last) yield line;
+      if (hasChanges || state !== last) yield line;
       last = state;
     }
   } finally {
@@ -146,9 +146,9 @@ export const exportMessages = stream('/messages/export', async function* (contex
     const reader = readerOf(context, client, request.query);
     const { sources } = await sourcesOf(client, selectionOf(request.query));
     await findRanges(client, sources);
-    for await (const piece of exportLines(reader, sources)) {
+    for await (const chunk of exportLines(reader, sources)) {
       if (request.signal.aborted) return;
-      yield { ...piece, isDone: false };
+      yield { ...chunk, isDone: false };
     }
     yield { lines: '', undecoded: 0, isDone: true };
   } finally {

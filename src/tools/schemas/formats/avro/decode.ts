@@ -35,8 +35,8 @@ export function formOf(type: Type, rowOf: (inner: Type) => number): Form {
 }
 
 export function decode(root: Type, payload: Buffer): string {
-  const earned = MAX_LENGTH_WITHOUT_BYTES + MAX_LENGTH_PER_BYTE * payload.length;
-  const maxLength = Math.min(earned, MAX_DECODED_LENGTH);
+  const allowed = MAX_LENGTH_WITHOUT_BYTES + MAX_LENGTH_PER_BYTE * payload.length;
+  const maxLength = Math.min(allowed, MAX_DECODED_LENGTH);
   /** The names, keys and indexes on the path to the current value. */
   const path: (string | number)[] = [];
   const chunks: string[] = [];

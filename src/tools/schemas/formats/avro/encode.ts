@@ -124,9 +124,9 @@ export function encode(root: Type, given: Json): Buffer {
     }
     const best = exacts.length > 0 ? exacts : fits;
     // An int and a long mean the same, but two records may be different events.
-    const rivals = best.filter(({ isExact, branch }) => !isExact || branch.kind === 'record');
-    if (rivals.length > 1) {
-      const forms = rivals.map(({ branch }) => `{"${branch.name}": …}`);
+    const ambiguous = best.filter(({ isExact, branch }) => !isExact || branch.kind === 'record');
+    if (ambiguous.length > 1) {
+      const forms = ambiguous.map(({ branch }) => `{"${branch.name}": …}`);
       const expected = `${listed(forms, ' or ')}, because it fits several types`;
       return { error: () => mismatch(location.path, expected, json), progress: 2 };
     }

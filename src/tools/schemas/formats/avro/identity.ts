@@ -13,7 +13,7 @@ export function identityOf(root: Type): string {
   // Definitions follow each other, so that a long chain of references needs no deep recursion.
   const named = new Map<string, NamedType>();
   const value = (json: Json) => printJson(rewritten(json, asJava, true));
-  const notes = ({ name, doc, aliases, custom }: Field | NamedType) => [
+  const attributes = ({ name, doc, aliases, custom }: Field | NamedType) => [
     name,
     doc,
     [...aliases].sort(),
@@ -31,7 +31,7 @@ export function identityOf(root: Type): string {
     if (type.kind === 'fixed') return type.size;
     if (type.kind === 'enum') return [type.symbols, type.default];
     return Array.from(type.fields.values(), (field) => [
-      notes(field),
+      attributes(field),
       use(field.type),
       field.order,
       field.default !== undefined && value(field.default),
@@ -40,6 +40,6 @@ export function identityOf(root: Type): string {
 
   const parts = [use(root)];
   // The loop also visits the types that it adds.
-  for (const type of named.values()) parts.push([type.kind, notes(type), contentOf(type)]);
+  for (const type of named.values()) parts.push([type.kind, attributes(type), contentOf(type)]);
   return JSON.stringify(parts);
 }

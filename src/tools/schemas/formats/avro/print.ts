@@ -21,7 +21,7 @@ export function print(root: Type, known: readonly string[], style: Style): strin
   const printed = new Set(known);
   const isSorted = style !== 'stored';
   const value = (json: Json | undefined) => json && rewritten(json, asJava, isSorted);
-  const note = (json: Json | undefined) => (style === 'shape' ? undefined : json);
+  const unlessShape = (json: Json | undefined) => (style === 'shape' ? undefined : json);
   const members = (custom: ReadonlyMap<string, Json>): Member[] =>
     membersOf(custom, isSorted).map(([key, json]) => [key, value(json)]);
   const aliasesOf = (aliases: readonly string[], shown = (alias: string) => alias) =>
@@ -47,13 +47,13 @@ export function print(root: Type, known: readonly string[], style: Style): strin
       object(
         ['name', field.name],
         ['type', jsonOf(field.type, own, depth + 3)],
-        ['doc', note(field.doc)],
+        ['doc', unlessShape(field.doc)],
         [
           'default',
           value(style === 'normalized' ? typed(field.type, field.default) : field.default),
         ],
         ['order', field.order === 'ascending' ? undefined : field.order],
-        ['aliases', note(aliasesOf(field.aliases))],
+        ['aliases', unlessShape(aliasesOf(field.aliases))],
         ...members(field.custom),
       ),
     );
@@ -66,13 +66,13 @@ export function print(root: Type, known: readonly string[], style: Style): strin
       ['type', type.kind === 'record' && type.isError && !isSorted ? 'error' : type.kind],
       ['name', shortName(type.name)],
       ['namespace', isInherited ? undefined : own],
-      ['doc', note(isSorted ? type.doc || undefined : type.doc)],
+      ['doc', unlessShape(isSorted ? type.doc || undefined : type.doc)],
       ['fields', type.kind === 'record' ? fields : undefined],
       ['symbols', type.kind === 'enum' ? [...type.symbols] : undefined],
-      ['default', note(type.kind === 'enum' ? type.default : undefined)],
+      ['default', unlessShape(type.kind === 'enum' ? type.default : undefined)],
       ['size', type.kind === 'fixed' ? new JsonNumber(String(type.size)) : undefined],
       ...custom,
-      ['aliases', note(aliases)],
+      ['aliases', unlessShape(aliases)],
     );
   }
 

@@ -28,14 +28,14 @@ const STEPS_PER_PART = 20;
 export function incompatibilities(reader: Node, writer: Node, roles: Roles): Incompatibility[] {
   const pairs = new Map<Shape, Map<Shape, ComparedPair>>();
   const waiting = new Set<ComparedPair>();
-  const judging: ComparedPair[] = [];
+  const inProgress: ComparedPair[] = [];
   const writers = new Set<Shape>();
   let steps = 0;
 
-  const judge = (pair: ComparedPair) => {
-    judging.push(pair);
+  const comparePair = (pair: ComparedPair) => {
+    inProgress.push(pair);
     pair.findings = [...rules.findings(pair.reader, pair.writer)];
-    judging.pop();
+    inProgress.pop();
     if (pair.findings.length > 0) for (const other of pair.reliedOnBy) waiting.add(other);
   };
   const rules = new Rules(roles, (reader, writer) => {
@@ -47,11 +47,11 @@ export function incompatibilities(reader: Node, writer: Node, roles: Roles): Inc
     if (pair === undefined) {
       pair = { reader, writer, findings: [], reliedOnBy: new Set() };
       pairs.set(reader, ofReader.set(writer, pair));
-      if (judging.length < MAX_NESTED_PAIRS) judge(pair);
+      if (inProgress.length < MAX_NESTED_PAIRS) comparePair(pair);
       else waiting.add(pair);
     }
     if (pair.findings.length > 0) return pair;
-    const current = judging.at(-1);
+    const current = inProgress.at(-1);
     if (current !== undefined) pair.reliedOnBy.add(current);
     return undefined;
   });
@@ -60,7 +60,7 @@ export function incompatibilities(reader: Node, writer: Node, roles: Roles): Inc
   failureOfRoot();
   for (const pair of waiting) {
     waiting.delete(pair);
-    if (pair.findings.length === 0) judge(pair);
+    if (pair.findings.length === 0) comparePair(pair);
   }
   const failure = failureOfRoot();
   return failure === undefined ? [] : report(failure);

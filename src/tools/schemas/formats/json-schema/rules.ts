@@ -187,11 +187,11 @@ export class Rules {
       partners.set(candidate, branch);
       return free.delete(candidate);
     };
-    const location = (branch: Shape, tried: Set<Shape>): boolean => {
+    const assign = (branch: Shape, tried: Set<Shape>): boolean => {
       for (const candidate of free) if (take(candidate, branch)) return true;
-      for (const [candidate, rival] of partners) {
+      for (const [candidate, partner] of partners) {
         if (tried.has(candidate) || this.failure(candidate, branch)) continue;
-        if (!location(rival, tried.add(candidate))) continue;
+        if (!assign(partner, tried.add(candidate))) continue;
         partners.set(candidate, branch);
         return true;
       }
@@ -203,7 +203,7 @@ export class Rules {
     for (const [at, [, branch]] of changed.entries()) {
       // If too few old branches remain to take all free ones, the verdict cannot change.
       if (free.size === 0 || (first && free.size > changed.length - at)) break;
-      if (!location(branch, new Set())) first ??= branch;
+      if (!assign(branch, new Set())) first ??= branch;
     }
     return { first, free };
   }

@@ -137,9 +137,9 @@ function schemasOfMember(node: Node, name: string): Node[] {
 /** First with an optional item, and then without it. */
 function* arrays(parts: Parts, limits: SampleLimits): Generator<Json> {
   const contained = parts.flatMap(({ contains }) => contains ?? []);
-  const least = Math.max(atLeast(parts, 'minItems'), atLeast(parts, 'minContains'));
+  const min = Math.max(atLeast(parts, 'minItems'), atLeast(parts, 'minContains'));
   const tuple = Math.max(1, ...parts.map(({ prefixItems }) => prefixItems?.length ?? 0));
-  const length = Math.max(least, limits.includesOptional ? tuple : 0);
+  const length = Math.max(min, limits.includesOptional ? tuple : 0);
   const taken = parts.some(({ uniqueItems }) => uniqueItems) ? new Set<string>() : undefined;
   const items: Json[] = [];
   for (let index = 0; index < length; index++) {
@@ -151,18 +151,18 @@ function* arrays(parts: Parts, limits: SampleLimits): Generator<Json> {
     taken?.add(canonical(item));
     items.push(item);
   }
-  yield* [items, items.slice(0, least)];
+  yield* [items, items.slice(0, min)];
 }
 
 function* strings(parts: Parts, limits: SampleLimits): Generator<Json> {
-  const [least, most] = [limits.count(atLeast(parts, 'minLength')), atMost(parts, 'maxLength')];
+  const [min, max] = [limits.count(atLeast(parts, 'minLength')), atMost(parts, 'maxLength')];
   yield* parts.flatMap(({ format = '' }) => FORMATS.get(format) ?? []);
   for (const { text } of parts.flatMap(({ pattern }) => pattern ?? [])) {
-    for (const repeats of [1, least, 0]) {
-      yield sampleMatch(text, repeats, limits).padEnd(least, 'x');
+    for (const repeats of [1, min, 0]) {
+      yield sampleMatch(text, repeats, limits).padEnd(min, 'x');
     }
   }
-  for (const text of [SAMPLE_TEXT, 'other', 'more']) yield text.padEnd(least, 'x').slice(0, most);
+  for (const text of [SAMPLE_TEXT, 'other', 'more']) yield text.padEnd(min, 'x').slice(0, max);
 }
 
 /** Small numbers, then those around the limits. */

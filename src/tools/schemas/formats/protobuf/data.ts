@@ -218,7 +218,7 @@ function reading<T>(path: string, read: () => T): T {
   }
 }
 
-function occurrencesOf(bytes: Uint8Array, path: string, onPiece?: () => void): Occurrence[] {
+function occurrencesOf(bytes: Uint8Array, path: string, onOccurrence?: () => void): Occurrence[] {
   const reader = new BinaryReader(bytes);
   const next = (): Occurrence => {
     const start = reader.pos;
@@ -232,7 +232,7 @@ function occurrencesOf(bytes: Uint8Array, path: string, onPiece?: () => void): O
   const occurrences: Occurrence[] = [];
   while (reader.pos < reader.len) {
     occurrences.push(reading(path, next));
-    onPiece?.();
+    onOccurrence?.();
   }
   return occurrences;
 }
@@ -295,8 +295,8 @@ class Decoder {
         continue;
       }
       if (field.oneof !== undefined) {
-        const rival = chosen.get(field.oneof);
-        if (rival !== undefined && rival !== field) found.delete(rival);
+        const conflicting = chosen.get(field.oneof);
+        if (conflicting !== undefined && conflicting !== field) found.delete(conflicting);
         chosen.set(field.oneof, field);
       }
       addTo(found, field, occurrence);
@@ -429,11 +429,11 @@ class Encoder {
       const subject = fieldAt(pathTo(path, key));
       if (!field) throw new DataError(`${subject} is not in the message ${type.typeName}.`);
       if (member === null && !holdsNull(field)) continue;
-      const rival = (field.oneof?.fields ?? [field]).find((other) => given.has(other));
-      if (rival === field)
+      const conflicting = (field.oneof?.fields ?? [field]).find((other) => given.has(other));
+      if (conflicting === field)
         throw new DataError(`${fieldAt(pathOf(field))} is given under both of its names.`);
-      if (rival !== undefined) {
-        const both = `${pathOf(rival)} and ${pathOf(field)}`;
+      if (conflicting !== undefined) {
+        const both = `${pathOf(conflicting)} and ${pathOf(field)}`;
         throw new DataError(`Only one of the fields ${both} may be set.`);
       }
       given.set(field, member);

@@ -249,8 +249,8 @@ function dependenciesOf(file: File, names: Names, usedPaths: ReadonlySet<string>
   const paths = imports.map(([path]) => path);
   const visible = new Set(paths);
   for (const path of visible) {
-    const passedOn = names.file(path)?.imports.filter(({ modifier }) => modifier === 'public');
-    for (const item of passedOn ?? []) visible.add(item.path);
+    const publicImports = names.file(path)?.imports.filter(({ modifier }) => modifier === 'public');
+    for (const item of publicImports ?? []) visible.add(item.path);
   }
   const indexesOf = (wanted: string) =>
     imports.flatMap(([, modifier], index) => (modifier === wanted ? index : []));
