@@ -67,3 +67,12 @@ export async function registryOn(servers: string, options: Partial<RegistryOptio
 }
 
 export type TestRegistry = Awaited<ReturnType<typeof registryOn>>;
+
+/** A record of the topic `_schemas`. */
+export type Entry = [key: object | string, value: object | string | null];
+export const textOf = (value: Entry[1]) =>
+  value === null || typeof value === 'string' ? value : JSON.stringify(value);
+export const schemaEntry = (subject: string, id: number, more = {}, moreInKey = {}): Entry => [
+  { keytype: 'SCHEMA', subject, version: 1, magic: 1, ...moreInKey },
+  { subject, version: 1, id, ...avro(`R${id}`), deleted: false, ...more },
+];
