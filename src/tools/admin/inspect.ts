@@ -1,5 +1,6 @@
 /**
- * Asks an ottla broker what Kafka's protocol cannot tell (`tools/observer/reports/inspection.ts`).
+ * Queries an ottla broker for what Kafka's protocol does not expose
+ * (`tools/observer/reports/inspection.ts`).
  */
 import type { NodeId } from '../../base/ids';
 import { ChannelError } from '../../client/channel';
@@ -27,7 +28,7 @@ export async function inspect<Kind extends InspectionKind>(
     // Kafka before 2.8 has no DescribeCluster.
     if (error instanceof ChannelError && error.failure === 'unsupported') return undefined;
     if ((error as Error).name !== 'SyntaxError') throw error;
-    throw new ChannelError('malformed', `the answer of broker ${nodeId} is not JSON`);
+    throw new ChannelError('malformed', `the response of broker ${nodeId} is not JSON`);
   }
 }
 
@@ -37,7 +38,7 @@ export interface Inspected<Kind extends InspectionKind> {
   readonly failures: readonly { readonly nodeId: NodeId; readonly message: string }[];
 }
 
-/** Asks all running brokers at once. Rejects only if it cannot find out which there are. */
+/** Queries all running brokers in parallel. Rejects only if it cannot list them. */
 export async function inspectAll<Kind extends InspectionKind>(
   client: ClusterClient,
   query: Query<Kind>,

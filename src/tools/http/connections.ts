@@ -49,7 +49,11 @@ export function serveConnections(server: http.Server, limits: ConnectionLimits, 
     connection.destroy();
   };
   const reject = (connection: PacedSocket, fix: string): void => {
-    log.warnOncePerMinute('an HTTP client sends too much at once, and is closed', { fix }, fix);
+    log.warnOncePerMinute(
+      'closed the connection of an HTTP client that sent too much at once',
+      { fix },
+      fix,
+    );
     close(connection);
   };
 

@@ -77,7 +77,7 @@ export class Schemas {
       references = [...distinct.values()].sort(bySubjectAndVersion);
     }
     const content = { schemaType, references, metadata, schema };
-    // Serializers must find their schema, also if only an older registry would have accepted it.
+    // Serializers must find their schema, even if only an older registry would have accepted it.
     if (!normalizes && state.versions(subject).some((old) => hasText(old, content))) return content;
     const source = await this.#sourceOf(state, request);
     const { text, ...rest } = await this.work.identify(
@@ -128,7 +128,7 @@ export class Schemas {
     const live = state.versions(subject);
     const latest = live.at(-1);
     const isImport = modeOf(state, subject) === 'IMPORT';
-    // Without a text, a request means the latest schema.
+    // Without a schema string, a request means the latest schema.
     const repeats = request.schema.trim() === '' && latest !== undefined && !isImport;
     const { schemaType, references, schema } = repeats ? latest : request;
     const sent = await this.contentOf(state, subject, {

@@ -136,7 +136,7 @@ export class RecordCodec {
   }
 
   /**
-   * `texts` are JSON. The results start with the id of the schema. Rejects with a
+   * `texts` are JSON. The results start with the id of the schema. Rejects with an
    * InvalidValueError, a SchemaError, or an OperatorError if the registry does not send the schema.
    */
   async encode(choice: SchemaChoice, texts: readonly string[]): Promise<Buffer[]> {

@@ -82,7 +82,7 @@ export class SchemaWorker {
     return this.#run('sample', source, message);
   }
 
-  /** `texts` are JSON. Also rejects with a InvalidValueError. */
+  /** `texts` are JSON. Also rejects with an InvalidValueError. */
   async encode(source: SchemaSource, texts: readonly string[], message?: string) {
     const results: Uint8Array[] = [];
     while (results.length < texts.length) {

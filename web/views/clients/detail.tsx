@@ -184,7 +184,7 @@ const REQUEST_COLUMNS: Column<Request>[] = [
     width: 84,
     isNumber: true,
     isOptional: true,
-    hint: 'Until the response was ready. This includes the time that a request asks to wait',
+    hint: 'Until the response was ready. This includes the time that a request may wait on the broker',
     cell: durationOf,
   },
   {

@@ -151,7 +151,7 @@ function AclDetail(acl: Acl) {
   };
   const effect =
     `Without this ACL, only the other ACLs decide what ${visible(acl.principal)} may do. ` +
-    'That applies at once, also to connected clients.';
+    'This applies immediately, including to connected clients.';
   return (
     <Detail label="ACL" title="ACL" onClose={() => open()}>
       <p class="cluster-sentence">{sentenceOf(acl)}</p>

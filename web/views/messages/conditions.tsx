@@ -1,4 +1,4 @@
-/** The filters on fields: their form, and the chips of all that the list was asked for. */
+/** The filters on fields: their form, and the chips of all active searches, filters and columns. */
 import { useId, useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
 import { ArgumentError } from '../../../src/base/argument-error';
 import {

@@ -188,8 +188,8 @@ export const record = read('/messages/record', async (context, { query, signal }
   const partition = integer(query, 'partition');
   const offset = integer(query, 'offset', 0, Number.MAX_SAFE_INTEGER - 1);
   const [state] = await partitionsOf(client, topic, partition);
-  const place = { topic, partition, leader: state?.leader ?? -1 };
-  const row = await readRow(readerOf(context, client, query), place, offset, true).catch(
+  const target = { topic, partition, leader: state?.leader ?? -1 };
+  const row = await readRow(readerOf(context, client, query), target, offset, true).catch(
     (error) => {
       if (problemOf(error) !== 'OFFSET_OUT_OF_RANGE') throw error;
     },
@@ -199,12 +199,12 @@ export const record = read('/messages/record', async (context, { query, signal }
     return { ...row, formats: FORMAT_TITLES };
   }
   const why = 'Compaction or retention may have removed it';
-  throw new NotFoundError(`there is no offset ${offset} in ${partitionName(place)}. ${why}`);
+  throw new NotFoundError(`there is no offset ${offset} in ${partitionName(target)}. ${why}`);
 });
 
 /** The groups that have committed an offset in a partition. `unknown` counts those not queried. */
 export const commits = read('/messages/commits', async ({ client }, { query, signal }) => {
-  const place = {
+  const target = {
     topic: string(query, 'topic', MAX_TOPIC_LENGTH),
     partition: integer(query, 'partition'),
   };
@@ -215,10 +215,10 @@ export const commits = read('/messages/commits', async ({ client }, { query, sig
   for (const { group } of all.slice(0, MAX_GROUPS)) {
     await nextTurn(client.platform.clock);
     if (signal.aborted) break;
-    const offsets = await committedOffsets(client, group, place).catch(problemOf);
+    const offsets = await committedOffsets(client, group, target).catch(problemOf);
     if (typeof offsets === 'string') continue;
     unknown -= 1;
-    const committed = offsets.get(partitionName(place))?.offset;
+    const committed = offsets.get(partitionName(target))?.offset;
     if (committed !== undefined) groups.push({ group, committed });
   }
   return { groups, unknown };

@@ -176,7 +176,7 @@ function scalar(
       if (stored === undefined) break;
       const bytes = Buffer.alloc(type.kind === 'float' ? 4 : 8);
       bytes[type.kind === 'float' ? 'writeFloatLE' : 'writeDoubleLE'](stored);
-      // Decoding gives so many digits without an exponent only for a long.
+      // Decoding gives this many digits without an exponent only for a long.
       return { bytes, isExact: !isNumber || !/^-?\d{16,}$/.test(json.text) };
     }
     case 'string': {

@@ -43,7 +43,7 @@ function timestamp(digits: number, zone: 'Z' | ''): Logical<bigint> {
     read(value) {
       const time = timeOfJson(value);
       if (time === undefined) return undefined;
-      // A Date of JavaScript has a Z in JSON, also if it is meant as a local time.
+      // A Date of JavaScript has a Z in JSON, even if it is meant as a local time.
       const hasRightZone = zone === '' ? ['', 'Z'].includes(time.zone) : time.zone !== '';
       const part = unscaledOf(time.fraction, digits);
       if (!hasRightZone || part === undefined) return undefined;

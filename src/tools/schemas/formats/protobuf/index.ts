@@ -83,7 +83,7 @@ class ProtobufSchema implements Schema {
 
   print(form: Form): string {
     if (form === 'normalized') {
-      // Never return a text that cannot be read. The entry of a map in a oneof would give one.
+      // Never return a schema that cannot be parsed. The entry of a map in a oneof would give one.
       const text = printText(this.#normalized);
       const file = parseText(text);
       normalize(file, this.namesWith(file));

@@ -28,7 +28,7 @@ const numberIn = (fields: JsonObject, name: string): number => {
   const value = fields.get(name);
   return value instanceof JsonNumber ? Number(value.text) : Number.NaN;
 };
-/** The mapping asks for 0, 3, 6 or 9 digits. */
+/** The mapping requires 0, 3, 6 or 9 digits. */
 const fractionOf = (nanos: number): string =>
   `.${String(nanos).padStart(9, '0')}`.replace(/\.?(000)+$/, '');
 const isInRange = (seconds: number): boolean => seconds >= MIN_SECONDS && seconds <= MAX_SECONDS;
