@@ -49,7 +49,7 @@ const scanOf = (values: readonly (string | Buffer)[]) => ({
 
 function schemasOf(type: 'AVRO' | 'JSON', schema: object) {
   const source = { type, text: JSON.stringify(schema), references: [] };
-  return { known: new Map([[1, { id: 1, source, subject: 's', version: 1 }]]), mayAsk: [] };
+  return { known: new Map([[1, { id: 1, source, subject: 's', version: 1 }]]), mayFetch: [] };
 }
 
 test('compaction keeps no object for each record of a batch', async () => {
@@ -92,7 +92,7 @@ test('MessagePack that would be a huge string is not decoded', async () => {
   value.writeUInt32BE(value.length - 5, value.writeUInt8(0xdd));
   const formats = [parseFormatChoice('t:value=messagepack')];
   const { rows } = await run(scanTask, { ...scanOf([value]), formats });
-  expect(rows[0]?.value?.misfit).toMatch('8 MiB');
+  expect(rows[0]?.value?.decodeError).toMatch('8 MiB');
 });
 
 test('an export keeps no object for each token of a decoded value', async () => {

@@ -13,7 +13,11 @@ import {
 } from '../../base/value-types';
 import type { BatchRecord } from '../../protocol/records/record';
 import { type Filter, Matcher } from '../../tools/admin/browse/filter';
-import { type Content, type Place, TopicFormats } from '../../tools/admin/browse/formats/formats';
+import {
+  type Content,
+  type RecordPart,
+  TopicFormats,
+} from '../../tools/admin/browse/formats/formats';
 import { isText } from '../../tools/admin/message-json';
 import type { Message } from '../../tools/admin/messages';
 import { PARTS, type Part } from '../../tools/schemas/frame';
@@ -170,12 +174,12 @@ class DecodedFormats extends TopicFormats {
     super(topic, []);
   }
 
-  override formatOf(place: Place, bytes: Buffer, record: BatchRecord) {
+  override formatOf(place: RecordPart, bytes: Buffer, record: BatchRecord) {
     const hasFields = jsonIn(this.message, place.source as Part) !== undefined;
     return hasFields ? 'schema' : super.formatOf(place, bytes, record);
   }
 
-  override read(place: Place, bytes: Buffer, record: BatchRecord): Content {
+  override read(place: RecordPart, bytes: Buffer, record: BatchRecord): Content {
     const found = this.message.decoded?.[place.source as Part];
     if (found === undefined || 'problem' in found) return super.read(place, bytes, record);
     return { encoding: 'json', text: found.json, type: found.type, isDecoded: true };

@@ -184,7 +184,7 @@ const REQUEST_COLUMNS: Column<Request>[] = [
     width: 84,
     isNumber: true,
     isOptional: true,
-    hint: 'Until the response was ready. This includes the time that a request may wait on the broker',
+    hint: 'Until the response was ready. This includes the wait time that a request allows',
     cell: durationOf,
   },
   {

@@ -10,7 +10,7 @@ import { CorruptRecordError } from '../../../protocol/records/corrupt-record-err
 import { type BatchRecord, decompressedRecords, recordsOf } from '../../../protocol/records/record';
 import { exactJsonOf, isText } from '../message-json';
 import { type Filter, type Mark, type Marked, Matcher } from './filter';
-import { type Content, type FormatChoice, type Place, TopicFormats } from './formats/formats';
+import { type Content, type FormatChoice, type RecordPart, TopicFormats } from './formats/formats';
 import type * as WithSchemas from './formats/schemas';
 
 /** An excerpt of a key or a value: its start, or the part that matches the filter. */
@@ -319,7 +319,7 @@ function detailOf(bytes: Uint8Array, at: number, matcher: Matcher, record: Batch
     markCount += marks.length;
     return markCount > DETAIL_MARKS ? marks.slice(0, 1) : marks;
   };
-  const whole = (place: Place, part: Buffer | null) => {
+  const whole = (place: RecordPart, part: Buffer | null) => {
     const content = matcher.marked(record, place, part);
     if (part === null || content === null) return null;
     const { text, ...facts } = content;
