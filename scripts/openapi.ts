@@ -8,7 +8,7 @@ const SOURCE = join(__dirname, '../src/testing/control/api.ts');
 /** TypeScript has one type for all numbers. These fields can have fractions. */
 const FRACTIONS = ['probability', 'settings'];
 const ERRORS = {
-  [STATUS.wrongArgument]: 'An argument is wrong or unknown.',
+  [STATUS.invalidArgument]: 'An argument is wrong or unknown.',
   401: 'The token is missing or wrong.',
   [STATUS.failed]: 'The method has failed, for example because the topic does not exist.',
   [STATUS.timedOut]: 'A wait has timed out. The message describes the state at that time.',
