@@ -104,7 +104,7 @@ test.each([
   ['a dot before the package', 'package .a;', /start or end with a dot/],
   ['an open string', 'import "a;', /instead of a string/],
   ['an invalid escape', 'import "\\UFFFFFFFF";', /escape sequence/],
-  ['a huge number', 'enum E { A = 2147483648; }', /32 bits/],
+  ['a huge number', 'enum E { A = 2147483648; }', /32-bit integer/],
   ['a float as a key', 'message M { map<float, M> m = 1; }', /a type that a key can have/],
   ['a type that is defined twice', 'message M {} enum M { A = 0; }', /M is defined twice/],
   ['an unknown type in a map', 'message M { map<bool, X> m = 1; }', /uses the type X/],
