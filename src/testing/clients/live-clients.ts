@@ -8,7 +8,7 @@ import type { Offset } from '../../base/ids';
 import { whenReady } from '../../base/when-ready';
 import type { Clock, LogId } from '../../platform/platform';
 import { Errors } from '../../protocol/errors';
-import type { MemberIds } from '../../tools/observer/consumer-tracker';
+import type { MemberIds } from '../../tools/observer/consumer-connection';
 import { partitionKey } from '../state/broker-time';
 import type { ClientConnection } from '../traffic/client-connection';
 import type { ClientRequest, Stage, Traffic } from '../traffic/traffic';

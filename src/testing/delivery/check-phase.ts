@@ -315,7 +315,7 @@ function writesOf({ request, services, entry }: ClientRequest): Write[] {
 
 const isUncommittedRead = ({ request, connection, traffic }: ClientRequest, groupId: string) =>
   (request.body as RequestOf<typeof Fetch>).isolationLevel === 0 &&
-  [...(connection.notes?.fetching() ?? [])].some(
+  [...(connection.consumer?.fetching() ?? [])].some(
     ([, , at]) => traffic.reads.groupsOf(at).join() === groupId,
   );
 

@@ -15,7 +15,7 @@ import { Errors } from '../../protocol/errors';
 import { partitionName } from '../../tools/admin/cluster-client';
 import { partitionsOf } from '../../tools/admin/partitions';
 import { countMessages } from '../../tools/admin/unread-messages';
-import type { MemberIds } from '../../tools/observer/consumer-tracker';
+import type { MemberIds } from '../../tools/observer/consumer-connection';
 import { topicName } from '../../tools/observer/request-names';
 import type { TestCluster } from '../cluster';
 import { Nodes } from '../helpers/nodes';
@@ -372,7 +372,7 @@ export class LostCommits implements Stage {
   }
 
   #withEarlierOffsets(call: ClientRequest, response: ResponseDraft<typeof OffsetFetch>) {
-    const memberId = call.connection.notes?.memberId;
+    const memberId = call.connection.consumer?.membership.memberId;
     type Topics = NonNullable<typeof response.groups>[number]['topics'];
     const earlier = (groupId: string, topics: Topics = []) =>
       topics.map((named) => ({
@@ -419,13 +419,13 @@ export class LostCommits implements Stage {
   #onFetch(call: ClientRequest, next: () => unknown): unknown {
     if (this.#repeats.size === 0) return next();
     let passed: { groupId: string; topic: string } | undefined;
-    for (const [topic, partition, at] of call.connection.notes?.fetching() ?? []) {
+    for (const [topic, partition, at, { offset }] of call.connection.consumer?.fetching() ?? []) {
       const senders = this.cluster.traffic.reads.groupsOf(at);
       for (const [groupId, repeats] of this.#repeats) {
         const repeat = repeats.get(partitionName({ topic, partition }));
         if (repeat === undefined || repeat.phase === 'fetched') continue;
         const isOwn = senders.length === 1 && senders[0] === groupId;
-        if (at.offset <= repeat.from) {
+        if (offset <= repeat.from) {
           // A service can also seek back after an abort, or after an ordinary rebalance.
           if (repeat.phase === 'offsetFetched' || isOwn) this.#startSecondDelivery(groupId, repeat);
         } else if (isOwn && repeat.phase === 'lost') {
@@ -446,7 +446,7 @@ export class LostCommits implements Stage {
     if (!responses.some(({ partitions }) => partitions.some((one) => one.records?.length))) {
       return response;
     }
-    for (const [, , at] of connection.notes?.fetching() ?? []) {
+    for (const [, , at] of connection.consumer?.fetching() ?? []) {
       for (const groupId of this.cluster.traffic.reads.groupsOf(at)) {
         if (!this.context.isSelected(groupId) || this.#repeats.has(groupId)) continue;
         this.#timesOf(groupId).firstStartMs ??= this.#nodes.clock.monotonicMs();

@@ -196,7 +196,7 @@ export class Redeliveries implements RepeatContext {
     // Between two sessions, a client may have only its connections to the leaders.
     if (this.#commits.of(groupId).length === 0) return false;
     return [...connections.values()]
-      .flatMap(({ notes }) => [...(notes?.topics.values() ?? [])])
+      .flatMap(({ consumer }) => [...(consumer?.topics.values() ?? [])])
       .flatMap((partitions) => [...partitions.values()])
       .some((at) => reads.groupsOf(at).join() === groupId);
   }

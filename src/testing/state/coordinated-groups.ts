@@ -6,7 +6,7 @@ import type { StreamsGroup } from '../../group/streams/group';
 import { sessionTimer } from '../../group/timers';
 import { CONSUMER_PROTOCOL_TYPE, decodeSubscribedTopics } from '../../protocol/consumer-protocol';
 import { MalformedFrameError } from '../../protocol/errors';
-import { type MemberIds, memberKey } from '../../tools/observer/consumer-tracker';
+import { type MemberIds, memberKey } from '../../tools/observer/consumer-connection';
 import type { TestCluster } from '../cluster';
 import { RunningNodes } from './running-nodes';
 

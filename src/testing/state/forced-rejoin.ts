@@ -6,7 +6,7 @@ import { deferred } from '../../base/deferred';
 import { printWarning } from '../../platform/host-process';
 import type { Clock } from '../../platform/platform';
 import { Errors } from '../../protocol/errors';
-import { type MemberIds, memberKey } from '../../tools/observer/consumer-tracker';
+import { type MemberIds, memberKey } from '../../tools/observer/consumer-connection';
 import type { GroupReads } from '../../tools/observer/group-reads';
 import type { ClientRequest, Stage } from '../traffic/traffic';
 import { type CoordinatedGroup, removeMember } from './coordinated-groups';

@@ -4,7 +4,8 @@
  * is expected to reconnect.
  */
 import type { Session } from '../../server/session';
-import { memberKey, type PartitionNotes } from '../../tools/observer/consumer-tracker';
+import { memberKey } from '../../tools/observer/consumer-connection';
+import type { PartitionProgress } from '../../tools/observer/partition-progress';
 import type { GroupReads } from '../../tools/observer/group-reads';
 import type { ClientConnection } from './client-connection';
 
@@ -64,7 +65,7 @@ export class ActiveConsumers {
   /** Called when an outage or an injected fault drops the connection. */
   onDropped(connection: ClientConnection): void {
     const { topics = [], members = [] } = this.#reconnecting.get(connection.clientId) ?? {};
-    const isOutsideGroups = (at: PartitionNotes) => this.reads.groupsOf(at).length === 0;
+    const isOutsideGroups = (at: PartitionProgress) => this.reads.groupsOf(at).length === 0;
     this.#reconnecting.set(connection.clientId, {
       // A member may leave and never fetch again. Until then, its subscription keeps its topics.
       topics: new Set([...topics, ...topicsOf(connection, isOutsideGroups)]),
@@ -83,13 +84,13 @@ export class ActiveConsumers {
   }
 }
 
-const membersOf = ({ notes, wasDropped }: ClientConnection) =>
-  wasDropped ? [] : (notes?.members ?? []);
+const membersOf = ({ consumer, wasDropped }: ClientConnection) =>
+  wasDropped ? [] : (consumer?.membership.recentMembers ?? []);
 
 const topicsOf = (
-  { notes, wasDropped }: ClientConnection,
-  counts = (_at: PartitionNotes) => true,
+  { consumer, wasDropped }: ClientConnection,
+  counts = (_at: PartitionProgress) => true,
 ): string[] =>
-  [...(notes === undefined || wasDropped ? [] : notes.topics)].flatMap(([topic, partitions]) =>
+  [...(consumer === undefined || wasDropped ? [] : consumer.topics)].flatMap(([topic, partitions]) =>
     [...partitions.values()].some((at) => at.hasPosition && counts(at)) ? topic : [],
   );

@@ -1,10 +1,11 @@
-/** The connection of a client. What it has done as a consumer is in the server's `notes`. */
+/** The connection of a client. The observer tracks what it has done as a `consumer`. */
 import type { Uuid } from '../../base/ids';
 import type { MetadataImage } from '../../metadata/image/image';
 import type { RequestOf } from '../../protocol/api';
 import type { ShareFetch } from '../../protocol/apis/share-fetch';
 import type { Session } from '../../server/session';
-import type { ConnectionNotes, ConsumerTracker } from '../../tools/observer/consumer-tracker';
+import type { ConsumerConnection } from '../../tools/observer/consumer-connection';
+import type { ConsumerTracker } from '../../tools/observer/consumer-tracker';
 import { partitionKey } from '../state/broker-time';
 
 interface SharePartition {
@@ -27,7 +28,7 @@ export class ClientConnection {
     readonly traces: ConsumerTracker,
   ) {}
 
-  get notes(): ConnectionNotes | undefined {
+  get consumer(): ConsumerConnection | undefined {
     return this.traces.of(this.session);
   }
 

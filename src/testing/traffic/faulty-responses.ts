@@ -91,7 +91,7 @@ function failedFetch(
     return { errorCode, responses: [] };
   }
   discard(call, { ...response, responses: response.responses.filter(isHit) });
-  const failed = [...groupBy([...(call.connection.notes?.fetching() ?? [])], ([topic]) => topic)]
+  const failed = [...groupBy([...(call.connection.consumer?.fetching() ?? [])], ([topic]) => topic)]
     .filter(([topic]) => isHit(topic))
     .map(([topic, fetched]) => ({
       topic,

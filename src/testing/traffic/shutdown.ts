@@ -16,8 +16,9 @@ const CONSUMER_APIS = ['Fetch', 'Heartbeat', 'JoinGroup', 'SyncGroup', 'OffsetCo
 export async function describeConnectedClients(traffic: Traffic, clock: Clock) {
   await untilNone(traffic, clock, CLOSING_MS, () => true);
   const groupsByClient = new Map<string, string[]>();
-  for (const { clientId, notes } of traffic.connections.values()) {
-    const groups = notes?.memberId != null && notes.group !== null ? [notes.group] : [];
+  for (const { clientId, consumer } of traffic.connections.values()) {
+    const { memberId = null, groupId = null } = consumer?.membership ?? {};
+    const groups = memberId !== null && groupId !== null ? [groupId] : [];
     groupsByClient.set(clientId, [...(groupsByClient.get(clientId) ?? []), ...groups]);
   }
   if (groupsByClient.size === 0) return undefined;
@@ -53,7 +54,7 @@ export async function stopKafkaJsConsumers(traffic: Traffic, clock: Clock): Prom
     traffic,
     clock,
     LEAVING_MS,
-    (one) => mayBeKafkaJs(one) && one.notes?.isInClassicGroup === true,
+    (one) => mayBeKafkaJs(one) && one.consumer?.membership.state === 'classic-member',
   );
 }
 

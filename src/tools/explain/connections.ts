@@ -176,7 +176,7 @@ export class Connections {
           (one) =>
             one.first !== best.first ||
             one.offset !== best.offset ||
-            one.trace.isCommitted !== trace.isCommitted,
+            one.trace.isReadCommitted !== trace.isReadCommitted,
         ),
     };
   }

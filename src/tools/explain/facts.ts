@@ -257,7 +257,7 @@ export const doneUpTo = ({ start, committed, read }: PartitionFacts): Offset =>
 
 /** Whether a member that is known to fetch, or known not to, has records left to fetch. */
 export const isBehind = ({ read, committed, start, stable, end }: PartitionFacts): boolean =>
-  (read?.offset ?? committed ?? start) < (read?.connection.isCommitted ? stable : end);
+  (read?.offset ?? committed ?? start) < (read?.connection.isReadCommitted ? stable : end);
 
 /** False if there are only markers and aborted or open records. True also if that is unknown. */
 export async function hasMessages(

@@ -32,7 +32,7 @@ export function outOfRange(facts: Facts): Finding | undefined {
   const { all } = facts;
   for (const one of all) {
     const { read, start, end, logEnd } = one;
-    const offset = read === undefined ? one.committed : read.lost;
+    const offset = read === undefined ? one.committed : read.outOfRangeOffset;
     if (offset == null || (offset >= start && offset <= Math.max(end, logEnd))) continue;
     const hasJumped = read !== undefined && read.offset !== offset;
     if (hasJumped && offset < start && read.first <= start) {
@@ -78,7 +78,7 @@ export async function openTransaction(facts: Facts): Promise<Finding | undefined
   for (const one of open) {
     const position = positionOf(one) ?? one.start;
     const isHeld = one.isWatched
-      ? one.read?.connection.isCommitted && position >= one.stable
+      ? one.read?.connection.isReadCommitted && position >= one.stable
       : position <= one.stable && !(await hasMessages(facts, one, position));
     const level = the.code('read_committed');
     const group = the.group(facts.description.group);
@@ -144,7 +144,7 @@ export async function startsAtLatest(facts: Facts): Promise<Finding | undefined>
 function leapOf({ connections, description }: Facts, at: PartitionFacts) {
   const { read, own, start } = at;
   const inherited = inheritedOffset(at);
-  if (read === undefined || own === undefined || read.lost !== null) return undefined;
+  if (read === undefined || own === undefined || read.outOfRangeOffset !== null) return undefined;
   if (read.jump !== null) {
     const from = Math.max(read.jump.from, start, inherited ?? Infinity);
     return { from, to: read.jump.to };
@@ -156,7 +156,7 @@ function leapOf({ connections, description }: Facts, at: PartitionFacts) {
       const { fetch } = connections.partitionOf(trace, at) ?? {};
       return fetch && fetch.first < read.first && (trace.closedAgoMs ?? 0) < own.ageMs;
     });
-  if (hasReconnected || read.hasBegunAgain || (inherited === null && !read.isAtLatest))
+  if (hasReconnected || read.hasRestarted || (inherited === null && !read.isAtLatest))
     return undefined;
   return { from: Math.max(start, inherited ?? 0), to: read.first };
 }
@@ -195,7 +195,7 @@ export async function onlyAborted(facts: Facts): Promise<Finding | undefined> {
   // A single offset is the marker of a transaction that the group has read before.
   const passed = all.filter((one) => one.end - firstOf(one) > 1);
   const isBlind = (one: PartitionFacts) =>
-    one.read?.connection.isCommitted && one.stable === one.end;
+    one.read?.connection.isReadCommitted && one.stable === one.end;
   if (passed.length === 0 || !passed.every(isBlind)) return undefined;
   if (await firstWithMessages(facts, all, firstOf)) return undefined;
   return found(

@@ -36,29 +36,29 @@ interface Acknowledged {
 }
 
 /** `Commits` and `PartitionCommit` explain the fields. Times are monotonic. */
-interface PartitionNotes {
+interface PartitionCommits {
   offset: Offset | null;
   changedMs: number | null;
   memberId: string;
   inherited: Offset | null;
 }
 
-class GroupNotes {
+class GroupCommits {
   lastMs: number | null = null;
   lastClientId = '';
   isByMember = false;
   readonly steps: { atMs: number; total: number }[] = [];
-  readonly topics = new Map<string, Map<number, PartitionNotes>>();
+  readonly topics = new Map<string, Map<number, PartitionCommits>>();
   size = 0;
 }
 
 export class CommitHistory {
-  readonly #groups = new Map<string, GroupNotes>();
+  readonly #groups = new Map<string, GroupCommits>();
   #size = 0;
 
   constructor(private readonly image: () => MetadataImage) {}
 
-  of(groupId: string): Readonly<GroupNotes> | undefined {
+  of(groupId: string): Readonly<GroupCommits> | undefined {
     return this.#groups.get(groupId);
   }
 
@@ -81,13 +81,13 @@ export class CommitHistory {
     for (const topic of topics) {
       const name = topicName(topic, this.image());
       for (const { partitionIndex, committedOffset } of topic.partitions) {
-        const notes = this.#partitionOf(group, name, partitionIndex);
-        if (notes === undefined) continue;
-        const [before, offset] = [notes.offset, Number(committedOffset)];
-        if (notes.memberId !== memberId) Object.assign(notes, { memberId, inherited: before });
+        const commits = this.#partitionOf(group, name, partitionIndex);
+        if (commits === undefined) continue;
+        const [before, offset] = [commits.offset, Number(committedOffset)];
+        if (commits.memberId !== memberId) Object.assign(commits, { memberId, inherited: before });
         if (offset === before) continue;
-        notes.offset = offset;
-        notes.changedMs = nowMs;
+        commits.offset = offset;
+        commits.changedMs = nowMs;
         addStep(group, before === null || before < 0 ? 0 : Math.max(0, offset - before), nowMs);
       }
     }
@@ -118,10 +118,10 @@ export class CommitHistory {
     for (const topic of topics) {
       const name = topicName(topic, this.image());
       for (const { partitionIndex, committedOffset } of topic.partitions) {
-        const notes = this.#partitionOf(group, name, partitionIndex);
+        const commits = this.#partitionOf(group, name, partitionIndex);
         const offset = Number(committedOffset);
-        if (notes === undefined || notes.offset === offset) continue;
-        Object.assign(notes, { offset, inherited: offset, changedMs: null });
+        if (commits === undefined || commits.offset === offset) continue;
+        Object.assign(commits, { offset, inherited: offset, changedMs: null });
       }
     }
   }
@@ -131,11 +131,11 @@ export class CommitHistory {
     this.#size = 0;
   }
 
-  #groupOf(groupId: string): GroupNotes {
+  #groupOf(groupId: string): GroupCommits {
     if (this.#size > MAX_PARTITIONS) this.#forgetOldest();
     let group = this.#groups.get(groupId);
     if (group !== undefined) return group;
-    group = new GroupNotes();
+    group = new GroupCommits();
     // The group itself counts as several partitions, which limits the number of groups too.
     group.size = groupId.length > MAX_GROUP_LENGTH ? MAX_OF_ONE_GROUP : MAX_PARTITIONS / MAX_GROUPS;
     this.#groups.set(groupId, group);
@@ -152,20 +152,20 @@ export class CommitHistory {
   }
 
   /** Undefined if the topic does not exist, or if there is no room. */
-  #partitionOf(group: GroupNotes, topic: string, index: number): PartitionNotes | undefined {
+  #partitionOf(group: GroupCommits, topic: string, index: number): PartitionCommits | undefined {
     const ofTopic = group.topics.get(topic);
-    let notes = ofTopic?.get(index);
-    if (notes !== undefined || group.size >= MAX_OF_ONE_GROUP) return notes;
+    let commits = ofTopic?.get(index);
+    if (commits !== undefined || group.size >= MAX_OF_ONE_GROUP) return commits;
     if (this.image().topicByName(topic) === undefined) return undefined;
-    notes = { offset: null, changedMs: null, memberId: '', inherited: null };
-    group.topics.set(topic, (ofTopic ?? new Map()).set(index, notes));
+    commits = { offset: null, changedMs: null, memberId: '', inherited: null };
+    group.topics.set(topic, (ofTopic ?? new Map()).set(index, commits));
     group.size += 1;
     this.#size += 1;
-    return notes;
+    return commits;
   }
 }
 
-function addStep({ steps }: GroupNotes, advance: number, atMs: number): void {
+function addStep({ steps }: GroupCommits, advance: number, atMs: number): void {
   const last = steps.at(-1);
   const total = (last?.total ?? 0) + advance;
   // The first step stays as it is, because rates are measured from it.

@@ -1,10 +1,9 @@
 /**
- * Notes what the connections of consumers ask for and get, so that `tools/explain/` can say why one
- * gets nothing. This is always on: a Fetch costs at most two lookups for each partition, and
- * allocates nothing. `queries/consumers.ts` reports the notes, and `group-reads.ts` uses them
- * for the test helpers.
+ * Tracks what the connections of consumers request and receive, so that `explain` can say why one
+ * gets nothing. It is always on: a Fetch costs at most two lookups for each partition, and normally
+ * allocates nothing. `queries/consumers.ts` reports the state, and `group-reads.ts` builds on it.
  */
-import { MAX_TOPIC_LENGTH, type Offset, type TopicPartition } from '../../base/ids';
+import { MAX_TOPIC_LENGTH } from '../../base/ids';
 import { int64ToNumber } from '../../base/int64';
 import type { MetadataImage } from '../../metadata/image/image';
 import type { Clock } from '../../platform/platform';
@@ -18,131 +17,32 @@ import type { OffsetFetch } from '../../protocol/apis/offset-fetch';
 import type { ShareFetch } from '../../protocol/apis/share-fetch';
 import type { StreamsGroupHeartbeat } from '../../protocol/apis/streams-group-heartbeat';
 import { Errors } from '../../protocol/errors';
-import type { AclClient } from '../../security/authorizer/authorizer';
 import { EncodedResponse } from '../../server/forwarding/encoded-response';
 import type { Session } from '../../server/session';
-import { type FetchTrace, MAX_TRACED_ID, type Trace } from './reports/consumer-traces';
 import { groupsOf, isFromFollower, type Names, topicName } from './request-names';
+import type { ObservedRequest } from '../../server/client-observer';
+import { ConsumerConnection, type InjectedFault, limitLength } from './consumer-connection';
+import { PartitionProgress } from './partition-progress';
 
-/** For all connections together, about 30 MB. */
+/** For all connections together, about 40 MB. */
 const MAX_PARTITIONS = 200_000;
-/** A Fetch is handled in one turn. Taking notes about more partitions would make it too long. */
+/** A Fetch is handled in one turn. Tracking more partitions would make that turn too long. */
 const MAX_FETCHED_PARTITIONS = 20_000;
-/** A consumer that is refused often exits, so its notes outlive the connection. */
+/** A rejected consumer often exits, so its state outlives the connection. */
 const MAX_CLOSED = 200;
 const MAX_CLOSED_PARTITIONS = 200;
-const MAX_GROUP_LENGTH = 1000;
-const MAX_MEMBERS = 20;
 const MAX_LOOKED_UP = 20;
 const MAX_STATUS_LENGTH = 400;
-const NONE = -1;
 const LATEST = -1n;
 
 const JAVA_CLIENT = 'apache-kafka-java';
 
-interface TracedRequest {
-  readonly handler: { readonly api: { readonly name: string } };
-  readonly body: unknown;
-  readonly session: Session;
-  readonly clientId: string | null;
-  readonly receivedAtMs: number;
-}
-
-interface InjectedFault {
-  readonly name: string;
-  readonly isOver: boolean;
-}
-
-/** `PartitionTrace` explains the fields. Times are monotonic, and -1 means none. */
-export class PartitionNotes {
-  askedMs = NONE;
-  hadNoOffset = false;
-  latest: Offset = NONE;
-  lookedUp: Offset | null = null;
-  first: Offset = NONE;
-  firstMs = NONE;
-  hasBegunAgain = false;
-  offset: Offset = NONE;
-  fetchedMs = NONE;
-  /** While this equals `fullFetches` of the connection, each Fetch asks for it (KIP-227). */
-  fullFetch = NONE;
-  hasReceived = false;
-  /** It has fetched the partition, or has looked up an offset for that. A reset keeps this. */
-  hasPosition = false;
-  /** The high watermark in its latest response with records. It has got nothing beyond. */
-  receivedUpTo: Offset = 0;
-  /** The offset of its latest Fetch that got records. */
-  served: Offset = NONE;
-  repeated: { readonly offset: Offset; readonly count: number; readonly atMs: number } | null =
-    null;
-  jump: FetchTrace['jump'] = null;
-  lost: Offset = NONE;
-  isLost = false;
-  wasDenied = false;
-}
-
-/** `Trace` explains the fields. */
-export class ConnectionNotes {
-  closedMs = NONE;
-  group: string | null = null;
-  memberId: string | null = null;
-  /** The `memberKey` of its latest members. Some clients share a connection among consumers. */
-  members: readonly string[] = [];
-  /** From its JoinGroup or Heartbeat until its LeaveGroup. */
-  isInClassicGroup = false;
-  groupError: number = Errors.NONE;
-  /** It has asked about a group. Unless it has joined, it is probably no consumer. */
-  isTool = false;
-  lookup: { readonly failed: string[]; readonly found: string[] } | undefined;
-  readonly topics = new Map<string, Map<number, PartitionNotes>>();
-  partitionCount = 0;
-  isComplete = true;
-  isCommitted = false;
-  fullFetches = 0;
-  isFetching = false;
-  /** These belong to its latest Fetch. */
-  fetchingSinceMs = NONE;
-  minBytes = 0;
-  maxWaitMs = 0;
-  hadFetchError = false;
-  fetchedMs = NONE;
-  throttledUntilMs = NONE;
-  hasCommitted = false;
-  heartbeatMs = NONE;
-  missingPartition: TopicPartition | null = null;
-  hasAcquired = false;
-  statuses: Trace['statuses'] = [];
-  /** The latest injected fault that has hit it. */
-  hit: { readonly fault: InjectedFault; readonly api: string } | undefined;
-
-  constructor(
-    readonly clientId: string,
-    readonly client: AclClient,
-    readonly openedMs: number,
-  ) {}
-
-  get isOpen(): boolean {
-    return this.closedMs === NONE;
-  }
-
-  /** Whether its latest Fetch asks for the partition, by name or through its session. */
-  asksFor(partition: PartitionNotes): boolean {
-    return partition.fullFetch === this.fullFetches;
-  }
-
-  /** The partitions that its latest Fetch asks for. */
-  *fetching(): Generator<[topic: string, index: number, notes: PartitionNotes]> {
-    for (const [topic, partitions] of this.topics) {
-      for (const [index, at] of partitions) if (this.asksFor(at)) yield [topic, index, at];
-    }
-  }
-}
-
 export class ConsumerTracker {
-  readonly #open = new Map<Session, ConnectionNotes>();
-  #closed: ConnectionNotes[] = [];
-  /** They have only fetched. Many of these must not push out a client that was refused. */
-  #closedReaders: ConnectionNotes[] = [];
+  readonly #open = new Map<Session, ConsumerConnection>();
+  #closed: ConsumerConnection[] = [];
+  /** These have only fetched. They have their own list, so that they evict no rejected client. */
+  #closedFetchers: ConsumerConnection[] = [];
+  /** The sum of `partitionCount` over the open connections. */
   #partitionCount = 0;
 
   constructor(
@@ -151,27 +51,26 @@ export class ConsumerTracker {
     private readonly openSessions: ReadonlyMap<Session, unknown>,
   ) {}
 
-  get all(): ConnectionNotes[] {
-    return [...this.#open.values(), ...this.#closed, ...this.#closedReaders];
+  get all(): ConsumerConnection[] {
+    return [...this.#open.values(), ...this.#closed, ...this.#closedFetchers];
   }
 
-  /** Undefined unless the connection is open and has done what consumers do. */
-  of(session: Session): ConnectionNotes | undefined {
+  /** Undefined unless the connection is open and has sent a request that consumers send. */
+  of(session: Session): ConsumerConnection | undefined {
     return this.#open.get(session);
   }
 
   /** Call it before the handler runs. */
-  onRequest(request: TracedRequest): void {
+  onRequest(request: ObservedRequest): void {
     const { body } = request;
-    switch (request.handler.api.name) {
+    const { name } = request.handler.api;
+    switch (name) {
       case 'Fetch':
         this.#onFetch(request, body as RequestOf<typeof Fetch>, this.image());
         break;
       case 'FindCoordinator': {
         const { keyType, key, coordinatorKeys } = body as RequestOf<typeof FindCoordinator>;
-        if (keyType !== 0) break;
-        const notes = this.#notesOf(request);
-        if (notes.memberId === null) setGroup(notes, coordinatorKeys[0] ?? key);
+        if (keyType === 0) this.#track(request).membership.onGroupNamed(coordinatorKeys[0] ?? key);
         break;
       }
       case 'JoinGroup':
@@ -181,26 +80,26 @@ export class ConsumerTracker {
       case 'StreamsGroupHeartbeat':
       case 'ConsumerGroupHeartbeat': {
         const { groupId, memberId } = body as { groupId: string; memberId: string };
-        const notes = this.#notesOf(request);
-        setMember(notes, groupId, memberId);
-        const { name } = request.handler.api;
+        const { membership } = this.#track(request);
         const isRebalancing = name === 'JoinGroup' || name === 'SyncGroup';
-        notes.isInClassicGroup = isRebalancing || name === 'Heartbeat';
-        if (!isRebalancing) notes.heartbeatMs = request.receivedAtMs;
+        membership.becomeMember(groupId, memberId, isRebalancing || name === 'Heartbeat');
+        if (!isRebalancing) membership.heartbeatMs = request.receivedAtMs;
         break;
       }
       case 'LeaveGroup':
-        this.#notesOf(request).isInClassicGroup = false;
+        this.#track(request).membership.leaveClassicGroup();
         break;
-      case 'ShareFetch':
-        setGroup(this.#notesOf(request), (body as RequestOf<typeof ShareFetch>).groupId ?? '');
+      case 'ShareFetch': {
+        const { groupId } = body as RequestOf<typeof ShareFetch>;
+        this.#track(request).membership.setGroup(groupId ?? '');
         break;
+      }
       case 'OffsetCommit':
       case 'OffsetFetch': {
-        const notes = this.#notesOf(request);
-        notes.isTool = true;
-        if (notes.memberId === null) setGroup(notes, groupsOf(body as Names)[0] ?? '');
-        if (request.handler.api.name === 'OffsetCommit') notes.hasCommitted = true;
+        const { membership } = this.#track(request);
+        membership.becomeNonMember();
+        membership.onGroupNamed(groupsOf(body as Names)[0] ?? '');
+        if (name === 'OffsetCommit') membership.hasCommitted = true;
         break;
       }
       case 'DescribeGroups':
@@ -208,289 +107,243 @@ export class ConsumerTracker {
       case 'ShareGroupDescribe':
       case 'StreamsGroupDescribe':
       case 'DeleteGroups':
-        this.#notesOf(request).isTool = true;
+        this.#track(request).membership.becomeNonMember();
     }
   }
 
   /** Call it with the response that the client gets, after faults and quotas. */
-  onResponse(request: TracedRequest, response: unknown, nowMs: number): void {
+  onResponse(request: ObservedRequest, response: unknown, nowMs: number): void {
     const { name } = request.handler.api;
     if (response === undefined || response instanceof EncodedResponse) return;
     if (name === 'Metadata') this.#onMetadata(request, response as ResponseDraft<typeof Metadata>);
     if (name === 'ListOffsets') {
-      this.#onOffsets(request, response as ResponseDraft<typeof ListOffsets>, this.image());
+      this.#onListOffsets(request, response as ResponseDraft<typeof ListOffsets>, this.image());
     }
-    const notes = this.#open.get(request.session);
-    if (notes === undefined) return;
+    const consumer = this.#open.get(request.session);
+    if (consumer === undefined) return;
     if (name === 'Fetch') {
-      this.#onFetched(notes, response as ResponseDraft<typeof Fetch>, nowMs);
+      this.#onFetchResponse(consumer, response as ResponseDraft<typeof Fetch>, nowMs);
       return;
     }
+    const { membership } = consumer;
     const { errorCode = Errors.NONE, memberId } = response as HeartbeatResponse;
-    if (memberId && notes.group !== null) setMember(notes, notes.group, memberId);
+    if (memberId) membership.onMemberIdAssigned(memberId);
     switch (name) {
       case 'OffsetFetch':
-        this.#onCommitted(notes, response as ResponseDraft<typeof OffsetFetch>);
+        this.#onOffsetFetch(consumer, response as ResponseDraft<typeof OffsetFetch>, nowMs);
         break;
       case 'FindCoordinator': {
         const { coordinators } = response as ResponseDraft<typeof FindCoordinator>;
         const code = coordinators?.[0]?.errorCode ?? errorCode;
-        if (code === Errors.GROUP_AUTHORIZATION_FAILED) notes.groupError = code;
+        if (code === Errors.GROUP_AUTHORIZATION_FAILED) membership.errorCode = code;
         break;
       }
       case 'ShareFetch':
-        this.#onShareFetched(notes, response as ResponseDraft<typeof ShareFetch>);
+        this.#onShareFetch(consumer, response as ResponseDraft<typeof ShareFetch>);
         break;
       case 'JoinGroup':
       case 'Heartbeat':
-        notes.groupError = errorCode;
+        membership.errorCode = errorCode;
         break;
       case 'ConsumerGroupHeartbeat':
       case 'ShareGroupHeartbeat':
       case 'StreamsGroupHeartbeat':
-        onHeartbeat(notes, request.body as Heartbeat, response as HeartbeatResponse);
+        onHeartbeat(consumer, request.body as Heartbeat, response as HeartbeatResponse);
     }
   }
 
-  /** An injected fault has hit the request. */
-  onFault(request: TracedRequest, fault: InjectedFault): void {
+  /** An injected fault applies to the request. */
+  onFault(request: ObservedRequest, fault: InjectedFault): void {
     const api = request.handler.api.name;
     if (/Fetch|Group|Heartbeat|Coordinator|Offset|Metadata/.test(api)) {
-      this.#notesOf(request).hit = { fault, api };
+      this.#track(request).lastFault = { fault, api };
     }
   }
 
   onClosed(session: Session): void {
-    const notes = this.#open.get(session);
-    if (notes === undefined) return;
+    const consumer = this.#open.get(session);
+    if (consumer === undefined) return;
+    const { membership, partitionCount, failedLookup, lastFault } = consumer;
     this.#open.delete(session);
-    this.#partitionCount -= notes.partitionCount;
-    notes.closedMs = this.clock.monotonicMs();
-    notes.isFetching = false;
-    const isOfGroup = notes.memberId !== null || (notes.group !== null && !notes.isTool);
-    const isTelling = isOfGroup || notes.lookup || notes.hit || deniedTopics(notes).length > 0;
-    if (!isTelling && notes.fullFetches === 0) return;
-    if (notes.partitionCount > MAX_CLOSED_PARTITIONS) notes.topics.clear();
-    const closed = isTelling ? this.#closed : this.#closedReaders;
-    if (closed.push(notes) > MAX_CLOSED) closed.shift();
+    this.#partitionCount -= partitionCount;
+    consumer.close(this.clock.monotonicMs());
+    const hasGroup = membership.memberId !== null || membership.consumedGroupId !== null;
+    const isRelevant = hasGroup || failedLookup || lastFault || consumer.deniedTopics.length > 0;
+    if (!isRelevant && consumer.fetches.generation === 0) return;
+    if (partitionCount > MAX_CLOSED_PARTITIONS) consumer.topics.clear();
+    const closed = isRelevant ? this.#closed : this.#closedFetchers;
+    if (closed.push(consumer) > MAX_CLOSED) closed.shift();
   }
 
-  /** Forgets the past. The open connections keep their groups and their fetch sessions. */
+  /** Clears the history. The open connections keep their groups and their fetch sessions. */
   reset(): void {
     this.#closed = [];
-    this.#closedReaders = [];
-    for (const notes of this.#open.values()) {
-      for (const [topic, partitions] of notes.topics) {
-        for (const at of partitions.values()) forgetPast(at, notes.asksFor(at));
+    this.#closedFetchers = [];
+    for (const consumer of this.#open.values()) {
+      consumer.reset();
+      for (const [topic, { size }] of consumer.topics) {
         if (this.image().topicByName(topic) !== undefined) continue;
-        notes.topics.delete(topic);
-        notes.partitionCount -= partitions.size;
-        this.#partitionCount -= partitions.size;
+        consumer.topics.delete(topic);
+        this.#partitionCount -= size;
       }
-      notes.isComplete = true;
-      notes.lookup = undefined;
-      notes.missingPartition = null;
-      notes.groupError = Errors.NONE;
-      notes.hasAcquired = false;
-      notes.statuses = [];
-      if (notes.memberId === null) notes.group = null;
     }
   }
 
-  #onFetch(request: TracedRequest, body: RequestOf<typeof Fetch>, image: MetadataImage): void {
+  #onFetch(request: ObservedRequest, body: RequestOf<typeof Fetch>, image: MetadataImage): void {
     if (isFromFollower(body) || request.session.listenerType !== 'broker') return;
-    const notes = this.#notesOf(request);
+    const consumer = this.#track(request);
+    const { fetches } = consumer;
     const nowMs = request.receivedAtMs;
-    notes.isCommitted = body.isolationLevel === 1;
-    notes.isFetching = true;
-    notes.fetchingSinceMs = nowMs;
-    notes.minBytes = body.minBytes;
-    notes.maxWaitMs = body.maxWaitMs;
-    if (body.sessionEpoch <= 0) notes.fullFetches += 1;
+    fetches.becomeWaiting(body, nowMs);
     for (const topic of body.forgottenTopicsData) {
-      const known = notes.topics.get(topicName(topic, image));
-      for (const index of topic.partitions) {
-        const one = known?.get(index);
-        if (one !== undefined) Object.assign(one, { fullFetch: NONE, fetchedMs: nowMs });
-      }
+      const known = consumer.topics.get(topicName(topic, image));
+      for (const index of topic.partitions) known?.get(index)?.fetch?.removeFromSession(nowMs);
     }
-    let room = MAX_FETCHED_PARTITIONS;
+    let remaining = MAX_FETCHED_PARTITIONS;
     for (const topic of body.topics) {
-      room -= topic.partitions.length;
-      if (room < 0) {
-        notes.isComplete = false;
+      remaining -= topic.partitions.length;
+      if (remaining < 0) {
+        consumer.isComplete = false;
         return;
       }
       const name = topicName(topic, image);
       for (const { partition, fetchOffset } of topic.partitions) {
-        const one = this.#partition(notes, name, partition, image);
-        if (one === undefined) continue;
-        const offset = int64ToNumber(fetchOffset);
-        if (one.first === NONE || one.isLost || offset < one.offset) {
-          one.hasBegunAgain = one.first !== NONE;
-          one.first = offset;
-          one.hasReceived = one.isLost = false;
-          one.jump = null;
-        } else if (offset > one.offset && offset > one.receivedUpTo) {
-          one.jump = { from: Math.max(one.offset, one.receivedUpTo), to: offset };
-        }
-        if (one.firstMs === NONE) one.firstMs = nowMs;
-        one.offset = offset;
-        one.fetchedMs = nowMs;
-        one.fullFetch = notes.fullFetches;
-        one.hasPosition = true;
+        const progress = this.#trackPartition(consumer, name, partition, image);
+        progress?.onFetch(int64ToNumber(fetchOffset), nowMs, fetches.generation);
       }
     }
   }
 
-  #onFetched(notes: ConnectionNotes, response: ResponseDraft<typeof Fetch>, nowMs: number): void {
-    notes.isFetching = false;
-    notes.fetchedMs = nowMs;
-    if (response.throttleTimeMs) notes.throttledUntilMs = nowMs + response.throttleTimeMs;
-    let room = MAX_FETCHED_PARTITIONS;
+  #onFetchResponse(
+    { fetches, topics }: ConsumerConnection,
+    response: ResponseDraft<typeof Fetch>,
+    nowMs: number,
+  ): void {
+    fetches.onResponse(response.throttleTimeMs, nowMs);
+    let remaining = MAX_FETCHED_PARTITIONS;
     for (const topic of response.responses) {
-      room -= topic.partitions.length;
-      if (room < 0) return;
-      let known: Map<number, PartitionNotes> | undefined;
+      remaining -= topic.partitions.length;
+      if (remaining < 0) return;
+      let known: Map<number, PartitionProgress> | undefined;
       for (const { partitionIndex, errorCode, records, highWatermark } of topic.partitions) {
-        if (errorCode) notes.hadFetchError = true;
-        // Most partitions of most responses are empty, and change no note.
-        if (!notes.hadFetchError && !records?.length) continue;
-        known ??= notes.topics.get(topicName(topic, this.image()));
-        const one = known?.get(partitionIndex);
-        if (one === undefined) continue;
-        one.wasDenied = errorCode === Errors.TOPIC_AUTHORIZATION_FAILED;
-        one.isLost = errorCode === Errors.OFFSET_OUT_OF_RANGE;
-        if (one.isLost) one.lost = one.offset;
-        if (!records?.length) continue;
-        one.hasReceived = true;
-        one.receivedUpTo = Number(highWatermark);
-        if (one.offset <= one.served) {
-          const before = one.repeated?.offset === one.offset ? one.repeated.count : 1;
-          one.repeated = { offset: one.offset, count: before + 1, atMs: nowMs };
-        }
-        one.served = one.offset;
+        if (errorCode) fetches.hasSeenError = true;
+        // Most partitions of most responses are empty.
+        if (!fetches.hasSeenError && !records?.length) continue;
+        known ??= topics.get(topicName(topic, this.image()));
+        const progress = known?.get(partitionIndex);
+        if (progress === undefined) continue;
+        const { fetch } = progress;
+        progress.isDenied = errorCode === Errors.TOPIC_AUTHORIZATION_FAILED;
+        fetch?.onResponse(errorCode);
+        if (records?.length) fetch?.onRecords(Number(highWatermark), nowMs);
       }
     }
   }
 
-  #onShareFetched(notes: ConnectionNotes, { responses }: ResponseDraft<typeof ShareFetch>): void {
+  #onShareFetch(consumer: ConsumerConnection, response: ResponseDraft<typeof ShareFetch>): void {
     const image = this.image();
-    for (const topic of responses.slice(0, MAX_FETCHED_PARTITIONS)) {
-      notes.hasAcquired ||= topic.partitions.some((one) => one.acquiredRecords.length > 0);
-      // An ACL is about a whole topic, so one note for each topic is enough.
-      const wasDenied = topic.partitions[0]?.errorCode === Errors.TOPIC_AUTHORIZATION_FAILED;
-      if (!wasDenied && notes.topics.size === 0) continue;
-      const one = this.#partition(notes, topicName(topic, image), 0, image);
-      if (one !== undefined) one.wasDenied = wasDenied;
+    for (const topic of response.responses.slice(0, MAX_FETCHED_PARTITIONS)) {
+      consumer.hasAcquired ||= topic.partitions.some((one) => one.acquiredRecords.length > 0);
+      // An ACL covers a whole topic, so it is enough to track one partition.
+      const isDenied = topic.partitions[0]?.errorCode === Errors.TOPIC_AUTHORIZATION_FAILED;
+      if (!isDenied && consumer.topics.size === 0) continue;
+      const progress = this.#trackPartition(consumer, topicName(topic, image), 0, image);
+      if (progress !== undefined) progress.isDenied = isDenied;
     }
   }
 
-  #onMetadata(request: TracedRequest, { topics }: ResponseDraft<typeof Metadata>): void {
+  #onMetadata(request: ObservedRequest, { topics }: ResponseDraft<typeof Metadata>): void {
     if (topics.every(({ errorCode }) => errorCode === Errors.NONE)) {
-      const notes = this.#open.get(request.session);
-      const failed = notes?.lookup?.failed[0];
-      if (notes && failed && topics.some(({ name }) => name === failed)) notes.lookup = undefined;
+      const consumer = this.#open.get(request.session);
+      const failed = consumer?.failedLookup?.failed[0];
+      if (failed && topics.some(({ name }) => name === failed)) consumer.failedLookup = undefined;
       return;
     }
     const names = (isFound: boolean) =>
-      someTopics(
+      limitTopics(
         topics.filter((one) => (one.errorCode === Errors.NONE) === isFound).map(({ name }) => name),
       );
-    this.#notesOf(request).lookup = { failed: names(false), found: names(true) };
+    this.#track(request).failedLookup = { failed: names(false), found: names(true) };
   }
 
-  #onOffsets(
-    request: TracedRequest,
+  #onListOffsets(
+    request: ObservedRequest,
     response: ResponseDraft<typeof ListOffsets>,
     image: MetadataImage,
   ): void {
-    const asked = (request.body as RequestOf<typeof ListOffsets>).topics;
+    const requested = (request.body as RequestOf<typeof ListOffsets>).topics;
     // The handler responds in the order of the request.
     for (const [at, { name, partitions }] of response.topics.entries()) {
       for (const [index, found] of partitions.entries()) {
-        const offset = Number(found.oldStyleOffsets?.[0] ?? found.offset ?? NONE);
+        const offset = Number(found.oldStyleOffsets?.[0] ?? found.offset ?? -1);
         if (found.errorCode || offset < 0) continue;
-        const notes = this.#notesOf(request);
-        const { timestamp, currentLeaderEpoch = NONE } = asked[at]?.partitions[index] ?? {};
+        const consumer = this.#track(request);
+        const { timestamp, currentLeaderEpoch = -1 } = requested[at]?.partitions[index] ?? {};
         const isLatest = timestamp === LATEST;
-        // A consumer that can look up a position long before it fetches names the leader epoch.
-        const isConsumer = currentLeaderEpoch >= 0;
-        if (!isLatest && !isConsumer && notes.memberId === null) continue;
-        const one = this.#partition(notes, name, found.partitionIndex, image);
-        if (one === undefined) continue;
-        one.lookedUp ??= offset;
-        // Some admin clients name it too. Only Java's consumer waits for `poll` before it fetches.
-        one.hasPosition ||= isConsumer && request.session.clientSoftwareName === JAVA_CLIENT;
-        if (isLatest && one.latest === NONE) one.latest = offset;
+        // Consumers that can look up a position long before they fetch send the leader epoch.
+        const hasEpoch = currentLeaderEpoch >= 0;
+        if (!isLatest && !hasEpoch && consumer.membership.memberId === null) continue;
+        const progress = this.#trackPartition(consumer, name, found.partitionIndex, image);
+        progress?.onListedOffset(offset, isLatest);
+        // Some admin clients send it too. Only Java's consumer waits for `poll` before it fetches.
+        const isJava = request.session.clientSoftwareName === JAVA_CLIENT;
+        if (hasEpoch && isJava) progress?.becomePositioned();
       }
     }
   }
 
-  #onCommitted(notes: ConnectionNotes, response: ResponseDraft<typeof OffsetFetch>) {
+  #onOffsetFetch(
+    consumer: ConsumerConnection,
+    response: ResponseDraft<typeof OffsetFetch>,
+    nowMs: number,
+  ): void {
     const image = this.image();
-    for (const topic of response.groups?.[0]?.topics ?? response.topics ?? []) {
-      const name = topicName(topic, image);
-      const count = image.topicByName(name)?.partitions.length ?? Infinity;
-      for (const { partitionIndex, committedOffset, errorCode } of topic.partitions) {
-        if (partitionIndex >= count)
-          notes.missingPartition = { topic: name, partition: partitionIndex };
-        if (notes.memberId === null) continue;
-        const one = errorCode ? undefined : this.#partition(notes, name, partitionIndex, image);
-        if (one === undefined) continue;
-        if (one.askedMs === NONE) one.askedMs = this.clock.monotonicMs();
-        if (committedOffset < 0) one.hadNoOffset = true;
-        else one.lookedUp ??= Number(committedOffset);
+    for (const named of response.groups?.[0]?.topics ?? response.topics ?? []) {
+      const topic = topicName(named, image);
+      const count = image.topicByName(topic)?.partitions.length ?? Infinity;
+      for (const { partitionIndex: partition, committedOffset, errorCode } of named.partitions) {
+        if (partition >= count) consumer.missingPartition = { topic, partition };
+        if (errorCode || consumer.membership.memberId === null) continue;
+        const progress = this.#trackPartition(consumer, topic, partition, image);
+        progress?.onCommittedOffset(Number(committedOffset), nowMs);
       }
     }
   }
 
-  #notesOf({ session, clientId, receivedAtMs }: TracedRequest): ConnectionNotes {
-    let notes = this.#open.get(session);
-    if (notes !== undefined) return notes;
-    const { principal, clientHost } = session;
-    notes = new ConnectionNotes(shorten(clientId ?? ''), { principal, clientHost }, receivedAtMs);
-    // Nothing would remove the notes of a closed connection, and strangers must not leave any.
+  /** Returns the state of the request's connection, and creates it if necessary. */
+  #track({ session, clientId, receivedAtMs }: ObservedRequest): ConsumerConnection {
+    let consumer = this.#open.get(session);
+    if (consumer !== undefined) return consumer;
+    const client = { principal: session.principal, clientHost: session.clientHost };
+    consumer = new ConsumerConnection(limitLength(clientId ?? ''), client, receivedAtMs);
+    // Nothing would remove a closed connection, and unauthenticated clients must not use memory.
     const isKept =
       this.openSessions.has(session) && session.authenticator?.hasAuthenticated !== false;
-    if (isKept) this.#open.set(session, notes);
-    else notes.isComplete = false;
-    return notes;
+    if (isKept) this.#open.set(session, consumer);
+    else consumer.isComplete = false;
+    return consumer;
   }
 
-  /** Undefined if the partition does not exist, or if there is no room for it. */
-  #partition(notes: ConnectionNotes, topic: string, index: number, image: MetadataImage) {
-    const ofTopic = notes.topics.get(topic);
+  /** Undefined if the partition does not exist, or if the limit is reached. */
+  #trackPartition(
+    consumer: ConsumerConnection,
+    topic: string,
+    index: number,
+    image: MetadataImage,
+  ): PartitionProgress | undefined {
+    const ofTopic = consumer.topics.get(topic);
     const known = ofTopic?.get(index);
     if (known !== undefined) return known;
     if (index < 0 || index >= (image.topicByName(topic)?.partitions.length ?? 0)) return undefined;
-    if (this.#partitionCount >= MAX_PARTITIONS || !notes.isComplete) {
-      notes.isComplete = false;
+    if (this.#partitionCount >= MAX_PARTITIONS || !consumer.isComplete) {
+      consumer.isComplete = false;
       return undefined;
     }
-    const added = new PartitionNotes();
-    notes.topics.set(topic, (ofTopic ?? new Map()).set(index, added));
-    notes.partitionCount += 1;
+    const added = new PartitionProgress();
+    consumer.topics.set(topic, (ofTopic ?? new Map()).set(index, added));
     this.#partitionCount += 1;
     return added;
   }
-}
-
-/** A Fetch in a session does not repeat the offset, so a partition that `isFetched` keeps it. */
-function forgetPast(at: PartitionNotes, isFetched: boolean): void {
-  const { offset, fetchedMs, fullFetch, hasPosition } = at;
-  const position = { first: offset, firstMs: fetchedMs, offset, fetchedMs, fullFetch };
-  Object.assign(at, new PartitionNotes(), { hasPosition }, isFetched && position);
-}
-
-/** The topics for which its latest Fetch got TOPIC_AUTHORIZATION_FAILED. */
-export function deniedTopics({ topics }: ConnectionNotes): string[] {
-  const denied: string[] = [];
-  // An ACL is about a whole topic, so one partition tells.
-  for (const [topic, partitions] of topics) {
-    if (partitions.values().next().value?.wasDenied) denied.push(topic);
-  }
-  return denied;
 }
 
 /** The fields that the heartbeats of consumer, share and streams groups can have. */
@@ -499,51 +352,24 @@ type Heartbeat = Partial<
 >;
 type HeartbeatResponse = Partial<ResponseDraft<typeof StreamsGroupHeartbeat>>;
 
-function onHeartbeat(notes: ConnectionNotes, request: Heartbeat, response: HeartbeatResponse) {
+function onHeartbeat(consumer: ConsumerConnection, request: Heartbeat, response: HeartbeatResponse) {
   const { memberEpoch, subscribedTopicNames, topology } = request;
   const { errorCode = Errors.NONE, status } = response;
-  notes.groupError = errorCode;
+  consumer.membership.errorCode = errorCode;
   if (errorCode === Errors.TOPIC_AUTHORIZATION_FAILED) {
     const sources = topology?.subtopologies.flatMap(({ sourceTopics }) => sourceTopics);
-    notes.lookup = { failed: someTopics(subscribedTopicNames ?? sources ?? []), found: [] };
+    const failed = limitTopics(subscribedTopicNames ?? sources ?? []);
+    consumer.failedLookup = { failed, found: [] };
   }
-  // The status for which an application leaves must outlive its last heartbeat.
+  // The heartbeat with which an application leaves must not erase the status that made it leave.
   if (!status || (memberEpoch ?? 0) < 0) return;
-  notes.statuses = status.map(({ statusCode, statusDetail }) => ({
+  consumer.membership.statuses = status.map(({ statusCode, statusDetail }) => ({
     code: statusCode,
-    detail: shorten(statusDetail, MAX_STATUS_LENGTH),
+    detail: limitLength(statusDetail, MAX_STATUS_LENGTH),
   }));
 }
 
-function setMember(notes: ConnectionNotes, groupId: string, memberId: string): void {
-  if (groupId === notes.group && memberId === notes.memberId) return;
-  setGroup(notes, groupId);
-  notes.memberId = shorten(memberId);
-  notes.members = [...new Set([memberKey({ groupId, memberId }), ...notes.members])].slice(
-    0,
-    MAX_MEMBERS,
-  );
-}
-
-export interface MemberIds {
-  readonly groupId: string;
-  readonly memberId: string;
-}
-
-export const memberKey = ({ groupId, memberId }: MemberIds): string =>
-  JSON.stringify([shorten(groupId), shorten(memberId)]);
-
-function setGroup(notes: ConnectionNotes, group: string): void {
-  if (group === notes.group) return;
-  notes.group = group.length > MAX_GROUP_LENGTH ? null : group;
-  notes.groupError = Errors.NONE;
-}
-
-/** Makes a copy, because a slice would keep the whole string in memory. */
-const shorten = (text: string, max = MAX_TRACED_ID): string =>
-  text.length > max ? [...text.slice(0, max)].join('') : text;
-
-const someTopics = (names: readonly (string | null | undefined)[]): string[] =>
+const limitTopics = (names: readonly (string | null | undefined)[]): string[] =>
   names
     .slice(0, MAX_LOOKED_UP)
     .filter((name): name is string => typeof name === 'string' && name.length <= MAX_TOPIC_LENGTH);

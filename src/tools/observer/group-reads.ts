@@ -1,6 +1,6 @@
 /**
  * What the groups of an embedded cluster have read and skipped, for the test helpers. It joins the
- * assignments that coordinators hand out with the notes of the leaders (`consumer-traces.ts`). All
+ * assignments that coordinators hand out with the fetches that the leaders track (`consumer-traces.ts`). All
  * nodes share it, so it outlives their restarts.
  */
 import type { Offset, Uuid } from '../../base/ids';
@@ -19,7 +19,8 @@ import type { InFlightRequest } from '../../server/connection/in-flight-request'
 import { handleRequest } from '../../server/dispatch';
 import type { Services } from '../../server/services';
 import type { Log } from '../../storage/log/log';
-import type { ConnectionNotes, MemberIds, PartitionNotes } from './consumer-tracker';
+import type { ConsumerConnection, MemberIds } from './consumer-connection';
+import type { PartitionProgress } from './partition-progress';
 import { observerOf } from './observer';
 import { groupsOfSender, hasSender, type Owner, type Sender } from './reports/fetch-senders';
 import { type NamedTopic, topicName } from './request-names';
@@ -50,15 +51,15 @@ type Heartbeat = ResponseDraft<typeof ConsumerGroupHeartbeat> &
 /** One connection that fetches one partition. */
 interface Reader extends Sender {
   readonly key: string;
-  readonly notes: ConnectionNotes;
-  readonly at: PartitionNotes;
+  readonly consumer: ConsumerConnection;
+  readonly progress: PartitionProgress;
 }
 
 /** The time in which one member has a partition. */
 interface Tenure {
   readonly memberId: string;
   /** Its connection to the coordinator. */
-  readonly notes: ConnectionNotes;
+  readonly consumer: ConsumerConnection;
   readonly readers: Set<Reader>;
   /** It may have the records below this offset. What former members had got does not count. */
   receivedUpTo: Offset;
@@ -87,11 +88,11 @@ class Group {
 
 export class GroupReads {
   readonly #groups = new Map<string, Group>();
-  readonly #readers = new WeakMap<PartitionNotes, Reader>();
+  readonly #readers = new WeakMap<PartitionProgress, Reader>();
 
   constructor(private readonly coordinators: Coordinators) {}
 
-  /** Runs the handler of a request, and notes what the request and its response tell. */
+  /** Runs the handler of a request, and records what the request and its response show. */
   handle(request: InFlightRequest, services: Services): unknown {
     const { handler, body } = request;
     const { name } = handler.api;
@@ -130,9 +131,9 @@ export class GroupReads {
     if (this.#groups.get(groupId)?.joining.some(isMember)) return false;
     return this.#entriesOf(groupId).every((entry) => {
       const { tenure } = entry;
-      if (!tenure?.notes.isOpen || !isMember(tenure.memberId)) return true;
+      if (!tenure?.consumer.isOpen || !isMember(tenure.memberId)) return true;
       if (tenure.readers.size === 0) return false;
-      const owners = this.#ownersOf(keyOf(entry), tenure.notes.clientId);
+      const owners = this.#ownersOf(keyOf(entry), tenure.consumer.clientId);
       const own = owners.find(({ group }) => group === groupId) as Owner;
       // A member that has its offset misses nothing, whenever it fetches.
       return mayGuess || own.lookedUp !== null || hasSender(own, owners);
@@ -145,7 +146,7 @@ export class GroupReads {
       const { groupId, topic, tenure } = entry;
       if (tenure === undefined) continue;
       const { memberId, readers } = tenure;
-      const isFetched = [...readers].some(({ notes }) => notes.isOpen);
+      const isFetched = [...readers].some(({ consumer }) => consumer.isOpen);
       if (this.coordinators.mayHaveMember(groupId, memberId))
         yield { groupId, memberId, topic, isFetched };
       else entry.tenure = undefined;
@@ -153,8 +154,8 @@ export class GroupReads {
   }
 
   /** The groups for whose members a connection may have fetched this partition. */
-  groupsOf(at: PartitionNotes): readonly string[] {
-    return this.#readers.get(at)?.groups ?? [];
+  groupsOf(progress: PartitionProgress): readonly string[] {
+    return this.#readers.get(progress)?.groups ?? [];
   }
 
   save(): SavedReads {
@@ -183,19 +184,19 @@ export class GroupReads {
   }
 
   #onFetch({ session }: InFlightRequest, services: Services): void {
-    const notes = observerOf(services).consumers.of(session);
-    if (notes === undefined) return;
-    for (const [topic, partition, at] of notes.fetching()) {
+    const consumer = observerOf(services).consumers.of(session);
+    if (consumer === undefined) return;
+    for (const [topic, partition, progress, fetch] of consumer.fetching()) {
       const log = services.replicas.get(topic, partition)?.log;
       if (log === undefined) continue;
-      const offset = Math.max(at.offset, session.removedUpTo?.(log) ?? 0);
+      const offset = Math.max(fetch.offset, session.removedUpTo?.(log) ?? 0);
       if (offset < log.startOffset || offset > log.endOffset) continue;
       const key = keyOf(log);
-      let reader = this.#readers.get(at);
+      let reader = this.#readers.get(progress);
       if (reader?.key !== key) {
-        const groups = groupsOfSender(at.offset, this.#ownersOf(key, notes.clientId));
-        reader = { key, notes, at, groups };
-        this.#readers.set(at, reader);
+        const groups = groupsOfSender(fetch.offset, this.#ownersOf(key, consumer.clientId));
+        reader = { key, consumer, progress, groups };
+        this.#readers.set(progress, reader);
       }
       for (const groupId of reader.groups) {
         const entry = this.#groups.get(groupId)?.entries.get(key);
@@ -214,8 +215,8 @@ export class GroupReads {
     const isTelling = tenure.readers.size === 0 || tenure.readers.has(reader);
     let received = tenure.receivedUpTo;
     for (const other of tenure.readers.add(reader)) {
-      received = Math.max(received, other.at.receivedUpTo);
-      if (!other.notes.isOpen) tenure.readers.delete(other);
+      received = Math.max(received, other.progress.fetch?.receivedUpTo ?? 0);
+      if (!other.consumer.isOpen) tenure.readers.delete(other);
     }
     tenure.receivedUpTo = Math.max(received, offset);
     if (offset <= received || !isTelling) return;
@@ -229,15 +230,15 @@ export class GroupReads {
     const owners: Owner[] = [];
     for (const [group, { entries }] of this.#groups) {
       const entry = entries.get(key);
-      if (entry?.tenure?.notes.clientId !== clientId) continue;
+      if (entry?.tenure?.consumer.clientId !== clientId) continue;
       const { topic, partition, tenure } = entry;
       if (!this.coordinators.mayHaveMember(group, tenure.memberId)) entry.tenure = undefined;
       else {
         owners.push({
           group,
-          lookedUp: tenure.notes.topics.get(topic)?.get(partition)?.lookedUp ?? null,
+          lookedUp: tenure.consumer.topics.get(topic)?.get(partition)?.lookups.first ?? null,
           committed: this.coordinators.committedOffset(group, topic, partition) ?? null,
-          senders: [...tenure.readers].filter(({ notes }) => notes.isOpen),
+          senders: [...tenure.readers].filter(({ consumer }) => consumer.isOpen),
         });
       }
     }
@@ -268,9 +269,9 @@ export class GroupReads {
     const memberId = newId || body.memberId;
     const isStillThere = (id: string) => this.coordinators.mayHaveMember(groupId, id);
     const assign = (topics: Assignment, startsAnew: boolean) => {
-      const notes = observerOf(services).consumers.of(request.session);
-      if (notes !== undefined) {
-        this.#assign(groupId, { memberId, notes }, topics, startsAnew, services.image());
+      const consumer = observerOf(services).consumers.of(request.session);
+      if (consumer !== undefined) {
+        this.#assign(groupId, { memberId, consumer }, topics, startsAnew, services.image());
       }
     };
     switch (request.handler.api.name) {
@@ -329,7 +330,7 @@ export class GroupReads {
   /** A member that `startsAnew` may look up its offsets again, so its earlier fetches are past. */
   #assign(
     groupId: string,
-    member: Pick<Tenure, 'memberId' | 'notes'>,
+    member: Pick<Tenure, 'memberId' | 'consumer'>,
     topics: Assignment,
     startsAnew: boolean,
     image: MetadataImage,

@@ -1,10 +1,11 @@
-/** The query `consumers`: the notes about the connections that may belong to a group. */
+/** The query `consumers`: the state of the connections that may belong to a group. */
 import { nextTurn } from '../../../base/next-turn';
 import { Errors } from '../../../protocol/errors';
 import { formatPrincipal } from '../../../security/principal';
 import type { Services } from '../../../server/services';
-import { type ConnectionNotes, deniedTopics } from '../consumer-tracker';
-import type { Denial, PartitionTrace, Trace } from '../reports/consumer-traces';
+import type { ConsumerConnection } from '../consumer-connection';
+import type { FetchPosition } from '../partition-progress';
+import type { Denial, FetchTrace, PartitionTrace, Trace } from '../reports/consumer-traces';
 import { type Inspector, visibilityFor } from './query';
 
 const MAX_TRACES = 1000;
@@ -25,115 +26,117 @@ export const consumers: Inspector<'consumers'> = async (query, context) => {
   const traces: Trace[] = [];
   let [isComplete, room, refused, steps] = [true, MAX_PARTITIONS, 0, 0];
   // The newest come first, so the limits leave out the oldest.
-  for (const notes of observed.consumers.all.sort((one, other) => other.openedMs - one.openedMs)) {
-    steps += 1 + notes.topics.size + (notes.lookup?.failed.length ?? 0);
+  for (const consumer of observed.consumers.all.sort((one, other) => other.openedMs - one.openedMs)) {
+    steps += 1 + consumer.topics.size + (consumer.failedLookup?.failed.length ?? 0);
     if (steps > STEPS_PER_TURN) {
       steps = 0;
       await nextTurn(clock);
     }
-    const trace = traceOf(notes, services);
-    const named = [...(notes.lookup?.failed ?? []), ...trace.foundTopics, ...deniedTopics(notes)];
+    const trace = traceOf(consumer, services);
+    const named = [...(consumer.failedLookup?.failed ?? []), ...trace.foundTopics, ...consumer.deniedTopics];
     if (trace.missingPartition !== null) named.push(trace.missingPartition.topic);
-    if (!sees('group', notes.group) || !named.every((topic) => sees('topic', topic))) continue;
-    const isOfGroup = notes.group !== null && notes.group === query.group;
-    const isOfClient = clientIds.has(notes.clientId);
-    if (isOfClient && !notes.isComplete) isComplete = false;
-    const used = [...(isOfGroup || isOfClient ? notes.topics.keys() : [])].filter(
+    if (!sees('group', trace.namedGroup) || !named.every((topic) => sees('topic', topic))) continue;
+    const isOfGroup = trace.namedGroup !== null && trace.namedGroup === query.group;
+    const isOfClient = clientIds.has(consumer.clientId);
+    if (isOfClient && !consumer.isComplete) isComplete = false;
+    const used = [...(isOfGroup || isOfClient ? consumer.topics.keys() : [])].filter(
       (topic) => (topics.has(topic) || topics.size === 0) && sees('topic', topic),
     );
     const isRefused = trace.denials.length + trace.missingTopics.length > 0 || trace.fault;
     if (!isOfGroup && used.length === 0 && !(isRefused && refused++ < MAX_REFUSED)) continue;
-    const size = used.reduce((sum, topic) => sum + (notes.topics.get(topic)?.size ?? 0), 0);
+    const size = used.reduce((sum, topic) => sum + (consumer.topics.get(topic)?.size ?? 0), 0);
     if (size > room || traces.length === MAX_TRACES) {
       isComplete = false;
       continue;
     }
     room -= size;
-    const partitions = used.flatMap((topic) => partitionsOf(notes, topic, clock.monotonicMs()));
+    const partitions = used.flatMap((topic) => partitionsOf(consumer, topic, clock.monotonicMs()));
     // The text of a status can name any topic.
     traces.push({ ...trace, partitions, statuses: seesAll ? trace.statuses : [] });
   }
   return { nowMs: clock.wallMs(), traces, isComplete };
 };
 
-const orNull = (value: number): number | null => (value < 0 ? null : value);
-const ago = (thenMs: number, nowMs: number): number | null => (thenMs < 0 ? null : nowMs - thenMs);
+const ago = (thenMs: number | null, nowMs: number) => (thenMs === null ? null : nowMs - thenMs);
 
-function traceOf(notes: ConnectionNotes, services: Services): Omit<Trace, 'partitions'> {
-  const { clientId, client, memberId, groupError, lookup, hit, minBytes, maxWaitMs } = notes;
+function traceOf(consumer: ConsumerConnection, services: Services): Omit<Trace, 'partitions'> {
+  const { clientId, client, membership, fetches, failedLookup, lastFault } = consumer;
+  const { memberId, consumedGroupId: group } = membership;
+  const { minBytes, maxWaitMs, throttledUntilMs } = fetches;
   const nowMs = services.clock.monotonicMs();
-  const group = notes.isTool && memberId === null ? null : notes.group;
   const refused: Denial[] = [
-    ...(group !== null && groupError === Errors.GROUP_AUTHORIZATION_FAILED
+    ...(group !== null && membership.errorCode === Errors.GROUP_AUTHORIZATION_FAILED
       ? [{ operation: 'read', type: 'group', name: group } as const]
       : []),
-    ...(lookup?.failed ?? []).map(
+    ...(failedLookup?.failed ?? []).map(
       (name) => ({ operation: 'describe', type: 'topic', name }) as const,
     ),
-    ...deniedTopics(notes).map((name) => ({ operation: 'read', type: 'topic', name }) as const),
+    ...consumer.deniedTopics.map((name) => ({ operation: 'read', type: 'topic', name }) as const),
   ];
   // Asking again keeps a denial from being blamed after somebody has added the ACL.
   const denials = refused
     .filter((one) => services.authorizer?.isAllowed(client, one.operation, one) === false)
     .slice(0, MAX_DENIALS);
-  const missing = notes.missingPartition;
+  const missing = consumer.missingPartition;
   const sizeOf = (topic: string) => services.image().topicByName(topic)?.partitions.length ?? 0;
   const isMissing = (topic: string) => services.image().topicByName(topic) === undefined;
   return {
     clientId,
     host: client.clientHost,
     principal: formatPrincipal(client.principal),
-    ageMs: nowMs - notes.openedMs,
-    closedAgoMs: ago(notes.closedMs, nowMs),
+    ageMs: nowMs - consumer.openedMs,
+    closedAgoMs: ago(consumer.closedMs, nowMs),
     group,
-    namedGroup: notes.group,
+    namedGroup: membership.groupId,
     memberId,
     denials,
     isAllowedNow: refused[0]?.type === 'group' && denials[0]?.type !== 'group',
-    missingTopics: lookup?.failed.filter(isMissing) ?? [],
-    foundTopics: lookup?.found ?? [],
-    isCommitted: notes.isCommitted,
-    isThrottled: notes.throttledUntilMs >= 0 && nowMs < notes.throttledUntilMs + THROTTLE_MEMORY_MS,
-    hasCommitted: notes.hasCommitted,
-    heartbeatAgoMs: ago(notes.heartbeatMs, nowMs),
+    missingTopics: failedLookup?.failed.filter(isMissing) ?? [],
+    foundTopics: failedLookup?.found ?? [],
+    isReadCommitted: fetches.isReadCommitted,
+    isThrottled: throttledUntilMs !== null && nowMs < throttledUntilMs + THROTTLE_MEMORY_MS,
+    hasCommitted: membership.hasCommitted,
+    heartbeatAgoMs: ago(membership.heartbeatMs, nowMs),
     missingPartition: missing && missing.partition >= sizeOf(missing.topic) ? missing : null,
-    waitingFetch: notes.isFetching
-      ? { minBytes, maxWaitMs, forMs: nowMs - notes.fetchingSinceMs }
+    waitingFetch: fetches.state === 'waiting'
+      ? { minBytes, maxWaitMs, forMs: nowMs - fetches.requestedMs }
       : null,
-    hasAcquired: notes.hasAcquired,
-    statuses: notes.statuses,
-    fault: hit === undefined || hit.fault.isOver ? null : { name: hit.fault.name, api: hit.api },
+    hasAcquired: consumer.hasAcquired,
+    statuses: membership.statuses,
+    fault: lastFault?.fault.isOver === false ? { name: lastFault.fault.name, api: lastFault.api } : null,
   };
 }
 
-function partitionsOf(notes: ConnectionNotes, topic: string, nowMs: number): PartitionTrace[] {
-  return Array.from(notes.topics.get(topic) ?? [], ([partition, one]) => {
-    const { first, offset, hasReceived, hasBegunAgain, receivedUpTo, jump } = one;
-    const repeated = one.repeated && { ...one.repeated, agoMs: nowMs - one.repeated.atMs };
-    const isInLatest = notes.asksFor(one);
-    const fetchedMs = Math.max(one.fetchedMs, isInLatest ? notes.fetchedMs : 0);
-    const idleMs = isInLatest && notes.isFetching ? 0 : nowMs - fetchedMs;
-    const firstAgoMs = nowMs - one.firstMs;
-    const fetch = {
-      first,
-      firstAgoMs,
-      hasBegunAgain,
-      offset,
-      idleMs,
-      hasReceived,
-      receivedUpTo,
-      repeated,
-      jump,
-      lost: orNull(one.lost),
-    };
-    return {
-      topic,
-      partition,
-      askedAgoMs: ago(one.askedMs, nowMs),
-      hadNoOffset: one.hadNoOffset,
-      latest: orNull(one.latest),
-      lookedUp: one.lookedUp,
-      fetch: one.firstMs < 0 ? null : fetch,
-    };
-  });
+function partitionsOf(consumer: ConsumerConnection, topic: string, nowMs: number): PartitionTrace[] {
+  return Array.from(consumer.topics.get(topic) ?? [], ([partition, { lookups, fetch }]) => ({
+    topic,
+    partition,
+    askedAgoMs: ago(lookups.requestedMs, nowMs),
+    hadNoOffset: lookups.hadNoOffset,
+    latest: lookups.latest,
+    lookedUp: lookups.first,
+    fetch: fetch === undefined ? null : fetchTraceOf(consumer, fetch, nowMs),
+  }));
+}
+
+function fetchTraceOf(
+  { fetches }: ConsumerConnection,
+  position: FetchPosition,
+  nowMs: number,
+): FetchTrace {
+  const { first, offset, hasReceived, hasRestarted, receivedUpTo, repeated, jump } = position;
+  const isInSession = position.generation === fetches.generation;
+  const fetchedMs = Math.max(position.lastFetchMs, isInSession ? fetches.respondedMs : 0);
+  return {
+    first,
+    firstAgoMs: nowMs - position.firstFetchMs,
+    hasRestarted,
+    offset,
+    idleMs: isInSession && fetches.state === 'waiting' ? 0 : nowMs - fetchedMs,
+    hasReceived,
+    receivedUpTo,
+    repeated: repeated && { ...repeated, agoMs: nowMs - repeated.atMs },
+    jump,
+    outOfRangeOffset: position.outOfRangeOffset,
+  };
 }

@@ -42,7 +42,7 @@ export const evidence: Inspector<'evidence'> = (query, context) => {
     .slice(0, MAX_ENTRIES)
     .filter(({ topic }) => sees('topic', topic))
     .slice(0, MAX_OTHER_TOPICS);
-  const readers = observed.consumers.all.filter((notes) => notes.isOpen && notes.fullFetches > 0);
+  const readers = observed.consumers.all.filter((one) => one.isOpen && one.fetches.generation > 0);
   const looking = new Set(
     [...observed.sessions.keys()]
       .filter(({ isBootstrapping }) => isBootstrapping)
@@ -63,7 +63,7 @@ export const evidence: Inspector<'evidence'> = (query, context) => {
         topic,
         lastAgoMs: nowMs - writes.lastMs,
         lastClientId: shorten(writes.lastClientId),
-        isFetched: !topics.has(topic) && readers.some((notes) => notes.topics.has(topic)),
+        isFetched: !topics.has(topic) && readers.some((one) => one.topics.has(topic)),
         perSecond: writes.perSecond(nowMs),
       }),
     ),
@@ -122,17 +122,17 @@ function commitsOf(
   topics: Set<string>,
   { observed, services }: QueryContext,
 ): Commits | null {
-  const notes = observed.commits.of(group);
-  if (notes === undefined) return null;
+  const history = observed.commits.of(group);
+  if (history === undefined) return null;
   const nowMs = services.clock.monotonicMs();
   const ago = (thenMs: number | null) => (thenMs === null ? null : nowMs - thenMs);
   return {
-    lastAgoMs: ago(notes.lastMs),
-    lastClientId: notes.lastClientId,
-    isByMember: notes.isByMember,
-    steps: notes.steps.map(({ atMs, total }) => ({ agoMs: nowMs - atMs, total })),
+    lastAgoMs: ago(history.lastMs),
+    lastClientId: history.lastClientId,
+    isByMember: history.isByMember,
+    steps: history.steps.map(({ atMs, total }) => ({ agoMs: nowMs - atMs, total })),
     partitions: [...topics].flatMap((topic) =>
-      Array.from(notes.topics.get(topic) ?? [], ([partition, entry]) => {
+      Array.from(history.topics.get(topic) ?? [], ([partition, entry]) => {
         const { memberId, inherited, changedMs } = entry;
         return { topic, partition, memberId, inherited, changedAgoMs: ago(changedMs) };
       }),

@@ -51,7 +51,7 @@ export interface Trace {
   /** The other topics of that request. */
   readonly foundTopics: readonly string[];
   /** Whether it fetches with `read_committed`. */
-  readonly isCommitted: boolean;
+  readonly isReadCommitted: boolean;
   readonly isThrottled: boolean;
   readonly hasCommitted: boolean;
   /** When it last sent a heartbeat. Null if it never has. */
@@ -90,7 +90,7 @@ export interface FetchTrace {
   /** Where and when it began to fetch. It begins anew when it goes back or loses its position. */
   readonly first: Offset;
   readonly firstAgoMs: number;
-  readonly hasBegunAgain: boolean;
+  readonly hasRestarted: boolean;
   /** The offset of its latest Fetch. */
   readonly offset: Offset;
   /** 0 while a Fetch waits for records. */
@@ -104,5 +104,5 @@ export interface FetchTrace {
   /** The last time that it asked for a later offset than it had got. `to` is that offset. */
   readonly jump: Readonly<Record<'from' | 'to', Offset>> | null;
   /** The last offset for which it got OFFSET_OUT_OF_RANGE. */
-  readonly lost: Offset | null;
+  readonly outOfRangeOffset: Offset | null;
 }

@@ -1,0 +1,201 @@
+/** What one connection has done as a consumer. All times are monotonic. */
+import type { TopicPartition } from '../../base/ids';
+import { invariant } from '../../base/invariant';
+import type { RequestOf } from '../../protocol/api';
+import type { Fetch } from '../../protocol/apis/fetch';
+import { Errors } from '../../protocol/errors';
+import type { AclClient } from '../../security/authorizer/authorizer';
+import type { FetchPosition, PartitionProgress } from './partition-progress';
+import { MAX_TRACED_ID, type Trace } from './reports/consumer-traces';
+
+const MAX_GROUP_LENGTH = 1000;
+const MAX_MEMBERS = 20;
+
+export interface MemberIds {
+  readonly groupId: string;
+  readonly memberId: string;
+}
+
+export interface InjectedFault {
+  readonly name: string;
+  readonly isOver: boolean;
+}
+
+/** Copies the characters, because a slice would keep the whole string in memory. */
+export const limitLength = (text: string, max = MAX_TRACED_ID): string =>
+  text.length > max ? [...text.slice(0, max)].join('') : text;
+
+export const memberKey = ({ groupId, memberId }: MemberIds): string =>
+  JSON.stringify([limitLength(groupId), limitLength(memberId)]);
+
+/**
+ * The relation of a connection to a group.
+ *
+ * - `none`: it has at most looked up a coordinator or sent a ShareFetch.
+ * - `non-member`: it has used offsets or described groups, like a tool or `assign()`.
+ * - `member`: it has tried to join. It never returns to the states above, even if it leaves.
+ * - `classic-member`: a `member` from its JoinGroup or Heartbeat until its LeaveGroup.
+ *
+ * `memberId` is null exactly in the first two states.
+ */
+class Membership {
+  state: 'none' | 'non-member' | 'member' | 'classic-member' = 'none';
+  groupId: string | null = null;
+  /** Empty until the coordinator has assigned an id. */
+  memberId: string | null = null;
+  /** The `memberKey` of its latest members. Some clients share a connection among consumers. */
+  recentMembers: readonly string[] = [];
+  /** The coordinator's latest error code for `groupId`. */
+  errorCode: number = Errors.NONE;
+  heartbeatMs: number | null = null;
+  hasCommitted = false;
+  statuses: Trace['statuses'] = [];
+
+  /** Null if the connection has only used the group as a tool does. */
+  get consumedGroupId(): string | null {
+    return this.state === 'non-member' ? null : this.groupId;
+  }
+
+  /** A request has named a group. That does not replace the group of a member. */
+  onGroupNamed(groupId: string): void {
+    if (this.memberId === null) this.setGroup(groupId);
+  }
+
+  becomeNonMember(): void {
+    if (this.state === 'none') this.state = 'non-member';
+  }
+
+  becomeMember(groupId: string, memberId: string, isClassic: boolean): void {
+    this.state = isClassic ? 'classic-member' : 'member';
+    if (groupId === this.groupId && memberId === this.memberId) return;
+    this.setGroup(groupId);
+    this.memberId = limitLength(memberId);
+    const members = new Set([memberKey({ groupId, memberId }), ...this.recentMembers]);
+    this.recentMembers = [...members].slice(0, MAX_MEMBERS);
+  }
+
+  onMemberIdAssigned(memberId: string): void {
+    if (this.groupId === null) return;
+    this.becomeMember(this.groupId, memberId, this.state === 'classic-member');
+  }
+
+  leaveClassicGroup(): void {
+    if (this.state === 'classic-member') this.state = 'member';
+  }
+
+  setGroup(groupId: string): void {
+    if (groupId === this.groupId) return;
+    this.groupId = groupId.length > MAX_GROUP_LENGTH ? null : groupId;
+    this.errorCode = Errors.NONE;
+  }
+
+  reset(): void {
+    this.errorCode = Errors.NONE;
+    this.statuses = [];
+    if (this.memberId === null) this.groupId = null;
+  }
+}
+
+/** The Fetch requests of a connection: `waiting` from a request until its response, else `idle`. */
+class FetchState {
+  state: 'idle' | 'waiting' = 'idle';
+  /**
+   * The number of full fetches so far (KIP-227). A partition is in the fetch session exactly while
+   * its `FetchPosition.generation` is the same.
+   */
+  generation = 0;
+  // These four describe the latest request.
+  requestedMs = 0;
+  minBytes = 0;
+  maxWaitMs = 0;
+  isReadCommitted = false;
+  /** 0 before the first response. */
+  respondedMs = 0;
+  throttledUntilMs: number | null = null;
+  /** Until a partition returns an error, one without records cannot change any state. */
+  hasSeenError = false;
+
+  becomeWaiting(request: RequestOf<typeof Fetch>, nowMs: number): void {
+    this.state = 'waiting';
+    if (request.sessionEpoch <= 0) this.generation += 1;
+    this.requestedMs = nowMs;
+    this.minBytes = request.minBytes;
+    this.maxWaitMs = request.maxWaitMs;
+    this.isReadCommitted = request.isolationLevel === 1;
+  }
+
+  onResponse(throttleTimeMs: number | undefined, nowMs: number): void {
+    this.state = 'idle';
+    this.respondedMs = nowMs;
+    if (throttleTimeMs) this.throttledUntilMs = nowMs + throttleTimeMs;
+  }
+}
+
+export class ConsumerConnection {
+  readonly membership = new Membership();
+  readonly fetches = new FetchState();
+  /** By topic and partition. Only `ConsumerTracker` adds to it, because all share one limit. */
+  readonly topics = new Map<string, Map<number, PartitionProgress>>();
+  /** False if a limit has kept partitions out of `topics`. */
+  isComplete = true;
+  /** Null while the connection is open. */
+  closedMs: number | null = null;
+  /** The topics of its latest lookup that failed for at least one. */
+  failedLookup: { readonly failed: string[]; readonly found: string[] } | undefined;
+  /** It requested the committed offset of this partition, which does not exist. */
+  missingPartition: TopicPartition | null = null;
+  /** Whether a ShareFetch has returned records. */
+  hasAcquired = false;
+  /** The latest injected fault that applied to one of its requests. */
+  lastFault: { readonly fault: InjectedFault; readonly api: string } | undefined;
+
+  constructor(
+    readonly clientId: string,
+    readonly client: AclClient,
+    readonly openedMs: number,
+  ) {}
+
+  get isOpen(): boolean {
+    return this.closedMs === null;
+  }
+
+  get partitionCount(): number {
+    return [...this.topics.values()].reduce((sum, { size }) => sum + size, 0);
+  }
+
+  /** The topics for which its latest fetch got TOPIC_AUTHORIZATION_FAILED. */
+  get deniedTopics(): string[] {
+    // An ACL covers a whole topic, so it is enough to check one partition.
+    return [...this.topics].flatMap(([topic, partitions]) =>
+      partitions.values().next().value?.isDenied ? topic : [],
+    );
+  }
+
+  /** The partitions that its latest Fetch requests, by name or through the fetch session. */
+  *fetching(): Generator<[topic: string, index: number, PartitionProgress, FetchPosition]> {
+    for (const [topic, partitions] of this.topics) {
+      for (const [index, progress] of partitions) {
+        const { fetch } = progress;
+        if (fetch?.generation === this.fetches.generation) yield [topic, index, progress, fetch];
+      }
+    }
+  }
+
+  close(nowMs: number): void {
+    invariant(this.isOpen, 'a connection closes only once');
+    this.closedMs = nowMs;
+    this.fetches.state = 'idle';
+  }
+
+  /** Clears the history. The connection keeps its group and its fetch session. */
+  reset(): void {
+    for (const partitions of this.topics.values()) {
+      for (const progress of partitions.values()) progress.reset(this.fetches.generation);
+    }
+    this.membership.reset();
+    this.isComplete = true;
+    this.failedLookup = undefined;
+    this.missingPartition = null;
+    this.hasAcquired = false;
+  }
+}

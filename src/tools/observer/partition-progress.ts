@@ -1,0 +1,150 @@
+/** How one connection reads one partition. All times are monotonic. */
+import type { Offset } from '../../base/ids';
+import { invariant } from '../../base/invariant';
+import { Errors } from '../../protocol/errors';
+import type { FetchTrace } from './reports/consumer-traces';
+
+const NONE = -1;
+
+/**
+ * The position of a connection that has fetched the partition.
+ *
+ * - `fetching`: the normal state. Each Fetch moves `offset` forward or repeats it.
+ * - `out-of-range`: the latest response was OFFSET_OUT_OF_RANGE, so the next Fetch is a restart.
+ *
+ * A Fetch at a lower offset is a restart too. `first`, `hasReceived` and `jump` describe the time
+ * since the latest restart, so `first <= offset` always holds.
+ */
+export class FetchPosition {
+  state: 'fetching' | 'out-of-range' = 'fetching';
+  first: Offset;
+  hasRestarted = false;
+  hasReceived = false;
+  jump: FetchTrace['jump'] = null;
+  /** When a Fetch last named the partition, or removed it from the fetch session. */
+  lastFetchMs: number;
+  /** The high watermark in the latest response with records. No later record was received. */
+  receivedUpTo: Offset = 0;
+  repeated: Readonly<Record<'offset' | 'count' | 'atMs', number>> | null = null;
+  outOfRangeOffset: Offset | null = null;
+  /** The offset of the latest Fetch that returned records. */
+  #lastServed: Offset = NONE;
+
+  constructor(
+    /** The offset of the latest Fetch. */
+    public offset: Offset,
+    readonly firstFetchMs: number,
+    /** See `FetchState.generation`. */
+    public generation: number,
+  ) {
+    this.first = offset;
+    this.lastFetchMs = firstFetchMs;
+  }
+
+  moveTo(offset: Offset, nowMs: number, generation: number): void {
+    if (this.state === 'out-of-range' || offset < this.offset || this.first === NONE) {
+      this.#restartAt(offset);
+    } else if (offset > this.offset && offset > this.receivedUpTo) {
+      this.jump = { from: Math.max(this.offset, this.receivedUpTo), to: offset };
+    }
+    this.offset = offset;
+    this.lastFetchMs = nowMs;
+    this.generation = generation;
+    invariant(this.first <= offset, 'a fetch at a lower offset is a restart');
+  }
+
+  removeFromSession(nowMs: number): void {
+    this.generation = NONE;
+    this.lastFetchMs = nowMs;
+  }
+
+  onResponse(errorCode: number | undefined): void {
+    this.state = errorCode === Errors.OFFSET_OUT_OF_RANGE ? 'out-of-range' : 'fetching';
+    if (this.state === 'out-of-range') this.outOfRangeOffset = this.offset < 0 ? null : this.offset;
+  }
+
+  onRecords(highWatermark: Offset, nowMs: number): void {
+    const { offset } = this;
+    this.hasReceived = true;
+    this.receivedUpTo = highWatermark;
+    if (offset <= this.#lastServed) {
+      const count = this.repeated?.offset === offset ? this.repeated.count + 1 : 2;
+      this.repeated = { offset, count, atMs: nowMs };
+    }
+    this.#lastServed = offset;
+  }
+
+  #restartAt(offset: Offset): void {
+    this.state = 'fetching';
+    // A client can send -1 before it has a position.
+    this.hasRestarted = this.first !== NONE;
+    this.first = offset;
+    this.hasReceived = false;
+    this.jump = null;
+  }
+}
+
+/** The results of OffsetFetch and ListOffsets. Each field keeps its first value. */
+class OffsetLookups {
+  /** When a member first requested the committed offset. */
+  requestedMs: number | null = null;
+  hadNoOffset = false;
+  /** The result of the first request for the latest offset. */
+  latest: Offset | null = null;
+  /** The first offset that any lookup returned. */
+  first: Offset | null = null;
+}
+
+export class PartitionProgress {
+  /**
+   * - `unknown`: nothing proves that the connection consumes the partition.
+   * - `positioned`: it is a consumer with a position, but there is no Fetch to report.
+   * - a `FetchPosition`: it has fetched.
+   *
+   * The state only advances in this order, except that `reset` can go back to `positioned`.
+   */
+  #state: 'unknown' | 'positioned' | FetchPosition = 'unknown';
+  lookups = new OffsetLookups();
+  /** Whether the latest Fetch or ShareFetch response was TOPIC_AUTHORIZATION_FAILED. */
+  isDenied = false;
+
+  get hasPosition(): boolean {
+    return this.#state !== 'unknown';
+  }
+
+  get fetch(): FetchPosition | undefined {
+    return typeof this.#state === 'string' ? undefined : this.#state;
+  }
+
+  onCommittedOffset(offset: Offset, nowMs: number): void {
+    this.lookups.requestedMs ??= nowMs;
+    if (offset < 0) this.lookups.hadNoOffset = true;
+    else this.lookups.first ??= offset;
+  }
+
+  onListedOffset(offset: Offset, isLatest: boolean): void {
+    this.lookups.first ??= offset;
+    if (isLatest) this.lookups.latest ??= offset;
+  }
+
+  becomePositioned(): void {
+    if (this.#state === 'unknown') this.#state = 'positioned';
+  }
+
+  onFetch(offset: Offset, nowMs: number, generation: number): void {
+    if (typeof this.#state === 'string') this.#state = new FetchPosition(offset, nowMs, generation);
+    else this.#state.moveTo(offset, nowMs, generation);
+  }
+
+  /** Clears the history. A partition in the fetch session keeps its offset: no Fetch repeats it. */
+  reset(currentGeneration: number): void {
+    const { fetch } = this;
+    this.lookups = new OffsetLookups();
+    this.isDenied = false;
+    if (fetch === undefined) return;
+    this.#state =
+      fetch.generation === currentGeneration
+        ? new FetchPosition(fetch.offset, fetch.lastFetchMs, currentGeneration)
+        : 'positioned';
+  }
+}
