@@ -1,4 +1,4 @@
-import { oneBroker, type Scene } from '../tools/explain/broken-consumers';
+import { oneBroker, type Scene } from '../tools/explain/kafkajs-fixture';
 import {
   clipboardOf,
   describeInBrowser,

@@ -555,7 +555,10 @@ function clientOf(cluster: TestCluster, groupId: string): Client {
   if (group?.isKafkaStreams) return 'streams';
   if (group?.isKafkaJs) return 'kafkajs';
   const software = [...cluster.traffic.connections.values()]
-    .filter(({ consumer }) => consumer?.membership.groupId === groupId && consumer.membership.memberId !== null)
+    .filter(
+      ({ consumer }) =>
+        consumer?.membership.groupId === groupId && consumer.membership.memberId !== null,
+    )
     .map(({ session }) => session.clientSoftwareName)
     .join();
   if (/rdkafka|confluent-kafka/.test(software)) return 'librdkafka';

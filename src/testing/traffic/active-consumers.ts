@@ -5,8 +5,8 @@
  */
 import type { Session } from '../../server/session';
 import { memberKey } from '../../tools/observer/consumer-connection';
-import type { PartitionProgress } from '../../tools/observer/partition-progress';
 import type { GroupReads } from '../../tools/observer/group-reads';
+import type { PartitionProgress } from '../../tools/observer/partition-progress';
 import type { ClientConnection } from './client-connection';
 
 export class ActiveConsumers {
@@ -91,6 +91,7 @@ const topicsOf = (
   { consumer, wasDropped }: ClientConnection,
   counts = (_at: PartitionProgress) => true,
 ): string[] =>
-  [...(consumer === undefined || wasDropped ? [] : consumer.topics)].flatMap(([topic, partitions]) =>
-    [...partitions.values()].some((at) => at.hasPosition && counts(at)) ? topic : [],
+  [...(consumer === undefined || wasDropped ? [] : consumer.topics)].flatMap(
+    ([topic, partitions]) =>
+      [...partitions.values()].some((at) => at.hasPosition && counts(at)) ? topic : [],
   );

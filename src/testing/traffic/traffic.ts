@@ -155,7 +155,9 @@ export class Traffic implements RequestInterceptor {
   /** A request in a session names only the partitions that have changed (KIP-227, KIP-932). */
   #onRequest({ request: { body }, services, connection, entry }: ClientRequest): void {
     if (entry.api === 'Fetch' && (body as RequestOf<typeof Fetch>).sessionEpoch > 0) {
-      entry.topics = [...new Set(Array.from(connection.consumer?.fetching() ?? [], ([name]) => name))];
+      entry.topics = [
+        ...new Set(Array.from(connection.consumer?.fetching() ?? [], ([name]) => name)),
+      ];
     } else if (entry.api === 'ShareFetch') {
       const image = services.image();
       connection.onShareFetch(body as RequestOf<typeof ShareFetch>, image);

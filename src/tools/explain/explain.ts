@@ -8,14 +8,14 @@ import { CONSUMER_PROTOCOL_TYPE } from '../../protocol/consumer-protocol';
 import { Errors } from '../../protocol/errors';
 import { type ClusterClient, isRequestError, orError } from '../admin/cluster-client';
 import { findGroup, type GroupDescription, listGroupsUnsorted } from '../admin/groups';
-import { absence, goneMember, lastTimedOut, missingPartition, selfAssigned } from './absence';
+import * as refusals from './client-errors';
+import { absence, goneMember, lastTimedOut, missingPartition, selfAssigned } from './empty-groups';
 import { clientFacts, collectFacts, type Facts } from './facts';
 import * as members from './members';
 import { observations, stateOf } from './observations';
 import * as positions from './positions';
 import * as producers from './producers';
 import * as progress from './progress';
-import * as refusals from './refusals';
 import * as the from './sentence';
 import { type Finding, found, say } from './sentence';
 

@@ -5,9 +5,9 @@ import type { Rebalance } from '../../protocol/rebalances';
 import type { GroupDescription, Member } from '../admin/groups';
 import type { Trace } from '../observer/reports/consumer-traces';
 import type { Failure } from '../observer/reports/evidence';
+import { errorOf, injectedFault, lasts, missingTopic, refusal, wasRefused } from './client-errors';
 import { isOpen, isSameClient } from './connections';
 import { doneUpTo, type Facts, firstWithMessages, isBehind } from './facts';
-import { errorOf, injectedFault, lasts, missingTopic, refusal, wasRefused } from './refusals';
 import * as the from './sentence';
 import { type Finding, found, type Phrase, say } from './sentence';
 

@@ -2,10 +2,10 @@
 import { errorName } from '../../protocol/errors';
 import type { Member } from '../admin/groups';
 import { topicsWithPartitions } from '../admin/partitions';
+import { asHints, strangers } from './client-errors';
 import { type Facts, firstWithMessages, type PartitionFacts } from './facts';
 import { groupOf } from './members';
 import { commitVerb, ratesOf, unreadOfAll } from './progress';
-import { asHints, strangers } from './refusals';
 import * as the from './sentence';
 import { ago, counted, type Finding, found, type Phrase, say } from './sentence';
 

@@ -4,11 +4,11 @@ import { Errors } from '../../protocol/errors';
 import { isRequestError, orError } from '../admin/cluster-client';
 import { describeConfigs } from '../admin/configs';
 import type { Failure } from '../observer/reports/evidence';
+import * as refusals from './client-errors';
 import { isOpen } from './connections';
 import { type ClientFacts, type Facts, firstWithMessages } from './facts';
 import { groupOf } from './members';
 import { inheritedOffset } from './positions';
-import * as refusals from './refusals';
 import * as the from './sentence';
 import { type Finding, found, say } from './sentence';
 

@@ -1,7 +1,7 @@
 /** The reasons why the members of a streams group get no tasks (KIP-1071). */
 import { Errors } from '../../protocol/errors';
+import { missingTopic } from './client-errors';
 import type { Facts } from './facts';
-import { missingTopic } from './refusals';
 import * as the from './sentence';
 import { type Finding, found, say } from './sentence';
 

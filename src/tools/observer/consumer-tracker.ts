@@ -17,12 +17,12 @@ import type { OffsetFetch } from '../../protocol/apis/offset-fetch';
 import type { ShareFetch } from '../../protocol/apis/share-fetch';
 import type { StreamsGroupHeartbeat } from '../../protocol/apis/streams-group-heartbeat';
 import { Errors } from '../../protocol/errors';
+import type { ObservedRequest } from '../../server/client-observer';
 import { EncodedResponse } from '../../server/forwarding/encoded-response';
 import type { Session } from '../../server/session';
-import { groupsOf, isFromFollower, type Names, topicName } from './request-names';
-import type { ObservedRequest } from '../../server/client-observer';
 import { ConsumerConnection, type InjectedFault, limitLength } from './consumer-connection';
 import { PartitionProgress } from './partition-progress';
+import { groupsOf, isFromFollower, type Names, topicName } from './request-names';
 
 /** For all connections together, about 40 MB. */
 const MAX_PARTITIONS = 200_000;
@@ -352,7 +352,11 @@ type Heartbeat = Partial<
 >;
 type HeartbeatResponse = Partial<ResponseDraft<typeof StreamsGroupHeartbeat>>;
 
-function onHeartbeat(consumer: ConsumerConnection, request: Heartbeat, response: HeartbeatResponse) {
+function onHeartbeat(
+  consumer: ConsumerConnection,
+  request: Heartbeat,
+  response: HeartbeatResponse,
+) {
   const { memberEpoch, subscribedTopicNames, topology } = request;
   const { errorCode = Errors.NONE, status } = response;
   consumer.membership.errorCode = errorCode;

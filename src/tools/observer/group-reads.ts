@@ -1,7 +1,7 @@
 /**
  * What the groups of an embedded cluster have read and skipped, for the test helpers. It joins the
- * assignments that coordinators hand out with the fetches that the leaders track (`consumer-traces.ts`). All
- * nodes share it, so it outlives their restarts.
+ * assignments that coordinators hand out with the fetches that the leaders track
+ * (`consumer-traces.ts`). All nodes share it, so it outlives their restarts.
  */
 import type { Offset, Uuid } from '../../base/ids';
 import { whenReady } from '../../base/when-ready';
@@ -20,8 +20,8 @@ import { handleRequest } from '../../server/dispatch';
 import type { Services } from '../../server/services';
 import type { Log } from '../../storage/log/log';
 import type { ConsumerConnection, MemberIds } from './consumer-connection';
-import type { PartitionProgress } from './partition-progress';
 import { observerOf } from './observer';
+import type { PartitionProgress } from './partition-progress';
 import { groupsOfSender, hasSender, type Owner, type Sender } from './reports/fetch-senders';
 import { type NamedTopic, topicName } from './request-names';
 

@@ -8,7 +8,7 @@ import { Connections, isOpen } from '../../../src/tools/explain/connections';
 import type { Facts } from '../../../src/tools/explain/facts';
 import { unassigned } from '../../../src/tools/explain/members';
 import { eventually } from '../../support/eventually';
-import { startScene } from './explain-support';
+import { startScene } from './raw-fixture';
 
 type Scene = Awaited<ReturnType<typeof startScene>>;
 

@@ -10,7 +10,7 @@ import type { Facts } from '../../../src/tools/explain/facts';
 import { notReplicated } from '../../../src/tools/explain/producers';
 import { eventually } from '../../support/eventually';
 import { GroupClient } from '../console/groups-support';
-import { RawClient, startScene } from './explain-support';
+import { RawClient, startScene } from './raw-fixture';
 
 type Scene = Awaited<ReturnType<typeof startScene>>;
 const ALL_CLEAR = /nothing (is )?wrong|give it time|healthy|probably|possibly|likely/i;

@@ -9,7 +9,7 @@ import type { Phrase } from '../../../src/tools/explain/sentence';
 import { Sandbox } from '../../cli/command';
 import { eventually } from '../../support/eventually';
 import { callerOf } from '../console/topics-support';
-import { LONG_TIMEOUT, oneBroker, type Scene, threeBrokers } from './broken-consumers';
+import { LONG_TIMEOUT, oneBroker, type Scene, threeBrokers } from './kafkajs-fixture';
 
 const place = new Sandbox();
 afterAll(() => place.end());

@@ -26,14 +26,20 @@ export const consumers: Inspector<'consumers'> = async (query, context) => {
   const traces: Trace[] = [];
   let [isComplete, room, refused, steps] = [true, MAX_PARTITIONS, 0, 0];
   // The newest come first, so the limits leave out the oldest.
-  for (const consumer of observed.consumers.all.sort((one, other) => other.openedMs - one.openedMs)) {
+  for (const consumer of observed.consumers.all.sort(
+    (one, other) => other.openedMs - one.openedMs,
+  )) {
     steps += 1 + consumer.topics.size + (consumer.failedLookup?.failed.length ?? 0);
     if (steps > STEPS_PER_TURN) {
       steps = 0;
       await nextTurn(clock);
     }
     const trace = traceOf(consumer, services);
-    const named = [...(consumer.failedLookup?.failed ?? []), ...trace.foundTopics, ...consumer.deniedTopics];
+    const named = [
+      ...(consumer.failedLookup?.failed ?? []),
+      ...trace.foundTopics,
+      ...consumer.deniedTopics,
+    ];
     if (trace.missingPartition !== null) named.push(trace.missingPartition.topic);
     if (!sees('group', trace.namedGroup) || !named.every((topic) => sees('topic', topic))) continue;
     const isOfGroup = trace.namedGroup !== null && trace.namedGroup === query.group;
@@ -98,16 +104,22 @@ function traceOf(consumer: ConsumerConnection, services: Services): Omit<Trace, 
     hasCommitted: membership.hasCommitted,
     heartbeatAgoMs: ago(membership.heartbeatMs, nowMs),
     missingPartition: missing && missing.partition >= sizeOf(missing.topic) ? missing : null,
-    waitingFetch: fetches.state === 'waiting'
-      ? { minBytes, maxWaitMs, forMs: nowMs - fetches.requestedMs }
-      : null,
+    waitingFetch:
+      fetches.state === 'waiting'
+        ? { minBytes, maxWaitMs, forMs: nowMs - fetches.requestedMs }
+        : null,
     hasAcquired: consumer.hasAcquired,
     statuses: membership.statuses,
-    fault: lastFault?.fault.isOver === false ? { name: lastFault.fault.name, api: lastFault.api } : null,
+    fault:
+      lastFault?.fault.isOver === false ? { name: lastFault.fault.name, api: lastFault.api } : null,
   };
 }
 
-function partitionsOf(consumer: ConsumerConnection, topic: string, nowMs: number): PartitionTrace[] {
+function partitionsOf(
+  consumer: ConsumerConnection,
+  topic: string,
+  nowMs: number,
+): PartitionTrace[] {
   return Array.from(consumer.topics.get(topic) ?? [], ([partition, { lookups, fetch }]) => ({
     topic,
     partition,

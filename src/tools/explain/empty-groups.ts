@@ -2,11 +2,11 @@
 import { isTypo } from '../../base/closest';
 import { listGroupsUnsorted } from '../admin/groups';
 import type { Trace } from '../observer/reports/consumer-traces';
+import { asHints, isStillTrying, latestAttempts, strangers, unreachable } from './client-errors';
 import { isOpen } from './connections';
 import { doneUpTo, type Facts, firstWithMessages } from './facts';
 import { memberGone, sessionTimeout } from './members';
 import { recordAt, sentTo } from './progress';
-import { asHints, isStillTrying, latestAttempts, strangers, unreachable } from './refusals';
 import * as the from './sentence';
 import { type Finding, found, type Phrase, say } from './sentence';
 
