@@ -20,7 +20,6 @@ test('a topic counts records and bytes, and its sum outlives it', async () => {
   const expected = { messagesIn: 3, bytesIn: batch.length, bytesOut: batch.length };
   expect(counters.topics.get('orders')).toEqual({
     ...expected,
-    writes: expect.anything(),
     replicationBytesOut: 0,
     produceRequests: 1,
     failedProduceRequests: 0,
