@@ -1,4 +1,4 @@
-/** What a node counts for its metrics, in plain numbers. It counts from its start or `reset`. */
+/** The counters behind a node's metrics, since startup or the last `reset`. */
 import type { MetadataDelta } from '../metadata/image/delta';
 import type { MetadataImage } from '../metadata/image/image';
 import type { AnyApi } from '../protocol/api';
@@ -33,7 +33,7 @@ export class TopicCounters {
   }
 }
 
-/** What has become of the records of share groups in the partitions that this broker leads. */
+/** The outcomes of share group deliveries in the partitions that this broker leads. */
 class DeliveryCounters {
   /** Offsets by the type of their acknowledgement. */
   readonly acknowledged = { gap: 0, accept: 0, release: 0, reject: 0, renew: 0 };
@@ -59,7 +59,7 @@ export class ApiCounters {
 
   constructor(readonly name: string) {}
 
-  /** `durationMs` is a whole number. */
+  /** `durationMs` is an integer. */
   add(durationMs: number): void {
     const power = durationMs <= 1 ? 0 : 32 - Math.clz32(durationMs - 1);
     (this.buckets[Math.min(power, DURATION_BOUNDS_MS.length)] as number) += 1;
@@ -73,7 +73,7 @@ export class Counters {
   deliveries = new DeliveryCounters();
   readonly #topics = new Map<string, TopicCounters>();
   #ofDeletedTopics = new TopicCounters();
-  /** A request asks for the same topic once for each of its partitions. */
+  /** Caches the last lookup, which a request repeats for each partition of a topic. */
   #lastName = '';
   #last: TopicCounters | undefined;
   /** By API key. */

@@ -20,19 +20,19 @@ export interface FirstError {
 }
 
 /** Where a struct has error codes. Every response is searched, so the search skips the rest. */
-interface Places {
+interface ErrorFields {
   readonly codeField: string | undefined;
   /** ShareFetch has a second code in each partition, for the acknowledgements. */
   readonly hasAcknowledgeCode: boolean;
   readonly isTopic: boolean;
-  readonly arrays: readonly { readonly field: string; readonly places: Places }[];
+  readonly arrays: readonly { readonly field: string; readonly errorFields: ErrorFields }[];
 }
 
-/** To decode a larger response would delay other clients. */
+/** Decoding a larger response would delay other clients. */
 const MAX_DECODED_BYTES = 1024 * 1024;
 
 /** By the key of the API and the version. */
-const placesOfApis: (Places | undefined)[][] = [];
+const errorFieldsByApi: (ErrorFields | undefined)[][] = [];
 
 /**
  * Returns the first error, and adds all of them to `counts`. `result` is what a handler has
@@ -46,9 +46,9 @@ export function findErrors(
 ): FirstError | undefined {
   const response = result instanceof EncodedResponse ? decoded(api, version, result) : result;
   if (response === undefined || isFreeOfErrors(api, response)) return undefined;
-  placesOfApis[api.key] ??= [];
-  const ofApi = placesOfApis[api.key] as Places[];
-  ofApi[version] ??= placesOf(api.response.shape, version);
+  errorFieldsByApi[api.key] ??= [];
+  const ofApi = errorFieldsByApi[api.key] as ErrorFields[];
+  ofApi[version] ??= errorFieldsOf(api.response.shape, version);
   return search(response as Struct, ofApi[version], undefined, counts);
 }
 
@@ -56,24 +56,25 @@ export function findErrors(
 function isFreeOfErrors({ name }: AnyApi, response: unknown): boolean {
   if (name === 'Fetch') {
     const { errorCode, responses } = response as ResponseDraft<typeof Fetch>;
-    return !errorCode && responses.every(({ partitions }) => partitions.every(isWell));
+    return !errorCode && responses.every(({ partitions }) => partitions.every(hasNoError));
   }
   if (name === 'Produce') {
     const { responses } = response as ResponseDraft<typeof Produce>;
-    return responses.every(({ partitionResponses }) => partitionResponses.every(isWell));
+    return responses.every(({ partitionResponses }) => partitionResponses.every(hasNoError));
   }
   if (name === 'OffsetCommit') {
     const { topics } = response as ResponseDraft<typeof OffsetCommit>;
-    return topics.every(({ partitions }) => partitions.every(isWell));
+    return topics.every(({ partitions }) => partitions.every(hasNoError));
   }
-  return name === 'Heartbeat' && isWell(response as ResponseDraft<typeof Heartbeat>);
+  return name === 'Heartbeat' && hasNoError(response as ResponseDraft<typeof Heartbeat>);
 }
 
-const isWell = ({ errorCode }: { readonly errorCode?: number | undefined }): boolean => !errorCode;
+const hasNoError = ({ errorCode }: { readonly errorCode?: number | undefined }): boolean =>
+  !errorCode;
 
 function search(
   struct: Struct,
-  { codeField, hasAcknowledgeCode, isTopic, arrays }: Places,
+  { codeField, hasAcknowledgeCode, isTopic, arrays }: ErrorFields,
   outerTopic: Struct | undefined,
   counts: Map<number, number> | undefined,
 ): FirstError | undefined {
@@ -85,18 +86,18 @@ function search(
     counts?.set(code, (counts.get(code) ?? 0) + 1);
     first = { code, topic };
   }
-  for (const { field, places } of arrays) {
+  for (const { field, errorFields } of arrays) {
     const items = struct[field];
     if (!Array.isArray(items)) continue;
     for (const item of items) {
-      const error = search(item, places, topic, counts);
+      const error = search(item, errorFields, topic, counts);
       first ??= error;
     }
   }
   return first;
 }
 
-function placesOf(shape: Shape, version: number, arrayName = ''): Places {
+function errorFieldsOf(shape: Shape, version: number, arrayName = ''): ErrorFields {
   const fields = Object.entries(shape).filter(([, { spec }]) => isPresent(spec, version));
   return {
     codeField: fields.find(([name]) => name === 'errorCode' || name === 'partitionErrorCode')?.[0],
@@ -105,8 +106,10 @@ function placesOf(shape: Shape, version: number, arrayName = ''): Places {
     arrays: fields.flatMap(([field, { spec }]) => {
       const { type } = spec;
       if (type.kind !== 'array' || type.element.kind !== 'struct') return [];
-      const places = placesOf(type.element.shape, version, field);
-      return places.codeField === undefined && places.arrays.length === 0 ? [] : { field, places };
+      const errorFields = errorFieldsOf(type.element.shape, version, field);
+      return errorFields.codeField === undefined && errorFields.arrays.length === 0
+        ? []
+        : { field, errorFields };
     }),
   };
 }

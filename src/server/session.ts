@@ -22,7 +22,7 @@ export interface OwnAddress extends Address {
 }
 
 /** Why a client was rejected. It must not contain a password. */
-export interface Refused {
+export interface ClientRejection {
   readonly kind: 'login' | 'handshake' | 'closed';
   readonly reason: string;
   readonly user?: string | undefined;
@@ -32,7 +32,7 @@ export interface Refused {
 /** The part of `ClientObserver` that a session calls. */
 export interface SessionObserver {
   onDenied(session: Session, operation: AclOperation, resource: Resource): void;
-  onRefused(session: Session, refused: Refused): void;
+  onRejected(session: Session, rejection: ClientRejection): void;
 }
 
 interface Client {
@@ -75,7 +75,7 @@ export class Session implements AclClient {
   readonly observer: SessionObserver | undefined;
   /** The client id of the latest request; empty if there is none. */
   clientId: string;
-  /** The socket is not read while requests wait in it. The client may then be gone unnoticed. */
+  /** The socket is not read while requests wait in it. A disconnect may then go unnoticed. */
   isReadingPaused = false;
   /** Only in brokers for tests: the offset up to which a reset has removed the records of a log. */
   removedUpTo: ((log: LogId) => Offset) | undefined;
@@ -84,7 +84,7 @@ export class Session implements AclClient {
   clientSoftwareVersion = 'unknown';
   /** The version of the client's ApiVersions request, if it has sent one. */
   apiVersionsVersion: number | undefined;
-  /** The client has sent only requests with which it looks for brokers. */
+  /** The client has sent only requests that discover brokers. */
   isBootstrapping = true;
   /**
    * The client is a node's console, metrics or schema registry (`console-requests.ts`). Its
@@ -131,8 +131,8 @@ export class Session implements AclClient {
   }
 
   /** Records why the node rejects this client. */
-  reportRefused(refused: Refused): void {
-    this.observer?.onRefused(this, refused);
+  reportRejection(rejection: ClientRejection): void {
+    this.observer?.onRejected(this, rejection);
   }
 
   /**

@@ -256,10 +256,11 @@ export class Connection implements LinkOwner, RequestConnection, BatchedConnecti
     const { logFields, listener } = this.session;
     const allFields = { ...logFields, reason, ...fields };
     // A different length or version counts as the same error.
-    const kind = `${listener} ${reason.replace(/-?\d+/g, '')}`;
-    this.dependencies.logger.warnOncePerMinute('connection closed', allFields, kind);
+    const logKey = `${listener} ${reason.replace(/-?\d+/g, '')}`;
+    this.dependencies.logger.warnOncePerMinute('connection closed', allFields, logKey);
     const fix = typeof fields.fix === 'string' ? fields.fix : undefined;
-    this.session.reportRefused({ kind: this.#isHandshaking ? 'handshake' : 'closed', reason, fix });
+    const kind = this.#isHandshaking ? 'handshake' : 'closed';
+    this.session.reportRejection({ kind, reason, fix });
     this.destroy();
   }
 
@@ -492,7 +493,7 @@ export class Connection implements LinkOwner, RequestConnection, BatchedConnecti
     const event = 'connection closed because of a bug in ottla';
     this.dependencies.logger.recurring('error', event, fields, String(cause));
     const fix = 'report this bug in ottla, with the error in the log';
-    this.session.reportRefused({ kind: 'closed', reason, fix });
+    this.session.reportRejection({ kind: 'closed', reason, fix });
     this.destroy();
   }
 }

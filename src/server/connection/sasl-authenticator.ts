@@ -40,7 +40,7 @@ interface Context {
     principal: Principal;
     readonly clientHost: string;
     readonly logFields: LogFields;
-    reportRefused(refused: {
+    reportRejection(rejection: {
       kind: 'login';
       reason: string;
       user: string | undefined;
@@ -251,7 +251,7 @@ export class SaslAuthenticator {
     this.#logger.warnOncePerMinute('authentication failed', fields, kind);
     // An unknown name could be a password in the wrong field.
     const knownUser = error.isUserKnown ? error.user : undefined;
-    context.session.reportRefused({ kind: 'login', reason, user: knownUser, fix });
+    context.session.reportRejection({ kind: 'login', reason, user: knownUser, fix });
   }
 }
 

@@ -7,7 +7,7 @@ import type { AclOperation, Resource } from '../../security/authorizer/operation
 import type { ClientObserver, ObservedRequest } from '../../server/client-observer';
 import type { RequestContext } from '../../server/context';
 import type { FirstError } from '../../server/response-errors';
-import type { Refused, Session } from '../../server/session';
+import type { ClientRejection, Session } from '../../server/session';
 import { AdvertisedAddressLog } from './advertised-address-log';
 import { CommitHistory } from './commit-history';
 import { ConsumerTracker } from './consumer-tracker';
@@ -155,7 +155,7 @@ export class Observer implements ClientObserver {
     this.denials.add(`${denied.host} ${denied.principal}`, denied, nowMs);
   }
 
-  onRefused(session: Session, { kind, reason, user, fix }: Refused): void {
+  onRejected(session: Session, { kind, reason, user, fix }: ClientRejection): void {
     const rejected: RejectedClient = {
       kind,
       listener: session.listener,
