@@ -130,7 +130,7 @@ function clear({ coordinator, groupId, running, gone }: CoordinatedGroup): Promi
     const removal = decider.handlerOf(groupId).remove(groupId, 'a test reset the group', {});
     writes.push(applyDecision(coordinator, removal));
   } else if (decider.live.find(groupId)?.state === 'Stable')
-    decider.live.rebalances.forget(groupId);
+    decider.live.rebalances.remove(groupId);
   return writes;
 }
 
