@@ -24,7 +24,7 @@ USER root
 COPY image/build/system.sh /tmp/
 RUN bash /tmp/system.sh
 
-# A new start, so that no lower layer contains what system.sh has removed.
+# Start from scratch, so that no lower layer contains what system.sh has removed.
 FROM scratch
 COPY --from=system / /
 COPY --from=package /package /usr/lib/ottla
@@ -48,7 +48,7 @@ EXPOSE 9092 8080
 VOLUME ["/var/lib/kafka/data", "/var/lib/zookeeper/data", "/kafka"]
 # A health check in a compose file inherits every option that it does not set. So the timeout
 # stays at Docker's default, and the start period makes up for the short interval. The
-# script itself makes the checks rare, because engines before Docker 25 refuse --start-interval.
+# script itself makes the checks rare, because engines before Docker 25 reject --start-interval.
 HEALTHCHECK --interval=1s --start-period=120s CMD ["/usr/lib/ottla/image/scripts/health", "--watch"]
 # There is no ENTRYPOINT, because the `command` of a compose file must run as it is.
 CMD ["/etc/confluent/docker/run"]

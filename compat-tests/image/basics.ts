@@ -156,7 +156,7 @@ export const cases: readonly ImageCase[] = [
       const slow = [`--volume=${dir}:/slow`, '--env=NODE_OPTIONS=--require=/slow/slow.js'];
       const list = ['kafka-topics', '--bootstrap-server=localhost:1', '--list'];
       for (const container of [await docker.start(slow), await docker.start([], list)]) {
-        await container.untilLog(/loading|Trying again/);
+        await container.untilLog(/loading|Retrying/);
         await docker.run('stop', '--time=100', container.id);
         strictEqual(await container.exitCode(), 143);
       }

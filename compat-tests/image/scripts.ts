@@ -28,7 +28,7 @@ export const cases: readonly ImageCase[] = [
                 --from-beginning --max-messages 1 | grep -x hello`);
       await project.run('up', '--detach', 'init');
       const init = await project.container('init');
-      await init.untilLog(/Trying again/);
+      await init.untilLog(/Retrying/);
       await project.run('up', '--wait', 'kafka');
       strictEqual(await init.exitCode(), 0, await init.logs());
     },

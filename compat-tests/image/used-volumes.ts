@@ -68,7 +68,7 @@ export const cases: readonly ImageCase[] = [
     },
   },
   {
-    name: "the stand-in starts on ZooKeeper's own volume, and uses it after the printed command",
+    name: "the substitute starts on ZooKeeper's own volume, and uses it after the printed command",
     async run(docker) {
       const line = 'install -d -o 1001 zookeeper/data/version-2';
       const options = [await volumeAt(docker, '/bitnami', line), '--env=ALLOW_ANONYMOUS_LOGIN=yes'];

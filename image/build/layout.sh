@@ -54,7 +54,7 @@ chmod 755 "$image"/scripts/*
 install --directory --mode 777 --owner 1000 "${writable_dirs[@]}"
 
 link "$image/scripts/ottla" /usr/bin/ottla
-# Kafka's scripts have the ending .sh in some images, and none in others.
+# Kafka's scripts have the suffix .sh in some images, and none in others.
 tools=$(node -p 'Object.keys(require("/usr/lib/ottla/dist/command.js").KAFKA_TOOLS).join(" ")')
 for tool in $tools; do link "$image/scripts/tool" {/usr/bin,/opt/kafka/bin}/"$tool"{,.sh}; done
 link "$image/scripts/server-start" {/usr/bin,/opt/kafka/bin}/kafka-server-start{,.sh}
@@ -92,7 +92,7 @@ copy_script scripts/run /opt/bitnami/scripts/{kafka,zookeeper}/run.sh /run.sh
 # wurstmeister
 copy_script scripts/run /usr/bin/start-kafka.sh
 
-# Redpanda. A command in a compose file often has several words in its first item.
+# Redpanda. A command in a compose file often has several arguments in its first item.
 link "$image/scripts/rpk" /usr/bin/{redpanda,"redpanda start",start,topic,cluster}
 link "$image/scripts/tool" /opt/redpanda/bin/rpk
 

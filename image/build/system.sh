@@ -33,7 +33,7 @@ rm -rf /opt/yarn* /root/.npm
 # commands in compose files expect that sh is bash, as in Confluent's image.
 ln -sf bash /bin/sh
 
-# The user of Apache's and Confluent's images takes the place of `node` or `ubuntu`.
+# The user of Apache's and Confluent's images replaces `node` or `ubuntu`.
 if other=$(id --name --user 1000 2>/dev/null); then
   userdel "$other"
   rm -rf "/home/$other"

@@ -1,5 +1,5 @@
 /**
- * `--user`, `--users-file` and `--tls`: who may connect, and the files with which clients do.
+ * `--user`, `--users-file` and `--tls`: the credentials, and the files that clients connect with.
  * The next start reads these files, so passwords and certificates stay the same.
  */
 
@@ -125,11 +125,11 @@ function rejectConflicts({ user: users = [], tls }: StartOptions, properties: Pr
   }
   // On Windows and macOS such users would share a file, and then a password.
   if (new Set(users.map((user) => user.toLowerCase())).size < new Set(users).size) {
-    throw usageError('the names of --user must differ in more than upper and lower case.');
+    throw usageError('the names of --user must differ in more than case.');
   }
 }
 
-/** A node in memory has no data directory. Its files are deleted when the process ends. */
+/** A node in memory has no data directory. Its files are deleted when the process exits. */
 function dirOfFiles(options: StartOptions, properties: Properties): string {
   const chosen = options['client-files'];
   if (chosen !== undefined) {
@@ -165,7 +165,7 @@ function certificateIn(dir: string, hosts: readonly string[]): GeneratedCertific
       certificate.checkIssued(new X509Certificate(authority));
     if (!isUsable) return undefined;
   } catch {
-    const message = `ottla: ${files.join(' or ')} is damaged: delete both to get new ones.`;
+    const message = `ottla: ${files.join(' or ')} is corrupt: delete both to generate new ones.`;
     throw new ExitError(USAGE, message);
   }
   return { key: server.slice(0, start), certificate: server.slice(start), authority };

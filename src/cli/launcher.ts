@@ -7,7 +7,7 @@ import { loadWithCache } from '../platform/cached-code';
 
 type Command = typeof import('./main');
 
-/** By then V8 has compiled all functions that a start needs. */
+/** By then V8 has compiled all functions that startup needs. */
 const SAVE_AFTER_MS = 1000;
 /** The caches that are waiting to be written. One listener for `exit` serves them all. */
 const unsaved = new Set<() => void>();

@@ -19,7 +19,7 @@ interface Running {
   hasServed: boolean;
 }
 
-/** What a node says in its ready line. */
+/** The fields of a node's ready line. */
 export interface ReadyNode extends HttpUrls {
   readonly pid: number;
 }
@@ -41,8 +41,8 @@ export class Supervisor {
   }
 
   /**
-   * Starts a node and resolves when it accepts clients. If the node cannot
-   * start, ends all nodes and rejects with ExitError.
+   * Starts a node and resolves when it accepts clients. If the node cannot start, stops all nodes
+   * and rejects with ExitError.
    */
   start(nodeId: number, file: string): Promise<ReadyNode> {
     return new Promise((resolve, reject) => {
@@ -60,7 +60,7 @@ export class Supervisor {
       detached: true,
       windowsHide: true,
       env: this.#variables,
-      // The node stops when its standard input ends, also if the supervisor crashes.
+      // The node stops when its standard input closes, even if the supervisor crashes.
       stdio: ['pipe', 'pipe', 'pipe'],
     });
   }
@@ -89,7 +89,7 @@ export class Supervisor {
       else if (running.hasServed) this.#restart(running, signal ?? `exit code ${exitCode}`);
       else {
         this.#nodes.delete(nodeId);
-        // When all nodes have ended, this process exits with the error below.
+        // When all nodes have exited, this process exits with the error below.
         this.#kill();
         failed(
           new ExitError(exitCode ?? USAGE, `ottla: node ${nodeId} did not start: ${lastOutput}`),
@@ -100,7 +100,7 @@ export class Supervisor {
 
   #restart(running: Running, why: string): void {
     const { nodeId, file } = running;
-    printError(`ottla: node ${nodeId} stopped unexpectedly (${why}) and is restarted`);
+    printError(`ottla: node ${nodeId} stopped unexpectedly (${why}) and is restarting`);
     setTimeout(() => {
       if (this.#isStopping) {
         this.#ended(nodeId);

@@ -1,4 +1,4 @@
-/** Starts and ends the command of `ottla exec` on Windows, where `npm` is a batch file. */
+/** Starts and kills the command of `ottla exec` on Windows, where `npm` is a batch file. */
 import { type ChildProcess, type SpawnOptions, spawn, spawnSync } from 'node:child_process';
 import { ExitError, USAGE } from './shared/output';
 
@@ -21,7 +21,7 @@ export function spawnOnWindows(
 ): ChildProcess {
   const crossSpawn: CrossSpawn = require('cross-spawn');
   const plan = crossSpawn._parse(program, args, options);
-  // This fails with ENOENT, as on other systems. cross-spawn would ask cmd.exe.
+  // This fails with ENOENT, as on other systems. cross-spawn would fall back to cmd.exe.
   if (plan.file === undefined) return spawn(program, args, options);
   if (plan.options.windowsVerbatimArguments === true && !isSafeForBatchFile(args)) {
     throw new ExitError(
@@ -42,7 +42,7 @@ export function isSafeForBatchFile(args: readonly string[]): boolean {
   return !/[\r\n]/.test(line) && !/[&|<>^]/.test(line.replace(/"[^"]*"/g, ''));
 }
 
-/** `child.kill()` would end only cmd.exe, and leave the programs that it has started. */
+/** `child.kill()` would kill only cmd.exe, and leave its child processes running. */
 export function killProcessTree(child: ChildProcess): void {
   const args = ['/pid', String(child.pid), '/t', '/f'];
   if (spawnSync('taskkill', args, { stdio: 'ignore' }).status !== 0) child.kill();

@@ -160,7 +160,7 @@ describe('ottla users', () => {
     [{}, 'the password is empty'],
     [{ password: 'a', iterations: '2000000000' }, 'from 4096 to 16384'],
     [{ password: 'a', mechanism: 'PLAIN' }, '--mechanism needs'],
-  ])('refuses %j', async (args, message) => {
+  ])('rejects %j', async (args, message) => {
     await expect(run(USERS.set, { user: 'nobody', ...args })).rejects.toThrow(message);
   });
 });
@@ -178,7 +178,7 @@ describe('kafka-configs', () => {
     'SCRAM-SHA-256=password=hidden',
     'SCRAM-SHA-1=[password=hidden]',
     'SCRAM-SHA-256=[iterations=1,password=hidden]',
-  ])('refuses %s, and does not print the password', async (value) => {
+  ])('rejects %s, and does not print the password', async (value) => {
     const { exitCode, output } = await script(
       `kafka-configs --alter --user a --add-config ${value}`,
     );

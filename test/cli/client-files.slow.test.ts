@@ -92,9 +92,9 @@ test.each([
   [['--user', '../alice'], /--user needs a name/],
   [['--tls', '--set', 'controller.quorum.voters=1@a:1,2@b:1'], /only for single nodes/],
   [['--tls', '--set', 'ssl.keystore.location=a.jks'], /remove either --tls or ssl.keystore/],
-  [['--user', 'ann', '--user', 'Ann'], /must differ in more than upper and lower case/],
+  [['--user', 'ann', '--user', 'Ann'], /must differ in more than case/],
   [['--users-file', 'missing.properties'], /cannot read the properties file/],
-])('the command refuses %j', async (options, message) => {
+])('the command rejects %j', async (options, message) => {
   const { exitCode, stderr } = await place.run('start', '--port', '0', ...options);
   expect(exitCode).toBe(2);
   expect(stderr).toMatch(message);

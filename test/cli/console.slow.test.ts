@@ -16,43 +16,43 @@ async function openConsole(...args: readonly string[]) {
   servers.push(server);
   await server.until(/consoleUrl.*\n/);
   const { consoleUrl } = JSON.parse(server.stdout) as { consoleUrl: string };
-  const ask = (path: string, { headers, ...init }: RequestInit = {}) =>
+  const request = (path: string, { headers, ...init }: RequestInit = {}) =>
     fetch(new URL(`/api${path}`, consoleUrl), {
       ...init,
       headers: { authorization: `Bearer ${tokenIn(consoleUrl)}`, ...headers },
     });
-  return { server, consoleUrl, ask };
+  return { server, consoleUrl, request };
 }
 
 const CREATE = { method: 'POST', body: '{"topic":"created"}' };
 
 test('ottla console serves a cluster on loopback, only with its token, until a signal', async () => {
   await using broker = await startBroker();
-  const { server, consoleUrl, ask } = await openConsole('-b', broker.bootstrapServers);
+  const { server, consoleUrl, request } = await openConsole('-b', broker.bootstrapServers);
   expect(consoleUrl).toMatch(/^http:\/\/127\.0\.0\.1:\d+\/#token=\w{32,}$/);
   expect(await (await fetch(consoleUrl)).text()).toContain('<html');
-  expect(await (await ask('/info')).json()).toMatchObject({
+  expect(await (await request('/info')).json()).toMatchObject({
     isInBroker: false,
     hasControls: false,
     bootstrapServers: broker.bootstrapServers,
   });
-  expect((await ask('/info', { headers: { authorization: 'Bearer x' } })).status).toBe(401);
-  expect((await ask('/info', { headers: { origin: 'http://example.com' } })).status).toBe(403);
-  expect((await ask('/topics/create', CREATE)).status).toBe(200);
+  expect((await request('/info', { headers: { authorization: 'Bearer x' } })).status).toBe(401);
+  expect((await request('/info', { headers: { origin: 'http://example.com' } })).status).toBe(403);
+  expect((await request('/topics/create', CREATE)).status).toBe(200);
   expect(await broker.messages('created')).toEqual([]);
   await server.stop();
   expect(server.stderr).toBe('');
   if (process.platform !== 'win32') expect(server.exitCode).toBe(0);
 });
 
-test('ottla console --read-only refuses actions', async () => {
+test('ottla console --read-only rejects actions', async () => {
   await using broker = await startBroker();
-  const { server, ask } = await openConsole('-b', broker.bootstrapServers, '--read-only');
-  expect((await ask('/topics/create', CREATE)).status).toBe(403);
+  const { server, request } = await openConsole('-b', broker.bootstrapServers, '--read-only');
+  expect((await request('/topics/create', CREATE)).status).toBe(403);
   await server.stop();
 });
 
-test('ottla console is no way around a login', async () => {
+test('ottla console does not bypass authentication', async () => {
   await using broker = await startBroker({ users: { alice: 'secret' } });
   expect(await place.run('console', '-b', broker.bootstrapServers)).toMatchObject({
     exitCode: 1,

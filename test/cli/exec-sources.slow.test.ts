@@ -155,7 +155,7 @@ test.each([
   [['--memory'], /exec has no option --memory: see --help/],
   [['--env', 'A=1'], /to set a variable, write --export A=1/],
   [['--nodes', '3', '--host', '0.0.0.0'], /with --nodes the host is localhost/],
-])('%j is refused, and the command does not run', async (options, message) => {
+])('%j is rejected, and the command does not run', async (options, message) => {
   place.write('secure.yml', compose(19_092, 'SASL_PLAINTEXT'));
   expect(await place.run('exec', ...options, '--', process.execPath, '-p', '1')).toMatchObject({
     exitCode: 2,

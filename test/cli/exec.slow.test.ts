@@ -82,7 +82,7 @@ test('the broker uses the port of --port, and no other if that is in use', async
 test('a command that does not exist has the exit code of a shell', async () => {
   expect(await place.run('exec', 'no-such-command', '--flag')).toMatchObject({
     exitCode: 127,
-    stderr: 'ottla: cannot run no-such-command: there is no such command.\n',
+    stderr: 'ottla: cannot run no-such-command: command not found.\n',
   });
 });
 

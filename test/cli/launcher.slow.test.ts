@@ -77,7 +77,7 @@ function expectReplaced(spoil: (path: string) => void): void {
 const rewrite = (change: (bytes: Buffer) => Buffer) => (path: string) =>
   writeFileSync(path, change(readFileSync(path)));
 
-describe('a damaged cache does not run, and is replaced', () => {
+describe('a corrupt cache does not run, and is replaced', () => {
   test.each<[string, (path: string) => void]>([
     ['it ends in its code', (path) => truncateSync(path, 200)],
     ['it ends in its header', (path) => truncateSync(path, 66)],

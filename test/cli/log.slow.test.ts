@@ -133,7 +133,7 @@ test.each<[string, string, Change]>([
   ],
   ['directory is missing', 'recovery-point-offset-checkpoint', () => '0\n1\nlost 0 5\n'],
   ['malformed', 'replication-offset-checkpoint', () => 'x'],
-])('verify reports "%s" for damage in %s', (expected, file, change) =>
+])('verify reports "%s" for corruption in %s', (expected, file, change) =>
   whileDamaged(file, change, () => {
     const found = verify(place.path('clean')).problems.map(({ problem }) => problem);
     expect(found.join('\n')).toContain(expected);
@@ -206,7 +206,7 @@ test('dump shows messages of the old formats', () => {
   expect(dump('old.log')[1]).toMatchObject({ magic: 1, records: [{ offset: 1, key: 'k1' }] });
 });
 
-test('both commands read every kind of file, and no damage makes them throw', async () => {
+test('both commands read every type of file, and no corruption makes them throw', async () => {
   const names = readdirSync(place.path('clean'), { recursive: true }) as string[];
   for (const file of names.filter((name) => !/(-0|\.lock)$/.test(name))) {
     dump(`clean/${file}`);
@@ -218,7 +218,7 @@ test('both commands read every kind of file, and no damage makes them throw', as
   }
 }, 60_000);
 
-test('the commands exit with 0, with 1 for damage, and with 2 for a wrong name', async () => {
+test('the commands exit with 0, with 1 for corruption, and with 2 for a wrong name', async () => {
   expect((await place.run('log', 'verify', 'clean')).exitCode).toBe(0);
   expect((await place.run('log', 'dump', 'missing.log')).exitCode).toBe(2);
   await whileDamaged(`${FIRST}.log`, flip(20), async () => {

@@ -25,7 +25,7 @@ function capture(report: () => number): { readonly text: string; readonly exitCo
 test.each([
   new OperatorError('The port is taken.'),
   new DirLockedError('The directory is in use.'),
-  new MetaPropertiesError('meta.properties is damaged.'),
+  new MetaPropertiesError('meta.properties is corrupt.'),
   new StorageError('The disk is full.'),
   new CorruptLogError('The log is damaged.'),
   diskError('ENOSPC', 'write', '/data'),
@@ -36,7 +36,7 @@ test.each([
   });
 });
 
-test('an ExitError sets the exit code and the text', () => {
+test('an ExitError sets the exit code and the message', () => {
   const error = new ExitError(1, 'Found problems.');
   expect(capture(() => reportFailure(error))).toEqual({ text: 'Found problems.\n', exitCode: 1 });
 });

@@ -10,7 +10,7 @@ const place = new Sandbox();
 afterAll(() => place.end());
 jest.setTimeout(120_000);
 
-test('ottla ready ends when a broker in the background has created its topics', async () => {
+test('ottla ready exits when a broker in the background has created its topics', async () => {
   const port = await freePort();
   jest.spyOn(process.stdout, 'write').mockReturnValue(true);
   const ready = readyCommand({ bootstrapServer: `localhost:${port}` });

@@ -122,7 +122,7 @@ test('an incompatible change fails with the field and the version', async () => 
   expect((await run(SCHEMAS.list, {})).output).toMatch(/orders-value +1\n/);
 });
 
-test('a mistyped subject, an invalid schema and an unclear format are no success', async () => {
+test('a mistyped subject, an invalid schema and an ambiguous format fail', async () => {
   const args = { subject: 'order-value', file: avroFile(FIELDS) };
   expect(await run(SCHEMAS.check, args)).toMatchObject(failure(1, /closest is orders-value/));
   expect(await run(SCHEMAS.check, { ...args, allowNew: true })).toMatchObject({ exitCode: 0 });
@@ -133,7 +133,7 @@ test('a mistyped subject, an invalid schema and an unclear format are no success
   expect(await run(SCHEMAS.check, { subject, file, type: 'AVRO' })).toMatchObject({ exitCode: 0 });
 });
 
-test('another server, or none, is no success', async () => {
+test('another type of server, or none, fails', async () => {
   const server = createServer((_request, response) => response.end('{}'));
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
   const registryUrl = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
@@ -202,7 +202,7 @@ test('without a registry, consume says once how to get the fields, and a search 
   const args = { topic: 'orders', ...NO_REGISTRY };
   expect(await run(CONSUME, args)).toMatchObject(failure(0, /^[^\n]*--registry-url[^\n]*\n$/));
   const search = await run(CONSUME, { ...args, where: ['value.item = tea'] });
-  expect(search).toMatchObject(failure(1, /could not look into/));
+  expect(search).toMatchObject(failure(1, /could not decode all/));
   await broker.produce('longs', [{ key: Buffer.from('000001a000000000', 'hex'), value: 'a' }]);
   expect(await run(CONSUME, { topic: 'longs', where: ['value = a'] })).toEqual(printed('a\n'));
 });

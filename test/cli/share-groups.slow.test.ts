@@ -80,7 +80,7 @@ test('--max takes only so many messages from all leaders, and uses no attempt of
   expect(await describeGroup('exact')).toMatchObject({ type: 'share', state: 'Empty', lag: 0 });
 });
 
-test('a message that the output has not taken is delivered again', async () => {
+test('a message that the output has not taken is redelivered', async () => {
   const args = { ...(await queue('full-disk', 1, 1)), follow: true, max: '1' };
   await expect(run(CONSUME, args, () => Promise.reject(new Error('full')))).rejects.toThrow('full');
   expect(await describeGroup('full-disk')).toMatchObject({ state: 'Empty', lag: 1 });
@@ -103,7 +103,7 @@ test('the markers of transactions are not printed, and leave no lag', async () =
   expect(await describeGroup('markers')).toMatchObject({ lag: 0, partitions: [{ committed: 4 }] });
 });
 
-test('it goes on with the new leader, and loses nothing that the old one had locked', async () => {
+test('it continues with the new leader, and loses nothing that the old one had locked', async () => {
   const args = { ...(await queue('moving', 1, 1)), follow: true, max: '2' };
   let hasMoved = false;
   const output = await run(CONSUME, args, async () => {
@@ -131,7 +131,7 @@ test.each([
   [{ uncommitted: true }, 'share.isolation.level'],
   [{ shareGroup: '' }, 'needs the name of a group'],
   [{}, 'the topic t does not exist'],
-])('--share-group with %j is refused with a remedy', async (more, words) => {
+])('--share-group with %j is rejected with a remedy', async (more, words) => {
   await expect(run(CONSUME, { topic: 't', shareGroup: 'g', ...more })).rejects.toThrow(words);
 });
 

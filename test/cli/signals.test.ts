@@ -29,7 +29,7 @@ function slowNode() {
   return { broker: { stop: () => stopping } as unknown as KafkaNode, stopped: () => stopped() };
 }
 
-describe('a signal during the start', () => {
+describe('a signal during startup', () => {
   test('ends the process after a timeout if the start does not finish', () => {
     signals.stopOnSignals();
     process.emit('SIGTERM');
@@ -67,13 +67,13 @@ describe('after the first signal', () => {
     process.emit('SIGINT');
   });
 
-  test('its echo from npm changes nothing', () => {
+  test('the duplicate from npm changes nothing', () => {
     jest.advanceTimersByTime(300);
     process.emit('SIGINT');
     expect({ calls, exits }).toEqual({ calls: ['stop 130'], exits: [] });
   });
 
-  test('its echo changes nothing if the event loop was blocked until the timer was due', () => {
+  test('the duplicate changes nothing if the event loop was blocked until the timer was due', () => {
     // As in the event loop, the timer runs, then the signal arrives, and then immediates run.
     jest.spyOn(global, 'setImmediate').mockImplementation(() => ({}) as NodeJS.Immediate);
     jest.advanceTimersByTime(60_000);

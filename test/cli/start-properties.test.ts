@@ -132,7 +132,7 @@ test('two underscores mean one, three mean a dash, and KAFKA_CFG_ wins only for 
   expect(await read({ env: true }, ofBitnami)).toMatchObject({ 'num.partitions': '3' });
 });
 
-test('one warning names the variables that are no settings', async () => {
+test('one warning names the variables that are not settings', async () => {
   await read({ env: true }, { ...CONFLUENT_WITH_ZOOKEEPER, KAFKA_BROKERS: 'x' });
   expect(warnings).toMatchObject([{ variables: ['KAFKA_BROKERS'] }]);
 });
@@ -183,7 +183,7 @@ test('a file from the ZooKeeper era works without the lines that the error names
   expect(readListeners(settings, () => 'here').map(({ port }) => port)).toEqual([9092, 0]);
 });
 
-test('the first screen names the directory, and commands with the address of the broker', async () => {
+test('the startup banner names the directory, and commands with the address of the broker', async () => {
   const settings = new Settings(await propertiesOf({ port: '1234' }, {}, log));
   const listeners = readListeners(settings, () => 'here');
   expect(startupBanner({ listeners, dirs: ['/data'], files: undefined, command: 'ottla' })).toMatch(

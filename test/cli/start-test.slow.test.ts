@@ -70,7 +70,7 @@ test.each([
   ['a pipe from the parent', 'pipe'],
   ['a pipe that another process keeps open', 'inherit'],
   ['empty', 'ignore'],
-])('the broker ends with a killed parent if its standard input is %s', async (_, input) => {
+])('the broker exits with a killed parent if its standard input is %s', async (_, input) => {
   const parent = `require('node:child_process').spawn(
     process.execPath, ${JSON.stringify(START)}, { stdio: ['${input}', 'inherit', 'inherit'] })`;
   const { child, ready, ended } = await started(['-e', parent]);
@@ -92,7 +92,7 @@ test.each([
   [['--data', 'directory'], /Unknown option '--data'. See `ottla start --test --help`/],
   [['--set', 'num.partition=3'], /num\.partitions/],
   [['--topics', 'no spaces'], /no spaces/],
-  [['--registry', '--registry-url', 'http://localhost:1'], /either --registry-url or/],
+  [['--registry', '--registry-url', 'http://localhost:1'], /--registry-url cannot be combined/],
   [['a.yml', 'b.yml'], /only one file/],
 ])('a start with %j ends with its reason and without a ready line', async (flags, reason) => {
   const server = place.launch(['--test', ...flags]);

@@ -214,7 +214,7 @@ describe('ottla start exits with code 2 and explains why', () => {
     );
   });
 
-  test('if meta.properties is damaged', async () => {
+  test('if meta.properties is corrupt', async () => {
     const server = await place.start('--data', 'one', '--port', '0');
     await server.stop();
     writeFileSync(place.path('one/meta.properties'), 'version=1\n');
@@ -325,7 +325,7 @@ describe('a running node', () => {
     });
   });
 
-  test('ends and unlocks its directory if it gets a signal while it waits for the quorum', async () => {
+  test('exits and unlocks its directory if it gets a signal while it waits for the quorum', async () => {
     const properties = [
       'process.roles=broker,controller',
       'node.id=1',
@@ -351,7 +351,7 @@ describe('a running node', () => {
     expect(again.output).not.toMatch(/in use by another process/);
   });
 
-  test('ends immediately on a second signal, and the next start recovers', async () => {
+  test('exits immediately on a second signal, and the next start recovers', async () => {
     const server = await busyNode();
     server.signal('SIGTERM');
     server.signal('SIGINT');

@@ -35,7 +35,7 @@ function copyOf({ log, logs }: CleanerFixture): Log {
   return copy;
 }
 
-test.each(range(0, 9))('overlapping transactions are no damage (seed %i)', async (seed) => {
+test.each(range(0, 9))('overlapping transactions are not corruption (seed %i)', async (seed) => {
   const table = await CleanerFixture.start({ segmentBytes: 1500, deleteRetentionMs: 0 });
   const chance = new Stream(seed, 'transactions');
   const sequences: number[] = [];

@@ -121,7 +121,7 @@ function resourcesOf(args: ResourceArgs): Resource[] {
   return [...named, { resourceType: 'cluster', name: CLUSTER_NAME, patternType: 'literal' }];
 }
 
-/** The operations that the words mean for a type of resource, or for any type. */
+/** The operations that the arguments name for a resource type, or for any type. */
 function operationsOn(type: ResourceType | undefined, words: readonly string[]): Operation[] {
   const supported = type ? operationsOf(type) : (Object.keys(OPERATIONS) as Operation[]);
   const operations = words.flatMap(splitList).flatMap((word) => {

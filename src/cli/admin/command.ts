@@ -21,7 +21,7 @@ export interface AdminContext {
   input(): AsyncIterable<Buffer>;
   /** Writes to standard output. Resolves when the data has left the process. */
   write(data: string | Buffer): Promise<void>;
-  /** From now on, the first SIGINT or SIGTERM calls `stop` instead of ending the process. */
+  /** From now on, the first SIGINT or SIGTERM calls `stop` instead of exiting. */
   onStop?(stop: () => void): void;
   /** Prints `json` as one line with `--json`, otherwise the paragraphs that are not empty. */
   print(json: unknown, ...paragraphs: readonly string[]): Promise<void>;
@@ -51,7 +51,7 @@ export const cell = (value: unknown): string =>
     (character) => `\\x${character.charCodeAt(0).toString(16).padStart(2, '0')}`,
   ) || '-';
 
-/** ISO 8601. Null for -1, and for other numbers that are no time. */
+/** ISO 8601. Null for -1, and for other numbers that are not a valid time. */
 export const timeOf = (ms: number): string | null => (ms < 0 ? null : new Date(ms).toJSON());
 
 export const POSITIONS =

@@ -31,7 +31,7 @@ const set: AdminCommand<ResourceArgs & { settings: string[] }> = {
 
 const remove: AdminCommand<ResourceArgs & { keys: string[] }> = {
   usage: 'delete <type> <name> <keys..>',
-  describe: 'give settings their default value again',
+  describe: 'reset settings to their defaults',
   run: (args, context) => alter(context, args, new Map(args.keys.map((key) => [key, null]))),
 };
 

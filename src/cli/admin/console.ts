@@ -23,7 +23,7 @@ export const CONSOLE: AdminCommand<Args> = {
     'http-port': string('port of the console (a free one)'),
     'http-host': string('address to listen on (127.0.0.1)'),
     'allow-host': strings('a public host name of the console, or the origin of a proxy'),
-    'read-only': flag('refuse everything that changes the cluster'),
+    'read-only': flag('reject all changes to the cluster'),
     'registry-url': string('schema registry that decodes records (SCHEMA_REGISTRY_URL)'),
   },
   async run(args, { client, print }) {

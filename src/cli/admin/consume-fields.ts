@@ -48,7 +48,7 @@ export class FieldReader {
   /** The first problem of each part. */
   readonly #problems = new Map<Part, string>();
   #hasTextKeys = false;
-  /** Why no message so far can fit a condition. Undefined if one can. */
+  /** Why no message so far could match a condition. Undefined if one could. */
   readonly #mismatches = new Map<Condition, string | undefined>();
   readonly #reported = new Set<Condition>();
 
@@ -79,7 +79,7 @@ export class FieldReader {
       this.#recordMismatches(message);
       return this.#matches(message, filter);
     });
-    // With --follow there is no end, at which `checkComplete` could say it.
+    // With --follow, `checkComplete` never runs, so report it now.
     for (const [condition, mismatch] of this.#mismatches) {
       if (mismatch === undefined || this.#reported.has(condition)) continue;
       this.#reported.add(condition);
@@ -102,7 +102,7 @@ export class FieldReader {
       const found = message.decoded?.[part];
       const mismatch =
         found && 'type' in found ? findSchemaMismatch(condition, found.type) : undefined;
-      // A record can have what its schema does not name, such as a new number of an enum.
+      // A record can hold a value that its schema does not define, such as a new enum number.
       const operator = OPPOSITES[condition.operator] ?? condition.operator;
       const isReal =
         mismatch && !this.#matches(message, { conditions: [{ ...condition, operator }] });
@@ -124,11 +124,11 @@ export class FieldReader {
     }
   }
 
-  /** Throws if a search may have missed a message. It must not look as if there were none. */
+  /** Throws if a search may have missed a message. That must not look like an empty result. */
   checkComplete(): void {
     const isSearched = (part: Part) => this.#conditions.some(({ field }) => field.source === part);
     if (this.#problems.has('value') && (isSearched('value') || this.args.search)) {
-      throw new ExitError(FAILED, 'ottla: the search could not look into all values.');
+      throw new ExitError(FAILED, 'ottla: the search could not decode all values.');
     }
     if (this.#problems.has('key') && isSearched('key') && !this.#hasTextKeys) {
       throw new ExitError(FAILED, `ottla: ${this.#problems.get('key')}`);
@@ -136,11 +136,14 @@ export class FieldReader {
     const [impossible] = [...this.#mismatches].find(([, mismatch]) => mismatch) ?? [];
     if (impossible === undefined) return;
     const field = cell(fieldText(impossible.field));
-    throw new ExitError(FAILED, `ottla: the condition on ${field} fits no schema of the messages.`);
+    throw new ExitError(
+      FAILED,
+      `ottla: the condition on ${field} matches none of the messages' schemas.`,
+    );
   }
 }
 
-/** Says why, if the schema does not have the field, or does not allow what it is compared with. */
+/** Returns the reason if the schema lacks the field, or does not allow the operand. */
 function findSchemaMismatch({ field, operator, operand, isQuoted }: Condition, type: ValueType) {
   const typesOf = (length: number) => typesAtPath([type], field.path.slice(0, length));
   const sentence = (length: number, end: string) => {
@@ -165,7 +168,7 @@ function findSchemaMismatch({ field, operator, operand, isQuoted }: Condition, t
   return sentence(field.path.length, `and never ${isQuoted ? JSON.stringify(operand) : operand}`);
 }
 
-/** Gives the console's search the fields of one message, in the place of its bytes. */
+/** Passes the decoded fields of a message to the console's search, instead of its bytes. */
 class DecodedFormats extends TopicFormats {
   constructor(
     topic: string,

@@ -17,7 +17,7 @@ interface Options {
 
 /** As `max.poll.records`. */
 const MESSAGES_PER_FETCH = 500;
-/** If nothing comes for this long, the rest of the lag belongs to other members. */
+/** If no record arrives for this long, the rest of the lag belongs to other members. */
 const MAX_IDLE_MS = 2_000;
 
 const setting = (group: string, value: string): string =>
@@ -25,7 +25,7 @@ const setting = (group: string, value: string): string =>
 const rewind = (group: string, topic: string, to: string): string =>
   shellCommand(['ottla', 'groups', 'reset', group, '--topic', topic, `--to=${to}`, '--execute']);
 
-/** Throws an ExitError for options that only fit a consumer that decides alone what it reads. */
+/** Throws an ExitError for options that apply only to a consumer without a share group. */
 export function checkShareOptions(
   group: string,
   args: { topic: string; from?: string; partition?: string; uncommitted?: boolean },
@@ -36,7 +36,7 @@ export function checkShareOptions(
   if (group === '') throw new ExitError(USAGE, 'ottla: --share-group needs the name of a group.');
   if (from !== undefined) {
     const command = `${rewind(group, topic, from)} --share`;
-    throw usageError('--from', `all members have one position. To move it, run: ${command}`);
+    throw usageError('--from', `all members share one start offset. To move it, run: ${command}`);
   }
   if (partition !== undefined)
     throw usageError('--partition', 'the broker assigns the partitions.');
@@ -44,12 +44,12 @@ export function checkShareOptions(
     const command = setting(group, 'share.isolation.level=read_uncommitted');
     throw usageError(
       '--uncommitted',
-      `that is a setting of the group, and its default: ${command}`,
+      `it is a group setting, and the default. To set it, run: ${command}`,
     );
   }
 }
 
-/** Each message that it locks uses up an attempt. So it never asks for more than it will print. */
+/** Acquiring a message uses up a delivery attempt, so it never fetches more than it will print. */
 export async function consumeShareGroup(
   { client, onStop }: AdminContext,
   { group, topic, max, follows, print }: Options,
@@ -57,7 +57,7 @@ export async function consumeShareGroup(
   const { length: partitionCount } = await client.retry(() => partitionsOf(client, topic));
   const consumer = new ShareConsumer(client, group, [topic]);
   let [count, isStopped] = [0, false];
-  // A fetch that is under way may have locked messages, so they are still printed.
+  // An in-flight fetch may have acquired messages, so they are still printed.
   onStop?.(() => {
     isStopped = true;
   });
@@ -71,7 +71,7 @@ export async function consumeShareGroup(
         count += messages.length;
         const failure = await orError(() => consumer.acknowledge(messages, 'accept'));
         if (isRequestError(failure)) {
-          printError(`ottla: some printed messages may be delivered again: ${failure.message}.`);
+          printError(`ottla: some printed messages may be redelivered: ${failure.message}.`);
         }
       } else if (!follows && !isStopped) {
         if (consumer.idleMs >= MAX_IDLE_MS) break;

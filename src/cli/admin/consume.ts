@@ -44,7 +44,7 @@ export const CONSUME: AdminCommand<ConsumeArgs> = {
   usage: 'consume <topic>',
   describe: 'print the messages of a topic',
   options: {
-    'share-group': string('take the messages from this share group (a queue), and accept them'),
+    'share-group': string('consume from this share group (a queue), and accept the messages'),
     from: string(`${POSITIONS}; earliest by default`),
     follow: { ...flag('wait for new messages instead of stopping at the end'), alias: 'f' },
     partition: { ...string('only this partition'), alias: 'p' },
@@ -52,14 +52,14 @@ export const CONSUME: AdminCommand<ConsumeArgs> = {
     uncommitted: flag('also print messages of open and aborted transactions'),
     table: { ...flag('also print partition, offset, time and key'), conflicts: 'json' },
     encoding: {
-      ...string('of keys, values and headers (utf8)'),
+      ...string('encoding of keys, values and headers (utf8)'),
       choices: ['utf8', 'base64', 'hex'],
     },
     where: {
       ...strings("only messages with this field: 'value.total >= 10'"),
       conflicts: 'share-group',
     },
-    search: { ...string('only messages that contain this text'), conflicts: 'share-group' },
+    search: { ...string('only messages that contain this string'), conflicts: 'share-group' },
     ...REGISTRY_OPTIONS,
   },
   async run(args, context) {
@@ -106,7 +106,7 @@ export const CONSUME: AdminCommand<ConsumeArgs> = {
 function lineOf(message: Printed, { topic, table, encoding }: ConsumeArgs, isJson: boolean) {
   const { partition, offset, timestamp, key, value, headers, deliveryCount } = message;
   const textOf = (bytes: Buffer | null): string | null => bytes?.toString(encoding) ?? null;
-  // Whoever chooses an encoding wants the bytes.
+  // With an explicit encoding, print the raw bytes.
   const [keyJson, valueJson] = encoding ? [] : PARTS.map((part) => jsonIn(message, part));
   if (table === true) {
     const strings = [keyJson ?? textOf(key), valueJson ?? textOf(value)];
@@ -119,7 +119,7 @@ function lineOf(message: Printed, { topic, table, encoding }: ConsumeArgs, isJso
   const rest = JSON.stringify({
     headers: headersByName(headers, textOf),
     deliveryCount,
-    // Without these two, an import would take the digits or the fields for the text of the message.
+    // Without these two, an import would mistake the base64 or the fields for the payload.
     encoding: encoding === 'utf8' ? undefined : encoding,
     base64: encoding || !message.decoded ? undefined : inBase64(message),
   });

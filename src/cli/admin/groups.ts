@@ -36,7 +36,7 @@ import {
   timeOf,
 } from './command';
 
-/** How often `explain --follow` looks at the group. */
+/** How often `explain --follow` polls the group. */
 const POLL_MS = 250;
 const NO_LAST_REBALANCE =
   'The coordinator does not report the last rebalance. Apache Kafka only logs it: search the log ' +
@@ -68,7 +68,7 @@ const describe: AdminCommand<{ group: string }> = {
     await print(
       { ...found, lag, unread, partitions },
       table([summary], ['group', 'type', 'state', 'assignor', 'members', 'lag', 'unread']),
-      // The members of a share group read the same partitions, so none has a client of its own.
+      // The members of a share group read the same partitions, so no partition has a single owner.
       found.type === 'share'
         ? table(rows, ['topic', 'partition', 'startOffset', 'end', 'lag', 'unread'])
         : table(rows, ['topic', 'partition', 'committed', 'end', 'lag', 'unread', 'clientId']),
@@ -107,13 +107,13 @@ const countText = (figure: Count | null) =>
 
 const explain: AdminCommand<{ group: string; follow?: boolean }> = {
   usage: 'explain <group>',
-  describe: 'say why a consumer gets nothing, and why its group rebalanced',
+  describe: 'explain why a consumer receives nothing, and why its group rebalanced',
   options: { follow: { ...flag('keep watching the group, and print each change'), alias: 'f' } },
   async run({ group, follow }, { client, print }) {
     const explanation = await client.retry(() => explainGroup(client, group));
     const { cause, parts } = explanation;
     const names = parts.filter((part) => typeof part !== 'string');
-    // Without a coordinator nobody can tell more, and without groups asking would create a topic.
+    // Details need a coordinator, and without any group the lookup would create a topic.
     const hasGroup = cause !== 'no-coordinator' && (await client.retry(() => hasGroups(client)));
     const found = hasGroup ? await lookUp(client, group) : undefined;
     const { state = null, members = [], lastRebalance = null } = found ?? {};

@@ -21,10 +21,10 @@ const FAMILIES: readonly (readonly [string, string, Readonly<Record<string, Admi
   ['groups', 'show groups, their lag and rebalances; reset offsets', GROUPS],
   ['configs', 'show and change settings of topics, brokers and groups', CONFIGS],
   ['txns', 'show and abort transactions', TRANSACTIONS],
-  ['acls', 'show and change what users may do', ACLS],
+  ['acls', 'list, add and delete ACLs', ACLS],
   ['users', 'list, create and delete users with SCRAM passwords', USERS],
   ['schemas', 'list, register and check the schemas of a registry', SCHEMAS],
-  ['features', 'show and enable features of the cluster, such as share groups', FEATURES],
+  ['features', 'show and enable cluster features, such as share groups', FEATURES],
 ];
 
 const SINGLE_COMMANDS = [PRODUCE, CONSUME, CONSOLE];
@@ -71,7 +71,7 @@ function add(yargs: Argv, command: AdminCommand, isDefault: boolean): void {
         throw new ExitError(USAGE, `ottla: --${name} can be used only once.`);
       }
       addRest(args, /(\w+)\.\./.exec(usage)?.[1]);
-      // The write that has failed reports the error, so that the command can clean up.
+      // The failed write reports the error, so that the command can clean up.
       process.stdout.on('error', () => undefined);
       try {
         await runAdmin(command, args as never, { input, write, onStop: stopWithExitCode });
@@ -83,7 +83,7 @@ function add(yargs: Argv, command: AdminCommand, isDefault: boolean): void {
   );
 }
 
-/** Words after `--` can start with a dash. They belong to the argument that takes a list. */
+/** Arguments after `--` can start with a dash. They belong to the argument that takes a list. */
 function addRest(args: Record<string, unknown>, list: string | undefined): void {
   const rest = args['--'];
   if (!Array.isArray(rest) || rest.length === 0) return;

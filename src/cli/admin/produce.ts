@@ -44,10 +44,13 @@ export const PRODUCE: AdminCommand<ProduceArgs> = {
       ...string('json: lines as from `consume --json` (lines)'),
       choices: ['lines', 'json'],
     },
-    encoding: { ...string('of the strings in JSON (utf8)'), choices: ['utf8', 'base64', 'hex'] },
+    encoding: {
+      ...string('encoding of the strings in JSON input (utf8)'),
+      choices: ['utf8', 'base64', 'hex'],
+    },
     schema: flag('encode the values, which are JSON, with the schema of <topic>-value'),
     subject: string('the same with another schema: subject[:version]'),
-    message: string('the message of Protobuf (the first)'),
+    message: string('the Protobuf message type (the first)'),
     'key-schema': flag('encode the keys with the schema of <topic>-key'),
     'key-subject': string('as --subject, for the keys'),
     'key-message': string('as --message, for the keys'),
@@ -73,7 +76,7 @@ export const PRODUCE: AdminCommand<ProduceArgs> = {
     try {
       for await (const lines of chunks) await producer.send(await encode(lines.map(parse)));
     } catch (error) {
-      // The user has to know what is in the topic before trying again.
+      // The user must know what was written before retrying.
       if (producer.written.length > 0) await report();
       throw error;
     }
@@ -113,13 +116,14 @@ function encoder(args: ProduceArgs, choices: SchemaChoices) {
   };
 }
 
-/** Makes JSON of the parts that will get a schema. `line` is that of `--input json`. */
+/** Converts the parts that a schema will encode to JSON. `line` comes from `--input json`. */
 function forSchemas(message: NewMessage, choices: SchemaChoices, line?: string): NewMessage {
   const result = { ...message };
   for (const part of PARTS) {
     if (choices[part] === undefined) continue;
-    if (line && JSON.parse(line).encoding) throw new Error('it has bytes, which no schema encodes');
-    // An id in a header would win over the new one.
+    if (line && JSON.parse(line).encoding)
+      throw new Error('it contains raw bytes, which a schema cannot encode');
+    // An id in a header would override the new one.
     result.headers = result.headers.filter(({ key }) => key !== schemaHeaderOf(part));
     const json = line && [...jsonAt(line, [part])].at(-1)?.text;
     const given = result[part]?.toString();

@@ -16,9 +16,10 @@ export const REGISTRY_OPTIONS = {
     'schema registry, http://[user:password@]host:port ($SCHEMA_REGISTRY_URL)',
   ),
 };
-export const REGISTRY_HINT = 'Give a schema registry with --registry-url or SCHEMA_REGISTRY_URL.';
+export const REGISTRY_HINT =
+  'Specify a schema registry with --registry-url or SCHEMA_REGISTRY_URL.';
 
-/** Undefined if the user has named none. */
+/** Undefined if the user did not specify one. */
 export function registryOf(args: RegistryArgs) {
   const url = args.registryUrl ?? process.env.SCHEMA_REGISTRY_URL;
   if (!url) return undefined;

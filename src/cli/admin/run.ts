@@ -30,7 +30,7 @@ export async function runAdmin<Args>(
   try {
     await keepProcessAlive(() => command.run(args, { ...terminal, client, isJson, print }));
   } catch (error) {
-    // `ottla cluster` loads this file too, and needs no code of the registry.
+    // `ottla cluster` loads this file too, and does not need the registry's code.
     const { RegistryFailure }: typeof Registry = require('../../tools/schemas/client');
     if (error instanceof RegistryFailure)
       throw new ExitError(FAILED, `ottla: ${cell(error.message)}`);

@@ -27,8 +27,11 @@ const TYPES: Readonly<Record<string, SchemaType>> = {
   '.json': 'JSON',
 };
 const FILE_OPTIONS = {
-  type: { ...string('the format (by the name: .avsc, .proto, .json)'), choices: SCHEMA_TYPES },
-  reference: strings('a schema that it uses, name=subject[:version]; can be repeated'),
+  type: {
+    ...string('the format (from the extension: .avsc, .proto, .json)'),
+    choices: SCHEMA_TYPES,
+  },
+  reference: strings('a schema reference, name=subject[:version]; can be repeated'),
   normalize: flag('let the registry normalize the schema'),
   ...REGISTRY_OPTIONS,
 };
@@ -93,7 +96,7 @@ const check: AdminCommand<FileArgs & { allowNew?: boolean }> = {
     const { client } = requiredRegistry(args);
     const { subject, file, normalize = false } = args;
     const body = await bodyOf(client, args);
-    // A registry calls every schema compatible with a subject that it does not have.
+    // A registry reports every schema as compatible with an unknown subject.
     const isNewSubject = !(await exists(client, subject));
     if (isNewSubject && args.allowNew !== true) {
       const meant = closest(subject, await listAt(client, '/subjects'));

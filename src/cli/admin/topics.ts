@@ -19,7 +19,7 @@ import { type AdminCommand, flag, string, strings, table } from './command';
 const list: AdminCommand<{ internal?: boolean }> = {
   usage: 'list',
   describe: 'list the topics',
-  options: { internal: flag('also list the topics of Kafka itself, and _schemas') },
+  options: { internal: flag('also list internal topics and _schemas') },
   async run({ internal = false }, { client, print }) {
     const rows = await client.retry(() => listTopics(client, internal));
     await print(rows, table(rows, ['topic', 'partitions', 'replicationFactor', 'underReplicated']));
@@ -68,7 +68,7 @@ const create: AdminCommand<CreateArgs> = {
     partitions: string("number of partitions (the broker's default)"),
     'replication-factor': string("number of replicas (the broker's default)"),
     set: { ...strings('a topic setting, key=value; can be repeated'), alias: 'config' },
-    'if-not-exists': flag('it is no error if a topic exists'),
+    'if-not-exists': flag('do not fail if a topic exists'),
   },
   async run(args, { client, print }) {
     const factor = args.replicationFactor;
@@ -107,7 +107,7 @@ const empty: AdminCommand<{ topic: string; partition?: string }> = {
     const only = parseOptionalInteger('--partition', partition, 0);
     await emptyTopic(client, topic, only, (undo) =>
       printError(
-        `The topic is compacted, so its settings change for a moment. If this stops, run: ${undo}`,
+        `The topic is compacted, so its settings change briefly. If interrupted, run: ${undo}`,
       ),
     );
     const subject = only === undefined ? 'topic' : `partition ${only} of`;
@@ -118,7 +118,7 @@ const empty: AdminCommand<{ topic: string; partition?: string }> = {
 const remove: AdminCommand<{ topics: string[]; ifExists?: boolean }> = {
   usage: 'delete <topics..>',
   describe: 'delete topics with all their messages',
-  options: { 'if-exists': flag('it is no error if a topic does not exist') },
+  options: { 'if-exists': flag('do not fail if a topic does not exist') },
   async run({ topics, ifExists }, { client, print }) {
     for (const topic of topics) {
       const deleted = await client.retry(() => deleteTopic(client, topic));

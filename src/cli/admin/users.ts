@@ -47,7 +47,7 @@ const set: AdminCommand<SetArgs> = {
       conflicts: 'password-file',
     },
     mechanism: MECHANISM,
-    iterations: string('rounds of the hash, from 4096 to 16384 (4096)'),
+    iterations: string('hash iterations, from 4096 to 16384 (4096)'),
   },
   async run(args, { client, input, print }) {
     const { user } = args;

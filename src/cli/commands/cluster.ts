@@ -84,7 +84,7 @@ export async function clusterCommand(options: ClusterOptions): Promise<void> {
     portsFrom(flag, first, cluster.nodes.length + 1, taken, platform);
   const hasHttp =
     !disablesHttpPort(settings) && (enablesHttpPort(settings) || isInteractive(options));
-  // Each node keeps its ports when it restarts. One more port of each kind outlives the nodes.
+  // Each node keeps its ports when it restarts. An extra port of each type survives them.
   const httpPorts = hasHttp ? await portsOf('--http-port', settings.get(HTTP_PORT)) : [];
   const [registryPort, ...registryPorts] = settings.has(REGISTRY_PORT)
     ? await portsOf('--registry-port', settings.get(REGISTRY_PORT))

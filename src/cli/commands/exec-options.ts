@@ -20,11 +20,11 @@ export const EXEC_OPTIONS = {
   tls: START_OPTIONS.tls,
   'client-files': START_OPTIONS['client-files'],
   'http-port': { type: 'string', describe: 'port for the console, metrics and health' },
-  console: { type: 'boolean', describe: 'offer the web console, and print its link' },
+  console: { type: 'boolean', describe: 'serve the web console, and print its URL' },
   registry: { type: 'boolean', describe: 'also run a schema registry: SCHEMA_REGISTRY_URL' },
-  'registry-port': { type: 'string', describe: 'the same on this port' },
+  'registry-port': { type: 'string', describe: 'run the schema registry on this port' },
   'registry-url': { type: 'string', describe: 'let the helpers use this schema registry instead' },
-  redeliver: { type: 'boolean', describe: 'give every group each record twice' },
+  redeliver: { type: 'boolean', describe: 'deliver each record twice to every group' },
   'redeliver-groups': {
     type: 'string',
     multiple: true,
@@ -33,9 +33,13 @@ export const EXEC_OPTIONS = {
   export: {
     type: 'string',
     multiple: true,
-    describe: 'one more variable: NAME for the brokers, or NAME={host}:{port}; can be repeated',
+    describe:
+      'extra environment variable: NAME for the brokers, or NAME={host}:{port}; can be repeated',
   },
-  'log-level': { type: 'string', describe: 'of the log that is printed after a failure (info)' },
+  'log-level': {
+    type: 'string',
+    describe: 'level of the log that is printed after a failure (info)',
+  },
   'log-file': { type: 'string', describe: 'also append the whole log to this file' },
 } as const;
 

@@ -16,17 +16,22 @@ import { killProcessTree, spawnOnWindows } from '../windows-command';
 import { EXEC_OPTIONS, logFileWriter } from './exec-options';
 import { logLevelOf } from './start-options';
 
-/** No command has such a name, so it needs no `--file`. */
+/** No command has such a name, so it is recognized without `--file`. */
 const SETTINGS_FILE = /\.(ya?ml|properties)$/i;
 /** Only the end of the log is kept. */
 const MAX_LOG_LINES = 100;
-/** Besides the signals that stop ottla, these belong to the command. Windows does not have them. */
+/**
+ * Besides the signals that stop ottla, these are forwarded to the command. Windows does not have
+ * them.
+ */
 const FORWARDED = ['SIGHUP', 'SIGQUIT', 'SIGUSR1', 'SIGUSR2'] as const;
 /** The exit codes of a shell. */
 const NOT_EXECUTABLE = 126;
 const NOT_FOUND = 127;
 
-/** `args` follow the word `exec`. Sets the exit code of the process to that of the command. */
+/**
+ * `args` are the arguments after `exec`. Sets the exit code of the process to that of the command.
+ */
 export async function execCommand(args: readonly string[]): Promise<void> {
   const { options, optionWords, command } = parseExec(args);
   let log: string[] = [];
@@ -58,7 +63,7 @@ export async function execCommand(args: readonly string[]): Promise<void> {
   const env = { ...variables, OTTLA_EXEC_OPTIONS, OTTLA_EXEC_REDELIVERY };
   const exitCode = await run(command, env, hintIfMissing(optionWords, command));
   process.exitCode = exitCode || crashCode;
-  // The broker needs no stop: its data is in memory, and it does not keep the process alive.
+  // The broker needs no shutdown: its data is in memory, and it does not keep the process alive.
   if (exitCode === 0) {
     await broker.checkFaults().catch((error: unknown) => {
       printError(`ottla: ${errorMessage(error)}`);
@@ -75,7 +80,7 @@ export async function execCommand(args: readonly string[]): Promise<void> {
   await endRun(redelivery, broker);
 }
 
-/** The option that asks for the help or the version. Those after the command belong to it. */
+/** Finds `--help` or `--version`. Options after the user's command belong to that command. */
 export function findHelpOrVersion(args: readonly string[]): string | undefined {
   const config = { args: [...args], options: EXEC_OPTIONS, strict: false, tokens: true } as const;
   for (const token of parseArgs(config).tokens) {
@@ -86,7 +91,10 @@ export function findHelpOrVersion(args: readonly string[]): string | undefined {
   return undefined;
 }
 
-/** The command starts after `--`, or else at the first word that is no option and no file. */
+/**
+ * The command starts after `--`, or else at the first argument that is neither an option nor a
+ * file.
+ */
 function parseExec(args: readonly string[]) {
   const usage = 'Example: ottla exec --topics orders:6 -- npm test';
   const config = { args: [...args], options: EXEC_OPTIONS };
@@ -131,14 +139,14 @@ function userVariables(): NodeJS.ProcessEnv {
   return NODE_OPTIONS === undefined ? others : { ...others, NODE_OPTIONS };
 }
 
-/** `ottla exec kafka.conf -- npm test` takes the word before `--` for the command. */
+/** `ottla exec kafka.conf -- npm test` treats the argument before `--` as the command. */
 function hintIfMissing(optionWords: readonly string[], command: readonly string[]): string {
   if (!command.includes('--')) return '';
   if (optionWords.at(-1) === '--redeliver') return '. If it is a group, use --redeliver-groups';
-  return '. If it is a file with settings, add --file';
+  return '. If it is a configuration file, add --file';
 }
 
-/** Resolves with the exit code; 128 + the number of the signal if one ended the command. */
+/** Resolves with the exit code; 128 + the number of the signal if one killed the command. */
 function run(command: readonly string[], env: NodeJS.ProcessEnv, hint: string): Promise<number> {
   const [program = '', ...args] = command;
   const isWindows = process.platform === 'win32';
@@ -157,7 +165,7 @@ function run(command: readonly string[], env: NodeJS.ProcessEnv, hint: string): 
   return new Promise<number>((resolve, reject) => {
     child.on('error', (error) => {
       const isMissing = systemErrorCode(error) === 'ENOENT';
-      const reason = isMissing ? `there is no such command${hint}` : error.message;
+      const reason = isMissing ? `command not found${hint}` : error.message;
       const exitCode = isMissing ? NOT_FOUND : NOT_EXECUTABLE;
       reject(new ExitError(exitCode, `ottla: cannot run ${program}: ${reason}.`));
     });

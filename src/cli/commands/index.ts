@@ -61,7 +61,7 @@ export async function runWithYargs(
   for (const [usage, describe, options, run] of COMMANDS) {
     parser.command(usage, describe, (inner) => options(inner, args), run);
   }
-  // A cluster does not load these commands, which bring the code for schemas along.
+  // A cluster does not load these commands, which pull in the code for schemas.
   if (args[0] !== 'cluster') {
     const { addAdminCommands }: typeof Admin = require('../admin');
     addAdminCommands(parser, args);
@@ -87,7 +87,7 @@ export async function runWithYargs(
       'Did you mean %s?': `Unknown argument: ${typed}. Did you mean %s?`,
     })
     .fail((message, error) => {
-      // yargs reports some mistakes in options as errors of its own.
+      // yargs reports some invalid options with its own error class.
       if (error && error.name !== 'YError') throw error;
       throw new ExitError(
         USAGE,
@@ -114,7 +114,7 @@ function helpFor(command: string | undefined): string {
   return exists ? `ottla ${command} --help` : 'ottla --help';
 }
 
-/** The words before the first option. */
+/** The arguments before the first option. */
 function commandOf(args: readonly string[]): string {
   const end = args.findIndex((word) => word.startsWith('-'));
   return args.slice(0, end < 0 ? undefined : end).join(' ');

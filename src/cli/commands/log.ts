@@ -1,4 +1,6 @@
-/** `ottla log dump` and `ottla log verify`. They only read, and exit with 1 if they find damage. */
+/**
+ * `ottla log dump` and `ottla log verify`. They only read, and exit with 1 if they find corruption.
+ */
 import { once } from 'node:events';
 import { statSync } from 'node:fs';
 import type { Argv } from 'yargs';
@@ -24,7 +26,7 @@ export function logCommands(yargs: Argv): Argv {
     )
     .command(
       'verify <dir>',
-      "check a log directory or a partition's directory for damage",
+      "check a log directory or a partition's directory for corruption",
       (flags) => flags.positional('dir', { type: 'string', demandOption: true }),
       (argv) => verifyCommand(argv.dir, argv.json === true),
     )
@@ -35,7 +37,7 @@ async function dumpCommand(files: readonly string[], options: DumpOptions): Prom
   const { dumpFile }: typeof import('../log/dump') = require('../log/dump');
   await prepare();
   for (const file of files) {
-    // Throws for a wrong name, which is no damage.
+    // Throws for a wrong file name, which is not corruption.
     statSync(file);
     const report = (problem: string): void => {
       printError(`${file}: ${problem}`);
@@ -63,7 +65,7 @@ async function verifyCommand(dir: string, isJson: boolean): Promise<void> {
 
 async function prepare(): Promise<void> {
   process.stdout.on('error', (error) => {
-    // The reader has seen enough, for example `head`.
+    // A reader such as `head` has closed the pipe.
     if (systemErrorCode(error) === 'EPIPE') process.exit();
     throw error;
   });

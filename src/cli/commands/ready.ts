@@ -24,17 +24,17 @@ export const READY_OPTIONS = {
 };
 
 const MIN_ATTEMPT_MS = 50;
-/** A connection that gets no answer in this time is replaced. A proxy may have swallowed it. */
+/** Reconnects after this long without a response, because a proxy may have dropped the request. */
 const ATTEMPT_MS = 5000;
 
 const CORRELATION_ID = 7;
-/** Brokers answer it before any login. */
+/** Brokers respond to it before authentication. */
 const request = () =>
   encodeBytes((writer) =>
     writeRequestFrame(writer, ApiVersions, 0, CORRELATION_ID, 'ottla-cli', {}),
   );
 
-/** Resolves when all addresses answer. Rejects with an ExitError after the timeout. */
+/** Resolves when all addresses respond. Rejects with an ExitError after the timeout. */
 export async function readyCommand({ bootstrapServer, timeout }: ReadyOptions): Promise<void> {
   const seconds = parseInteger('--timeout', String(timeout ?? '60'), 86_400, 1);
   const deadlineMs = performance.now() + 1000 * seconds;
@@ -48,7 +48,7 @@ export async function readyCommand({ bootstrapServer, timeout }: ReadyOptions): 
       throw new ExitError(
         FAILED,
         `ottla: ${address.name} is not ready after ${seconds} s (${problem}): check the ` +
-          'output of the broker, or give its address with --bootstrap-server.',
+          'output of the broker, or specify its address with --bootstrap-server.',
       );
     };
     const isNotReady = (error: unknown) => error instanceof ExitError;
@@ -59,7 +59,7 @@ export async function readyCommand({ bootstrapServer, timeout }: ReadyOptions): 
 
 type Address = ReturnType<typeof parseAddress>;
 
-/** Resolves with undefined if the broker answers. */
+/** Resolves with undefined if the broker responds. */
 async function problemOf({ host, port }: Address, deadlineMs: number): Promise<string | undefined> {
   const problem = await sendProbe(connect({ host, port }), deadlineMs);
   if (problem !== NO_RESPONSE) return problem;
@@ -68,7 +68,7 @@ async function problemOf({ host, port }: Address, deadlineMs: number): Promise<s
   return (await sendProbe(socket, deadlineMs)) && problem;
 }
 
-const NO_RESPONSE = 'the port is open, but no broker answers';
+const NO_RESPONSE = 'the port is open, but no broker responds';
 
 /** An open port proves nothing: Docker and other proxies accept connections before the broker. */
 function sendProbe(socket: Socket, deadlineMs: number): Promise<string | undefined> {
@@ -88,7 +88,7 @@ function sendProbe(socket: Socket, deadlineMs: number): Promise<string | undefin
   });
   socket.on('error', (error) => {
     const code = systemErrorCode(error) ?? errorMessage(error);
-    // A listener that demands a client certificate is running. It would never answer the request.
+    // A listener that requires a client certificate is up, but would never respond.
     isReady ||= /CERTIFICATE_REQUIRED/.test(code);
     if (problem !== NO_RESPONSE) problem = code;
   });

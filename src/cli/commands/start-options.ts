@@ -37,13 +37,13 @@ export const START_OPTIONS = {
   memory: { type: 'boolean', describe: 'keep everything in memory' },
   topics: { type: 'string', multiple: true, describe: 'topics to create: orders:6,events' },
   env: { type: 'boolean', describe: 'read KAFKA_* variables as the Docker images of Kafka do' },
-  control: { type: 'boolean', describe: 'offer the test helpers over HTTP, on loopback only' },
+  control: { type: 'boolean', describe: 'serve the test helpers over HTTP, on loopback only' },
   'http-port': {
     type: 'string',
     describe: 'port for the console, metrics and health (on a terminal, a free one)',
   },
   'no-http': { type: 'boolean', describe: 'open no port for the console, metrics and health' },
-  console: { type: 'boolean', describe: 'offer the web console, also with logins or ACLs' },
+  console: { type: 'boolean', describe: 'serve the web console, even with authentication or ACLs' },
   'registry-port': { type: 'string', describe: 'port for a schema registry, usually 8081 (off)' },
   durable: { type: 'boolean', describe: 'call fsync before each acknowledgement' },
   user: {
@@ -59,11 +59,11 @@ export const START_OPTIONS = {
       'directory for the files of --user and --tls (the data directory, or a temporary one)',
   },
   set: { type: 'string', multiple: true, describe: 'a setting, key=value; can be repeated' },
-  strict: { type: 'boolean', describe: 'be no more forgiving than Apache Kafka' },
+  strict: { type: 'boolean', describe: 'be as strict as Apache Kafka' },
   'node-id': { type: 'string', describe: 'id of this node (1)' },
   'log-level': { type: 'string', describe: 'debug, info, warn, error or silent (warn)' },
   json: { type: 'boolean', describe: 'print the ready message as JSON' },
-  'stop-at-eof': { type: 'boolean', describe: 'stop cleanly when standard input ends' },
+  'stop-at-eof': { type: 'boolean', describe: 'shut down cleanly when standard input closes' },
 } as const;
 
 const LOG_LEVELS = ['debug', 'info', 'warn', 'error', 'silent'] as const;
@@ -102,7 +102,10 @@ export function registryFlags(options: StartOptions): Map<string, string> {
   const url = options['registry-url'];
   if (port === undefined) return new Map(url === undefined ? [] : [[REGISTRY_URL, url]]);
   if (url !== undefined) {
-    throw new ExitError(USAGE, 'ottla: use either --registry-url or a registry of its own.');
+    throw new ExitError(
+      USAGE,
+      'ottla: --registry-url cannot be combined with the built-in registry.',
+    );
   }
   const properties = new Map([[REGISTRY_PORT, `${parseInteger('--registry-port', port, 65_535)}`]]);
   return host === undefined ? properties : properties.set(REGISTRY_HOST, host);

@@ -24,10 +24,10 @@ export const TEST_OPTIONS = {
 
 type Started = Awaited<ReturnType<typeof startForTests>>;
 
-/** `--test` does what these flags do, so they are no mistake. */
+/** `--test` does what these flags do, so they are accepted. */
 const IMPLIED = /^--(memory|control|json|stop-at-eof)$/;
 
-/** `args` follow the word `start`. */
+/** `args` are the arguments after `start`. */
 export async function startTestCommand(args: readonly string[]): Promise<void> {
   const options = parseOptions(args);
   const appendToFile = logFileWriter(options['log-file']);
@@ -44,7 +44,7 @@ export async function startTestCommand(args: readonly string[]): Promise<void> {
   let running: Started | undefined;
   let isEnding = false;
   onEnd(() => {
-    // A parent that ends also closes its pipe, but the run must be judged only once.
+    // A parent that exits also closes its pipe, but the result must be reported only once.
     if (!isEnding) void end(running);
     isEnding = true;
   });
@@ -73,10 +73,10 @@ function parseOptions(args: readonly string[]) {
   }
 }
 
-/** Calls `listener` when the parent ends, closes its pipe to this process, or sends a signal. */
+/** Calls `listener` when the parent exits, closes its pipe to this process, or sends a signal. */
 function onEnd(listener: () => void): void {
   const input = fstatSync(0);
-  // Many languages give a child an empty file by default. Its end is no request to stop.
+  // Many languages give a child an empty file by default. Its EOF is not a request to stop.
   const hasPipe = !input.isCharacterDevice() && !input.isFile();
   if (hasPipe) process.stdin.on('end', listener).on('error', listener).resume();
   onParentExit(listener);
@@ -86,7 +86,7 @@ function onEnd(listener: () => void): void {
   });
 }
 
-/** The data is in memory, so the broker needs no clean stop. */
+/** The data is in memory, so the broker needs no clean shutdown. */
 async function end(running: Started | undefined): Promise<void> {
   if (running === undefined) process.exit(FAILED);
   const { broker, redelivery } = running;

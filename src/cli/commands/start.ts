@@ -57,7 +57,7 @@ export async function startCommand(options: StartOptions): Promise<void> {
     void warnOfUnknownHosts(node.listeners, log);
   }
   signals.onNodeStarted(running);
-  // For the health check of the image. If the container has a node already, that one counts.
+  // For the health check of the image. If the container already has a node, keep its file.
   const { OTTLA_READY_FILE: readyFile } = process.env;
   if (readyFile && !existsSync(readyFile)) writeReadyFile(readyFile);
 }

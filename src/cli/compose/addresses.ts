@@ -1,6 +1,6 @@
 /**
  * Moves the listeners of a container to this machine. Each one gets the port under which Docker
- * would publish it, and none reaches further than it would in Docker.
+ * would publish it, and none is more exposed than it would be in Docker.
  */
 
 import { isIP } from 'node:net';
@@ -27,7 +27,7 @@ interface Listener extends Endpoint {
   readonly published: { readonly address: string; readonly port: number | undefined } | undefined;
 }
 
-/** Names under which containers know the machine that runs them. */
+/** Names that containers use for the Docker host. */
 const DOCKER_HOST =
   /(\.(docker|containers|lima|minikube|orb|rancher-desktop)\.internal|^docker\.for\..*)$/;
 /** Usually that of Docker's bridge, or of the machine on which the file was written. */
@@ -56,7 +56,8 @@ export async function placeNodes(
     const portOf = ({ port, advertised, published }: Listener): number => {
       if (published?.port !== undefined) return published.port;
       const isForHost = advertised !== undefined && isLoopback(advertised.host);
-      // In a cluster, nobody expects the inner ports here, and another program may use them.
+      // In a cluster, clients do not expect the container's ports here, and another program may use
+      // them.
       const wanted = isForHost ? advertised.port || port : nodes.length === 1 ? port : 0;
       if (owners.has(wanted) || others.some(({ ports }) => takesPort(ports, wanted))) return 0;
       owners.set(wanted, node.service);
@@ -143,7 +144,7 @@ async function isReachable(host: string, listensOnLoopback: boolean): Promise<bo
   return isIP(host) !== 0 || (await addressesOf(host)).length > 0;
 }
 
-/** The listener that the author of the file has most likely meant for this machine. */
+/** The listener that the author of the file most likely intended for this machine. */
 function mainOf(
   listeners: readonly Listener[],
   services: readonly Service[],

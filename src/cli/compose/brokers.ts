@@ -123,7 +123,7 @@ function kafkaNode(service: Service, overriding: Variables, log: Logger): Compos
   const isKnown = ([name, value = '']: readonly [string, string | undefined]): boolean => {
     if (!value.includes(UNKNOWN)) return true;
     notes.push(
-      `ottla does not run its command, so it does not know the value that ${name} gets there.`,
+      `ottla does not run its command, so it does not know the value assigned to ${name}.`,
     );
     return false;
   };
@@ -171,7 +171,7 @@ function kafkaNode(service: Service, overriding: Variables, log: Logger): Compos
 
 /**
  * wurstmeister/kafka runs commands that find the host and the published port. Outside a container
- * they must not run, and the answers are known. `addresses.ts` corrects the port.
+ * they must not run, and the results are known. `addresses.ts` corrects the port.
  */
 function withoutCommands(variables: Variables): Variables {
   const answered = (value = '') =>

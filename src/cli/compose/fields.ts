@@ -19,11 +19,11 @@ export function listOf(field: string, value: unknown): readonly unknown[] {
   throw new Error(`${field} must be a list: start each item with a dash.`);
 }
 
-/** A missing field is an empty text. */
+/** A missing field is an empty string. */
 export function textOf(field: string, value: unknown): string {
   if (typeof value !== 'object' || value === null) return String(value ?? '');
   throw new Error(
-    `${field} must be a text or a number, not ${Array.isArray(value) ? 'a list' : 'a map'}.`,
+    `${field} must be a string or a number, not ${Array.isArray(value) ? 'a list' : 'a map'}.`,
   );
 }
 

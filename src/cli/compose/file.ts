@@ -21,7 +21,7 @@ export interface Service {
   readonly variables: Variables;
   /** For each variable of the service, a variable of the shell that it needs and did not get. */
   readonly unset: ReadonlyMap<string, string>;
-  /** The words of `entrypoint` and `command`. Empty if the service runs what its image says. */
+  /** The arguments of `entrypoint` and `command`. Empty for the default of the image. */
   readonly command: readonly string[];
   /** The commands of `post_start`. */
   readonly hooks: readonly (readonly string[])[];
@@ -41,7 +41,7 @@ interface Source {
   readonly outside: Variables;
 }
 
-/** Files and services that refer to each other more deeply than this form a circle. */
+/** Files and services that refer to each other more deeply than this form a cycle. */
 const MAX_DEPTH = 20;
 /** Large files use anchors in each of their many services. */
 const MAX_ALIASES = 100_000;

@@ -49,10 +49,10 @@ function shortForm(text: string) {
 function rangeOf(text: string, written: string): [first: number, last: number] {
   const [, first, last = first] = /^(\d+)(?:-(\d+))?$/.exec(text) ?? [];
   if (Number(first) <= Number(last) && Number(last) <= 65_535) return [Number(first), Number(last)];
-  throw new Error(`ports has '${written}': write it like '19092:9092', and set its variables.`);
+  throw new Error(`ports has '${written}': use the form '19092:9092', and set its variables.`);
 }
 
-/** The places on this machine at which a port of the container is published. */
+/** The addresses on this machine at which a port of the container is published. */
 export const publicationsOf = (ports: readonly Published[], port: number) =>
   ports
     .filter(({ first, last }) => first <= port && port <= last)

@@ -1,4 +1,4 @@
-/** Makes a cluster on this machine of the nodes of a compose file. */
+/** Forms a cluster on this machine from the nodes of a compose file. */
 import { complete, FIRST_GENERATED_ID } from '../../broker/plan/complete-plans';
 import {
   hasTlsListener,
@@ -61,7 +61,7 @@ export function formCluster(
       login: hasControllers
         ? undefined
         : { user: `ottla-${secret.slice(0, 8)}`, password: secret.slice(8) },
-      // A dynamic quorum would store the ports, which change with each start.
+      // A dynamic quorum would store the ports, which change on every run.
       quorum: 'static',
     },
   );

@@ -1,4 +1,4 @@
-/** Turns a compose file into clusters of nodes for this machine, and says what it leaves out. */
+/** Turns a compose file into clusters of nodes for this machine, and reports what it omits. */
 import { OperatorError } from '../../base/operator-error';
 import { errorMessage } from '../../base/system-error';
 import { isBroker, type PlannedTopic } from '../../broker/plan/node-plan';
@@ -31,7 +31,7 @@ export interface ComposeOptions {
   readonly shell: Variables;
   /** They override the variables of each broker. */
   readonly overriding: Variables;
-  /** They win over those of the file. */
+  /** They override those of the file. */
   readonly topics: readonly PlannedTopic[];
 }
 

@@ -1,4 +1,4 @@
-/** Gives the schema registries of a file to its brokers, which serve them on published ports. */
+/** Assigns the schema registries of a file to its brokers, which serve them on published ports. */
 import { isLoopback } from '../../base/addresses';
 import { SCHEMAS_TOPIC } from '../../base/ids';
 import { OperatorError } from '../../base/operator-error';
@@ -45,7 +45,7 @@ function assign(service: Service, nodes: readonly PlacedNode[], hosted: Map<Plac
   const cluster = clustersOf(nodes).find((members) => members.some(isNamed)) ?? [];
   const broker = cluster.find(({ plan }) => isBroker(plan));
   if (broker === undefined) throw new OperatorError(`No broker of the file is at ${servers}.`);
-  if (hosted.has(broker)) throw new OperatorError('Its cluster has a registry already.');
+  if (hosted.has(broker)) throw new OperatorError('Its cluster already has a registry.');
   const ports = listeners.map(({ port }) => port);
   const level: Pairs = compatibility === undefined ? [] : [[REGISTRY_COMPATIBILITY, compatibility]];
   hosted.set(broker, [...published(service, ports, true), ...level]);
@@ -53,11 +53,11 @@ function assign(service: Service, nodes: readonly PlacedNode[], hosted: Map<Plac
   return [...notes, ...(hasOtherTopic ? [`Its data is in _schemas, not in ${topic}.`] : [])];
 }
 
-/** The first port that the file publishes. Without one, a registry that is wanted gets any port. */
+/** The first port that the file publishes. Without one, a requested registry gets a free port. */
 function published(service: Service, ports: readonly number[], isWanted: boolean): Pairs {
   const [place] = ports.flatMap((port) => publicationsOf(service.ports, port));
   if (place === undefined && !isWanted) return [];
-  // It may have no logins, so only a file that names an address opens it to other machines.
+  // It may have no authentication, so only a file that names an address opens it to other machines.
   const host: Pairs = place?.address ? [[REGISTRY_HOST, place.address]] : [];
   return [[REGISTRY_PORT, String(place?.port ?? 0)], ...host];
 }

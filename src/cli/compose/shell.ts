@@ -41,7 +41,7 @@ interface Scope {
   readonly depth: number;
 }
 
-/** What follows these words does not run, until the end of their script, function or loop. */
+/** These commands skip the rest of their script, function or loop. */
 const JUMPS = new Set(['exit', 'return', 'break', 'continue']);
 /** Scripts call these programs to choose a branch. Other programs before `&&` should succeed. */
 const TESTS = /^(\[\[?|test|[ef]?grep|false|return)$/;

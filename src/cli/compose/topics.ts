@@ -1,5 +1,5 @@
 /**
- * Finds the topics that services create with `kafka-topics` or `rpk topic create`, and says what
+ * Finds the topics that services create with `kafka-topics` or `rpk topic create`, and reports what
  * else their commands could do to a cluster.
  */
 import { isDeepStrictEqual, parseArgs } from 'node:util';
@@ -45,7 +45,7 @@ const KAFKA_OPTIONS = {
   zookeeper: TEXT,
   'command-config': TEXT,
 } as const;
-/** These programs change no cluster, so the user need not hear that they do not run. */
+/** These programs change no cluster, so skipping them needs no warning. */
 const HARMLESS = new Set(
   `: [ [[ test true false echo printf set shopt trap shift exit return break continue cd pushd popd
   wait sleep tail head cat grep egrep fgrep awk cut tr sort uniq wc seq date ls pwd which type mkdir
@@ -58,7 +58,7 @@ const RPK_COMMAND = /^(topic|group|cluster|redpanda|config|security|acl|user|reg
 /** The start scripts of the images, whose work ottla does. */
 const SCRIPT_OF_IMAGE = /^\/(etc\/(confluent|kafka)\/docker|opt\/bitnami\/scripts)\//;
 
-/** `usesBroker` says that the service would connect to a broker of the file. */
+/** `usesBroker` is true if the service would connect to a broker of the file. */
 export function topicsOf(service: Service, usesBroker: boolean): ServiceTopics {
   const calls = [service.command, ...service.hooks].flatMap((command) => callsOf(service, command));
   const isTool = ({ program }: Call) => /^(kafka-|rpk$)/.test(program);
@@ -74,7 +74,7 @@ export function topicsOf(service: Service, usesBroker: boolean): ServiceTopics {
     );
   }
   const created = new CreatedTopics();
-  // Some health checks create a topic. What else they run only looks at the broker.
+  // Some health checks create a topic. Their other commands are read-only.
   const checks = callsOf(service, service.healthCheck);
   for (const call of [...calls, ...checks]) {
     try {
@@ -97,7 +97,7 @@ export function topicsOf(service: Service, usesBroker: boolean): ServiceTopics {
   return { topics: created.all, notes: [...notes] };
 }
 
-/** The first command for a topic decides about it, also if ottla cannot tell whether it runs. */
+/** The first command for a topic wins, even if ottla cannot tell whether it runs. */
 class CreatedTopics {
   readonly #first = new Map<string, { topic: CreatedTopic; isInBranch: boolean }>();
   readonly #unclear = new Set<string>();
@@ -106,7 +106,7 @@ class CreatedTopics {
     return [...this.#first].flatMap(([key, { topic }]) => (this.#unclear.has(key) ? [] : topic));
   }
 
-  /** Throws if the conditions make one of the topics unclear. */
+  /** Throws if the conditions make one of the topics ambiguous. */
   add(topics: readonly CreatedTopic[], conditions: readonly Condition[]): void {
     const isInBranch = conditions.length > 0;
     const count = this.#unclear.size;
@@ -121,7 +121,7 @@ class CreatedTopics {
       if (!isClear) this.#unclear.add(key);
     }
     if (this.#unclear.size > count) {
-      throw new Error('it depends on a condition, whose result only a running shell knows');
+      throw new Error('it depends on a condition that is known only at run time');
     }
   }
 }
@@ -150,7 +150,7 @@ function notRun({ program, path, args }: Call): string {
   if (program === '>') return `ottla does not see what its command writes into ${args[0]}.`;
   if (path.includes(UNKNOWN)) return 'ottla does not understand a part of its command.';
   if (program === 'rpk') {
-    // The other words can contain a password.
+    // The other arguments can contain a password.
     const end = args.findIndex((word) => RPK_CHANGE.test(word)) + 1;
     const words = args.slice(0, end).filter((word) => RPK_COMMAND.test(word));
     return `ottla does not run its rpk ${[...words, args[end - 1]].join(' ')}.`;
@@ -164,7 +164,7 @@ function notRun({ program, path, args }: Call): string {
   );
 }
 
-/** A script that first looks for a topic creates it if it is missing, as ottla does. */
+/** A script that first checks for a topic creates it if it is missing, as ottla does. */
 const checksForTopic = (condition: Condition, topic: string): boolean =>
   !condition.some(({ program }) => /^(\[\[?|test)$/.test(program)) &&
   condition.some(
@@ -174,13 +174,13 @@ const checksForTopic = (condition: Condition, topic: string): boolean =>
       args.some((word) => word.split(/[^\w.-]+/).includes(topic)),
   );
 
-// A file or a known text is no list of existing topics, but perhaps of the wanted ones.
+// A file or a literal string does not list existing topics, but perhaps the desired ones.
 const namesFile = (args: readonly string[]): boolean =>
   args.filter((word) => !word.startsWith('-')).length > 1;
 const printsKnownText = (call: Call | undefined): boolean =>
   /^(echo|printf)$/.test(call?.program ?? '') && !call?.args.join().includes(UNKNOWN);
 
-/** Undefined if the call creates no topic. Throws if it does, but is not clear. */
+/** Undefined if the call creates no topic. Throws if it does, but is ambiguous. */
 function requestOf({ program, args }: Call): Request | undefined {
   const words = splitRpkArgs([program, ...args]).filter((word, at) => at > 0 || word !== 'rpk');
   if (program === 'kafka-topics') {
@@ -189,7 +189,7 @@ function requestOf({ program, args }: Call): Request | undefined {
     if (!words.includes('--create')) return undefined;
     const { values, positionals } = parse(words.slice(1), KAFKA_OPTIONS);
     if (positionals.length > 0 || values.topic === undefined)
-      throw new Error('it has unknown words');
+      throw new Error('it has unexpected arguments');
     return {
       names: [values.topic],
       partitions: values.partitions,
@@ -232,7 +232,7 @@ function topicsIn({
   servers = '',
 }: Request): CreatedTopic[] {
   if ([...names, partitions, replicas, ...settings].join().includes(UNKNOWN)) {
-    throw new Error('only a running shell knows one of its values');
+    throw new Error('one of its values is known only at run time');
   }
   const count = (text: string): number => {
     if (/^[1-9]\d{0,3}$/.test(text)) return Number(text);
@@ -243,7 +243,7 @@ function topicsIn({
     ([name]) => !/^(confluent|redpanda)\./.test(name),
   );
   return names.map((topic) => {
-    if (!/^[\w.-]+$/.test(topic)) throw new Error('that is not the name of a topic');
+    if (!/^[\w.-]+$/.test(topic)) throw new Error('the topic name is invalid');
     return {
       topic,
       ...(partitions !== undefined && { partitions: count(partitions) }),

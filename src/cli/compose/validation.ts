@@ -1,4 +1,4 @@
-/** Checks the settings of a service, and says in which service and variable a mistake is. */
+/** Checks the settings of a service, and traces an error to its service and variable. */
 import { existsSync } from 'node:fs';
 import { InvariantError } from '../../base/invariant';
 import { OperatorError } from '../../base/operator-error';
@@ -48,7 +48,7 @@ function serviceError(service: Service, error: unknown): OperatorError {
   return new OperatorError(`service ${service.name}: ${message}${variablesIn(message, service)}`);
 }
 
-/** The same for an error during the start of a node, such as a wrong password of a key store. */
+/** The same for an error during a node's startup, such as a wrong password of a key store. */
 export const explainStartupError = (service: Service, error: unknown): unknown =>
   error instanceof OperatorError ? serviceError(service, error) : error;
 

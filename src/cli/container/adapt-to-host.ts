@@ -52,7 +52,7 @@ function adaptedListeners({ listeners, advertised }: NodePlan, log: Logger): Pro
     const isTaken = listeners.some((other) => other.port === published);
     const to = { host: canListen ? host : 'localhost', port: isTaken ? port : (published ?? port) };
     if (to.host !== host || to.port !== port) {
-      log.info('listener has another address than in a container', { listener: name, ...to });
+      log.info('listener uses a different address than in a container', { listener: name, ...to });
     }
     return { name, ...to };
   });
@@ -75,7 +75,7 @@ async function warnOfUnknownControllers(plan: NodePlan, log: Logger): Promise<vo
   const unknown = hosts.filter((_host, index) => addresses[index]?.length === 0);
   if (unknown.length === 0) return;
   const fix = 'to replace all containers of a cluster on one machine, run `ottla cluster`';
-  log.warn('hosts of controllers do not resolve', { hosts: unknown, fix });
+  log.warn('controller host names do not resolve', { hosts: unknown, fix });
 }
 
 function canCreate(dir: string): boolean {

@@ -18,7 +18,7 @@ export async function warnOfClosedPorts(plan: NodePlan, log: Logger): Promise<vo
     log.warn('the node advertises a port on which it does not listen', {
       advertised: hostAndPort(advertised),
       listensOn,
-      fix: `give ${name} the same port in listeners and in advertised.listeners`,
+      fix: `use the same port for ${name} in listeners and in advertised.listeners`,
     });
   }
 }

@@ -12,7 +12,7 @@ import { readMetaProperties } from '../../storage/log-dir/meta-properties';
 
 const RETRY_MS = 100;
 const CONNECT_TIMEOUT_MS = 1_000;
-/** Controllers that were started together with this one have opened their ports by then. */
+/** Long enough for controllers that started at the same time to open their ports. */
 const BOOTSTRAP_WAIT_MS = 2_000;
 
 /** Defaults for a node whose container can be replaced, and can start long before the others. */
@@ -26,7 +26,7 @@ export const CLUSTER_DEFAULTS: Properties = new Map([
  * instead of static voters (KIP-853), and returns the settings for any node of a cluster.
  *
  * `initialControllers` is Bitnami's `KAFKA_INITIAL_CONTROLLERS`. Without it, the first bootstrap
- * server founds the cluster, and the other controllers join it.
+ * server bootstraps the cluster, and the other controllers join it.
  */
 export async function prepareClusterNode(
   given: Properties,
@@ -71,7 +71,7 @@ async function bootstrapOrJoin(
     if (isFirst && (hasWaited || others.length === 0)) {
       return { kind: 'standalone', ...first } as const;
     }
-    if (hasWaited) log.recurring('warn', 'this node waits for the first controller', { ...first });
+    if (hasWaited) log.recurring('warn', 'waiting for the first controller', { ...first });
     await clock.sleep(RETRY_MS);
   }
 }

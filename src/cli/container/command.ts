@@ -58,14 +58,14 @@ export async function containerCommand(
   }
   if (isPlainStart && isZooKeeper(environment)) return substituteCommand(environment);
   const platform = nodePlatform({
-    // The start that follows `--write` has the same warnings.
+    // The startup that follows `--write` logs the same warnings.
     level: target === undefined ? logLevelIn(environment) : 'error',
     write: (level, event, fields) => printLine(logLine(level, event, fields)),
     workerFile,
   });
   const { log } = platform;
   const signals = stopOnSignals();
-  // If nobody reads the lines any more, they are lost, but the broker goes on.
+  // A closed standard output loses log lines, but must not stop the broker.
   process.stdout.on('error', () => undefined);
   const variables = await withCommandOutputs(environment, log);
   const containerNow = (): Container => ({
@@ -84,7 +84,7 @@ export async function containerCommand(
   warnOfUnsupportedFeatures(variables, log);
   const { plan: given, zookeeper } = translate(containerNow(), log);
   warnOfBitnamiPort(given, variables, log);
-  // The start does not wait for a name server.
+  // Startup does not wait for DNS.
   void warnOfClosedPorts(given, log);
 
   const isBroker = !isPlainStart || given.topics.length > 0 || !!variables.OTTLA_PUBLISHED_PORT;
@@ -107,7 +107,7 @@ export async function containerCommand(
   signals.onNodeStarted(running);
 }
 
-/** Also opens the HTTP port and the schema registries. `lines` tell the log that all is ready. */
+/** Also opens the HTTP port and the schema registries. `lines` are the log lines for readiness. */
 async function startWithPorts(
   options: Omit<TopologyOptions, 'start'>,
   registryAddresses: readonly Address[],
@@ -118,7 +118,7 @@ async function startWithPorts(
   const running = await startInTopology({
     ...options,
     async start(properties) {
-      // Only now are the roles and the listeners known. With ZooKeeper, a node can start again.
+      // Only now are the roles and the listeners known. With ZooKeeper, a node can restart.
       const all = registryProperties(properties, registryAddresses);
       await host.openRegistries(...all.map((own) => ({ platform, properties: own })));
       return start(host, { platform, properties }, given.topics);
@@ -149,7 +149,7 @@ async function start(
   void createTopicsLater(node, waiting, platform);
   const wanted = properties.get('ottla.format.cluster.id') ?? node.clusterId;
   if (wanted !== node.clusterId) {
-    log.warn('the data directory keeps the cluster id that it has', { ignored: wanted });
+    log.warn('keeping the cluster id of the data directory', { ignored: wanted });
   }
   return node;
 }
@@ -159,7 +159,7 @@ async function start(
  * in containers that run no broker. So it also has the variables that are settings of clients.
  */
 async function writeSettings(target: string, container: Container, log: Logger): Promise<void> {
-  // cp-kafka requires this variable, so a container without a broker sets it to any word.
+  // cp-kafka requires this variable, so a container without a broker sets a dummy value.
   const { KAFKA_ADVERTISED_LISTENERS: advertised, ...others } = container.variables;
   const variables = advertised?.includes('://') ? container.variables : others;
   const { plan, zookeeper } = translate({ ...container, variables }, log);

@@ -1,4 +1,4 @@
-/** Adds what the node of a container needs and its settings leave open. */
+/** Fills in the required settings that a container leaves unset. */
 
 import { hostname } from 'node:os';
 import { isLoopback } from '../../base/addresses';
@@ -26,8 +26,8 @@ import { dataDir, prepareDataDirs } from './data-dir';
 import { readMounts } from './volumes';
 
 /**
- * Also creates the data directories. `hadZooKeeper` says that the plan is that of a broker with
- * ZooKeeper. Rejects with an OperatorError if the directories cannot be used.
+ * Also creates the data directories. `hadZooKeeper` is true for the plan of a ZooKeeper-mode
+ * broker. Rejects with an OperatorError if the directories cannot be used.
  */
 export async function completeNode(
   given: NodePlan,
@@ -75,7 +75,7 @@ async function singleNode(given: NodePlan, hadZooKeeper: boolean, log: Logger): 
   if (server !== undefined && voter === undefined && !(await isOwnAddress(server, plan))) {
     return completeSingleNode(plan, { firstId, hasOthers: true });
   }
-  // If other containers can reach the controller, more brokers may come.
+  // If other containers can reach the controller, more brokers may join.
   const staysAlone =
     isLoopback(voter?.host ?? '') ||
     plan.listeners.every(

@@ -27,7 +27,7 @@ import { logLine, readyLines } from './log-lines';
 import { withoutReplicas } from './topics';
 import { storeQueuedPasswords } from './zookeeper/pending-passwords';
 
-/** Whoever guesses the token can read and delete everything. */
+/** Anyone who guesses the token can read and delete everything. */
 const TOKEN = /^[!-~]{16,}$/;
 
 /**
@@ -44,8 +44,8 @@ export async function startWithControlPort(
   if (!TOKEN.test(token)) {
     throw new ExitError(
       USAGE,
-      'ottla: OTTLA_CONTROL_PORT needs OTTLA_CONTROL_TOKEN: a secret of at least 16 characters ' +
-        'of ASCII, without spaces.',
+      'ottla: OTTLA_CONTROL_PORT needs OTTLA_CONTROL_TOKEN: a secret of at least 16 ASCII ' +
+        'characters, without spaces.',
     );
   }
   const complete = await completeNode(given, platform.log, hasZooKeeper);

@@ -42,7 +42,7 @@ export function dataDir(properties: Properties, mounts: Mounts): string {
 
 /**
  * People mount `/var/lib/kafka`, but the image's anonymous volume hides `data` in it. Returns the
- * directory that takes the place of one in that volume, or else the directory itself.
+ * directory to use instead of one in that volume, or else the directory itself.
  */
 export function inUserVolume(given: string, mounts: Mounts, log: Logger): string {
   if (!mounts.ofImage.includes(KAFKA_VOLUME)) return given;
@@ -55,7 +55,7 @@ export function inUserVolume(given: string, mounts: Mounts, log: Logger): string
   if (volume === undefined) return dir;
   // Compose passes on the anonymous volume of the image that the service had before.
   if (existsSync(`${dir}/meta.properties`)) {
-    log.warn('the volume does not keep the data, because an anonymous one inside it has it', {
+    log.warn('the data is not stored in the volume, but in an anonymous volume inside it', {
       volume,
       fix: 'to start without that data, run `docker compose up --renew-anon-volumes`',
     });
@@ -64,7 +64,7 @@ export function inUserVolume(given: string, mounts: Mounts, log: Logger): string
   const beside = `${KAFKA_VOLUME}-ottla${dir.slice(KAFKA_VOLUME.length)}`;
   if (whyNotWritable(beside) === undefined) return beside;
   // cp-kafka never writes to such a volume, so files for it work with any owner.
-  log.warn('the volume does not keep the data, because this user cannot write to it', {
+  log.warn('the data is not stored in the volume, because this user cannot write to it', {
     volume,
     fix: `mount a named volume at ${KAFKA_VOLUME}`,
   });

@@ -16,7 +16,7 @@ const PARTITION = /-\d+$/;
 const IN_WURSTMEISTER_VOLUME = /\/kafka\/kafka-logs[-\d]*$/;
 
 /**
- * Creates the directories, and returns the one that the node shall use for each. Throws
+ * Creates the directories, and returns the one that the node should use for each. Throws
  * OperatorError.
  *
  * ZooKeeper had the settings and ACLs of a broker's topics. With the defaults instead, the node

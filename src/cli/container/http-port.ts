@@ -1,4 +1,4 @@
-/** The HTTP port of a container: health and metrics for everybody, and the console if asked for. */
+/** The HTTP port of a container: health and metrics, and optionally the console. */
 
 import { type NodePlan, toSettings } from '../../broker/plan/node-plan';
 import type { Platform } from '../../platform/platform';

@@ -1,4 +1,4 @@
-/** Brings the many ways in which the images describe listeners into the form of Kafka 4. */
+/** Translates the listener settings of the various images to those of Kafka 4. */
 
 import {
   interBrokerName,
@@ -70,7 +70,7 @@ export function translateListeners(given: Properties, usesAdvertisedPorts: boole
       port: advertisedPort ?? plain.port,
     });
   }
-  // Kafka refuses both settings together, but bitnami/kafka removes the second.
+  // Kafka rejects both settings together, but bitnami/kafka removes the second.
   const protocol = properties.get('security.inter.broker.protocol')?.trim();
   if (
     properties.has('inter.broker.listener.name') &&

@@ -1,4 +1,7 @@
-/** What `docker logs` shows: lines in the layout of Kafka, for people and for scripts that wait. */
+/**
+ * What `docker logs` shows: lines in the layout of Kafka, for users and for scripts that wait for a
+ * line.
+ */
 
 import { types } from 'node:util';
 import type { KafkaNode } from '../../broker/node';
@@ -40,7 +43,7 @@ export function logLevelIn(variables: NodeJS.ProcessEnv): LogLevel | 'silent' {
   return LEVELS.get(/\w+/.exec(text.toUpperCase())?.[0] ?? '') ?? 'warn';
 }
 
-/** Somebody may wait for the port of JMX, of a Java agent or of the REST proxy. */
+/** Another service may wait for the port of JMX, a Java agent or the REST proxy. */
 export function warnOfUnsupportedFeatures(variables: NodeJS.ProcessEnv, log: Logger): void {
   const names = Object.keys(variables).filter(
     (name) =>
@@ -64,7 +67,7 @@ export function readyLines(
   const isAutomatic = plan.settings.get('ottla.advertised.listeners.auto') === 'true';
   const addresses = plan.listeners.flatMap(({ name, host, port }) => {
     const bound = named(listeners, name);
-    // A listener that ottla has added for its own controller is of no use to anybody else.
+    // A listener that ottla has added for its own controller is irrelevant to clients.
     if (bound === undefined || (bound.isForControllers && port === 0)) return [];
     const advertised =
       isAutomatic && !named(plan.advertised, name)

@@ -50,7 +50,7 @@ function withoutKerberos(properties: Map<string, string>, log: Logger): void {
     if (!setting.endsWith('sasl.enabled.mechanisms')) continue;
     const others = splitList(text).filter((name) => name !== 'GSSAPI');
     if (others.length === 0 || others.length === splitList(text).length) continue;
-    log.warn('clients cannot use GSSAPI, because ottla does not have Kerberos', { setting });
+    log.warn('clients cannot use GSSAPI, because ottla does not support Kerberos', { setting });
     properties.set(setting, others.join());
   }
 }
@@ -109,7 +109,7 @@ function bitnamiUsers(
     const login = plainLoginModule([['username', own[0]], ['password', own[1]], ...accepted]);
     settings.set(`${prefix}sasl.jaas.config`, login);
   };
-  // If a name is there twice, the later password counts.
+  // If a name appears twice, the later password wins.
   allow('', [...brokers, ...clients], [...brokers, ...clients]);
   if (interBroker !== undefined) {
     allow(listenerPrefix(interBroker), brokers, [...clients, ...brokers]);

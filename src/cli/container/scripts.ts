@@ -15,19 +15,16 @@ const COMMANDS = [
   ['RACK_COMMAND', 'KAFKA_BROKER_RACK'],
 ] as const;
 
-/** Adds the results of `HOSTNAME_COMMAND` and its relatives. Rejects with ExitError. */
+/** Adds the results of `HOSTNAME_COMMAND` and similar variables. Rejects with ExitError. */
 export async function withCommandOutputs(given: Variables, log: Logger): Promise<Variables> {
   const variables = { ...given };
   const resultOf = async (name: string, fallback?: string): Promise<string> => {
     const { output } = await run(['-c', given[name] ?? ''], given, 'pipe');
     if (output !== '') return output;
     if (fallback === undefined) {
-      throw new ExitError(
-        USAGE,
-        `ottla: ${name} has printed nothing. Set the value itself instead.`,
-      );
+      throw new ExitError(USAGE, `ottla: ${name} printed nothing. Set the value directly instead.`);
     }
-    log.warn('command has printed nothing', { variable: name, instead: fallback });
+    log.warn('command printed nothing', { variable: name, instead: fallback });
     return fallback;
   };
   const insert = (name: string, result: string): void => {
@@ -40,7 +37,8 @@ export async function withCommandOutputs(given: Variables, log: Logger): Promise
   }
   if (given.PORT_COMMAND) insert('PORT_COMMAND', await resultOf('PORT_COMMAND'));
   if (given.HOSTNAME_COMMAND) {
-    // Most of these ask Docker or a cloud for the name of the host, with programs that we lack.
+    // Most of these ask Docker or a cloud for the name of the host, with programs that the image
+    // lacks.
     const host = await resultOf('HOSTNAME_COMMAND', 'localhost');
     insert('HOSTNAME_COMMAND', host);
     if (!given.KAFKA_LISTENERS) variables.KAFKA_ADVERTISED_HOST_NAME ||= host;
@@ -59,8 +57,7 @@ export async function runInitScripts(
 ): Promise<void> {
   const runScript = async (name: string, args: readonly string[]): Promise<void> => {
     const { hasSucceeded } = await run(args, variables, 'inherit');
-    if (!hasSucceeded)
-      throw new ExitError(USAGE, `ottla: ${name} has failed: see its output above.`);
+    if (!hasSucceeded) throw new ExitError(USAGE, `ottla: ${name} failed: see its output above.`);
   };
   const { CUSTOM_INIT_SCRIPT: script } = variables;
   if (script) await runScript('CUSTOM_INIT_SCRIPT', ['-c', script]);

@@ -85,7 +85,7 @@ function bitnamiTls(
   return settings;
 }
 
-/** `KAFKA_TLS_CLIENT_AUTH`, and its relatives for single listeners. */
+/** `KAFKA_TLS_CLIENT_AUTH`, and its variants for single listeners. */
 function clientAuth(properties: Map<string, string>, plan: NodePlan): Map<string, string> {
   const settings = new Map<string, string>();
   const move = (from: string, listener?: string): void => {

@@ -16,7 +16,7 @@ const RETRY_MS = 250;
  */
 export function topicsToCreate(variables: NodeJS.ProcessEnv): PlannedTopic[] {
   const { KAFKA_CREATE_TOPICS: text = '', KAFKA_CREATE_TOPICS_SEPARATOR: given } = variables;
-  // As in a shell, each of its characters separates.
+  // As in a shell, each of its characters is a separator.
   const separators = [...(given || ',')];
   const items = separators.reduce(
     (parts, separator) => parts.flatMap((part) => part.split(separator)),
@@ -71,7 +71,7 @@ export async function createTopics(
   return waiting;
 }
 
-/** Tries again until the other brokers have started. They may wait for this one first. */
+/** Retries until the other brokers have started. They may wait for this one first. */
 export async function createTopicsLater(
   node: KafkaNode,
   topics: readonly PlannedTopic[],
@@ -80,7 +80,7 @@ export async function createTopicsLater(
   let waiting = topics;
   while (waiting.length > 0) {
     const names = waiting.map(({ topic }) => topic);
-    log.recurring('warn', 'topics wait for as many brokers as they have replicas', { names });
+    log.recurring('warn', 'waiting for enough brokers to create the topics', { names });
     await clock.sleep(RETRY_MS);
     waiting = await createTopics(node, waiting, log);
   }

@@ -1,4 +1,4 @@
-/** Starts the node of a container alone, in a KRaft cluster, or in the place that ZooKeeper had. */
+/** Starts the node of a container standalone, in a KRaft cluster, or in place of ZooKeeper. */
 
 import { errorMessage } from '../../base/system-error';
 import type { KafkaNode } from '../../broker/node';

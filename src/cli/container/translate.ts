@@ -36,7 +36,7 @@ import {
 export type { Container } from './container';
 
 export interface Translation {
-  /** What the user has asked for, without placeholders and without the defaults of a node. */
+  /** The user's settings, without placeholders and without the defaults of a node. */
   readonly plan: NodePlan;
   /** The value of `zookeeper.connect`, which is not in the plan. */
   readonly zookeeper: string | undefined;

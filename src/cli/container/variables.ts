@@ -41,7 +41,7 @@ const MAY_BE_EMPTY = /_(IDENTIFICATION_ALGORITHM|KEYSTORE_PASSWORD)$/;
 
 /**
  * The main variables of bitnami/kafka that are set, and whether the node needs each one. It does
- * not if variables without `CFG_` tell another image the same.
+ * not if a variable without `CFG_` sets the same for another image.
  */
 function bitnamiCoreVariables(variables: Variables): { name: string; isNeeded: boolean }[] {
   const has = (name: string): boolean => Boolean(variables[`KAFKA_${name}`]?.trim());
@@ -61,9 +61,9 @@ function bitnamiCoreVariables(variables: Variables): { name: string; isNeeded: b
 }
 
 /**
- * Whether the variables were written for bitnami/kafka, which has defaults of its own. People copy
- * single lines between files, so only a variable counts without which no other image could run the
- * node, and the one that bitnami/kafka sets itself.
+ * Whether the variables were written for bitnami/kafka, which has defaults of its own. Users copy
+ * single lines between files, so only two types of variable count: those that the node cannot run
+ * without, and the one that bitnami/kafka sets itself.
  */
 export const isForBitnami = (variables: Variables): boolean =>
   variables.BITNAMI_APP_NAME === 'kafka' ||

@@ -1,6 +1,7 @@
 /**
- * Tells the volumes that the user has mounted from the anonymous ones that the engine creates for
- * the Dockerfile's `VOLUME`. Those keep data only until `docker compose down`, so they count last.
+ * Distinguishes the volumes that the user has mounted from the anonymous ones that the engine
+ * creates for the Dockerfile's `VOLUME`. Those keep data only until `docker compose down`, so they
+ * count last.
  */
 import { existsSync, readFileSync } from 'node:fs';
 import { OperatorError } from '../../base/operator-error';
@@ -47,7 +48,7 @@ export const mountOf = (dir: string, points: readonly string[]): string | undefi
 export const isUserMount = (dir: string, { ofUser, ofImage }: Mounts): boolean =>
   ofUser.includes(mountOf(dir, [...ofUser, ...ofImage]) ?? '');
 
-/** Nobody expects old data in a container without a volume, so an error about it says more. */
+/** Old data in a container without a volume is surprising, so the error gets a hint. */
 export function explainVolume(error: unknown, mounts = readMounts()): unknown {
   if (!(error instanceof OperatorError)) return error;
   const volume = (error.message.match(/(?<!\S)\/[\w/-]+/g) ?? [])

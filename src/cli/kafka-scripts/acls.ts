@@ -1,4 +1,4 @@
-/** `kafka-acls`. The order of the original's lines is left to chance; here it is fixed. */
+/** `kafka-acls`. The original prints its lines in an arbitrary order; here it is fixed. */
 import { createInterface } from 'node:readline';
 import { Readable } from 'node:stream';
 import { groupBy } from '../../base/group-by';
@@ -154,7 +154,7 @@ async function remove(
         `Are you sure you want to ${what} resource filter \`${patternText(pattern)}\`? (y/n)`,
       );
       const { value, done } = await answers.next();
-      if (done) throw new ToolError('There is no answer on standard input. Add --force.');
+      if (done) throw new ToolError('Cannot read a confirmation from standard input. Add --force.');
       if (value.toLowerCase() !== 'y') continue;
     }
     const on = filterOf(pattern);

@@ -20,7 +20,7 @@ export const API_VERSIONS: Tool = {
           (response) => versionsText(checked(response, `broker ${nodeId}`).apiKeys),
           (error: Error) => {
             if (!isTemporary(error)) throw error;
-            warn(`Broker ${nodeId} does not answer at its advertised address: ${error.message}`);
+            warn(`Broker ${nodeId} does not respond at its advertised address: ${error.message}`);
             return 'ERROR: null';
           },
         );

@@ -7,7 +7,7 @@ export class UsageError extends Error {
 
 export interface Option {
   readonly describe: string;
-  /** An `optional` value is the next word, unless that is an option. */
+  /** An `optional` value is the next argument, unless that is an option. */
   readonly takes: 'nothing' | 'value' | 'optional';
   /** Short names, and the names that older versions of Kafka have. */
   readonly aliases: readonly string[];
@@ -21,20 +21,20 @@ export const string = option('value');
 export const optionalString = option('optional');
 
 export interface Syntax {
-  /** By name, without dashes. If this is missing, all words are in `Arguments.positionals`. */
+  /** By name, without dashes. If this is missing, all arguments are in `Arguments.positionals`. */
   readonly options?: Readonly<Record<string, Option>>;
   /** Options of the original that ottla does not have. The error message says so. */
   readonly unsupported?: readonly string[];
   /**
-   * The original uses argparse4j: it has subcommands or other plain words, a unique start of an
-   * option is enough, and the last of repeated values counts. Otherwise it uses JOpt Simple.
+   * The original uses argparse4j: it has subcommands or other positional arguments, a unique prefix
+   * of an option is enough, and the last of repeated values counts. Otherwise it uses JOpt Simple.
    */
   readonly isArgparse?: boolean;
 }
 
 /** Options are named without dashes, and never by an alias. All methods can throw a UsageError. */
 export class Arguments {
-  /** The words that belong to no option. */
+  /** The arguments that are not part of an option. */
   readonly positionals: string[] = [];
   /** The names of the options in the order of the command line, with repetitions. */
   readonly order: string[] = [];
@@ -57,7 +57,7 @@ export class Arguments {
     return this.#given.has(name);
   }
 
-  /** Those of the options that are given. */
+  /** Returns those of the options that are present. */
   among(...names: readonly string[]): string[] {
     return names.filter((name) => this.has(name));
   }
@@ -149,5 +149,5 @@ const isOption = (word: string): boolean => /^-\D/.test(word);
 /** Throws a UsageError that names `what`. */
 export function integerOf(what: string, value: string): number {
   if (/^[+-]?\d+$/.test(value)) return Number(value);
-  throw new UsageError(`${what} must be a whole number, not '${value}'`);
+  throw new UsageError(`${what} must be an integer, not '${value}'`);
 }

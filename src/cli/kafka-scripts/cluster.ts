@@ -11,7 +11,7 @@ import type { Tool, ToolContext } from './tool';
 
 const OPTIONS = {
   'bootstrap-server': string(CONNECTION_OPTIONS['bootstrap-server'].describe, 'b'),
-  'bootstrap-controller': string('controllers to ask instead of brokers: host:port,…', 'C'),
+  'bootstrap-controller': string('controllers to connect to instead of brokers: host:port,…', 'C'),
   'command-config': string(CONNECTION_OPTIONS['command-config'].describe, 'config', 'c'),
 };
 
@@ -31,7 +31,7 @@ export const QUORUM: Tool = {
   options: {
     ...OPTIONS,
     status: flag('print a summary'),
-    replication: flag('print how far each node has copied the metadata log'),
+    replication: flag('print how far each node has replicated the metadata log'),
     'human-readable': flag('with --replication, print ages instead of timestamps'),
   },
   async run(args, context) {

@@ -50,7 +50,7 @@ export const CONFIGS: Tool = {
   options: {
     ...CONNECTION_OPTIONS,
     ...ZOOKEEPER_OPTION,
-    describe: flag('show the settings that were changed while the cluster ran'),
+    describe: flag('show the dynamic settings'),
     all: flag('with --describe: show all settings'),
     alter: flag('change settings'),
     'add-config': string('key=value,key=[a,b],… or SCRAM-SHA-512=[password=…]'),

@@ -11,10 +11,8 @@ import { type Arguments, integerOf, string, UsageError } from './arguments';
 import type { Terminal } from './tool';
 
 export const CONNECTION_OPTIONS = {
-  'bootstrap-server': string('the brokers to ask first: host:port,…'),
-  'command-config': string(
-    'a properties file with the settings of the client, such as TLS and SASL',
-  ),
+  'bootstrap-server': string('the bootstrap brokers: host:port,…'),
+  'command-config': string('a properties file with client settings, such as TLS and SASL'),
 };
 
 /** For the tools that had it before Kafka 3. `connect` of the context turns it into brokers. */

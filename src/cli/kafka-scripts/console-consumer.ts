@@ -24,7 +24,7 @@ export const CONSUMER: Tool = {
     partition: string('read only this partition, without a group'),
     offset: string('where to start in that partition: earliest, latest or a number'),
     'isolation-level': string('read_uncommitted or read_committed'),
-    'skip-message-on-error': flag('go on if a deserializer refuses a message'),
+    'skip-message-on-error': flag('continue if a message cannot be deserialized'),
   },
   unsupported: ['enable-systest-events', 'blacklist', 'new-consumer'],
   async run(args, context) {

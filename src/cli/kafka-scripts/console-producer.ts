@@ -26,7 +26,7 @@ const TUNING = [
 ];
 const UNUSED_PROPERTIES = /^(transactional\.id|partitioner\..*|interceptor\.classes)$/;
 const DEFAULT_BATCH_BYTES = 16 * 1024;
-/** How long a cluster can delay the end after a signal. */
+/** How long to wait for pending writes after a signal. */
 const FINISH_MS = 2_000;
 
 export const PRODUCER: Tool = {
@@ -37,7 +37,7 @@ export const PRODUCER: Tool = {
     topic: string('the topic to write to'),
     'reader-property': string('how to read a line, such as parse.key=true; can be repeated'),
     'reader-config': string('a file with such properties'),
-    'command-property': string('a setting of the client, name=value; can be repeated'),
+    'command-property': string('a client setting, name=value; can be repeated'),
     'compression-codec': optionalString(`${COMPRESSION_TYPES.join(', ')}; without a value, gzip`),
     sync: flag('send one message at a time, and fail with the first that is not written'),
     'batch-size': string('how many bytes to send at a time'),
@@ -68,7 +68,7 @@ export const PRODUCER: Tool = {
       try {
         for (const line of lines) messages.push(reader.read(line.toString()));
       } finally {
-        // The lines before a wrong one are written.
+        // The lines before an invalid one are still written.
         for (const batch of batchesOf(messages, maxBytes)) await send(batch);
       }
       await prompt(lines.length);
@@ -99,7 +99,7 @@ async function untilStopped<T>(
   const exitCode = await Promise.race([writeAll(), stopped.promise]);
   isStopped = true;
   const isTooSlow = await Promise.race([writing, sleep(FINISH_MS, true, { ref: false })]);
-  if (isTooSlow) warn('ERROR stopped before the cluster has confirmed the last messages');
+  if (isTooSlow) warn('ERROR stopped before the cluster acknowledged the last messages');
   return exitCode;
 }
 
@@ -133,7 +133,7 @@ async function sender(topic: string, args: Arguments, { open, warn }: ToolContex
       );
       if (args.has('sync') || !isOfCluster) throw error;
       warn(`ERROR ${messages.length} messages may not be in ${topic}: ${(error as Error).message}`);
-      // Nobody knows which sequence number the broker expects now.
+      // The sequence number that the broker expects is now unknown.
       producer = undefined;
     }
   };

@@ -15,15 +15,15 @@ import type { ToolContext } from './tool';
 const PROPERTY: Renamed = ['command-property', 'consumer-property'];
 const FORMATTER_PROPERTY: Renamed = ['formatter-property', 'property'];
 
-/** Docker kills a container ten seconds after it has asked it to stop. */
+/** Docker kills a container ten seconds after SIGTERM. */
 const CLOSE_MS = 5_000;
 const MAX_TIMER_MS = 2 ** 31 - 1;
 
-/** Hands out the messages of a consumer. */
+/** Delivers the messages of a consumer. */
 export interface Reader<Message> {
   /** Waits for messages, and returns at most `max`. Returns none after `stop`. */
   poll(max: number): Promise<Message[]>;
-  /** Learns what became of a message of the last `poll`, after it has been written. */
+  /** Records the outcome of a message of the last `poll`, after it has been written. */
   settle?(message: Message, isSkipped: boolean): void;
   stop(): void;
   /** `commits` is false unless all messages of the last `poll` have been written or skipped. */
@@ -34,9 +34,9 @@ interface Consumer<Message> {
   readonly properties: Properties;
   /** The old name of `--command-config`, which differs between the two tools. */
   readonly oldConfig: string;
-  /** Whether it goes on if a deserializer refuses a message. */
+  /** Whether it continues if a message cannot be deserialized. */
   readonly skipsErrors: boolean;
-  /** `warn` is for each failure after which the reader goes on. */
+  /** `warn` is for each failure after which the reader continues. */
   open(client: ClusterClient, warn: (message: string) => void): Reader<Message>;
 }
 
@@ -48,9 +48,9 @@ export const consumerOptions = (oldConfig: string) => ({
   'formatter-property': string('what to print, such as print.key=true; can be repeated'),
   'formatter-config': string('a file with such properties'),
   formatter: string('only DefaultMessageFormatter'),
-  'key-deserializer': string("one of Kafka's classes for strings, UUIDs and whole numbers"),
+  'key-deserializer': string("one of Kafka's classes for strings, UUIDs and integers"),
   'value-deserializer': string('the same for values'),
-  'command-property': string('a setting of the client, name=value; can be repeated'),
+  'command-property': string('a client setting, name=value; can be repeated'),
   property: string('the old name of --formatter-property'),
   'consumer-property': string('the old name of --command-property'),
   [oldConfig]: string('the old name of --command-config'),
@@ -71,7 +71,7 @@ export function groupOf(args: Arguments, properties: Properties): string | undef
   throw new UsageError(`--group ${group} contradicts group.id=${other}`);
 }
 
-/** As in the originals, the exit code is 0 after a timeout, and also if the cluster refuses. */
+/** As in the originals, the exit code is 0 after a timeout, and after an error response. */
 export async function printMessages<Message extends Printed>(
   args: Arguments,
   { print, write, isOutputClosed, warn, onStop, open }: ToolContext,
@@ -131,7 +131,7 @@ export async function printMessages<Message extends Printed>(
       isAllPrinted = isOutputClosed?.() !== true;
     }
   } finally {
-    // A member that does not leave blocks its group until its session ends.
+    // A member that does not leave blocks its group until its session expires.
     const closed = reader.close({ commits: isAllPrinted });
     await Promise.race([closed, sleep(CLOSE_MS, null, { ref: false })]).catch(report);
   }

@@ -26,7 +26,7 @@ import type { Tool } from './tool';
 
 const NAME = 'console-share-consumer';
 const OLD_CONFIG = 'consumer-config';
-/** Java's share consumer refuses these too. */
+/** Java's share consumer rejects these too. */
 const UNSUPPORTED_PROPERTIES = [
   ...['auto.offset.reset', 'enable.auto.commit', 'isolation.level', 'interceptor.classes'],
   ...['group.instance.id', 'group.protocol', 'group.remote.assignor'],
@@ -37,13 +37,13 @@ const MAX_MESSAGES_PER_FETCH = 500;
 const PAUSE_MS = 100;
 
 export const SHARE_CONSUMER: Tool = {
-  summary: 'prints the messages that a share group hands out, and accepts them',
+  summary: 'prints and accepts the messages of a share group',
   options: {
     ...consumerOptions(OLD_CONFIG),
     group: string(`the share group to join (${NAME})`),
-    reject: flag('reject the messages instead, so that nobody gets them again'),
-    release: flag('release the messages instead, so that they are delivered again'),
-    'reject-message-on-error': flag('if a deserializer refuses a message, reject it and go on'),
+    reject: flag('reject the messages instead, so that they are not redelivered'),
+    release: flag('release the messages instead, so that they are redelivered'),
+    'reject-message-on-error': flag('reject a message that cannot be deserialized, and continue'),
   },
   unsupported: ['enable-systest-events'],
   async run(args, context) {
@@ -78,7 +78,7 @@ interface Options {
   readonly type: Acknowledgement;
 }
 
-/** Each lock uses up an attempt, so it never asks for more messages than the tool will print. */
+/** Acquiring a message uses up a delivery attempt, so it fetches no more than it will print. */
 class ShareReader implements Reader<Delivery> {
   readonly #consumer: ShareConsumer;
   readonly #settled: { readonly delivery: Delivery; readonly type: Acknowledgement }[] = [];
@@ -145,7 +145,7 @@ class ShareReader implements Reader<Delivery> {
       const deliveries = some.map(({ delivery }) => delivery);
       const failure = await orError(() => this.#consumer.acknowledge(deliveries, type));
       if (isRequestError(failure)) {
-        this.warn(`some printed messages may be delivered again: ${failure.message}`);
+        this.warn(`some printed messages may be redelivered: ${failure.message}`);
       }
     }
   }

@@ -21,7 +21,7 @@ import type { Tool, ToolContext } from './tool';
 const MAX_LEVEL = 2 ** 15 - 1;
 
 const OPTIONS = {
-  'node-id': string('with describe: the broker to ask'),
+  'node-id': string('with describe: the broker to query'),
   feature: string('name=level, or for disable only the name; can be repeated'),
   'release-version': string('instead of --feature: all levels of a release of Kafka, such as 4.4'),
   metadata: string('the old way to name a release for metadata.version alone'),
@@ -42,7 +42,7 @@ export const FEATURE_TOOL: Tool = {
   isArgparse: true,
   options: {
     ...CONNECTION_OPTIONS,
-    'bootstrap-controller': string('controllers to ask instead of brokers: host:port,…'),
+    'bootstrap-controller': string('controllers to connect to instead of brokers: host:port,…'),
     ...OPTIONS,
   },
   async run(args, context) {

@@ -25,10 +25,10 @@ export const GET_OFFSETS: Tool = {
     ...CONNECTION_OPTIONS,
     'bootstrap-server': string(CONNECTION_OPTIONS['bootstrap-server'].describe, 'broker-list'),
     topic: string('a regular expression (all topics)'),
-    partitions: string('numbers with commas between them (all partitions)'),
+    partitions: string('comma-separated numbers (all partitions)'),
     'topic-partitions': string('instead of those two: a:1,b:2-5,:0,c'),
     time: string(`milliseconds since 1970, or ${[...TIMES.keys()].join(', ')}`),
-    'exclude-internal-topics': flag('leave out the topics of Kafka itself'),
+    'exclude-internal-topics': flag('exclude internal topics'),
   },
   async run(args, { connect, print, warn }) {
     const time = args.string('time') ?? 'latest';
@@ -45,7 +45,7 @@ export const GET_OFFSETS: Tool = {
       const led = all.filter(({ leader }) => leader >= 0);
       if (led.length < all.length) warn('Partitions without a leader are left out.');
       const offsets = await listOffsets(client, led, timestamp, 'uncommitted');
-      // The original sorts the names as text, so partition 10 comes before partition 2.
+      // The original sorts the names as strings, so partition 10 comes before partition 2.
       return led
         .filter((one) => offsets.has(partitionName(one)))
         .sort((one, other) => byCodeUnits(partitionName(one), partitionName(other)))

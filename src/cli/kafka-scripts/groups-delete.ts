@@ -22,7 +22,7 @@ const ERRORS = 'org.apache.kafka.common.errors';
 
 /**
  * Why some of the groups must not be deleted, by group. DeleteGroups would also delete a group of
- * another kind.
+ * another type.
  */
 export async function deletionErrors(
   client: ClusterClient,

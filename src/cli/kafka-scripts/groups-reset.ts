@@ -28,7 +28,7 @@ const TARGETS = {
 /** `kafka-share-groups` does not have these. */
 export const RELATIVE_TARGETS = {
   'shift-by': string('by this distance, which can be negative'),
-  'by-duration': string('to a time so long ago: P1DT2H30M'),
+  'by-duration': string('to this long ago: P1DT2H30M'),
 };
 
 export const ALL_TOPICS_OPTION = flag('all partitions in which the group has an offset');
@@ -102,7 +102,7 @@ export async function inputOffsets(client: ClusterClient, group: string) {
   return new Map([...offsets].filter(([, { topic }]) => inputs.has(topic)));
 }
 
-/** As in the originals, a group of another kind only shows up here. */
+/** As in the originals, a group of another type only shows up here. */
 async function commit(client: ClusterClient, type: Kind, group: string, plan: Readonly<Plan>) {
   try {
     await client.retry(() => setOffsets(client, { group, type }, plan));

@@ -27,7 +27,7 @@ export const GROUP_OPTIONS = {
   ...CONNECTION_OPTIONS,
   timeout: string('milliseconds to wait for the cluster (30000)'),
   group: string('a group; can be repeated'),
-  'all-groups': flag('all groups of this kind'),
+  'all-groups': flag('all groups of this type'),
   list: flag('list the groups'),
   state: optionalString('show the states; with --list, a value selects some: stable,empty'),
   describe: flag('show the offsets and the lag, or --members, or --state'),
@@ -119,11 +119,11 @@ export function listOf(
   };
 }
 
-/** Groups of other protocols, such as those of Kafka Connect, are no consumer groups. */
+/** Groups of other protocols, such as those of Kafka Connect, are not consumer groups. */
 const isOfConsumers = ({ protocol }: { readonly protocol: string }): boolean =>
   protocol === '' || protocol === CONSUMER_PROTOCOL_TYPE;
 
-/** Undefined if the group does not exist. Throws a ToolError if it is no consumer group. */
+/** Undefined if the group does not exist. Throws a ToolError if it is not a consumer group. */
 export async function consumerGroup(client: ClusterClient, group: string) {
   const found = await client.retry(() => describeGroup(client, group));
   if (found === undefined || isOfConsumers(found)) return found;
@@ -131,7 +131,7 @@ export async function consumerGroup(client: ClusterClient, group: string) {
   throw new ToolError(`java.lang.IllegalArgumentException: ${message}`);
 }
 
-/** Undefined if there is no such group of this kind. */
+/** Undefined if there is no such group of this type. */
 export async function stateOf(client: ClusterClient, kind: 'share' | 'streams', group: string) {
   try {
     return (await client.retry(() => describeGroupOfType(client, group, kind))).state;
@@ -179,7 +179,7 @@ export const errorLine = (sentence: string): string => `\nError: ${sentence}`;
 export const failureLine = (kind: Kind, reason: string): string =>
   errorLine(`Executing ${kind} group command failed due to ${reason}`);
 
-/** Returns an error with which a broker has refused one item, so that the others go on. */
+/** Returns a broker's error for one item, so that the others continue. Throws other errors. */
 export function asResponseError(error: unknown): ResponseError {
   if (error instanceof ResponseError) return error;
   if (!(error instanceof NotFoundError)) throw error;

@@ -74,7 +74,7 @@ function actionOf(args: Arguments, context: ToolContext): GroupAction {
   return (client, groups) => describeGroups(client, inHashOrder(groups), args, context);
 }
 
-/** Throws the error again if the cluster is not its cause. */
+/** Rethrows the error if the cluster did not cause it. */
 function reasonOf(error: unknown, args: Arguments): string {
   if (error instanceof ToolError) return error.message;
   if (!isRequestError(error)) throw error;

@@ -27,7 +27,7 @@ const DESERIALIZERS = new Map<string, Deserializer>([
   ['LongDeserializer', ofSize(8, (bytes) => bytes.readBigInt64BE())],
 ]);
 
-/** Throws a UsageError. The function throws a ToolError if a deserializer refuses the message. */
+/** Throws a UsageError. The function throws a ToolError if deserialization fails. */
 export function formatterOf(properties: Properties): (message: Printed) => Buffer {
   const [key, value, header] = [
     deserializerOf(properties, 'key.deserializer'),

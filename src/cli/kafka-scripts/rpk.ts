@@ -31,7 +31,7 @@ const SUMMARY =
   'ottla supports rpk cluster health, cluster info, topic create, topic list and redpanda start';
 const UNHEALTHY = 10;
 const WATCH_MS = 500;
-/** Health checks expect a quick answer. */
+/** Health checks expect a quick response. */
 const TIMEOUT_MS = '5000';
 
 export const RPK: Tool = {
@@ -57,7 +57,7 @@ function parse(args: string[]) {
   }
 }
 
-/** Flags win over `-X`, which wins over the variables. */
+/** Flags override `-X`, which overrides the environment variables. */
 function connection(options: Options, env: Terminal['env'], isForAdminApi: boolean): Properties {
   const x = settingsOf(options['config-opt'] ?? [], '-X');
   const unknown = [...x.keys()].find(
@@ -69,7 +69,7 @@ function connection(options: Options, env: Terminal['env'], isForAdminApi: boole
   );
   if (ofTls !== undefined) throw new UsageError(`ottla does not support ${ofTls}`);
   const get = (name: string) => x.get(name) ?? env[`RPK_${name.toUpperCase().replace('.', '_')}`];
-  // The admin API is not served, so its hosts are asked on Kafka's usual port.
+  // The admin API is not served, so its hosts are contacted on Kafka's usual port.
   const adminHosts = splitList(options['api-urls'] ?? get('admin.hosts')).map((host) =>
     host.replace(/^\w+:\/\/|:\d+$/g, ''),
   );

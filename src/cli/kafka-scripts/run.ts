@@ -14,11 +14,11 @@ import type { Terminal, Tool, ToolContext } from './tool';
 /** The release whose tools these behave like. */
 const KAFKA_VERSION = '4.4.0';
 
-/** Runs a tool as this process, and ends the process. */
+/** Runs a tool as this process, and then exits. */
 export async function toolCommand(name: string, tool: Tool, argv: readonly string[]) {
   const terminal = processTerminal();
   const exitCode = await keepProcessAlive(() => runTool(name, tool, argv, terminal));
-  // Standard input can still be open, and the lookup of a host name can still be under way.
+  // Standard input can still be open, and the lookup of a host name can still be pending.
   process.stdout.write('', () => process.stderr.write('', () => process.exit(exitCode)));
 }
 
@@ -43,8 +43,8 @@ export async function runTool(
     }
     if (isJopt && args.has('version')) return await print(KAFKA_VERSION).then(() => 0);
     if (isJopt && args.positionals.length > 0) {
-      // The words are not shown, because they can be parts of a password that lacks quotes.
-      terminal.warn(`${name}: words that belong to no option are ignored. Are quotes missing?`);
+      // The arguments are not shown, because they can be parts of an unquoted password.
+      terminal.warn(`${name}: unexpected arguments are ignored. Are quotes missing?`);
     }
     [commandConfig] = args.all('command-config');
     const zookeeper = zookeeperOf(args);

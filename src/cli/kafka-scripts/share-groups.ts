@@ -75,7 +75,7 @@ function actionOf(args: Arguments, context: ToolContext): GroupAction {
   };
 }
 
-/** Throws the error again if it ends the tool with the exit code 1. */
+/** Rethrows the error if the tool must exit with code 1. */
 function reasonOf(error: unknown, args: Arguments): string {
   if (error instanceof ToolError) return error.message;
   if (!isRequestError(error) || args.has('reset-offsets')) throw error;

@@ -18,8 +18,8 @@ export const STORAGE: Tool = {
   options: FORMAT_OPTIONS,
   async run(args, { env, print }) {
     const [command = '', surplus] = args.positionals;
-    // The word is not shown, because it can be a part of a password that lacks quotes.
-    if (surplus !== undefined) throw new UsageError('a word belongs to no option');
+    // The argument is not shown, because it can be part of an unquoted password.
+    if (surplus !== undefined) throw new UsageError('unexpected argument');
     if (command === 'info') {
       const { lines, hasProblems } = storageInfoOf((await settingsOf(args, env)).properties);
       await print(...lines);

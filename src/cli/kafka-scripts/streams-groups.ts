@@ -49,7 +49,7 @@ import type { Tool, ToolContext } from './tool';
 
 const STATES = ['Stable', 'Dead', 'Empty', 'Assigning', 'Reconciling', 'NotReady'];
 const ALL_INTERNAL = 'delete-all-internal-topics';
-/** The endings of the names that Kafka Streams gives to its own topics. */
+/** The suffixes of the names that Kafka Streams gives to its own topics. */
 const INTERNAL_ENDING = new RegExp(
   '-(changelog|repartition|subscription-(registration|response)-topic|' +
     'KTABLE-FK-JOIN-SUBSCRIPTION-(REGISTRATION|RESPONSE)-\\d+-topic)$',
@@ -104,7 +104,7 @@ function actionOf(args: Arguments, context: ToolContext): GroupAction {
   };
 }
 
-/** Throws the error again if the cluster is not its cause. */
+/** Rethrows the error if the cluster did not cause it. */
 function reasonOf(error: unknown, args: Arguments): string {
   if (error instanceof ToolError) return error.message;
   if (!isRequestError(error)) throw error;
@@ -230,7 +230,7 @@ function resetOf(args: Arguments, print: Print): GroupAction {
         continue;
       }
       for (const row of await reset(client, group)) rows.push(row);
-      // Without a streams group, the name may be a mistake, or belong to another kind of group.
+      // Without a streams group, the name may be mistyped, or belong to another type of group.
       if (state === undefined) continue;
       const topics = args.has(ALL_INTERNAL)
         ? await internalTopics(client, group, print)

@@ -5,7 +5,7 @@ import type { Terminal } from './tool';
 
 export function processTerminal(): Terminal {
   // A reader such as `head` closes the pipe when it has enough. Like Kafka's tools, these still
-  // finish their work and end with their own exit code.
+  // finish their work and exit with their own exit code.
   for (const stream of [process.stdout, process.stderr]) {
     stream.on('error', (error) => {
       if (!isClosedPipe(error)) process.exit(reportFailure(error));

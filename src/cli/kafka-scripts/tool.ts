@@ -1,4 +1,4 @@
-/** What a tool is, and what it gets from `run.ts`. */
+/** The interface of a tool, and the context that `run.ts` passes to it. */
 import type { Properties } from '../../settings/settings';
 import type { ClusterClient } from '../../tools/admin/cluster-client';
 import type { Arguments, Syntax } from './arguments';
@@ -7,8 +7,8 @@ export interface Tool extends Syntax {
   /** The first line of the help. */
   readonly summary: string;
   /**
-   * Resolves with the exit code, or with nothing for 0. Throw a `UsageError` for wrong options. Any
-   * error ends the tool with exit code 1 and a line on standard error.
+   * Resolves with the exit code, or with nothing for 0. Throw a `UsageError` for invalid options.
+   * Any error ends the tool with exit code 1 and a line on standard error.
    */
   run(args: Arguments, context: ToolContext): Promise<number | undefined> | Promise<void>;
   /** What the original prints on standard output if `run` fails with anything but a UsageError. */
@@ -22,11 +22,11 @@ export interface Terminal {
   input(): AsyncIterable<Buffer> & { readonly isTTY?: boolean };
   /** Writes to standard output. Resolves when the reader is ready for more. */
   write(data: string | Buffer): Promise<void>;
-  /** Whether a `write` has found that nobody reads any more. */
+  /** Whether a `write` found standard output closed. */
   isOutputClosed?(): boolean;
   /** Writes a line to standard error. */
   warn(line: string): void;
-  /** From now on, the first SIGINT or SIGTERM calls `stop` instead of ending the process. */
+  /** From now on, the first SIGINT or SIGTERM calls `stop` instead of exiting. */
   onStop(stop: (exitCode: number) => void): void;
 }
 
@@ -36,7 +36,7 @@ export interface ToolContext extends Terminal {
   /** Writes each line to standard output. */
   print(...lines: readonly string[]): Promise<void>;
   /**
-   * Resolves when a broker answers, and keeps trying for `default.api.timeout.ms` (60 s). The
+   * Resolves when a broker responds, and retries for `default.api.timeout.ms` (60 s). The
    * default is `clientProperties(args)`. The client is closed when the tool ends.
    */
   connect(properties?: Properties): Promise<ClusterClient>;

@@ -55,15 +55,15 @@ export const TOPICS: Tool = {
     'replication-factor': string('the number of replicas of each partition'),
     'replica-assignment': string('the brokers of each partition: 1:2,2:3,…'),
     config: string('a setting of the new topic, name=value; can be repeated'),
-    'if-exists': flag('it is no error if no topic matches'),
-    'if-not-exists': flag('it is no error if the topic exists'),
-    'exclude-internal': flag('leave out the topics of Kafka itself'),
+    'if-exists': flag('do not fail if no topic matches'),
+    'if-not-exists': flag('do not fail if the topic exists'),
+    'exclude-internal': flag('exclude internal topics'),
     'topics-with-overrides': flag('describe only topics with settings, and no partitions'),
     'under-replicated-partitions': flag('describe only partitions with replicas out of sync'),
     'unavailable-partitions': flag('describe only partitions without a leader'),
     'under-min-isr-partitions': flag('describe only partitions below min.insync.replicas'),
     'at-min-isr-partitions': flag('describe only partitions at min.insync.replicas'),
-    'partition-size-limit-per-response': string('how many partitions to ask for at a time'),
+    'partition-size-limit-per-response': string('how many partitions to request at a time'),
   },
   unsupported: ['delete-config', 'disable-rack-aware', 'force'],
   run: (args, context) => ACTIONS[actionOf(args)](args, context),
@@ -71,7 +71,7 @@ export const TOPICS: Tool = {
     `Error while executing topic command : ${javaMessage(error, 'listTopics')}`,
 };
 
-/** Checks that the options go together. */
+/** Checks that the options are compatible. */
 function actionOf(args: Arguments): Action {
   const [action, other] = args.among(...Object.keys(ACTIONS)) as Action[];
   if (action === undefined || other !== undefined) {
@@ -135,7 +135,7 @@ async function remove(args: Arguments, { connect }: ToolContext): Promise<void> 
   );
 }
 
-/** As in Kafka, a topic that fails does not hold back the others. */
+/** As in Kafka, a topic that fails does not stop the others. */
 async function forEach(topics: readonly Topic[], change: (name: string) => Promise<unknown>) {
   const failures: unknown[] = [];
   for (const { name } of topics) await change(name).catch((error) => failures.push(error));

@@ -75,7 +75,7 @@ export const UTILITY_BELT: Tool = {
   isArgparse: true,
   options: {
     'bootstrap-server': string('host:port,…', 'b', 'bootstrap_broker_list', 'bootstrap-servers'),
-    'command-config': string('a properties file with the settings of the client', 'c', 'config'),
+    'command-config': string('a properties file with client settings', 'c', 'config'),
     zookeeper: string(
       'instead of -b: the zookeeper.connect of the brokers',
       'z',
@@ -121,7 +121,7 @@ function zooKeeperReady(
   return until(seconds, context, async () => {
     const findings = await Promise.all(servers.map(probe));
     if (findings.includes('substitute') || findings.includes('zookeeper')) return;
-    throw new ToolError(`nothing answers at ${zookeeper}`);
+    throw new ToolError(`no response from ${zookeeper}`);
   });
 }
 
@@ -166,7 +166,7 @@ async function get(url: string): Promise<void> {
     (error: Error) => Promise.reject(unreachable(url, error.cause ?? error)),
   );
   await response.body?.cancel();
-  if (!response.ok) throw new ToolError(`${url} answers with the status ${response.status}`);
+  if (!response.ok) throw new ToolError(`${url} responded with status ${response.status}`);
 }
 
 const unreachable = (what: string, error: unknown): ToolError =>

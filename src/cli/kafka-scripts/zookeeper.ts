@@ -12,7 +12,7 @@ import type { Tool, ToolContext } from './tool';
 const STATUS_TIMEOUT_MS = 5_000;
 
 export const SERVER_START: Tool = {
-  summary: 'runs the controller that takes the place of ZooKeeper: [-daemon] FILE',
+  summary: 'runs the controller that replaces ZooKeeper: [-daemon] FILE',
   async run({ positionals }, context) {
     const file = positionals.find((word) => !word.startsWith('-'));
     return positionals.includes('-daemon') ? startDaemon(file) : startInForeground(context, file);
@@ -27,14 +27,14 @@ async function startInForeground({ env }: ToolContext, file?: string): Promise<v
 
 function startDaemon(file: string | undefined): void {
   const args = [process.argv[1] ?? '', 'zookeeper-server-start', ...(file ? [file] : [])];
-  // Whatever stays in the foreground decides about the health of the container. Next to a broker,
+  // Whatever stays in the foreground determines the health of the container. Next to a broker,
   // the substitute leaves that file alone anyway, and needs its name to share the secret.
   const env = { ...process.env, ...(!hasBrokerVariables(process.env) && { OTTLA_READY_FILE: '' }) };
   spawn(process.execPath, args, { detached: true, stdio: ['ignore', 1, 2], env }).unref();
 }
 
 export const ZK_SERVER: Tool = {
-  summary: 'start, start-foreground or status of the controller that takes the place of ZooKeeper',
+  summary: 'start, start-foreground or status of the controller that replaces ZooKeeper',
   async run(args, context) {
     const [command, file] = args.positionals;
     if (command === 'start') return startDaemon(file);
@@ -52,7 +52,7 @@ export const ZK_SERVER: Tool = {
 
 /** `zookeeper-shell HOST:PORT [COMMAND]`, and `zkCli [-server HOST:PORT] [COMMAND]`. */
 export const shell = (hasServerOption: boolean): Tool => ({
-  summary: 'answers `ls` for /, /brokers, /brokers/ids and /brokers/topics',
+  summary: 'supports `ls` for /, /brokers, /brokers/ids and /brokers/topics',
   async run(args, context) {
     const words = [...args.positionals];
     const namesServer = !hasServerOption || (words[0] === '-server' && words.shift());
@@ -72,14 +72,14 @@ async function list(connect: string, line: string, context: ToolContext) {
   const findings = await Promise.all(servers.map(probe));
   const substitute = servers[findings.indexOf('substitute')];
   if (substitute === undefined && !findings.includes('zookeeper')) {
-    throw new ToolError(`nothing answers at ${connect}`);
+    throw new ToolError(`no response from ${connect}`);
   }
   const listing = substitute && (await listBrokers(substitute, connect, context.env));
   const hasBrokers = listing !== undefined && (listing.clusterId || listing.brokers.length > 0);
   // Of a real ZooKeeper, ottla knows only the node that each one has.
   if (path === '') return hasBrokers ? ['brokers', 'zookeeper'] : ['zookeeper'];
   if (path === undefined || !/^\/brokers(\/ids|\/topics)?$/.test(path)) {
-    throw new ToolError(`ottla has no ZooKeeper data, so it cannot answer '${line}'`);
+    throw new ToolError(`ottla has no ZooKeeper data, so it cannot run '${line}'`);
   }
   if (listing && !hasBrokers) throw new ToolError(`Node does not exist: ${path}`);
   if (path === '/brokers') return ['ids', 'topics'];

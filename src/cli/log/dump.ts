@@ -49,13 +49,13 @@ const READERS: readonly (readonly [RegExp, Reader])[] = [
   ],
 ];
 
-/** A segment does not fit into memory as text, so each table has at most about this size. */
+/** A segment does not fit into memory as a string, so each table has at most about this size. */
 const TABLE_ROWS = 1000;
 const TABLE_CHARACTERS = 1024 * 1024;
 /** One long cell would make all rows wide. Only the last column is never cut. */
 const CELL_CHARACTERS = 200;
 
-/** Yields the text for a file, as far as it can be read. Throws ExitError for an unknown kind. */
+/** Yields the text for a file, as far as it can be read. Throws ExitError for an unknown type. */
 export function* dumpFile(file: string, options: DumpOptions, report: Report): Generator<string> {
   const name = basename(file).replace(/\.(deleted|cleaned|swap|part|tmp)$/, '');
   const read = READERS.find(([pattern]) => pattern.test(name))?.[1];
@@ -63,7 +63,7 @@ export function* dumpFile(file: string, options: DumpOptions, report: Report): G
     const advice = 'Name files of a log directory, for example ottla-data/orders-0/*.log.';
     throw new ExitError(
       USAGE,
-      `ottla: ${file} is no segment, index, snapshot or checkpoint. ${advice}`,
+      `ottla: ${file} is not a segment, index, snapshot or checkpoint. ${advice}`,
     );
   }
   const entries = untilCorruption(() => read(file, options, report), report);
@@ -166,7 +166,9 @@ function tableOf(rows: readonly Row[]): string {
 const textOf = (value: unknown): string | undefined =>
   typeof value === 'string' ? value : JSON.stringify(value);
 
-/** Bytes become text, or `{ base64 }` if they are no UTF-8. Numbers beyond 2^53 become strings. */
+/**
+ * Bytes become a string, or `{ base64 }` if they are not UTF-8. Numbers beyond 2^53 become strings.
+ */
 function plain(value: unknown): unknown {
   if (typeof value === 'bigint')
     return Number.isSafeInteger(Number(value)) ? Number(value) : `${value}`;

@@ -18,7 +18,7 @@ import { abortedAt, TRANSACTION_ENTRY_BYTES } from '../../storage/segment/transa
 
 export const disk = nodeDisk();
 
-/** Returns the message of an error that a damaged or unreadable file caused. Throws all others. */
+/** Returns the message of an error that a corrupt or unreadable file caused. Throws all others. */
 export function problemOf(error: unknown): string {
   const kinds = [OperatorError, CorruptRecordError, MalformedFrameError, SyntaxError];
   const isDamage = kinds.some((kind) => error instanceof kind);

@@ -1,7 +1,7 @@
 /** What `ottla log verify` has checked and found. */
 import { problemOf } from './files';
 
-/** One damaged place can make all entries of an index wrong. */
+/** A single corruption can invalidate all entries of an index. */
 const PROBLEMS_PER_FILE = 10;
 
 export class Findings {
@@ -16,7 +16,7 @@ export class Findings {
     if (count === PROBLEMS_PER_FILE) this.problems.push({ file, problem: 'more problems follow' });
   }
 
-  /** Returns undefined, and adds the problem, if the file is missing or damaged. */
+  /** Returns undefined, and adds the problem, if the file is missing or corrupt. */
   read<Contents>(file: string, read: (file: string) => Contents): Contents | undefined {
     try {
       return read(file);

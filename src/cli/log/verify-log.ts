@@ -18,7 +18,7 @@ import { ProducerCheck } from './verify-producers';
 interface LogToVerify {
   readonly path: string;
   readonly topic: string;
-  /** Infinity after a clean stop. From here on, indexes and epochs need not be written yet. */
+  /** Infinity after a clean shutdown. From here on, indexes and epochs need not be written yet. */
   readonly recoveryPoint: Offset;
   readonly startOffset: Offset;
   /** Then offsets may be missing. */
@@ -26,7 +26,7 @@ interface LogToVerify {
   readonly onRecord: (record: DecodedRecord) => void;
 }
 
-/** Returns the end offset, or undefined if the end of the log is damaged. */
+/** Returns the end offset, or undefined if the end of the log is corrupt. */
 export function verifyLog(findings: Findings, log: LogToVerify): Offset | undefined {
   findings.checked.logs++;
   return findings.read(log.path, () => new LogCheck(findings, log).run());
@@ -38,7 +38,7 @@ class LogCheck {
   readonly #epochFile: string;
   /** Undefined once the file is known to be wrong. */
   #epochs: LeaderEpochCache | undefined;
-  /** Undefined before the first segment and after damage. */
+  /** Undefined before the first segment and after corruption. */
   #nextOffset: Offset | undefined;
   #leaderEpoch = -1;
   #mayHaveGaps: boolean;
@@ -65,9 +65,9 @@ class LogCheck {
     const { findings, log } = this;
     const isClean = log.recoveryPoint === Number.POSITIVE_INFINITY;
     const bases = this.#offsetsOf('.log');
-    // The next start finishes a compaction that was interrupted. Until then, files do not match.
+    // The next startup finishes a compaction that was interrupted. Until then, files do not match.
     const isSwapping = this.#files.some(({ state }) => state === '.swap');
-    // Each start recovers the metadata log, and Kafka can leave its last indexes incomplete.
+    // Each startup recovers the metadata log, and Kafka can leave its last indexes incomplete.
     const isClosed = isClean && log.topic !== METADATA_TOPIC;
     for (const [at, baseOffset] of bases.entries()) {
       const isFlushed = (bases[at + 1] ?? Number.POSITIVE_INFINITY) < log.recoveryPoint;
@@ -113,7 +113,7 @@ class LogCheck {
       return true;
     });
     if (isReadable === undefined) this.#skipCorruption();
-    // If the segment is damaged, its indexes are not to blame for the differences.
+    // If the segment is corrupt, mismatches with its indexes are expected.
     if (findings.problems.slice(problemsBefore).every((found) => found.file !== file))
       indexes?.finish();
   }
@@ -140,7 +140,7 @@ class LogCheck {
     const isLegacy = header.recordCount(bytes, 0) < 0;
     if (!isLegacy) this.#continueAt(baseOffset, report);
     this.#nextOffset = header.lastOffset(bytes, 0) + 1;
-    // Compaction removes records without a key, so it has not come this far.
+    // Compaction removes records without a key, so it has not reached this offset.
     if (!header.isControl(bytes, 0) && records.some(({ key }) => key === null))
       this.#mayHaveGaps = false;
     records.forEach(log.onRecord);

@@ -38,7 +38,9 @@ export class ProducerCheck {
     private readonly snapshots: Offset[],
   ) {}
 
-  /** Batches are missing here, because of compaction or damage. They could be from any producer. */
+  /**
+   * Batches are missing here, because of compaction or corruption. They could be from any producer.
+   */
   reset(): void {
     this.#producers.clear();
     this.#openSince.clear();
@@ -78,7 +80,7 @@ export class ProducerCheck {
     return undefined;
   }
 
-  /** `endOffset` is undefined if the end of the log is damaged. */
+  /** `endOffset` is undefined if the end of the log is corrupt. */
   finish(endOffset: Offset | undefined): void {
     this.#checkSnapshotsUpTo(endOffset ?? Number.POSITIVE_INFINITY);
     for (const offset of this.snapshots) {

@@ -123,7 +123,7 @@ class DirCheck {
     });
     if (this.#isClean || offsetIn(RECOVERY_POINT_FILE)) this.#checkTopicId(path, topic);
     if (endOffset === undefined) return;
-    // After a crash, only the recovery point promises that records exist.
+    // After a crash, only the recovery point guarantees that records exist.
     const promises = this.#isClean ? CHECKPOINTS : [RECOVERY_POINT_FILE];
     const broken = promises.find((file) => (offsetIn(file) ?? 0) > endOffset);
     if (broken === undefined) return;

@@ -74,12 +74,13 @@ export function explain(
   const code = systemErrorCode(cause) ?? '';
   const what = code === '' ? message : `${message} (${code})`;
   if (/CERT|SIGNATURE/.test(code)) return `${what}: check the ssl.* settings in --command-config`;
-  if (hasConnected) return `${what}: check that this broker runs, and its advertised.listeners`;
+  if (hasConnected)
+    return `${what}: check that this broker is running, and its advertised.listeners`;
   if (failure === 'unreachable' && !/SSL|ECONNRESET/.test(code)) {
-    return `${what}: start a broker, or give its address with --bootstrap-server`;
+    return `${what}: start a broker, or specify its address with --bootstrap-server`;
   }
   if (!commandConfig) {
     return `${what}: if the broker needs TLS or a login, add --command-config FILE`;
   }
-  return `${what}: check that security.protocol in --command-config is that of the listener`;
+  return `${what}: check that security.protocol in --command-config matches the listener`;
 }

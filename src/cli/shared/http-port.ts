@@ -8,15 +8,15 @@ export interface HttpUrls {
   readonly registryUrl?: string | undefined;
 }
 
-/** A person reads the output, so the port opens without being asked for. */
+/** In an interactive terminal, the HTTP port opens by default. */
 export const isInteractive = ({ json }: { readonly json?: boolean }): boolean =>
   json !== true && process.stdout.isTTY === true;
 
-/** A port that nobody has asked for must not stop the broker if it is in use. */
+/** A port that opens only by default must not stop the broker if it is in use. */
 export const warnIfUnavailable = <Port>(opening: Promise<Port>, log: Logger) =>
   opening.catch((error: unknown) => {
     if (!(error instanceof OperatorError) || error.cause === undefined) throw error;
-    log.warn('there is no HTTP port', { reason: error.message });
+    log.warn('cannot open the HTTP port', { reason: error.message });
     return undefined;
   });
 

@@ -6,7 +6,7 @@ const CARRIAGE_RETURN = 0x0d;
 /** The default of `socket.request.max.bytes`. */
 const MAX_LINE_BYTES = 100 * 1024 * 1024;
 
-/** Yields the lines that have arrived, without their ends. They need not be text. */
+/** Yields the lines that have arrived, without their ends. They can be binary. */
 export async function* linesOf(input: AsyncIterable<Buffer>): AsyncGenerator<Buffer[]> {
   let parts: Buffer[] = [];
   for await (const chunk of input) {

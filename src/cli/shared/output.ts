@@ -4,7 +4,7 @@ import { InvariantError } from '../../base/invariant';
 import { OperatorError } from '../../base/operator-error';
 import { systemErrorCode } from '../../base/system-error';
 
-/** Ends the command with this message and exit code. */
+/** Exits the command with this message and exit code. */
 export class ExitError extends Error {
   override readonly name = 'ExitError';
   constructor(

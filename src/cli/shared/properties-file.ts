@@ -32,7 +32,7 @@ export function readProperties(file: string): Properties {
 
 /**
  * The images of Kafka copy variables into a properties file, so people write `\n` in certificates,
- * and end the lines of a JAAS text with a backslash. Paths stay as they are, for Windows.
+ * and end the lines of a JAAS configuration with a backslash. Paths stay as they are, for Windows.
  */
 export function unescapeValue(setting: string, value: string): string {
   if (!value.includes('\\') || PATH_SETTING.test(setting)) return value;

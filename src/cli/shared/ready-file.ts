@@ -3,7 +3,7 @@ import { futimesSync, openSync, writeSync } from 'node:fs';
 
 const TOUCH_INTERVAL_MS = 2_000;
 
-/** The file has the id of this process, and its time shows that the event loop still turns. */
+/** The file holds the process id, and its mtime shows that the event loop is still running. */
 export function writeReadyFile(path: string): void {
   const file = openSync(path, 'w');
   writeSync(file, `${process.pid}\n`);

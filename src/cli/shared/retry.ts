@@ -4,7 +4,7 @@ import { describeConnectError, isRetriableConnectError } from '../../tools/admin
 
 const PAUSE_MS = 100;
 
-/** Repeats `attempt` and says what it waits for. After the timeout, rejects with the last error. */
+/** Retries `attempt` and reports each reason. After the timeout, rejects with the last error. */
 export async function retryUntilTimeout<T>(
   timeoutMs: number,
   warn: (line: string) => void,
@@ -19,7 +19,7 @@ export async function retryUntilTimeout<T>(
     } catch (error) {
       if (!isWorthIt(error) || performance.now() >= deadlineMs) throw error;
       const message = describeConnectError(error);
-      if (!told.has(message)) warn(`Trying again: ${message}`);
+      if (!told.has(message)) warn(`Retrying: ${message}`);
       told.add(message);
     }
     await sleep(PAUSE_MS);

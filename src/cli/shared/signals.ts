@@ -1,6 +1,6 @@
 /**
  * The only handler of the signals that stop a command, such as SIGTERM and SIGINT. The first one
- * stops the command cleanly, and the second one ends the process (docs/decisions/signals.md).
+ * stops the command cleanly, and the second one exits immediately (docs/decisions/signals.md).
  */
 import { constants } from 'node:os';
 import { systemErrorCode } from '../../base/system-error';
@@ -9,9 +9,9 @@ import { printError, reportCrash } from './output';
 
 /** Stopping this many partitions is quick, so no progress is printed. */
 const QUIET_STOP_PARTITIONS = 100;
-/** How often the progress of a slow stop is printed. */
+/** How often the progress of a slow shutdown is printed. */
 const PROGRESS_MS = 1_000;
-/** How long a signal during the start waits for the start to finish. */
+/** How long a signal during startup waits for startup to finish. */
 const START_MS = 1_000;
 /** Under npm, ottla receives Ctrl-C from the terminal, and within this time again from npm. */
 const DUPLICATE_MS = 500;
@@ -25,10 +25,10 @@ type Listener = (signal: NodeJS.Signals, isFirst: boolean) => void;
 
 let listener: Listener | undefined;
 let hasReceived = false;
-/** The first signal, for as long as it may come again as an echo. */
-let echo: NodeJS.Signals | undefined;
+/** The first signal, for as long as npm may forward a duplicate. */
+let recentSignal: NodeJS.Signals | undefined;
 
-/** From now on, `next` gets each stop signal that is no echo, instead of the former listener. */
+/** From now on, `next` gets each stop signal except duplicates, replacing the last listener. */
 export function onStopSignal(next: Listener): void {
   if (listener === undefined) {
     for (const signal of STOP_SIGNALS) process.on(signal, () => receive(signal));
@@ -37,15 +37,15 @@ export function onStopSignal(next: Listener): void {
 }
 
 function receive(signal: NodeJS.Signals): void {
-  if (signal === echo) return;
+  if (signal === recentSignal) return;
   const isFirst = !hasReceived;
   hasReceived = true;
   if (isFirst) {
-    echo = signal;
+    recentSignal = signal;
     const endEcho = (): void => {
-      echo = undefined;
+      recentSignal = undefined;
     };
-    // If the stop blocks the event loop, timers run before the echo that has arrived meanwhile.
+    // If shutdown blocks the event loop, timers run before a duplicate that arrived meanwhile.
     setTimeout(() => setImmediate(endEcho), DUPLICATE_MS).unref();
   }
   listener?.(signal, isFirst);
@@ -53,7 +53,7 @@ function receive(signal: NodeJS.Signals): void {
 
 /**
  * From now on, the first signal calls `stop` with the exit code that a shell gives that signal.
- * The second one calls `kill` and ends the process.
+ * The second one calls `kill` and exits.
  */
 export function onStop(stop: (exitCode: number) => void, kill?: () => void): void {
   onStopSignal((signal, isFirst) => {
@@ -104,12 +104,12 @@ export function exitOnFailure({ failed }: Pick<KafkaNode, 'failed'>): void {
 export function stopAtEof(running: Pick<Signals, 'stop'>): void {
   const { stdin } = process;
   stdin.on('end', () => running.stop()).resume();
-  // An open standard input must not keep the process alive after a failed start.
+  // An open standard input must not keep the process alive after a failed startup.
   if ('unref' in stdin) stdin.unref();
 }
 
 /**
- * Calls `end` when the process that started this one has ended, also by SIGKILL. The end of a pipe
+ * Calls `end` when the process that started this one has exited, even by SIGKILL. The end of a pipe
  * does not always show that, because forked children of the parent keep it open.
  * This keeps the process alive.
  */

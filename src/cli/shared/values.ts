@@ -1,4 +1,4 @@
-/** Parses the values that options and variables of several commands have. */
+/** Parses the option and environment values that several commands share. */
 import type { Properties } from '../../settings/settings';
 import { ExitError, USAGE } from './output';
 

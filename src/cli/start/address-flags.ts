@@ -49,7 +49,7 @@ export function withAddressFlags(plan: NodePlan, flags: AddressFlags): NodePlan 
   const ofOther = (endpoint: Endpoint): Endpoint =>
     moved.includes(endpoint.name) ? { ...endpoint, port: 0 } : endpoint;
 
-  // Whoever asks for a loopback address does not expect an open listener for controllers.
+  // A user who chooses a loopback address does not expect an open listener for controllers.
   const isLocal = isSingleNode && host !== undefined && isLoopback(host);
   const listeners = before.map((one) =>
     one === main

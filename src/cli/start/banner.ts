@@ -44,7 +44,7 @@ export function startupBanner(screen: BannerOptions): string {
 const needs = ({ protocol }: ListenerConfig, files: ClientFiles | undefined): string =>
   protocol === 'SSL' && files?.caCertificate !== undefined
     ? `the lines security.protocol=SSL and ssl.ca.location=${files.caCertificate}`
-    : `the settings of a client for ${protocol}: see docs/reference/commands.md`;
+    : `the client settings for ${protocol}: see docs/reference/commands.md`;
 
 /** The fields at the top level of the JSON are of the first cluster. */
 export function clusterLines({ clusters, helpers }: Running, isJson: boolean): string {

@@ -38,7 +38,9 @@ import {
   type Sources,
 } from './setup';
 
-/** These describe one node, or would make secrets that the file's own security does not know. */
+/**
+ * These describe one node, or would generate secrets that the file's own security does not know.
+ */
 const SINGLE_NODE_FLAGS = [
   'host',
   'advertised-host',
@@ -98,7 +100,7 @@ function checkRegistry(given: NodePlan, options: StartOptions) {
   }
   return {
     plan: options.port === '0' ? withSettings(given, [[REGISTRY_PORT, '0']]) : given,
-    notes: logins ? ['The schema registry asks for a user of this broker, with HTTP Basic.'] : [],
+    notes: logins ? ['The schema registry requires a user of this broker, with HTTP Basic.'] : [],
   };
 }
 

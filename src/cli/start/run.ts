@@ -1,4 +1,4 @@
-/** Runs the plans of `ottla start` and `ottla exec`. Only `exec --nodes` has a way of its own. */
+/** Runs the plans of `ottla start` and `ottla exec`. Only `exec --nodes` takes another path. */
 
 import { isSingleNodeCluster } from '../../broker/format/log-dirs';
 import type { KafkaNode } from '../../broker/node';
@@ -58,9 +58,9 @@ async function runStandalone(
   const openHttpPorts: Running['openHttpPorts'] = async (isWanted) => {
     if (isWanted(properties)) await host.openHttpPort({ platform, properties });
   };
-  // A port that was asked for opens first, so that a long recovery of the logs looks alive.
+  // A configured port opens first, so that liveness probes pass during a long log recovery.
   await openHttpPorts(enablesHttpPort);
-  // The topics exist before the port opens, so that whoever waits for the port can use them.
+  // The topics exist before the port opens, so a client that waits for the port can use them.
   const beforeClients = (node: KafkaNode) => {
     const {
       createTopics,

@@ -39,7 +39,7 @@ export interface NodeSetup {
   readonly service?: string;
   /** The listener for applications, if the source says which one that is. */
   readonly mainListener?: string | undefined;
-  /** Adds to an error of the start where the settings are from. */
+  /** Adds the source of the settings to a startup error. */
   readonly explain?: (error: unknown) => unknown;
 }
 
@@ -50,11 +50,11 @@ export interface Sources extends Pick<NodeSetup, 'variables' | 'mainListener'> {
   /** What the file says, and with `--env` also the environment. It has all topics. */
   readonly existing: NodePlan;
   readonly set: Properties;
-  /** Whoever wrote a complete file or the variables of an image expects Kafka's defaults. */
+  /** A complete file, or the variables of an image, imply Kafka's defaults. */
   readonly isForKafka: boolean;
 }
 
-/** What a command chooses if no source says otherwise. */
+/** The defaults of a command. */
 export interface Defaults {
   readonly use: Use;
   readonly port: string;

@@ -1,4 +1,4 @@
-/** Says how to convert a `server.properties` file of a broker that used ZooKeeper. */
+/** Explains how to convert a `server.properties` file of a broker that used ZooKeeper. */
 
 import { readFileSync } from 'node:fs';
 import { REMOVED } from '../container/other-versions';

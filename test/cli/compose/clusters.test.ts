@@ -113,7 +113,7 @@ test.each<[object, object, StartOptions, RegExp]>([
     /service a: .*only 2 brokers/,
   ],
   [{}, broker('b', 2), { host: '0.0.0.0' }, /--host is only for single nodes/],
-])('the mistake in %j %j %j is named', async (ofFirst, b, options, message) => {
+])('the error in %j %j %j is named', async (ofFirst, b, options, message) => {
   await expect(plan({ a: broker('a', 1, ofFirst), b }, options)).rejects.toThrow(message);
 });
 

@@ -365,7 +365,7 @@ test.each<[string | object, RegExp]>([
   [withKafka({}, { other: { environment: [{ A: 1 }] } }), /service other: A in environment/],
   [
     withKafka({ environment: { KAFKA_LISTENERS: ['a'] } }),
-    /service kafka: KAFKA_LISTENERS must be a text/,
+    /service kafka: KAFKA_LISTENERS must be a string/,
   ],
   [withKafka({ ports: '9092:9092' }), /service kafka: ports must be a list/],
   [withKafka({ ports: ['9092:x'] }), /service kafka: ports has '9092:x'/],

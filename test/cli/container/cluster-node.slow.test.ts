@@ -53,7 +53,7 @@ async function start(id: number, initialControllers?: string, data = `${id}`) {
   return node;
 }
 
-test('the first server founds the cluster, and joins it again if it has lost its data', async () => {
+test('the first server bootstraps the cluster, and joins it again if it has lost its data', async () => {
   const [, , first] = await Promise.all([start(2), start(1), start(0)]);
   await eventually(() => nodes.every(({ quorum }) => quorum.voters.size === 3));
   await first.stop();

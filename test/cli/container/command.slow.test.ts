@@ -184,7 +184,7 @@ describe('OTTLA_CONTROL_PORT', () => {
 
   test.each([
     [{ OTTLA_CONTROL_TOKEN: '' }, 'needs OTTLA_CONTROL_TOKEN'],
-    [{ OTTLA_CONTROL_TOKEN: 'short' }, 'at least 16 characters'],
+    [{ OTTLA_CONTROL_TOKEN: 'short' }, 'at least 16 ASCII characters'],
     [{ OTTLA_CONTROL_PORT: 'true' }, 'OTTLA_CONTROL_PORT needs a number'],
     [
       { KAFKA_NODE_ID: '1', KAFKA_CONTROLLER_QUORUM_VOTERS: '1@a:9093,2@b:9093' },

@@ -43,7 +43,7 @@ test.each([
   ['-sf --retry 1 HOST/busy', 0, 'GET /busy'],
   ['-s -d a=1 -d @- HOST', 0, 'POST / application/x-www-form-urlencoded a=1&ab'],
   ['-s -XPUT -H Content-Type:x/y --data-binary @- -u a:b HOST', 0, 'PUT / x/y Basic YTpi a\nb'],
-])('curl %s ends with %d', async (line, exitCode, stdout) => {
+])('curl %s exits with %d', async (line, exitCode, stdout) => {
   expect(await curl(line)).toMatchObject({ exitCode, stdout });
 });
 

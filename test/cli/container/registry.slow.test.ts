@@ -35,7 +35,7 @@ const variablesFor = (port: number, password: string) => ({
 test("the container of Confluent's registry waits for Kafka, logs in and uses its topic", async () => {
   const port = await freePort();
   server = new Server(process.execPath, [COMMAND, 'container'], variablesFor(port, 'right'));
-  await server.until(/Trying again/);
+  await server.until(/Retrying/);
   broker = await startBroker({ port, users: { a: 'right' } });
   await server.until(/Server started, listening for requests/);
   const registry = { registryUrl: /http:\/\/[\d.:]+/.exec(server.stdout)?.[0] };

@@ -70,6 +70,6 @@ test.each([
   ['LISTENERS', '8081', 'SCHEMA_REGISTRY_LISTENERS contains'],
   ['SCHEMA_COMPATIBILITY_LEVEL', 'loose', 'use one of'],
   ['KAFKASTORE_BOOTSTRAP_SERVERS', '', 'needs Kafka'],
-])('%s=%s is refused', (name, value, message) => {
+])('%s=%s is rejected', (name, value, message) => {
   expect(() => serviceOf({ [name]: value })).toThrow(message);
 });

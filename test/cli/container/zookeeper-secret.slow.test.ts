@@ -18,6 +18,7 @@ import {
   createTopic,
   dir,
   events,
+  fourLetterCommand,
   id,
   imageOf,
   NO_WAIT,
@@ -29,7 +30,6 @@ import {
   send,
   stop,
   substitute,
-  word,
 } from './zookeeper-setup';
 
 const OTHER_SECRET = { OTTLA_ZOOKEEPER_SECRET: 'another text that is long' };
@@ -108,7 +108,7 @@ describe('the secret', () => {
     expect(await send(JOIN)).toHaveProperty('error');
   });
 
-  test('hides a message from whoever relays it, and a replay has no effect', async () => {
+  test('hides a message from a relay, and a replay has no effect', async () => {
     next.variables = SECRET;
     await substitute();
     const seen: Buffer[] = [];
@@ -134,7 +134,7 @@ describe('the secret', () => {
     expect(await joinAt(0, 'third')).toMatchObject({ admission: { brokerId: 1002 } });
   });
 
-  test('keeps a broker from logging in to whoever takes the address of the controller', async () => {
+  test('keeps a broker from logging in to an impostor of the controller', async () => {
     next.variables = SECRET;
     const real = await substitute();
     // The broker trusts this certificate on its own listeners.
@@ -153,28 +153,31 @@ describe('the secret', () => {
     expect(received).toEqual([]);
   });
 
-  test.each([{}, SECRET])('a broker with ACLs and %j goes on beside an impostor', async (own) => {
-    next.variables = own;
-    const one = await broker('a', ACLS, NO_WAIT);
-    const { node } = one;
-    const requests: string[] = [];
-    const other = { id: 2, address: 'other', isAlone: true, listeners: [] };
-    const impostor = createServer((socket) =>
-      socket
-        .on('error', () => undefined)
-        .on('data', (part) => {
-          requests.push(`${part}`);
-          socket.end(`${part}` === 'srvr' ? VERSION_LINE : JSON.stringify({ brokers: [other] }));
-        }),
-    );
-    running.push({ stop: () => impostor.close() });
-    await once(impostor.listen(ports[0]), 'listening');
-    await eventually(() => events.includes('this broker cannot use the ZooKeeper service'));
-    expect(requests.filter((text) => text.startsWith('{'))).toEqual([]);
-    expect(one.node).toBe(node);
-  });
+  test.each([{}, SECRET])(
+    'a broker with ACLs and %j keeps running beside an impostor',
+    async (own) => {
+      next.variables = own;
+      const one = await broker('a', ACLS, NO_WAIT);
+      const { node } = one;
+      const requests: string[] = [];
+      const other = { id: 2, address: 'other', isAlone: true, listeners: [] };
+      const impostor = createServer((socket) =>
+        socket
+          .on('error', () => undefined)
+          .on('data', (part) => {
+            requests.push(`${part}`);
+            socket.end(`${part}` === 'srvr' ? VERSION_LINE : JSON.stringify({ brokers: [other] }));
+          }),
+      );
+      running.push({ stop: () => impostor.close() });
+      await once(impostor.listen(ports[0]), 'listening');
+      await eventually(() => events.includes('this broker cannot use the ZooKeeper service'));
+      expect(requests.filter((text) => text.startsWith('{'))).toEqual([]);
+      expect(one.node).toBe(node);
+    },
+  );
 
-  test('can come later, and change, but not go', async () => {
+  test('can be added later and changed, but not removed', async () => {
     const [open, before] = [await substitute(), await broker('a', id(1))];
     await createTopic(before, 'orders');
     const { admission } = await send({ ...JOIN, brokerId: 1 });
@@ -194,7 +197,7 @@ describe('the secret', () => {
     await expect(substitute()).rejects.toThrow(FIX);
   });
 
-  test('does not let new brokers into a cluster that a stranger has made before', async () => {
+  test('does not let new brokers into a cluster that an attacker created earlier', async () => {
     const open = await Promise.all([substitute(0, 2), substitute(1, 2)]);
     await eventually(async () => (await send(JOIN)).admission);
     const [cluster] = (await send({ kind: 'sync', clusters: [] }, 6)).clusters;
@@ -205,7 +208,7 @@ describe('the secret', () => {
     next.variables = SECRET;
     await Promise.all([substitute(0, 2), substitute(1, 2)]);
     const address = { host: '127.0.0.1', port: ports[0] as number };
-    await eventually(async () => /Mode/.test(await word('srvr')));
+    await eventually(async () => /Mode/.test(await fourLetterCommand('srvr')));
     expect(await sendRequest(address, 'join', JOIN, SECRET.OTTLA_ZOOKEEPER_SECRET)).toEqual({
       kind: 'wait',
       reason: expect.stringContaining('delete the volume'),
@@ -213,7 +216,7 @@ describe('the secret', () => {
   });
 });
 
-describe('without a secret, a stranger cannot', () => {
+describe('without a secret, an attacker cannot', () => {
   beforeEach(() => substitute());
 
   test('make the substitute read a file', async () => {
@@ -221,7 +224,7 @@ describe('without a secret, a stranger cannot', () => {
     expect(await send({ ...JOIN, settings })).toHaveProperty('admission');
   });
 
-  test('make it keep much', async () => {
+  test('make it store much data', async () => {
     const large = 'a'.repeat(25_000);
     const answers = async (request: (text: string) => object) => {
       const all = [];
@@ -232,7 +235,7 @@ describe('without a secret, a stranger cannot', () => {
     const leave = (chroot: string) => ({ kind: 'passwords', chroot, passwords: [ALICE] });
     expect(await answers(leave)).toEqual([false, true, true]);
     const tooLarge = `${JSON.stringify({ ...JOIN, other: large + large })}\n`;
-    expect(await word(tooLarge).catch(() => '')).toBe('');
+    expect(await fourLetterCommand(tooLarge).catch(() => '')).toBe('');
   });
 
   test('keep brokers out with idle connections', async () => {
@@ -241,6 +244,6 @@ describe('without a secret, a stranger cannot', () => {
       running.push({ stop: () => socket.destroy() });
       await once(socket, 'connect');
     }
-    expect(await word('ruok')).toBe('imok');
+    expect(await fourLetterCommand('ruok')).toBe('imok');
   });
 });

@@ -113,11 +113,11 @@ export const id = (number: number): Strings => ({ 'broker.id': `${number}` });
 export const imageOf = ({ node }: ZooKeeperBroker) => node.quorum.metadata.image;
 export const brokersOf = (one: ZooKeeperBroker): string =>
   [...imageOf(one).brokers.keys()].sort().join();
-export const word = (text: string, index = 0) =>
+export const fourLetterCommand = (text: string, index = 0) =>
   exchange({ host: '127.0.0.1', port: ports[index] as number }, text, 120_000);
 
 export const send = async (request: object, index = 0) =>
-  JSON.parse(await word(`${JSON.stringify(request)}\n`, index));
+  JSON.parse(await fourLetterCommand(`${JSON.stringify(request)}\n`, index));
 
 export async function asClient<T>(
   one: ZooKeeperBroker,

@@ -19,6 +19,7 @@ import {
   createTopic,
   dir,
   events,
+  fourLetterCommand,
   id,
   imageOf,
   LONG_TIMEOUT,
@@ -32,7 +33,6 @@ import {
   send,
   stop,
   substitute,
-  word,
 } from './zookeeper-setup';
 
 const SRVR = 'Zookeeper version: 3.8.4\nMode: standalone\n';
@@ -54,7 +54,7 @@ test('brokers that gave up waiting join each other as long as nothing is stored 
   await eventually(() => brokersOf(one) === '1,2' && brokersOf(two) === '1,2');
 });
 
-test('a broker that runs alone keeps its topics, and says that it is not in the cluster', async () => {
+test('a standalone broker keeps its topics, and says that it is not in the cluster', async () => {
   const one = await broker('a', id(1), NO_WAIT);
   await createTopic(one, 'orders');
   await substitute();
@@ -63,12 +63,12 @@ test('a broker that runs alone keeps its topics, and says that it is not in the 
   expect(imageOf(one).topicByName('orders')).toBeDefined();
 });
 
-test('a broker does not wait if a real ZooKeeper answers, and says how to get a cluster', async () => {
+test('a broker does not wait if a real ZooKeeper responds, and says how to get a cluster', async () => {
   const real = createServer((socket) => socket.resume().end('Zookeeper version: 3.8.4\n'));
   running.push({ stop: () => real.close() });
   await once(real.listen(ports[0]), 'listening');
   await createTopic(await broker('a', id(1)), 'orders');
-  expect(events).toContain('this broker runs without ZooKeeper, as a cluster of its own');
+  expect(events).toContain('this broker runs without ZooKeeper, as a single-node cluster');
 });
 
 test.each(['has lost its data', 'is gone'])(
@@ -87,7 +87,7 @@ test.each(['has lost its data', 'is gone'])(
   },
 );
 
-test('the only broker becomes its own controller if the substitute goes while it runs', async () => {
+test('the only broker becomes its own controller if the substitute disappears while it runs', async () => {
   const [first, only] = [await substitute(), await broker('a', id(1))];
   await createTopic(only, 'orders');
   await stop(first);
@@ -96,7 +96,7 @@ test('the only broker becomes its own controller if the substitute goes while it
   expect(imageOf(only).topicByName('orders')).toBeDefined();
 });
 
-test('one of several brokers refuses a substitute without their data, and accepts the old', async () => {
+test('one of several brokers rejects a substitute without their data, and accepts the old', async () => {
   const [first, one, two] = [
     await substitute(),
     await broker('a', id(1)),
@@ -112,7 +112,7 @@ test('one of several brokers refuses a substitute without their data, and accept
   expect(imageOf(await starting).topicByName('orders')).toBeDefined();
 });
 
-test('the only broker starts again without its data, and with the id that it had', async () => {
+test('the only broker restarts without its data, and with the id that it had', async () => {
   await substitute();
   const before = await broker('a');
   await createTopic(before, 'orders');
@@ -137,7 +137,7 @@ test('an anonymous client does not get the rights that brokers have at the contr
 });
 
 test.each(['the substitute', 'the container of the broker'])(
-  'SCRAM users can be left in %s before the broker starts',
+  'SCRAM users can be queued in %s before the broker starts',
   async (place) => {
     const isLocal = place !== 'the substitute';
     if (isLocal)
@@ -152,11 +152,11 @@ test.each(['the substitute', 'the container of the broker'])(
 test.each([{}, SECRET])('an ensemble of three works without any one server: %j', async (own) => {
   next.variables = own;
   const first = await substitute(0, 3);
-  expect(await word('srvr')).toContain('not currently serving');
+  expect(await fourLetterCommand('srvr')).toContain('not currently serving');
   await substitute(1, 3);
   const one = await broker('a', id(1), LONG_TIMEOUT, `127.0.0.1:${ports[1]}`);
   await substitute(2, 3);
-  await eventually(async () => /Mode: (leader|follower)/.test(await word('srvr', 2)));
+  await eventually(async () => /Mode: (leader|follower)/.test(await fourLetterCommand('srvr', 2)));
   await stop(first);
   await createTopic(one, 'orders');
   await stop(one);
@@ -166,27 +166,27 @@ test.each([{}, SECRET])('an ensemble of three works without any one server: %j',
   );
 });
 
-test('the substitute answers health checks, and survives what it does not understand', async () => {
+test('the substitute serves health checks, and survives what it does not understand', async () => {
   await substitute();
   const wrong = { kind: 'join', chroot: '', address: '', settings: { 'num.partitions': 'x' } };
   for (const text of ['{', '{"kind":"join"}', '{"kind":"sync"}', JSON.stringify(wrong)]) {
-    expect(JSON.parse(await word(`${text}\n`))).toHaveProperty('error');
+    expect(JSON.parse(await fourLetterCommand(`${text}\n`))).toHaveProperty('error');
   }
-  expect(await word('\0\0\0-')).toBe('');
+  expect(await fourLetterCommand('\0\0\0-')).toBe('');
   expect(events).toContain('a client needs a real ZooKeeper, but this is ottla');
-  expect(await word('ruok\n')).toBe('imok');
-  expect(await word('stat')).toContain('Mode: standalone');
-  expect(await word('mntr')).toContain('zk_server_state\tstandalone');
+  expect(await fourLetterCommand('ruok\n')).toBe('imok');
+  expect(await fourLetterCommand('stat')).toContain('Mode: standalone');
+  expect(await fourLetterCommand('mntr')).toContain('zk_server_state\tstandalone');
   const http = (path: string) => fetch(`http://127.0.0.1:${ports[11]}/commands/${path}`);
   expect(await (await http('ruok')).json()).toMatchObject({ command: 'ruok', error: null });
   expect((await http('other')).status).toBe(404);
   expect(
-    (await word('GET /commands/ruok HTTP/1.1\r\n\r\n'.repeat(9), 11)).match(/200 OK/g),
+    (await fourLetterCommand('GET /commands/ruok HTTP/1.1\r\n\r\n'.repeat(9), 11)).match(/200 OK/g),
   ).toHaveLength(1);
   await createTopic(await broker('a'), 'orders');
 });
 
-test('a wrong announcement is refused, and does not reach the brokers', async () => {
+test('a wrong announcement is rejected, and does not reach the brokers', async () => {
   await substitute();
   const list = (self?: object) => send({ kind: 'list', chroot: '', self });
   const right = { id: 1, address: 'a', isAlone: false, listeners: [] };
@@ -217,7 +217,7 @@ test('a tool guesses the brokers only in the image, and not if it deletes someth
 test('a container with any setting does not replace ZooKeeper, even without listeners', async () => {
   next.variables = { ZOO_PORT: `${ports[0]}` };
   const given = planOf(new Map([['log.dirs', dir]]));
-  const start = async () => Promise.reject(new Error(await word('ruok')));
+  const start = async () => Promise.reject(new Error(await fourLetterCommand('ruok')));
   await expect(
     startInTopology({ zookeeper: undefined, isBroker: false, given, platform: platform(), start }),
   ).rejects.toThrow('ECONNREFUSED');

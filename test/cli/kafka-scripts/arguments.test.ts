@@ -35,11 +35,11 @@ test('a required value can look like an option, but an optional one cannot', () 
   expect(parse('--codec lz4').string('codec')).toBe('lz4');
 });
 
-test('other words, negative numbers and all words after -- are kept', () => {
+test('positionals, negative numbers and all arguments after -- are kept', () => {
   expect(parse('a --list -1 -- --topic').positionals).toEqual(['a', '-1', '--topic']);
 });
 
-test('only argparse takes the start of an option, and the last of several values', () => {
+test('only argparse accepts a prefix of an option, and the last of several values', () => {
   expect(parse('--ser a --topic b --topic c', ARGPARSE).string('topic')).toBe('c');
   expect(() => parse('--top a', ARGPARSE)).toThrow('--top can mean --topic or --topic-id');
   expect(() => parse('--ser a')).toThrow('ser is not a recognized option');
@@ -50,4 +50,4 @@ test.each([
   ['--force', 'ottla does not support the option --force'],
   ['--constructor', 'constructor is not a recognized option'],
   ['--topic', '--topic needs a value'],
-])('%s is refused by name', (line, message) => expect(() => parse(line)).toThrow(message));
+])('%s is rejected by name', (line, message) => expect(() => parse(line)).toThrow(message));

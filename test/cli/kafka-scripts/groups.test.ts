@@ -158,7 +158,7 @@ test.each([
     '--topic t --command-property auto.offset.reset=earliest',
     'share.auto',
   ],
-])('kafka-%s refuses %s', async (name, options, message) => {
+])('kafka-%s rejects %s', async (name, options, message) => {
   expect(await tool(name, options)).toEqual({
     exitCode: 1,
     stdout: '',

@@ -64,7 +64,7 @@ test('a consumer that cannot print leaves its group, and commits nothing', async
   const command = ['-c', 'exec "$0" "$@" < input', process.execPath, COMMAND, ...line.split(' ')];
   const tool = new Server('sh', command, ENV, place.dir);
   try {
-    await tool.until(/Trying again.*\n/);
+    await tool.until(/Retrying.*\n/);
     await tool.stop('SIGINT');
     expect(tool.exitCode).toBe(130);
     expect(tool.stderr).toContain('could not be opened (ECONNREFUSED)');

@@ -3,14 +3,16 @@ import { PassThrough } from 'node:stream';
 import { KAFKA_TOOLS } from '../../../src/cli/kafka-scripts';
 import { runTool } from '../../../src/cli/kafka-scripts/run';
 
-export const cleanUps: (() => unknown)[] = [];
+export const cleanups: (() => unknown)[] = [];
 afterEach(async () => {
-  for (const cleanUp of cleanUps.splice(0).reverse()) await cleanUp();
+  for (const cleanUp of cleanups.splice(0).reverse()) await cleanUp();
 });
 
-export async function kept<T extends { stop(): Promise<void> }>(starting: Promise<T>): Promise<T> {
+export async function stopAfterTest<T extends { stop(): Promise<void> }>(
+  starting: Promise<T>,
+): Promise<T> {
   const started = await starting;
-  cleanUps.push(() => started.stop());
+  cleanups.push(() => started.stop());
   return started;
 }
 
@@ -36,7 +38,7 @@ export class Running {
         this.#stop = stop;
       },
     }).then((exitCode) => ({ exitCode, stdout: this.stdout, stderr: this.stderr }));
-    cleanUps.push(() => this.stop());
+    cleanups.push(() => this.stop());
   }
 
   async until(pattern: RegExp): Promise<void> {

@@ -6,7 +6,7 @@ import { Kafka, logLevel } from 'kafkajs';
 import { freePort } from '../../../compat-tests/support/free-port';
 import { startBroker, startCluster } from '../../../src';
 import { Sandbox } from '../command';
-import { cleanUps, kept, Running, run } from './running';
+import { cleanups, Running, run, stopAfterTest } from './running';
 
 jest.setTimeout(120_000);
 
@@ -25,8 +25,8 @@ test('the tools of an init container wait for a broker that starts later', async
         '--max-messages 1',
     ),
   ];
-  for (const tool of tools) await tool.until(/Trying again|WARN/);
-  await kept(startBroker({ port }));
+  for (const tool of tools) await tool.until(/Retrying|WARN/);
+  await stopAfterTest(startBroker({ port }));
   const results = await Promise.all(tools.map(({ ended }) => ended));
   expect(results.map(({ exitCode, stdout }) => `${exitCode} ${stdout}`)).toEqual([
     ...['0 ', '0 ', '0 '],
@@ -35,29 +35,29 @@ test('the tools of an init container wait for a broker that starts later', async
 });
 
 test('cub kafka-ready counts the brokers, and fails if there are too few', async () => {
-  const { bootstrapServers } = await kept(startBroker());
+  const { bootstrapServers } = await stopAfterTest(startBroker());
   expect(await run(`cub kafka-ready 2 3 -b ${bootstrapServers}`)).toMatchObject({
     exitCode: 1,
     stderr: expect.stringContaining('1 of 2 brokers are running'),
   });
 });
 
-test('kafka-topics asks again if there are too few brokers, and then fails', async () => {
-  const { bootstrapServers } = await kept(startBroker());
+test('kafka-topics retries if there are too few brokers, and then fails', async () => {
+  const { bootstrapServers } = await stopAfterTest(startBroker());
   const line = `kafka-topics --bootstrap-server ${bootstrapServers} --create --topic t`;
   expect(await run(`${line} --replication-factor 2`)).toMatchObject({
     exitCode: 1,
     stdout: expect.stringMatching(/^Error while executing topic command : Unable to replicate/),
-    stderr: expect.stringMatching(/^Trying again: .*INVALID_REPLICATION_FACTOR/),
+    stderr: expect.stringMatching(/^Retrying: .*INVALID_REPLICATION_FACTOR/),
   });
 });
 
-test('cub sr-ready waits until the server answers with success', async () => {
+test('cub sr-ready waits until the server responds with success', async () => {
   const paths: unknown[] = [];
   const server = createServer((request, response) => {
     response.writeHead(paths.push(request.url) < 2 ? 503 : 200).end();
   }).listen(0, '127.0.0.1');
-  cleanUps.push(() => server.close().closeAllConnections());
+  cleanups.push(() => server.close().closeAllConnections());
   await once(server, 'listening');
   const { port } = server.address() as AddressInfo;
   expect((await run(`cub sr-ready 127.0.0.1 ${port} 100`)).exitCode).toBe(0);
@@ -65,13 +65,13 @@ test('cub sr-ready waits until the server answers with success', async () => {
 });
 
 test('console consumers share a group, and hand over partitions without a repeat', async () => {
-  const { bootstrapServers } = await kept(startCluster());
+  const { bootstrapServers } = await stopAfterTest(startCluster());
   const B = `--bootstrap-server ${bootstrapServers}`;
   await run(`kafka-topics ${B} --create --topic t --partitions 3`);
   const kafka = new Kafka({ brokers: bootstrapServers.split(','), logLevel: logLevel.NOTHING });
   const producer = kafka.producer();
   await producer.connect();
-  cleanUps.push(() => producer.disconnect());
+  cleanups.push(() => producer.disconnect());
   const send = (round: string) =>
     producer.send({
       topic: 't',
@@ -99,7 +99,7 @@ test('console consumers share a group, and hand over partitions without a repeat
 });
 
 test('the console consumer notices new topics and partitions, and repeats nothing', async () => {
-  const { bootstrapServers } = await kept(startBroker());
+  const { bootstrapServers } = await stopAfterTest(startBroker());
   const B = `--bootstrap-server ${bootstrapServers}`;
   const consumer = new Running(`kafka-console-consumer ${B} --include t.* --from-beginning`);
   await run(`kafka-console-producer ${B} --topic t1`, 'one\n');
@@ -115,7 +115,7 @@ test('the console consumer notices new topics and partitions, and repeats nothin
   expect(offsets.stdout).toBe('t2:0:1\nt2:1:1\n');
 });
 
-test('the console producer ends on a signal while its input is open', async () => {
+test('the console producer exits on a signal while its input is open', async () => {
   const producer = new Running('kafka-console-producer --broker-list a:1 --topic t --timeout 5');
   await producer.until(/does not use --timeout/);
   await new Promise(setImmediate);
@@ -123,9 +123,9 @@ test('the console producer ends on a signal while its input is open', async () =
 });
 
 test('a tool logs in with the JAAS file of KAFKA_OPTS, and gives up if that fails', async () => {
-  const { bootstrapServers } = await kept(startBroker({ users: { alice: 'secret' } }));
+  const { bootstrapServers } = await stopAfterTest(startBroker({ users: { alice: 'secret' } }));
   const place = new Sandbox();
-  cleanUps.push(() => place.end());
+  cleanups.push(() => place.end());
   place.write('client', 'security.protocol=SASL_PLAINTEXT\nsasl.mechanism=PLAIN\n');
   const login = (password: string) => {
     const module = 'org.apache.kafka.common.security.plain.PlainLoginModule required';
@@ -144,14 +144,14 @@ test('a tool logs in with the JAAS file of KAFKA_OPTS, and gives up if that fail
   expect(await login('wrong')).toMatchObject({
     exitCode: 1,
     stdout: expect.stringMatching(/^Error while executing topic command : Authentication failed/),
-    stderr: expect.not.stringContaining('Trying again'),
+    stderr: expect.not.stringContaining('Retrying'),
   });
 });
 
 test('a tool does not wait for a broker whose certificate it does not trust', async () => {
-  const { bootstrapServers } = await kept(startBroker({ tls: true }));
+  const { bootstrapServers } = await stopAfterTest(startBroker({ tls: true }));
   const place = new Sandbox();
-  cleanUps.push(() => place.end());
+  cleanups.push(() => place.end());
   place.write('client', 'security.protocol=SSL\n');
   const B = `--bootstrap-server ${bootstrapServers} --command-config ${place.path('client')}`;
   expect(await run(`kafka-topics ${B} --list`)).toMatchObject({
@@ -167,17 +167,17 @@ test('a tool does not wait for a broker whose certificate it does not trust', as
   expect(withoutTls.stderr).toContain('check that security.protocol');
 });
 
-test('a word that belongs to no option is not shown, because it can be a secret', async () => {
+test('an unexpected argument is not shown, because it can be a secret', async () => {
   const { stdout, stderr } = await run(
     'kafka-configs --add-config SCRAM-SHA-256=[password=a s3cret]',
   );
-  expect(stderr).toContain('no option');
+  expect(stderr).toContain('unexpected argument');
   expect(stdout + stderr).not.toContain('s3cret');
 });
 
 test('zookeeper-shell does not make up the nodes of a real ZooKeeper', async () => {
   const server = createTcpServer((socket) => socket.resume().end('Zookeeper version: 3.8.4\n'));
-  cleanUps.push(() => server.close());
+  cleanups.push(() => server.close());
   await once(server.listen(0, '127.0.0.1'), 'listening');
   const address = `127.0.0.1:${(server.address() as AddressInfo).port}`;
   const { stdout } = await run(`zookeeper-shell ${address}`, 'ls /\n');

@@ -242,6 +242,6 @@ describe('ottla container', () => {
     await once(other, 'listening').catch(() => undefined);
     const own = { OTTLA_HTTP_PORT: '', KAFKA_OTTLA_HTTP_HOST: HOST, ...control };
     const server = await container(own).finally(() => other.close());
-    expect(server.stdout).toMatch(/WARN there is no HTTP port .*:8080: it is in use/);
+    expect(server.stdout).toMatch(/WARN cannot open the HTTP port .*:8080: it is in use/);
   });
 });

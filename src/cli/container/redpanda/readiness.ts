@@ -1,4 +1,4 @@
-/** The one path of Redpanda's admin API that health checks ask for. */
+/** The one path of Redpanda's admin API that health checks request. */
 import { errorMessage } from '../../../base/system-error';
 import type { ListeningSocket, Logger } from '../../../platform/platform';
 import type { Address } from '../../../settings/listeners';
@@ -8,7 +8,7 @@ import { HttpError, jsonResponse, type Route } from '../../../tools/http/types';
 const READY = '/v1/status/ready';
 
 const fail = (): never => {
-  throw new HttpError(404, `Of Redpanda's admin API, ottla has only GET ${READY}.`);
+  throw new HttpError(404, `ottla supports only GET ${READY} of Redpanda's admin API.`);
 };
 const ROUTES: readonly Route[] = [
   { method: 'GET', path: READY, handle: () => jsonResponse('{"status":"ready"}') },

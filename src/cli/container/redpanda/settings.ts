@@ -24,7 +24,7 @@ export interface RedpandaNode {
   readonly admin: readonly Endpoint[];
   /** The addresses of the schema registry. */
   readonly registries: readonly Endpoint[];
-  /** What the user must know, in complete sentences. */
+  /** Warnings for the user, in complete sentences. */
   readonly notes: readonly string[];
 }
 
@@ -76,11 +76,11 @@ const OTHER_KNOWN = [
   ],
 ];
 
-/** Redpanda's image splits its arguments again, so files often have `--smp 1` as one word. */
+/** Redpanda's image splits its arguments again, so files often have `--smp 1` as one argument. */
 export const splitRpkArgs = (args: readonly string[]): string[] =>
   args.flatMap((arg) => arg.split(/\s+/)).filter(Boolean);
 
-/** The flags of `[rpk] [redpanda] start`. Undefined if the words are another command. */
+/** The flags of `[rpk] [redpanda] start`. Undefined if the arguments are another command. */
 export function startFlags(args: readonly string[]): string[] | undefined {
   const words = splitRpkArgs(args);
   const at = words.findIndex((word) => word !== 'rpk' && word !== 'redpanda');
@@ -136,7 +136,7 @@ export function redpandaNode(
         ? ['The schema registry is off: it has no TLS, and no logins without SASL.']
         : []),
       ...(ignored.length > 0
-        ? [`These properties of Redpanda have no effect: ${ignored.join(', ')}.`]
+        ? [`These Redpanda properties have no effect: ${ignored.join(', ')}.`]
         : []),
     ],
   };
@@ -211,13 +211,13 @@ function parseAddress(flag: string, text: string, defaultPort: number): Listener
   return { name: name.toUpperCase(), host, port: Number(port), authentication };
 }
 
-/** Redpanda's YAML parser reads all these words as true. */
+/** Redpanda's YAML parser reads all these values as true. */
 const isOn = (value: unknown): boolean => /^(true|yes|y|on)$/i.test(String(value));
 
 const hasTls = (listeners: unknown): boolean =>
   [listeners ?? []].flat().some((listener) => isOn(Object(listener).enabled));
 
-/** A listener must never be more open than in Redpanda, so what ottla cannot do is an error. */
+/** A listener must never be more open than in Redpanda, so unsupported security is an error. */
 function securityOf(config: Config, listeners: readonly Listener[], variables: NodeJS.ProcessEnv) {
   if (hasTls(config.kafka_api_tls)) {
     throw new OperatorError(

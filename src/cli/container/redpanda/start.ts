@@ -26,7 +26,9 @@ import { type RedpandaNode, redpandaNode, startFlags } from './settings';
 /** Tells `rpk` in the same container the `address` and `protocol` of the node. */
 export const addressFile = (): string => join(tmpdir(), 'ottla-rpk.properties');
 
-/** Resolves with false if the words are another command of rpk. Rejects like `containerCommand`. */
+/**
+ * Resolves with false if the arguments are another command of rpk. Rejects like `containerCommand`.
+ */
 export async function startAsRedpanda(command: readonly string[]): Promise<boolean> {
   const flags = startFlags(command);
   if (flags === undefined) return false;
@@ -38,7 +40,7 @@ export async function startAsRedpanda(command: readonly string[]): Promise<boole
   for (const { host, port } of node.admin) {
     await serveReadiness({ host: host || '0.0.0.0', port }, log);
   }
-  // If nobody reads the lines any more, they are lost, but the broker goes on.
+  // A closed standard output loses log lines, but must not stop the broker.
   process.stderr.on('error', () => undefined);
   for (const line of readyLines(node)) printError(logLine('info', line));
   return true;
@@ -117,6 +119,6 @@ export function inCluster(
   });
 }
 
-/** Redpanda's cluster hands out ids. Here an id comes from the name, so it survives a restart. */
+/** A Redpanda cluster assigns ids. Here an id comes from the name, so it survives a restart. */
 const idOf = (host: string): number =>
   1 + [...host].reduce((hash, letter) => (hash * 31 + letter.charCodeAt(0)) % 999_983, 0);

@@ -1,4 +1,4 @@
-/** Runs only the schema registry, as a client of any Kafka, in the place of cp-schema-registry. */
+/** Runs only the schema registry, as a client of any Kafka, in place of cp-schema-registry. */
 import { OperatorError } from '../../../base/operator-error';
 import { splitList } from '../../../base/split-list';
 import { errorMessage } from '../../../base/system-error';
@@ -21,7 +21,7 @@ import { registryService } from './settings';
 /** Resolves when it has read its topic and listens. Rejects with an OperatorError or ExitError. */
 export async function registryCommand(variables: NodeJS.ProcessEnv): Promise<void> {
   const signals = stopOnSignals();
-  // If nobody reads the lines any more, they are lost, but the registry goes on.
+  // A closed standard output loses log lines, but must not stop the registry.
   process.stdout.on('error', () => undefined);
   const write = (...entry: Parameters<typeof logLine>) => printLine(logLine(...entry));
   const platform = nodePlatform({ level: 'warn', write, workerFile });
@@ -80,7 +80,7 @@ async function brokersOf(
   const connect = client.get('connection.url') ?? '';
   if (await findSubstitute(connect)) return bootstrapServersBehind(connect, variables, warn);
   throw new OperatorError(
-    `ottla cannot read ZooKeeper at ${connect}. Give ottla's image to the services of ZooKeeper ` +
-      'and Kafka, or set SCHEMA_REGISTRY_KAFKASTORE_BOOTSTRAP_SERVERS.',
+    `ottla cannot read ZooKeeper at ${connect}. Use ottla's image for the ZooKeeper ` +
+      'and Kafka services, or set SCHEMA_REGISTRY_KAFKASTORE_BOOTSTRAP_SERVERS.',
   );
 }

@@ -21,7 +21,7 @@ export interface RegistryService {
   readonly compatibility: string | undefined;
   /** `OTTLA_REGISTRY_MAX_BYTES`, which is `ottla.registry.max.bytes` of a broker. */
   readonly maxBytes: number | undefined;
-  /** What the user must know, in complete sentences. */
+  /** Warnings for the user, in complete sentences. */
   readonly notes: readonly string[];
 }
 
@@ -60,8 +60,8 @@ export function registryService(variables: Variables): RegistryService {
   );
   if (protecting !== undefined) {
     throw new OperatorError(
-      `${PREFIX}${protecting} protects the registry, and ottla cannot follow it. Remove it, or ` +
-        'set OTTLA_REGISTRY=true on a broker with logins, whose registry asks for its users.',
+      `${PREFIX}${protecting} protects the registry, but is not supported. Remove it, or ` +
+        'set OTTLA_REGISTRY=true on a broker with SASL, whose users can log in to the registry.',
     );
   }
   const all = splitList(given.get('LISTENERS') || `http://0.0.0.0:${DEFAULT_REGISTRY_PORT}`).map(

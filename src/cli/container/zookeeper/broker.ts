@@ -37,21 +37,21 @@ import { SET_SECRET, secretOf } from './secret';
 import { discardData, hasRecords, readStoredData, type StoredData } from './stored-data';
 
 const RETRY_MS = 100;
-const FIX = "for a cluster of several brokers, give the ZooKeeper service ottla's image too";
+const FIX = "for a cluster of several brokers, use ottla's image for the ZooKeeper service too";
 
 export interface ZooKeeperBrokerOptions {
   /** The value of `zookeeper.connect`. */
   readonly connect: string;
   /** What the user has set. */
   readonly given: NodePlan;
-  /** Called again if the broker changes between running alone and in a cluster. */
+  /** Called again if the broker switches between standalone and cluster mode. */
   readonly start: (properties: Properties) => Promise<KafkaNode>;
   readonly platform: Platform;
   readonly timeouts?: typeof WAIT_TIMEOUTS;
 }
 
 export class ZooKeeperBroker {
-  /** Rejects if the broker has stopped for good. Never resolves. */
+  /** Rejects if the broker has stopped permanently. Never resolves. */
   readonly failed: Promise<never>;
   readonly #options: Required<ZooKeeperBrokerOptions>;
   readonly #servers: readonly Address[];
@@ -66,7 +66,7 @@ export class ZooKeeperBroker {
   #node!: KafkaNode;
   #properties: Properties = new Map();
   #isAlone = false;
-  /** If it has started alone with new directories: the end of its metadata at that time. */
+  /** The metadata end offset after a standalone startup with new directories. */
   #unusedOffset: number | undefined;
   #restarted: Promise<void> = Promise.resolve();
   #isStopped = false;
@@ -87,7 +87,7 @@ export class ZooKeeperBroker {
 
   /** Resolves when the broker is ready for clients. Rejects like `startNode`. */
   static async start(options: ZooKeeperBrokerOptions): Promise<ZooKeeperBroker> {
-    // The warnings apply only if the broker really runs alone, and are logged then.
+    // The warnings apply only if the broker really runs standalone, and are logged then.
     const single = await completeNode(options.given, nodePlatform().log, true);
     const broker = new ZooKeeperBroker(options, single);
     await broker.#start();
@@ -116,7 +116,7 @@ export class ZooKeeperBroker {
     const id = idOf(given) === undefined ? stored?.nodeId : this.#settings.nodeId;
     const admission = stored?.was === 'alone' ? undefined : await this.#join(id, stored);
     if (admission !== undefined) {
-      // The only broker is like a single node, which also starts again if it has no data.
+      // The only broker is like a single node, which also starts afresh if it has no data.
       const mayBeEmpty = admission.isOnlyBroker && stored === undefined;
       this.#properties = new Map([
         ...CLUSTER_DEFAULTS,
@@ -125,7 +125,7 @@ export class ZooKeeperBroker {
       ]);
     } else {
       if (stored?.was === 'only') await takeOverMetadata(disk, this.#dirs.metadata, stored.nodeId);
-      const event = 'this broker runs without ZooKeeper, as a cluster of its own';
+      const event = 'this broker runs without ZooKeeper, as a single-node cluster';
       const fix = this.#lacksSecret() ? `${FIX}. ${SET_SECRET}` : FIX;
       log.log(this.#needsOthers ? 'error' : 'warn', event, { zookeeper: connect, fix });
       this.#properties = toSettings(await completeNode(given, log, true));
@@ -143,12 +143,12 @@ export class ZooKeeperBroker {
     return names.some((name) => Number(this.#options.given.settings.get(name)) > 1);
   }
 
-  /** A substitute in this container makes its secret only when it starts. */
+  /** A substitute in this container creates its secret only when it starts. */
   get #secret(): string | undefined {
     return secretOf(this.#options.platform.variables);
   }
 
-  /** Without a secret, anybody can be the controller, or use it to get around logins and ACLs. */
+  /** Without a secret, anyone can pose as the controller, or use it to bypass security. */
   #lacksSecret(
     node: Parameters<typeof isProtected>[0] = { settings: this.#settings, listeners: [] },
   ) {
@@ -156,7 +156,7 @@ export class ZooKeeperBroker {
     return this.#secret === undefined && (isProtected(node) || ofZooKeeper.length > 0);
   }
 
-  /** Undefined if the broker shall run alone. Rejects if its data needs a lost controller. */
+  /** Undefined if the broker should run standalone. Rejects if its data needs a lost controller. */
   async #join(brokerId?: number, stored?: StoredData): Promise<Admission | undefined> {
     const { platform, timeouts, connect } = this.#options;
     const { clock, log } = platform;
@@ -176,7 +176,7 @@ export class ZooKeeperBroker {
         patienceMs = Number.POSITIVE_INFINITY;
         if (this.#lacksSecret()) {
           throw new OperatorError(
-            'This broker uses logins or ACLs, so it needs a shared secret to join the cluster at ' +
+            'With authentication or ACLs, a broker needs a shared secret to join the cluster at ' +
               `${connect}. ${SET_SECRET} A single broker also runs without the ZooKeeper service.`,
           );
         }
@@ -197,7 +197,7 @@ export class ZooKeeperBroker {
       const waitedMs = clock.monotonicMs() - startMs;
       if (mayRunAlone && waitedMs >= patienceMs) return undefined;
       if (waitedMs > timeouts.silent) {
-        log.recurring('warn', 'this broker waits for its controller', { connect, reason });
+        log.recurring('warn', 'waiting for the controller', { connect, reason });
       }
       await clock.sleep(RETRY_MS);
     }
@@ -217,13 +217,16 @@ export class ZooKeeperBroker {
     );
   }
 
-  /** Announces this broker to the substitutes, and reacts if one appears, goes or forgets it. */
+  /**
+   * Announces this broker to the substitutes, and reacts if one appears, disappears or loses its
+   * data.
+   */
   async #watch(): Promise<void> {
     const { platform, timeouts } = this.#options;
     const { clock, log } = platform;
     let contactMs = clock.monotonicMs();
     while (!this.#isStopped && this.#real.size === 0) {
-      // A refusal can come from anybody, so it must neither stop this broker nor restart it.
+      // A rejection can come from anyone, so it must neither stop this broker nor restart it.
       const listings = await this.#announce().catch((error: unknown) => {
         if (!(error instanceof OperatorError)) throw error;
         const reason = errorMessage(error);
@@ -233,7 +236,7 @@ export class ZooKeeperBroker {
       });
       if (this.#isStopped) return;
       if (!this.#isAlone && this.#lacksSecret(this.#node)) {
-        const event = 'anybody can get around the logins of this broker through its controller';
+        const event = "anyone can bypass this broker's authentication through its controller";
         log.recurring('error', event, { fix: SET_SECRET });
       }
       const others = listings
@@ -250,13 +253,13 @@ export class ZooKeeperBroker {
       if (others.length > 0) {
         log.recurring(this.#isAlone ? 'error' : 'warn', 'brokers are not in the same cluster', {
           alone: [this.#describe(), ...others].filter((one) => one.isAlone).map(({ id }) => id),
-          fix: 'delete the data of the brokers that run alone, and start them after ZooKeeper',
+          fix: 'delete the data of the standalone brokers, and start them after ZooKeeper',
         });
       }
       if (!this.#isAlone && !ids.includes(this.#node.clusterId) && isLost) {
         if (this.#node.quorum.metadata.image.brokers.size === 1) await this.#restart();
         else {
-          const fix = 'start the ZooKeeper service with the data that it had';
+          const fix = 'start the ZooKeeper service with its previous data';
           log.recurring('error', 'the controller of this cluster is gone', { fix });
         }
       }
@@ -270,7 +273,7 @@ export class ZooKeeperBroker {
       this.#servers.map(async (server) => {
         if ((await this.#probe(server)) !== 'substitute') return undefined;
         if (this.#isAlone && this.#lacksSecret(this.#node)) {
-          throw new OperatorError(`It uses logins or ACLs, so it stays alone. ${SET_SECRET}`);
+          throw new OperatorError(`It is secured, so it runs standalone. ${SET_SECRET}`);
         }
         return sendRequest(server, 'list', request, this.#secret);
       }),
@@ -292,7 +295,10 @@ export class ZooKeeperBroker {
     return { id: this.#node.nodeId, address: this.#address, isAlone: this.#isAlone, listeners };
   }
 
-  /** Whether no client has stored anything since this broker started alone with new directories. */
+  /**
+   * Whether no client has stored anything since this broker started standalone with new
+   * directories.
+   */
   get #isUnused(): boolean {
     const { endOffset } = this.#node.quorum.raftClient;
     return endOffset === this.#unusedOffset && !hasRecords(this.#dirs);
@@ -303,12 +309,12 @@ export class ZooKeeperBroker {
       const { log } = this.#options.platform;
       log.warn(
         this.#isAlone
-          ? 'this broker starts again to join the other brokers'
-          : 'this broker starts again, because its controller is gone',
+          ? 'restarting to join the other brokers'
+          : 'restarting, because the controller is gone',
       );
       const offset = this.#node.quorum.raftClient.endOffset;
       await this.#node.close();
-      // A client may have been faster than the close.
+      // A client may have written data just before the close.
       if (offset === this.#unusedOffset && this.#isUnused) discardData(this.#dirs);
       await this.#start();
     })();

@@ -1,6 +1,6 @@
 /**
  * The clusters of a substitute for ZooKeeper, one for each chroot path, and their controllers. A
- * cluster begins when its first broker joins, because only brokers know its settings.
+ * cluster is created when its first broker joins, because only brokers know its settings.
  *
  * In an ensemble, each server runs a voter of each cluster. Only the first server changes the
  * records of the clusters, so that no two brokers get the same id. The others copy them.
@@ -33,7 +33,9 @@ import type { Role, Server } from './role';
 import { keyFor, SET_SECRET } from './secret';
 
 const MAX_CLUSTERS = 16;
-/** Of the record of a cluster, as JSON. The records of all clusters must fit into one message. */
+/**
+ * The limit for a cluster's record, as JSON. The records of all clusters must fit into one message.
+ */
 const MAX_CLUSTER_BYTES = 60 * 1024;
 /** Servers on one host often have adjacent ports. */
 const PORT_STEP = 10;
@@ -78,7 +80,7 @@ export class Clusters {
     return [...this.#clusters.values()];
   }
 
-  /** Until a majority has answered, a cluster can exist that this server does not know. */
+  /** Until a majority has responded, a cluster can exist that this server does not know. */
   get hasMajority(): boolean {
     return this.#syncedServers.size > this.role.ensemble.length / 2;
   }
@@ -145,7 +147,7 @@ export class Clusters {
     if (controller !== undefined) return storePasswords(controller, this.platform, passwords);
     const all = [...this.#passwords, ...passwords.map((password) => ({ chroot, password }))];
     if (JSON.stringify(all).length > MAX_REQUEST_BYTES) {
-      throw new OperatorError('Too many passwords wait for a broker: start one first.');
+      throw new OperatorError('Too many passwords are pending: start a broker first.');
     }
     this.#passwords = all;
   }
@@ -162,7 +164,7 @@ export class Clusters {
           { clusters: this.all },
           this.secret,
         ).catch((error: unknown) =>
-          this.platform.log.recurring('error', 'another server refuses this one', {
+          this.platform.log.recurring('error', 'another server rejected this one', {
             reason: errorMessage(error),
           }),
         );
@@ -173,12 +175,12 @@ export class Clusters {
     );
   }
 
-  /** Takes over the records of another server that are newer. */
+  /** Adopts those records of another server that are newer. */
   adopt(clusters: readonly Cluster[]): Promise<void> {
     return this.#enqueue(async () => {
       for (const cluster of clusters) {
         const own = this.#clusters.get(cluster.chroot);
-        // It would make a stranger's cluster pass for one that had the secret from its start.
+        // An attacker's cluster would then look like one that always had the secret.
         if (this.secret === undefined && cluster.certificate) throw new OperatorError(SET_SECRET);
         if (own === undefined || isNewer(cluster, own)) await this.#store(cluster);
       }
@@ -201,13 +203,13 @@ export class Clusters {
     return this.secret !== undefined && certificate === undefined;
   }
 
-  /** It is not stored, so a new secret locks out whoever knew the old password. */
+  /** It is not stored, so a new secret locks out anyone who knew the old password. */
   #passwordOf({ id }: Cluster): string {
     return keyFor(`nodes of ${id}`, this.secret ?? '').toString('base64url');
   }
 
   #enqueue<T>(change: () => Promise<T>): Promise<T> {
-    // A request during the stop gets no response, so that its broker asks again.
+    // A request during shutdown gets no response, so that its broker retries.
     const result = this.#lastChange.then(() =>
       this.#isStopped ? new Promise<never>(() => undefined) : change(),
     );
@@ -241,14 +243,16 @@ export class Clusters {
     return id;
   }
 
-  /** Only a cluster whose controller has started is stored, so wrong settings do not stay. */
+  /** Only a cluster whose controller has started is stored, so invalid settings do not persist. */
   async #store(cluster: Cluster): Promise<void> {
     const old = this.#clusters.get(cluster.chroot);
     if (old === undefined && this.#clusters.size >= MAX_CLUSTERS) {
       throw new OperatorError(`It serves at most ${MAX_CLUSTERS} chroot paths.`);
     }
     if (Buffer.byteLength(JSON.stringify(cluster)) > MAX_CLUSTER_BYTES) {
-      throw new OperatorError('It knows too many brokers: give each broker a fixed broker.id.');
+      throw new OperatorError(
+        'It has too many registered brokers: give each broker a fixed broker.id.',
+      );
     }
     const { settings, certificate } = cluster;
     if (!isDeepStrictEqual(old && [old.settings, old.certificate], [settings, certificate])) {

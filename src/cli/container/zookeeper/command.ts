@@ -15,7 +15,7 @@ export async function substituteCommand(
   file?: string,
 ): Promise<void> {
   const signals = stopOnSignals();
-  // If nobody reads the lines any more, they are lost, but the controller goes on.
+  // A closed standard output loses log lines, but must not stop the controller.
   process.stdout.on('error', () => undefined);
   const role = readRole(variables, file);
   const isNextToBroker = hasBrokerVariables(variables);
@@ -33,9 +33,9 @@ export async function substituteCommand(
     platform,
   );
   exitOnFailure(substitute);
-  // Scripts wait for the first words, which ZooKeeper logs too.
+  // Scripts wait for the start of this line, which ZooKeeper logs too.
   const event = `binding to port 0.0.0.0/0.0.0.0:${role.clientPort}`;
-  printLine(logLine('info', `${event}: ottla is the controller in the place of ZooKeeper`));
+  printLine(logLine('info', `${event}: ottla is the controller in place of ZooKeeper`));
   const { OTTLA_READY_FILE: readyFile } = variables;
   if (readyFile && !isNextToBroker) writeReadyFile(readyFile);
   signals.onNodeStarted(substitute);

@@ -61,7 +61,7 @@ export async function bootstrapServersBehind(
     if (addresses.length > 0) return addresses.map(hostAndPort).join(',');
     await sleep(RETRY_MS);
   }
-  throw new OperatorError(`No broker is running that has ${connect} as its ZooKeeper.`);
+  throw new OperatorError(`No running broker uses ${connect} as its ZooKeeper.`);
 }
 
 /** The ports of the broker that the variables of this container describe. */

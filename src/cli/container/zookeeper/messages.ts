@@ -1,5 +1,5 @@
 /**
- * What brokers, tools and the substitutes for ZooKeeper tell each other. A connection carries one
+ * The protocol between brokers, tools and the substitutes for ZooKeeper. A connection carries one
  * line of JSON in each direction. Only ottla understands it, so `probe` comes first.
  */
 import { connect, type Socket } from 'node:net';
@@ -15,14 +15,14 @@ const CLIENT_PORT = 2181;
 /** The node id of a controller is this plus the id of its server. No broker has such an id. */
 export const CONTROLLER_IDS = 1_000_000_000;
 export const ANNOUNCE_INTERVAL_MS = 2_000;
-/** Of answers, and of the requests between servers. */
+/** The limit for responses, and for requests between servers. */
 export const MAX_MESSAGE_BYTES = 1024 * 1024;
-/** Of the requests of brokers and tools. */
+/** The limit for requests from brokers and tools. */
 export const MAX_REQUEST_BYTES = 32 * 1024;
 /** The first line of the response to `srvr`. */
 export const VERSION_LINE = 'Zookeeper version: ottla, a KRaft controller in place of ZooKeeper';
 
-/** How long a broker waits for a substitute before it runs alone, in milliseconds. */
+/** How long a broker waits for a substitute before it runs standalone, in milliseconds. */
 export const WAIT_TIMEOUTS = {
   /** The name does not resolve: the service is gone, or its container has not started yet. */
   missing: 1_500,
@@ -30,7 +30,7 @@ export const WAIT_TIMEOUTS = {
   silent: 5_000,
   /** The settings of this broker work only with other brokers. */
   needsOthers: 30_000,
-  /** The substitute of a running broker has gone. */
+  /** The substitute of a running broker has disappeared. */
   lost: 10_000,
 };
 
@@ -50,7 +50,9 @@ export interface Cluster {
   readonly version: number;
   /** Added to the port of each server, so that each cluster has its own. */
   readonly portOffset: number;
-  /** Of the controllers. A cluster gets it when the first broker with the secret joins. */
+  /**
+   * The controllers' certificate. A cluster gets it when the first broker with the secret joins.
+   */
   readonly certificate?: GeneratedCertificate | undefined;
   /** The settings of the last broker that joined, as far as a controller uses them. */
   readonly settings: Readonly<Record<string, string>>;
@@ -64,7 +66,7 @@ export interface Join {
   readonly brokerId?: number | undefined;
   /** The cluster to which the broker's data belongs. Missing if it has no data. */
   readonly clusterId?: string | undefined;
-  /** Tells this broker from all others, and stays the same in a new container if possible. */
+  /** Identifies this broker, and stays the same in a new container if possible. */
   readonly address: string;
   readonly settings: Cluster['settings'];
 }
@@ -73,11 +75,11 @@ export interface Admission {
   readonly clusterId: string;
   readonly brokerId: number;
   readonly isOnlyBroker: boolean;
-  /** Of the user with which nodes connect to the controllers. */
+  /** The password with which nodes connect to the controllers. */
   readonly password: string;
-  /** It has signed the certificate of the controllers. Missing if they have no TLS. */
+  /** The CA that signed the controllers' certificate. Missing if they have no TLS. */
   readonly authority?: string | undefined;
-  /** The host of the server that answers is its IP address. */
+  /** The host of the responding server is its IP address. */
   readonly controllers: readonly (Address & { readonly id: number; readonly isSelf: boolean })[];
 }
 
@@ -105,7 +107,7 @@ export type PendingPassword = NewPassword & { readonly user: string };
 
 interface Exchanges {
   join: [Join, JoinResponse];
-  /** A broker announces itself with the same request, again and again. */
+  /** A broker announces itself by repeating this request. */
   list: [{ readonly chroot: string; readonly self?: RunningBroker }, Listing];
   passwords: [{ readonly chroot: string; readonly passwords: readonly PendingPassword[] }, object];
   /** Only between the servers of an ensemble. */
@@ -160,10 +162,10 @@ export function exchange(address: Address, text: string, timeoutMs: number, secr
   });
 }
 
-/** `silent`: the host exists, but nothing answers. `missing`: its name does not resolve. */
+/** `silent`: the host exists, but nothing responds. `missing`: its name does not resolve. */
 export type ProbeResult = 'substitute' | 'zookeeper' | 'silent' | 'missing';
 
-/** Finds out what is at an address. Every ZooKeeper answers `srvr`. Never rejects. */
+/** Finds out what is at an address. Every ZooKeeper responds to `srvr`. Never rejects. */
 export const probe = (address: Address): Promise<ProbeResult> =>
   exchange(address, 'srvr', PROBE_TIMEOUT_MS).then(
     (response) => {
@@ -175,7 +177,7 @@ export const probe = (address: Address): Promise<ProbeResult> =>
       error.syscall === 'getaddrinfo' || error.code === undefined ? 'missing' : 'silent',
   );
 
-/** Undefined if no substitute answers. Rejects with an OperatorError if it refuses the request. */
+/** Undefined if no substitute responds. An error response becomes an OperatorError. */
 export async function sendRequest<Kind extends keyof Exchanges>(
   address: Address,
   kind: Kind,
@@ -194,9 +196,11 @@ export async function sendRequest<Kind extends keyof Exchanges>(
     .then((text) => JSON.parse(text))
     .catch(({ code = '' }: NodeJS.ErrnoException) =>
       /^(ERR_SSL_|EPROTO$)/.test(code)
-        ? { error: `It has no secret, or another one. ${SET_SECRET}` }
+        ? { error: `It has no secret, or a different one. ${SET_SECRET}` }
         : undefined,
     );
   if (response?.error === undefined) return response;
-  throw new OperatorError(`The ZooKeeper service at ${address.host} refuses: ${response.error}`);
+  throw new OperatorError(
+    `The ZooKeeper service at ${address.host} rejected the request: ${response.error}`,
+  );
 }

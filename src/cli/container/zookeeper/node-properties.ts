@@ -1,5 +1,5 @@
 /**
- * The settings that make a controller of a substitute, and a KRaft broker of a ZooKeeper broker.
+ * The settings that turn a substitute into a controller, and a ZooKeeper broker into KRaft.
  */
 
 import { nodeJaasConfig } from '../../../broker/plan/client-access';
@@ -65,7 +65,7 @@ function inQuorum(
       [`${listenerPrefix(LISTENER)}ssl.endpoint.identification.algorithm`]: '',
     }),
   });
-  // Without TLS, whoever took the address of a controller would get the password and the brokers.
+  // Without TLS, anyone at a controller's address would get the password and the brokers.
   const protocol = authority === undefined ? 'SASL_PLAINTEXT' : 'SASL_SSL';
   const member = { ...plan, controllerNames: [LISTENER], voters };
   return withSettings(withProtocol(member, LISTENER, protocol), settings);

@@ -1,6 +1,6 @@
 /**
- * With ZooKeeper, `kafka-configs` could create SCRAM users before any broker ran. Here they wait in
- * the broker's container or in the substitute until there is a controller.
+ * With ZooKeeper, `kafka-configs` could create SCRAM users before any broker ran. ottla queues them
+ * in the broker's container or in the substitute until there is a controller.
  */
 import { appendFileSync, existsSync, readFileSync } from 'node:fs';
 import type { KafkaNode } from '../../../broker/node';
@@ -37,7 +37,7 @@ export async function queuePasswords(
   );
 }
 
-/** Stores the passwords that were left in this container. They stay there for a second start. */
+/** Stores the passwords queued in this container. The file stays, in case of a restart. */
 export async function storeQueuedPasswords(node: KafkaNode, platform: Platform): Promise<void> {
   const file = fileOf(platform.variables);
   if (!file || !existsSync(file)) return;

@@ -10,9 +10,9 @@ const TLS_HANDSHAKE = 0x16;
 export interface PortOptions {
   readonly maxConnections: number;
   readonly maxRequestBytes: number;
-  /** With it, the port also accepts TLS from those who know it. */
+  /** With it, the port also accepts TLS from peers that know it. */
   readonly secret: string | undefined;
-  /** `text` is a line, or else a command of four letters. Must not reject. */
+  /** `text` is a line, or else a four-letter command. Must not reject. */
   readonly respond: (text: string, socket: Socket, hasSecret: boolean) => string | Promise<string>;
 }
 
@@ -48,9 +48,9 @@ export function createRequestServer({
 
   const tls =
     secret === undefined ? undefined : createPskServer(secret, (peer) => read(peer, true));
-  // `nc` ends its side after it has sent the command.
+  // `nc` closes its side after it has sent the command.
   return createServer({ allowHalfOpen: true }, (socket) => {
-    // If the newest had to go instead, idle connections could keep the brokers out.
+    // If the newest were dropped instead, idle connections could keep the brokers out.
     const [oldest] = open;
     if (oldest !== undefined && open.size >= maxConnections) open.delete(oldest.destroy());
     open.add(socket);

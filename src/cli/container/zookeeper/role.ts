@@ -1,4 +1,4 @@
-/** Tells whether a container takes the place of ZooKeeper, and reads its settings. */
+/** Detects whether a container replaces ZooKeeper, and reads its settings. */
 import { accessSync, constants, cpSync, existsSync, mkdirSync, readFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -9,7 +9,9 @@ import { readProperties } from '../../shared/properties-file';
 import { chownCommand } from '../existing-data';
 import { isUserMount, readMounts, WURSTMEISTER_VOLUME, ZOOKEEPER_VOLUME } from '../volumes';
 
-/** Of cp-zookeeper, bitnami/zookeeper and zookeeper. Kubernetes adds others with `ZOOKEEPER_`. */
+/**
+ * Used by cp-zookeeper, bitnami/zookeeper and zookeeper. Kubernetes adds others with `ZOOKEEPER_`.
+ */
 const ZOOKEEPER_VARIABLE =
   /^(ZOO_|ALLOW_ANONYMOUS_LOGIN$|ZOOKEEPER_((SECURE_)?CLIENT_PORT|SERVERS?(_ID)?|TICK_TIME)$)/;
 const BROKER_VARIABLE = /^KAFKA_(CFG_)?(ZOOKEEPER_CONNECT|PROCESS_ROLES|(ADVERTISED_)?LISTENERS)$/;
@@ -78,7 +80,10 @@ export const zooKeeperSecurity = (entries: Iterable<readonly [string, string | u
     )
     .map(([name]) => name);
 
-/** Whether the variables of a broker hint at logins or ACLs. Many files map all four protocols. */
+/**
+ * Whether the variables of a broker suggest authentication or ACLs. Many files map all four
+ * protocols.
+ */
 export const mayHaveLogins = (variables: Variables): boolean =>
   Object.entries(variables).some(([name, value = '']) =>
     /^KAFKA_.*(SASL|AUTHORIZER|CLIENT_AUTH)/s.test(

@@ -10,11 +10,11 @@ import { OperatorError } from '../../../base/operator-error';
 type Variables = Readonly<Record<string, string | undefined>>;
 
 const VARIABLE = 'OTTLA_ZOOKEEPER_SECRET';
-/** Whoever poses as a substitute can try out secrets offline. */
+/** An attacker who poses as a substitute can guess secrets offline. */
 const MIN_LENGTH = 16;
 
 export const SET_SECRET =
-  `Set the variable ${VARIABLE} to the same random text of at least ${MIN_LENGTH} characters on ` +
+  `Set ${VARIABLE} to the same random string of at least ${MIN_LENGTH} characters on ` +
   'the ZooKeeper services, on all brokers, and on services that run `kafka-configs --zookeeper`.';
 
 /** Only the image names a ready file. Its directory is in memory and belongs to one container. */
@@ -28,14 +28,14 @@ export function secretOf(variables: Variables): string | undefined {
   throw new OperatorError(`${VARIABLE} is too short. ${SET_SECRET}`);
 }
 
-/** Makes a secret for the processes of this container, unless it has one. */
+/** Creates a secret for the processes of this container, unless it has one. */
 export function createLocalSecret(variables: Variables): void {
   const file = fileOf(variables);
   if (!file || secretOf(variables) !== undefined) return;
   writeFileSync(file, randomBytes(24).toString('hex'), { mode: 0o600 });
 }
 
-/** A key for one purpose, which tells nothing about the keys for other purposes. */
+/** A key for one purpose, which reveals nothing about the keys for other purposes. */
 export const keyFor = (purpose: string, secret: string): Buffer =>
   createHmac('sha256', secret).update(purpose).digest();
 

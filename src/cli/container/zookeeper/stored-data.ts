@@ -1,4 +1,4 @@
-/** What the log directories of a broker say about its past, before the broker starts. */
+/** Reads a broker's previous id, cluster and mode from its log directories, before startup. */
 import { readdirSync, rmSync, statSync } from 'node:fs';
 import { METADATA_PARTITION } from '../../../base/ids';
 import type { LogDirs } from '../../../broker/format/log-dirs';

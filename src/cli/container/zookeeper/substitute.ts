@@ -1,5 +1,5 @@
 /**
- * The substitute for ZooKeeper. On ZooKeeper's port it answers health checks and the requests in
+ * The substitute for ZooKeeper. On ZooKeeper's port it serves health checks and the requests in
  * `messages.ts`. It does not speak ZooKeeper's own protocol. See docs/decisions/zookeeper.md.
  */
 import { once } from 'node:events';
@@ -64,8 +64,8 @@ export class ZooKeeperSubstitute {
     const secret = secretOf(platform.variables);
     if (secret === undefined && role.securedBy.length > 0) {
       throw new OperatorError(
-        `ZooKeeper has SASL or TLS (${role.securedBy.join(', ')}). In its place, ottla keeps ` +
-          `strangers out with a shared secret. ${SET_SECRET}`,
+        `ZooKeeper has SASL or TLS (${role.securedBy.join(', ')}). Instead, ottla restricts ` +
+          `access with a shared secret. ${SET_SECRET}`,
       );
     }
     const substitute = new ZooKeeperSubstitute(role, platform, secret);
@@ -128,13 +128,13 @@ export class ZooKeeperSubstitute {
   }
 
   async #respond(text: string, socket: Socket, isForServers: boolean, hasSecret: boolean) {
-    // Only other servers send large requests, and a stranger's must not cost time to parse.
+    // Only other servers send large requests, and untrusted ones must be cheap to parse.
     const isStranger = this.secret !== undefined && !hasSecret;
     const request: Request | undefined = isStranger && isForServers ? undefined : JSON.parse(text);
     // As in ZooKeeper, everybody may read the addresses of the brokers.
     const onlyReads = request?.kind === 'list' && request.self === undefined;
     if (request === undefined || (isStranger && !onlyReads)) {
-      this.platform.log.warnOncePerMinute('a request without the secret is refused', {
+      this.platform.log.warnOncePerMinute('rejected a request without the secret', {
         client: plainIp(socket.remoteAddress),
         fix: SET_SECRET,
       });
@@ -181,7 +181,7 @@ export class ZooKeeperSubstitute {
     return this.#clusters.isLeader ? 'leader' : 'follower';
   }
 
-  /** ZooKeeper's commands of four letters. They report only what exists here. */
+  /** ZooKeeper's four-letter commands. They report only what exists here. */
   #respondToCommand(word: string, { remoteAddress }: Socket): string {
     const mode = this.#mode;
     const ifServing = (response: string) => (mode === undefined ? NOT_SERVING : response);
@@ -198,10 +198,11 @@ export class ZooKeeperSubstitute {
       case 'conf':
         return `clientPort=${this.role.clientPort}\nserverId=${this.role.self.id}\n`;
     }
-    if (/^[a-z]{4}$/.test(word)) return `${word} is not executed because ottla does not have it.\n`;
+    if (/^[a-z]{4}$/.test(word))
+      return `${word} is not executed because ottla does not support it.\n`;
     this.platform.log.warnOncePerMinute('a client needs a real ZooKeeper, but this is ottla', {
       client: plainIp(remoteAddress),
-      fix: 'give that client the address of a broker, or keep the image of ZooKeeper for it',
+      fix: 'give that client the address of a broker, or keep the ZooKeeper image for it',
     });
     return '';
   }
@@ -213,7 +214,7 @@ export class ZooKeeperSubstitute {
     )?.[1];
     const mode = this.#mode;
     const problem = mode === undefined && command !== 'ruok' ? NOT_SERVING.trim() : null;
-    const error = command === undefined ? 'ottla does not have this command' : problem;
+    const error = command === undefined ? 'ottla does not support this command' : problem;
     // Health checks search the text, so it has the spaces of ZooKeeper's JSON.
     const json = JSON.stringify({ server_state: mode, command, error }, null, 2);
     const body = json.replaceAll('": ', '" : ');
@@ -230,14 +231,14 @@ export class ZooKeeperSubstitute {
 
 const plainIp = (address = ''): string => address.replace(/^::ffff:/, '');
 
-/** A join is stored, so a wrong one must not get in. */
+/** A join is stored, so it must be validated. */
 function isJoin({ chroot, address, brokerId = 0, settings }: Request & { kind: 'join' }): boolean {
   const strings = [chroot, address, ...Object.values(settings)];
   const isId = Number.isInteger(brokerId) && brokerId >= 0 && brokerId < CONTROLLER_IDS;
   return isId && strings.every((text) => typeof text === 'string');
 }
 
-/** All brokers get each announcement, so a wrong one must not get in either. */
+/** All brokers receive each announcement, so it must be validated too. */
 function isList({ chroot, self }: Request & { kind: 'list' }, text: string): boolean {
   if (self === undefined) return true;
   const strings = [chroot, self.address, ...self.listeners.map(({ host }) => host)];

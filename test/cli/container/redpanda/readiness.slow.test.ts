@@ -7,7 +7,7 @@ import { COMMAND, ENV, Sandbox } from '../../command';
 
 jest.setTimeout(120_000);
 
-test('standard error and the admin port say that the node is ready; the port refuses everything else; each registry opens', async () => {
+test('standard error and the admin port say that the node is ready; the port rejects everything else; each registry opens', async () => {
   const port = await freePort();
   const place = new Sandbox();
   const admin = `redpanda.admin=[{"address":"127.0.0.1","port":${port}}]`;

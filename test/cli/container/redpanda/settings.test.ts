@@ -60,7 +60,7 @@ test.each([
   ['--kafka-addr a://:1|mtls_identity', '', 'mtls_identity'],
   ['--set redpanda.kafka_api[0].authentication_method=sasl', '', 'not supported'],
   ['', 'redpanda: { kafka_api_tls: [{ enabled: true }] }', 'kafka_api_tls'],
-])('security that ottla cannot give is an error: %s %s', (flags, yaml, message) => {
+])('unsupported security is an error: %s %s', (flags, yaml, message) => {
   expect(() => nodeOf(flags, {}, yaml)).toThrow(message);
 });
 
