@@ -83,7 +83,7 @@ export function stopOnSignals(): Signals {
     // The node has not accepted any data, so a crash loses nothing.
     else endOfStart = setTimeout(() => process.exit(exitCode), START_MS).unref();
   };
-  onStop(ask);
+  onStop(requestStop);
   return {
     stop: () => requestStop(128 + constants.signals.SIGTERM),
     onNodeStarted(broker) {
