@@ -34,7 +34,6 @@ import { suite as kcat } from './kcat/suite';
 import { suite as librdkafkaGroups } from './librdkafka/consumer-protocol';
 import { suites as librdkafkaShare } from './librdkafka/share-consumer';
 import { suite as librdkafka } from './librdkafka/suite';
-import { checkLongTests, isLongTest, testsOf } from './long-tests';
 import { suite as mixed } from './mixed/suite';
 import { suites as moving } from './moving/suite';
 import { suite as oldClients } from './old-clients/suite';
@@ -120,8 +119,8 @@ const USAGE = `npm run compat -- [SUITE …] [--checkout DIR] [--only PATTERN] [
   --only        runs only the tests (kafkajs: the files) that match this regular expression
   --rounds      kafkajs and examples: runs the tests several times on the same brokers;
                 registry-avro: tries that many times as many seeds
-  --runs        guarantees: runs each test N times, with its set-ups in turn
-  --seed        guarantees: chooses the set-ups that run; by default a random number
+  --runs        guarantees: runs each test N times, with all its setups in turn; 6 covers all
+  --seed        guarantees: chooses the setups that run; by default a random number
   --set         a setting for the brokers that run as the command, for example
                 ottla.zero.copy.min.bytes=1
 
@@ -156,7 +155,6 @@ function parse(args: readonly string[]): Command | 'list' | undefined {
     },
   });
   if (values.help) return undefined;
-  checkLongTests(SUITES);
   checkSchedule();
   if (values.list) return 'list';
   if (values['write-docs'] && values.only !== undefined) {
@@ -204,9 +202,8 @@ function list(): void {
   for (const { name, scope, load } of SCHEDULE) {
     say(`${name} (${scope}, ${load})`);
     for (const suite of suitesNamed(name)) {
-      for (const test of testsOf(suite)) {
-        const isLong = 'cases' in suite && suite.cases.find((one) => one.name === test)?.isLong;
-        say(`  ${test}${isLong || isLongTest(name, test) ? ' (long)' : ''}`);
+      for (const test of 'cases' in suite ? suite.cases : (suite.tests ?? [])) {
+        say(`  ${test.name}${test.isLong ? ' (long)' : ''}`);
       }
     }
   }

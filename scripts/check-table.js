@@ -89,7 +89,6 @@ module.exports = {
   'compat-tests/kcat/': 'kcat',
   'compat-tests/librdkafka/':
     'librdkafka groups-librdkafka share-librdkafka share-librdkafka-kafka',
-  'compat-tests/long-tests.ts': 'test/compat',
   'compat-tests/schedule.js': 'test/compat',
   'compat-tests/mixed/': 'mixed',
   'compat-tests/moving/': 'moving moving-clusters',
@@ -101,6 +100,7 @@ module.exports = {
   'compat-tests/reset/': 'reset reset-cluster reset-random reset-random-cluster reset-streams',
   'compat-tests/run.ts': 'test/compat crash',
   'compat-tests/security/': 'security mixed-security',
+  'compat-tests/services/': 'diagnoses false-passes guarantees reset reset-random',
   'compat-tests/share/': 'share share-more share-kafka',
   'compat-tests/streams/': 'streams-groups streams-groups-kafka streams-connect',
   'compat-tests/support/': 'slow crash security',

@@ -1,4 +1,5 @@
-/** Scenarios from public questions in which a consumer does not take the records. */
+/** Scenarios from public questions in which a consumer does not read or process the records. */
+import { setTimeout } from 'node:timers/promises';
 import {
   JS,
   POISONED,
@@ -114,7 +115,7 @@ export const BROKEN_CONSUMERS: readonly Scenario[] = [
     expected: ['cannot-join', /session\.timeout\.ms|INVALID_SESSION_TIMEOUT/],
   },
   {
-    name: 'a KIP-848 member asks for an assignor that the broker does not have',
+    name: 'a KIP-848 member requests an assignor that the broker does not have',
     library: PYTHON,
     isLong: true,
     run: withBacklog({
@@ -123,13 +124,13 @@ export const BROKEN_CONSUMERS: readonly Scenario[] = [
     expected: ['cannot-join', /assignor|UNSUPPORTED_ASSIGNOR/],
   },
   {
-    name: 'the previous process was killed, and still has the partition',
+    name: 'the previous process was killed, and still owns the partition',
     library: PYTHON,
     isLong: true,
     async run(fixture) {
       await fixture.write();
-      const first = await fixture.consume({ process: 'killed' }, 'received');
-      await first.stop('SIGKILL');
+      const first = await fixture.consume({ hostKey: 'killed' }, 'received');
+      await first.host.kill();
       await fixture.consume();
     },
     expected: ['member-gone', /session/],
@@ -166,7 +167,11 @@ export const BROKEN_CONSUMERS: readonly Scenario[] = [
     isLong: true,
     async run(fixture) {
       await fixture.write();
-      fixture.repeat(200, () => fixture.consume({ start: 'default', lifetimeMs: 300 }, 'ended'));
+      fixture.repeat(200, async () => {
+        const consumer = await fixture.consume({ start: 'default' }, 'started');
+        await setTimeout(300);
+        await consumer.stop();
+      });
     },
     expected: ['frequent-rebalances', /member left/],
     transientCauses: ['starts-at-latest'],
@@ -183,7 +188,7 @@ export const BROKEN_CONSUMERS: readonly Scenario[] = [
     expected: ['duplicate-instance-id', /pod-0/],
   },
   {
-    name: 'each record takes a KIP-848 member longer than max.poll.interval.ms',
+    name: 'each record of a KIP-848 member takes longer than max.poll.interval.ms',
     library: PYTHON,
     isLong: true,
     run: withBacklog(
@@ -284,7 +289,7 @@ export const BROKEN_CONSUMERS: readonly Scenario[] = [
     expected: ['stuck', /offset 0/],
   },
   {
-    name: 'the handler hangs until the session ends',
+    name: 'the handler hangs until the session expires',
     library: JS,
     isLong: true,
     run: withBacklog({ onPoison: 'hang', settings: { sessionTimeout: 6000 } }, ['poison', 'order']),
@@ -302,7 +307,7 @@ export const BROKEN_CONSUMERS: readonly Scenario[] = [
   },
   ...([JS, PYTHON] as const).map(
     (library): Scenario => ({
-      name: 'records arrive faster than the handler takes them',
+      name: 'records arrive faster than the handler processes them',
       library,
       run: withTraffic({ handlerMs: 100 }, 30),
       expected: ['falling-behind', /\d records a second arrive.* commits [\d.]+ a second/],

@@ -1,6 +1,6 @@
-/** Scenarios from public questions in which the records do not get to a consumer. */
+/** Scenarios from public questions in which the records do not reach a consumer. */
 import type { RunningCluster } from '../../src';
-import { LONG_WAIT } from './fixture';
+import { LONG_TIMEOUT } from './fixture';
 import {
   allowBob,
   JS,
@@ -81,7 +81,7 @@ export const BROKEN_DELIVERY: readonly Scenario[] = [
     expected: ['missing-acl', /User:bob.*Read.*billing/],
   },
   {
-    name: 'a single broker wants three replicas of the offsets',
+    name: 'a single broker requires three replicas of the offsets topic',
     library: PYTHON,
     broker: { settings: { 'offsets.topic.replication.factor': 3 } },
     run: withBacklog({}),
@@ -102,7 +102,7 @@ export const BROKEN_DELIVERY: readonly Scenario[] = [
     async run(fixture) {
       const [outside, inside] = fixture.broker.brokers;
       await fixture.join({ settings: { 'bootstrap.servers': outside } });
-      await fixture.send({ settings: { 'bootstrap.servers': inside } }, 'started');
+      await fixture.send({ settings: { 'bootstrap.servers': inside } }, 'nothing');
     },
     expected: ['unreachable-address', /kafka\.invalid:29092/],
   },
@@ -139,7 +139,7 @@ export const BROKEN_DELIVERY: readonly Scenario[] = [
     expected: ['refused-records', /key/],
   },
   {
-    name: 'the producer may not write',
+    name: 'the producer is not authorized to write',
     library: JS,
     broker: WITH_ACLS,
     async run(fixture) {
@@ -194,7 +194,7 @@ export const BROKEN_DELIVERY: readonly Scenario[] = [
     expected: ['stuck', /snappy/],
   },
   {
-    name: 'the producer gives microseconds as the timestamp',
+    name: 'the producer sends a timestamp in microseconds',
     library: JS,
     isLong: true,
     run: (fixture) =>
@@ -247,14 +247,14 @@ export const BROKEN_DELIVERY: readonly Scenario[] = [
       settings: { 'log.retention.check.interval.ms': 200, 'log.initial.task.delay.ms': 0 },
     },
     async run(fixture) {
-      // The producer has given seconds for milliseconds.
+      // The producer has sent seconds instead of milliseconds.
       await fixture.broker.produce(
         'orders',
         [{ value: 'order', timestamp: 1_700_000_000 }],
-        LONG_WAIT,
+        LONG_TIMEOUT,
       );
       await fixture.until(
-        async () => (await fixture.broker.messages('orders', LONG_WAIT)).length === 0,
+        async () => (await fixture.broker.messages('orders', LONG_TIMEOUT)).length === 0,
       );
       await fixture.join();
     },

@@ -1,6 +1,6 @@
-/** Scenarios that resemble broken ones, and must get no problem. */
+/** Scenarios that resemble broken ones, but for which `explain` must report no problem. */
 import type { RunningBroker } from '../../src';
-import { LONG_WAIT } from './fixture';
+import { LONG_TIMEOUT } from './fixture';
 import {
   allowBob,
   JS,
@@ -24,14 +24,14 @@ export const HEALTHY: readonly Scenario[] = [
   },
   { name: 'healthy: nothing is produced', library: JS, run: (fixture) => fixture.join() },
   {
-    name: 'healthy: a steady flow',
+    name: 'healthy: steady traffic',
     library: '@platformatic/kafka',
     isLong: true,
     run: withTraffic({}, 20),
   },
-  { name: 'healthy: a steady flow', library: 'Java', isLong: true, run: withTraffic({}, 20) },
+  { name: 'healthy: steady traffic', library: 'Java', isLong: true, run: withTraffic({}, 20) },
   {
-    name: 'healthy: a steady flow with KIP-848',
+    name: 'healthy: steady traffic with KIP-848',
     library: PYTHON,
     isLong: true,
     run: withTraffic({ settings: { 'group.protocol': 'consumer' } }, 20),
@@ -60,7 +60,7 @@ export const HEALTHY: readonly Scenario[] = [
     }),
   ),
   {
-    name: 'healthy: the consumer commits by hand after each 100 records',
+    name: 'healthy: the consumer commits manually every 100 records',
     library: PYTHON,
     isLong: true,
     run: withTraffic({ commitEvery: 100, settings: { 'enable.auto.commit': false } }, 5),
@@ -78,7 +78,7 @@ export const HEALTHY: readonly Scenario[] = [
     name: 'healthy: an admin client has the same client id',
     library: JS,
     async run(fixture) {
-      await fixture.command('listTopics', {}, 'ended');
+      await fixture.run('topic-lister', {}, 'done');
       await withTraffic({})(fixture);
       await fixture.write(1, 'payments');
     },
@@ -107,7 +107,7 @@ export const HEALTHY: readonly Scenario[] = [
     transientCauses: ['missing-acl'],
   },
   {
-    name: 'healthy: the producer sends smaller records since a moment ago',
+    name: 'healthy: the producer has just switched to smaller records',
     library: JS,
     async run(fixture) {
       await fixture.join();
@@ -133,7 +133,7 @@ export const HEALTHY: readonly Scenario[] = [
     async run(fixture) {
       const settings = { 'group.instance.id': 'pod-0' };
       fixture.repeat(1000, () => fixture.write(1));
-      await (await fixture.consume({ settings, process: 'static' }, 'received')).stop('SIGKILL');
+      await (await fixture.consume({ settings, hostKey: 'static' }, 'received')).host.kill();
       await fixture.consume({ settings }, 'received');
     },
     transientCauses: ['member-gone'],
@@ -142,7 +142,7 @@ export const HEALTHY: readonly Scenario[] = [
     name: 'healthy: the consumer commits the offset of its last record, not the next one',
     library: PYTHON,
     isLong: true,
-    run: withBacklog({ behavior: 'commits one less', settings: { 'enable.auto.commit': false } }),
+    run: withBacklog({ commitsOneLess: true, settings: { 'enable.auto.commit': false } }),
   },
   {
     name: 'healthy: a burst arrives, and the consumer catches up',
@@ -169,7 +169,7 @@ export const HEALTHY: readonly Scenario[] = [
     isLong: true,
     async run(fixture) {
       await withBacklog({})(fixture);
-      await fixture.broker.waitForLag('billing', LONG_WAIT);
+      await fixture.broker.waitForLag('billing', LONG_TIMEOUT);
       await (fixture.broker as RunningBroker).restart();
       fixture.repeat(1000, () => fixture.write(1));
     },
@@ -179,7 +179,7 @@ export const HEALTHY: readonly Scenario[] = [
     library: JS,
     async run(fixture) {
       await withBacklog({})(fixture);
-      await fixture.broker.waitForLag('billing', LONG_WAIT);
+      await fixture.broker.waitForLag('billing', LONG_TIMEOUT);
       await fixture.broker.reset();
     },
   },
@@ -191,8 +191,8 @@ export const HEALTHY: readonly Scenario[] = [
     async run(fixture) {
       await fixture.write();
       await fixture.consume({}, 'received');
-      await fixture.broker.moveLeader('orders', 0, LONG_WAIT);
-      await fixture.broker.moveCoordinator({ group: 'billing', ...LONG_WAIT });
+      await fixture.broker.moveLeader('orders', 0, LONG_TIMEOUT);
+      await fixture.broker.moveCoordinator({ group: 'billing', ...LONG_TIMEOUT });
       fixture.repeat(1000, () => fixture.write(1));
     },
   },

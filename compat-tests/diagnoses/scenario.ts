@@ -1,6 +1,6 @@
 /**
- * A row of the table, and what several rows need. The question is always why the group `billing`
- * gets nothing from the topic `orders`, which has one partition unless the row says otherwise.
+ * The type of a scenario, and helpers for scenarios. Each is about why the group `billing` receives
+ * nothing from the topic `orders`, which has one partition unless the scenario says otherwise.
  */
 import {
   AclOperationTypes,
@@ -9,7 +9,8 @@ import {
   ResourcePatternTypes,
 } from 'kafkajs';
 import type { Explanation, StartClusterOptions } from '../../src';
-import type { ConsumerOptions, Fixture, Library } from './fixture';
+import type { Library } from '../services/host';
+import type { ConsumerSpec, Fixture } from './fixture';
 
 type Cause = Explanation['cause'];
 
@@ -18,15 +19,15 @@ export interface Scenario {
   readonly library: Library;
   /** It is slow or resembles another scenario. All others must fit into one batch of the suite. */
   readonly isLong?: true;
-  /** With `brokers`, it is a cluster. */
+  /** With `brokers`, the scenario gets a cluster. */
   readonly broker?: StartClusterOptions;
-  /** When it resolves, the scenario is complete, but its symptoms may still be developing. */
+  /** Resolves when the setup is complete. The symptoms may take longer to appear. */
   run(fixture: Fixture): Promise<unknown>;
-  /** The cause and its sentence. A healthy scenario has none. */
-  readonly expected?: readonly [cause: Cause, sentence: RegExp];
-  /** No broker can tell it from a healthy scenario, so the facts are the best answer. */
+  /** The cause, and a pattern for its message. A healthy scenario has none. */
+  readonly expected?: readonly [cause: Cause, message: RegExp];
+  /** No broker can tell it from a healthy scenario, so `explain` may only list facts. */
   readonly isUndetectable?: true;
-  /** Other causes that are true for a while. */
+  /** Other causes that apply temporarily. */
   readonly transientCauses?: readonly Cause[];
 }
 
@@ -53,14 +54,14 @@ export const POISONED = ['order', 'order', 'poison', 'order'];
 
 /** The topic has records before the consumer starts. */
 export const withBacklog =
-  (options: ConsumerOptions, values?: number | readonly string[]) => async (fixture: Fixture) => {
+  (options: ConsumerSpec, values?: number | readonly string[]) => async (fixture: Fixture) => {
     await fixture.write(values);
     await fixture.consume(options);
   };
 
-/** Records keep arriving, `count` in each second, and the consumer has received the first. */
+/** Records keep arriving, `count` per second, and the consumer has received the first. */
 export const withTraffic =
-  (options: ConsumerOptions, count = 1) =>
+  (options: ConsumerSpec, count = 1) =>
   async (fixture: Fixture) => {
     fixture.repeat(1000, () => fixture.write(count));
     await fixture.consume(options, 'received');

@@ -1,54 +1,54 @@
 /**
- * Why does this consumer get nothing? Each scenario gets a broker of its own, which is asked again
- * and again while it develops. It must arrive at the right cause, and never give another one.
+ * Tests `explain()`. Each scenario gets a broker of its own, which the suite polls while the
+ * symptoms develop. The broker must eventually report the right cause, and never a wrong one.
  */
 import { setTimeout } from 'node:timers/promises';
 import { type Explanation, startBroker, startCluster } from '../../src';
-import { missingDownloads, NEW_NODE } from '../embed/examples';
-import { missingNode } from '../embed/node-versions';
-import { isLongTest } from '../long-tests';
-import { missingKafka } from '../support/apache-kafka';
-import { missingConfluentKafka } from '../support/confluent-kafka';
+import { HostPool, missingLibrary } from '../services/host';
 import type { OwnBrokersSuite, SuiteOptions } from '../support/suite';
 import { BROKEN_CONSUMERS } from './broken-consumers';
 import { BROKEN_DELIVERY } from './broken-delivery';
-import { Fixture, Hosts, LONG_WAIT } from './fixture';
+import { Fixture, LONG_TIMEOUT } from './fixture';
 import { HEALTHY } from './healthy';
 import type { Scenario } from './scenario';
 
-const NAME = 'diagnoses';
 const SCENARIOS = [...BROKEN_DELIVERY, ...BROKEN_CONSUMERS, ...HEALTHY];
-const PAUSE_MS = 1000;
-/** A complete scenario is watched for this long, and beyond that until its cause is given. */
+const POLL_INTERVAL_MS = 1000;
+/**
+ * How long to poll after the setup. Without the right cause, polling continues until the maximum.
+ */
 const WATCH_MS = { short: 12_000, long: 40_000 };
 const MAX_WATCH_MS = 60_000;
 /** The clients mostly wait, so this many scenarios run at the same time. */
-const MAX_AT_ONCE = 40;
+const BATCH_SIZE = 40;
 
 const ALL_CLEAR = /nothing (is )?wrong|give it time/i;
 
 interface Result {
-  readonly verdict: 'right' | 'only facts' | 'wrong' | 'not set up';
+  readonly verdict: 'right' | 'only facts' | 'wrong' | 'setup failed';
   readonly cause: string;
   readonly sentence: string;
 }
 
 const nameOf = ({ library, name }: Scenario): string => `${name} (${library})`;
-const wantedOf = ({ isUndetectable }: Scenario) => (isUndetectable ? 'only facts' : 'right');
+const expectedVerdictOf = ({ isUndetectable }: Scenario) =>
+  isUndetectable ? 'only facts' : 'right';
 
-function judge(scenario: Scenario, answer: Explanation, isComplete: boolean): Result {
+function evaluate(scenario: Scenario, explanation: Explanation, isComplete: boolean): Result {
   const { expected, transientCauses = [] } = scenario;
   // Until its first client arrives, each scenario has no group.
   const allowed = ['no-group', expected?.[0], ...(expected || !isComplete ? transientCauses : [])];
-  const wrong = [answer, ...answer.others].find(
+  const wrong = [explanation, ...explanation.others].find(
     ({ cause, isProblem, sentence }) =>
       (isProblem && !allowed.includes(cause)) || ALL_CLEAR.test(sentence),
   );
   if (wrong !== undefined) return { ...wrong, verdict: 'wrong' };
   const isRight = expected
-    ? answer.isProblem && answer.cause === expected[0] && expected[1].test(answer.sentence)
-    : !answer.isProblem;
-  return { ...answer, verdict: isRight ? 'right' : 'only facts' };
+    ? explanation.isProblem &&
+      explanation.cause === expected[0] &&
+      expected[1].test(explanation.sentence)
+    : !explanation.isProblem;
+  return { ...explanation, verdict: isRight ? 'right' : 'only facts' };
 }
 
 async function watch(scenario: Scenario, fixture: Fixture, watchMs: number): Promise<Result> {
@@ -57,30 +57,34 @@ async function watch(scenario: Scenario, fixture: Fixture, watchMs: number): Pro
     completedAt = Date.now();
   });
   for (;;) {
-    await Promise.race([setTimeout(PAUSE_MS), running.then(() => setTimeout(PAUSE_MS))]);
+    await Promise.race([
+      setTimeout(POLL_INTERVAL_MS),
+      running.then(() => setTimeout(POLL_INTERVAL_MS)),
+    ]);
     const ms = Date.now() - completedAt;
-    const [answer] = (await fixture.broker.explain('billing', LONG_WAIT)) as [Explanation];
-    const result = judge(scenario, answer, ms >= 0);
+    const [explanation] = (await fixture.broker.explain('billing', LONG_TIMEOUT)) as [Explanation];
+    const result = evaluate(scenario, explanation, ms >= 0);
     if (result.verdict === 'wrong') return result;
-    if (ms >= (result.verdict === wantedOf(scenario) ? watchMs : MAX_WATCH_MS)) return result;
+    if (ms >= (result.verdict === expectedVerdictOf(scenario) ? watchMs : MAX_WATCH_MS))
+      return result;
   }
 }
 
-async function runTogether(
+async function runBatch(
   scenarios: readonly Scenario[],
   watchMs: number,
 ): Promise<[Scenario, Result][]> {
-  const hosts = new Hosts();
+  const hosts = new HostPool();
   const brokers: Fixture['broker'][] = [];
   const run = async (scenario: Scenario): Promise<Result> => {
     const options = { topics: ['orders'], ...scenario.broker };
     const broker = await ('brokers' in options ? startCluster(options) : startBroker(options));
     brokers.push(broker);
     const fixture = new Fixture(broker, hosts, scenario.library);
-    return watch(scenario, fixture, watchMs).finally(() => fixture.end());
+    return watch(scenario, fixture, watchMs).finally(() => fixture.finish());
   };
   const failed = (error: unknown): Result => ({
-    verdict: 'not set up',
+    verdict: 'setup failed',
     cause: '',
     sentence: `${error}`,
   });
@@ -91,7 +95,7 @@ async function runTogether(
     );
   } finally {
     // The clients stop first, or they could reach another broker that gets the same port.
-    await hosts.stop();
+    await hosts.kill();
     await Promise.all(brokers.map((broker) => broker.stop()));
   }
 }
@@ -101,37 +105,36 @@ async function runAll(
   watchMs: number,
 ): Promise<Map<Scenario, Result>> {
   const results: [Scenario, Result][] = [];
-  for (let at = 0; at < scenarios.length; at += MAX_AT_ONCE) {
-    results.push(...(await runTogether(scenarios.slice(at, at + MAX_AT_ONCE), watchMs)));
+  for (let at = 0; at < scenarios.length; at += BATCH_SIZE) {
+    results.push(...(await runBatch(scenarios.slice(at, at + BATCH_SIZE), watchMs)));
   }
   const rows = results.map(
     ([{ name, library }, { cause, verdict }]) => `| ${name} | ${library} | ${cause} | ${verdict} |`,
   );
-  const head = ['| scenario | client | cause given | verdict |', '|---|---|---|---|'];
+  const head = ['| scenario | client | reported cause | verdict |', '|---|---|---|---|'];
   process.stdout.write(`${[...head, ...rows].join('\n')}\n`);
   return new Map(results);
 }
 
-/** The first test runs all scenarios that are wanted, and each test reports one result. */
+/** The first test runs all selected scenarios, and each test reports one result. */
 function suiteOf(
   scenarios: readonly Scenario[],
   missing: OwnBrokersSuite['missing'],
 ): OwnBrokersSuite {
   let results: ReturnType<typeof runAll> | undefined;
-  const wanted = ({ only = '', includesLong }: SuiteOptions) =>
-    scenarios.filter((scenario) => {
-      const name = nameOf(scenario);
-      return new RegExp(only).test(name) && (includesLong || !isLongTest(NAME, name));
-    });
+  const selected = ({ only = '', includesLong }: SuiteOptions) =>
+    scenarios.filter((one) => new RegExp(only).test(nameOf(one)) && (includesLong || !one.isLong));
   const cases = scenarios.map((scenario) => ({
     name: nameOf(scenario),
+    isLong: scenario.isLong === true,
     async run(options: SuiteOptions) {
-      results ??= runAll(wanted(options), WATCH_MS[options.includesLong ? 'long' : 'short']);
+      results ??= runAll(selected(options), WATCH_MS[options.includesLong ? 'long' : 'short']);
       const { verdict, cause, sentence } = (await results).get(scenario) as Result;
-      if (verdict !== wantedOf(scenario)) throw new Error(`${verdict}: ${cause}: ${sentence}`);
+      if (verdict !== expectedVerdictOf(scenario))
+        throw new Error(`${verdict}: ${cause}: ${sentence}`);
     },
   }));
-  return { name: NAME, broker: 'own', missing, cases };
+  return { name: 'diagnoses', broker: 'own', missing, cases };
 }
 
 const isJava = ({ library }: Scenario): boolean => library === 'Java';
@@ -139,8 +142,7 @@ const isJava = ({ library }: Scenario): boolean => library === 'Java';
 export const suites = [
   suiteOf(
     SCENARIOS.filter((scenario) => !isJava(scenario)),
-    async () =>
-      (await missingConfluentKafka()) ?? (await missingNode(NEW_NODE)) ?? missingDownloads(),
+    async () => (await missingLibrary('confluent-kafka')) ?? missingLibrary('@platformatic/kafka'),
   ),
-  suiteOf(SCENARIOS.filter(isJava), missingKafka),
+  suiteOf(SCENARIOS.filter(isJava), () => missingLibrary('Java')),
 ];

@@ -1,53 +1,31 @@
 /**
- * No helper lets a wrong test pass. For each flaw there are two services. The first has the flaw
- * from the start. Its twin is healthy until the reset, and gets the flaw afterwards, so that
- * nothing from before the reset can make a test pass. One more service is always healthy.
+ * No helper may let a test of a broken service pass. For each flaw there are two services. The
+ * first has the flaw from the start. Its twin is healthy until the reset, and gets the flaw
+ * afterwards, so that nothing from before the reset can make a test pass. One more service is
+ * always healthy.
  */
-import { join } from 'node:path';
+import { deepStrictEqual } from 'node:assert/strict';
 import { setTimeout } from 'node:timers/promises';
 import { JestAssertionError } from 'expect';
 import { startBroker, startCluster } from '../../src';
-import { cache, missingDownloads, NEW_NODE } from '../embed/examples';
-import { missingNode, nodeProgram } from '../embed/node-versions';
-import { confluentPython, missingConfluentKafka } from '../support/confluent-kafka';
-import { Server } from '../support/process';
+import { Host, type Library, missingLibrary } from '../services/host';
 import type { ClientTestsSuite } from '../support/suite';
-import { Billing, LONG_TIMEOUT, type Target, topicsOf } from './billing';
+import { Invoicer, LONG_TIMEOUT, type Target, topicsOf } from './invoicer';
 import { FLAWS, type Flaw, USER_TESTS, type UserTest } from './user-tests';
 
 const NAME = 'false-passes';
 /** librdkafka commits every 5 s. */
 const UNTIL_COMMITTED_MS = 6_000;
-/** A helper always looks once more when its time is over, so a short time hides no wrong pass. */
-const BRIEF = { timeout: 50 };
+/** A helper always checks once more when it times out, so a short timeout hides no false pass. */
+const SHORT_TIMEOUT = { timeout: 50 };
 /**
  * On three nodes, the idle consumers of all services send about 800 fetches a second. The default
- * journal would then cover only 12 s, and `requests()` would rightly refuse to answer after that.
+ * journal would then cover only 12 s, and `requests()` would correctly throw after that.
  */
 const SETTINGS = { 'ottla.request.journal.size': 500_000 };
 const ALL_TESTS = Object.keys(USER_TESTS) as UserTest[];
 
-const inDir = (file: string): string => join(__dirname, file);
-const CLIENTS: Record<string, (servers: string) => Server> = {
-  kafkajs: (servers) =>
-    new Server(
-      process.execPath,
-      [inDir('services.mjs'), servers, 'kafkajs'],
-      {},
-      __dirname,
-      'pipe',
-    ),
-  '@platformatic/kafka': (servers) =>
-    new Server(
-      nodeProgram(NEW_NODE),
-      [inDir('services.mjs'), servers, '@platformatic/kafka'],
-      {},
-      cache,
-      'pipe',
-    ),
-  'confluent-kafka': (servers) =>
-    new Server(confluentPython, [inDir('services.py'), servers], {}, __dirname, 'pipe'),
-};
+const LIBRARIES: readonly Library[] = ['kafkajs', '@platformatic/kafka', 'confluent-kafka'];
 /**
  * This client commits records when it fetches them, before the handler sees them. So no broker can
  * tell that its handler hangs. docs/reference/test-helpers.md warns of that.
@@ -60,9 +38,9 @@ class Verdicts {
   passed = 0;
   readonly failures: string[] = [];
 
-  constructor(private readonly client: string) {}
+  constructor(private readonly library: Library) {}
 
-  async expectPasses(service: Billing, tests: readonly UserTest[], when: string): Promise<void> {
+  async expectPasses(service: Invoicer, tests: readonly UserTest[], when: string): Promise<void> {
     await service.order();
     for (const name of tests) {
       await this.#count(`${when}, ${name} must pass for the healthy ${service.name}`, async () => {
@@ -73,15 +51,15 @@ class Verdicts {
   }
 
   /** Each test runs twice, because a helper may pass too early, or only after a commit. */
-  async expectFails(service: Billing, flaw: Flaw, when: string): Promise<void> {
-    await flaw.provoke(service);
-    const isHidden = flaw.name === 'hangs' && this.client === COMMITS_AHEAD;
+  async expectFails(service: Invoicer, flaw: Flaw, when: string): Promise<void> {
+    await flaw.trigger(service);
+    const isHidden = flaw.name === 'hangs' && this.library === COMMITS_AHEAD;
     const tests = flaw.mustFail.filter((name) => !isHidden || name !== 'waitForLag');
     for (const pauseMs of [0, UNTIL_COMMITTED_MS]) {
       await setTimeout(pauseMs);
       for (const name of tests) {
         const what = `${when}, ${name} must fail for ${service.name} after ${pauseMs} ms`;
-        await this.expectFailure(what, () => USER_TESTS[name](service, BRIEF));
+        await this.expectFailure(what, () => USER_TESTS[name](service, SHORT_TIMEOUT));
       }
     }
   }
@@ -100,7 +78,9 @@ class Verdicts {
   }
 }
 
-/** Rejects if the user's test passes, or if it fails for another reason than what it found. */
+/**
+ * Rejects if the user's test passes, or if it fails with anything but a timeout or an assertion.
+ */
 async function fails(test: () => Promise<unknown>): Promise<void> {
   let result: unknown;
   try {
@@ -116,23 +96,24 @@ async function fails(test: () => Promise<unknown>): Promise<void> {
 const namesOf = ({ name }: Flaw) => [name, `twin-of-${name}`] as const;
 const SERVICES = ['service', ...FLAWS.flatMap(namesOf)];
 
-async function judge(broker: Target, host: Server, verdicts: Verdicts): Promise<void> {
-  const healthy = new Billing('service', broker, host);
+async function runScenario(broker: Target, host: Host, verdicts: Verdicts): Promise<void> {
+  const healthy = new Invoicer('service', broker, host);
   const pairs = FLAWS.map((flaw) => {
     const [name, twinName] = namesOf(flaw);
     return {
       flaw,
-      broken: new Billing(name, broker, host),
-      twin: new Billing(twinName, broker, host),
+      broken: new Invoicer(name, broker, host),
+      twin: new Invoicer(twinName, broker, host),
     };
   });
   const all = [healthy, ...pairs.flatMap(({ broken, twin }) => [broken, twin])];
-  // All at once, they would open so many connections that some time out on a busy machine.
+  // If they started at once, they would open so many connections that some time out on a busy
+  // machine.
   for (const service of all) await service.start();
   await Promise.all([
-    verdicts.expectPasses(healthy, ALL_TESTS, 'at first'),
-    ...pairs.map(({ twin, flaw }) => verdicts.expectPasses(twin, flaw.mustFail, 'at first')),
-    ...pairs.map(({ broken, flaw }) => verdicts.expectFails(broken, flaw, 'at first')),
+    verdicts.expectPasses(healthy, ALL_TESTS, 'before reset()'),
+    ...pairs.map(({ twin, flaw }) => verdicts.expectPasses(twin, flaw.mustFail, 'before reset()')),
+    ...pairs.map(({ broken, flaw }) => verdicts.expectFails(broken, flaw, 'before reset()')),
   ]);
   // A service that runs during a reset gets a commit, so it would skip nothing after a late start.
   for (const { flaw, broken, twin } of pairs) {
@@ -147,36 +128,38 @@ async function judge(broker: Target, host: Server, verdicts: Verdicts): Promise<
     ),
   ]);
   await verdicts.expectFailure('waitForGroup must fail if one of two members is missing', () =>
-    broker.waitForGroup(healthy.name, { members: 2, ...BRIEF }),
+    broker.waitForGroup(healthy.name, { members: 2, ...SHORT_TIMEOUT }),
   );
+  const failures = host.output.filter((line) => /^\d+ failed/.test(line));
+  deepStrictEqual(failures, [], 'a service has failed');
   // This comes last, because all services share the process. They stay members of their groups.
-  await host.stop('SIGKILL');
+  await host.kill();
   await healthy.order();
   await verdicts.expectFailure('waitForLag must fail for a killed service', () =>
-    USER_TESTS.waitForLag(healthy, BRIEF),
+    USER_TESTS.waitForLag(healthy, SHORT_TIMEOUT),
   );
 }
 
 async function run(
   name: string,
-  verdicts: Verdicts,
+  library: Library,
   startTarget: (typeof TARGETS)[keyof typeof TARGETS],
-  startHost: (servers: string) => Server,
 ): Promise<Verdicts> {
   const startedAt = Date.now();
   const broker = await startTarget({ topics: SERVICES.flatMap(topicsOf), settings: SETTINGS });
-  const host = startHost(broker.bootstrapServers);
+  const host = await Host.start(library);
+  const verdicts = new Verdicts(library);
   try {
-    await judge(broker, host, verdicts);
+    await runScenario(broker, host, verdicts);
   } catch (error) {
     verdicts.failures.push(`the scenario did not finish: ${error}`);
   }
   const { passed, failures } = verdicts;
   const lines = failures.map((failure) => `${NAME}: FAILED ${name}: ${failure}`);
-  if (failures.length > 0) lines.push(`The services printed:\n${host.output}`);
-  lines.push(`${NAME}: ${name}: ${passed} right verdicts (${Date.now() - startedAt} ms)`);
+  if (failures.length > 0) lines.push(`The services printed:\n${host.tail}`);
+  lines.push(`${NAME}: ${name}: ${passed} correct verdicts (${Date.now() - startedAt} ms)`);
   process.stdout.write(`${lines.join('\n')}\n`);
-  await host.stop('SIGKILL');
+  await host.kill();
   await broker.stop();
   return verdicts;
 }
@@ -184,15 +167,15 @@ async function run(
 export const suite: ClientTestsSuite = {
   name: NAME,
   missing: async () =>
-    (await missingConfluentKafka()) ?? (await missingNode(NEW_NODE)) ?? missingDownloads(),
+    (await missingLibrary('confluent-kafka')) ?? missingLibrary('@platformatic/kafka'),
   async runTests({ only = '', includesLong }) {
     // The clients mostly wait for their own timers, so all combinations run at the same time.
-    const runs = Object.entries(CLIENTS).flatMap(([client, startHost]) =>
+    const runs = LIBRARIES.flatMap((library) =>
       Object.entries(TARGETS).flatMap(([nodes, startTarget]) => {
-        const name = `${client} on ${nodes}`;
-        const isLong = startTarget === startCluster && client !== 'kafkajs';
+        const name = `${library} on ${nodes}`;
+        const isLong = startTarget === startCluster && library !== 'kafkajs';
         if (!new RegExp(only).test(name) || (isLong && !includesLong)) return [];
-        return [run(name, new Verdicts(client), startTarget, startHost)];
+        return [run(name, library, startTarget)];
       }),
     );
     const results = await Promise.all(runs);

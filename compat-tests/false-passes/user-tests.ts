@@ -1,8 +1,8 @@
-/** Tests that a user would write for the billing service, and the flaws that each must find. */
+/** Tests that a user would write for the invoicer service, and the flaws that each must detect. */
 import { deepStrictEqual } from 'node:assert/strict';
 import { expect } from 'expect';
 import { type BrokerMatchers, matchers } from '../../src/testing/runners/matchers';
-import type { Billing, Target } from './billing';
+import type { Invoicer, Target } from './invoicer';
 
 expect.extend(matchers as never);
 const expectOf = (broker: Target) =>
@@ -12,7 +12,7 @@ interface Wait {
   readonly timeout: number;
 }
 
-/** The helpers that do not wait get their turn when the service has handled the orders. */
+/** A test whose helper does not wait first waits until the service has handled the orders. */
 export const USER_TESTS = {
   waitForMessages: ({ broker, name }, wait) => broker.waitForMessages(`${name}.invoices`, 3, wait),
   'waitForMessages with where': ({ broker, name }, wait) =>
@@ -41,40 +41,43 @@ export const USER_TESTS = {
   },
   waitForGroup: ({ broker, name }, wait) => broker.waitForGroup(name, wait),
   waitForLag: ({ broker, name }, wait) => broker.waitForLag(name, 0, wait),
-} satisfies Record<string, (service: Billing, wait: Wait) => Promise<unknown>>;
+} satisfies Record<string, (service: Invoicer, wait: Wait) => Promise<unknown>>;
 
 export type UserTest = keyof typeof USER_TESTS;
 
-type Where = NonNullable<NonNullable<Parameters<Billing['broker']['messages']>[1]>['where']>;
+type Where = NonNullable<NonNullable<Parameters<Invoicer['broker']['messages']>[1]>['where']>;
 
-async function expectNoInvoice(service: Billing, where: Where): Promise<void> {
+async function expectNoInvoice(service: Invoicer, where: Where): Promise<void> {
   await service.untilHandled();
   deepStrictEqual(await service.broker.messages(`${service.name}.invoices`, { where }), []);
 }
 
 export interface Flaw {
   readonly name: string;
-  /** Breaks a service, sends it orders, and resolves when the flaw has had its effect. */
-  provoke(service: Billing): Promise<void>;
+  /** Breaks a service, sends it orders, and resolves when the flaw has taken effect. */
+  trigger(service: Invoicer): Promise<void>;
   readonly mustFail: readonly UserTest[];
 }
 
-const inHandler = (name: Parameters<Billing['plant']>[0], ...mustFail: UserTest[]): Flaw => ({
+const handlerFlaw = (
+  name: Parameters<Invoicer['injectBug']>[0],
+  ...mustFail: UserTest[]
+): Flaw => ({
   name,
   mustFail,
-  async provoke(service) {
-    await service.plant(name);
+  async trigger(service) {
+    await service.injectBug(name);
     await service.order();
     await (name === 'hangs' ? service.untilHanging() : service.untilHandled());
   },
 });
 
 export const FLAWS: readonly Flaw[] = [
-  inHandler('drops', 'waitForMessages', 'toHaveMessage', 'toHaveMessageCount'),
-  inHandler('repeats', 'toHaveMessageCount'),
-  inHandler('miscalculates', 'waitForMessages with where', 'toHaveMessage'),
-  inHandler('aborts', 'waitForMessages', 'waitForMessages with where', 'toHaveMessage'),
-  inHandler(
+  handlerFlaw('drops', 'waitForMessages', 'toHaveMessage', 'toHaveMessageCount'),
+  handlerFlaw('repeats', 'toHaveMessageCount'),
+  handlerFlaw('miscalculates', 'waitForMessages with where', 'toHaveMessage'),
+  handlerFlaw('aborts', 'waitForMessages', 'waitForMessages with where', 'toHaveMessage'),
+  handlerFlaw(
     'leaks',
     'messages with a RegExp',
     'messages with an object',
@@ -83,13 +86,13 @@ export const FLAWS: readonly Flaw[] = [
     'not.toHaveMessage',
     'requests',
   ),
-  inHandler('hangs', 'waitForMessages', 'waitForLag'),
+  handlerFlaw('hangs', 'waitForMessages', 'waitForLag'),
   {
     name: 'never-reads',
     mustFail: ['waitForMessages', 'waitForLag'],
-    async provoke(service) {
+    async trigger(service) {
       await service.stop();
-      await service.plant('never-reads');
+      await service.injectBug('never-reads');
       await service.startWithoutWaiting();
       await service.order();
     },
@@ -97,7 +100,7 @@ export const FLAWS: readonly Flaw[] = [
   {
     name: 'stops',
     mustFail: ['waitForMessages', 'waitForGroup', 'waitForLag'],
-    async provoke(service) {
+    async trigger(service) {
       await service.stop();
       await service.order();
     },
@@ -105,7 +108,7 @@ export const FLAWS: readonly Flaw[] = [
   {
     name: 'joins-another-group',
     mustFail: ['waitForGroup', 'waitForLag'],
-    async provoke(service) {
+    async trigger(service) {
       await service.stop();
       await service.start(`${service.name}-typo`);
       await service.order();
@@ -116,7 +119,7 @@ export const FLAWS: readonly Flaw[] = [
     // It skips the first orders. Then it commits an offset beyond them, so Kafka's lag is 0.
     name: 'starts-late',
     mustFail: ['waitForLag'],
-    async provoke(service) {
+    async trigger(service) {
       await service.stop();
       await service.order();
       await service.start();

@@ -18,6 +18,7 @@ export const suites: readonly OwnBrokersSuite[] = CLIENTS.map((client) => ({
     name:
       `${client.name} with transaction.version ${transactionVersion}: ` +
       'every input comes out once while workers and brokers are killed',
+    isLong: client.name === 'java',
     run: () => underFire(client, transactionVersion),
   })),
 }));

@@ -4,27 +4,30 @@ import { CLIENTS, type Client, SERVICES } from './services';
 
 type Protocol = 'classic' | 'consumer' | 'streams' | 'share';
 
-export interface SetUp {
+export interface Setup {
   /** Starts with the name of the test. */
   readonly name: string;
   readonly protocol: Protocol;
   readonly nodes: 1 | 3;
   /** How often the client commits and sends heartbeats. All its other settings are defaults. */
   readonly intervals: 'default' | 'short';
+  readonly isLong: boolean;
 }
 
-interface Subject {
+interface TestDefinition {
   /** What must be true. */
   readonly name: string;
   readonly client: Client;
   readonly variant: string;
-  /** By default, all that the client has, except share groups. */
+  /** By default, all that the client supports, except share groups. */
   readonly protocols?: readonly Protocol[];
+  /** A short run includes the test, but only with its simplest setup. */
+  readonly isInShortRun?: boolean;
   run(broker: scenarios.Target): Promise<scenarios.Result>;
 }
 
-export interface Test extends Subject {
-  readonly setUps: readonly SetUp[];
+export interface Test extends TestDefinition {
+  readonly setups: readonly Setup[];
 }
 
 const PROTOCOLS: Record<Client, readonly Protocol[]> = {
@@ -38,29 +41,31 @@ const VERDICTS = { holds: 'keeps', loses: 'loses messages under', repeats: 'repe
 
 const checks = SERVICES.flatMap((service) =>
   service.clients.map(
-    (client): Subject => ({
+    (client): TestDefinition => ({
       name: `check: ${client} ${service.variant} ${VERDICTS[service.verdict]} ${service.claims}`,
       client,
       variant: service.variant,
       ...(service.protocols && { protocols: service.protocols }),
+      isInShortRun: service.isInShortRun === true,
       run: (broker) => scenarios.check(broker, service),
     }),
   ),
 );
 
-function subject(
+function helperTest(
   helper: string,
   [client, variant]: readonly [Client, string],
   what: string,
   scenario: (broker: scenarios.Target, hasTransactions: boolean) => Promise<void>,
-): Subject {
+): TestDefinition {
   return {
     name: `${helper}: ${client} ${variant} ${what}`,
     client,
     variant,
+    isInShortRun: helper === 'redeliver' && variant === 'awaits',
     async run(broker) {
       await scenario(broker, variant === 'transaction');
-      return { outcome: 'passed', text: '' };
+      return { outcome: 'passed', message: '' };
     },
   };
 }
@@ -75,40 +80,42 @@ const transactional = CLIENTS.map((client) => [client, 'transaction'] as const);
 
 const helpers = [
   ...[...plain, ...AUTOMATIC].flatMap((service) => [
-    subject('startRedelivery', service, 'writes twice', deliverAllTwice),
-    subject('redeliver', service, 'writes twice', redeliverAfterwards),
+    helperTest('startRedelivery', service, 'writes twice', deliverAllTwice),
+    helperTest('redeliver', service, 'writes twice', redeliverAfterwards),
   ]),
   ...transactional.flatMap((service) => [
-    subject('startRedelivery', service, 'writes once', deliverAllTwice),
-    subject('redeliver', service, 'writes once', redeliverInAdvance),
+    helperTest('startRedelivery', service, 'writes once', deliverAllTwice),
+    helperTest('redeliver', service, 'writes once', redeliverInAdvance),
   ]),
   ...[
-    subject('startRedelivery', ['Java', 'awaits'], 'writes twice', deliverAllTwice),
-    subject('redeliver', ['Java', 'awaits'], 'writes twice', redeliverInAdvance),
-  ].map((one): Subject => ({ ...one, protocols: ['share'] })),
+    helperTest('startRedelivery', ['Java', 'awaits'], 'writes twice', deliverAllTwice),
+    helperTest('redeliver', ['Java', 'awaits'], 'writes twice', redeliverInAdvance),
+  ].map((one): TestDefinition => ({ ...one, protocols: ['share'] })),
   ...plain.flatMap((service) => [
-    subject('hold', service, 'writes after the release', scenarios.holdWrites),
-    subject('rebalance', service, 'goes on at its commit', scenarios.rebalance),
+    helperTest('hold', service, 'writes after the release', scenarios.holdWrites),
+    helperTest('rebalance', service, 'resumes at its committed offset', scenarios.rebalance),
     {
-      ...subject('rebalance', service, 'loses a held commit', scenarios.rebalanceBeforeCommit),
+      ...helperTest('rebalance', service, 'loses a held commit', scenarios.rebalanceBeforeCommit),
       // With KIP-1071, Streams 4.4 can crash if a commit and a heartbeat fail at the same time.
       ...(service[0] === 'Streams' && { protocols: ['classic'] as const }),
     },
   ]),
 ];
 
-const BROKERS: Readonly<Record<string, Pick<SetUp, 'nodes' | 'intervals'>>> = {
-  'one node, short intervals': { nodes: 1, intervals: 'short' },
+const SIMPLEST_BROKER = 'one node, short intervals';
+const BROKERS: Readonly<Record<string, Pick<Setup, 'nodes' | 'intervals'>>> = {
+  [SIMPLEST_BROKER]: { nodes: 1, intervals: 'short' },
   'one node, default intervals': { nodes: 1, intervals: 'default' },
   'three nodes, short intervals': { nodes: 3, intervals: 'short' },
 };
 
 export const TESTS: readonly Test[] = [...checks, ...helpers].map((one) => ({
   ...one,
-  setUps: Object.entries(BROKERS).flatMap(([name, broker]) =>
+  setups: Object.entries(BROKERS).flatMap(([name, broker]) =>
     (one.protocols ?? PROTOCOLS[one.client]).map((protocol) => ({
       ...broker,
       protocol,
+      isLong: !(one.isInShortRun && protocol === 'classic' && name === SIMPLEST_BROKER),
       name: `${one.name} (${protocol}, ${name})`,
     })),
   ),

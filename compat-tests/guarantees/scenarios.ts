@@ -13,17 +13,24 @@ export const TOPICS = [
 ];
 /** For ordinary waits. The helpers under test keep their own default. */
 export const LONG_TIMEOUT = { timeout: 120_000 };
-/** So one partition gets two orders in each round. */
+/** With three partitions, one of them gets two orders in each round. */
 const ORDERS = 4;
-/** These services wait for their writes, so they must not be accused of an early commit. */
-const IGNORES_ERRORS = /swallows-errors|handler-skips|aborts-and-goes-on/;
+/** These services wait for their writes, so the check must not report an early commit. */
+const IGNORES_ERRORS = /swallows-errors|handler-skips|aborts-and-continues/;
 
-export type Outcome = 'found' | 'held' | 'passed' | 'missed' | 'accused' | 'undecided' | 'failed';
+export type Outcome =
+  | 'found'
+  | 'held'
+  | 'passed'
+  | 'missed'
+  | 'false alarm'
+  | 'undecided'
+  | 'failed';
 
 export interface Result {
   readonly outcome: Outcome;
-  /** What ottla has said. */
-  readonly text: string;
+  /** The summary or the error message of the helper. */
+  readonly message: string;
 }
 
 const idsOf = (round: number) => Array.from({ length: ORDERS }, (_, at) => `order-${round}-${at}`);
@@ -43,23 +50,26 @@ export async function check(broker: Target, service: Service): Promise<Result> {
       ...(service.variant === 'dead-letters' && { deadLetters: ['dead-letters'] }),
       produce: (round) => order(broker, round),
     });
-    return { outcome: isCorrect ? 'held' : 'missed', text: summary };
+    return { outcome: isCorrect ? 'held' : 'missed', message: summary };
   } catch (error) {
-    const text = (error as Error).message;
-    if (text.startsWith(`The check of ${GROUP} is inconclusive`)) {
-      return { outcome: 'undecided', text };
+    const message = (error as Error).message;
+    if (message.startsWith(`The check of ${GROUP} is inconclusive`)) {
+      return { outcome: 'undecided', message };
     }
-    const verdict = new RegExp(`^${GROUP} (loses|repeats) messages`).exec(text)?.[1];
+    const verdict = new RegExp(`^${GROUP} (loses|repeats) messages`).exec(message)?.[1];
     if (verdict === undefined) throw error;
-    // To name a flaw that a broken service does not have is a false accusation too.
-    const isWrongFlaw = IGNORES_ERRORS.test(service.variant) && !/had failed\.\n/.test(text);
-    return { outcome: verdict === service.verdict && !isWrongFlaw ? 'found' : 'accused', text };
+    // Reporting the wrong flaw for a broken service is also a false alarm.
+    const isWrongFlaw = IGNORES_ERRORS.test(service.variant) && !/had failed\.\n/.test(message);
+    return {
+      outcome: verdict === service.verdict && !isWrongFlaw ? 'found' : 'false alarm',
+      message,
+    };
   }
 }
 
-/** `copies` says for each round how many invoices each of its orders must have. */
+/** `copies` has the expected number of invoices per order for each round. */
 async function expectInvoices(broker: Target, ...copies: number[]): Promise<void> {
-  const found = await broker.messages('invoices', { as: 'string' });
+  const found = await broker.messages('invoices', { as: 'string', ...LONG_TIMEOUT });
   const expected = copies.flatMap((count, at) =>
     Array(count)
       .fill(idsOf(at + 1))
@@ -90,7 +100,7 @@ export async function deliverAllTwice(broker: Target, hasTransactions: boolean):
   await broker.startRedelivery();
   await bill(broker, 1);
   await expectInvoices(broker, copies);
-  // A test that knows nothing of the second delivery waits for one invoice of the last order.
+  // A test that is unaware of the redelivery waits for one invoice of the last order.
   await order(broker, 2);
   const where = { key: 'order-2-3' };
   const invoices = await broker.waitForMessages('invoices', 1, { where, ...LONG_TIMEOUT });
@@ -113,7 +123,10 @@ export async function redeliverInAdvance(broker: Target, hasTransactions: boolea
   await broker.redeliver(GROUP);
   await broker.produce('orders', [{ key: 'first', value: { id: 'first' } }], LONG_TIMEOUT);
   await broker.waitForLag(GROUP, LONG_TIMEOUT);
-  deepStrictEqual((await broker.messages('invoices')).length, hasTransactions ? 1 : 2);
+  deepStrictEqual(
+    (await broker.messages('invoices', LONG_TIMEOUT)).length,
+    hasTransactions ? 1 : 2,
+  );
   const expected = { group: GROUP, repeated: 1, aborted: hasTransactions ? 1 : 0 };
   deepStrictEqual(await broker.redeliveries(), [expected]);
 }
@@ -143,5 +156,6 @@ export async function rebalanceBeforeCommit(broker: Target): Promise<void> {
   await broker.rebalance(GROUP, { wait: false });
   await hold.release();
   await broker.waitForLag(GROUP, LONG_TIMEOUT);
-  deepStrictEqual((await broker.messages('invoices', { where: { key: 'last' } })).length, 2);
+  const invoices = await broker.messages('invoices', { where: { key: 'last' }, ...LONG_TIMEOUT });
+  deepStrictEqual(invoices.length, 2);
 }

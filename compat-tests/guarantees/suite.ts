@@ -1,19 +1,23 @@
 /**
- * The check of a guarantee finds each broken service and accuses no correct one, and the other
- * helpers for lost and repeated messages work with each client. Each run has a broker of its own.
+ * `checkGuarantee` detects each broken service and passes each correct one, and the other helpers
+ * for lost and repeated messages work with each client. Each run has a broker of its own.
  */
+import { createHash } from 'node:crypto';
+import { join } from 'node:path';
 import { startBroker, startCluster } from '../../src';
-import { isLongTest } from '../long-tests';
+import { HostPool, type Library, missingLibrary, type ServiceName } from '../services/host';
 import { temporaryDir } from '../support/ottla';
 import { type ClientTestsSuite, unique } from '../support/suite';
-import { type SetUp, TESTS, type Test } from './cases';
-import { Hosts, missingClients } from './host';
+import { type Setup, TESTS, type Test } from './cases';
 import { GROUP, LONG_TIMEOUT, type Outcome, type Result, type Target, TOPICS } from './scenarios';
+import type { Client } from './services';
 
 const NAME = 'guarantees';
 /** The runs mostly wait for the timers of their clients. Their brokers all share this process. */
-const AT_ONCE = 50;
-const RIGHT: readonly Outcome[] = ['found', 'held', 'passed'];
+const CONCURRENCY = 50;
+/** Without `--runs`, each test runs in this many of its setups. */
+const SAMPLE_SIZE = 2;
+const CORRECT: readonly Outcome[] = ['found', 'held', 'passed'];
 /** Otherwise empty fetches, and the internal topics of clusters, would take most of the CPU. */
 const SETTINGS = {
   'ottla.fetch.max.wait.ms': 500,
@@ -21,53 +25,85 @@ const SETTINGS = {
   'transaction.state.log.num.partitions': 3,
   'share.coordinator.state.topic.num.partitions': 3,
 };
-const OPTIONS = { topics: TOPICS, settings: SETTINGS };
+const BROKER_OPTIONS = { topics: TOPICS, settings: SETTINGS };
+const IMPLEMENTATIONS: Record<Client, readonly [Library, ServiceName]> = {
+  kafkajs: ['kafkajs', 'billing'],
+  librdkafka: ['confluent-kafka', 'billing'],
+  Java: ['Java', 'billing'],
+  Spring: ['Java', 'spring-billing'],
+  Streams: ['Java', 'streams-billing'],
+};
 
 interface Run extends Result {
-  readonly setUp: SetUp;
-  /** Without the start of the broker and of the service. */
+  readonly setup: Setup;
+  /** Excludes the startup of the broker and the service. */
   readonly durationMs: number;
 }
 
-const say = (line: string) => process.stdout.write(`${NAME}: ${line}\n`);
-const isRight = ({ outcome }: Result) => RIGHT.includes(outcome);
+const print = (line: string) => process.stdout.write(`${NAME}: ${line}\n`);
+const isCorrect = ({ outcome }: Result) => CORRECT.includes(outcome);
 
 let lastCluster: Promise<unknown> = Promise.resolve();
 
-function start({ nodes }: SetUp): Promise<Target> {
-  if (nodes === 1) return startBroker(OPTIONS);
+function start({ nodes }: Setup): Promise<Target> {
+  if (nodes === 1) return startBroker(BROKER_OPTIONS);
   // Clusters that start at the same time can choose the same free port.
-  const cluster = lastCluster.then(() => startCluster(OPTIONS));
+  const cluster = lastCluster.then(() => startCluster(BROKER_OPTIONS));
   lastCluster = cluster;
   return cluster;
 }
 
-async function runOnce(test: Test, setUp: SetUp, hosts: Hosts): Promise<Run> {
-  const host = await hosts.of(test.client);
-  const broker = await start(setUp);
-  const id = unique('service');
-  const log = host.logOf(id);
-  const { protocol, intervals } = setUp;
-  const words = [test.client, test.variant, broker.bootstrapServers, protocol, intervals];
+function settingsOf(client: Client, { protocol, intervals }: Setup): object {
+  const isShort = intervals === 'short';
+  if (client === 'kafkajs') return isShort ? { heartbeatInterval: 200 } : {};
+  if (protocol === 'share') return {};
+  const commitInterval = client === 'Streams' ? 'commit.interval.ms' : 'auto.commit.interval.ms';
+  return {
+    'group.protocol': protocol,
+    ...(isShort && { [commitInterval]: 200 }),
+    ...(isShort && protocol === 'classic' && { 'heartbeat.interval.ms': 200 }),
+  };
+}
+
+/** `dir` is for the state of Kafka Streams. */
+async function runOnce(test: Test, setup: Setup, hosts: HostPool, dir: string): Promise<Run> {
+  const [library, serviceName] = IMPLEMENTATIONS[test.client];
+  const host = await hosts.get(library);
+  const broker = await start(setup);
+  const service = host.run(serviceName, {
+    servers: broker.bootstrapServers,
+    group: GROUP,
+    settings: settingsOf(test.client, setup),
+    ...(setup.protocol === 'share' && { behavior: 'shares' }),
+    variant: test.variant,
+    transactional: /transaction|aborts-and-continues/.test(test.variant),
+    shortIntervals: setup.intervals === 'short',
+    stateDir: join(dir, unique('state')),
+  });
   let startedAt = Date.now();
   let result: Result;
   try {
-    await host.command(id, 'start', ...words);
+    await service.waitFor(/^started/);
     await broker.waitForGroup(GROUP, LONG_TIMEOUT);
     startedAt = Date.now();
     result = await test.run(broker);
   } catch (error) {
-    result = { outcome: 'failed', text: String(error) };
+    result = { outcome: 'failed', message: String(error) };
   }
   const durationMs = Date.now() - startedAt;
-  const logged = [...new Set(log)].slice(-8).join('\n') || 'nothing';
+  const events = [...new Set(service.events)].slice(-8).join('\n');
   try {
-    await host.command(id, 'stop');
+    await service.stop();
   } catch (error) {
-    result = { outcome: 'failed', text: `${result.text}\n${error}` };
+    result = { outcome: 'failed', message: `${result.message}\n${error}` };
   }
   await broker.stop();
-  return { ...result, setUp, durationMs, text: `${result.text}\nThe service logged: ${logged}` };
+  return {
+    ...result,
+    setup,
+    durationMs,
+    message: `${result.message}\nLast events of the service:\n${events}`,
+  };
 }
 
 /** For example `19 found, 1 undecided; median 2.5 s with short intervals`. */
@@ -75,7 +111,7 @@ function summaryOf(runs: readonly Run[]): string {
   const counts = new Map<Outcome, number>();
   for (const { outcome } of runs) counts.set(outcome, (counts.get(outcome) ?? 0) + 1);
   const medians = ['default', 'short'].flatMap((intervals) => {
-    const chosen = runs.filter(({ setUp }) => setUp.intervals === intervals);
+    const chosen = runs.filter(({ setup }) => setup.intervals === intervals);
     const sorted = chosen.map(({ durationMs }) => durationMs).sort((a, b) => a - b);
     const median = sorted[Math.floor(sorted.length / 2)];
     return median === undefined ? [] : [`${(median / 1000).toFixed(1)} s with ${intervals}`];
@@ -88,45 +124,59 @@ function summaryOf(runs: readonly Run[]): string {
 async function runAll(tests: readonly Test[], times: number | undefined): Promise<Run[][]> {
   const plans = tests.map((test) => ({
     test,
-    count: times ?? test.setUps.length,
+    count: times ?? test.setups.length,
     runs: [] as Run[],
   }));
   const queue = plans
-    .flatMap((plan) => Array.from({ length: plan.count }, (_, turn) => ({ ...plan, turn })))
-    .sort((a, b) => a.turn - b.turn);
+    .flatMap((plan) => Array.from({ length: plan.count }, (_, round) => ({ ...plan, round })))
+    .sort((a, b) => a.round - b.round);
   const dir = temporaryDir();
-  const hosts = new Hosts(dir.path);
+  const hosts = new HostPool();
   const work = async () => {
     for (let next = queue.shift(); next !== undefined; next = queue.shift()) {
-      const { test, count, runs, turn } = next;
-      const setUp = test.setUps[turn % test.setUps.length] as SetUp;
-      const run = await runOnce(test, setUp, hosts);
-      if (!isRight(run)) say(`FAILED ${setUp.name}: ${run.outcome}\n${run.text}\n`);
+      const { test, count, runs, round } = next;
+      const setup = test.setups[round % test.setups.length] as Setup;
+      const run = await runOnce(test, setup, hosts, dir.path);
+      if (!isCorrect(run)) print(`FAILED ${setup.name}: ${run.outcome}\n${run.message}\n`);
       runs.push(run);
-      if (runs.length === count) say(`${test.name}: ${summaryOf(runs)}`);
+      if (runs.length === count) print(`${test.name}: ${summaryOf(runs)}`);
     }
   };
   try {
-    await Promise.all(Array.from({ length: AT_ONCE }, work));
+    await Promise.all(Array.from({ length: CONCURRENCY }, work));
   } finally {
-    await hosts.stop();
+    await hosts.kill();
     dir.end();
   }
   return plans.map(({ runs }) => runs);
 }
 
+/**
+ * Which setups of a test are chosen does not depend on the other tests, so `--only` can repeat a
+ * run.
+ */
+function sample(setups: readonly Setup[], seed: number): Setup[] {
+  const hashOf = ({ name }: Setup) => createHash('sha256').update(`${seed} ${name}`).digest();
+  return [...setups].sort((a, b) => hashOf(a).compare(hashOf(b))).slice(0, SAMPLE_SIZE);
+}
+
 export const suite: ClientTestsSuite = {
   name: NAME,
-  tests: TESTS.flatMap(({ setUps }) => setUps.map(({ name }) => name)),
-  missing: missingClients,
-  async runTests({ only = '', includesLong, runs }) {
-    const isWanted = ({ name }: SetUp) =>
-      new RegExp(only).test(name) && (includesLong || !isLongTest(NAME, name));
-    const tests = TESTS.map((test) => ({ ...test, setUps: test.setUps.filter(isWanted) }));
-    const wanted = tests.filter(({ setUps }) => setUps.length > 0);
-    const results = await runAll(wanted, runs);
-    if (results.length > 0) say(`all runs: ${summaryOf(results.flat())}`);
-    const passed = results.filter((each) => each.every(isRight)).length;
+  tests: TESTS.flatMap(({ setups }) => setups),
+  missing: async () => (await missingLibrary('confluent-kafka')) ?? missingLibrary('Java'),
+  async runTests({ only = '', includesLong, runs, seed }) {
+    const isSelected = ({ name, isLong }: Setup) =>
+      new RegExp(only).test(name) && (includesLong || !isLong);
+    const isSampled = includesLong && runs === undefined;
+    if (isSampled)
+      print(`each test runs in at most ${SAMPLE_SIZE} setups, chosen by --seed ${seed}`);
+    const tests = TESTS.map((test) => {
+      const setups = test.setups.filter(isSelected);
+      return { ...test, setups: isSampled ? sample(setups, seed) : setups };
+    }).filter(({ setups }) => setups.length > 0);
+    const results = await runAll(tests, runs);
+    if (results.length > 0) print(`all runs: ${summaryOf(results.flat())}`);
+    const passed = results.filter((each) => each.every(isCorrect)).length;
     return { passed, failed: results.length - passed, skipped: 0 };
   },
 };

@@ -1,83 +1,96 @@
 /**
  * Random sequences of produce, reset, restore and waits against consumers of other clients. The
- * variable SEED chooses other sequences. test/testing/state/ has the same test for kafkajs.
+ * environment variable SEED chooses other sequences. test/testing/state/ has the same test for
+ * kafkajs.
  */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { startBroker, startCluster } from '../../src';
 import { runRandomResets } from '../../test/support/random-resets';
-import { cache, missingDownloads, NEW_NODE } from '../embed/examples';
-import { missingNode, nodeProgram } from '../embed/node-versions';
-import { confluentPython, missingConfluentKafka } from '../support/confluent-kafka';
+import { type ConsumerOptions, Host, type Library, missingLibrary } from '../services/host';
 import { temporaryDir } from '../support/ottla';
-import { Server } from '../support/process';
 import type { OwnBrokersSuite } from '../support/suite';
 
 const STEPS = 20;
-const RDKAFKA_FAST = { 'heartbeat.interval.ms': 100 };
+const RDKAFKA = {
+  'auto.commit.interval.ms': 50,
+  // By default, a commit may come before the handler has run.
+  'enable.auto.offset.store': false,
+};
+const RDKAFKA_CLASSIC = { ...RDKAFKA, 'heartbeat.interval.ms': 100 };
 
-/** Consumers begin at the latest offset, unless their settings say otherwise. */
-const CLIENTS = [
+interface Variant extends Partial<ConsumerOptions> {
+  readonly name: string;
+  readonly isLong?: true;
+}
+
+/** The options of the service `recorder`. Without `start`, it starts at the latest offset. */
+const CLIENTS: readonly { library: Library; variants: readonly Variant[] }[] = [
   {
-    name: 'confluent-kafka',
-    missing: missingConfluentKafka,
-    start: (args: string[]) =>
-      new Server(confluentPython, [join(__dirname, 'recorder.py'), ...args]),
-    variants: {
-      eager: RDKAFKA_FAST,
-      cooperative: { ...RDKAFKA_FAST, 'partition.assignment.strategy': 'cooperative-sticky' },
-      'KIP-848, earliest': { 'group.protocol': 'consumer', 'auto.offset.reset': 'earliest' },
-    },
+    library: 'confluent-kafka',
+    variants: [
+      { name: 'eager', settings: RDKAFKA_CLASSIC },
+      {
+        name: 'cooperative',
+        isLong: true,
+        settings: { ...RDKAFKA_CLASSIC, 'partition.assignment.strategy': 'cooperative-sticky' },
+      },
+      {
+        name: 'KIP-848, earliest',
+        settings: { ...RDKAFKA, 'group.protocol': 'consumer' },
+        start: 'earliest',
+      },
+    ],
   },
   {
-    name: '@platformatic/kafka',
-    missing: async () => (await missingNode(NEW_NODE)) ?? missingDownloads(),
-    start: (args: string[]) =>
-      new Server(nodeProgram(NEW_NODE), [join(__dirname, 'recorder.mjs'), ...args], {}, cache),
-    variants: {
-      eager: { heartbeatInterval: 100 },
-      'eager, committed': {
-        heartbeatInterval: 100,
-        start: { mode: 'committed', fallbackMode: 'earliest' },
+    library: '@platformatic/kafka',
+    variants: [
+      { name: 'eager', settings: { heartbeatInterval: 100 } },
+      {
+        name: 'eager, committed',
+        isLong: true,
+        settings: { heartbeatInterval: 100 },
+        start: 'earliest',
       },
-      'KIP-848': { groupProtocol: 'consumer' },
-    },
+      { name: 'KIP-848', isLong: true, settings: { groupProtocol: 'consumer' } },
+    ],
   },
 ];
 
 async function check(
   start: typeof startBroker | typeof startCluster,
-  startService: (args: string[]) => Server,
-  settings: object,
-  seed: string,
+  library: Library,
+  variant: Variant,
 ): Promise<void> {
   const dir = temporaryDir();
   const path = join(dir.path, 'seen');
   writeFileSync(path, '');
-  const target = await start();
+  const [target, host] = await Promise.all([start(), Host.start(library)]);
   // The topic is not in the option `topics`, so only its consumer keeps it from being deleted.
   await target.createTopics([{ topic: 't', partitions: 2 }]);
-  const service = startService([target.bootstrapServers, path, JSON.stringify(settings)]);
+  const servers = target.bootstrapServers;
+  host.run('recorder', { ...variant, servers, group: 'g', topics: ['t'], path });
   try {
     const seen = () => readFileSync(path, 'utf8').split('\n');
-    await runRandomResets(target, { seen }, seed, STEPS);
+    await runRandomResets(target, { seen }, `${process.env.SEED ?? 1} ${variant.name}`, STEPS);
   } catch (error) {
-    throw new Error(`${error}\nThe service printed:\n${service.output}`, { cause: error });
+    throw new Error(`${error}\nThe service printed:\n${host.tail}`, { cause: error });
   } finally {
-    await service.stop('SIGKILL');
+    await host.kill();
     await target.stop();
     dir.end();
   }
 }
 
-export const suites: OwnBrokersSuite[] = CLIENTS.flatMap((client) =>
+export const suites: OwnBrokersSuite[] = CLIENTS.flatMap(({ library, variants }) =>
   [startBroker, startCluster].map((start) => ({
     name: start === startCluster ? 'reset-random-cluster' : 'reset-random',
     broker: 'own',
-    missing: client.missing,
-    cases: Object.entries(client.variants).map(([variant, settings]) => ({
-      name: `${client.name} (${variant}) has seen every record whenever waitForLag resolves`,
-      run: () => check(start, client.start, settings, `${process.env.SEED ?? 1} ${variant}`),
+    missing: () => missingLibrary(library),
+    cases: variants.map((variant) => ({
+      name: `${library} (${variant.name}) has seen every record whenever waitForLag resolves`,
+      isLong: variant.isLong === true,
+      run: () => check(start, library, variant),
     })),
   })),
 );

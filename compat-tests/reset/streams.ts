@@ -1,4 +1,4 @@
-/** An application of Kafka Streams counts words while a test resets and restores the broker. */
+/** A Kafka Streams application counts words while a test resets and restores the broker. */
 import { deepStrictEqual } from 'node:assert/strict';
 import { join } from 'node:path';
 import { startBroker } from '../../src';
@@ -15,7 +15,7 @@ async function check(protocol: string): Promise<void> {
   const broker = await startBroker({ topics: ['words', 'counts'] });
   const args = [broker.bootstrapServers, join(dir.path, 'state'), protocol];
   const application = new Server('java', java('Counter', args));
-  /** Writes the word once more. `counts` is all that the topic must then have. */
+  /** Writes the word once more. The output topic must then contain exactly `counts`. */
   const count = async (...counts: string[]) => {
     await broker.produce('words', [{ key: 'a', value: 'a' }]);
     await broker.waitForLag('counter', LONG_TIMEOUT);
@@ -50,7 +50,7 @@ export const suite: OwnBrokersSuite = {
   broker: 'own',
   missing: missingStreams,
   cases: ['classic', 'streams'].map((protocol) => ({
-    name: `with the ${protocol} protocol, a store is empty after a reset, and as saved after a restore`,
+    name: `a reset empties a store, and a restore reverts it (${protocol} protocol)`,
     run: () => check(protocol),
   })),
 };

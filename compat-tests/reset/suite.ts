@@ -1,5 +1,5 @@
 /**
- * A service stays connected while a test resets the broker, restores it and moves its clock. The
+ * A service stays connected while a test resets the broker, restores it and advances its clock. The
  * service copies each record of `in` to `atomic` in a transaction, and then to `plain` with an
  * idempotent producer. After `commit-later` and `abort-later`, its transaction stays open until the
  * next record. A commit first adds the record `+` to it.
@@ -7,72 +7,61 @@
  * Each test prints how long its resets took, and how many lines the client logged because of them.
  */
 import { deepStrictEqual } from 'node:assert/strict';
-import { join } from 'node:path';
 import { type RunningBroker, type RunningCluster, startBroker, startCluster } from '../../src';
-import { cache, missingDownloads, NEW_NODE } from '../embed/examples';
-import { missingNode, nodeProgram } from '../embed/node-versions';
-import { compileWithKafka, type JavaClass, missingKafka } from '../support/apache-kafka';
-import { confluentPython, missingConfluentKafka } from '../support/confluent-kafka';
-import { temporaryDir } from '../support/ottla';
-import { Server } from '../support/process';
+import { Host, type Library, missingLibrary } from '../services/host';
 import type { OwnBrokersSuite } from '../support/suite';
 
-/** How the service gets its partitions: one of the two group protocols, or by itself. */
-const MODES = ['classic', 'consumer', 'assign'] as const;
+/**
+ * How the service gets its partitions: from a group with one of the protocols, or by `assign()`.
+ */
+type Mode = 'classic' | 'consumer' | 'share' | 'assign';
+
 const LONG_TIMEOUT = { timeout: 60_000 };
 const OPTIONS = { topics: [{ topic: 'in', partitions: 2 }, 'plain', 'atomic'] };
 
 interface Client {
-  readonly name: string;
-  /** By default, all. */
-  readonly modes?: readonly string[];
-  missing(): Promise<string | undefined>;
-  start(args: readonly string[]): Promise<Server>;
+  readonly library: Library;
+  readonly modes: readonly Mode[];
+  /** The options of the service `copier`. */
+  optionsFor(mode: Mode): object;
 }
 
-let compiled: Promise<JavaClass> | undefined;
-
-function compile(): Promise<JavaClass> {
-  const classes = temporaryDir();
-  process.once('exit', classes.end);
-  return compileWithKafka(join(__dirname, 'Service.java'), classes.path);
+/** Java and librdkafka use the same names for their settings. */
+function standardOptions(mode: Mode): object {
+  if (mode === 'share') return { behavior: 'shares' };
+  const settings = { 'auto.commit.interval.ms': 50 };
+  if (mode === 'assign') return { settings, partitions: [0, 1], start: 'earliest' };
+  return { settings: { ...settings, 'group.protocol': mode } };
 }
 
 const CLIENTS: readonly Client[] = [
+  { library: 'kafkajs', modes: ['classic'], optionsFor: () => ({}) },
   {
-    name: 'kafkajs',
-    modes: ['classic'],
-    missing: async () => undefined,
-    start: async (args) => new Server(process.execPath, [join(__dirname, 'kafkajs.mjs'), ...args]),
+    library: 'confluent-kafka',
+    modes: ['classic', 'consumer', 'assign'],
+    optionsFor: standardOptions,
   },
   {
-    name: 'confluent-kafka',
-    missing: missingConfluentKafka,
-    start: async (args) => new Server(confluentPython, [join(__dirname, 'service.py'), ...args]),
+    library: 'Java',
+    modes: ['classic', 'consumer', 'assign', 'share'],
+    optionsFor: standardOptions,
   },
   {
-    name: 'the Java client',
-    modes: [...MODES, 'share'],
-    missing: missingKafka,
-    start: async (args) => {
-      compiled ??= compile();
-      return new Server('java', (await compiled)('Service', args));
-    },
-  },
-  {
-    name: '@platformatic/kafka',
+    library: '@platformatic/kafka',
     modes: ['classic', 'consumer'],
-    missing: async () => (await missingNode(NEW_NODE)) ?? missingDownloads(),
-    start: async (args) =>
-      new Server(nodeProgram(NEW_NODE), [join(__dirname, 'service.mjs'), ...args], {}, cache),
+    optionsFor: (groupProtocol) => ({
+      settings: { groupProtocol, retryDelay: 50, retries: 20 },
+      // By default it ignores commits, and so would not rewind after a restore.
+      stream: { mode: 'committed', autocommit: 100 },
+    }),
   },
 ];
 
-/** Returns the figures of the resets. */
+/** Returns a summary of how long the resets took. */
 async function check(
   target: RunningBroker | RunningCluster,
-  service: Server,
-  mode: string,
+  host: Host,
+  mode: Mode,
 ): Promise<string> {
   const isMember = mode !== 'assign';
   const expectCopies = async (plain: string, atomic = plain) => {
@@ -100,7 +89,7 @@ async function check(
   };
   if (isMember) await target.waitForGroup('g', LONG_TIMEOUT);
   await exchange('ab');
-  const startUp = service.output.length;
+  const startupLines = host.output.length;
   for (const values of ['c', 'defg', 'hi']) {
     await reset();
     await exchange(values);
@@ -111,12 +100,11 @@ async function check(
     await reset();
     await exchange('lm', '', added);
   }
-  // Clients log these also without a reset: Java each abort that the service asks for, and kafkajs
-  // CONCURRENT_TRANSACTIONS if a transaction begins before the markers of the last are replicated.
+  // Clients log these even without a reset. Java logs each abort. kafkajs logs
+  // CONCURRENT_TRANSACTIONS if a transaction begins before the previous markers are replicated.
   const unrelated = /Aborting incomplete transaction|another concurrent operation/;
-  const lines = service.output
-    .slice(startUp)
-    .split('\n')
+  const lines = host.output
+    .slice(startupLines)
     .filter((line) => line !== '' && !unrelated.test(line));
   deepStrictEqual(lines, [], 'the client has logged these lines');
 
@@ -137,23 +125,27 @@ function suiteOf(
   client: Client,
   start: typeof startBroker | typeof startCluster,
 ): OwnBrokersSuite {
-  const cases = (client.modes ?? MODES).map((mode) => ({
-    name: `${client.name} (${mode}) gets each record once after reset, restore and advanceTime`,
+  const { library, modes, optionsFor } = client;
+  const cases = modes.map((mode) => ({
+    name: `${library} (${mode}) receives each record once after reset, restore and advanceTime`,
+    isLong: library === 'Java',
     async run() {
-      const target = await start(OPTIONS);
-      const service = await client.start([target.bootstrapServers, mode]);
+      // The service has its own host, because the test checks everything that the process logs.
+      const [target, host] = await Promise.all([start(OPTIONS), Host.start(library)]);
+      const servers = target.bootstrapServers;
+      host.run('copier', { servers, group: 'g', topics: ['in'], ...optionsFor(mode) });
       try {
-        const figures = await check(target, service, mode);
-        process.stdout.write(`${name}: ${client.name} (${mode}): ${figures}\n`);
+        const summary = await check(target, host, mode);
+        process.stdout.write(`${name}: ${library} (${mode}): ${summary}\n`);
       } catch (error) {
-        throw new Error(`${error}\nThe service printed:\n${service.output}`, { cause: error });
+        throw new Error(`${error}\nThe service printed:\n${host.tail}`, { cause: error });
       } finally {
-        await service.stop('SIGKILL');
+        await host.kill();
         await target.stop();
       }
     },
   }));
-  return { name, broker: 'own', missing: client.missing, cases };
+  return { name, broker: 'own', missing: () => missingLibrary(library), cases };
 }
 
 export const suites = CLIENTS.flatMap((client) => [

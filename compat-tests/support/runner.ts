@@ -1,5 +1,4 @@
 /** Runs suites and counts their results. Nothing that went wrong counts as passed or skipped. */
-import { isLongTest } from '../long-tests';
 import { stopKafkaTools } from './apache-kafka';
 import { startOttla, takeCrashes, temporaryDir } from './ottla';
 import type { AnySuite, Counts, ForeignSuite, SuiteOptions } from './suite';
@@ -62,9 +61,7 @@ class Run {
     if (!('cases' in suite)) return [suite];
     const { only = '', includesLong } = this.command.options;
     const matching = suite.cases.filter(({ name }) => new RegExp(only).test(name));
-    const cases = matching.filter(
-      ({ name, isLong }) => includesLong || !(isLong || isLongTest(suite.name, name)),
-    );
+    const cases = matching.filter(({ isLong }) => includesLong || !isLong);
     this.longTests += matching.length - cases.length;
     return cases.length === 0 ? [] : [{ ...suite, cases } as AnySuite];
   }

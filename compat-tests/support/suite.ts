@@ -36,8 +36,8 @@ export interface OwnBrokersSuite extends Suite<[options: SuiteOptions]> {
 /** Tests that a client's own project has. The suite prints their results. */
 export interface ClientTestsSuite {
   readonly name: string;
-  /** The names of its tests, if it knows them before they run. */
-  readonly tests?: readonly string[];
+  /** Its tests, if it knows them before they run. */
+  readonly tests?: readonly Pick<Case<[]>, 'name' | 'isLong'>[];
   /** Why it cannot run on this machine; undefined if it can. */
   missing(options: SuiteOptions): Promise<string | undefined>;
   /** After `isInterrupted`, which means that the user wants to stop, no other suite runs. */
@@ -54,7 +54,7 @@ export interface SuiteOptions {
   readonly usesOauth: boolean;
   /** How often the tests run on the same cluster. */
   readonly rounds: number;
-  /** How often each test runs, with its set-ups in turn. By default, once with each. */
+  /** How often each test runs, with all its setups in turn. By default, `seed` picks setups. */
   readonly runs: number | undefined;
   /** Chooses the samples of a large matrix. A suite that uses it prints it. */
   readonly seed: number;

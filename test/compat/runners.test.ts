@@ -6,7 +6,6 @@ import { type AddressInfo, createServer } from 'node:net';
 import { join } from 'node:path';
 import * as kafkajs from '../../compat-tests/kafkajs/results';
 import * as librdkafka from '../../compat-tests/librdkafka/build';
-import { checkLongTests } from '../../compat-tests/long-tests';
 import { neededSettings } from '../../compat-tests/support/docs';
 import { freePorts, reserve } from '../../compat-tests/support/free-port';
 import { watched } from '../../compat-tests/support/ottla';
@@ -79,7 +78,6 @@ describe('npm run compat', () => {
     const output = expect.stringContaining('1 long tests');
     expect(await run(suites, false)).toEqual({ ...counts(1, 0, 0), output });
     expect(await run(suites, false, '', { includesLong: true })).toMatchObject(counts(2, 0, 0));
-    expect(() => checkLongTests(suites)).toThrow('no test of');
   });
 
   test('can prepare suites without running them, and then fails only if a build does', async () => {

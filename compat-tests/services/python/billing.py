@@ -1,13 +1,11 @@
-"""The billing services with confluent-kafka. services.ts describes them, and host.ts the commands.
+"""The billing services with confluent-kafka. See guarantees/services.ts.
 
-Each variant is a method that handles one order. An exception ends the service.
+Each variant is a method that handles one order. An exception stops the service.
 """
 import collections
-import os
-import sys
-import threading
 
-from confluent_kafka import Consumer, KafkaException, Producer, TopicPartition
+from clients import create_consumer, create_producer
+from confluent_kafka import KafkaException, TopicPartition
 
 MANUAL = {"enable.auto.commit": False}
 SETTINGS = {
@@ -15,41 +13,34 @@ SETTINGS = {
     "flushes-with-automatic-commits": {},
     "stores-in-callback": {"enable.auto.offset.store": False},
 }
-TRANSACTIONAL = {
-    "transaction",
-    "offsets-before-transaction",
-    "offsets-after-transaction",
-    "aborts-and-goes-on",
-}
 
 
-def at(order, step=0):
+def position_of(order, step=0):
     return TopicPartition(order.topic(), order.partition(), order.offset() + step)
 
 
 class Billing:
-    def __init__(self, log, _client, variant, servers, protocol, intervals):
-        self.log = log
-        self.variant = variant
-        self.stopping = threading.Event()
+    def __init__(self, service):
+        self.service = service
+        self.variant = service.options["variant"]
+        self.stopping = service.stop_requested
         self.unconfirmed = collections.deque()
-        common = {"bootstrap.servers": servers, "log_level": 0}
-        settings = {"group.id": "billing", "group.protocol": protocol}
-        if intervals == "short":
-            settings["auto.commit.interval.ms"] = 200
-            if protocol == "classic":
-                settings["heartbeat.interval.ms"] = 200
-        self.consumer = Consumer({**common, **settings, **SETTINGS.get(variant, MANUAL)})
-        transactional = {"transactional.id": "billing"} if variant in TRANSACTIONAL else {}
-        self.producer = Producer({**common, **transactional})
-        self.thread = threading.Thread(target=self.run)
+        quiet = {"log_level": 0}
+        commits = SETTINGS.get(self.variant, MANUAL)
+        self.consumer = create_consumer(service.options, {**quiet, **commits})
+        transactional = {"transactional.id": "billing"} if service.options["transactional"] else {}
+        self.producer = create_producer(service.options["servers"], {**quiet, **transactional})
+
+    def log(self, line):
+        self.service.emit("log", line)
 
     def run(self):
         handle = getattr(self, self.variant.replace("-", "_"))
         try:
-            if self.variant in TRANSACTIONAL:
+            if self.service.options["transactional"]:
                 self.producer.init_transactions()
             self.consumer.subscribe(["orders"])
+            self.service.emit("started")
             while not self.stopping.is_set():
                 order = self.consumer.poll(0.2)
                 self.producer.poll(0)
@@ -68,7 +59,7 @@ class Billing:
         self.producer.produce(topic, order.value(), order.key(), **options)
 
     def deliver(self, order, topic="invoices"):
-        """Waits for the broker's answer, and raises its error."""
+        """Waits for the broker's response, and raises its error."""
         reports = []
         self.send(order, topic, on_delivery=lambda error, _: reports.append(error))
         self.producer.flush()
@@ -79,7 +70,7 @@ class Billing:
         try:
             self.consumer.commit(order, asynchronous=False)
         except KafkaException as error:
-            # The partition has a new owner, which gets the order again.
+            # The partition has a new owner, which receives the order again.
             self.log(f"could not commit: {error}")
 
     def transact(self, order, has_offsets):
@@ -89,7 +80,7 @@ class Billing:
             self.send(order)
             if has_offsets:
                 group = self.consumer.consumer_group_metadata()
-                self.producer.send_offsets_to_transaction([at(order, 1)], group)
+                self.producer.send_offsets_to_transaction([position_of(order, 1)], group)
             self.producer.commit_transaction()
             return True
         except KafkaException as error:
@@ -100,7 +91,7 @@ class Billing:
     def rewind(self, order):
         self.stopping.wait(0.2)
         try:
-            self.consumer.seek(at(order))
+            self.consumer.seek(position_of(order))
         except KafkaException as error:
             # The partition is gone, and its next owner starts at the commit.
             self.log(f"could not seek: {error}")
@@ -128,7 +119,7 @@ class Billing:
         self.commit(order)
 
     def stores_in_callback(self, order):
-        """Reports can overtake each other, so an offset waits for all earlier orders."""
+        """Delivery reports can arrive out of order, so an offset waits for all earlier orders."""
         entry = {"order": order, "is_written": False}
 
         def on_delivery(error, _):
@@ -177,25 +168,9 @@ class Billing:
         else:
             self.rewind(order)
 
-    def aborts_and_goes_on(self, order):
+    def aborts_and_continues(self, order):
         self.transact(order, has_offsets=True)
 
 
-services = {}
-
-
-def carry_out(name, verb, *arguments):
-    def log(text):
-        os.write(1, f"{name} {text}\n".encode())
-
-    if verb == "start":
-        services[name] = Billing(log, *arguments)
-        services[name].thread.start()
-    else:
-        services[name].stopping.set()
-        services.pop(name).thread.join()
-    log("done")
-
-
-for line in sys.stdin:
-    threading.Thread(target=carry_out, args=line.split()).start()
+def run(service):
+    Billing(service).run()

@@ -1,8 +1,7 @@
-/** The billing services with kafkajs. services.ts describes them, and host.ts the commands. */
-import { createInterface } from 'node:readline';
+/** The billing services with kafkajs. See guarantees/services.ts. */
 import kafkajs from 'kafkajs';
+import { createKafkajs } from './clients.mjs';
 
-const { Kafka, logLevel } = kafkajs;
 const GROUP = 'billing';
 const TRANSACTIONAL = { transactionalId: GROUP, maxInFlightRequests: 1, idempotent: true };
 
@@ -11,12 +10,12 @@ const invoiceFor = (order) => to('invoices', order);
 const after = ({ partition, message }) => ({ partition, offset: `${Number(message.offset) + 1}` });
 
 /** Each variant has the options of `consumer.run`, and may have options for the producer. */
-function variantsOf(service) {
-  const { consumer, log, timers } = service;
-  const send = (order) => service.producer.send(invoiceFor(order));
+function variantsOf(billing) {
+  const { consumer, log, timers } = billing;
+  const send = (order) => billing.producer.send(invoiceFor(order));
   const commit = (order) => consumer.commitOffsets([{ topic: order.topic, ...after(order) }]);
   const transact = async (order, { hasOffsets }) => {
-    const transaction = await service.producer.transaction();
+    const transaction = await billing.producer.transaction();
     try {
       await transaction.send(invoiceFor(order));
       const topics = [{ topic: order.topic, partitions: [after(order)] }];
@@ -38,11 +37,11 @@ function variantsOf(service) {
     }),
     crashes: automatic((order) =>
       send(order).catch((error) => {
-        throw Object.assign(new Error(`Billing gives up: ${error}`), { retriable: false });
+        throw Object.assign(new Error(`Billing failed: ${error}`), { retriable: false });
       }),
     ),
     'dead-letters': automatic((order) =>
-      send(order).catch(() => service.producer.send(to('dead-letters', order))),
+      send(order).catch(() => billing.producer.send(to('dead-letters', order))),
     ),
     transaction: transactional((order) => transact(order, { hasOffsets: true })),
 
@@ -63,51 +62,33 @@ function variantsOf(service) {
       await transact(order, { hasOffsets: false });
       await commit(order);
     }),
-    'aborts-and-goes-on': transactional((order) =>
+    'aborts-and-continues': transactional((order) =>
       transact(order, { hasOffsets: true }).catch(log),
     ),
   };
 }
 
-/** Returns the function that stops the service. */
-async function start(log, _client, variant, servers, _protocol, intervals) {
+export async function run(service) {
+  const { servers, variant, settings } = service.options;
+  const log = (line) => service.emit('log', line);
   const logCreator = () => (entry) => log(`${entry.log.message} ${entry.log.error ?? ''}`);
-  const kafka = new Kafka({ brokers: servers.split(','), logLevel: logLevel.ERROR, logCreator });
-  let isRunning = true;
+  const logLevel = kafkajs.logLevel.ERROR;
+  const kafka = createKafkajs({ servers, settings: { logLevel, logCreator } });
   const consumer = kafka.consumer({
     groupId: GROUP,
-    ...(intervals === 'short' && { heartbeatInterval: 200 }),
+    ...settings,
     // These are the defaults, except that a stopped service stays stopped.
-    retry: { retries: 5, restartOnFailure: async () => isRunning },
+    retry: { retries: 5, restartOnFailure: async () => !service.isStopping },
   });
-  const service = { consumer, log, timers: [] };
-  const { run, producer } = variantsOf(service)[variant];
-  service.producer = kafka.producer(producer);
-  await service.producer.connect();
+  const billing = { consumer, log, timers: [] };
+  const options = variantsOf(billing)[variant];
+  billing.producer = kafka.producer(options.producer);
+  await billing.producer.connect();
   await consumer.subscribe({ topic: 'orders' });
-  await consumer.run(run);
-  return async () => {
-    isRunning = false;
-    await consumer.disconnect();
-    for (const timer of service.timers) clearTimeout(timer);
-    await service.producer.disconnect();
-  };
+  await consumer.run(options.run);
+  service.emit('started');
+  await service.stopRequested;
+  await consumer.disconnect();
+  for (const timer of billing.timers) clearTimeout(timer);
+  await billing.producer.disconnect();
 }
-
-const started = new Map();
-
-async function carryOut(line) {
-  const [id, verb, ...args] = line.split(' ');
-  const log = (text) => console.log(`${id} ${text}`);
-  if (verb === 'start') {
-    started.set(id, start(log, ...args));
-    await started.get(id);
-  } else {
-    const stop = await started.get(id);
-    started.delete(id);
-    await stop();
-  }
-  log('done');
-}
-
-createInterface({ input: process.stdin }).on('line', carryOut);

@@ -20,7 +20,7 @@ import org.springframework.kafka.support.Acknowledgment;
 import org.springframework.kafka.transaction.KafkaTransactionManager;
 import org.springframework.util.backoff.FixedBackOff;
 
-/** The billing services with Spring for Apache Kafka. services.ts describes them. */
+/** The billing services with Spring for Apache Kafka. See guarantees/services.ts. */
 @Configuration(proxyBeanMethods = false)
 @EnableKafka
 class SpringBilling {
@@ -28,13 +28,15 @@ class SpringBilling {
         new FixedBackOff(200, FixedBackOff.UNLIMITED_ATTEMPTS);
     private static final FixedBackOff ONCE = new FixedBackOff(0, 0);
 
-    static AutoCloseable start(Host.Options options) {
-        var context = new AnnotationConfigApplicationContext();
-        context.registerBean(Host.Options.class, () -> options);
-        boolean isManual = ackModeOf(options.variant()) != AckMode.BATCH;
-        context.register(SpringBilling.class, isManual ? ManualListener.class : Listener.class);
-        context.refresh();
-        return context;
+    static void run(Service service) throws InterruptedException {
+        try (var context = new AnnotationConfigApplicationContext()) {
+            context.registerBean(Service.class, () -> service);
+            boolean isManual = ackModeOf(service.text("variant")) != AckMode.BATCH;
+            context.register(SpringBilling.class, isManual ? ManualListener.class : Listener.class);
+            context.refresh();
+            service.emit("started", "");
+            service.awaitStopRequest();
+        }
     }
 
     private static AckMode ackModeOf(String variant) {
@@ -46,9 +48,10 @@ class SpringBilling {
     }
 
     @Bean
-    DefaultKafkaProducerFactory<String, String> producers(Host.Options options) {
-        var factory = new DefaultKafkaProducerFactory<String, String>(options.producerSettings());
-        if (options.isTransactional()) factory.setTransactionIdPrefix("billing-");
+    DefaultKafkaProducerFactory<String, String> producers(Service service) {
+        var settings = Clients.producerSettings(service);
+        var factory = new DefaultKafkaProducerFactory<String, String>(settings);
+        if (service.is("transactional")) factory.setTransactionIdPrefix("billing-");
         return factory;
     }
 
@@ -59,18 +62,19 @@ class SpringBilling {
 
     @Bean
     ConcurrentKafkaListenerContainerFactory<String, String> kafkaListenerContainerFactory(
-            Host.Options options, KafkaTemplate<String, String> template) {
+            Service service, KafkaTemplate<String, String> template) {
         var factory = new ConcurrentKafkaListenerContainerFactory<String, String>();
-        factory.setConsumerFactory(new DefaultKafkaConsumerFactory<>(options.consumerSettings()));
+        var settings = Clients.consumerSettings(service);
+        factory.setConsumerFactory(new DefaultKafkaConsumerFactory<>(settings));
         var container = factory.getContainerProperties();
-        container.setAckMode(ackModeOf(options.variant()));
-        if (options.isShort()) container.setPollTimeout(200);
-        if (options.variant().startsWith("transaction")) {
+        container.setAckMode(ackModeOf(service.text("variant")));
+        if (service.is("shortIntervals")) container.setPollTimeout(200);
+        if (service.text("variant").startsWith("transaction")) {
             var manager = new KafkaTransactionManager<>(template.getProducerFactory());
             container.setKafkaAwareTransactionManager(manager);
         }
         // The default handlers log an order and skip it after ten attempts.
-        switch (options.variant()) {
+        switch (service.text("variant")) {
             case "awaits", "offsets-after-transaction" ->
                 factory.setCommonErrorHandler(new DefaultErrorHandler(FOREVER));
             case "transaction" ->
@@ -92,17 +96,17 @@ class SpringBilling {
     }
 
     /** The container commits after the listener has returned. */
-    record Listener(Host.Options options, KafkaTemplate<String, String> template) {
+    record Listener(Service service, KafkaTemplate<String, String> template) {
         @KafkaListener(topics = "orders")
         void bill(ConsumerRecord<String, String> order) {
-            switch (options.variant()) {
+            switch (service.text("variant")) {
                 case "does-not-await", "transaction", "transaction-handler-skips" ->
                     send(template, order);
                 case "swallows-errors" -> {
                     try {
                         send(template, order).join();
                     } catch (RuntimeException error) {
-                        options.log(error);
+                        service.emit("log", error);
                     }
                 }
                 case "offsets-after-transaction" ->
@@ -112,15 +116,15 @@ class SpringBilling {
         }
     }
 
-    record ManualListener(Host.Options options, KafkaTemplate<String, String> template) {
+    record ManualListener(Service service, KafkaTemplate<String, String> template) {
         @KafkaListener(topics = "orders")
         void bill(ConsumerRecord<String, String> order, Acknowledgment acknowledgment) {
-            if (options.variant().equals("acknowledges-in-callback")) {
+            if (service.text("variant").equals("acknowledges-in-callback")) {
                 send(template, order).thenRun(acknowledgment::acknowledge);
                 return;
             }
             acknowledgment.acknowledge();
-            if (options.isTransactional()) {
+            if (service.is("transactional")) {
                 template.executeInTransaction(ignored -> send(template, order));
             } else {
                 send(template, order).join();

@@ -1,4 +1,3 @@
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Properties;
@@ -12,9 +11,9 @@ import org.apache.kafka.streams.errors.ProductionExceptionHandler;
 import org.apache.kafka.streams.errors.StreamsUncaughtExceptionHandler.StreamThreadExceptionResponse;
 import org.apache.kafka.streams.kstream.KStream;
 
-/** The billing services with Kafka Streams. services.ts describes them. */
+/** The billing services with Kafka Streams. See guarantees/services.ts. */
 public class StreamsBilling {
-    public static class Continues implements ProductionExceptionHandler {
+    public static class ContinueOnError implements ProductionExceptionHandler {
         @Override
         public Response handleError(
                 ErrorHandlerContext context, ProducerRecord<byte[], byte[]> record, Exception e) {
@@ -25,44 +24,40 @@ public class StreamsBilling {
         public void configure(Map<String, ?> settings) { }
     }
 
-    static AutoCloseable start(Host.Options options, Path directory) {
+    static void run(Service service) throws InterruptedException {
         var builder = new StreamsBuilder();
         KStream<String, String> orders = builder.stream("orders");
-        var own = options.variant().equals("own-producer")
-            ? new KafkaProducer<String, String>(options.producerSettings())
+        var own = service.text("variant").equals("own-producer")
+            ? new KafkaProducer<String, String>(Clients.producerSettings(service))
             : null;
         if (own == null) orders.to("invoices");
         else orders.foreach((key, value) -> own.send(new ProducerRecord<>("invoices", key, value)));
 
-        var streams = new KafkaStreams(builder.build(), settingsOf(options, directory));
+        var streams = new KafkaStreams(builder.build(), settingsOf(service));
         streams.setUncaughtExceptionHandler(error -> {
-            options.log("crashed: " + error);
+            service.emit("log", "crashed: " + error);
             return StreamThreadExceptionResponse.SHUTDOWN_CLIENT;
         });
         streams.start();
-        return () -> {
-            streams.close();
-            if (own != null) own.close(Duration.ZERO);
-        };
+        service.emit("started", "");
+        service.awaitStopRequest();
+        streams.close();
+        if (own != null) own.close(Duration.ZERO);
     }
 
-    private static Properties settingsOf(Host.Options options, Path directory) {
+    private static Properties settingsOf(Service service) {
         var settings = new Properties();
         settings.putAll(Map.of(
             "application.id", "billing",
-            "bootstrap.servers", options.servers(),
-            "group.protocol", options.protocol(),
-            "state.dir", directory.toString(),
+            "bootstrap.servers", service.text("servers"),
+            "state.dir", service.text("stateDir"),
             "default.key.serde", Serdes.StringSerde.class,
             "default.value.serde", Serdes.StringSerde.class));
-        if (options.isTransactional()) settings.put("processing.guarantee", "exactly_once_v2");
-        if (options.variant().equals("swallows-errors")) {
-            settings.put("production.exception.handler", Continues.class);
+        if (service.is("transactional")) settings.put("processing.guarantee", "exactly_once_v2");
+        if (service.text("variant").equals("swallows-errors")) {
+            settings.put("production.exception.handler", ContinueOnError.class);
         }
-        if (options.isShort()) settings.put("commit.interval.ms", 200);
-        if (options.isShort() && options.protocol().equals("classic")) {
-            settings.put("heartbeat.interval.ms", 200);
-        }
+        settings.putAll(Clients.customSettings(service));
         return settings;
     }
 }

@@ -14,60 +14,52 @@ import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.errors.RebalanceInProgressException;
 
-/** The billing services with Kafka's own clients. services.ts describes them. */
+/** The billing services with Kafka's own clients. See guarantees/services.ts. */
 class PlainBilling {
     private static final Duration POLL = Duration.ofMillis(500);
     private static final Set<String> AUTOMATIC = Set.of("automatic-commits", "does-not-flush");
 
-    private final Host.Options options;
+    private final Service service;
     private final KafkaProducer<String, String> producer;
     private KafkaConsumer<String, String> consumer;
-    private volatile boolean isRunning = true;
 
-    private PlainBilling(Host.Options options) {
-        this.options = options;
-        var settings = options.producerSettings();
-        if (options.isTransactional()) settings.put("transactional.id", "billing");
+    private PlainBilling(Service service) {
+        this.service = service;
+        var settings = Clients.producerSettings(service);
+        if (service.is("transactional")) settings.put("transactional.id", "billing");
         producer = new KafkaProducer<>(settings);
     }
 
-    static AutoCloseable start(Host.Options options) {
-        var billing = new PlainBilling(options);
-        var thread = new Thread(billing::run);
-        thread.start();
-        return () -> {
-            billing.isRunning = false;
-            thread.join();
-        };
-    }
-
-    private void run() {
+    static void run(Service service) {
+        var billing = new PlainBilling(service);
+        service.emit("started", "");
         try {
-            if (options.protocol().equals("share")) consumeShared();
-            else consume();
+            if (service.text("behavior").equals("shares")) billing.consumeShared();
+            else billing.consume();
         } catch (KafkaException | ExecutionException | InterruptedException error) {
-            options.log("crashed: " + error);
+            service.emit("log", "crashed: " + error);
         } finally {
-            producer.close(Duration.ZERO);
+            billing.producer.close(Duration.ZERO);
         }
     }
 
-    /** Each poll acknowledges the records of the one before. */
+    /** Each poll acknowledges the records of the previous poll. */
     private void consumeShared() throws ExecutionException, InterruptedException {
-        try (var shared = new KafkaShareConsumer<String, String>(options.consumerSettings())) {
+        var settings = Clients.consumerSettings(service);
+        try (var shared = new KafkaShareConsumer<String, String>(settings)) {
             shared.subscribe(List.of("orders"));
-            while (isRunning) deliver(shared.poll(POLL));
+            while (!service.isStopping()) deliver(shared.poll(POLL));
         }
     }
 
     private void consume() throws ExecutionException, InterruptedException {
-        if (options.isTransactional()) producer.initTransactions();
-        var settings = options.consumerSettings();
-        settings.put("enable.auto.commit", AUTOMATIC.contains(options.variant()));
+        if (service.is("transactional")) producer.initTransactions();
+        var settings = Clients.consumerSettings(service);
+        settings.put("enable.auto.commit", AUTOMATIC.contains(service.text("variant")));
         consumer = new KafkaConsumer<>(settings);
         try {
             consumer.subscribe(List.of("orders"));
-            while (isRunning) {
+            while (!service.isStopping()) {
                 var orders = consumer.poll(POLL);
                 if (!orders.isEmpty()) handle(orders);
             }
@@ -78,7 +70,7 @@ class PlainBilling {
 
     private void handle(ConsumerRecords<String, String> orders)
             throws ExecutionException, InterruptedException {
-        switch (options.variant()) {
+        switch (service.text("variant")) {
             // The correct services.
             case "awaits" -> {
                 if (isDelivered(orders)) commit();
@@ -128,8 +120,8 @@ class PlainBilling {
                 if (transact(orders, false)) commit();
                 else rewind(orders);
             }
-            case "aborts-and-goes-on" -> transact(orders, true);
-            default -> throw new IllegalArgumentException(options.variant());
+            case "aborts-and-continues" -> transact(orders, true);
+            default -> throw new IllegalArgumentException(service.text("variant"));
         }
     }
 
@@ -156,7 +148,7 @@ class PlainBilling {
             deliver(orders);
             return true;
         } catch (ExecutionException error) {
-            options.log(error);
+            service.emit("log", error);
             return false;
         }
     }
@@ -172,7 +164,7 @@ class PlainBilling {
             producer.commitTransaction();
             return true;
         } catch (KafkaException error) {
-            options.log("aborts: " + error);
+            service.emit("log", "aborts: " + error);
             producer.abortTransaction();
             return false;
         }
@@ -182,8 +174,8 @@ class PlainBilling {
         try {
             consumer.commitSync();
         } catch (CommitFailedException | RebalanceInProgressException error) {
-            // The next owner of the partitions gets the orders again.
-            options.log("could not commit: " + error);
+            // The next owner of the partitions receives the orders again.
+            service.emit("log", "could not commit: " + error);
         }
     }
 
