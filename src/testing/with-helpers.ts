@@ -91,7 +91,7 @@ export async function withHelpers<Broker extends { readonly bootstrapServers: st
   const forward =
     (name: string) =>
     (...values: unknown[]) =>
-      keepProcessAlive(() => {
+      keepProcessAlive((): Promise<unknown> => {
         const target = name in load() ? load() : load().delivery;
         return Reflect.apply(Reflect.get(target, name), target, values);
       });

@@ -96,7 +96,7 @@ export type OptionNames<Options> = Readonly<Record<keyof Options, Rule | true>>;
 /** Option names of other libraries, and their equivalents here. */
 const SYNONYMS: readonly (readonly [RegExp, string])[] = [
   [/conf|propert|^set$|^env/i, 'settings'],
-  [/dir|directory|path|^data/i, 'dataDir'],
+  [/dir|folder|path|^data/i, 'dataDir'],
   [/^(nodes|size|count)$/, 'brokers'],
   [/^(id|brokerId)$/, 'nodeId'],
   [/^(log|debug|verbose)/, 'logLevel'],

@@ -3,7 +3,7 @@ import { connectBroker, startBroker, startCluster } from '../../../src';
 test.each([
   [{ topcs: [] }, "startBroker: 'topcs' is unknown in options. Did you mean 'topics'?"],
   [{ image: 'x' }, "'image' is unknown in options. Valid fields: "],
-  [{ dataDir: 'x' }, "Did you mean 'dataDir'?"],
+  [{ dataFolder: 'x' }, "Did you mean 'dataDir'?"],
   [{ config: {} }, "Did you mean 'settings'?"],
   [{ 'num.partitions': 3 }, "Did you mean settings: { 'num.partitions': … }?"],
   [{ brokers: 3 }, 'Did you mean startCluster({ brokers })?'],
