@@ -133,7 +133,7 @@ test('--write accepts the placeholders of a container that only runs tools', asy
     const runAll = () => runInitScripts({ ...process.env }, place.dir, place.path('marker'));
     place.write('1.sh', `printf 1 >> ${place.path('out')}`);
     place.write('2.sh', 'exit 1');
-    await expect(runAll()).rejects.toThrow('2.sh has failed');
+    await expect(runAll()).rejects.toThrow('2.sh failed');
     place.write('2.sh', `printf 2 >> ${place.path('out')}`);
     await runAll();
     await runAll();
