@@ -1,5 +1,7 @@
 /** Expands the variables in the words of a shell script. */
-import type { ParameterExpansionPart, ParameterOperation, Word, WordPart } from 'unbash';
+import type { ParameterExpansionPart, ParameterOperation, Word, WordPart } from 'unbash' with {
+  'resolution-mode': 'import',
+};
 
 /** Stands for text that only a running shell knows, such as the output of a command. */
 export const UNKNOWN = '\0';

@@ -6,12 +6,13 @@
  */
 import { existsSync, readFileSync, statSync } from 'node:fs';
 import { posix } from 'node:path';
-import type * as Ast from 'unbash';
-import { forEachChild, parse } from 'unbash';
+import type * as Bash from 'unbash' with { 'resolution-mode': 'import' };
 import type { Service } from './file';
 import { mountedPath } from './mounts';
 import { expandWord, UNKNOWN } from './shell-words';
 import type { Variables } from './variables';
+
+const { forEachChild, parse }: typeof Bash = require('unbash');
 
 export interface Call {
   /** Without its directory and `.sh`. UNKNOWN for a syntax error, with the source in `args`. */
@@ -35,7 +36,7 @@ interface Scope {
   readonly exported: Set<string>;
   /** The outer values of the `local` variables of the current function. */
   readonly shadowed: Map<string, readonly string[] | undefined>;
-  readonly functions: Map<string, Ast.Function['body']>;
+  readonly functions: Map<string, Bash.Function['body']>;
   /** `$0`, `$1` and so on. */
   readonly args: string[];
   readonly depth: number;
@@ -165,7 +166,7 @@ class ScriptReader {
   }
 
   /** Returns the calls that the statements add. */
-  #read(statements: readonly Ast.Statement[], scope: Scope): Call[] {
+  #read(statements: readonly Bash.Statement[], scope: Scope): Call[] {
     const count = this.calls.length;
     for (const { command } of statements) {
       if (this.#steps++ === MAX_STEPS) this.#add(UNKNOWN, [], scope);
@@ -177,7 +178,7 @@ class ScriptReader {
   }
 
   /** Reads pipelines with `&&` or `||` between them. */
-  #list(pipelines: readonly Ast.PipelineNode[], operators: readonly string[], scope: Scope): void {
+  #list(pipelines: readonly Bash.PipelineNode[], operators: readonly string[], scope: Scope): void {
     const first = this.calls.length;
     let isTested = false;
     for (const [at, pipeline] of pipelines.entries()) {
@@ -198,7 +199,7 @@ class ScriptReader {
     }
   }
 
-  #command(node: Ast.CommandNode | Ast.CompoundList, scope: Scope): void {
+  #command(node: Bash.CommandNode | Bash.CompoundList, scope: Scope): void {
     if (node.type === 'Command') this.#simpleCommand(node, scope);
     else if (node.type === 'CompoundList') this.#read(node.commands, scope);
     else if (node.type === 'Function') {
@@ -211,7 +212,7 @@ class ScriptReader {
     else this.#block(node, { ...scope, depth: scope.depth + 1 });
   }
 
-  #block(node: Ast.CompoundCommand, scope: Scope): void {
+  #block(node: Bash.CompoundCommand, scope: Scope): void {
     switch (node.type) {
       case 'BraceGroup':
       case 'Subshell':
@@ -243,7 +244,7 @@ class ScriptReader {
     }
   }
 
-  #if(node: Ast.If, outer: Scope): void {
+  #if(node: Bash.If, outer: Scope): void {
     let scope = outer;
     for (const { clause, then } of [node, ...node.elif]) {
       scope = withCondition(scope, this.#read(clause.commands, scope));
@@ -252,13 +253,13 @@ class ScriptReader {
     this.#read(node.else?.commands ?? [], scope);
   }
 
-  #while({ clause, body }: Ast.While, scope: Scope): void {
+  #while({ clause, body }: Bash.While, scope: Scope): void {
     const test = this.#read(clause.commands, scope);
     const isEndless = test.length === 1 && /^(true|:)$/.test(test[0]?.path ?? '');
     this.#read(body.commands, isEndless ? scope : withCondition(scope, test));
   }
 
-  #for(node: Ast.For | Ast.Select | Ast.ArithmeticFor, scope: Scope): void {
+  #for(node: Bash.For | Bash.Select | Bash.ArithmeticFor, scope: Scope): void {
     const list = node.type === 'For' ? node.wordlist : undefined;
     const values = list?.flatMap((word) => expandRange(word, scope) ?? expand(word, scope));
     for (const value of values ?? [UNKNOWN]) {
@@ -275,7 +276,7 @@ class ScriptReader {
     }
   }
 
-  #substitutions(node: Ast.SyntaxNode, scope: Scope): void {
+  #substitutions(node: Bash.SyntaxNode, scope: Scope): void {
     if (node.type === 'ProcessSubstitution') this.#read(node.script?.commands ?? [], copyOf(scope));
     else if (node.type !== 'CommandExpansion') {
       forEachChild(node, (child) => this.#substitutions(child, scope));
@@ -285,7 +286,7 @@ class ScriptReader {
     }
   }
 
-  #simpleCommand(node: Ast.Command, scope: Scope): void {
+  #simpleCommand(node: Bash.Command, scope: Scope): void {
     this.#substitutions(node, scope);
     const { name, args } = node;
     const assignments = node.prefix.filter((item) => item.type === 'Assignment');
@@ -338,13 +339,13 @@ function markUnknown(words: readonly string[], { values }: Scope): void {
   }
 }
 
-function loopVariable(node: Ast.For | Ast.Select | Ast.ArithmeticFor): string {
+function loopVariable(node: Bash.For | Bash.Select | Bash.ArithmeticFor): string {
   if (node.type !== 'ArithmeticFor') return node.name.value;
   const target = node.initialize?.type === 'ArithmeticBinary' ? node.initialize.left : undefined;
   return target?.type === 'ArithmeticWord' ? target.value : '';
 }
 
-function expand(word: Ast.Word, { values, args }: Scope, isSplit = true): string[] {
+function expand(word: Bash.Word, { values, args }: Scope, isSplit = true): string[] {
   const lookup = (name: string) => {
     if (name === '@' || name === '*') return args.slice(1);
     return /^\d+$/.test(name) ? args.slice(Number(name), Number(name) + 1) : values.get(name);
@@ -354,7 +355,7 @@ function expand(word: Ast.Word, { values, args }: Scope, isSplit = true): string
 }
 
 /** The numbers of `{1..3}`, `$(seq 3)` or `$(seq 1 $N)`. Undefined for any other word. */
-function expandRange({ text }: Ast.Word, scope: Scope): string[] | undefined {
+function expandRange({ text }: Bash.Word, scope: Scope): string[] | undefined {
   const seq = /^(?:\$\(|`)(seq \S+(?: \S+)?)[)`]$/.exec(text)?.[1] ?? '';
   const command = parse(seq).commands[0]?.command;
   const words =
@@ -368,7 +369,7 @@ function expandRange({ text }: Ast.Word, scope: Scope): string[] | undefined {
   return Array.from({ length }, (_none, at) => `${Number(first) + at}`);
 }
 
-function assign({ name, value, append, index }: Ast.Assignment, scope: Scope): void {
+function assign({ name, value, append, index }: Bash.Assignment, scope: Scope): void {
   const former = append ? scope.values.get(name) : [];
   if (index !== undefined) scope.values.set(name, [UNKNOWN]);
   else if (value.type === 'ArrayValue') {
@@ -381,7 +382,7 @@ function assign({ name, value, append, index }: Ast.Assignment, scope: Scope): v
 }
 
 /** Applies one argument of `export`, `local`, `declare` or `readonly`. */
-function declareVariable(keyword: string, arg: Ast.CommandArgument, scope: Scope): void {
+function declareVariable(keyword: string, arg: Bash.CommandArgument, scope: Scope): void {
   const name = arg.type === 'Word' ? arg.text : arg.name;
   if (keyword === 'local' && !scope.shadowed.has(name)) {
     scope.shadowed.set(name, scope.values.get(name));
