@@ -310,7 +310,7 @@ export const BROKEN_CONSUMERS: readonly Scenario[] = [
       name: 'records arrive faster than the handler processes them',
       library,
       run: withTraffic({ handlerMs: 100 }, 30),
-      expected: ['falling-behind', /\d records a second arrive.* commits [\d.]+ a second/],
+      expected: ['falling-behind', /\d records per second arrive.* commits [\d.]+ per second/],
     }),
   ),
   {

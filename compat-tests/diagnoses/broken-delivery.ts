@@ -67,7 +67,7 @@ export const BROKEN_DELIVERY: readonly Scenario[] = [
     isLong: true,
     broker: { users: USERS },
     run: withBacklog(login('bob', 'wrong')),
-    expected: ['no-group', /log in/],
+    expected: ['no-group', /failed to authenticate/],
   },
   {
     name: 'the user may read the topic, but not join the group',

@@ -1,7 +1,7 @@
 /**
- * The only fields that ottla adds to Kafka's protocol: the cause of a group's last rebalance, in
+ * Fields that ottla adds to Kafka's protocol: the cause of a group's last rebalance, in
  * DescribeGroups and ConsumerGroupDescribe. They are tagged fields, so Kafka ignores them. A client
- * must ask for the cause, because some clients cannot skip tagged fields that they do not know.
+ * must request the cause, because some clients cannot skip tagged fields that they do not know.
  */
 import { bool, int64, type StructOut, struct, truncatedString } from './schema';
 

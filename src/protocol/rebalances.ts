@@ -1,6 +1,6 @@
 /** The timeline of a group's rebalances, as its coordinator reports it. */
 
-/** Few and fixed, so that a metric can have them as a label. */
+/** A small, fixed set, so that a metric can use it as a label. */
 export const CAUSE_KINDS = [
   'member_joined',
   'member_left',
@@ -19,10 +19,10 @@ export interface SomeMembers {
   readonly first: readonly MemberName[];
 }
 
-/** What a member must do before the others can go on. A classic group's leader assigns. */
+/** What a member must do before the others can continue. A classic group's leader assigns. */
 export type AwaitedStep = 'rejoin' | 'assign' | 'revoke';
 
-/** Times are milliseconds since 1970. Long texts are shortened. */
+/** Times are milliseconds since 1970. Long strings are truncated. */
 export interface Rebalance {
   readonly startMs: number;
   /** Null while it runs. */
@@ -44,7 +44,7 @@ export interface Rebalance {
 export interface RebalanceTimeline {
   /** The oldest comes first. */
   readonly rebalances: readonly Rebalance[];
-  /** How many the coordinator has seen, including those that it has forgotten. */
+  /** How many the coordinator has seen, including those that it has evicted. */
   readonly total: number;
   /** The members that hold up the running rebalance. Null if there are none. */
   readonly waitingFor: (SomeMembers & { readonly step: AwaitedStep }) | null;

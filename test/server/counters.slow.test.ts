@@ -5,13 +5,13 @@ import { Metadata } from '../../src/protocol/apis/metadata';
 import { Errors } from '../../src/protocol/errors';
 import { ApiCounters, DURATION_BOUNDS_MS } from '../../src/server/counters';
 import { countConnections } from '../../src/tools/metrics/node-series';
-import { batchOf, startWatchedNode } from '../tools/observer/support';
+import { batchOf, startObservedNode } from '../tools/observer/support';
 
 const apiOf = ({ counters }: KafkaNode, api: string) =>
   counters.apis.find(({ name }) => name === api);
 
 test('a topic counts records and bytes, and its sum outlives it', async () => {
-  const { node, admin, createTopic } = await startWatchedNode();
+  const { node, admin, createTopic } = await startObservedNode();
   const { counters } = node;
   const batch = batchOf('a', 'b', 'c');
   await admin.produce('orders', batch);
@@ -40,7 +40,7 @@ test('a topic counts records and bytes, and its sum outlives it', async () => {
 });
 
 test('an invalid record is a failed Produce request, but a batch that is too large is not', async () => {
-  const { node, admin, createTopic } = await startWatchedNode();
+  const { node, admin, createTopic } = await startObservedNode();
   await createTopic('compacted', [
     { name: 'cleanup.policy', value: 'compact' },
     { name: 'max.message.bytes', value: '200' },
@@ -55,7 +55,7 @@ test('an invalid record is a failed Produce request, but a batch that is too lar
 });
 
 test('unknown topics get no counters, but their errors count, also in a large response', async () => {
-  const { node, admin } = await startWatchedNode();
+  const { node, admin } = await startObservedNode();
   await admin.produce('missing', batchOf('a'));
   await admin.fetch('missing');
   const topics = Array.from({ length: 3000 }, (_, index) => ({ name: `missing-${index}` }));
@@ -66,7 +66,7 @@ test('unknown topics get no counters, but their errors count, also in a large re
 });
 
 test('the duration of a request includes its wait', async () => {
-  const { node, admin } = await startWatchedNode();
+  const { node, admin } = await startObservedNode();
   await admin.fetch('orders', 0, { maxWaitMs: 200 });
   expect(apiOf(node, 'Fetch')?.buckets[DURATION_BOUNDS_MS.indexOf(256)]).toBe(1);
 });
@@ -81,7 +81,7 @@ test('a duration is in the first bucket whose bound it does not exceed', () => {
 });
 
 test('clients cannot create any number of software names, or long ones', async () => {
-  const { world, node, connect } = await startWatchedNode();
+  const { world, node, connect } = await startObservedNode();
   for (let index = 0; index < 110; index++) {
     const software = {
       clientSoftwareName: `${index}`.padEnd(500, 'x'),

@@ -1,4 +1,4 @@
-import { oneBroker, type Scene } from '../tools/explain/kafkajs-fixture';
+import { type Fixture, oneBroker } from '../tools/explain/kafkajs-fixture';
 import {
   clipboardOf,
   describeInBrowser,
@@ -11,44 +11,44 @@ import {
 const NOTICE = { name: 'Clients with a problem' };
 
 /** By group id: what breaks the consumer, and what the page must say. */
-const BROKEN: Record<string, [(scene: Scene, groupId: string) => Promise<unknown>, RegExp]> = {
+const BROKEN: Record<string, [(fixture: Fixture, groupId: string) => Promise<unknown>, RegExp]> = {
   audit: [
-    async (scene, groupId) => {
-      await scene.acl('read', 'topic', 'orders');
-      await scene.consume('orders', { groupId, user: 'bob' });
+    async (fixture, groupId) => {
+      await fixture.acl('read', 'topic', 'orders');
+      await fixture.consume('orders', { groupId, user: 'bob' });
     },
     /User:bob is not allowed to Read the group audit/,
   ],
   billing: [
-    (scene, groupId) => scene.consume('ordrs', { groupId }),
+    (fixture, groupId) => fixture.consume('ordrs', { groupId }),
     /ordrs, which is empty, while orders has records/,
   ],
   ledger: [
-    async (scene, groupId) => {
-      await scene.openTransaction('payments');
-      await scene.broker.advanceTime('1m');
-      await scene.consume('payments', { groupId });
+    async (fixture, groupId) => {
+      await fixture.openTransaction('payments');
+      await fixture.broker.advanceTime('1m');
+      await fixture.consume('payments', { groupId });
     },
-    /held back .* by the transaction checkout/,
+    /is blocked .* by the transaction checkout/,
   ],
   mailer: [
-    (scene, groupId) => scene.consume('orders', { groupId, fromBeginning: false }),
-    /began at the latest offset/,
+    (fixture, groupId) => fixture.consume('orders', { groupId, fromBeginning: false }),
+    /started at the latest offset/,
   ],
   shipping: [
-    (scene, groupId) =>
-      Promise.all(['a', 'b'].map((clientId) => scene.consume('orders', { groupId, clientId }))),
+    (fixture, groupId) =>
+      Promise.all(['a', 'b'].map((clientId) => fixture.consume('orders', { groupId, clientId }))),
     /2 members but only 1 partition, so b gets nothing/,
   ],
 };
 
 describeInBrowser('why a consumer gets nothing', () => {
   test('the first page leads to the cause of each of five broken setups', async () => {
-    await using scene = await oneBroker();
-    await scene.produce('orders');
-    for (const [group, [setUp]] of Object.entries(BROKEN)) await setUp(scene, group);
-    await scene.consume('orders', { groupId: 'healthy', clientId: 'other' });
-    const page = await openPage(scene.broker.consoleUrl, '');
+    await using fixture = await oneBroker();
+    await fixture.produce('orders');
+    for (const [group, [setUp]] of Object.entries(BROKEN)) await setUp(fixture, group);
+    await fixture.consume('orders', { groupId: 'healthy', clientId: 'other' });
+    const page = await openPage(fixture.broker.consoleUrl, '');
     const notice = page.getByRole('region', NOTICE);
     await notice.getByText('5 consumers may have a problem').waitFor();
     await screenshots(page, 'problems');
@@ -66,7 +66,7 @@ describeInBrowser('why a consumer gets nothing', () => {
     await notice.getByRole('button', { name: 'Show less' }).click();
     await explanation.getByRole('button', { name: 'Copy the command' }).click();
     expect(await clipboardOf(page)).toBe(
-      `ottla txns abort checkout -b ${scene.broker.bootstrapServers}`,
+      `ottla txns abort checkout -b ${fixture.broker.bootstrapServers}`,
     );
     await expectAccessible(page);
     await screenshots(page, 'explanation');
@@ -75,21 +75,21 @@ describeInBrowser('why a consumer gets nothing', () => {
   });
 
   test('the notice does not call a producer a consumer', async () => {
-    await using scene = await oneBroker();
-    await expect(scene.send('orders', { user: 'bob' })).rejects.toThrow();
-    const page = await openPage(scene.broker.consoleUrl, '');
+    await using fixture = await oneBroker();
+    await expect(fixture.send('orders', { user: 'bob' })).rejects.toThrow();
+    const page = await openPage(fixture.broker.consoleUrl, '');
     await page.getByRole('region', NOTICE).getByText('1 client may have a problem').waitFor();
   });
 
   test('hostile names stay text, and the notice goes when the cause is gone', async () => {
-    await using scene = await oneBroker();
-    await scene.produce('orders');
-    await scene.acl('read', 'topic', 'orders');
-    await scene.consume('orders', { groupId: HOSTILE, clientId: HOSTILE, user: 'bob' });
-    const page = await openPage(scene.broker.consoleUrl, '#/topics');
+    await using fixture = await oneBroker();
+    await fixture.produce('orders');
+    await fixture.acl('read', 'topic', 'orders');
+    await fixture.consume('orders', { groupId: HOSTILE, clientId: HOSTILE, user: 'bob' });
+    const page = await openPage(fixture.broker.consoleUrl, '#/topics');
     const notice = page.getByRole('region', NOTICE);
     await notice.filter({ hasText: '<script>' }).waitFor();
-    await scene.acl('read', 'group', HOSTILE);
+    await fixture.acl('read', 'group', HOSTILE);
     await notice.waitFor({ state: 'detached' });
   });
 });

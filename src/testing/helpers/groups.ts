@@ -68,7 +68,9 @@ export class GroupReader {
 
 async function countArchived(client: ClusterClient, groupId: string): Promise<number> {
   const { answers } = await inspectAll(client, { kind: 'recordLocks', groupId });
-  return answers.flatMap(({ answer }) => answer.givenUp).reduce((sum, { count }) => sum + count, 0);
+  return answers
+    .flatMap(({ answer }) => answer.archived)
+    .reduce((sum, { count }) => sum + count, 0);
 }
 
 function memberOf({ memberId, clientId, assignment }: Member): GroupMember {

@@ -6,7 +6,7 @@ import type {
   ConnectionSummary,
   Denial,
   LoggedRequest,
-  Refusal,
+  Rejection,
   Repeated,
 } from '../observer/reports/client-activity';
 import type { ClusterClient } from './cluster-client';
@@ -33,7 +33,7 @@ export interface Clients {
   readonly clients: readonly Client[];
   /** Sorted by first occurrence, newest first. */
   readonly denials: readonly Denial[];
-  readonly refusals: readonly Refusal[];
+  readonly rejections: readonly Rejection[];
   /** All brokers that responded have logged requests since then. Null if none responded. */
   readonly sinceMs: number | null;
   /** The totals in `clients` leave out this many connections. */
@@ -60,7 +60,7 @@ export async function listClients(client: ClusterClient): Promise<Clients> {
       ([clientId, own]) => clientOf(clientId, own),
     ).sort((one, other) => (one.clientId < other.clientId ? -1 : 1)),
     denials: merged(all.flatMap((answer) => answer.denials)),
-    refusals: merged(all.flatMap((answer) => answer.refusals)),
+    rejections: merged(all.flatMap((answer) => answer.rejections)),
     sinceMs: all.length === 0 ? null : Math.max(...all.map(({ sinceMs }) => sinceMs)),
     omittedConnections: all.reduce((sum, answer) => sum + answer.omittedConnections, 0),
     failures: [...failures, ...notRunning],

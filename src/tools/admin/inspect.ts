@@ -5,7 +5,7 @@
 import type { NodeId } from '../../base/ids';
 import { ChannelError } from '../../client/channel';
 import { DescribeCluster } from '../../protocol/apis/describe-cluster';
-import type { Answer, InspectionKind, Query } from '../observer/reports/inspection';
+import type { InspectionKind, Query, QueryResult } from '../observer/reports/inspection';
 import { type ClusterClient, checked, isRequestError, orError } from './cluster-client';
 
 /**
@@ -17,7 +17,7 @@ export async function inspect<Kind extends InspectionKind>(
   client: ClusterClient,
   nodeId: NodeId,
   query: Query<Kind>,
-): Promise<Answer<Kind> | undefined> {
+): Promise<QueryResult<Kind> | undefined> {
   const inspection = Buffer.from(JSON.stringify(query));
   try {
     const request = { includeClusterAuthorizedOperations: false, includeFencedBrokers: false };
@@ -34,7 +34,7 @@ export async function inspect<Kind extends InspectionKind>(
 
 export interface Inspected<Kind extends InspectionKind> {
   /** Brokers that are not ottla are in neither list. */
-  readonly answers: readonly { readonly nodeId: NodeId; readonly answer: Answer<Kind> }[];
+  readonly answers: readonly { readonly nodeId: NodeId; readonly answer: QueryResult<Kind> }[];
   readonly failures: readonly { readonly nodeId: NodeId; readonly message: string }[];
 }
 

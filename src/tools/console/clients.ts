@@ -9,7 +9,7 @@ const MAX_CLIENTS = 2_000;
 const MAX_ITEMS = 500;
 
 export const clientList = read('/clients', async ({ client }) => {
-  const { clients, denials, refusals, ...rest } = await listClients(client);
+  const { clients, denials, rejections, ...rest } = await listClients(client);
   const hasErrors = ({ errors }: { errors: number }) => Number(errors > 0);
   const kept = new Set(
     [...clients].sort((one, other) => hasErrors(other) - hasErrors(one)).slice(0, MAX_CLIENTS),
@@ -19,7 +19,7 @@ export const clientList = read('/clients', async ({ client }) => {
     clients: clients.filter((one) => kept.has(one)),
     omittedClients: clients.length - kept.size,
     denials: denials.slice(0, MAX_ITEMS).map((one) => ({ ...one, remedy: remedyOf(one) })),
-    refusals: refusals.slice(0, MAX_ITEMS),
+    rejections: rejections.slice(0, MAX_ITEMS),
   };
 });
 

@@ -1,4 +1,4 @@
-/** Explains what a broker has refused a client, and clients that do not arrive. */
+/** Explains requests that a broker rejected, and clients that cannot connect. */
 import { isTypo } from '../../base/closest';
 import { groupBy } from '../../base/group-by';
 import { nextTurn } from '../../base/next-turn';
@@ -8,29 +8,29 @@ import type { ClusterClient } from '../admin/cluster-client';
 import { remedyOf } from '../admin/denials';
 import { offsetRanges, partitionsOfAll } from '../admin/partitions';
 import { type Denial, RECENT_MS, type Trace } from '../observer/reports/consumer-traces';
-import type { Direction, Failure, Repeats } from '../observer/reports/evidence';
+import type { AdvertisedAddress, Failure, Occurrences } from '../observer/reports/evidence';
 import type { ClientFacts, Facts } from './facts';
-import * as the from './sentence';
-import { type Finding, found, type Phrase, say } from './sentence';
+import * as fmt from './sentence';
+import { type Finding, msg, newFinding, type Phrase } from './sentence';
 
 export const isRecent = ({ closedAgoMs }: Trace): boolean => (closedAgoMs ?? 0) < RECENT_MS;
 
-export const wasRefused = ({ denials, missingTopics }: Trace): boolean =>
+export const wasRejected = ({ denials, missingTopics }: Trace): boolean =>
   denials.length + missingTopics.length > 0;
 
 /** `explainAll` would otherwise list all topics for each group. */
-const NAMES_REUSE_MS = 1000;
+const TOPIC_CACHE_MS = 1000;
 const NAMES_PER_TURN = 1000;
 const MAX_SIMILAR = 5;
 const listings = new WeakMap<ClusterClient, { untilMs: number; names: string[] }>();
 
-/** The topics whose names look like this one with a typing error. */
+/** The topics whose names differ from this one by a typo. */
 export async function similarTopics(client: ClusterClient, topic: string): Promise<string[]> {
   const { clock } = client.platform;
   let listing = listings.get(client);
   if (listing === undefined || clock.monotonicMs() >= listing.untilMs) {
     const names = (await client.metadata(null)).topics.flatMap(({ name }) => name ?? []);
-    listing = { names, untilMs: clock.monotonicMs() + NAMES_REUSE_MS };
+    listing = { names, untilMs: clock.monotonicMs() + TOPIC_CACHE_MS };
     listings.set(client, listing);
   }
   const similar: string[] = [];
@@ -41,7 +41,7 @@ export async function similarTopics(client: ClusterClient, topic: string): Promi
   return similar;
 }
 
-/** It looks only at the first few topics. */
+/** Checks only the first few topics. */
 export async function firstWithRecords(client: ClusterClient, topics: readonly string[]) {
   if (topics.length === 0) return undefined;
   const states = await partitionsOfAll(client, topics.slice(0, MAX_SIMILAR));
@@ -55,24 +55,24 @@ export async function firstWithRecords(client: ClusterClient, topics: readonly s
 /** `subject` is the start of the sentence, for example "The group billing subscribes to". */
 export async function missingTopic(client: ClusterClient, subject: Phrase, topic: string) {
   const similar = await similarTopics(client, topic);
-  // Other typing errors may have created empty topics.
+  // Other typos may have created empty topics.
   const meant = (similar.length > 1 && (await firstWithRecords(client, similar))) || similar[0];
-  const create = the.command('topics', 'create', topic);
+  const create = fmt.command('topics', 'create', topic);
   const remedy =
     meant === undefined
-      ? say`correct the name, or create the topic with ${create}`
-      : say`if it means ${the.topic(meant)}, correct the name, and otherwise create the topic`;
-  return found(
+      ? msg`correct the name, or create the topic with ${create}`
+      : msg`if it means ${fmt.topic(meant)}, correct the name, and otherwise create the topic`;
+  return newFinding(
     'missing-topic',
     true,
-    say`${subject} the topic ${the.code(topic)}, which does not exist: ${remedy}.`,
+    msg`${subject} the topic ${fmt.code(topic)}, which does not exist: ${remedy}.`,
   );
 }
 
 async function missingAcl(client: ClusterClient, trace: Trace, { type, name, operation }: Denial) {
   const { principal, host, clientId } = trace;
   const acls = await listAcls(client, [{ resourceType: type, name, patternType: 'match' }]);
-  // Allowing Read also allows Describe, but no ACL wins against one that denies.
+  // Allowing Read also allows Describe, but a deny ACL always wins.
   const denying = acls.find(
     (acl) =>
       acl.permission === 'deny' &&
@@ -94,29 +94,30 @@ async function missingAcl(client: ClusterClient, trace: Trace, { type, name, ope
       : 'a consumer needs Read on its group and its topics, so add this ACL';
   const change = denying === undefined ? allow : 'delete the ACL that denies it';
   const remedy =
-    command === null ? change : say`${change} with ${{ kind: 'command', name: command }}`;
+    command === null ? change : msg`${change} with ${{ kind: 'command', name: command }}`;
   const needed = operation === 'read' ? 'Read' : 'Describe';
-  const who = say`The client ${the.client(clientId)} is refused because ${the.code(principal)}`;
-  return found(
+  const who = msg`The client ${fmt.client(clientId)} was denied access because
+    ${fmt.code(principal)}`;
+  return newFinding(
     'missing-acl',
     true,
-    say`${who} is not allowed to ${needed} the ${type} ${{ kind: type, name }}: ${remedy}.`,
+    msg`${who} is not allowed to ${needed} the ${type} ${{ kind: type, name }}: ${remedy}.`,
   );
 }
 
 export function injectedFault({ clientId, fault }: Trace): Finding | undefined {
   if (fault === null) return undefined;
-  const requests = say`the ${fault.api} requests of the client ${the.client(clientId)}`;
+  const requests = msg`the ${fault.api} requests of the client ${fmt.client(clientId)}`;
   const sentence =
     fault.name === 'hold'
-      ? say`A hold keeps back ${requests}: end it with ${the.code('release()')}.`
-      : say`The injected fault ${the.code(fault.name)} hits ${requests}: remove it with
-        ${the.code('removeFaults()')}.`;
-  return found('injected-fault', true, sentence);
+      ? msg`A hold is blocking ${requests}: end it with ${fmt.code('release()')}.`
+      : msg`The injected fault ${fmt.code(fault.name)} affects ${requests}: remove it with
+        ${fmt.code('removeFaults()')}.`;
+  return newFinding('injected-fault', true, sentence);
 }
 
-/** Why the broker has refused one of these connections. `isWanted` chooses among the topics. */
-export async function refusal(
+/** Why the broker rejected one of these connections. `isWanted` chooses among the topics. */
+export async function missingAclOrTopic(
   client: ClusterClient,
   traces: readonly Trace[],
   isWanted: (topic: string, trace: Trace) => boolean = () => true,
@@ -128,7 +129,7 @@ export async function refusal(
   for (const trace of traces) {
     const topic = trace.missingTopics.find((name) => isWanted(name, trace));
     if (topic === undefined) continue;
-    return missingTopic(client, say`The client ${the.client(trace.clientId)} has asked for`, topic);
+    return missingTopic(client, msg`The client ${fmt.client(trace.clientId)} requested`, topic);
   }
   return undefined;
 }
@@ -145,40 +146,40 @@ const REMEDIES: Readonly<Record<string, string>> = {
   NOT_COORDINATOR: 'check that each advertised address leads to its own broker',
   COORDINATOR_NOT_AVAILABLE:
     'start as many brokers as offsets.topic.replication.factor and ' +
-    'transaction.state.log.replication.factor ask for, or lower these settings',
-  UNSUPPORTED_COMPRESSION_TYPE: 'use a newer client, or another compression',
+    'transaction.state.log.replication.factor require, or lower these settings',
+  UNSUPPORTED_COMPRESSION_TYPE: 'use a newer client, or another compression codec',
   PRODUCER_FENCED: FENCED_PRODUCER,
   INVALID_PRODUCER_EPOCH: FENCED_PRODUCER,
   CLUSTER_AUTHORIZATION_FAILED: 'an idempotent producer needs Write on a topic',
   TRANSACTIONAL_ID_AUTHORIZATION_FAILED: 'allow it to Write its transactional id',
-  INCONSISTENT_GROUP_PROTOCOL: 'give all members of the group an assignor in common',
+  INCONSISTENT_GROUP_PROTOCOL: 'configure an assignor that all members of the group support',
   INVALID_SESSION_TIMEOUT:
     'keep session.timeout.ms between group.min.session.timeout.ms and group.max.session.timeout.ms',
   UNKNOWN_MEMBER_ID: 'only members may commit while a group has any',
-  GROUP_ID_NOT_FOUND: 'a group of another kind has this id, so choose another id or delete it',
+  GROUP_ID_NOT_FOUND: 'a group of another type has this id, so choose another id or delete it',
 };
 
-export const WRITES = ['Produce', 'AddPartitionsToTxn'];
+export const WRITE_APIS = ['Produce', 'AddPartitionsToTxn'];
 
 /** A sentence with the error and its remedy. */
-export function errorOf({ api, code, detail, topic, principal }: Failure): Phrase {
+export function describeError({ api, code, detail, topic, principal }: Failure): Phrase {
   const name = errorName(code);
-  const reason = the.quoted(detail === name ? '' : detail);
-  const what = say`It gets ${the.code(name)} for ${api}${reason}`;
+  const reason = fmt.quoted(detail === name ? '' : detail);
+  const what = msg`It receives ${fmt.code(name)} for ${api}${reason}`;
   if (code !== Errors.TOPIC_AUTHORIZATION_FAILED || topic === null) {
-    return say`${what}: ${REMEDIES[name] ?? "the client's log has more"}.`;
+    return msg`${what}: ${REMEDIES[name] ?? "see the client's log for details"}.`;
   }
-  const operation = WRITES.includes(api) ? 'write' : 'read';
+  const operation = WRITE_APIS.includes(api) ? 'write' : 'read';
   const denial = { resourceType: 'topic', name: topic, principal, operation } as const;
   const { command } = remedyOf({ ...denial, deniedBy: null });
-  return say`${what}, because ${the.code(principal)} is not allowed to ${operation} it: delete any
+  return msg`${what}, because ${fmt.code(principal)} is not allowed to ${operation} it: delete any
     ACL that denies that, and add one that allows it${
-      command === null ? '' : say` with ${{ kind: 'command', name: command }}`
+      command === null ? '' : msg` with ${{ kind: 'command', name: command }}`
     }.`;
 }
 
-/** Clients go on after these errors, although they are not retriable. */
-const PASSING: readonly number[] = [
+/** Clients recover from these errors, although they are not retriable. */
+const TRANSIENT_ERRORS: readonly number[] = [
   Errors.UNKNOWN_MEMBER_ID,
   Errors.ILLEGAL_GENERATION,
   Errors.FENCED_MEMBER_EPOCH,
@@ -188,118 +189,128 @@ const PASSING: readonly number[] = [
   Errors.UNKNOWN_PRODUCER_ID,
 ];
 const MIN_ATTEMPTS = 3;
-const MIN_LASTING_MS = 2000;
+const MIN_DURATION_MS = 2000;
 const MAX_BACKOFF_MS = 10_000;
 /** After this time, nothing suggests that a client without a group is the one that is missed. */
-const STRANGER_MS = 2 * 60_000;
-const MAX_STRANGERS = 2;
+const MAX_HINT_AGE_MS = 2 * 60_000;
+const MAX_HINTS = 2;
 
-/** Every client meets some errors now and then. These count only while they come without end. */
-export function lasts(failure: Failure): boolean {
-  const { api, code, count, relapses, firstAgoMs, lastAgoMs, hasRecovered } = failure;
-  const isPassing =
+/** Every client gets transient errors now and then. Those count only while they keep recurring. */
+export function isPersistent(failure: Failure): boolean {
+  const { api, code, count, recurrences, firstAgoMs, lastAgoMs, hasRecovered } = failure;
+  const isTransient =
     (isRetriable(code) && code !== Errors.NOT_ENOUGH_REPLICAS) ||
-    PASSING.includes(code) ||
+    TRANSIENT_ERRORS.includes(code) ||
     (code === Errors.GROUP_ID_NOT_FOUND && api.startsWith('Offset'));
-  const isEndless =
-    count >= MIN_ATTEMPTS * (relapses + 1) &&
-    firstAgoMs - lastAgoMs >= MIN_LASTING_MS &&
+  const isRecurring =
+    count >= MIN_ATTEMPTS * (recurrences + 1) &&
+    firstAgoMs - lastAgoMs >= MIN_DURATION_MS &&
     lastAgoMs < MAX_BACKOFF_MS;
-  return !hasRecovered && (!isPassing || isEndless);
+  return !hasRecovered && (!isTransient || isRecurring);
 }
 
-/** No client from its host has ever got further than that on the broker to which it was sent. */
-function isLost({ arrivals }: ClientFacts, direction: Direction): boolean {
-  const { nodeId, listener, host, reached, count, firstAgoMs } = direction;
-  if (arrivals.get(nodeId)?.includes(`${listener} ${host}`) !== false) return false;
-  const [isOften, isLong] = [count >= MIN_ATTEMPTS, firstAgoMs >= MIN_LASTING_MS];
-  // Only for this broker's own address is it known that the client has used another one.
-  return reached === null ? isOften && isLong : isOften || isLong;
+/** True if no client from its host ever got past bootstrapping on the advertised broker. */
+function neverConnected({ activeOrigins }: ClientFacts, advertised: AdvertisedAddress): boolean {
+  const { nodeId, listener, host, localAddress, count, firstAgoMs } = advertised;
+  if (activeOrigins.get(nodeId)?.includes(`${listener} ${host}`) !== false) return false;
+  const [isRepeated, isLong] = [count >= MIN_ATTEMPTS, firstAgoMs >= MIN_DURATION_MS];
+  // Only for the broker's own address do we know that the client used a different one.
+  return localAddress === null ? isRepeated && isLong : isRepeated || isLong;
 }
 
 export function unreachable(facts: ClientFacts): Finding | undefined {
-  const lost = facts.directions.find((direction) => isLost(facts, direction));
+  const lost = facts.advertisedAddresses.find((advertised) => neverConnected(facts, advertised));
   if (lost === undefined) return undefined;
-  const { clientId, host, nodeId, address, reached, listener } = lost;
+  const { clientId, host, nodeId, address, localAddress, listener } = lost;
   const unless = lost.group === null ? 'unless it is a tool that only looks up brokers, ' : '';
-  const came = reached === null ? '' : say` has reached the broker at ${the.code(reached)}, and`;
-  return found(
+  const came =
+    localAddress === null
+      ? ''
+      : msg` reached the broker at ${fmt.code(localAddress)}
+    and`;
+  return newFinding(
     'unreachable-address',
     true,
-    say`The client ${the.client(clientId)} at ${host}${came} was told to connect to broker ${nodeId}
-      at ${the.code(address)}, but no request from its host has followed: ${unless}set
-      ${the.code('advertised.listeners')} for ${the.code(listener)} to an address that the client
+    msg`The client ${fmt.client(clientId)} at ${host}${came} was told to connect to broker ${nodeId}
+      at ${fmt.code(address)}, but no request from its host followed: ${unless}set
+      ${fmt.code('advertised.listeners')} for ${fmt.code(listener)} to an address that the client
       can reach.`,
   );
 }
 
-/** A tool that looks up a topic gets its answer and leaves. A client that needs it goes on. */
-export const isStillTrying = ({ topic, count, isOpen }: Direction): boolean =>
+/** A tool that looks up a topic disconnects afterwards. A client that needs it retries. */
+export const isStillTrying = ({ topic, count, isOpen }: AdvertisedAddress): boolean =>
   topic !== null && (isOpen || count >= MIN_ATTEMPTS);
 
 /**
- * The failures of clients that have named no group, and that have happened within `sinceMs`.
+ * The failures of clients that named no group, within the last `sinceMs`.
  * `all` adds those that may only have wanted to look up brokers, as health checks do.
  */
-export async function strangers(
+export async function failuresWithoutGroup(
   facts: ClientFacts,
   which: 'certain' | 'all' = 'certain',
   sinceMs = Infinity,
 ): Promise<Finding[]> {
-  const isNew = ({ lastAgoMs }: Pick<Repeats, 'lastAgoMs'>) =>
-    lastAgoMs < Math.min(sinceMs, STRANGER_MS);
+  const isNew = ({ lastAgoMs }: Pick<Occurrences, 'lastAgoMs'>) =>
+    lastAgoMs < Math.min(sinceMs, MAX_HINT_AGE_MS);
   const traces = facts.connections.all.filter(
     (trace) => trace.group === null && isNew({ lastAgoMs: trace.closedAgoMs ?? 0 }),
   );
-  const refused = traces.filter(wasRefused).slice(0, MAX_SIMILAR);
-  const directions = facts.directions.filter(
+  const rejected = traces.filter(wasRejected).slice(0, MAX_SIMILAR);
+  const advertisedAddresses = facts.advertisedAddresses.filter(
     (entry) => isNew(entry) && entry.group === null && (which === 'all' || isStillTrying(entry)),
   );
   const failures = facts.failures.filter(
-    (entry) => isNew(entry) && entry.group === null && entry.topic === null && lasts(entry),
+    (entry) => isNew(entry) && entry.group === null && entry.topic === null && isPersistent(entry),
   );
   return [
-    ...(await Promise.all(refused.map((trace) => refusal(facts.client, [trace])))),
-    unreachable({ ...facts, directions }),
-    ...facts.refusals.filter(isNew).map(turnedAway),
+    ...(await Promise.all(rejected.map((trace) => missingAclOrTopic(facts.client, [trace])))),
+    unreachable({ ...facts, advertisedAddresses }),
+    ...facts.rejections.filter(isNew).map(explainRejection),
     ...failures.map((failure) => {
-      const who = say`The client ${the.client(failure.clientId)} is refused.`;
-      return found('failed-requests', true, say`${who} ${errorOf(failure)}`);
+      const who = msg`The client ${fmt.client(failure.clientId)} was rejected.`;
+      return newFinding('failed-requests', true, msg`${who} ${describeError(failure)}`);
     }),
   ].filter((finding) => finding !== undefined);
 }
 
 /** Nothing links these findings to a group, so they follow its state, and are never its cause. */
 export function asHints(findings: readonly Finding[]): Phrase {
-  const kinds = [...groupBy(findings, ({ cause }) => cause).values()].slice(0, MAX_STRANGERS);
+  const kinds = [...groupBy(findings, ({ cause }) => cause).values()].slice(0, MAX_HINTS);
   if (kinds.length === 0) return [];
-  const all = kinds.flatMap(([finding]) => say` ${finding?.parts ?? []}`);
-  return say` What follows may or may not be related, because the client has named no group.${all}`;
+  const all = kinds.flatMap(([finding]) => msg` ${finding?.parts ?? []}`);
+  return msg` The following may be unrelated, because the client named no group.${all}`;
 }
 
-function turnedAway({ kind, clientId, host, reason, fix }: ClientFacts['refusals'][number]) {
-  const who = say`The client ${clientId === '' ? '' : say`${the.client(clientId)} `}at
-    ${the.code(host)}`;
+function explainRejection({
+  kind,
+  clientId,
+  host,
+  reason,
+  fix,
+}: ClientFacts['rejections'][number]) {
+  const who = msg`The client ${clientId === '' ? '' : msg`${fmt.client(clientId)} `}at
+    ${fmt.code(host)}`;
   if (kind === 'login') {
-    const remedy = fix ?? 'check its user, its password, and its settings for SASL and TLS';
-    return found(
+    const remedy = fix ?? 'check its user name, password, and SASL and TLS settings';
+    return newFinding(
       'failed-login',
       true,
-      say`${who} has failed to log in${the.quoted(reason)}: ${remedy}.`,
+      msg`${who} failed to authenticate${fmt.quoted(reason)}: ${remedy}.`,
     );
   }
-  const remedy = fix ?? 'check its settings for SASL and TLS';
-  const parts = say`${who} has lost its connection${the.quoted(reason)}: ${remedy}.`;
-  return found('failed-connection', true, parts);
+  const remedy = fix ?? 'check its SASL and TLS settings';
+  const parts = msg`${who} was disconnected${fmt.quoted(reason)}: ${remedy}.`;
+  return newFinding('failed-connection', true, parts);
 }
 
 /** The groups whose clients fail. They need not have members, or exist. */
-export const troubledGroups = (facts: ClientFacts): string[] =>
+export const groupsWithFailures = (facts: ClientFacts): string[] =>
   [
     ...facts.connections.all.filter(isRecent),
-    ...facts.failures.filter(lasts),
+    ...facts.failures.filter(isPersistent),
     ...facts.departures.filter(({ isOpen, pollIntervalMs }) => isOpen && pollIntervalMs !== null),
-    ...facts.directions.filter((direction) => isLost(facts, direction)),
+    ...facts.advertisedAddresses.filter((advertised) => neverConnected(facts, advertised)),
   ].flatMap(({ group }) => group ?? []);
 
 /** Only the latest attempt counts: somebody may have corrected the client since the others. */
@@ -311,24 +322,24 @@ export function latestAttempts({ connections, description }: Facts): Trace[] {
   return all.filter(({ closedAgoMs }) => (closedAgoMs ?? 0) <= newestMs);
 }
 
-/** Why the clients of a group without members do not get in. */
-export async function ofGroup(facts: Facts): Promise<Finding | undefined> {
+/** Why the clients of a group without members fail to join. */
+export async function whyNoneJoins(facts: Facts): Promise<Finding | undefined> {
   const { client, connections, description } = facts;
   const id = description.group;
   for (const own of latestAttempts(facts)) {
-    const around = connections
-      .around(own)
+    const related = connections
+      .ofSameClient(own)
       .filter((one) => (one.group ?? id) === id && (one.closedAgoMs ?? 0) <= own.ageMs);
     const isWanted = (topic: string, trace: Trace) =>
       trace === own ||
       own.partitions.some((one) => one.topic === topic) ||
       (own.partitions.length === 0 && trace.denials.every((one) => one.operation === 'describe'));
     const finding =
-      (await refusal(client, [own])) ??
-      (await refusal(client, around, isWanted)) ??
-      around.map(injectedFault).find(Boolean);
+      (await missingAclOrTopic(client, [own])) ??
+      (await missingAclOrTopic(client, related, isWanted)) ??
+      related.map(injectedFault).find(Boolean);
     if (finding !== undefined) return finding;
   }
-  const directions = facts.directions.filter(({ group }) => group === id);
-  return unreachable({ ...facts, directions });
+  const advertisedAddresses = facts.advertisedAddresses.filter(({ group }) => group === id);
+  return unreachable({ ...facts, advertisedAddresses });
 }

@@ -16,24 +16,24 @@ import { groupsOfSender, hasSender, type Sender } from '../observer/reports/fetc
 /** How a member reads one partition. */
 export interface Read extends FetchTrace {
   readonly connection: Trace;
-  /** It had no committed offset, asked for the latest one, and began there. */
+  /** It had no committed offset, requested the latest one, and started there. */
   readonly isFromLatest: boolean;
-  /** It began at the offset that it got when it asked for the latest one. */
+  /** It started at the offset that its request for the latest one returned. */
   readonly isAtLatest: boolean;
   /** The connection may belong to another consumer with the same client id. */
-  readonly isGuess: boolean;
+  readonly isAmbiguous: boolean;
 }
 
-/** The answers of two brokers are not from the same moment. */
+/** The reports of two brokers are not from the same moment. */
 const SKEW_MS = 50;
 /** The default client ids of tools. They look up groups and topics too. */
-const NO_CONSUMER = /^(ottla-(cli|console)$|adminclient-\d)/;
+const TOOL_CLIENT_IDS = /^(ottla-(cli|console)$|adminclient-\d)/;
 
 const TOO_MANY = 'there are too many consumers';
 
 export const isOpen = (trace: Trace): boolean => trace.closedAgoMs === null;
 
-/** Several programs on one host can look the same, above all with a default client id. */
+/** Several programs on one host can look the same, especially with a default client id. */
 export const isSameClient = (one: ClientName, other: ClientName): boolean =>
   one.clientId === other.clientId && one.host === other.host && one.principal === other.principal;
 
@@ -46,13 +46,13 @@ export class Connections {
     readonly all: readonly Trace[],
     /** The time of the brokers, in milliseconds since 1970. */
     readonly nowMs: number,
-    /** Why connections may be missing. Undefined if all brokers have told everything. */
-    readonly gap: string | undefined,
+    /** Why connections may be missing. Undefined if all brokers returned complete reports. */
+    readonly whyIncomplete: string | undefined,
   ) {
     for (const one of [...all].reverse()) this.#byMemberId.set(one.memberId, one);
   }
 
-  static async ask(client: ClusterClient, query: TracesQuery): Promise<Connections> {
+  static async query(client: ClusterClient, query: TracesQuery): Promise<Connections> {
     const clientIds = [...new Set(query.clientIds.map((id) => id.slice(0, MAX_TRACED_ID)))];
     const { answers, failures } = await inspectAll(client, {
       ...query,
@@ -61,22 +61,22 @@ export class Connections {
     });
     const traces = answers
       .flatMap(({ answer }) => answer.traces)
-      .filter((one) => one.memberId !== null || !NO_CONSUMER.test(one.clientId))
+      .filter((one) => one.memberId !== null || !TOOL_CLIENT_IDS.test(one.clientId))
       .sort((one, other) => +isOpen(other) - +isOpen(one) || one.ageMs - other.ageMs);
     let gap = failures[0]?.message.replace(/\.$/, '');
-    if (answers.length === 0) gap ??= 'only ottla tells what a client asks for and gets';
+    if (answers.length === 0) gap ??= 'only ottla reports what clients request and receive';
     if (answers.some(({ answer }) => !answer.isComplete)) gap ??= TOO_MANY;
     const nowMs = answers[0]?.answer.nowMs ?? client.platform.clock.wallMs();
     return new Connections(traces, nowMs, gap);
   }
 
   /** The same, for a query that had to leave out some client ids. */
-  withGap(): Connections {
-    return new Connections(this.all, this.nowMs, this.gap ?? TOO_MANY);
+  asIncomplete(): Connections {
+    return new Connections(this.all, this.nowMs, this.whyIncomplete ?? TOO_MANY);
   }
 
   /** Whether the connection may belong to the same client as one of the others. */
-  isNear(trace: Trace, others: readonly Trace[]): boolean {
+  mayBeSameClient(trace: Trace, others: readonly Trace[]): boolean {
     return trace.memberId === null && others.some((other) => isSameClient(trace, other));
   }
 
@@ -86,7 +86,7 @@ export class Connections {
   }
 
   /** A connection itself, and those of the same client that do not belong to another group. */
-  around(own: Trace): Trace[] {
+  ofSameClient(own: Trace): Trace[] {
     const others = this.all.filter(
       (one) =>
         one !== own && isSameClient(one, own) && (one.memberId === null || one.group === own.group),
@@ -95,7 +95,7 @@ export class Connections {
   }
 
   /** A client that uses the group id without joining, as with `assign()`, and what it fetches. */
-  assigning(group: string): { own: Trace; fetched: PartitionTrace[] } | undefined {
+  manualConsumer(group: string): { own: Trace; fetched: PartitionTrace[] } | undefined {
     const open = this.all.filter(isOpen);
     for (const own of open) {
       if (own.namedGroup !== group || own.memberId !== null) continue;
@@ -122,31 +122,32 @@ export class Connections {
   }
 
   /**
-   * `around` is `this.around(own)`. `tools/observer/reports/fetch-senders.ts` says which of them
-   * may fetch.
+   * `related` is `this.ofSameClient(own)`. `fetch-senders.ts` decides which may be fetching.
    */
   readOf(
-    around: readonly Trace[],
+    related: readonly Trace[],
     wanted: TopicPartition,
     hasCommitted: boolean,
   ): Read | undefined {
-    const notes = around.map((trace) => ({ trace, at: this.partitionOf(trace, wanted) }));
-    const [first] = notes;
+    const traced = related.map((trace) => ({ trace, at: this.partitionOf(trace, wanted) }));
+    const [first] = traced;
     if (first === undefined) return undefined;
     const { trace: member, at: own } = first;
-    const fetching = notes
+    const fetching = traced
       .flatMap(({ trace, at }) => (at?.fetch && isOpen(trace) ? { ...at.fetch, trace } : []))
       .sort((one, other) => other.firstAgoMs - one.firstAgoMs);
     const owner = ownerOf(member, own);
-    const owners = [owner, ...this.#rivalsOf(member, wanted)];
+    const owners = [owner, ...this.#otherOwners(member, wanted)];
     const senders = fetching.map((fetch) => {
-      const present = owners.filter(({ askedAgoMs }) => fetch.firstAgoMs <= askedAgoMs + SKEW_MS);
+      const present = owners.filter(
+        ({ offsetRequestedAgoMs }) => fetch.firstAgoMs <= offsetRequestedAgoMs + SKEW_MS,
+      );
       const sender = { fetch, groups: groupsOfSender(fetch.first, present) };
       for (const other of present)
         if (sender.groups.includes(other.group)) other.senders.push(sender);
       return sender;
     });
-    // A member that has connected to its coordinator again goes on with an older connection.
+    // A member that has reconnected to its coordinator keeps fetching on an older connection.
     const candidates = senders
       .filter(({ groups }) =>
         owner.senders.length > 0 ? groups.includes(owner.group) : groups.length === 0,
@@ -157,20 +158,20 @@ export class Connections {
     if (chosen === undefined) return undefined;
     const { trace, ...best } = chosen;
     // An earlier member of the group may have committed the latest offset without reading anything.
-    const hasReadBefore = notes.some(({ at }) => at?.fetch && at.fetch.first < best.first);
-    const hasBegunThere = notes.some(
+    const hasReadBefore = traced.some(({ at }) => at?.fetch && at.fetch.first < best.first);
+    const hasStartedThere = traced.some(
       ({ trace, at }) => !isOpen(trace) && at?.fetch?.first === best.first,
     );
     const hadNoOffset =
       own?.hadNoOffset ||
-      (hasBegunThere && !hasReadBefore && notes.some(({ at }) => at?.hadNoOffset));
-    const isAtLatest = notes.some(({ at }) => at?.latest === best.first);
+      (hasStartedThere && !hasReadBefore && traced.some(({ at }) => at?.hadNoOffset));
+    const isAtLatest = traced.some(({ at }) => at?.latest === best.first);
     return {
       ...best,
       connection: trace,
       isFromLatest: hadNoOffset && isAtLatest,
       isAtLatest,
-      isGuess:
+      isAmbiguous:
         !hasSender(owner, owners) ||
         candidates.some(
           (one) =>
@@ -181,23 +182,23 @@ export class Connections {
     };
   }
 
-  /** For each other group, the newest member of this client that has asked for the partition. */
-  #rivalsOf(member: Trace, wanted: TopicPartition) {
+  /** For each other group, the newest member of this client that looked up the partition. */
+  #otherOwners(member: Trace, wanted: TopicPartition) {
     const byGroup = new Map<string | null, ReturnType<typeof ownerOf>>();
     for (const other of this.#byMemberId.values()) {
       if (other.group === member.group || !isOpen(other) || !isSameClient(other, member)) continue;
       const at = this.partitionOf(other, wanted);
-      if (at && (at.askedAgoMs ?? at.lookedUp) !== null)
+      if (at && (at.offsetRequestedAgoMs ?? at.lookedUp) !== null)
         byGroup.set(other.group, ownerOf(other, at));
     }
     return byGroup.values();
   }
 }
 
-/** A member asks for its offset when it gets the partition, and before it fetches. */
+/** A member requests its offset when it gets the partition, and before it fetches. */
 const ownerOf = ({ group }: Trace, at: PartitionTrace | undefined) => ({
   group: group ?? '',
-  askedAgoMs: at?.askedAgoMs ?? Infinity,
+  offsetRequestedAgoMs: at?.offsetRequestedAgoMs ?? Infinity,
   lookedUp: at?.lookedUp ?? null,
   committed: null,
   senders: [] as Sender[],

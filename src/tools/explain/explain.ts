@@ -1,6 +1,6 @@
 /**
  * Why does this consumer get nothing? The console, `ottla groups explain` and the timeouts of the
- * test helpers all get their answer here. A check names a cause only if the facts prove it.
+ * test helpers all get their diagnosis here. A check names a cause only if the facts prove it.
  */
 import { OFFSETS_TOPIC } from '../../base/ids';
 import { nextTurn } from '../../base/next-turn';
@@ -8,23 +8,29 @@ import { CONSUMER_PROTOCOL_TYPE } from '../../protocol/consumer-protocol';
 import { Errors } from '../../protocol/errors';
 import { type ClusterClient, isRequestError, orError } from '../admin/cluster-client';
 import { findGroup, type GroupDescription, listGroupsUnsorted } from '../admin/groups';
-import * as refusals from './client-errors';
-import { absence, goneMember, lastTimedOut, missingPartition, selfAssigned } from './empty-groups';
-import { clientFacts, collectFacts, type Facts } from './facts';
+import * as errors from './client-errors';
+import {
+  crashedMember,
+  lastMemberTimedOut,
+  manualAssignment,
+  missingPartition,
+  noMembers,
+} from './empty-groups';
+import { collectClientFacts, collectFacts, type Facts } from './facts';
 import * as members from './members';
-import { observations, stateOf } from './observations';
+import { describeState, observations } from './observations';
 import * as positions from './positions';
 import * as producers from './producers';
 import * as progress from './progress';
-import * as the from './sentence';
-import { type Finding, found, say } from './sentence';
+import * as fmt from './sentence';
+import { type Finding, msg, newFinding } from './sentence';
 
 interface Diagnosis extends Omit<Finding, 'parts'> {
   /** The evidence and the remedy, as one line without control characters. */
   readonly sentence: string;
 }
 
-/** It is itself the most important finding, or else the state that the group is in. */
+/** Its own fields describe the most important finding, or else the state of the group. */
 export interface PlainExplanation extends Diagnosis {
   /** Null for a client that has failed before it named a group. */
   readonly group: string | null;
@@ -34,7 +40,7 @@ export interface PlainExplanation extends Diagnosis {
   readonly facts: readonly string[];
 }
 
-/** With the parts of its sentences, of which the console makes links. */
+/** Includes the parts of its sentences, which the console turns into links. */
 export interface Explanation extends PlainExplanation, Finding {
   readonly others: readonly (Diagnosis & Finding)[];
 }
@@ -50,7 +56,7 @@ export const linesOf = (main: PlainExplanation, hasFacts = !main.isProblem): str
   ...(hasFacts ? main.facts.map((fact) => `  ${fact}`) : []),
 ];
 
-/** How many groups, and how many clients without one, `explainAll` looks at. */
+/** How many groups, and how many clients without one, `explainAll` checks. */
 const MAX_GROUPS = 50;
 const MAX_CLIENTS = 5;
 
@@ -69,19 +75,19 @@ type Check<Known = Facts> = (facts: Known) => Finding | undefined | Promise<Find
 const chain =
   <Known>(...checks: Check<Known>[]): Check<Known> =>
   async (facts) => {
-    let harmless: Finding | undefined;
+    let firstFinding: Finding | undefined;
     for (const check of checks) {
       const finding = await check(facts);
       if (finding?.isProblem) return finding;
-      harmless ??= finding;
+      firstFinding ??= finding;
     }
-    return harmless;
+    return firstFinding;
   };
 
-const topology: Check = (facts) =>
+const checkTopology: Check = (facts) =>
   facts.description.type === 'streams' ? streamsGroups().explainTopology(facts) : undefined;
 
-const READING = chain(
+const POSITION_CHECKS = chain(
   positions.outOfRange,
   positions.throttled,
   positions.openTransaction,
@@ -95,12 +101,12 @@ const READING = chain(
   positions.onlyAborted,
 );
 
-/** Positions mean something only while each partition has its member. */
-const reading: Check = async (facts) => {
+/** Positions are meaningful only while the assignment is stable. */
+const checkPositions: Check = async (facts) => {
   const { type, state } = facts.description;
   if (state !== 'Stable' || facts.error !== undefined) return undefined;
-  if (type !== 'share') return READING(facts);
-  return chain(...shareGroups().CHECKS)(await shareGroups().shareFacts(facts));
+  if (type !== 'share') return POSITION_CHECKS(facts);
+  return chain(...shareGroups().CHECKS)(await shareGroups().collectShareFacts(facts));
 };
 
 /** These can all hold at once. The most important comes first. */
@@ -108,18 +114,18 @@ const WITH_MEMBERS = [
   members.duplicateInstanceId,
   chain(members.differentSubscriptions, members.idleMembers),
   chain(
-    topology,
-    members.refused,
+    checkTopology,
+    members.rejectedMember,
     members.fault,
     members.offlinePartition,
     members.unreachableLeader,
     members.pollInterval,
     members.sessionTimeout,
     members.failedRequests,
-    goneMember,
+    crashedMember,
     members.rebalance,
     members.noSubscription,
-    reading,
+    checkPositions,
     members.frequentRebalances,
   ),
   producers.notReplicated,
@@ -127,38 +133,39 @@ const WITH_MEMBERS = [
 ];
 const WITHOUT_MEMBERS = [
   chain(
-    refusals.ofGroup,
+    errors.whyNoneJoins,
     members.duplicateInstanceId,
     members.pollInterval,
-    lastTimedOut,
+    lastMemberTimedOut,
     members.failedRequests,
-    topology,
+    checkTopology,
     progress.repeats,
     progress.leftAtCodec,
     members.frequentRebalances,
     missingPartition,
-    absence,
+    noMembers,
   ),
 ];
 /** Such a consumer may seek and commit as it likes, so its progress proves nothing. */
-const ASSIGNED_READING = chain(
+const MANUAL_POSITION_CHECKS = chain(
   positions.outOfRange,
   positions.throttled,
   positions.openTransaction,
   positions.startsAtLatest,
   positions.onlyAborted,
 );
-const SELF_ASSIGNED: Check[] = [
+const MANUAL_ASSIGNMENT: Check[] = [
   members.offlinePartition,
   missingPartition,
-  (facts) => ASSIGNED_READING({ ...facts, all: facts.all.filter(({ read }) => read) }),
+  (facts) => MANUAL_POSITION_CHECKS({ ...facts, all: facts.all.filter(({ read }) => read) }),
   producers.notReplicated,
   chain(...producers.CHECKS),
 ];
 
 /**
- * Explains a group, also one that does not exist. It changes nothing in the cluster. Rejects with a
- * ChannelError or an ApiError if a broker does not respond, or refuses to describe the group.
+ * Explains a group, even one that does not exist. It changes nothing in the cluster. Rejects with a
+ * ChannelError or an ApiError if a broker does not respond, or rejects the request to describe the
+ * group.
  */
 export async function explainGroup(client: ClusterClient, group: string): Promise<Explanation> {
   const description = (await orError(() => findGroup(client, group))) ?? missingGroup(group);
@@ -166,28 +173,28 @@ export async function explainGroup(client: ClusterClient, group: string): Promis
     const isOffline =
       'code' in description && description.code === Errors.COORDINATOR_NOT_AVAILABLE;
     if (!isOffline) throw description;
-    const parts = say`The group ${the.group(group)} has no coordinator now: start the brokers that
-      have its partition of ${the.topic(OFFSETS_TOPIC)}.`;
-    return explanation(group, found('no-coordinator', true, parts));
+    const parts = msg`The group ${fmt.group(group)} has no coordinator: start the brokers that host
+      its partition of ${fmt.topic(OFFSETS_TOPIC)}.`;
+    return explanation(group, newFinding('no-coordinator', true, parts));
   }
   const hasMembers = description.members.length > 0;
   if (hasMembers && !EXPLAINED_PROTOCOLS.includes(description.protocol)) {
-    const parts = say`The group ${the.group(group)} uses the protocol
-      ${the.code(description.protocol)}, and only groups of consumers can be checked: look at the
-      logs of its members.`;
-    return explanation(group, found('unknown', false, parts));
+    const parts = msg`The group ${fmt.group(group)} uses the protocol
+      ${fmt.code(description.protocol)}, and only consumer groups can be checked: see the logs of
+      its members.`;
+    return explanation(group, newFinding('unknown', false, parts));
   }
   const facts = await collectFacts(client, description);
-  const assigning = hasMembers ? undefined : selfAssigned(facts);
+  const manual = hasMembers ? undefined : manualAssignment(facts);
   const findings: Finding[] = [];
-  for (const check of hasMembers ? WITH_MEMBERS : assigning ? SELF_ASSIGNED : WITHOUT_MEMBERS) {
+  for (const check of hasMembers ? WITH_MEMBERS : manual ? MANUAL_ASSIGNMENT : WITHOUT_MEMBERS) {
     const finding = await check(facts);
     if (finding !== undefined) findings.push(finding);
   }
   const [first, ...others] = findings.sort((a, b) => rank(a) - rank(b));
   if (facts.error !== undefined && hasMembers && !first?.isProblem) throw facts.error;
-  const main = first ?? assigning ?? (await stateOf(facts));
-  return explanation(group, main, others, observations(facts).map(the.textOf));
+  const main = first ?? manual ?? (await describeState(facts));
+  return explanation(group, main, others, observations(facts).map(fmt.render));
 }
 
 /** Members without partitions can be intended, so every other problem is more important. */
@@ -200,11 +207,11 @@ const rank = ({ isProblem, cause }: Finding): number =>
  * rejected.
  */
 export async function explainAll(client: ClusterClient) {
-  const clients = await clientFacts(client, { group: null, topics: [] });
+  const clients = await collectClientFacts(client, { group: null, topics: [] });
   const active = (await listGroupsUnsorted(client))
     .filter(({ protocol, state }) => EXPLAINED_PROTOCOLS.includes(protocol) && state !== 'Empty')
     .map(({ group }) => group);
-  const groups = [...new Set([...refusals.troubledGroups(clients), ...active.sort()])];
+  const groups = [...new Set([...rejections.groupsWithFailures(clients), ...active.sort()])];
   const explanations: Explanation[] = [];
   for (const group of groups.slice(0, MAX_GROUPS)) {
     await nextTurn(client.platform.clock);
@@ -212,14 +219,15 @@ export async function explainAll(client: ClusterClient) {
     if (!isRequestError(explained)) explanations.push(explained);
   }
   const unchecked = groups.length - explanations.length;
-  const nameless = [
-    ...(await refusals.strangers(clients)),
-    ...producers.refusedBatches(clients).filter(({ isProblem }) => isProblem),
+  const withoutGroup = [
+    ...(await errors.failuresWithoutGroup(clients)),
+    ...producers.rejectedBatches(clients).filter(({ isProblem }) => isProblem),
   ];
-  for (const finding of nameless.slice(0, MAX_CLIENTS)) {
-    // The sentence about a group, or about another connection of the client, may tell the same.
-    const told = explanations.flatMap((main) => [main, ...main.others]);
-    if (!told.some((other) => tells(other, finding))) explanations.push(explanation(null, finding));
+  for (const finding of withoutGroup.slice(0, MAX_CLIENTS)) {
+    // The sentence about a group, or about another connection of the client, may already cover it.
+    const reported = explanations.flatMap((main) => [main, ...main.others]);
+    if (!reported.some((other) => covers(other, finding)))
+      explanations.push(explanation(null, finding));
   }
   return { explanations, unchecked };
 }
@@ -227,12 +235,13 @@ export async function explainAll(client: ClusterClient) {
 const namesIn = ({ parts }: Finding): string[] =>
   parts.flatMap((part) => (typeof part === 'string' || part.kind === 'client' ? [] : part.name));
 
-const tells = (told: Finding, other: Finding): boolean =>
-  told.cause === other.cause && namesIn(other).every((name) => namesIn(told).includes(name));
+const covers = (reported: Finding, other: Finding): boolean =>
+  reported.cause === other.cause &&
+  namesIn(other).every((name) => namesIn(reported).includes(name));
 
 const diagnosis = (finding: Finding): Diagnosis & Finding => ({
   ...finding,
-  sentence: the.textOf(finding.parts),
+  sentence: fmt.render(finding.parts),
 });
 
 const explanation = (

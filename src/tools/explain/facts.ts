@@ -25,17 +25,17 @@ import type {
 } from '../observer/reports/evidence';
 import { Connections, isOpen, type Read } from './connections';
 
-/** These limits keep one explanation cheap. The facts say when they have left something out. */
+/** These limits keep one explanation cheap. The facts state what was left out. */
 const MAX_TOPICS = 200;
 const MAX_PARTITIONS = 1000;
 const MAX_CLIENT_IDS = 200;
 const MEMBERS_PER_TURN = 20;
-/** How much is read to tell markers and aborted records from messages. */
+/** How much is read to distinguish messages from markers and aborted records. */
 const MAX_READ_OFFSETS = 1000;
 export const MAX_READ_PARTITIONS = 50;
 
 /** What all brokers know about their clients. It is empty with Apache Kafka. */
-export interface ClientFacts extends Omit<Evidence, 'nowMs' | 'arrivals' | 'writes'> {
+export interface ClientFacts extends Omit<Evidence, 'nowMs' | 'activeOrigins' | 'writes'> {
   readonly client: ClusterClient;
   readonly connections: Connections;
   /**
@@ -43,7 +43,7 @@ export interface ClientFacts extends Omit<Evidence, 'nowMs' | 'arrivals' | 'writ
    * Add it to such an age before you compare it with the age of a failure, a write or a commit.
    */
   readonly sinceConnectionsMs: number;
-  readonly arrivals: ReadonlyMap<NodeId, readonly string[]>;
+  readonly activeOrigins: ReadonlyMap<NodeId, readonly string[]>;
   /** By topic. */
   readonly writes: ReadonlyMap<string, Writes>;
 }
@@ -65,12 +65,12 @@ export interface Facts extends ClientFacts {
 
 export interface PartitionFacts extends partitions.PartitionState {
   readonly member: Member | undefined;
-  /** The connection to its coordinator of the member, or of a consumer that uses `assign()`. */
+  /** The coordinator connection of the member, or of a consumer that uses `assign()`. */
   readonly own: Trace | undefined;
   /** Undefined if the member does not fetch it, or if that is unknown. */
   readonly read: Read | undefined;
-  /** Whether `read` would be there if the member fetched. */
-  readonly isWatched: boolean;
+  /** Whether a missing `read` proves that the member does not fetch. */
+  readonly areFetchesKnown: boolean;
   /** For a share group, its start offset, and how many offsets from there on are not finished. */
   readonly committed: Offset | undefined;
   readonly lag: number | null;
@@ -82,13 +82,13 @@ export interface PartitionFacts extends partitions.PartitionState {
   readonly logEnd: Offset;
 }
 
-export async function clientFacts(
+export async function collectClientFacts(
   client: ClusterClient,
   query: EvidenceQuery,
   clientIds: readonly string[] = [],
 ): Promise<ClientFacts> {
   const some = clientIds.slice(0, MAX_CLIENT_IDS);
-  const connections = await Connections.ask(client, { ...query, clientIds: some });
+  const connections = await Connections.query(client, { ...query, clientIds: some });
   const { answers } = await inspectAll(client, { ...query, kind: 'evidence' });
   const joined = <Item extends { lastAgoMs: number }>(of: (all: Evidence) => readonly Item[]) =>
     answers.flatMap(({ answer }) => of(answer)).sort((a, b) => a.lastAgoMs - b.lastAgoMs);
@@ -102,29 +102,29 @@ export async function clientFacts(
     const perSecond = latest.perSecond.map((_, at) => sumAt(at));
     writes.set(topic, { ...latest, perSecond, isFetched: all.some(({ isFetched }) => isFetched) });
   }
-  // An earlier coordinator still has its notes.
-  const notes = answers
+  // An earlier coordinator still has its history.
+  const histories = answers
     .flatMap(({ answer }) => answer.commits ?? [])
     .sort((a, b) => (a.lastAgoMs ?? Infinity) - (b.lastAgoMs ?? Infinity));
-  const [latest = null] = notes;
+  const [latest = null] = histories;
   // A share group commits nothing. It acknowledges its records to each of their leaders.
-  const commits = latest?.lastAgoMs === null ? { ...latest, steps: joinedSteps(notes) } : latest;
+  const commits = latest?.lastAgoMs === null ? { ...latest, steps: mergeSteps(histories) } : latest;
   return {
     client,
-    connections: some.length < clientIds.length ? connections.withGap() : connections,
+    connections: some.length < clientIds.length ? connections.asIncomplete() : connections,
     sinceConnectionsMs: Math.max(0, (answers[0]?.answer.nowMs ?? 0) - connections.nowMs),
     failures: joined(({ failures }) => failures),
     departures: joined(({ departures }) => departures),
-    refusals: joined(({ refusals }) => refusals),
-    directions: joined(({ directions }) => directions),
-    arrivals: new Map(answers.map(({ nodeId, answer }) => [nodeId, answer.arrivals])),
+    rejections: joined(({ rejections }) => rejections),
+    advertisedAddresses: joined(({ advertisedAddresses }) => advertisedAddresses),
+    activeOrigins: new Map(answers.map(({ nodeId, answer }) => [nodeId, answer.activeOrigins])),
     autoCreated: answers.flatMap(({ answer }) => answer.autoCreated),
     writes,
     commits,
   };
 }
 
-function joinedSteps(all: readonly Commits[]): Commits['steps'] {
+function mergeSteps(all: readonly Commits[]): Commits['steps'] {
   const advances = all.flatMap(({ steps }) =>
     steps.map(({ agoMs, total }, at) => ({ agoMs, by: total - (steps[at - 1]?.total ?? total) })),
   );
@@ -144,9 +144,11 @@ export async function collectFacts(
 ): Promise<Facts> {
   const { group, members, state } = description;
   const offsets = state === 'Dead' ? undefined : await currentOffsets(client, description);
-  const { names, clientIds } = await usedBy(client, description, [...(offsets?.values() ?? [])]);
+  const { names, clientIds } = await topicsAndClientsOf(client, description, [
+    ...(offsets?.values() ?? []),
+  ]);
   const topics = names.slice(0, MAX_TOPICS);
-  const clients = await clientFacts(client, { group, topics }, clientIds);
+  const clients = await collectClientFacts(client, { group, topics }, clientIds);
   const metadata = await client.metadata(topics);
   const withError = (...codes: number[]) =>
     metadata.topics.flatMap(({ name, errorCode }) => (codes.includes(errorCode) && name) || []);
@@ -164,21 +166,21 @@ export async function collectFacts(
   for (const [index, member] of members.entries()) {
     if (index % MEMBERS_PER_TURN === 0) await nextTurn(client.platform.clock);
     const own = description.type === 'share' ? undefined : connections.of(member);
-    const around = own === undefined ? [] : connections.around(own);
+    const related = own === undefined ? [] : connections.ofSameClient(own);
     for (const assigned of member.assignment) {
       const name = partitionName(assigned);
       if (!wanted.has(name)) continue;
-      const read = connections.readOf(around, assigned, offsets?.has(name) === true);
+      const read = connections.readOf(related, assigned, offsets?.has(name) === true);
       owners.set(name, { member, ...(own && { own }), read });
     }
   }
-  const assigning = members.length === 0 ? connections.assigning(group) : undefined;
-  if (assigning !== undefined) {
-    const { own, fetched } = assigning;
-    const around = connections.around(own);
+  const manual = members.length === 0 ? connections.manualConsumer(group) : undefined;
+  if (manual !== undefined) {
+    const { own, fetched } = manual;
+    const related = connections.ofSameClient(own);
     for (const at of fetched.filter((each) => wanted.has(partitionName(each)))) {
       const name = partitionName(at);
-      owners.set(name, { own, read: connections.readOf(around, at, offsets?.has(name) === true) });
+      owners.set(name, { own, read: connections.readOf(related, at, offsets?.has(name) === true) });
     }
   }
   const history = new Map(commits?.partitions.map((commit) => [partitionName(commit), commit]));
@@ -192,9 +194,10 @@ export async function collectFacts(
       ...partition,
       member,
       own,
-      // What may be the Fetch of another consumer proves nothing.
-      read: read?.isGuess ? undefined : read,
-      isWatched: own !== undefined && (read ? !read.isGuess : connections.gap === undefined),
+      // A Fetch that may come from another consumer proves nothing.
+      read: read?.isAmbiguous ? undefined : read,
+      areFetchesKnown:
+        own !== undefined && (read ? !read.isAmbiguous : connections.whyIncomplete === undefined),
       committed,
       lag,
       commit: history.get(name),
@@ -223,8 +226,8 @@ export async function collectFacts(
   };
 }
 
-/** A classic group tells its subscriptions only while it is stable. */
-async function usedBy(
+/** A classic group reports its subscriptions only while it is stable. */
+async function topicsAndClientsOf(
   client: ClusterClient,
   { group, members, state }: GroupDescription,
   offsets: readonly { readonly topic: string }[],
@@ -236,23 +239,23 @@ async function usedBy(
     for (const { topic } of assignment) names.add(topic);
   }
   if (names.size === 0 && state !== 'Stable') {
-    const { all } = await Connections.ask(client, { group, clientIds: [], topics: [] });
+    const { all } = await Connections.query(client, { group, clientIds: [], topics: [] });
     const ofGroup = all.filter(({ namedGroup }) => namedGroup === group);
     for (const { clientId } of ofGroup) clientIds.add(clientId);
     const ofMembers = ofGroup.flatMap((trace) => (trace.memberId === null ? [] : trace.partitions));
     const query = { group, clientIds: [...clientIds].slice(0, MAX_CLIENT_IDS), topics: [] };
     const mayAssign = ofGroup.some((trace) => trace.memberId === null && isOpen(trace));
-    const assigning = mayAssign
-      ? (await Connections.ask(client, query)).assigning(group)
+    const manual = mayAssign
+      ? (await Connections.query(client, query)).manualConsumer(group)
       : undefined;
-    for (const { topic } of [...offsets, ...ofMembers, ...(assigning?.fetched ?? [])])
+    for (const { topic } of [...offsets, ...ofMembers, ...(manual?.fetched ?? [])])
       names.add(topic);
   }
   return { names: [...names], clientIds: [...clientIds] };
 }
 
 /** The first offset that the group has not finished, as far as the broker can tell. */
-export const doneUpTo = ({ start, committed, read }: PartitionFacts): Offset =>
+export const processedUpTo = ({ start, committed, read }: PartitionFacts): Offset =>
   Math.max(start, committed ?? read?.first ?? 0, read?.jump?.to ?? 0);
 
 /** Whether a member that is known to fetch, or known not to, has records left to fetch. */
@@ -270,11 +273,11 @@ export async function hasMessages(
   return (await orError(() => countMessages(client, partition, { from, to }, to))) !== 0;
 }
 
-/** The first partition that has messages from this offset on, or that is too far down the list. */
+/** The first partition that has messages from this offset on, or that is beyond the read limit. */
 export async function firstWithMessages(
   facts: Facts,
   all: readonly PartitionFacts[] = facts.all,
-  from: (partition: PartitionFacts) => Offset = doneUpTo,
+  from: (partition: PartitionFacts) => Offset = processedUpTo,
 ): Promise<PartitionFacts | undefined> {
   for (const [index, partition] of all.filter((each) => from(each) < each.stable).entries()) {
     const isUnread = index >= MAX_READ_PARTITIONS;

@@ -1,30 +1,37 @@
-/** The reasons that lie in the members of a group, their subscriptions and their assignment. */
+/** Checks of the members of a group, their subscriptions and their assignment. */
 import { groupBy } from '../../base/group-by';
 import { Errors } from '../../protocol/errors';
 import type { Rebalance } from '../../protocol/rebalances';
 import type { GroupDescription, Member } from '../admin/groups';
 import type { Trace } from '../observer/reports/consumer-traces';
 import type { Failure } from '../observer/reports/evidence';
-import { errorOf, injectedFault, lasts, missingTopic, refusal, wasRefused } from './client-errors';
+import {
+  describeError,
+  injectedFault,
+  isPersistent,
+  missingAclOrTopic,
+  missingTopic,
+  wasRejected,
+} from './client-errors';
 import { isOpen, isSameClient } from './connections';
-import { doneUpTo, type Facts, firstWithMessages, isBehind } from './facts';
-import * as the from './sentence';
-import { type Finding, found, type Phrase, say } from './sentence';
+import { type Facts, firstWithMessages, isBehind, processedUpTo } from './facts';
+import * as fmt from './sentence';
+import { type Finding, msg, newFinding, type Phrase } from './sentence';
 
 /** A healthy rebalance, and a healthy client that reconnects, take less than these times. */
 const SLOW_REBALANCE_MS = 10_000;
 const RECONNECT_MS = 2000;
 const HEARTBEAT_MS = 5000;
-/** What has not happened again within this time is over. */
+/** A problem that has not recurred within this time is considered resolved. */
 const RECENT_MS = 60_000;
 const MANY_REBALANCES = 3;
-const JOINS = /^(JoinGroup|SyncGroup|FindCoordinator|\w+GroupHeartbeat)$/;
+const JOIN_APIS = /^(JoinGroup|SyncGroup|FindCoordinator|\w+GroupHeartbeat)$/;
 const FENCED: readonly number[] = [Errors.FENCED_INSTANCE_ID, Errors.UNRELEASED_INSTANCE_ID];
 
 const STEPS = {
-  rejoin: 'to join again',
+  rejoin: 'to rejoin',
   assign: 'to send the assignment',
-  revoke: 'to give up partitions',
+  revoke: 'to revoke partitions',
 };
 
 /** By its client id. If other members have the same, also by its member id. */
@@ -33,19 +40,19 @@ export function memberName(
   { members }: GroupDescription,
 ): Phrase {
   const isShared = members.filter((one) => one.clientId === clientId).length > 1;
-  return say`${the.client(clientId)}${isShared ? say` (member ${the.code(memberId)})` : ''}`;
+  return msg`${fmt.client(clientId)}${isShared ? msg` (member ${fmt.code(memberId)})` : ''}`;
 }
 
-export const groupOf = ({ description: { group, type } }: Facts): Phrase =>
-  say`The ${type === 'share' ? 'share ' : ''}group ${the.group(group)}`;
+export const describeGroup = ({ description: { group, type } }: Facts): Phrase =>
+  msg`The ${type === 'share' ? 'share ' : ''}group ${fmt.group(group)}`;
 
-export const memberOf = ({ description }: Facts, member: Member): Phrase =>
-  say`The member ${memberName(member, description)} of ${the.group(description.group)}`;
+export const describeMember = ({ description }: Facts, member: Member): Phrase =>
+  msg`The member ${memberName(member, description)} of ${fmt.group(description.group)}`;
 
 /** A missing ACL, or a missing topic. */
-export async function refused(facts: Facts): Promise<Finding | undefined> {
+export async function rejectedMember(facts: Facts): Promise<Finding | undefined> {
   const { client, description, connections, topics, missingTopics } = facts;
-  // kcat exits without leaving when it is refused, so the closed connections of members count.
+  // kcat exits without leaving when it is rejected, so the closed connections of members count.
   const ofMembers = new Set(description.members.map((member) => connections.of(member)));
   const ofGroup = connections.all.filter(
     (one) => one.group === description.group && (isOpen(one) || ofMembers.has(one)),
@@ -59,11 +66,11 @@ export async function refused(facts: Facts): Promise<Finding | undefined> {
   const isWanted = (topic: string, trace: Trace) => topics.includes(topic) || isSubscription(trace);
   const others = connections.all.filter(
     (one) =>
-      wasRefused(one) &&
+      wasRejected(one) &&
       (one.group ?? description.group) === description.group &&
-      connections.isNear(one, isOpen(one) ? ofGroup : gone),
+      connections.mayBeSameClient(one, isOpen(one) ? ofGroup : gone),
   );
-  const finding = await refusal(
+  const finding = await missingAclOrTopic(
     client,
     [...ofGroup, ...others],
     (topic, trace) => isWanted(topic, trace) || (trace.group !== null && trace.memberId === ''),
@@ -73,48 +80,52 @@ export async function refused(facts: Facts): Promise<Finding | undefined> {
   if (missing === undefined || finding?.cause === 'missing-acl') return finding;
   return missingTopic(
     client,
-    say`The group ${the.group(description.group)} subscribes to`,
+    msg`The group ${fmt.group(description.group)} subscribes to`,
     missing,
   );
 }
 
-/** A member whose process has ended without leaving keeps its partitions. */
-export function memberGone(facts: Facts): Finding | undefined {
+/** A member whose process exited without leaving the group keeps its partitions. */
+export function disconnectedMember(facts: Facts): Finding | undefined {
   const { description, connections } = facts;
-  // In the newer protocols, a member that reconnects shows itself only with its next heartbeat.
+  // In the newer protocols, a member that reconnects is recognized only at its next heartbeat.
   const limitMs = description.type === 'classic' ? RECONNECT_MS : RECONNECT_MS + HEARTBEAT_MS;
   const isFetching = (member: Member) => facts.all.some((at) => at.member === member && at.read);
-  // A client that looks for the coordinator is that member, unless it can be another one.
+  // A client that looks up the coordinator is that member, unless it can be another one.
   const isReconnecting = (own: Trace) =>
     description.members.filter(({ clientId }) => clientId === own.clientId).length === 1 &&
-    connections.around(own).some((trace) => isOpen(trace) && trace.namedGroup === own.group);
+    connections.ofSameClient(own).some((trace) => isOpen(trace) && trace.namedGroup === own.group);
   const isGone = (member: Member) => {
     const own = connections.of(member);
     const isClosed = own !== undefined && (own.closedAgoMs ?? 0) >= limitMs;
     return isClosed && !isFetching(member) && !isReconnecting(own);
   };
-  const gone = connections.gap === undefined ? description.members.find(isGone) : undefined;
+  const gone =
+    connections.whyIncomplete === undefined ? description.members.find(isGone) : undefined;
   if (gone === undefined) return undefined;
-  const who = memberOf(facts, gone);
-  return found(
+  const who = describeMember(facts, gone);
+  return newFinding(
     'member-gone',
     true,
-    say`${who} has disconnected without leaving, and keeps its place until its session times out:
-      close consumers before their process ends, or lower ${the.code('session.timeout.ms')}.`,
+    msg`${who} disconnected without leaving the group, and keeps its partitions until its session
+      times out: close consumers before their process exits, or lower
+      ${fmt.code('session.timeout.ms')}.`,
   );
 }
 
-/** A fault that hits the requests of the group, or fetches of its topics. */
+/** A fault that affects the requests of the group, or fetches of its topics. */
 export function fault({ description, connections, all }: Facts): Finding | undefined {
-  if (description.state === 'Stable' && all.every((at) => doneUpTo(at) >= at.end)) return undefined;
+  if (description.state === 'Stable' && all.every((at) => processedUpTo(at) >= at.end))
+    return undefined;
   const ofGroup = connections.all.filter((one) => one.group === description.group);
   const isOfMember = (one: Trace) =>
-    ofGroup.includes(one) || (one.partitions.length > 0 && connections.isNear(one, ofGroup));
+    ofGroup.includes(one) ||
+    (one.partitions.length > 0 && connections.mayBeSameClient(one, ofGroup));
   const hit = connections.all.find((one) => one.fault !== null && isOfMember(one));
   return hit && injectedFault(hit);
 }
 
-/** The client has gone, and a later one with its id has joined, or the group went on without it. */
+/** The client disconnected, and a later one with its id joined, or the group moved on. */
 function isReplaced(facts: Facts, failure: Failure): boolean {
   if (failure.isOpen) return false;
   const { connections, description, sinceConnectionsMs } = facts;
@@ -132,28 +143,28 @@ export function duplicateInstanceId(facts: Facts): Finding | undefined {
     (failure) =>
       FENCED.includes(failure.code) &&
       failure.group === group &&
-      // Two clients that restart after this error take the place in turns.
+      // Two clients that restart after this error keep fencing each other.
       (failure.count > 1 && failure.lastAgoMs < SLOW_REBALANCE_MS && failure.code === FENCED[0]
         ? true
         : !failure.hasRecovered && !isReplaced(facts, failure)) &&
       (members.length === 0 || members.some(({ instanceId }) => instanceId === failure.instanceId)),
   );
   if (fenced === undefined) return undefined;
-  return found(
+  return newFinding(
     'duplicate-instance-id',
     true,
-    say`Two clients of the group ${the.group(group)} use the ${the.code('group.instance.id')}
-      ${the.code(fenced.instanceId ?? '')}, so the broker has shut out
-      ${the.client(fenced.clientId)} at ${fenced.host}: give each running instance its own id.`,
+    msg`Two clients of the group ${fmt.group(group)} use the ${fmt.code('group.instance.id')}
+      ${fmt.code(fenced.instanceId ?? '')}, so the broker fenced
+      ${fmt.client(fenced.clientId)} at ${fenced.host}: give each running instance its own id.`,
   );
 }
 
-/** Any other error that the group's clients get for good. */
+/** Any other persistent error that the group's clients get. */
 export function failedRequests(facts: Facts): Finding | undefined {
   const { description, connections, all } = facts;
   const { group } = description;
   const ofGroup = connections.all.filter((trace) => trace.group === group);
-  // A Fetch names no group, so its error counts only where the group does not get on.
+  // A Fetch names no group, so its error counts only where the group makes no progress.
   const isOwnFetch = (failure: Failure) =>
     failure.group === null &&
     /Fetch$/.test(failure.api) &&
@@ -164,37 +175,41 @@ export function failedRequests(facts: Facts): Finding | undefined {
       (entry.group === group || isOwnFetch(entry)) &&
       !FENCED.includes(entry.code) &&
       entry.code !== Errors.OFFSET_OUT_OF_RANGE &&
-      lasts(entry) &&
+      isPersistent(entry) &&
       !isReplaced(facts, entry),
   );
   if (failure === undefined) return undefined;
-  const isJoin = JOINS.test(failure.api);
-  const what = isJoin ? 'cannot join' : 'fails in';
-  const parts = say`The client ${the.client(failure.clientId)} ${what} the group
-    ${the.group(group)}. ${errorOf(failure)}`;
-  return found(isJoin ? 'cannot-join' : 'failed-requests', true, parts);
+  const isJoin = JOIN_APIS.test(failure.api);
+  const what = isJoin ? 'cannot join' : 'gets errors in';
+  const parts = msg`The client ${fmt.client(failure.clientId)} ${what} the group
+    ${fmt.group(group)}. ${describeError(failure)}`;
+  return newFinding(isJoin ? 'cannot-join' : 'failed-requests', true, parts);
 }
 
 /** In a cluster, a member can reach its coordinator but not the leader of its partition. */
 export async function unreachableLeader(facts: Facts): Promise<Finding | undefined> {
-  const at = facts.all.find(({ own, read, isWatched, leader }) => {
-    const arrived = facts.arrivals.get(leader)?.some((origin) => origin.endsWith(` ${own?.host}`));
-    return isWatched && !read && (own?.ageMs ?? 0) > SLOW_REBALANCE_MS && arrived === false;
+  const at = facts.all.find(({ own, read, areFetchesKnown, leader }) => {
+    const arrived = facts.activeOrigins
+      .get(leader)
+      ?.some((origin) => origin.endsWith(` ${own?.host}`));
+    return areFetchesKnown && !read && (own?.ageMs ?? 0) > SLOW_REBALANCE_MS && arrived === false;
   });
   if (at?.member === undefined) return undefined;
   const { brokers } = await facts.client.metadata([]);
   if (!brokers.some(({ nodeId }) => nodeId === at.leader)) return undefined;
-  const parts = say`${memberOf(facts, at.member)} has ${the.partition(at)}, but no request from its
-    host has ever reached the leader, broker ${at.leader}: check that it can reach the address in
-    ${the.code('advertised.listeners')} of that broker.`;
-  return found('unreachable-address', true, parts);
+  const parts = msg`${describeMember(facts, at.member)} is assigned ${fmt.partition(at)}, but no
+    request from its host has ever reached the leader, broker ${at.leader}: check that it can reach
+    the address in ${fmt.code('advertised.listeners')} of that broker.`;
+  return newFinding('unreachable-address', true, parts);
 }
 
-/** Java says why it leaves. Others leave after that interval, and return on the same connection. */
+/** Java reports why it leaves. Others leave after the interval and rejoin on one connection. */
 export async function pollInterval(facts: Facts): Promise<Finding | undefined> {
   const late = facts.departures.find((departure) => {
-    const { detail, pollIntervalMs, relapses, isOpen, hasRecovered, lastAgoMs } = departure;
-    const isLate = detail ? /poll timeout/.test(detail) : pollIntervalMs !== null && relapses > 0;
+    const { detail, pollIntervalMs, recurrences, isOpen, hasRecovered, lastAgoMs } = departure;
+    const isLate = detail
+      ? /poll timeout/.test(detail)
+      : pollIntervalMs !== null && recurrences > 0;
     const isCurrent = !hasRecovered || lastAgoMs < Math.max(RECENT_MS, 2 * (pollIntervalMs ?? 0));
     return (
       isLate &&
@@ -206,14 +221,14 @@ export async function pollInterval(facts: Facts): Promise<Finding | undefined> {
   if (late === undefined || (late.hasRecovered && !(await firstWithMessages(facts))))
     return undefined;
   const limit = late.pollIntervalMs === null ? '' : ` of ${late.pollIntervalMs}`;
-  const how = late.count > 1 ? 'again and again' : 'once';
-  return found(
+  const how = late.count > 1 ? 'repeatedly' : 'once';
+  return newFinding(
     'poll-interval',
     true,
-    say`The client ${the.client(late.clientId)} has left the group
-      ${the.group(facts.description.group)} ${how}, because it did not poll within its
-      ${the.code('max.poll.interval.ms')}${limit}, and then its commits fail: handle fewer records
-      for each poll, make the handler faster, or raise that setting.`,
+    msg`The client ${fmt.client(late.clientId)} left the group ${fmt.group(facts.description.group)}
+      ${how}, because it did not poll within its ${fmt.code('max.poll.interval.ms')}${limit}, so its
+      commits fail: process fewer records per poll, make the handler faster, or raise that
+      setting.`,
   );
 }
 
@@ -234,17 +249,17 @@ export async function sessionTimeout(facts: Facts): Promise<Finding | undefined>
       ({ code, clientId, lastAgoMs }) =>
         code === Errors.UNKNOWN_MEMBER_ID && clientId === member.clientId && lastAgoMs <= agoMs,
     );
-  const hasMovedOn = all.length === 1 && (commits?.steps.at(-1)?.agoMs ?? Infinity) < agoMs;
+  const hasProgressed = all.length === 1 && (commits?.steps.at(-1)?.agoMs ?? Infinity) < agoMs;
   const isIdle = description.members.length > 0 && !(await firstWithMessages(facts));
-  if (!isAlive || hasMovedOn || isIdle) return undefined;
+  if (!isAlive || hasProgressed || isIdle) return undefined;
   const isSession = reason.includes('session');
-  const setting = the.code(isSession ? 'session.timeout.ms' : 'max.poll.interval.ms');
-  return found(
+  const setting = fmt.code(isSession ? 'session.timeout.ms' : 'max.poll.interval.ms');
+  return newFinding(
     isSession ? 'session-timeout' : 'poll-interval',
     true,
-    say`The coordinator of ${the.group(description.group)} has removed the client
-      ${the.client(member.clientId)} ${all.length > 1 ? 'again and again' : 'once'}, although it was
-      still running${the.quoted(reason)}: check whether its handler blocks its heartbeats or polls,
+    msg`The coordinator of ${fmt.group(description.group)} removed the client
+      ${fmt.client(member.clientId)} ${all.length > 1 ? 'repeatedly' : 'once'}, although it was
+      still running${fmt.quoted(reason)}: check whether its handler blocks its heartbeats or polls,
       and make it faster or raise ${setting}.`,
   );
 }
@@ -262,15 +277,17 @@ export async function frequentRebalances(facts: Facts): Promise<Finding | undefi
   const gapMs = Math.max(SLOW_REBALANCE_MS, (3 * (last.startMs - first.startMs)) / all.length);
   if (facts.connections.nowMs - last.startMs > gapMs) return undefined;
   const { reason, causedBy } = all.filter(({ kind }) => kind !== 'member_joined').at(-1) ?? last;
-  const who = causedBy === null ? 'the broker' : say`the client ${the.client(causedBy.clientId)}`;
-  // Its poll can have begun before it joined, and then the time of its leaving proves nothing.
-  const hint = facts.departures.some(({ relapses, detail }) => relapses > 0 && detail === null)
-    ? say` It leaves and returns, as a consumer does that exceeds
-      ${the.code('max.poll.interval.ms')}.`
+  const who = causedBy === null ? 'the broker' : msg`the client ${fmt.client(causedBy.clientId)}`;
+  // Its poll may have started before it joined, so the time at which it left proves nothing.
+  const hint = facts.departures.some(
+    ({ recurrences, detail }) => recurrences > 0 && detail === null,
+  )
+    ? msg` It leaves and rejoins, which is typical of a consumer that exceeds
+      ${fmt.code('max.poll.interval.ms')}.`
     : '';
-  const parts = say`${groupOf(facts)} rebalances again and again, last because of
-    ${who}${the.quoted(reason)}: look in its log for the reason.${hint}`;
-  return found('frequent-rebalances', (await firstWithMessages(facts)) !== undefined, parts);
+  const parts = msg`${describeGroup(facts)} rebalances repeatedly, most recently because of
+    ${who}${fmt.quoted(reason)}: see its log for the reason.${hint}`;
+  return newFinding('frequent-rebalances', (await firstWithMessages(facts)) !== undefined, parts);
 }
 
 export function rebalance(facts: Facts): Finding | undefined {
@@ -278,18 +295,18 @@ export function rebalance(facts: Facts): Finding | undefined {
   const { state, lastRebalance } = description;
   if (state === 'Stable') return undefined;
   const ms = lastRebalance === null ? 0 : connections.nowMs - lastRebalance.timestampMs;
-  const start = say`${groupOf(facts)} is rebalancing (${state})`;
+  const start = msg`${describeGroup(facts)} is rebalancing (${state})`;
   const { first: [awaited] = [], count = 0, step = 'rejoin' } = timeline?.waitingFor ?? {};
   if (awaited === undefined) {
-    const remedy = 'if that lasts, look for a member that does not poll';
-    return found('rebalance', ms >= SLOW_REBALANCE_MS, say`${start}: ${remedy}.`);
+    const remedy = 'if this persists, look for a member that does not poll';
+    return newFinding('rebalance', ms >= SLOW_REBALANCE_MS, msg`${start}: ${remedy}.`);
   }
-  const who = say`${memberName(awaited, description)}${count > 1 ? ` and ${count - 1} more` : ''}`;
-  return found(
+  const who = msg`${memberName(awaited, description)}${count > 1 ? ` and ${count - 1} more` : ''}`;
+  return newFinding(
     'rebalance',
     ms >= SLOW_REBALANCE_MS,
-    say`${start} and waits for ${who} ${STEPS[step]}: if that lasts, check whether the member polls
-      and whether its handler returns.`,
+    msg`${start} and is waiting for ${who} ${STEPS[step]}: if this persists, check whether the
+      member polls and whether its handler returns.`,
   );
 }
 
@@ -297,31 +314,31 @@ export function differentSubscriptions(facts: Facts): Finding | undefined {
   const namesOf = ({ subscribedTopics, subscribedPattern }: Member) =>
     [...subscribedTopics, subscribedPattern ?? []].flat().sort();
   const subscribers = facts.description.members.filter((member) => namesOf(member).length > 0);
-  const kinds = [...groupBy(subscribers, (member) => namesOf(member).join()).entries()]
+  const distinct = [...groupBy(subscribers, (member) => namesOf(member).join()).entries()]
     .sort(([a], [b]) => (a < b ? -1 : 1))
     .map(([, [member]]) => member as Member);
-  if (kinds.length < 2) return undefined;
-  const all = the.listOf(
-    kinds,
-    (member) => say`${the.client(member.clientId)} to ${the.listOf(namesOf(member), the.code)}`,
+  if (distinct.length < 2) return undefined;
+  const all = fmt.listOf(
+    distinct,
+    (member) => msg`${fmt.client(member.clientId)} to ${fmt.listOf(namesOf(member), fmt.code)}`,
   );
-  const parts = say`The members of the group ${the.group(facts.description.group)} subscribe to
+  const parts = msg`The members of the group ${fmt.group(facts.description.group)} subscribe to
     different topics (${all}). They rebalance together, and some assignors leave partitions unread:
     give each service its own group id.`;
-  return found('different-subscriptions', true, parts);
+  return newFinding('different-subscriptions', true, parts);
 }
 
 export function noSubscription({ description, topics }: Facts): Finding | undefined {
   if (topics.length > 0 || description.state !== 'Stable') return undefined;
-  const group = the.group(description.group);
+  const group = fmt.group(description.group);
   const pattern = description.members.find((one) => one.subscribedPattern)?.subscribedPattern;
-  return found(
+  return newFinding(
     'no-subscription',
     true,
     pattern
-      ? say`The pattern ${the.code(pattern)} of the group ${group} matches no topic that its members
+      ? msg`The pattern ${fmt.code(pattern)} of the group ${group} matches no topic that its members
         may describe: correct the pattern, which must match the whole name, or create the topic.`
-      : say`The members of the group ${group} subscribe to no topic: if they use a pattern, it
+      : msg`The members of the group ${group} subscribe to no topic: if they use a pattern, it
         matched nothing when they joined, so correct it, or create the topic before they start.`,
   );
 }
@@ -329,11 +346,11 @@ export function noSubscription({ description, topics }: Facts): Finding | undefi
 export function offlinePartition({ description, states }: Facts): Finding | undefined {
   const offline = states.find(({ leader }) => leader < 0);
   if (offline === undefined) return undefined;
-  const brokers = the.listOf(offline.isr.length > 0 ? offline.isr : offline.replicas, String);
-  return found(
+  const brokers = fmt.listOf(offline.isr.length > 0 ? offline.isr : offline.replicas, String);
+  return newFinding(
     'offline-partition',
     true,
-    say`The group ${the.group(description.group)} cannot read ${the.partition(offline)}, which has
+    msg`The group ${fmt.group(description.group)} cannot read ${fmt.partition(offline)}, which has
       no leader: start a broker that has its records (${brokers}).`,
   );
 }
@@ -344,12 +361,12 @@ export function unassigned(facts: Facts) {
     ({ member, committed, start, end }) => !member && (committed ?? start) < end,
   );
   if (one === undefined || differentSubscriptions(facts) !== undefined) return undefined;
-  return found(
+  return newFinding(
     'unassigned',
     true,
-    say`No member of the group ${the.group(description.group)} has ${the.partition(one)}, although
-      it has records: consumers notice a new partition only after
-      ${the.code('metadata.max.age.ms')}, so restart them, and otherwise check their assignor.`,
+    msg`No member of the group ${fmt.group(description.group)} is assigned ${fmt.partition(one)},
+      although it has records: consumers notice a new partition only after
+      ${fmt.code('metadata.max.age.ms')}, so restart them, and otherwise check their assignor.`,
   );
 }
 
@@ -362,17 +379,17 @@ export function idleMembers({ description, states, isPartial }: Facts): Finding 
   if (idle.length === 0 || description.type === 'streams') return undefined;
   if (isPartial || description.state !== 'Stable' || idle.length === members.length)
     return undefined;
-  const names = the.listOf(idle, (one) => memberName(one, description));
-  const who = say`${names} ${idle.length === 1 ? 'gets' : 'get'} nothing`;
-  const size = say`The group ${the.group(group)} has ${the.counted(members.length, 'member')}`;
-  const partitions = the.counted(states.length, 'partition');
-  return found(
+  const names = fmt.listOf(idle, (one) => memberName(one, description));
+  const who = msg`${names} ${idle.length === 1 ? 'gets' : 'get'} nothing`;
+  const size = msg`The group ${fmt.group(group)} has ${fmt.counted(members.length, 'member')}`;
+  const partitions = fmt.counted(states.length, 'partition');
+  return newFinding(
     'idle-members',
     true,
     members.length > states.length
-      ? say`${size} but only ${partitions}, so ${who}: add partitions to ${the.topicsOf(states)},
+      ? msg`${size} but only ${partitions}, so ${who}: add partitions to ${fmt.topicsOf(states)},
         run fewer consumers, or give each its own group if all need every record.`
-      : say`${size} and ${partitions}, but ${who} from the assignor ${the.code(assignor)}: choose
+      : msg`${size} and ${partitions}, but ${who} from the assignor ${fmt.code(assignor)}: choose
         an assignor that balances across topics.`,
   );
 }

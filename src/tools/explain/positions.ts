@@ -1,4 +1,4 @@
-/** The reasons that lie in where the members of a stable group are in their partitions. */
+/** Checks of the positions that the members of a stable group have in their partitions. */
 import type { Offset } from '../../base/ids';
 import { transactionAt } from '../admin/transactions';
 import {
@@ -9,9 +9,9 @@ import {
   MAX_READ_PARTITIONS,
   type PartitionFacts,
 } from './facts';
-import { groupOf, memberOf } from './members';
-import * as the from './sentence';
-import { type Finding, found, type Phrase, say } from './sentence';
+import { describeGroup, describeMember } from './members';
+import * as fmt from './sentence';
+import { type Finding, msg, newFinding, type Phrase } from './sentence';
 
 /** Healthy producers and consumers are often this slow. Only beyond that is it a problem. */
 const LONG_TRANSACTION_MS = 5000;
@@ -22,10 +22,12 @@ const START_MS = 10_000;
 const positionOf = ({ read, committed }: PartitionFacts) => read?.offset ?? committed;
 const hasReceived = ({ read }: PartitionFacts) => read?.hasReceived === true;
 
-/** The committed offset that the member has found: -1 if there was none. Null if it is unknown. */
-export const inheritedOffset = ({ commit, member, committed }: PartitionFacts): Offset | null =>
+/**
+ * The committed offset that the member started with: -1 if there was none. Null if it is unknown.
+ */
+export const offsetAtTakeover = ({ commit, member, committed }: PartitionFacts): Offset | null =>
   commit !== undefined && commit.memberId === member?.memberId
-    ? commit.inherited
+    ? commit.previousOffset
     : (committed ?? -1);
 
 export function outOfRange(facts: Facts): Finding | undefined {
@@ -36,39 +38,39 @@ export function outOfRange(facts: Facts): Finding | undefined {
     if (offset == null || (offset >= start && offset <= Math.max(end, logEnd))) continue;
     const hasJumped = read !== undefined && read.offset !== offset;
     if (hasJumped && offset < start && read.first <= start) {
-      const parts = say`${groupOf(facts)} has missed the offsets ${offset} to ${read.first - 1} of
-        ${the.partition(one)}, which were deleted before it read them: check
-        ${the.code('retention.ms')} and ${the.code('retention.bytes')}, and who deletes records.`;
-      return found('deleted-records', !read.hasReceived, parts);
+      const parts = msg`${describeGroup(facts)} missed offsets ${offset} to ${read.first - 1} of
+        ${fmt.partition(one)}, which were deleted before it read them: check
+        ${fmt.code('retention.ms')} and ${fmt.code('retention.bytes')}, and who deletes records.`;
+      return newFinding('deleted-records', !read.hasReceived, parts);
     }
     if (hasReceived(one) || (hasJumped && read.offset <= start)) continue;
-    const what = say`${groupOf(facts)} ${hasJumped ? 'has jumped to the end from' : 'is at'} offset
-      ${offset}`;
-    const range = start === end ? `no records` : `only the offsets ${start} to ${end - 1}`;
-    return found(
+    const what = msg`${describeGroup(facts)} ${hasJumped ? 'jumped to the end from' : 'is at'}
+      offset ${offset}`;
+    const range = start === end ? `no records` : `only offsets ${start} to ${end - 1}`;
+    return newFinding(
       'out-of-range',
       true,
-      say`${what}, which is out of range because ${the.partition(one)} has ${range}: stop its
-        consumers and run ${rewind(facts, one)}.`,
+      msg`${what}, which is out of range because ${fmt.partition(one)} has ${range}: stop its
+        consumers and run ${resetCommand(facts, one)}.`,
     );
   }
   return undefined;
 }
 
-export const rewind = ({ description: { group } }: Facts, { topic }: PartitionFacts) =>
-  the.command('groups', 'reset', group, '--topic', topic, '--to', 'earliest', '--execute');
+export const resetCommand = ({ description: { group } }: Facts, { topic }: PartitionFacts) =>
+  fmt.command('groups', 'reset', group, '--topic', topic, '--to', 'earliest', '--execute');
 
 export function throttled(facts: Facts): Finding | undefined {
   const { all } = facts;
   const one = all.find((each) => each.read?.connection.isThrottled && isBehind(each));
   if (one?.read === undefined) return undefined;
   const { clientId, principal } = one.read.connection;
-  return found(
+  return newFinding(
     'throttled',
     true,
-    say`${groupOf(facts)} is slowed down by a quota: raise ${the.code('consumer_byte_rate')} or
-      ${the.code('request_percentage')} for the client ${the.client(clientId)} or for
-      ${the.code(principal)}.`,
+    msg`${describeGroup(facts)} is throttled by a quota: raise ${fmt.code('consumer_byte_rate')} or
+      ${fmt.code('request_percentage')} for the client ${fmt.client(clientId)} or for
+      ${fmt.code(principal)}.`,
   );
 }
 
@@ -77,44 +79,44 @@ export async function openTransaction(facts: Facts): Promise<Finding | undefined
   const open = all.filter((one) => one.stable < one.end).slice(0, MAX_READ_PARTITIONS);
   for (const one of open) {
     const position = positionOf(one) ?? one.start;
-    const isHeld = one.isWatched
+    const isBlocked = one.areFetchesKnown
       ? one.read?.connection.isReadCommitted && position >= one.stable
       : position <= one.stable && !(await hasMessages(facts, one, position));
-    const level = the.code('read_committed');
-    const group = the.group(facts.description.group);
-    const who = one.isWatched
-      ? say`The group ${group} reads with ${level} and`
-      : say`If the group ${group} reads with ${level}, which the broker does not tell, it`;
-    const finding = isHeld ? await heldBack(facts, one, who) : undefined;
+    const level = fmt.code('read_committed');
+    const group = fmt.group(facts.description.group);
+    const who = one.areFetchesKnown
+      ? msg`The group ${group} reads with ${level} and`
+      : msg`If the group ${group} reads with ${level}, which the broker does not report, it`;
+    const finding = isBlocked ? await blockedByTransaction(facts, one, who) : undefined;
     if (finding !== undefined) return finding;
   }
   return undefined;
 }
 
 /** Names the transaction at the last stable offset, if it is still open. `who` is the subject. */
-export async function heldBack(facts: Facts, one: PartitionFacts, who: Phrase) {
+export async function blockedByTransaction(facts: Facts, one: PartitionFacts, who: Phrase) {
   const held = await transactionAt(facts.client, one, one.stable);
   if (held === undefined) return undefined;
   const { transactionalId: id, producerId, startMs } = held;
   const ms = startMs === undefined ? undefined : facts.connections.nowMs - startMs;
   const which =
     id === undefined
-      ? say`an open transaction of the producer ${String(producerId)}`
-      : say`the transaction ${the.transaction(id)}, which has been open for
-        ${the.duration(ms ?? 0)}`;
-  const abort = id === undefined ? 'abort it' : say`run ${the.command('txns', 'abort', id)}`;
-  return found(
+      ? msg`an open transaction of the producer ${String(producerId)}`
+      : msg`the transaction ${fmt.transaction(id)}, which has been open for
+        ${fmt.duration(ms ?? 0)}`;
+  const abort = id === undefined ? 'abort it' : msg`run ${fmt.command('txns', 'abort', id)}`;
+  return newFinding(
     'open-transaction',
     (ms ?? Infinity) >= LONG_TRANSACTION_MS,
-    say`${who} is held back in ${the.partition(one)} by ${which}: commit it in its producer, or
+    msg`${who} is blocked in ${fmt.partition(one)} by ${which}: commit it in its producer, or
       ${abort}.`,
   );
 }
 
-/** A client that has never asked for the committed offset has not found that there is none. */
+/** A client that never requested the committed offset cannot have reset for lack of one. */
 function hasSkipped(at: PartitionFacts): boolean {
   const { read, start, commit } = at;
-  const hadNoOffset = commit !== undefined && inheritedOffset(at) === -1;
+  const hadNoOffset = commit !== undefined && offsetAtTakeover(at) === -1;
   return (
     read !== undefined &&
     read.first > start &&
@@ -127,49 +129,50 @@ export async function startsAtLatest(facts: Facts): Promise<Finding | undefined>
   const skipping = all.filter(hasSkipped);
   const [one] = skipping;
   if (one === undefined) return undefined;
-  const began = say`${groupOf(facts)} began at the latest offset, so it has skipped the records that
-    were already in ${the.topicsOf(skipping)}`;
+  const began = msg`${describeGroup(facts)} started at the latest offset, so it skipped the records
+    that were already in ${fmt.topicsOf(skipping)}`;
   const isReceiving = all.some(hasReceived);
-  const setting = say`${the.code('auto.offset.reset=earliest')} (${the.code('fromBeginning: true')}
+  const setting = msg`${fmt.code('auto.offset.reset=earliest')} (${fmt.code('fromBeginning: true')}
     in KafkaJS)`;
   // The setting has no effect once the group has committed.
   const remedy = skipping.some(({ committed }) => committed !== undefined)
-    ? say`stop its consumers and run ${rewind(facts, one)}, and give new groups ${setting}`
-    : say`set ${setting} and restart it, or produce after it has joined`;
-  const link = isReceiving ? ', but it gets the newer ones: if it needs all, ' : ': ';
-  return found('starts-at-latest', !isReceiving, say`${began}${link}${remedy}.`);
+    ? msg`stop its consumers and run ${resetCommand(facts, one)}, and give new groups ${setting}`
+    : msg`set ${setting} and restart it, or produce after it has joined`;
+  const link = isReceiving ? ', but it gets the newer ones: if it needs all records, ' : ': ';
+  return newFinding('starts-at-latest', !isReceiving, msg`${began}${link}${remedy}.`);
 }
 
-/** The offsets that a member has left out by its own choice. */
-function leapOf({ connections, description }: Facts, at: PartitionFacts) {
+/** The offsets that a member skipped by seeking. */
+function skippedRange({ connections, description }: Facts, at: PartitionFacts) {
   const { read, own, start } = at;
-  const inherited = inheritedOffset(at);
+  const previousOffset = offsetAtTakeover(at);
   if (read === undefined || own === undefined || read.outOfRangeOffset !== null) return undefined;
   if (read.jump !== null) {
-    const from = Math.max(read.jump.from, start, inherited ?? Infinity);
+    const from = Math.max(read.jump.from, start, previousOffset ?? Infinity);
     return { from, to: read.jump.to };
   }
   const sinceRebalanceMs = connections.nowMs - (description.lastRebalance?.timestampMs ?? 0);
   const hasReconnected =
     sinceRebalanceMs - read.firstAgoMs > START_MS ||
-    connections.around(own).some((trace) => {
+    connections.ofSameClient(own).some((trace) => {
       const { fetch } = connections.partitionOf(trace, at) ?? {};
       return fetch && fetch.first < read.first && (trace.closedAgoMs ?? 0) < own.ageMs;
     });
-  if (hasReconnected || read.hasRestarted || (inherited === null && !read.isAtLatest))
+  if (hasReconnected || read.hasRestarted || (previousOffset === null && !read.isAtLatest))
     return undefined;
-  return { from: Math.max(start, inherited ?? 0), to: read.first };
+  return { from: Math.max(start, previousOffset ?? 0), to: read.first };
 }
 
 export async function movedAhead(facts: Facts): Promise<Finding | undefined> {
   for (const at of facts.all.slice(0, MAX_READ_PARTITIONS)) {
-    const { from = 0, to = 0 } = leapOf(facts, at) ?? {};
+    const { from = 0, to = 0 } = skippedRange(facts, at) ?? {};
     if (!at.member || !at.read || !(await hasMessages(facts, at, from, to))) continue;
     const isAtEnd = to >= at.stable;
-    const parts = say`${memberOf(facts, at.member)} has moved ${isAtEnd ? 'to the end' : 'ahead'} by
-      itself, and has skipped the offsets ${from} to ${to - 1} of ${the.partition(at)}: look for
-      ${the.code('seek')} or ${the.code('seekToEnd')} in its code, or for a start offset.`;
-    return found('moved-ahead', isAtEnd, parts);
+    const parts = msg`${describeMember(facts, at.member)} moved its position
+      ${isAtEnd ? 'to the end' : 'forward'} and skipped offsets ${from} to ${to - 1} of
+      ${fmt.partition(at)}: look for ${fmt.code('seek')} or ${fmt.code('seekToEnd')} in its code, or
+      for a start offset.`;
+    return newFinding('moved-ahead', isAtEnd, parts);
   }
   return undefined;
 }
@@ -181,10 +184,11 @@ export function waitsForBytes(facts: Facts): Finding | undefined {
     const waitedMs = Math.min(forMs, writes.get(at.topic)?.lastAgoMs ?? forMs);
     if (minBytes <= 1 || Math.max(waitedMs, forMs - LONG_FETCH_MS) < LONG_FETCH_MS) continue;
     if (at.member === undefined || at.read?.idleMs !== 0 || !isBehind(at)) continue;
-    const parts = say`${memberOf(facts, at.member)} has records waiting in ${the.partition(at)}, but
-      has asked the broker to hold them for up to ${maxWaitMs} ms, until there are ${minBytes}
-      bytes: lower ${the.code('fetch.min.bytes')} or ${the.code('fetch.max.wait.ms')}.`;
-    return found('fetch-min-bytes', true, parts);
+    const parts = msg`${describeMember(facts, at.member)} has records waiting in
+      ${fmt.partition(at)}, but its Fetch lets the broker wait for up to ${maxWaitMs} ms, until
+      there are ${minBytes} bytes: lower ${fmt.code('fetch.min.bytes')} or
+      ${fmt.code('fetch.max.wait.ms')}.`;
+    return newFinding('fetch-min-bytes', true, parts);
   }
   return undefined;
 }
@@ -194,15 +198,15 @@ export async function onlyAborted(facts: Facts): Promise<Finding | undefined> {
   const firstOf = ({ read, end }: PartitionFacts) => read?.first ?? end;
   // A single offset is the marker of a transaction that the group has read before.
   const passed = all.filter((one) => one.end - firstOf(one) > 1);
-  const isBlind = (one: PartitionFacts) =>
+  const skipsAborted = (one: PartitionFacts) =>
     one.read?.connection.isReadCommitted && one.stable === one.end;
-  if (passed.length === 0 || !passed.every(isBlind)) return undefined;
+  if (passed.length === 0 || !passed.every(skipsAborted)) return undefined;
   if (await firstWithMessages(facts, all, firstOf)) return undefined;
-  return found(
+  return newFinding(
     'only-aborted',
     true,
-    say`${groupOf(facts)} reads with ${the.code('read_committed')}, and has found only aborted
-      records and transaction markers in ${the.topicsOf(passed)}: find out why the producer does not
+    msg`${describeGroup(facts)} reads with ${fmt.code('read_committed')}, and has found only aborted
+      records and transaction markers in ${fmt.topicsOf(passed)}: find out why the producer does not
       commit.`,
   );
 }

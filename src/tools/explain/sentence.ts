@@ -53,7 +53,7 @@ export type Cause =
 
 export const isOnlyState = (cause: Cause): boolean => STATES.some((state) => state === cause);
 
-/** `code` is a setting, or another name that leads nowhere. */
+/** `code` is a setting, or another name that gets no link. */
 export interface Named {
   readonly kind: 'topic' | 'group' | 'client' | 'transaction' | 'command' | 'code';
   readonly name: string;
@@ -69,7 +69,7 @@ export interface Finding {
 }
 
 const MAX_LISTED = 3;
-const MAX_SHOWN = 400;
+const MAX_NAME_LENGTH = 400;
 
 const named =
   (kind: Named['kind']) =>
@@ -81,26 +81,26 @@ export const transaction = named('transaction');
 export const code = named('code');
 
 /** A tag for templates. A line break counts as a space, and a value can be another phrase. */
-export const say = (texts: TemplateStringsArray, ...values: (Part | Phrase | number)[]): Phrase =>
+export const msg = (texts: TemplateStringsArray, ...values: (Part | Phrase | number)[]): Phrase =>
   texts.flatMap((lines, at) => {
     const text = lines.replace(/\n */g, ' ');
     const value = values[at] ?? [];
     return [text, typeof value === 'number' ? String(value) : value].flat().filter(Boolean);
   });
 
-export const found = (cause: Cause, isProblem: boolean, parts: Phrase): Finding => ({
+export const newFinding = (cause: Cause, isProblem: boolean, parts: Phrase): Finding => ({
   cause,
   isProblem,
   parts,
 });
 
 /** Clients choose names freely, but a name must neither fill nor control a terminal. */
-export const textOf = (parts: Phrase): string =>
+export const render = (parts: Phrase): string =>
   parts
     .map((part) => {
       if (typeof part === 'string') return part;
       const { name } = part;
-      return name.length > MAX_SHOWN ? `${name.slice(0, MAX_SHOWN)}…` : name || '""';
+      return name.length > MAX_NAME_LENGTH ? `${name.slice(0, MAX_NAME_LENGTH)}…` : name || '""';
     })
     .join('')
     .replace(/\p{Cc}/gu, (one) => `\\x${one.charCodeAt(0).toString(16).padStart(2, '0')}`);
@@ -110,12 +110,12 @@ export function listOf<Item>(items: readonly Item[], phraseOf: (item: Item) => P
   const shown = items.slice(0, MAX_LISTED).map(phraseOf);
   if (items.length > MAX_LISTED) shown.push(`${items.length - MAX_LISTED} more`);
   return shown.flatMap(
-    (one, at) => say`${at === 0 ? '' : at < shown.length - 1 ? ', ' : ' and '}${one}`,
+    (one, at) => msg`${at === 0 ? '' : at < shown.length - 1 ? ', ' : ' and '}${one}`,
   );
 }
 
 export const partition = (one: TopicPartition): Phrase =>
-  say`partition ${one.partition} of ${topic(one.topic)}`;
+  msg`partition ${one.partition} of ${topic(one.topic)}`;
 
 export const topicsOf = (partitions: readonly TopicPartition[]): Phrase =>
   listOf([...new Set(partitions.map((one) => one.topic))], topic);
@@ -136,10 +136,10 @@ export const ago = (ms: number): string =>
 
 export const times = (count: number): string => (count === 1 ? 'once' : `${count} times`);
 
-/** A text of the broker or a client, without its full stop, in parentheses. */
+/** A message from the broker or a client, in parentheses and without its final period. */
 export const quoted = (text: string | null): string =>
   text ? ` (${text.replace(/\.$/, '')})` : '';
 
 /** A command of ottla that is safe to paste into a POSIX shell. */
-export const command = (...words: string[]): Named =>
-  named('command')(shellCommand(['ottla', ...words]));
+export const command = (...args: string[]): Named =>
+  named('command')(shellCommand(['ottla', ...args]));

@@ -1,19 +1,19 @@
-/** The reasons that lie in the records of a share group: where it began, and what is locked. */
+/** Checks of a share group: where it started, and which records are locked. */
 import { isRequestError, orError } from '../admin/cluster-client';
 import { describeConfigs } from '../admin/configs';
 import { inspectAll } from '../admin/inspect';
-import { type GivenUp, lockedIn, type ShareLock } from '../observer/reports/inspection';
+import { type ArchivedRecords, countLocked, type ShareLock } from '../observer/reports/inspection';
 import type { Facts, PartitionFacts } from './facts';
-import { groupOf, memberName } from './members';
-import { heldBack, rewind } from './positions';
-import { fallingBehind, unreadOfAll } from './progress';
-import * as the from './sentence';
-import { type Finding, found, type Phrase, say } from './sentence';
+import { describeGroup, memberName } from './members';
+import { blockedByTransaction, resetCommand } from './positions';
+import { fallingBehind, totalLag } from './progress';
+import * as fmt from './sentence';
+import { type Finding, msg, newFinding, type Phrase } from './sentence';
 
 interface ShareFacts extends Facts {
-  /** Only ottla tells the locks, and what a group has given up. */
+  /** Only ottla reports locks and archived records. */
   readonly all: readonly (PartitionFacts & { readonly locks: readonly ShareLock[] })[];
-  readonly givenUp: readonly GivenUp[];
+  readonly archived: readonly ArchivedRecords[];
   /** The settings of the group. Empty if the user may not see them. */
   readonly settings: ReadonlyMap<string, string | null>;
 }
@@ -32,12 +32,12 @@ export const CHECKS = [
   skipped,
   unassigned,
   fallingBehind,
-  givenUp,
+  archivedRecords,
   notAcknowledged,
-  keptRecord,
+  longHeldRecord,
 ];
 
-export async function shareFacts(facts: Facts): Promise<ShareFacts> {
+export async function collectShareFacts(facts: Facts): Promise<ShareFacts> {
   const { client, description } = facts;
   const { group } = description;
   const { answers } = await inspectAll(client, { kind: 'recordLocks', groupId: group });
@@ -52,43 +52,45 @@ export async function shareFacts(facts: Facts): Promise<ShareFacts> {
         ({ topic, partition }) => partition === at.partition && topic === at.topic,
       ),
     })),
-    givenUp: answers.flatMap(({ answer }) => answer.givenUp),
+    archived: answers.flatMap(({ answer }) => answer.archived),
     settings: new Map(settings.map(({ name, value }) => [name, value])),
   };
 }
 
-function holderOf({ description }: Facts, { memberId }: ShareLock): Phrase {
+function describeHolder({ description }: Facts, { memberId }: ShareLock): Phrase {
   const member = description.members.find((one) => one.memberId === memberId);
   return member
-    ? say`the member ${memberName(member, description)}`
-    : say`the former member ${the.code(memberId)}`;
+    ? msg`the member ${memberName(member, description)}`
+    : msg`the former member ${fmt.code(memberId)}`;
 }
 
-/** The limit counts from the first record that is not finished, so one record can stop all. */
+/**
+ * The limit counts from the first record that is not finished, so one record can block all others.
+ */
 function fullWindow(facts: ShareFacts): Finding | undefined {
   const at = facts.all.find(
-    ({ lag, locks }) => lag !== lockedIn(locks) && locks.some(({ isBlocking }) => isBlocking),
+    ({ lag, locks }) => lag !== countLocked(locks) && locks.some(({ isBlocking }) => isBlocking),
   );
   const lock = at?.locks.find(({ isBlocking }) => isBlocking);
   if (lock === undefined) return undefined;
-  return found(
+  return newFinding(
     'full-window',
     lock.heldMs >= LONG_LOCK_MS || lock.deliveryCount > 1,
-    say`${groupOf(facts)} gets no new records from ${the.partition(lock)}, because
-      ${holderOf(facts, lock)} has not acknowledged offset ${lock.firstOffset}, and the group is as
-      far ahead of it as ${the.code(WINDOW)} allows: make the member accept, release or reject the
-      record, or raise that setting.`,
+    msg`${describeGroup(facts)} gets no new records from ${fmt.partition(lock)}, because
+      ${describeHolder(facts, lock)} has not acknowledged offset ${lock.firstOffset}, and the group
+      is as far ahead of it as ${fmt.code(WINDOW)} allows: make the member accept, release or reject
+      the record, or raise that setting.`,
   );
 }
 
 async function openTransaction(facts: ShareFacts): Promise<Finding | undefined> {
   if (facts.settings.get('share.isolation.level') !== 'read_committed') return undefined;
   const one = facts.all.find(({ stable, end, lag }) => stable < end && (lag ?? 0) <= end - stable);
-  const who = say`${groupOf(facts)} reads with ${the.code('read_committed')} and`;
-  return one && heldBack(facts, one, who);
+  const who = msg`${describeGroup(facts)} reads with ${fmt.code('read_committed')} and`;
+  return one && blockedByTransaction(facts, one, who);
 }
 
-/** Nothing stores where a group began. Only brokers that have seen its whole life can be sure. */
+/** Nothing stores where a group started. Only brokers that have seen its whole life can be sure. */
 function skipped(facts: ShareFacts): Finding | undefined {
   const { description, connections, settings, all } = facts;
   const { group } = description;
@@ -96,44 +98,44 @@ function skipped(facts: ShareFacts): Finding | undefined {
   const [one] = skipping;
   const hasReceived = connections.all.some((trace) => trace.group === group && trace.hasAcquired);
   if (one === undefined || hasReceived || all.some(({ lag }) => lag)) return undefined;
-  if (settings.get(RESET) !== 'latest' || facts.givenUp.length > 0) return undefined;
+  if (settings.get(RESET) !== 'latest' || facts.archived.length > 0) return undefined;
   const [first] = facts.timeline?.rebalances ?? [];
   const isNew = (first?.result?.epoch ?? Number.POSITIVE_INFINITY) <= MAX_FIRST_EPOCH;
-  if (!isNew || connections.gap !== undefined) return undefined;
-  return found(
+  if (!isNew || connections.whyIncomplete !== undefined) return undefined;
+  return newFinding(
     'starts-at-latest',
     true,
-    say`${groupOf(facts)} began at the latest offset, so it has skipped the records that were
-      already in ${the.topicsOf(skipping)}: stop its consumers and run ${rewind(facts, one)}, and
-      give new groups the group setting ${the.code(`${RESET}=earliest`)}.`,
+    msg`${describeGroup(facts)} started at the latest offset, so it skipped the records that were
+      already in ${fmt.topicsOf(skipping)}: stop its consumers and run ${resetCommand(facts, one)},
+      and give new groups the group setting ${fmt.code(`${RESET}=earliest`)}.`,
   );
 }
 
 function unassigned(facts: ShareFacts): Finding | undefined {
   const one = facts.all.find(({ member }) => member === undefined);
   if (one === undefined) return undefined;
-  return found(
+  return newFinding(
     'unassigned',
     false,
-    say`${groupOf(facts)} has given ${the.partition(one)} to no member yet: if that
-      lasts, check that the brokers can create and write the topic
-      ${the.code('__share_group_state')}.`,
+    msg`${describeGroup(facts)} has not assigned ${fmt.partition(one)} to a member yet: if this
+      persists, check that the brokers can create and write the topic
+      ${fmt.code('__share_group_state')}.`,
   );
 }
 
 const unfinished = ({ all }: ShareFacts) =>
   all.filter(({ lag, start, end }) => (lag ?? end - start) > 0);
 
-function givenUp(facts: ShareFacts): Finding | undefined {
-  const [failed] = facts.givenUp;
+function archivedRecords(facts: ShareFacts): Finding | undefined {
+  const [failed] = facts.archived;
   if (failed === undefined || unfinished(facts).length > 0) return undefined;
-  const count = facts.givenUp.reduce((sum, one) => sum + one.count, 0);
-  return found(
+  const count = facts.archived.reduce((sum, one) => sum + one.count, 0);
+  return newFinding(
     'given-up',
     false,
-    say`${groupOf(facts)} is at the end of ${the.topicsOf(facts.all)}, but it has given up
-      ${the.counted(count, 'record')}, including offset ${failed.lastOffset} in
-      ${the.partition(failed)}: check why its members reject records, or do not accept them in any
+    msg`${describeGroup(facts)} is at the end of ${fmt.topicsOf(facts.all)}, but it gave up on
+      ${fmt.counted(count, 'record')}, including offset ${failed.lastOffset} in
+      ${fmt.partition(failed)}: check why its members reject records, or do not accept them in any
       of their attempts.`,
   );
 }
@@ -141,25 +143,26 @@ function givenUp(facts: ShareFacts): Finding | undefined {
 function notAcknowledged(facts: ShareFacts): Finding | undefined {
   const open = unfinished(facts);
   const lock = open[0]?.locks[0];
-  if (lock === undefined || open.some(({ lag, locks }) => lag !== lockedIn(locks)))
+  if (lock === undefined || open.some(({ lag, locks }) => lag !== countLocked(locks)))
     return undefined;
-  return found(
+  return newFinding(
     'not-acknowledged',
     false,
-    say`${groupOf(facts)} has handed out all records of ${the.topicsOf(facts.all)}, and waits for
-      ${holderOf(facts, lock)} to acknowledge offset ${lock.firstOffset} in ${the.partition(lock)}:
-      other members get it only if it is released or its lock expires.`,
+    msg`${describeGroup(facts)} has delivered all records of ${fmt.topicsOf(facts.all)}, and is
+      waiting for ${describeHolder(facts, lock)} to acknowledge offset ${lock.firstOffset} in
+      ${fmt.partition(lock)}: other members get it only if it is released or its lock expires.`,
   );
 }
 
-function keptRecord(facts: ShareFacts): Finding | undefined {
+function longHeldRecord(facts: ShareFacts): Finding | undefined {
   const lock = facts.all.flatMap(({ locks }) => locks).find(({ heldMs }) => heldMs >= LONG_LOCK_MS);
   if (lock === undefined) return undefined;
-  return found(
+  return newFinding(
     'not-acknowledged',
     false,
-    say`${groupOf(facts)} has not finished up to ${unreadOfAll(facts.all)} records, and
-      ${holderOf(facts, lock)} has kept offset ${lock.firstOffset} in ${the.partition(lock)} without
-      acknowledging it: check whether it polls, and whether its handler is slow or never returns.`,
+    msg`${describeGroup(facts)} has a lag of up to ${totalLag(facts.all)} records, and
+      ${describeHolder(facts, lock)} is holding offset ${lock.firstOffset} in ${fmt.partition(lock)}
+      without acknowledging it: check whether it polls, and whether its handler is slow or never
+      returns.`,
   );
 }

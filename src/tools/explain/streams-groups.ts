@@ -1,9 +1,9 @@
-/** The reasons why the members of a streams group get no tasks (KIP-1071). */
+/** Explains why the members of a streams group get no tasks (KIP-1071). */
 import { Errors } from '../../protocol/errors';
 import { missingTopic } from './client-errors';
 import type { Facts } from './facts';
-import * as the from './sentence';
-import { type Finding, found, say } from './sentence';
+import * as fmt from './sentence';
+import { type Finding, msg, newFinding } from './sentence';
 
 const MAX_TOPICS = 200;
 
@@ -13,7 +13,7 @@ const MISSING_INTERNAL_TOPICS = 3;
 const SHUTDOWN_APPLICATION = 4;
 const ASSIGNMENT_DELAYED = 5;
 
-/** Missing source topics have a check of their own. The other statuses hold back no tasks. */
+/** Missing source topics have a check of their own. The other statuses do not block tasks. */
 const STATUSES: Readonly<Record<number, { isProblem: boolean; remedy: string }>> = {
   [INCORRECTLY_PARTITIONED_TOPICS]: {
     isProblem: true,
@@ -23,7 +23,8 @@ const STATUSES: Readonly<Record<number, { isProblem: boolean; remedy: string }>>
   },
   [MISSING_INTERNAL_TOPICS]: {
     isProblem: true,
-    remedy: 'if it lasts, check the replication factor, and that the application may create topics',
+    remedy:
+      'if this persists, check the replication factor, and that the application may create topics',
   },
   [SHUTDOWN_APPLICATION]: {
     isProblem: true,
@@ -31,19 +32,21 @@ const STATUSES: Readonly<Record<number, { isProblem: boolean; remedy: string }>>
   },
   [ASSIGNMENT_DELAYED]: {
     isProblem: false,
-    remedy: 'group.streams.initial.rebalance.delay.ms sets how long',
+    remedy: 'group.streams.initial.rebalance.delay.ms sets the delay',
   },
 };
 
-/** Also for a group without members, because an application ends when a source topic is missing. */
+/**
+ * Also for a group without members, because an application exits when a source topic is missing.
+ */
 export async function explainTopology(facts: Facts): Promise<Finding | undefined> {
   const { client, connections } = facts;
   const { group, state, topology } = facts.description;
-  const subject = say`The streams group ${the.group(group)}`;
+  const subject = msg`The streams group ${fmt.group(group)}`;
   const sources = new Set(topology?.subtopologies.flatMap((one) => one.sources));
   const { topics } = await client.metadata([...sources].slice(0, MAX_TOPICS));
   const missing = topics.find(({ errorCode }) => errorCode === Errors.UNKNOWN_TOPIC_OR_PARTITION);
-  if (missing?.name) return missingTopic(client, say`${subject} has as its source`, missing.name);
+  if (missing?.name) return missingTopic(client, msg`${subject} reads from`, missing.name);
   // Open connections come first, and then the newest. A status of an earlier run may be outdated.
   const latest = connections.all.find((one) => one.group === group && one.memberId !== null);
   for (const { code, detail } of state === 'Stable' ? [] : (latest?.statuses ?? [])) {
@@ -51,14 +54,14 @@ export async function explainTopology(facts: Facts): Promise<Finding | undefined
     if (remedy === undefined || (state === 'Empty' && code !== INCORRECTLY_PARTITIONED_TOPICS))
       continue;
     const status = detail.replace(/\.$/, '');
-    const has = state === 'Empty' ? 'has ended without' : 'has no';
-    return found('not-ready', isProblem, say`${subject} ${has} tasks (${status}): ${remedy}.`);
+    const has = state === 'Empty' ? 'exited without' : 'has no';
+    return newFinding('not-ready', isProblem, msg`${subject} ${has} tasks (${status}): ${remedy}.`);
   }
   if (state !== 'NotReady') return undefined;
-  return found(
+  return newFinding(
     'not-ready',
     true,
-    say`${subject} has no tasks, because its topics are not ready: an internal topic may be missing,
-      or the numbers of partitions may not fit. The log of the application has the reason.`,
+    msg`${subject} has no tasks, because its topics are not ready: an internal topic may be missing,
+      or the partition counts may not match. See the application's log for the reason.`,
   );
 }

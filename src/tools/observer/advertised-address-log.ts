@@ -1,6 +1,6 @@
 /**
- * Remembers which address a client was told when it looked for a broker, and from where clients
- * have arrived. A client that cannot reach that address gets no error from any broker.
+ * Records which address each bootstrapping client was given, and from which hosts clients got past
+ * bootstrapping. A client that cannot reach the advertised address gets no error from any broker.
  */
 import type { ResponseDraft } from '../../protocol/api';
 import type { FindCoordinator } from '../../protocol/apis/find-coordinator';
@@ -11,68 +11,68 @@ import type { Session } from '../../server/session';
 import { hostAndPort, isSameAddress } from '../../settings/listeners';
 import { clientNameOf } from './failure-log';
 import { IncidentLog, shorten } from './incident-log';
-import type { Direction, Repeats } from './reports/evidence';
+import type { AdvertisedAddress, Occurrences } from './reports/evidence';
 import { groupsOf, type Names } from './request-names';
 
-const MAX_ARRIVALS = 1000;
+const MAX_ORIGINS = 1000;
 
 const originOf = ({ listener, clientHost }: Session): string => `${listener} ${clientHost}`;
 
 export class AdvertisedAddressLog {
   /** Their times are monotonic. */
-  readonly entries = new IncidentLog<Omit<Direction, keyof Repeats | 'isOpen'>>();
-  /** Of closed connections. The oldest comes first. */
-  readonly #arrivals = new Set<string>();
+  readonly entries = new IncidentLog<Omit<AdvertisedAddress, keyof Occurrences | 'isOpen'>>();
+  /** The origins of closed connections that got past bootstrapping, oldest first. */
+  readonly #closedOrigins = new Set<string>();
 
   constructor(
     private readonly nodeId: number,
     private readonly openSessions: ReadonlyMap<Session, unknown>,
   ) {}
 
-  get arrivals(): string[] {
+  get activeOrigins(): string[] {
     const open = [...this.openSessions.keys()].filter(({ isBootstrapping }) => !isBootstrapping);
-    return [...new Set([...this.#arrivals, ...open.map(originOf)])];
+    return [...new Set([...this.#closedOrigins, ...open.map(originOf)])];
   }
 
-  /** Call it for the connections that have only looked for brokers so far. */
+  /** Call it only for connections that are still bootstrapping. */
   onResponse({ handler, session, body }: ObservedRequest, response: unknown, nowMs: number): void {
     const { local, listener, authenticator } = session;
     if (local === undefined || authenticator?.hasAuthenticated === false) return;
     if (response === undefined || response instanceof EncodedResponse) return;
-    const told = this.#destinationIn(handler.api.name, body as Names, response);
-    if (told === undefined) return;
-    const isOwn = told.nodeId === this.nodeId;
-    if (isOwn && isSameAddress(told, local)) return;
+    const target = this.#destinationIn(handler.api.name, body as Names, response);
+    if (target === undefined) return;
+    const isOwn = target.nodeId === this.nodeId;
+    if (isOwn && isSameAddress(target, local)) return;
     const [group] = groupsOf(body as Names);
-    const direction = {
+    const advertised = {
       ...clientNameOf(session),
       listener,
-      nodeId: told.nodeId,
-      address: hostAndPort(told),
-      reached: isOwn ? hostAndPort(local) : null,
-      topic: told.topic ?? null,
+      nodeId: target.nodeId,
+      address: hostAndPort(target),
+      localAddress: isOwn ? hostAndPort(local) : null,
+      topic: target.topic ?? null,
       group: group === undefined ? null : shorten(group),
     };
-    this.entries.add(originOf(session), direction, nowMs);
+    this.entries.add(originOf(session), advertised, nowMs);
   }
 
   onClosed(session: Session): void {
     if (session.isBootstrapping) return;
     const origin = originOf(session);
-    this.#arrivals.delete(origin);
-    const [oldest = ''] = this.#arrivals.add(origin);
-    if (this.#arrivals.size > MAX_ARRIVALS) this.#arrivals.delete(oldest);
+    this.#closedOrigins.delete(origin);
+    const [oldest = ''] = this.#closedOrigins.add(origin);
+    if (this.#closedOrigins.size > MAX_ORIGINS) this.#closedOrigins.delete(oldest);
   }
 
-  /** The broker to which the response sends the client, unless it has no reason to go anywhere. */
+  /** The broker to which the response directs the client, if the client needs to connect to one. */
   #destinationIn(
     api: string,
     request: Names,
     response: unknown,
   ): { nodeId: number; host: string; port: number; topic?: string | undefined } | undefined {
     if (api === 'FindCoordinator') {
-      const whole = response as ResponseDraft<typeof FindCoordinator>;
-      const { errorCode, nodeId = -1, host = '', port = 0 } = whole.coordinators?.[0] ?? whole;
+      const found = response as ResponseDraft<typeof FindCoordinator>;
+      const { errorCode, nodeId = -1, host = '', port = 0 } = found.coordinators?.[0] ?? found;
       return errorCode ? undefined : { nodeId, host, port };
     }
     // Health checks list all topics.

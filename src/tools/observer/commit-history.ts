@@ -1,4 +1,4 @@
-/** Remembers when the offsets of each group have moved, how far, and who has moved them. */
+/** Records when the offsets of each group advanced, by how much, and who committed them. */
 import type { Offset } from '../../base/ids';
 import type { MetadataImage } from '../../metadata/image/image';
 import type { ResponseDraft } from '../../protocol/api';
@@ -8,10 +8,10 @@ import type { AcknowledgementBatch } from '../../share/acknowledgements';
 import { shorten } from './incident-log';
 import { groupsOf, type NamedTopic, type Names, topicName } from './request-names';
 
-/** Beyond these numbers, the group that was noted first is forgotten. Together about 20 MB. */
+/** Beyond these limits, the oldest group is evicted. Together they allow about 20 MB. */
 const MAX_GROUPS = 2000;
 const MAX_PARTITIONS = 100_000;
-const MAX_OF_ONE_GROUP = 5000;
+const MAX_PER_GROUP = 5000;
 const MAX_GROUP_LENGTH = 1000;
 const MAX_STEPS = 30;
 const STEP_MS = 1000;
@@ -40,7 +40,7 @@ interface PartitionCommits {
   offset: Offset | null;
   changedMs: number | null;
   memberId: string;
-  inherited: Offset | null;
+  previousOffset: Offset | null;
 }
 
 class GroupCommits {
@@ -84,7 +84,8 @@ export class CommitHistory {
         const commits = this.#partitionOf(group, name, partitionIndex);
         if (commits === undefined) continue;
         const [before, offset] = [commits.offset, Number(committedOffset)];
-        if (commits.memberId !== memberId) Object.assign(commits, { memberId, inherited: before });
+        if (commits.memberId !== memberId)
+          Object.assign(commits, { memberId, previousOffset: before });
         if (offset === before) continue;
         commits.offset = offset;
         commits.changedMs = nowMs;
@@ -96,7 +97,7 @@ export class CommitHistory {
     group.isByMember = memberId !== '';
   }
 
-  /** The records that a share group has finished make its steps. */
+  /** A share group has no commits, so its progress is the number of finished records. */
   #onAcknowledged({ groupId, topics }: Acknowledged, nowMs: number): void {
     let count = 0;
     for (const { acknowledgementBatches } of topics.flatMap(({ partitions }) => partitions)) {
@@ -109,7 +110,7 @@ export class CommitHistory {
     if (groupId !== null && count > 0) addStep(this.#groupOf(groupId), count, nowMs);
   }
 
-  /** The answer also tells of the commits that this broker has not seen, and of deleted ones. */
+  /** The response also reveals commits that this broker has not seen, and deleted offsets. */
   #onOffsetFetch({ body }: ObservedRequest, response: ResponseDraft<typeof OffsetFetch>): void {
     const [groupId] = groupsOf(body as Names);
     const topics = response.groups?.[0]?.topics ?? response.topics ?? [];
@@ -121,7 +122,7 @@ export class CommitHistory {
         const commits = this.#partitionOf(group, name, partitionIndex);
         const offset = Number(committedOffset);
         if (commits === undefined || commits.offset === offset) continue;
-        Object.assign(commits, { offset, inherited: offset, changedMs: null });
+        Object.assign(commits, { offset, previousOffset: offset, changedMs: null });
       }
     }
   }
@@ -132,18 +133,18 @@ export class CommitHistory {
   }
 
   #groupOf(groupId: string): GroupCommits {
-    if (this.#size > MAX_PARTITIONS) this.#forgetOldest();
+    if (this.#size > MAX_PARTITIONS) this.#evictOldest();
     let group = this.#groups.get(groupId);
     if (group !== undefined) return group;
     group = new GroupCommits();
     // The group itself counts as several partitions, which limits the number of groups too.
-    group.size = groupId.length > MAX_GROUP_LENGTH ? MAX_OF_ONE_GROUP : MAX_PARTITIONS / MAX_GROUPS;
+    group.size = groupId.length > MAX_GROUP_LENGTH ? MAX_PER_GROUP : MAX_PARTITIONS / MAX_GROUPS;
     this.#groups.set(groupId, group);
     this.#size += group.size;
     return group;
   }
 
-  #forgetOldest(): void {
+  #evictOldest(): void {
     for (const [oldest, { size }] of this.#groups) {
       this.#groups.delete(oldest);
       this.#size -= size;
@@ -151,13 +152,13 @@ export class CommitHistory {
     }
   }
 
-  /** Undefined if the topic does not exist, or if there is no room. */
+  /** Undefined if the topic does not exist, or if the group has reached its limit. */
   #partitionOf(group: GroupCommits, topic: string, index: number): PartitionCommits | undefined {
     const ofTopic = group.topics.get(topic);
     let commits = ofTopic?.get(index);
-    if (commits !== undefined || group.size >= MAX_OF_ONE_GROUP) return commits;
+    if (commits !== undefined || group.size >= MAX_PER_GROUP) return commits;
     if (this.image().topicByName(topic) === undefined) return undefined;
-    commits = { offset: null, changedMs: null, memberId: '', inherited: null };
+    commits = { offset: null, changedMs: null, memberId: '', previousOffset: null };
     group.topics.set(topic, (ofTopic ?? new Map()).set(index, commits));
     group.size += 1;
     this.#size += 1;

@@ -25,10 +25,10 @@ import type { PartitionProgress } from './partition-progress';
 import { groupsOfSender, hasSender, type Owner, type Sender } from './reports/fetch-senders';
 import { type NamedTopic, topicName } from './request-names';
 
-/** Beyond this number, the group that began first is forgotten. */
+/** Beyond this number, the oldest group is evicted. */
 const MAX_GROUPS = 10_000;
 
-/** What the running coordinators know. */
+/** The state of the running coordinators. */
 export interface Coordinators {
   committedOffset(groupId: string, topic: string, partition: number): Offset | undefined;
   mayHaveMember(groupId: string, memberId: string): boolean;
@@ -49,29 +49,29 @@ type Heartbeat = ResponseDraft<typeof ConsumerGroupHeartbeat> &
   Pick<ResponseDraft<typeof StreamsGroupHeartbeat>, 'activeTasks'>;
 
 /** One connection that fetches one partition. */
-interface Reader extends Sender {
+interface Fetcher extends Sender {
   readonly key: string;
   readonly consumer: ConsumerConnection;
   readonly progress: PartitionProgress;
 }
 
-/** The time in which one member has a partition. */
-interface Tenure {
+/** One member's ownership of a partition, from its assignment until it is revoked. */
+interface PartitionOwnership {
   readonly memberId: string;
   /** Its connection to the coordinator. */
   readonly consumer: ConsumerConnection;
-  readonly readers: Set<Reader>;
-  /** It may have the records below this offset. What former members had got does not count. */
+  readonly fetchers: Set<Fetcher>;
+  /** It may have received the records below this offset. Earlier owners do not count. */
   receivedUpTo: Offset;
 }
 
 /** One partition in one group. */
 interface Entry extends PartitionId {
   readonly groupId: string;
-  tenure: Tenure | undefined;
+  ownership: PartitionOwnership | undefined;
   /** The lowest offset that the group may have fetched. */
   start: Offset | undefined;
-  /** What no connection that may belong to the group has received. */
+  /** The offsets that no connection of the group can have received. */
   skipped: Ranges;
 }
 
@@ -88,7 +88,7 @@ class Group {
 
 export class GroupReads {
   readonly #groups = new Map<string, Group>();
-  readonly #readers = new WeakMap<PartitionProgress, Reader>();
+  readonly #fetchers = new WeakMap<PartitionProgress, Fetcher>();
 
   constructor(private readonly coordinators: Coordinators) {}
 
@@ -106,36 +106,36 @@ export class GroupReads {
     });
   }
 
-  /** Where the group began to read each partition, and what it has skipped. */
+  /** Where the group started reading each partition, and what it has skipped. */
   of(groupId: string, image: MetadataImage) {
     const entries = this.#entriesOf(groupId).filter(({ topicId }) =>
       image.topicById(topicId ?? ''),
     );
-    // A consumer that runs may have paused a partition. All records there are unread.
+    // A running consumer may have paused a partition. All records there are unread.
     const isRunning = entries.some(
       ({ topic, partition, start }) =>
         (start ?? this.coordinators.committedOffset(groupId, topic, partition)) !== undefined,
     );
-    return entries.map(({ topic, partition, tenure, start, skipped }) => {
-      const offset = start ?? (isRunning && tenure !== undefined ? 0 : undefined);
+    return entries.map(({ topic, partition, ownership, start, skipped }) => {
+      const offset = start ?? (isRunning && ownership !== undefined ? 0 : undefined);
       return { topic, partition, offset, skipped };
     });
   }
 
   /**
-   * Whether each member has fetched all the partitions that it has now. With `mayGuess`, a Fetch
+   * Whether each member has fetched all the partitions that it now owns. With `mayGuess`, a Fetch
    * that may be from another group counts too. Always true for a share group.
    */
   haveAllFetched(groupId: string, mayGuess = false): boolean {
     const isMember = (memberId: string) => this.coordinators.mayHaveMember(groupId, memberId);
     if (this.#groups.get(groupId)?.joining.some(isMember)) return false;
     return this.#entriesOf(groupId).every((entry) => {
-      const { tenure } = entry;
-      if (!tenure?.consumer.isOpen || !isMember(tenure.memberId)) return true;
-      if (tenure.readers.size === 0) return false;
-      const owners = this.#ownersOf(keyOf(entry), tenure.consumer.clientId);
+      const { ownership } = entry;
+      if (!ownership?.consumer.isOpen || !isMember(ownership.memberId)) return true;
+      if (ownership.fetchers.size === 0) return false;
+      const owners = this.#ownersOf(keyOf(entry), ownership.consumer.clientId);
       const own = owners.find(({ group }) => group === groupId) as Owner;
-      // A member that has its offset misses nothing, whenever it fetches.
+      // A member that has looked up its offset misses nothing, however late it fetches.
       return mayGuess || own.lookedUp !== null || hasSender(own, owners);
     });
   }
@@ -143,19 +143,19 @@ export class GroupReads {
   /** One item for each partition of a member. `isFetched`: an open connection may fetch it. */
   *assigned(): Generator<MemberIds & { readonly topic: string; readonly isFetched: boolean }> {
     for (const entry of [...this.#groups.keys()].flatMap((id) => this.#entriesOf(id))) {
-      const { groupId, topic, tenure } = entry;
-      if (tenure === undefined) continue;
-      const { memberId, readers } = tenure;
-      const isFetched = [...readers].some(({ consumer }) => consumer.isOpen);
+      const { groupId, topic, ownership } = entry;
+      if (ownership === undefined) continue;
+      const { memberId, fetchers } = ownership;
+      const isFetched = [...fetchers].some(({ consumer }) => consumer.isOpen);
       if (this.coordinators.mayHaveMember(groupId, memberId))
         yield { groupId, memberId, topic, isFetched };
-      else entry.tenure = undefined;
+      else entry.ownership = undefined;
     }
   }
 
   /** The groups for whose members a connection may have fetched this partition. */
   groupsOf(progress: PartitionProgress): readonly string[] {
-    return this.#readers.get(progress)?.groups ?? [];
+    return this.#fetchers.get(progress)?.groups ?? [];
   }
 
   save(): SavedReads {
@@ -175,8 +175,8 @@ export class GroupReads {
     for (const [groupId, { entries, subscriptions, joining }] of this.#groups) {
       for (const [key, entry] of entries) {
         Object.assign(entry, { start: undefined, skipped: [] });
-        if (entry.tenure === undefined) entries.delete(key);
-        else entry.tenure.receivedUpTo = 0;
+        if (entry.ownership === undefined) entries.delete(key);
+        else entry.ownership.receivedUpTo = 0;
       }
       if (entries.size + subscriptions.size + joining.length === 0) this.#groups.delete(groupId);
     }
@@ -192,60 +192,60 @@ export class GroupReads {
       const offset = Math.max(fetch.offset, session.removedUpTo?.(log) ?? 0);
       if (offset < log.startOffset || offset > log.endOffset) continue;
       const key = keyOf(log);
-      let reader = this.#readers.get(progress);
-      if (reader?.key !== key) {
+      let fetcher = this.#fetchers.get(progress);
+      if (fetcher?.key !== key) {
         const groups = groupsOfSender(fetch.offset, this.#ownersOf(key, consumer.clientId));
-        reader = { key, consumer, progress, groups };
-        this.#readers.set(progress, reader);
+        fetcher = { key, consumer, progress, groups };
+        this.#fetchers.set(progress, fetcher);
       }
-      for (const groupId of reader.groups) {
+      for (const groupId of fetcher.groups) {
         const entry = this.#groups.get(groupId)?.entries.get(key);
-        if (entry !== undefined) this.#onRead(entry, reader, log, offset);
+        if (entry !== undefined) this.#onRead(entry, fetcher, log, offset);
       }
     }
   }
 
-  #onRead(entry: Entry, reader: Reader, log: Log, offset: Offset): void {
-    const { tenure } = entry;
+  #onRead(entry: Entry, fetcher: Fetcher, log: Log, offset: Offset): void {
+    const { ownership } = entry;
     entry.start = Math.min(entry.start ?? offset, offset);
-    // If the group has gone back, it now reads what it had skipped.
+    // If the group has rewound, it now reads what it had skipped.
     if (entry.skipped.length > 0) entry.skipped = below(entry.skipped, offset);
-    if (tenure === undefined) return;
-    // A further connection may belong to another consumer, so its first offset proves nothing.
-    const isTelling = tenure.readers.size === 0 || tenure.readers.has(reader);
-    let received = tenure.receivedUpTo;
-    for (const other of tenure.readers.add(reader)) {
+    if (ownership === undefined) return;
+    // An additional connection may belong to another consumer, so its first offset proves nothing.
+    const isConclusive = ownership.fetchers.size === 0 || ownership.fetchers.has(fetcher);
+    let received = ownership.receivedUpTo;
+    for (const other of ownership.fetchers.add(fetcher)) {
       received = Math.max(received, other.progress.fetch?.receivedUpTo ?? 0);
-      if (!other.consumer.isOpen) tenure.readers.delete(other);
+      if (!other.consumer.isOpen) ownership.fetchers.delete(other);
     }
-    tenure.receivedUpTo = Math.max(received, offset);
-    if (offset <= received || !isTelling) return;
+    ownership.receivedUpTo = Math.max(received, offset);
+    if (offset <= received || !isConclusive) return;
     const committed = this.coordinators.committedOffset(entry.groupId, log.topic, log.partition);
     const from = Math.max(received, committed ?? 0, log.startOffset);
     if (from < offset) entry.skipped = [...below(entry.skipped, from), { from, to: offset }];
   }
 
-  /** The members with this client id that have the partition. */
+  /** The members with this client id that own the partition. */
   #ownersOf(key: string, clientId: string): Owner[] {
     const owners: Owner[] = [];
     for (const [group, { entries }] of this.#groups) {
       const entry = entries.get(key);
-      if (entry?.tenure?.consumer.clientId !== clientId) continue;
-      const { topic, partition, tenure } = entry;
-      if (!this.coordinators.mayHaveMember(group, tenure.memberId)) entry.tenure = undefined;
+      if (entry?.ownership?.consumer.clientId !== clientId) continue;
+      const { topic, partition, ownership } = entry;
+      if (!this.coordinators.mayHaveMember(group, ownership.memberId)) entry.ownership = undefined;
       else {
         owners.push({
           group,
-          lookedUp: tenure.consumer.topics.get(topic)?.get(partition)?.lookups.first ?? null,
+          lookedUp: ownership.consumer.topics.get(topic)?.get(partition)?.lookups.first ?? null,
           committed: this.coordinators.committedOffset(group, topic, partition) ?? null,
-          senders: [...tenure.readers].filter(({ consumer }) => consumer.isOpen),
+          senders: [...ownership.fetchers].filter(({ consumer }) => consumer.isOpen),
         });
       }
     }
     return owners;
   }
 
-  /** A topic that a share group starts to read now is skipped, up to the first record it gets. */
+  /** A topic that is new to a share group counts as skipped, up to the first record it gets. */
   #onShareHeartbeat(
     { groupId, memberId, subscribedTopicNames }: MemberRequest,
     services: Services,
@@ -267,17 +267,17 @@ export class GroupReads {
     const { errorCode, memberId: newId, assignment, activeTasks } = response as Heartbeat;
     if (errorCode) return;
     const memberId = newId || body.memberId;
-    const isStillThere = (id: string) => this.coordinators.mayHaveMember(groupId, id);
-    const assign = (topics: Assignment, startsAnew: boolean) => {
+    const isMember = (id: string) => this.coordinators.mayHaveMember(groupId, id);
+    const assign = (topics: Assignment, isRejoin: boolean) => {
       const consumer = observerOf(services).consumers.of(request.session);
       if (consumer !== undefined) {
-        this.#assign(groupId, { memberId, consumer }, topics, startsAnew, services.image());
+        this.#assign(groupId, { memberId, consumer }, topics, isRejoin, services.image());
       }
     };
     switch (request.handler.api.name) {
       case 'JoinGroup': {
         const group = this.#group(groupId);
-        group.joining = [...new Set([...group.joining.filter(isStillThere), memberId])];
+        group.joining = [...new Set([...group.joining.filter(isMember), memberId])];
         break;
       }
       case 'SyncGroup': {
@@ -301,7 +301,7 @@ export class GroupReads {
       case 'ShareGroupHeartbeat': {
         const { subscriptions } = this.#group(groupId);
         if (body.subscribedTopicNames) subscriptions.set(memberId, body.subscribedTopicNames);
-        for (const id of subscriptions.keys()) if (!isStillThere(id)) subscriptions.delete(id);
+        for (const id of subscriptions.keys()) if (!isMember(id)) subscriptions.delete(id);
         break;
       }
       case 'ShareFetch':
@@ -312,7 +312,7 @@ export class GroupReads {
           }
         }
         break;
-      // A group has not skipped what an operator moves it past.
+      // Records that an operator moves the group past do not count as skipped.
       case 'AlterShareGroupOffsets':
         for (const topic of (response as ResponseDraft<typeof AlterShareGroupOffsets>).responses) {
           for (const { partitionIndex, errorCode } of topic.partitions) {
@@ -327,19 +327,19 @@ export class GroupReads {
     }
   }
 
-  /** A member that `startsAnew` may look up its offsets again, so its earlier fetches are past. */
+  /** A member that rejoins may look up its offsets again, so its earlier fetches do not count. */
   #assign(
     groupId: string,
-    member: Pick<Tenure, 'memberId' | 'consumer'>,
+    member: Pick<PartitionOwnership, 'memberId' | 'consumer'>,
     topics: Assignment,
-    startsAnew: boolean,
+    isRejoin: boolean,
     image: MetadataImage,
   ): void {
-    const before = new Map<Entry, Tenure>();
+    const before = new Map<Entry, PartitionOwnership>();
     for (const entry of this.#entriesOf(groupId)) {
-      if (entry.tenure?.memberId !== member.memberId) continue;
-      before.set(entry, entry.tenure);
-      entry.tenure = undefined;
+      if (entry.ownership?.memberId !== member.memberId) continue;
+      before.set(entry, entry.ownership);
+      entry.ownership = undefined;
     }
     for (const named of topics) {
       const topic = image.topicByName(topicName(named, image));
@@ -347,8 +347,8 @@ export class GroupReads {
       for (const partition of named.partitions) {
         if (topic === undefined || partition < 0 || partition >= topic.partitions.length) continue;
         const entry = this.#entry(groupId, { topic: topic.name, topicId: topic.id, partition });
-        const { readers, receivedUpTo = 0 } = before.get(entry) ?? {};
-        entry.tenure = { ...member, readers: new Set(startsAnew ? [] : readers), receivedUpTo };
+        const { fetchers, receivedUpTo = 0 } = before.get(entry) ?? {};
+        entry.ownership = { ...member, fetchers: new Set(isRejoin ? [] : fetchers), receivedUpTo };
       }
     }
   }
@@ -371,7 +371,7 @@ export class GroupReads {
 
   #entry(groupId: string, id: PartitionId): Entry {
     const { entries } = this.#group(groupId);
-    const added = { ...id, groupId, tenure: undefined, start: undefined, skipped: [] };
+    const added = { ...id, groupId, ownership: undefined, start: undefined, skipped: [] };
     const entry = entries.get(keyOf(id)) ?? added;
     entries.set(keyOf(id), entry);
     return entry;

@@ -1,19 +1,19 @@
-/** Remembers whom the node has turned away. An incident that repeats takes no more room. */
+/** A bounded log of incidents, such as ACL denials. A repeated incident only updates its entry. */
 import { truncate } from '../../protocol/truncate';
-import type { Denial, Refusal, Repeated } from './reports/client-activity';
+import type { Denial, Rejection, Repeated } from './reports/client-activity';
 
 export type DeniedOperation = Omit<Denial, keyof Repeated | 'isAllowedNow' | 'deniedBy'>;
-export type RejectedClient = Omit<Refusal, keyof Repeated>;
+export type RejectedClient = Omit<Rejection, keyof Repeated>;
 
 const MAX_INCIDENTS = 500;
-/** One source cannot push out the incidents of all others. */
-const MAX_OF_ONE_SOURCE = 100;
-/** Enough for every valid name of a topic. */
-const MAX_TEXT_BYTES = 300;
+/** One source cannot evict the incidents of all others. */
+const MAX_PER_SOURCE = 100;
+/** Enough for every valid topic name. */
+const MAX_STRING_BYTES = 300;
 
-/** Limits a text that a client has chosen. */
+/** Limits the length of a string that a client has chosen. */
 export function shorten(text: string): string {
-  const start = truncate(text, MAX_TEXT_BYTES);
+  const start = truncate(text, MAX_STRING_BYTES);
   return start.length < text.length ? `${start}…` : start;
 }
 
@@ -23,7 +23,7 @@ interface Entry<Incident> {
 }
 
 export class IncidentLog<Incident extends object> {
-  /** By the JSON of the incident. Both maps start with the one that happened longest ago. */
+  /** By the JSON of the incident. Both maps start with the least recent incident. */
   readonly #entries = new Map<string, Entry<Incident>>();
   readonly #keysBySource = new Map<string, Set<string>>();
 
@@ -32,7 +32,7 @@ export class IncidentLog<Incident extends object> {
     return Array.from(this.#entries.values(), ({ incident }) => incident).reverse();
   }
 
-  /** The texts of `incident` must be `shorten`, and `source` must follow from them. */
+  /** The strings in `incident` must have passed `shorten`, and must determine `source`. */
   add(source: string, incident: Incident, nowMs: number): Incident & Repeated {
     const key = JSON.stringify(incident);
     const entry = this.#entries.get(key) ?? {
@@ -45,7 +45,7 @@ export class IncidentLog<Incident extends object> {
     const keys = this.#keysBySource.get(source) ?? new Set();
     this.#keysBySource.set(source, keys.add(key));
     this.#entries.set(key, entry);
-    if (keys.size > MAX_OF_ONE_SOURCE) this.#removeFirst(keys);
+    if (keys.size > MAX_PER_SOURCE) this.#removeFirst(keys);
     else if (this.#entries.size > MAX_INCIDENTS) this.#removeFirst(this.#entries);
     return entry.incident;
   }

@@ -5,7 +5,7 @@ const WRITE_HISTORY_SECONDS = 60;
 export class RecentWrites {
   lastMs = 0;
   lastClientId = '';
-  /** A ring with the records of each second, up to that of `lastMs`. */
+  /** A ring buffer with the record count of each second, up to that of `lastMs`. */
   readonly #counts = new Uint32Array(WRITE_HISTORY_SECONDS);
 
   add(count: number, clientId: string, receivedAtMs: number): void {

@@ -1,6 +1,6 @@
 /**
  * The latest requests of each connection, for the console. It keeps names and numbers, never the
- * content of a request. A node loads this file only when it has a console, or someone asks for it.
+ * content of a request. A node loads this file only when it has a console, or a query needs it.
  */
 import type { MetadataImage } from '../../metadata/image/image';
 import type { Clock } from '../../platform/platform';
@@ -23,12 +23,12 @@ import * as requestNames from './request-names';
 const { shorten } = incidents;
 const { groupsOf, topicName, topicsOf } = requestNames;
 
-/** Failed requests have their own list, so that good ones cannot push them out. */
+/** Failed requests have their own list, so that successful ones cannot evict them. */
 const MAX_REQUESTS = 40;
 const MAX_FAILURES = 10;
-/** Of further open connections there are only totals. */
+/** Additional open connections keep only their totals. */
 const MAX_DETAILED_CONNECTIONS = 1_000;
-/** This many closed connections without a problem stay, and as many with one. */
+/** The limit for closed connections with errors, and separately for those without. */
 const MAX_CLOSED = 100;
 const MAX_TOPICS = 3;
 /** Below `TOLERATED_LATENESS_MS`, so the wall clock is read again after a pause. */
@@ -40,8 +40,8 @@ const isHeartbeat = ({ name }: AnyApi): boolean =>
   name === 'ShareGroupHeartbeat' ||
   name === 'StreamsGroupHeartbeat';
 
-/** Every healthy client meets some errors, which only tell it what to send next. */
-const NORMAL_STEPS: ReadonlySet<number> = new Set([
+/** These errors are normal steps of the protocol, so healthy clients get them too. */
+const EXPECTED_ERRORS: ReadonlySet<number> = new Set([
   Errors.MEMBER_ID_REQUIRED,
   Errors.REBALANCE_IN_PROGRESS,
   Errors.STALE_MEMBER_EPOCH,
@@ -53,12 +53,12 @@ const NORMAL_STEPS: ReadonlySet<number> = new Set([
   Errors.UNKNOWN_SUBSCRIPTION_ID,
 ]);
 /** A client tries these requests first, and after this error it sends an older one. */
-const PROBES: Readonly<Record<string, number>> = {
+const FALLBACK_ERRORS: Readonly<Record<string, number>> = {
   ApiVersions: Errors.UNSUPPORTED_VERSION,
   ConsumerGroupDescribe: Errors.GROUP_ID_NOT_FOUND,
 };
-/** A client gets these while a leader or a coordinator starts or moves, and tries again. */
-const PASSING: ReadonlySet<number> = new Set([
+/** A client gets these while a leader or a coordinator starts or moves, and retries. */
+const TRANSIENT_ERRORS: ReadonlySet<number> = new Set([
   Errors.COORDINATOR_LOAD_IN_PROGRESS,
   Errors.COORDINATOR_NOT_AVAILABLE,
   Errors.NOT_COORDINATOR,
@@ -69,7 +69,7 @@ const PASSING: ReadonlySet<number> = new Set([
   Errors.OFFSET_NOT_AVAILABLE,
   Errors.NOT_CONTROLLER,
 ]);
-/** They are failures if they go on for longer than this. */
+/** They count as failures if they last longer than this. */
 const MAX_RETRY_MS = 10_000;
 
 class ConnectionLog {
@@ -83,10 +83,10 @@ class ConnectionLog {
   acks: number | null = null;
   lastRequestMs: number | null = null;
   closeReason: string | null = null;
-  /** The latest series of errors that usually pass, in monotonic time. */
+  /** The latest series of transient errors, in monotonic time. */
   firstRetryMs = -Infinity;
   lastRetryMs = -Infinity;
-  /** A ring: the next request replaces the one at `#next`. */
+  /** A ring buffer: the next request replaces the one at `#next`. */
   readonly recent: LoggedRequest[] = [];
   #next = 0;
   /** The oldest first. */
@@ -110,7 +110,7 @@ class ConnectionLog {
     else this.idleFetch = entry;
   }
 
-  /** Returns the entry that counts for `entry`: an equal one if there is one. */
+  /** Returns an equal entry if there is one, and otherwise adds and returns `entry`. */
   addFailure(entry: LoggedRequest): LoggedRequest {
     const { api, version, error, group, topics } = entry;
     const index = this.failures.findIndex(
@@ -179,7 +179,7 @@ export class RequestLog {
     if (log === undefined) return;
     this.#open.delete(session);
     if (log.isDetailed) this.#detailedCount -= 1;
-    // Health checks connect and leave. A stranger who was turned away is listed as a refusal.
+    // Health checks connect and leave. A rejected client is listed among the rejections.
     if (session.isConsole || (log.requests === 0 && session.clientId === '')) return;
     const hasProblem = log.errors > 0 || log.closeReason !== null;
     const closed = hasProblem ? this.#closedWithProblem : this.#closed;
@@ -230,19 +230,19 @@ export class RequestLog {
 
   #isFailure(log: ConnectionLog, request: ObservedRequest, code: number, nowMs: number): boolean {
     const { name } = request.handler.api;
-    if (NORMAL_STEPS.has(code) || PROBES[name] === code) return false;
+    if (EXPECTED_ERRORS.has(code) || FALLBACK_ERRORS[name] === code) return false;
     const isCreating =
       name === 'Metadata' &&
       code === Errors.UNKNOWN_TOPIC_OR_PARTITION &&
       (request.body as RequestOf<typeof Metadata>).allowAutoTopicCreation &&
       this.createsTopics();
-    if (!isCreating && !PASSING.has(code)) return true;
+    if (!isCreating && !TRANSIENT_ERRORS.has(code)) return true;
     if (nowMs - log.lastRetryMs > MAX_RETRY_MS) log.firstRetryMs = nowMs;
     log.lastRetryMs = nowMs;
     return nowMs - log.firstRetryMs > MAX_RETRY_MS;
   }
 
-  /** The entry of earlier requests of the same kind, or a new one. */
+  /** The entry of earlier, equivalent requests, or a new one. */
   #entryFor(
     log: ConnectionLog,
     { session, handler: { api }, apiVersion, body }: ObservedRequest,
@@ -256,7 +256,7 @@ export class RequestLog {
     const earlier = fetched === undefined ? log.heartbeat : log.idleFetch;
     if (isIdle && earlier !== undefined) return earlier;
     const failed = error?.topic === undefined ? undefined : [error.topic as NamedTopic];
-    // To look for fields that a request does not have takes time.
+    // Reading fields that a request does not have is slow.
     const produced = api.name === 'Produce' && (body as RequestOf<typeof Produce>).topicData;
     const topics = failed ?? (produced || (fetched?.length ? fetched : topicsOf(body as Names)));
     const hasNoGroup = api.name === 'Fetch' || api.name === 'Produce';

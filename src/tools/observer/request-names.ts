@@ -22,7 +22,7 @@ export const topicName = (named: NamedTopic, image: MetadataImage): string =>
       named.topicName ||
       (image.topicById(named.topicId ?? '')?.name ?? '');
 
-/** The fields in which the requests of all APIs have their names. Those not sent are empty. */
+/** The fields that hold names in the requests of any API. Fields that were not sent are empty. */
 export interface Names {
   readonly topicData?: readonly NamedTopic[];
   readonly topics?: readonly NamedTopic[] | null;

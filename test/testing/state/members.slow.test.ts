@@ -37,6 +37,6 @@ test('waitForLag says why records were skipped, although another group has read 
   await broker.waitForLag('other', 0, LONG_TIMEOUT);
   await broker.waitForLag('g', { maxLag: 2, ...LONG_TIMEOUT });
   await expect(broker.waitForLag('g', 0, ONCE)).rejects.toThrow(
-    'has skipped 2 messages of t-0\nThe group g began at the latest offset, so it has skipped',
+    'has skipped 2 messages of t-0\nThe group g started at the latest offset, so it skipped',
   );
 });

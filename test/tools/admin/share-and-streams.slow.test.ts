@@ -60,10 +60,10 @@ test('only those who may describe the group and the topic see its locks', async 
   const ask = () => inspect(tool.client, 1, { kind: 'recordLocks', groupId: 'g' });
   expect(await ask()).toMatchObject({
     locks: [{ firstOffset: 0, lastOffset: 0 }],
-    givenUp: [{ topic: 'jobs', count: 1 }],
+    archived: [{ topic: 'jobs', count: 1 }],
   });
   await letOnlyDescribe('topic', 'jobs', 'User:other');
-  expect(await ask()).toEqual({ locks: [], givenUp: [] });
+  expect(await ask()).toEqual({ locks: [], archived: [] });
   await letOnlyDescribe('group', 'g', 'User:other');
   await expect(ask()).rejects.toThrow('GROUP_AUTHORIZATION_FAILED');
 });
@@ -83,14 +83,14 @@ describe('the explanation of a share group', () => {
     await consumer.fetch();
     await expectCause('starts-at-latest', true, 'ottla groups reset g --topic jobs --to earliest');
     await broker.produce('jobs', records(1));
-    await expectCause('backlog', false, 'has not finished');
+    await expectCause('backlog', false, 'has a lag of up to');
     const held = await consumer.fetch();
     await expectCause('not-acknowledged', false, 'the member worker to acknowledge offset 3');
     await consumer.acknowledge(held, 'accept');
     await expectCause('all-consumed', false, 'is at the end');
     await broker.produce('jobs', records(1));
     await consumer.acknowledge(await consumer.fetch(), 'reject');
-    await expectCause('given-up', false, 'given up 1 record, including offset 4 in partition 0');
+    await expectCause('given-up', false, 'gave up on 1 record, including offset 4 in partition 0');
   });
 
   test('names the record that blocks the window, as a problem once it lasts', async () => {
@@ -102,7 +102,7 @@ describe('the explanation of a share group', () => {
     await broker.advanceTime(10_000);
     await expectCause('full-window', true, 'the member worker has not acknowledged offset 0');
     await consumer.acknowledge(held.slice(0, 1), 'reject');
-    await expectCause('backlog', false, 'has not finished');
+    await expectCause('backlog', false, 'has a lag of up to');
   });
 
   test('names the transaction that holds it back', async () => {
@@ -128,7 +128,7 @@ describe('the explanation of a share group', () => {
     using other = new GroupClient(broker, 'other');
     await expect(other.enter('g', 'jobs')).rejects.toThrow('GROUP_ID_NOT_FOUND');
     await broker.createTopics([{ topic: 'jbos' }]);
-    await expectCause('cannot-join', true, 'a group of another kind has this id');
+    await expectCause('cannot-join', true, 'a group of another type has this id');
   });
 });
 
@@ -136,7 +136,7 @@ describe('the explanation of a streams group', () => {
   test('names a missing source topic, also after the application has ended', async () => {
     await start();
     await worker.stream('g', 'jbos');
-    await expectCause('missing-topic', true, 'has as its source the topic jbos');
+    await expectCause('missing-topic', true, 'reads from the topic jbos');
     await worker.stream('g', 'jbos', { memberEpoch: -1 });
     await expectCause('missing-topic', true, 'if it means jobs');
   });
@@ -150,7 +150,7 @@ describe('the explanation of a streams group', () => {
   test('says that an input has grown', async () => {
     await start();
     const { memberEpoch } = await worker.stream('g', 'jobs');
-    await expectCause('empty-topic', false, 'waits for records');
+    await expectCause('empty-topic', false, 'is waiting for records');
     await addPartitions(tool.client, 'jobs', 2);
     await worker.stream('g', 'jobs', { memberEpoch });
     await expectCause('not-ready', true, 'delete its internal topics');

@@ -47,15 +47,15 @@ test('the clients of all nodes are shown, including those from before the consol
 
 test('a failed TLS handshake is shown until reset()', async () => {
   await using broker = await startBroker({ console: true, tls: true });
-  const refusals = async () => (await get<Clients>(broker.consoleUrl, '/clients')).refusals;
+  const rejections = async () => (await get<Clients>(broker.consoleUrl, '/clients')).rejections;
   const socket = connect(broker.port, broker.host).resume();
   socket.write('GET / HTTP/1.1\r\n\r\n');
   await once(socket, 'close');
-  expect(await eventually(async () => (await refusals())[0])).toMatchObject({
+  expect(await eventually(async () => (await rejections())[0])).toMatchObject({
     kind: 'handshake',
     reason: expect.stringContaining('HTTP'),
     count: 1,
   });
   await broker.reset();
-  expect(await refusals()).toEqual([]);
+  expect(await rejections()).toEqual([]);
 });

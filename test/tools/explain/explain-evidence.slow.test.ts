@@ -1,4 +1,4 @@
-/** Each cause from single requests, and that its evidence stops counting when it is over. */
+/** Triggers each cause with single requests, and checks that resolved problems are dropped. */
 import { connect } from 'node:net';
 import { type Explanation, startCluster } from '../../../src';
 import { Fetch } from '../../../src/protocol/apis/fetch';
@@ -10,13 +10,13 @@ import type { Facts } from '../../../src/tools/explain/facts';
 import { notReplicated } from '../../../src/tools/explain/producers';
 import { eventually } from '../../support/eventually';
 import { GroupClient } from '../console/groups-support';
-import { RawClient, startScene } from './raw-fixture';
+import { RawClient, startFixture } from './raw-fixture';
 
-type Scene = Awaited<ReturnType<typeof startScene>>;
+type Fixture = Awaited<ReturnType<typeof startFixture>>;
 const ALL_CLEAR = /nothing (is )?wrong|give it time|healthy|probably|possibly|likely/i;
 
 async function expectCause(
-  { broker }: { broker: Pick<Scene['broker'], 'explain'> },
+  { broker }: { broker: Pick<Fixture['broker'], 'explain'> },
   cause: Explanation['cause'],
   isProblem: boolean,
   text: RegExp = /./,
@@ -27,24 +27,24 @@ async function expectCause(
   return found as Explanation;
 }
 
-/** A member that has begun at offset 0. */
-async function reader(scene: Scene, fields = {}) {
-  const member = scene.client('shop');
+/** A member that has started at offset 0. */
+async function reader(fixture: Fixture, fields = {}) {
+  const member = fixture.client('shop');
   await member.joinAlone(fields);
-  await member.askForOffset();
+  await member.fetchCommittedOffset();
   await member.fetchAt(0);
   return member;
 }
 
-test('refused records are a problem until the broker accepts others, and then a fact', async () => {
+test('rejected records are a problem until the broker accepts others, and then a fact', async () => {
   const settings = { 'max.message.bytes': '200', 'cleanup.policy': 'compact' };
-  await using scene = await startScene({ topics: [{ topic: 'orders', settings }] });
-  const [member, till] = [await reader(scene), scene.client('till')];
+  await using fixture = await startFixture({ topics: [{ topic: 'orders', settings }] });
+  const [member, till] = [await reader(fixture), fixture.client('till')];
   await till.send({ bytes: 500 });
-  await expectCause(scene, 'refused-records', true, /till for orders.*max.message.bytes is 200/);
-  scene.pass(1);
+  await expectCause(fixture, 'refused-records', true, /till for orders.*max.message.bytes is 200/);
+  fixture.advance(1);
   await till.send();
-  await expectCause(scene, 'refused-records', true, /INVALID_RECORD.*need a key/);
+  await expectCause(fixture, 'refused-records', true, /INVALID_RECORD.*need a key/);
   await alterConfigs(
     till.client,
     { type: 'topic', name: 'orders' },
@@ -53,250 +53,260 @@ test('refused records are a problem until the broker accepts others, and then a 
   await till.send();
   await member.fetchAt(0);
   await member.commitAt(1);
-  await expectCause(scene, 'refused-records', false, /but has accepted others since/);
-  scene.pass(61_000);
-  const { facts } = await expectCause(scene, 'all-consumed', false, /^The facts prove no cause/);
+  await expectCause(fixture, 'refused-records', false, /but has accepted others since/);
+  fixture.advance(61_000);
+  const { facts } = await expectCause(fixture, 'all-consumed', false, /^No cause was found/);
   expect(facts.join('\n')).toMatch(/till got MESSAGE_TOO_LARGE .* has succeeded since/);
   expect(facts).toContain('The topic orders got its last record 61 s ago from the client till.');
 });
 
 test('a producer with acks=0 is named, but not for a group that reads another topic', async () => {
   const topics = [{ topic: 'orders', settings: { 'max.message.bytes': '200' } }, 'payments'];
-  await using scene = await startScene({ topics });
-  await reader(scene);
-  await scene.client('audit').enter('audit', 'payments');
-  await scene
+  await using fixture = await startFixture({ topics });
+  await reader(fixture);
+  await fixture.client('audit').enter('audit', 'payments');
+  await fixture
     .client('till')
     .send({ bytes: 500, acks: 0 })
     .catch(() => 'the broker closes the connection');
-  await eventually(() => expectCause(scene, 'refused-records', true, /MESSAGE_TOO_LARGE/));
-  expect(await scene.broker.explain('audit')).toMatchObject([{ isProblem: false, others: [] }]);
+  await eventually(() => expectCause(fixture, 'refused-records', true, /MESSAGE_TOO_LARGE/));
+  expect(await fixture.broker.explain('audit')).toMatchObject([{ isProblem: false, others: [] }]);
 });
 
-test('an address is blamed only while no client from that host arrives', async () => {
+test('an address is blamed only while no client from that host connects', async () => {
   const settings = { 'advertised.listeners': 'PLAINTEXT://kafka.invalid:9092' };
-  await using scene = await startScene({ settings });
-  const shop = scene.client('shop');
+  await using fixture = await startFixture({ settings });
+  const shop = fixture.client('shop');
   await shop.client.metadata(['orders']);
-  await expectCause(scene, 'no-group', true);
-  scene.pass(2000);
-  const told = /shop .* reached the broker at 127.0.0.1:\d+, .* at kafka.invalid:9092, but no/;
-  await expectCause(scene, 'unreachable-address', true, told);
+  await expectCause(fixture, 'no-group', true);
+  fixture.advance(2000);
+  const told = /shop .* reached the broker at 127.0.0.1:\d+ and .* at kafka.invalid:9092, but no/;
+  await expectCause(fixture, 'unreachable-address', true, told);
   await shop.fetchAt(0);
-  await expectCause(scene, 'no-group', true);
+  await expectCause(fixture, 'no-group', true);
 });
 
 test('a tool that has looked up a topic and left does not prove an unreachable address', async () => {
   const settings = { 'advertised.listeners': 'PLAINTEXT://kafka.invalid:9092' };
-  await using scene = await startScene({ settings });
-  const { client } = scene.client('tool');
+  await using fixture = await startFixture({ settings });
+  const { client } = fixture.client('tool');
   await client.metadata(['orders']);
   client.close();
-  scene.pass(2000);
-  await eventually(() => expectCause(scene, 'no-group', true, /unless it is a tool/));
-  expect(await scene.broker.explain()).toEqual([]);
+  fixture.advance(2000);
+  await eventually(() => expectCause(fixture, 'no-group', true, /unless it is a tool/));
+  expect(await fixture.broker.explain()).toEqual([]);
 });
 
 test('a client that speaks another protocol is never the cause for a group', async () => {
-  await using scene = await startScene();
+  await using fixture = await startFixture();
   const probe = () => {
-    const socket = connect(scene.broker.port, '127.0.0.1').end('GET / HTTP/1.1\r\n\r\n');
+    const socket = connect(fixture.broker.port, '127.0.0.1').end('GET / HTTP/1.1\r\n\r\n');
     return new Promise((resolve) => socket.on('error', resolve).on('close', resolve).resume());
   };
   await probe();
-  await expectCause(scene, 'no-group', true, /may or may not be related.*HTTP/);
-  const member = await reader(scene);
-  scene.pass(1);
+  await expectCause(fixture, 'no-group', true, /may be unrelated.*HTTP/);
+  const member = await reader(fixture);
+  fixture.advance(1);
   await probe();
-  await expectCause(scene, 'empty-topic', false, /may or may not be related.*HTTP/);
-  expect(await scene.broker.explain()).toMatchObject([
+  await expectCause(fixture, 'empty-topic', false, /may be unrelated.*HTTP/);
+  expect(await fixture.broker.explain()).toMatchObject([
     {},
     { group: null, cause: 'failed-connection' },
   ]);
-  scene.pass(1);
-  await scene.produce(1);
+  fixture.advance(1);
+  await fixture.produce(1);
   await member.fetchAt(0);
   await member.commitAt(1);
-  await expectCause(scene, 'all-consumed', false);
+  await expectCause(fixture, 'all-consumed', false);
 });
 
 test('two services with one group id are named with their topics', async () => {
-  await using scene = await startScene({ topics: ['orders', 'payments'] });
-  await scene.client('shop').enter('billing', 'orders');
-  await scene.client('bank').enter('billing', 'payments');
-  await expectCause(scene, 'different-subscriptions', true, /shop to orders and bank to payments/);
+  await using fixture = await startFixture({ topics: ['orders', 'payments'] });
+  await fixture.client('shop').enter('billing', 'orders');
+  await fixture.client('bank').enter('billing', 'payments');
+  await expectCause(
+    fixture,
+    'different-subscriptions',
+    true,
+    /shop to orders and bank to payments/,
+  );
 });
 
 test('a similar name counts only if a client has created it, or nobody reads the other', async () => {
-  await using scene = await startScene({ topics: ['orders', 'order'] });
-  await scene.produce(1);
-  await scene.client('shop').enter('billing', 'order');
-  await expectCause(scene, 'similar-topic', true);
-  await scene.client('other').fetchAt(0);
-  await expectCause(scene, 'empty-topic', false, /Newer records went to orders/);
-  const typist = scene.client('typist');
+  await using fixture = await startFixture({ topics: ['orders', 'order'] });
+  await fixture.produce(1);
+  await fixture.client('shop').enter('billing', 'order');
+  await expectCause(fixture, 'similar-topic', true);
+  await fixture.client('other').fetchAt(0);
+  await expectCause(fixture, 'empty-topic', false, /Newer records went to orders/);
+  const typist = fixture.client('typist');
   await typist.client.metadata(['ordrs'], true);
   await typist.enter('typo', 'ordrs');
-  expect(await scene.broker.explain('typo')).toMatchObject([{ cause: 'similar-topic' }]);
+  expect(await fixture.broker.explain('typo')).toMatchObject([{ cause: 'similar-topic' }]);
   await deleteTopic(typist.client, 'ordrs');
-  await scene.broker.createTopics(['ordrs']);
-  expect(await scene.broker.explain('typo')).toMatchObject([{ cause: 'empty-topic' }]);
+  await fixture.broker.createTopics(['ordrs']);
+  expect(await fixture.broker.explain('typo')).toMatchObject([{ cause: 'empty-topic' }]);
 });
 
-test('the errors of a follower are not taken for those of a client', async () => {
-  await using scene = await startScene();
-  await reader(scene);
+test('the errors of a follower are not mistaken for those of a client', async () => {
+  await using fixture = await startFixture();
+  await reader(fixture);
   const partitions = [{ partition: 0, fetchOffset: 0n, partitionMaxBytes: 1 }];
   const request = { maxWaitMs: 0, minBytes: 1, topics: [{ topic: 'orders', partitions }] };
-  const { client } = scene.client('follower');
+  const { client } = fixture.client('follower');
   const { responses } = await client.toAny(Fetch, { ...request, replicaId: 7 });
   expect(responses[0]?.partitions[0]?.errorCode).toBe(Errors.NOT_LEADER_OR_FOLLOWER);
-  expect(JSON.stringify(await scene.broker.explain('billing'))).not.toContain('follower');
+  expect(JSON.stringify(await fixture.broker.explain('billing'))).not.toContain('follower');
 });
 
 test('a member that has closed one connection is not gone while it fetches', async () => {
-  await using scene = await startScene();
-  const [member, fetcher] = [scene.client('shop'), scene.client('shop')];
+  await using fixture = await startFixture();
+  const [member, fetcher] = [fixture.client('shop'), fixture.client('shop')];
   await member.joinAlone();
-  await member.askForOffset();
+  await member.fetchCommittedOffset();
   await fetcher.fetchAt(0);
   const disconnected = async (client: RawClient) => {
     client.client.close();
-    // The broker sees the end of a connection before it answers on a new one.
-    await scene.client('probe').client.metadata([]);
-    scene.pass(2000);
+    // The broker sees the end of a connection before it responds on a new one.
+    await fixture.client('probe').client.metadata([]);
+    fixture.advance(2000);
   };
   await disconnected(member);
-  await expectCause(scene, 'empty-topic', false);
+  await expectCause(fixture, 'empty-topic', false);
   await disconnected(fetcher);
-  await eventually(() => expectCause(scene, 'member-gone', true));
+  await eventually(() => expectCause(fixture, 'member-gone', true));
 });
 
 test('a Fetch that waits for more bytes than there are is named', async () => {
-  await using scene = await startScene();
-  const member = await reader(scene);
-  await scene.produce(1);
+  await using fixture = await startFixture();
+  const member = await reader(fixture);
+  await fixture.produce(1);
   member.fetchAt(0, { minBytes: 50_000, maxWaitMs: 600_000 }).catch(() => 'the test has ended');
   await eventually(() => {
-    scene.pass(100);
-    return expectCause(scene, 'fetch-min-bytes', true, /until there are 50000 bytes/);
+    fixture.advance(100);
+    return expectCause(fixture, 'fetch-min-bytes', true, /until there are 50000 bytes/);
   });
 });
 
 test('an instance id is shared only if the member that had it is still there', async () => {
-  await using scene = await startScene();
-  const first = await reader(scene, { groupInstanceId: 'pod' });
-  await scene.client('twin').joinAlone({ groupInstanceId: 'pod' });
-  await expectCause(scene, 'empty-topic', false);
+  await using fixture = await startFixture();
+  const first = await reader(fixture, { groupInstanceId: 'pod' });
+  await fixture.client('twin').joinAlone({ groupInstanceId: 'pod' });
+  await expectCause(fixture, 'empty-topic', false);
   await first.commitAt(0, 'pod');
-  await expectCause(scene, 'duplicate-instance-id', true, /instance.id pod, .* shut out shop/);
+  await expectCause(fixture, 'duplicate-instance-id', true, /instance.id pod, .* fenced shop/);
 });
 
 test.each([
   ['says so', 'consumer poll timeout has expired.', 'poll-interval'],
   ['gives no reason', null, 'poll-interval'],
   ['gives another reason', 'the consumer unsubscribed from all topics', 'not-fetching'],
-] as const)('a member that leaves late again and again, and %s', async (_, reason, cause) => {
-  await using scene = await startScene();
-  await scene.produce(2);
-  const member = scene.client('shop');
+] as const)('a member that leaves late repeatedly, and %s', async (_, reason, cause) => {
+  await using fixture = await startFixture();
+  await fixture.produce(2);
+  const member = fixture.client('shop');
   for (let round = 0; round < 2; round++) {
     await member.joinAlone({ rebalanceTimeoutMs: 5000 });
-    scene.pass(5000);
+    fixture.advance(5000);
     await member.leave(reason);
   }
   await member.joinAlone({ rebalanceTimeoutMs: 5000 });
-  scene.pass(10_000);
-  await expectCause(scene, cause, true, /max.poll.interval.ms of 5000|does not fetch/);
+  fixture.advance(10_000);
+  await expectCause(fixture, cause, true, /max.poll.interval.ms of 5000|does not fetch/);
   await member.fetchAt(0);
   await member.commitAt(2);
-  await expectCause(scene, 'all-consumed', false);
+  await expectCause(fixture, 'all-consumed', false);
 });
 
 test.each([
-  [10, 'falling-behind', true, /100 records a second arrive in orders, it commits 10 a second/],
-  [95, 'backlog', false, /It commits 95 a second, and 100 a second arrive/],
+  [10, 'falling-behind', true, /100 records per second arrive in orders, it commits 10 per second/],
+  [95, 'backlog', false, /It commits 95 per second, and 100 arrive/],
 ] as const)(
-  'a group that reads %i of 100 records a second',
+  'a group that reads %i of 100 records per second',
   async (rate, cause, isProblem, text) => {
-    await using scene = await startScene();
-    const member = await reader(scene);
+    await using fixture = await startFixture();
+    const member = await reader(fixture);
     for (let second = 1; second <= 5; second++) {
-      await scene.produce(100);
+      await fixture.produce(100);
       await member.fetchAt(rate * (second - 1));
-      scene.pass(1000);
+      fixture.advance(1000);
       await member.commitAt(rate * second);
     }
-    await expectCause(scene, cause, isProblem, text);
+    await expectCause(fixture, cause, isProblem, text);
   },
 );
 
 test('a member that stays at a record is named with it, until it commits past it', async () => {
-  await using scene = await startScene();
-  await scene.produce(3);
-  const member = await reader(scene);
+  await using fixture = await startFixture();
+  await fixture.produce(3);
+  const member = await reader(fixture);
   await member.commitAt(1);
   const record = /the record at offset 1 in partition 0 of orders \(key k1\)/;
-  await expectCause(scene, 'backlog', false);
-  scene.pass(10_000);
-  await expectCause(scene, 'stuck', true, record);
+  await expectCause(fixture, 'backlog', false);
+  fixture.advance(10_000);
+  await expectCause(fixture, 'stuck', true, record);
   await member.fetchAt(3);
-  await expectCause(scene, 'not-committed', false, record);
+  await expectCause(fixture, 'not-committed', false, record);
   for (let attempt = 0; attempt < 3; attempt++) await member.fetchAt(1);
-  await expectCause(scene, 'stuck', true, /\(key k1\) again and again/);
+  await expectCause(fixture, 'stuck', true, /\(key k1\) repeatedly/);
   await member.commitAt(3);
-  await expectCause(scene, 'all-consumed', false);
+  await expectCause(fixture, 'all-consumed', false);
 });
 
 test('a record that has just arrived after a long pause does not make a member stuck', async () => {
-  await using scene = await startScene();
-  await scene.produce(1);
-  const member = await reader(scene);
+  await using fixture = await startFixture();
+  await fixture.produce(1);
+  const member = await reader(fixture);
   await member.commitAt(1);
-  scene.pass(50_000);
-  await scene.produce(1);
-  await expectCause(scene, 'backlog', false);
+  fixture.advance(50_000);
+  await fixture.produce(1);
+  await expectCause(fixture, 'backlog', false);
 });
 
-test('a member that seeks to the end is told from one that an admin has put there', async () => {
-  await using scene = await startScene();
-  await scene.produce(3);
-  const [tool, member] = [scene.client('tool'), scene.client('shop')];
+test('a member that seeks to the end is distinguished from one that an admin moved there', async () => {
+  await using fixture = await startFixture();
+  await fixture.produce(3);
+  const [tool, member] = [fixture.client('tool'), fixture.client('shop')];
   await tool.commit('billing', 'orders', 3);
-  await expectCause(scene, 'no-members', false, /offsets were set by the client tool/);
+  await expectCause(fixture, 'no-members', false, /offsets were set by the client tool/);
   await member.joinAlone();
-  await member.askForOffset();
-  await member.askForEnd();
+  await member.fetchCommittedOffset();
+  await member.listLatestOffset();
   await member.fetchAt(3);
-  await expectCause(scene, 'all-consumed', false, /began at its committed offsets/);
-  await scene.produce(2);
+  await expectCause(fixture, 'all-consumed', false, /resumed from its committed offsets/);
+  await fixture.produce(2);
   await member.fetchAt(5);
   await member.commitAt(5);
-  await expectCause(scene, 'moved-ahead', true, /to the end by itself, .* offsets 3 to 4 of/);
+  await expectCause(
+    fixture,
+    'moved-ahead',
+    true,
+    /moved its position to the end and skipped offsets 3 to 4 of/,
+  );
 });
 
-test('a member that begins after its committed offset has moved by itself', async () => {
-  await using scene = await startScene();
-  await scene.produce(3);
-  await scene.client('tool').commit('billing', 'orders', 1);
-  const member = scene.client('shop');
+test('a member that starts after its committed offset has skipped records', async () => {
+  await using fixture = await startFixture();
+  await fixture.produce(3);
+  await fixture.client('tool').commit('billing', 'orders', 1);
+  const member = fixture.client('shop');
   await member.joinAlone();
-  await member.askForEnd();
+  await member.listLatestOffset();
   await member.fetchAt(3);
   await member.commitAt(3);
-  await expectCause(scene, 'moved-ahead', true, /offsets 1 to 2 of partition 0/);
+  await expectCause(fixture, 'moved-ahead', true, /offsets 1 to 2 of partition 0/);
 });
 
 test('a consumer that uses assign() has no problem, with or without commits', async () => {
-  await using scene = await startScene();
-  await scene.produce(2);
-  const shop = scene.client('shop');
+  await using fixture = await startFixture();
+  await fixture.produce(2);
+  const shop = fixture.client('shop');
   await shop.client.toAny(FindCoordinator, { key: 'billing' });
   await shop.fetchAt(0);
-  await expectCause(scene, 'self-assigned', false, /fetches partition 0 of orders at offset 0/);
+  await expectCause(fixture, 'self-assigned', false, /fetches partition 0 of orders at offset 0/);
   await shop.commitAt(2);
-  await expectCause(scene, 'self-assigned', false);
-  expect((await scene.broker.explain()).filter(({ isProblem }) => isProblem)).toEqual([]);
+  await expectCause(fixture, 'self-assigned', false);
+  expect((await fixture.broker.explain()).filter(({ isProblem }) => isProblem)).toEqual([]);
 });
 
 test('records that are acknowledged below min.insync.replicas are named', async () => {
@@ -321,7 +331,7 @@ test('records that are acknowledged below min.insync.replicas are named', async 
   for (const { client } of [shop, till]) client.close();
 });
 
-test('records that a follower lacks are named although the producer goes on writing', async () => {
+test('records that a follower lacks are named although the producer keeps writing', async () => {
   const at = { topic: 'orders', partition: 0, leader: 1, isr: [1, 2], replicas: [1, 2], end: 0 };
   const causeWith = async (logEnd: number) => {
     const writes = new Map([['orders', { lastAgoMs: 10, perSecond: [1, 1, 1, 1, 1, 1, 1] }]]);

@@ -10,7 +10,7 @@ import { networkTransport } from '../../../src/tools/admin/transport';
 import { explainGroup } from '../../../src/tools/explain/explain';
 import type { Facts } from '../../../src/tools/explain/facts';
 import { stalled } from '../../../src/tools/explain/progress';
-import { command, group, listOf, say, textOf } from '../../../src/tools/explain/sentence';
+import { command, group, listOf, msg, render } from '../../../src/tools/explain/sentence';
 import { eventually } from '../../support/eventually';
 
 test.each([
@@ -24,15 +24,15 @@ test.each([
   ['orders1', 'orders2', false],
   ['orders-eu', 'orders-us', false],
   ['topic-a', 'topic-b', false],
-])('%s and %s look like a typing error: %s', (one, other, expected) => {
+])('%s and %s look like a typo: %s', (one, other, expected) => {
   expect([isTypo(one, other), isTypo(other, one)]).toEqual([expected, expected]);
 });
 
 test('a hostile name can neither control a terminal, nor fill it, nor add a command', () => {
-  expect(textOf(say`a ${group('\x1b[2J\n')} b`)).toBe('a \\x1b[2J\\x0a b');
-  expect(textOf([group('g'.repeat(30_000))]).length).toBeLessThan(500);
+  expect(render(msg`a ${group('\x1b[2J\n')} b`)).toBe('a \\x1b[2J\\x0a b');
+  expect(render([group('g'.repeat(30_000))]).length).toBeLessThan(500);
   expect(command('abort', "x'; rm -r $HOME").name).toBe("ottla abort 'x'\\''; rm -r $HOME'");
-  expect(textOf(listOf([...'abcde'], group))).toBe('a, b, c and 2 more');
+  expect(render(listOf([...'abcde'], group))).toBe('a, b, c and 2 more');
 });
 
 function clientOf({ port }: { readonly port: number }, clientId: string) {
@@ -70,7 +70,7 @@ test('it explains the subscriptions of groups with the protocol of KIP-848', asy
   client.close();
 });
 
-test('a broker forgets a failed lookup when the topic exists, and survives a wrong query', async () => {
+test('a broker drops a failed lookup once the topic exists, and survives an invalid query', async () => {
   await using broker = await startBroker();
   const client = clientOf(broker, 'shop');
   await client.metadata(['orders']);
@@ -82,7 +82,7 @@ test('a broker forgets a failed lookup when the topic exists, and survives a wro
   client.close();
 });
 
-test('the work to find a stalled partition grows only in step with the partitions', async () => {
+test('the work to find a stalled partition is linear in the number of partitions', async () => {
   let reads = 0;
   const member = {};
   // One member has a backlog in all partitions, and works on the first.

@@ -29,13 +29,13 @@ interface ConsumerOptions extends Partial<ConsumerConfig> {
   readonly autoCommit?: boolean;
 }
 
-export const oneBroker = async () => new Scene(await startBroker(OPTIONS));
-export const threeBrokers = async () => new Scene(await startCluster(OPTIONS));
+export const oneBroker = async () => new Fixture(await startBroker(OPTIONS));
+export const threeBrokers = async () => new Fixture(await startCluster(OPTIONS));
 
 type Target = RunningBroker | RunningCluster;
 
 /** A broker with ACLs on which `admin` may do everything and `bob` nothing, and its clients. */
-export class Scene<Broker extends Target = Target> implements AsyncDisposable {
+export class Fixture<Broker extends Target = Target> implements AsyncDisposable {
   readonly #clients: { disconnect(): Promise<void> }[] = [];
   /** KafkaJS connects again if it is disconnected while it joins. */
   readonly #starting: Promise<void>[] = [];

@@ -64,12 +64,12 @@ export class RawClient extends GroupClient {
     await this.client.toCoordinator('group', GROUP, Heartbeat, { groupId: GROUP, ...this.#member });
   }
 
-  async askForOffset() {
+  async fetchCommittedOffset() {
     const topics = [{ name: TOPIC, partitionIndexes: [PARTITION] }];
     await this.client.toCoordinator('group', GROUP, OffsetFetch, { groupId: GROUP, topics });
   }
 
-  async askForEnd() {
+  async listLatestOffset() {
     const topics = [{ name: TOPIC, partitions: [{ partitionIndex: PARTITION, timestamp: -1n }] }];
     await this.client.toAny(ListOffsets, { replicaId: -1, topics });
   }
@@ -103,7 +103,7 @@ export class RawClient extends GroupClient {
   }
 }
 
-export async function startScene({ settings, ...options }: StartBrokerOptions = {}) {
+export async function startFixture({ settings, ...options }: StartBrokerOptions = {}) {
   const broker = await startBroker({
     topics: [TOPIC],
     settings: { ...LONG_SESSIONS, 'offsets.topic.num.partitions': 1, ...settings },
@@ -137,7 +137,7 @@ export async function startScene({ settings, ...options }: StartBrokerOptions = 
       clients.push(client);
       return client;
     },
-    pass(ms: number) {
+    advance(ms: number) {
       passedMs += ms;
     },
     /** The records have the keys `k0`, `k1` and so on. */

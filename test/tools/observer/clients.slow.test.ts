@@ -14,13 +14,13 @@ import { remedyOf } from '../../../src/tools/admin/denials';
 import { IncidentLog } from '../../../src/tools/observer/incident-log';
 import type { Denial } from '../../../src/tools/observer/reports/client-activity';
 import { RequestLog } from '../../../src/tools/observer/request-log';
-import { batchOf, startWatchedNode } from './support';
+import { batchOf, startObservedNode } from './support';
 
 const CLUSTER = { resourceType: 'cluster', name: 'kafka-cluster' } as const;
 
 describe('the latest requests', () => {
-  async function watched() {
-    const started = await startWatchedNode();
+  async function startWithRequestLog() {
+    const started = await startObservedNode();
     const { admin, connect } = started;
     const clientId = (await admin.inspect({ kind: 'clients' })).connections[0]?.clientId ?? '';
     const client = await connect();
@@ -30,7 +30,7 @@ describe('the latest requests', () => {
   }
 
   test('fold empty fetches, name their topics, and contain no records', async () => {
-    const { client, answer } = await watched();
+    const { client, answer } = await startWithRequestLog();
     for (let round = 0; round < 3; round++) await client.fetch('orders');
     await client.produce('orders', batchOf('private-value'));
     await client.fetch('orders');
@@ -43,8 +43,8 @@ describe('the latest requests', () => {
     expect(JSON.stringify(all)).not.toContain('private-value');
   });
 
-  test('keep a failure, with the topic that failed, after a flood of good requests', async () => {
-    const { world, client, answer } = await watched();
+  test('keep a failure, with the topic that failed, after a flood of successful requests', async () => {
+    const { world, client, answer } = await startWithRequestLog();
     const topics = [{ name: 'orders' }, { name: 'odrers' }];
     for (let round = 0; round < 20; round++) {
       client.send(Metadata, 9, { topics, allowAutoTopicCreation: false });
@@ -58,7 +58,7 @@ describe('the latest requests', () => {
     ]);
   });
 
-  test('count neither normal steps nor brief retries as failures, but retries that go on', () => {
+  test('count neither normal steps nor brief retries as failures, but persistent retries', () => {
     const log = new RequestLog(
       { wallMs: () => 0 as WallMs },
       () => MetadataImage.empty,
@@ -90,7 +90,7 @@ describe('the latest requests', () => {
   });
 
   test('say why the broker has closed a connection', async () => {
-    const { world, client, answer, observer } = await watched();
+    const { world, client, answer, observer } = await startWithRequestLog();
     const partitionData = [{ index: 0, records: batchOf('a') }];
     client.send(Produce, 9, { acks: 0, topicData: [{ name: 'missing', partitionData }] });
     await world.advance(100);
@@ -103,14 +103,14 @@ describe('the latest requests', () => {
 });
 
 test('failed logins are counted, and name only users that exist', async () => {
-  const { admin, connect } = await startWatchedNode();
+  const { admin, connect } = await startObservedNode();
   await connect('alice', 'wrong-secret');
   await connect('alice', 'other-secret');
   await connect('alice-secret', 'alice');
   await connect('alice-secret', '');
   await connect('bob', 'bob-secret\0more');
   const answer = await admin.inspect({ kind: 'clients' });
-  expect(answer.refusals).toMatchObject([
+  expect(answer.rejections).toMatchObject([
     { kind: 'login', user: null, reason: 'the message is malformed' },
     { kind: 'login', user: null, reason: 'no password' },
     { kind: 'login', user: null, reason: 'unknown user' },
@@ -121,7 +121,7 @@ test('failed logins are counted, and name only users that exist', async () => {
 
 describe('a denied operation', () => {
   test('comes with the ACL that is missing, or with the one that forbids it', async () => {
-    const { admin, connect, addAcl } = await startWatchedNode();
+    const { admin, connect, addAcl } = await startObservedNode();
     const alice = await connect('alice');
     const denial = async () => (await admin.inspect({ kind: 'clients' })).denials[0] as Denial;
     await alice.fetch('orders');
@@ -146,8 +146,8 @@ describe('a denied operation', () => {
     );
   });
 
-  test('is noted only for the first resources of a huge request, and again for the next', async () => {
-    const { observer, connect } = await startWatchedNode();
+  test('is recorded only for the first resources of a huge request, and again for the next', async () => {
+    const { observer, connect } = await startObservedNode();
     const alice = await connect('alice');
     const topics = Array.from({ length: 300 }, (_, at) => ({ name: `topic-${at}` }));
     await alice.ask(Metadata, 9, { topics });
@@ -159,7 +159,7 @@ describe('a denied operation', () => {
   });
 
   test('gets no command that would allow more than it, or harm the terminal', async () => {
-    const { admin, connect } = await startWatchedNode();
+    const { admin, connect } = await startObservedNode();
     const alice = await connect('alice');
     for (const groupId of ['*', 'app-*', 'a\u001b[2J', 'x'.repeat(400), "-a'; rm b"]) {
       await alice.ask(Heartbeat, 4, { groupId });
@@ -174,7 +174,7 @@ describe('a denied operation', () => {
 
 describe('a query', () => {
   test('is no way around ACLs', async () => {
-    const { admin, connect, addAcl } = await startWatchedNode();
+    const { admin, connect, addAcl } = await startObservedNode();
     const [alice, bob] = [await connect('alice'), await connect('bob')];
     const orders = { resourceType: 'topic', name: 'orders' } as const;
     await addAcl({ ...orders, principal: 'User:alice', operation: 'read', permission: 'deny' });
@@ -193,7 +193,7 @@ describe('a query', () => {
       await addAcl({ ...resource, principal: 'User:bob', operation: 'describe' });
       expect((await bob.inspect(consumers)).traces).toEqual([]);
       const seen = await bob.inspect(evidence);
-      expect(seen).toMatchObject({ refusals: [], writes: [] });
+      expect(seen).toMatchObject({ rejections: [], writes: [] });
       expect(JSON.stringify(seen)).not.toContain('orders');
     }
     await addAcl({ ...orders, principal: 'User:bob', operation: 'describe' });
@@ -206,11 +206,11 @@ describe('a query', () => {
     }
     await addAcl({ ...CLUSTER, principal: 'User:bob', operation: 'alter' });
     expect((await bob.inspect({ kind: 'clients' })).connections).toHaveLength(3);
-    expect(await bob.inspect(evidence)).toMatchObject({ refusals: [{}], writes: [{}] });
+    expect(await bob.inspect(evidence)).toMatchObject({ rejections: [{}], writes: [{}] });
   });
 
-  test('that is hostile gets an error or no answer, and the connection goes on', async () => {
-    const { admin } = await startWatchedNode();
+  test('that is hostile gets an error or no result, and the connection stays open', async () => {
+    const { admin } = await startObservedNode();
     const { NONE, INVALID_REQUEST } = Errors;
     for (const [text, errorCode] of [
       ['', INVALID_REQUEST],
@@ -227,7 +227,7 @@ describe('a query', () => {
   });
 });
 
-test('a flood of incidents pushes out only those of its own source, and all have a limit', () => {
+test('a flood of incidents evicts only those of its own source, and all have a limit', () => {
   const incidents = new IncidentLog<{ name: string }>();
   incidents.add('quiet', { name: 'quiet' }, 0);
   for (let index = 0; index < 1000; index++) incidents.add('loud', { name: `loud-${index}` }, 1);

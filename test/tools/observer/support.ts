@@ -12,7 +12,11 @@ import { errorName } from '../../../src/protocol/errors';
 import { buildBatch } from '../../../src/protocol/records/builder';
 import type { Acl } from '../../../src/tools/admin/acls';
 import { observerOf } from '../../../src/tools/observer/observer';
-import type { Answer, InspectionKind, Query } from '../../../src/tools/observer/reports/inspection';
+import type {
+  InspectionKind,
+  Query,
+  QueryResult,
+} from '../../../src/tools/observer/reports/inspection';
 import { startSaslNode } from '../../server/support/sasl-node';
 
 export const batchOf = (...values: string[]): Buffer =>
@@ -21,7 +25,7 @@ export const batchOf = (...values: string[]): Buffer =>
   );
 
 /** `admin` is a super user. The topic `orders` has two partitions. */
-export async function startWatchedNode() {
+export async function startObservedNode() {
   const started = await startSaslNode({
     'authorizer.class.name': 'org.apache.kafka.metadata.authorizer.StandardAuthorizer',
     'super.users': 'User:ANONYMOUS',
@@ -53,7 +57,7 @@ export async function startWatchedNode() {
       send,
       ask,
       /** Rejects with the name of the error. */
-      async inspect<Kind extends InspectionKind>(query: Query<Kind>): Promise<Answer<Kind>> {
+      async inspect<Kind extends InspectionKind>(query: Query<Kind>): Promise<QueryResult<Kind>> {
         const inspection = Buffer.from(JSON.stringify(query));
         const response = await ask(DescribeCluster, 2, { inspection });
         if (response.inspection === null) throw new Error(errorName(response.errorCode));

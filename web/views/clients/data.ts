@@ -6,7 +6,7 @@ import type { ResponseOf } from '../../lib/api';
 export type ClientList = ResponseOf<typeof clientList>;
 export type Client = ClientList['clients'][number];
 export type Denial = ClientList['denials'][number];
-export type Refusal = ClientList['refusals'][number];
+export type Rejection = ClientList['rejections'][number];
 export type ClientRequests = ResponseOf<typeof clientRequests>;
 export type Connection = ClientRequests['connections'][number];
 export type Request = ClientRequests['requests'][number];

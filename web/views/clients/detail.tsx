@@ -33,7 +33,7 @@ import {
   useStableRows,
 } from './data';
 import { meaningOf } from './errors';
-import { Card, Denials, MissingNodes, Refusals } from './incidents';
+import { Card, Denials, MissingNodes, Rejections } from './incidents';
 
 const MAX_ROWS = 14;
 const MAX_ERROR_CARDS = 10;
@@ -51,8 +51,8 @@ export function ClientPane({ clientId, list }: { clientId: string; list: ClientL
   const read = useRead<ClientRequests>('/clients/requests', { clientId, ...only });
   const client = list?.clients.find((one) => one.clientId === clientId);
   const denials = list?.denials.filter((one) => one.clientId === clientId) ?? [];
-  const refusals = list?.refusals.filter((one) => one.clientId === clientId) ?? [];
-  const problems = (client?.errors ?? 0) + denials.length + refusals.length;
+  const rejections = list?.rejections.filter((one) => one.clientId === clientId) ?? [];
+  const problems = (client?.errors ?? 0) + denials.length + rejections.length;
   const show = param('show');
   const tab = show === 'errors' || show === 'connections' ? show : 'requests';
   return (
@@ -71,7 +71,7 @@ export function ClientPane({ clientId, list }: { clientId: string; list: ClientL
       />
       <Loaded read={read}>
         {({ connections, requests }) => {
-          if (tab === 'errors') return <Errors {...{ requests, denials, refusals }} />;
+          if (tab === 'errors') return <Errors {...{ requests, denials, rejections }} />;
           if (connections.length === 0) {
             return (
               <Empty title="No connection has this client id">
@@ -291,9 +291,9 @@ function RequestFacts(props: { request: Request; connections: readonly Connectio
 }
 
 function Errors(
-  props: Pick<ClientRequests, 'requests'> & Pick<ClientList, 'denials' | 'refusals'>,
+  props: Pick<ClientRequests, 'requests'> & Pick<ClientList, 'denials' | 'rejections'>,
 ) {
-  const { denials, refusals } = props;
+  const { denials, rejections } = props;
   // Clients retry on other connections.
   const kinds = new Map<string, Request>();
   for (const one of props.requests.filter(({ isFailure }) => isFailure)) {
@@ -301,7 +301,7 @@ function Errors(
     const latest = kinds.get(key) ?? { ...one, count: 0 };
     kinds.set(key, { ...latest, count: latest.count + one.count });
   }
-  if (kinds.size + denials.length + refusals.length === 0) {
+  if (kinds.size + denials.length + rejections.length === 0) {
     return <p class="muted">No request of this client has failed recently.</p>;
   }
   // An error that repeats must keep its place.
@@ -311,7 +311,7 @@ function Errors(
   return (
     <div class="section">
       {denials.length > 0 && <Denials denials={denials} />}
-      {refusals.length > 0 && <Refusals refusals={refusals} />}
+      {rejections.length > 0 && <Rejections rejections={rejections} />}
       {cards.length > 0 && (
         <ul class="client-cards" aria-label="Failed requests">
           {cards.map(([key, one]) => (

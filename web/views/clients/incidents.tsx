@@ -12,7 +12,7 @@ import {
   ottlaCommand,
   TopicLink,
 } from '../../ui';
-import { type ClientList, type Denial, type Refusal, useStableRows } from './data';
+import { type ClientList, type Denial, type Rejection, useStableRows } from './data';
 
 const MAX_CARDS = 50;
 
@@ -155,7 +155,7 @@ const TITLES = {
   closed: 'closed by the broker',
 };
 
-const refusalKey = (one: Refusal): string =>
+const rejectionKey = (one: Rejection): string =>
   JSON.stringify([one.kind, one.listener, one.host, one.clientId, one.user, one.reason, one.fix]);
 
 /** The broker's messages are written for logs. A setting at their start stays as it is. */
@@ -172,14 +172,14 @@ export const MissingNodes = ({ failures }: Pick<ClientList, 'failures'>) => (
   </>
 );
 
-export const Refusals = ({ refusals }: { refusals: readonly Refusal[] }) => (
+export const Rejections = ({ rejections }: { rejections: readonly Rejection[] }) => (
   <Cards
     label="Rejected connections"
-    items={refusals}
-    keyOf={refusalKey}
+    items={rejections}
+    keyOf={rejectionKey}
     card={(one) => (
       <Card
-        key={refusalKey(one)}
+        key={rejectionKey(one)}
         badge={<Badge tone="danger">{TITLES[one.kind]}</Badge>}
         count={one.count}
         lastMs={one.lastMs}

@@ -26,7 +26,7 @@ import {
 import './clients.css';
 import { type Client, type ClientList, useStableRows } from './data';
 import { ClientPane, NO_DETAIL, NO_SOFTWARE, NO_USER } from './detail';
-import { Denials, MissingNodes, Refusals } from './incidents';
+import { Denials, MissingNodes, Rejections } from './incidents';
 
 const TABS = ['clients', 'denied', 'logins', 'closed'] as const;
 type Tab = (typeof TABS)[number];
@@ -193,7 +193,7 @@ export default function Clients() {
             ) : (
               <div class="section" key={`${tab} ${search}`}>
                 {tab === 'denied' && <Denials denials={lists.denied} />}
-                {(tab === 'logins' || tab === 'closed') && <Refusals refusals={lists[tab]} />}
+                {(tab === 'logins' || tab === 'closed') && <Rejections rejections={lists[tab]} />}
                 {tab === 'logins' && (
                   <small>
                     Unknown user names are not shown, because they could be misplaced passwords.
@@ -212,8 +212,10 @@ function listsOf(list: ClientList | undefined, search: string, isOnlyErrors: boo
   const wanted = search.toLowerCase();
   const matches = (...texts: (string | null)[]) =>
     texts.some((text) => text?.toLowerCase().includes(wanted));
-  const { clients = [], denials = [], refusals = [] } = list ?? {};
-  const rejected = refusals.filter((one) => matches(one.clientId, one.host, one.user, one.reason));
+  const { clients = [], denials = [], rejections = [] } = list ?? {};
+  const rejected = rejections.filter((one) =>
+    matches(one.clientId, one.host, one.user, one.reason),
+  );
   return {
     clients: clients
       .filter((one) => matches(one.clientId, ...one.software, ...one.principals, ...one.hosts))

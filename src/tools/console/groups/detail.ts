@@ -12,7 +12,7 @@ import {
 import { progressOf } from '../../admin/group-progress';
 import { findGroup, type GroupDescription, type Member, type Tasks } from '../../admin/groups';
 import { inspect, inspectAll } from '../../admin/inspect';
-import { lockedIn, MAX_LOCKS } from '../../observer/reports/inspection';
+import { countLocked, MAX_LOCKS } from '../../observer/reports/inspection';
 import { string } from '../arguments';
 import { read } from '../endpoint';
 import { failureOf } from '../failures';
@@ -99,7 +99,7 @@ export const groupDetail = read('/groups/detail', async (context, { query }) => 
     partitions: byLag.slice(0, MAX_PARTITIONS).map((one) => ({
       ...one,
       isHeldBack: isHeldBack(one, now()),
-      locked: hasAllLocks ? lockedIn(locksByPartition.get(partitionName(one)) ?? []) : null,
+      locked: hasAllLocks ? countLocked(locksByPartition.get(partitionName(one)) ?? []) : null,
       owners: owners.get(`${one.partition} ${one.topic}`)?.map(({ member }) => member) ?? [],
     })),
     timeline: isRequestError(timeline) ? failureOf(timeline) : (timeline ?? null),

@@ -1,23 +1,23 @@
-/** The queries `clients` and `requests`: what clients do, and who was turned away. */
+/** The queries `clients` and `requests`: what clients do, and which were rejected. */
 import { OPERATIONS, PATTERN_TYPES } from '../../../protocol/acl-codes';
 import { ApiError, Errors } from '../../../protocol/errors';
 import type { AclOperation } from '../../../security/authorizer/operations';
 import { formatPrincipal } from '../../../security/principal';
 import type { ConnectionSummary, Denial, LoggedRequest } from '../reports/client-activity';
 import type { LoggedConnection } from '../request-log';
-import { type Inspector, maySeeAll, type QueryContext, textOf } from './query';
+import { canSeeAll, type QueryContext, type QueryHandler, requireString } from './query';
 
 const MAX_CONNECTIONS = 1_200;
-/** An answer has this many good requests, and as many failed ones and connections. */
+/** A result has at most this many successful requests, and as many failed ones and connections. */
 const MAX_REQUESTS = 200;
 
 function requestLogOf({ session, observed }: QueryContext) {
-  if (maySeeAll(session)) return observed.enableRequestLog();
+  if (canSeeAll(session)) return observed.enableRequestLog();
   const message = `${formatPrincipal(session.principal)} needs the operation ALTER on the cluster.`;
   throw new ApiError(Errors.CLUSTER_AUTHORIZATION_FAILED, message);
 }
 
-export const clients: Inspector<'clients'> = (_query, context) => {
+export const clients: QueryHandler<'clients'> = (_query, context) => {
   const log = requestLogOf(context);
   const all = Array.from(log.connections(), ({ summary }) => summary);
   // Those with errors come first, and then the active ones.
@@ -28,12 +28,12 @@ export const clients: Inspector<'clients'> = (_query, context) => {
     connections: all.slice(0, MAX_CONNECTIONS),
     omittedConnections: Math.max(0, all.length - MAX_CONNECTIONS),
     denials: denialsOf(context),
-    refusals: context.observed.rejections.list(),
+    rejections: context.observed.rejections.list(),
   };
 };
 
-export const requests: Inspector<'requests'> = (query, context) => {
-  const clientId = textOf(query, 'clientId');
+export const requests: QueryHandler<'requests'> = (query, context) => {
+  const clientId = requireString(query, 'clientId');
   const connections = [...requestLogOf(context).connections()]
     .filter(({ summary }) => summary.clientId === clientId)
     .sort((one, other) => latestFirst(one.summary, other.summary));

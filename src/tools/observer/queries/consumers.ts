@@ -6,25 +6,25 @@ import type { Services } from '../../../server/services';
 import type { ConsumerConnection } from '../consumer-connection';
 import type { FetchPosition } from '../partition-progress';
 import type { Denial, FetchTrace, PartitionTrace, Trace } from '../reports/consumer-traces';
-import { type Inspector, visibilityFor } from './query';
+import { type QueryHandler, visibilityFor } from './query';
 
 const MAX_TRACES = 1000;
-const MAX_REFUSED = 50;
+const MAX_REJECTED = 50;
 const MAX_PARTITIONS = 5000;
 const MAX_DENIALS = 5;
-/** How many connections and topics one turn of the event loop looks at. */
+/** How many connections and topics one turn of the event loop processes. */
 const STEPS_PER_TURN = 2000;
 /** A client that is throttled all the time still gets a response now and then. */
-const THROTTLE_MEMORY_MS = 2000;
+const THROTTLE_GRACE_MS = 2000;
 
-export const consumers: Inspector<'consumers'> = async (query, context) => {
+export const consumers: QueryHandler<'consumers'> = async (query, context) => {
   const { session, services, observed } = context;
-  const { seesAll, sees } = visibilityFor(session);
+  const { isPrivileged, canSee } = visibilityFor(session);
   const { clock } = services;
   const clientIds = new Set(Array.isArray(query.clientIds) ? query.clientIds : []);
   const topics = new Set(Array.isArray(query.topics) ? query.topics : []);
   const traces: Trace[] = [];
-  let [isComplete, room, refused, steps] = [true, MAX_PARTITIONS, 0, 0];
+  let [isComplete, remaining, rejected, steps] = [true, MAX_PARTITIONS, 0, 0];
   // The newest come first, so the limits leave out the oldest.
   for (const consumer of observed.consumers.all.sort(
     (one, other) => other.openedMs - one.openedMs,
@@ -41,24 +41,25 @@ export const consumers: Inspector<'consumers'> = async (query, context) => {
       ...consumer.deniedTopics,
     ];
     if (trace.missingPartition !== null) named.push(trace.missingPartition.topic);
-    if (!sees('group', trace.namedGroup) || !named.every((topic) => sees('topic', topic))) continue;
+    if (!canSee('group', trace.namedGroup) || !named.every((topic) => canSee('topic', topic)))
+      continue;
     const isOfGroup = trace.namedGroup !== null && trace.namedGroup === query.group;
     const isOfClient = clientIds.has(consumer.clientId);
     if (isOfClient && !consumer.isComplete) isComplete = false;
     const used = [...(isOfGroup || isOfClient ? consumer.topics.keys() : [])].filter(
-      (topic) => (topics.has(topic) || topics.size === 0) && sees('topic', topic),
+      (topic) => (topics.has(topic) || topics.size === 0) && canSee('topic', topic),
     );
-    const isRefused = trace.denials.length + trace.missingTopics.length > 0 || trace.fault;
-    if (!isOfGroup && used.length === 0 && !(isRefused && refused++ < MAX_REFUSED)) continue;
+    const isRejected = trace.denials.length + trace.missingTopics.length > 0 || trace.fault;
+    if (!isOfGroup && used.length === 0 && !(isRejected && rejected++ < MAX_REJECTED)) continue;
     const size = used.reduce((sum, topic) => sum + (consumer.topics.get(topic)?.size ?? 0), 0);
-    if (size > room || traces.length === MAX_TRACES) {
+    if (size > remaining || traces.length === MAX_TRACES) {
       isComplete = false;
       continue;
     }
-    room -= size;
+    remaining -= size;
     const partitions = used.flatMap((topic) => partitionsOf(consumer, topic, clock.monotonicMs()));
-    // The text of a status can name any topic.
-    traces.push({ ...trace, partitions, statuses: seesAll ? trace.statuses : [] });
+    // The message of a status can name any topic.
+    traces.push({ ...trace, partitions, statuses: isPrivileged ? trace.statuses : [] });
   }
   return { nowMs: clock.wallMs(), traces, isComplete };
 };
@@ -70,7 +71,7 @@ function traceOf(consumer: ConsumerConnection, services: Services): Omit<Trace, 
   const { memberId, consumedGroupId: group } = membership;
   const { minBytes, maxWaitMs, throttledUntilMs } = fetches;
   const nowMs = services.clock.monotonicMs();
-  const refused: Denial[] = [
+  const denied: Denial[] = [
     ...(group !== null && membership.errorCode === Errors.GROUP_AUTHORIZATION_FAILED
       ? [{ operation: 'read', type: 'group', name: group } as const]
       : []),
@@ -79,8 +80,8 @@ function traceOf(consumer: ConsumerConnection, services: Services): Omit<Trace, 
     ),
     ...consumer.deniedTopics.map((name) => ({ operation: 'read', type: 'topic', name }) as const),
   ];
-  // Asking again keeps a denial from being blamed after somebody has added the ACL.
-  const denials = refused
+  // Check again, so that a denial is not reported after somebody has added the ACL.
+  const denials = denied
     .filter((one) => services.authorizer?.isAllowed(client, one.operation, one) === false)
     .slice(0, MAX_DENIALS);
   const missing = consumer.missingPartition;
@@ -96,11 +97,11 @@ function traceOf(consumer: ConsumerConnection, services: Services): Omit<Trace, 
     namedGroup: membership.groupId,
     memberId,
     denials,
-    isAllowedNow: refused[0]?.type === 'group' && denials[0]?.type !== 'group',
+    isAllowedNow: denied[0]?.type === 'group' && denials[0]?.type !== 'group',
     missingTopics: failedLookup?.failed.filter(isMissing) ?? [],
     foundTopics: failedLookup?.found ?? [],
     isReadCommitted: fetches.isReadCommitted,
-    isThrottled: throttledUntilMs !== null && nowMs < throttledUntilMs + THROTTLE_MEMORY_MS,
+    isThrottled: throttledUntilMs !== null && nowMs < throttledUntilMs + THROTTLE_GRACE_MS,
     hasCommitted: membership.hasCommitted,
     heartbeatAgoMs: ago(membership.heartbeatMs, nowMs),
     missingPartition: missing && missing.partition >= sizeOf(missing.topic) ? missing : null,
@@ -123,7 +124,7 @@ function partitionsOf(
   return Array.from(consumer.topics.get(topic) ?? [], ([partition, { lookups, fetch }]) => ({
     topic,
     partition,
-    askedAgoMs: ago(lookups.requestedMs, nowMs),
+    offsetRequestedAgoMs: ago(lookups.requestedMs, nowMs),
     hadNoOffset: lookups.hadNoOffset,
     latest: lookups.latest,
     lookedUp: lookups.first,

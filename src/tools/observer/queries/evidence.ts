@@ -1,49 +1,57 @@
-/** The query `evidence`: refusals, writes and commits that can explain why a group gets nothing. */
+/**
+ * The query `evidence`: rejections, writes and commits that can explain why a group gets nothing.
+ */
 import { Errors } from '../../../protocol/errors';
 import type { Services } from '../../../server/services';
 import { shorten } from '../incident-log';
 import type { Repeated } from '../reports/client-activity';
 import { RECENT_MS } from '../reports/consumer-traces';
-import type { Commits, Evidence, Failure, Sequel } from '../reports/evidence';
-import { type Inspector, type QueryContext, visibilityFor } from './query';
+import type { Commits, Evidence, Failure, RecoveryState } from '../reports/evidence';
+import { type QueryContext, type QueryHandler, visibilityFor } from './query';
 
 const MAX_ENTRIES = 50;
 const MAX_TOPICS = 200;
 const MAX_OTHER_TOPICS = 3;
-const WRITES = /^Produce$|^AddPartitionsToTxn$/;
+const WRITE_APIS = /^Produce$|^AddPartitionsToTxn$/;
 
-export const evidence: Inspector<'evidence'> = (query, context) => {
+export const evidence: QueryHandler<'evidence'> = (query, context) => {
   const { session, services, observed } = context;
-  const { seesAll, sees } = visibilityFor(session);
+  const { isPrivileged, canSee } = visibilityFor(session);
   const { clock } = services;
   const nowMs = clock.monotonicMs();
-  const group = typeof query.group === 'string' && sees('group', query.group) ? query.group : null;
+  const group =
+    typeof query.group === 'string' && canSee('group', query.group) ? query.group : null;
   const topics = new Set(
     (Array.isArray(query.topics) ? query.topics.slice(0, MAX_TOPICS) : []).filter(
-      (name) => typeof name === 'string' && sees('topic', name),
+      (name) => typeof name === 'string' && canSee('topic', name),
     ),
   );
-  const noted = group && shorten(group);
+  const shortGroup = group && shorten(group);
   // Without topics, the caller looks for the clients that belong to no group.
   const isWanted = (entry: { topic: string | null; group: string | null }) =>
-    (entry.group === null || entry.group === noted || (query.group === null && seesAll)) &&
+    (entry.group === null ||
+      entry.group === shortGroup ||
+      (query.group === null && isPrivileged)) &&
     (entry.topic === null || topics.has(entry.topic) || topics.size === 0) &&
-    sees('topic', entry.topic);
+    canSee('topic', entry.topic);
 
   const failures = recent(observed.failures.errors.list().filter(isWanted), nowMs)
     .filter((failure) => !isAllowedNow(failure, services))
     // The broker's message about a group can name any topic.
-    .map((failure) => ({ ...failure, ...sequelOf(failure, seesAll || failure.api === 'Produce') }));
+    .map((failure) => ({
+      ...failure,
+      ...recoveryStateOf(failure, isPrivileged || failure.api === 'Produce'),
+    }));
   const departures = observed.failures.departures.list().filter(isWanted);
   const written = Array.from(observed.writes, ([topic, writes]) => ({ topic, writes }));
   const others = written
     .filter(({ topic, writes }) => !topics.has(topic) && nowMs - writes.lastMs < RECENT_MS)
     .sort((first, second) => second.writes.lastMs - first.writes.lastMs)
     .slice(0, MAX_ENTRIES)
-    .filter(({ topic }) => sees('topic', topic))
+    .filter(({ topic }) => canSee('topic', topic))
     .slice(0, MAX_OTHER_TOPICS);
-  const readers = observed.consumers.all.filter((one) => one.isOpen && one.fetches.generation > 0);
-  const looking = new Set(
+  const fetchers = observed.consumers.all.filter((one) => one.isOpen && one.fetches.generation > 0);
+  const bootstrapping = new Set(
     [...observed.sessions.keys()]
       .filter(({ isBootstrapping }) => isBootstrapping)
       .map(({ clientHost, clientId }) => `${clientHost} ${shorten(clientId)}`),
@@ -51,19 +59,24 @@ export const evidence: Inspector<'evidence'> = (query, context) => {
   return {
     nowMs: clock.wallMs(),
     failures,
-    departures: recent(departures, nowMs).map((entry) => ({ ...entry, ...sequelOf(entry, true) })),
-    refusals: seesAll ? refusalsOf(context) : [],
-    directions: recent(observed.addresses.entries.list().filter(isWanted), nowMs).map((to) => ({
-      ...to,
-      isOpen: looking.has(`${to.host} ${to.clientId}`),
+    departures: recent(departures, nowMs).map((entry) => ({
+      ...entry,
+      ...recoveryStateOf(entry, true),
     })),
-    arrivals: observed.addresses.arrivals,
+    rejections: isPrivileged ? rejectionsOf(context) : [],
+    advertisedAddresses: recent(observed.addresses.entries.list().filter(isWanted), nowMs).map(
+      (to) => ({
+        ...to,
+        isOpen: bootstrapping.has(`${to.host} ${to.clientId}`),
+      }),
+    ),
+    activeOrigins: observed.addresses.activeOrigins,
     writes: [...written.filter(({ topic }) => topics.has(topic)), ...others].map(
       ({ topic, writes }) => ({
         topic,
         lastAgoMs: nowMs - writes.lastMs,
         lastClientId: shorten(writes.lastClientId),
-        isFetched: !topics.has(topic) && readers.some((one) => one.topics.has(topic)),
+        isFetched: !topics.has(topic) && fetchers.some((one) => one.topics.has(topic)),
         perSecond: writes.perSecond(nowMs),
       }),
     ),
@@ -83,25 +96,28 @@ function recent<Entry extends Repeated>(entries: readonly Entry[], nowMs: number
     }));
 }
 
-function sequelOf(entry: Partial<Sequel>, hasDetail: boolean): Sequel {
-  const { isOpen = false, hasRecovered = false, relapses = 0, detail = null } = entry;
-  return { isOpen, hasRecovered, relapses, detail: hasDetail ? detail : null };
+function recoveryStateOf(entry: Partial<RecoveryState>, hasDetail: boolean): RecoveryState {
+  const { isOpen = false, hasRecovered = false, recurrences = 0, detail = null } = entry;
+  return { isOpen, hasRecovered, recurrences, detail: hasDetail ? detail : null };
 }
 
-/** Asking again keeps a denial from being blamed after somebody has added the ACL. */
-function isAllowedNow(failure: Omit<Failure, keyof Sequel>, { authorizer }: Services): boolean {
+/** Check again, so that a denial is not reported after somebody has added the ACL. */
+function isAllowedNow(
+  failure: Omit<Failure, keyof RecoveryState>,
+  { authorizer }: Services,
+): boolean {
   const { code, api, topic, group, principal, host } = failure;
   const [type = '', ...name] = principal.split(':');
   const client = { principal: { type, name: name.join(':') }, clientHost: host };
   if (code === Errors.TOPIC_AUTHORIZATION_FAILED && topic !== null) {
-    const operation = WRITES.test(api) ? 'write' : 'read';
+    const operation = WRITE_APIS.test(api) ? 'write' : 'read';
     return authorizer?.isAllowed(client, operation, { type: 'topic', name: topic }) ?? true;
   }
   if (code !== Errors.GROUP_AUTHORIZATION_FAILED || group === null) return false;
   return authorizer?.isAllowed(client, 'read', { type: 'group', name: group }) ?? true;
 }
 
-function refusalsOf({ observed, services }: QueryContext): Evidence['refusals'] {
+function rejectionsOf({ observed, services }: QueryContext): Evidence['rejections'] {
   const nowMs = services.clock.wallMs();
   const newest = new Map<string, number>();
   for (const [{ listener, clientHost, clientId, isBootstrapping }, openedMs] of observed.sessions) {
@@ -133,8 +149,8 @@ function commitsOf(
     steps: history.steps.map(({ atMs, total }) => ({ agoMs: nowMs - atMs, total })),
     partitions: [...topics].flatMap((topic) =>
       Array.from(history.topics.get(topic) ?? [], ([partition, entry]) => {
-        const { memberId, inherited, changedMs } = entry;
-        return { topic, partition, memberId, inherited, changedAgoMs: ago(changedMs) };
+        const { memberId, previousOffset, changedMs } = entry;
+        return { topic, partition, memberId, previousOffset, changedAgoMs: ago(changedMs) };
       }),
     ),
   };

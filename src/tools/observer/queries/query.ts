@@ -1,4 +1,4 @@
-/** What the function for a kind of query gets. Anyone who can connect can send any JSON. */
+/** What the query handlers share. Anyone who can connect can send any JSON. */
 import { ApiError, Errors } from '../../../protocol/errors';
 import { CLUSTER } from '../../../security/authorizer/operations';
 import { formatPrincipal } from '../../../security/principal';
@@ -10,10 +10,10 @@ import type { ConsumerTracker } from '../consumer-tracker';
 import type { FailureLog } from '../failure-log';
 import type { DeniedOperation, IncidentLog, RejectedClient } from '../incident-log';
 import type { RecentWrites } from '../recent-writes';
-import type { Answer, InspectionKind } from '../reports/inspection';
+import type { InspectionKind, QueryResult } from '../reports/inspection';
 import type { RequestLog } from '../request-log';
 
-/** The fields of a query. Nothing has checked them. */
+/** The fields of a query, not yet validated. */
 export type Arguments = Readonly<Record<string, unknown>>;
 
 /** The part of `Observer` that queries read. */
@@ -40,37 +40,37 @@ export interface QueryContext {
  * Handles one kind of query on a broker. It must check the ACLs with `context.session`, and limit
  * the size of its result. It rejects a query by throwing an ApiError.
  */
-export type Inspector<Kind extends InspectionKind> = (
+export type QueryHandler<Kind extends InspectionKind> = (
   query: Arguments,
   context: QueryContext,
-) => Answer<Kind> | Promise<Answer<Kind>>;
+) => QueryResult<Kind> | Promise<QueryResult<Kind>>;
 
 /** Throws INVALID_REQUEST if the field is not a string. */
-export function textOf(query: Arguments, field: string): string {
+export function requireString(query: Arguments, field: string): string {
   const value = query[field];
   if (typeof value === 'string') return value;
   throw new ApiError(Errors.INVALID_REQUEST, `The query needs the string "${field}".`);
 }
 
 /**
- * Requests name any topic and group. So only those may see them who could learn all names anyway:
- * who may change ACLs, and other nodes.
+ * Requests can name any topic or group, so they are visible only to callers who could learn all
+ * names anyway: users who may change ACLs, and other nodes.
  */
-export const maySeeAll = (session: Session): boolean =>
+export const canSeeAll = (session: Session): boolean =>
   session.isAllowedSilently('alter', CLUSTER) ||
   session.isAllowedSilently('clusterAction', CLUSTER);
 
 /**
- * For the answers that show the clients of other users. Throws without Describe on the cluster.
- * `sees` says whether the answer may name a topic or a group.
+ * For results that show the clients of other users. Throws without Describe on the cluster.
+ * `canSee` says whether the result may name a topic or a group.
  */
 export function visibilityFor(session: Session) {
   if (!session.isAllowedSilently('describe', CLUSTER)) {
     const message = `${formatPrincipal(session.principal)} needs Describe on the cluster.`;
     throw new ApiError(Errors.CLUSTER_AUTHORIZATION_FAILED, message);
   }
-  const seesAll = maySeeAll(session);
-  const sees = (type: 'topic' | 'group', name: string | null) =>
-    name === null || seesAll || session.isAllowedSilently('describe', { type, name });
-  return { seesAll, sees };
+  const isPrivileged = canSeeAll(session);
+  const canSee = (type: 'topic' | 'group', name: string | null) =>
+    name === null || isPrivileged || session.isAllowedSilently('describe', { type, name });
+  return { isPrivileged, canSee };
 }

@@ -8,14 +8,14 @@ import { BATCH_OVERHEAD } from '../../../protocol/records/batch';
 import type { Partition } from '../../../replication/partition/partition';
 import { isControl, lastOffset, maxTimestamp } from '../../../storage/segment/batch-header';
 import { MAX_AGE_POSITIONS, type Query } from '../reports/inspection';
-import type { Inspector } from './query';
+import type { QueryHandler } from './query';
 
 type Position = Query<'recordAges'>['positions'][number];
 
 /** After this many markers in a row, the age stays unknown. */
 const MAX_BATCHES = 32;
 
-export const recordAges: Inspector<'recordAges'> = async ({ positions }, context) => {
+export const recordAges: QueryHandler<'recordAges'> = async ({ positions }, context) => {
   const isList = Array.isArray(positions) && positions.length <= MAX_AGE_POSITIONS;
   if (!isList || !positions.every(isPosition)) {
     const message = `The query needs at most ${MAX_AGE_POSITIONS} "positions".`;
@@ -35,7 +35,7 @@ function isPosition(value: unknown): value is Position {
   return typeof topic === 'string' && [partition, offset].every(Number.isSafeInteger);
 }
 
-/** Skips the markers of transactions: many clients never commit the offset after the last one. */
+/** Skips transaction markers: many clients never commit the offset after the last one. */
 function ageOfNextBatch(partition: Partition, from: Offset, clock: Clock): number | null {
   let offset = Math.max(from, partition.startOffset);
   for (let count = 0; count < MAX_BATCHES; count++) {

@@ -1,21 +1,21 @@
-/** Which members of a share group hold which records, and which ones the group has given up. */
+/** Which members of a share group hold which records, and which records the group has archived. */
 import { ApiError, Errors } from '../../../protocol/errors';
 import { MAX_LOCKS, type ShareLock } from '../reports/inspection';
-import { type Inspector, textOf } from './query';
+import { type QueryHandler, requireString } from './query';
 
-export const recordLocks: Inspector<'recordLocks'> = (query, { session, services }) => {
-  const groupId = textOf(query, 'groupId');
+export const recordLocks: QueryHandler<'recordLocks'> = (query, { session, services }) => {
+  const groupId = requireString(query, 'groupId');
   if (!session.isAllowed('describe', { type: 'group', name: groupId })) {
     throw new ApiError(Errors.GROUP_AUTHORIZATION_FAILED);
   }
   const nowMs = services.clock.monotonicMs();
-  const maySee = (name: string) => session.isAllowedSilently('describe', { type: 'topic', name });
+  const canSee = (name: string) => session.isAllowedSilently('describe', { type: 'topic', name });
   const locks: ShareLock[] = [];
   for (const led of services.share.leader.partitions) {
     const { key, records } = led;
     if (key.groupId !== groupId || records === undefined || locks.length >= MAX_LOCKS) continue;
     const { topic } = led.partition;
-    if (!maySee(topic)) continue;
+    if (!canSee(topic)) continue;
     const { rules } = led;
     for (const lock of records.locks.slice(0, MAX_LOCKS - locks.length)) {
       const { memberId, firstOffset, lastOffset, deliveryCount } = lock;
@@ -33,11 +33,11 @@ export const recordLocks: Inspector<'recordLocks'> = (query, { session, services
       });
     }
   }
-  const givenUp = [...services.share.leader.givenUp.values()]
+  const archived = [...services.share.leader.givenUp.values()]
     .filter((one) => one.groupId === groupId)
     .flatMap(({ topicId, partition, count, lastOffset }) => {
       const topic = services.image().topicById(topicId)?.name;
-      return topic !== undefined && maySee(topic) ? { topic, partition, count, lastOffset } : [];
+      return topic !== undefined && canSee(topic) ? { topic, partition, count, lastOffset } : [];
     });
-  return { locks, givenUp };
+  return { locks, archived };
 };

@@ -1,19 +1,18 @@
 /**
- * Answers the queries of `tools/observer/reports/inspection.ts`. A broker loads this with the first
- * one.
+ * Runs the queries of `reports/inspection.ts`. A broker loads this file for the first query.
  */
 import { ApiError, Errors } from '../../../protocol/errors';
 import type { InspectionKind } from '../reports/inspection';
 import { clients, requests } from './clients';
 import { consumers } from './consumers';
 import { evidence } from './evidence';
-import type { Arguments, Inspector, QueryContext } from './query';
+import type { Arguments, QueryContext, QueryHandler } from './query';
 import { rates } from './rates';
 import { rebalances } from './rebalances';
 import { recordAges } from './record-ages';
 import { recordLocks } from './record-locks';
 
-const INSPECTORS: { readonly [Kind in InspectionKind]: Inspector<Kind> } = {
+const HANDLERS: { readonly [Kind in InspectionKind]: QueryHandler<Kind> } = {
   consumers,
   evidence,
   rates,
@@ -31,8 +30,8 @@ const MAX_QUERY_BYTES = 256 * 1024;
 export async function runQuery(bytes: Uint8Array, context: QueryContext): Promise<Buffer | null> {
   const query = parse(bytes);
   const { kind } = query;
-  if (typeof kind !== 'string' || !Object.hasOwn(INSPECTORS, kind)) return null;
-  const result = await INSPECTORS[kind as InspectionKind](query, context);
+  if (typeof kind !== 'string' || !Object.hasOwn(HANDLERS, kind)) return null;
+  const result = await HANDLERS[kind as InspectionKind](query, context);
   return Buffer.from(JSON.stringify(result));
 }
 

@@ -1,6 +1,6 @@
 /**
- * What a broker tells about its clients (`inspection.ts`). All times are milliseconds since 1970,
- * by the broker's clock. Clients choose most of these texts; one that was too long ends with `…`.
+ * What a broker reports about its clients (`inspection.ts`). All times are milliseconds since 1970,
+ * by the broker's clock. Clients choose most of these strings; one that was too long ends with `…`.
  */
 import type { OPERATIONS, RESOURCES } from '../../../protocol/acl-codes';
 
@@ -33,7 +33,7 @@ export interface Denial extends Readonly<Repeated> {
 }
 
 /** A failed login, a failed TLS handshake, or a connection that the broker closed. */
-export interface Refusal extends Readonly<Repeated> {
+export interface Rejection extends Readonly<Repeated> {
   readonly kind: 'login' | 'handshake' | 'closed';
   readonly listener: string;
   readonly host: string;
@@ -47,7 +47,7 @@ export interface Refusal extends Readonly<Repeated> {
 export interface ConnectionSummary {
   /** Unique while the node runs. */
   readonly connectionId: number;
-  /** That of its latest request. Empty if there is none. */
+  /** From its latest request. Empty if there is none. */
   readonly clientId: string;
   /** Name and version. Null if the client has not reported them. */
   readonly software: string | null;
@@ -60,7 +60,7 @@ export interface ConnectionSummary {
   readonly closedMs: number | null;
   /** Null unless the broker closed it because of a problem. */
   readonly closeReason: string | null;
-  /** This and the following fields cover the time since `ClientsAnswer.sinceMs`. */
+  /** This and the following fields cover the time since `ClientsReport.sinceMs`. */
   readonly lastRequestMs: number | null;
   readonly requests: number;
   /** The requests that failed. See `LoggedRequest.isFailure`. */
@@ -71,11 +71,11 @@ export interface ConnectionSummary {
   readonly batches: number;
   readonly records: number;
   readonly batchesWithoutProducerId: number;
-  /** That of its latest Produce request. */
+  /** From its latest Produce request. */
   readonly acks: number | null;
 }
 
-/** A request, or several of the same kind: heartbeats, empty fetches, or equal failures. */
+/** A request, or several equivalent ones: heartbeats, empty fetches, or equal failures. */
 export interface LoggedRequest extends Repeated {
   /** Unique on its node. */
   readonly id: number;
@@ -84,7 +84,7 @@ export interface LoggedRequest extends Repeated {
   readonly connectionId: number;
   readonly api: string;
   readonly version: number;
-  /** The duration, in whole milliseconds, and the sizes are those of the latest request. */
+  /** The duration, in milliseconds, and the sizes are those of the latest request. */
   durationMs: number;
   requestBytes: number;
   responseBytes: number;
@@ -100,14 +100,14 @@ export interface LoggedRequest extends Repeated {
   readonly group: string | null;
 }
 
-export interface ClientsAnswer {
-  /** Since when the broker has kept requests. */
+export interface ClientsReport {
+  /** When the broker started to log requests. */
   readonly sinceMs: number;
-  /** The open connections, and some that were closed last. */
+  /** The open connections, and the most recently closed ones. */
   readonly connections: readonly ConnectionSummary[];
-  /** Connections for which the answer had no room. */
+  /** The number of connections beyond the limit of one report. */
   readonly omittedConnections: number;
-  /** Both lists are kept from the start of the broker. Old entries make room for new ones. */
+  /** Both lists cover the time since the broker started. New entries evict old ones. */
   readonly denials: readonly Denial[];
-  readonly refusals: readonly Refusal[];
+  readonly rejections: readonly Rejection[];
 }

@@ -1,16 +1,16 @@
 /**
- * The inside query `consumers`: what the connections of consumers have done on one broker. Times
- * are ages in milliseconds, so that the answers of brokers with different clocks fit together.
+ * The query `consumers`: what the connections of consumers have done on one broker. Times
+ * are ages in milliseconds, so that reports from brokers with different clocks are comparable.
  */
 import type { Offset, TopicPartition } from '../../../base/ids';
 
-/** Client ids and member ids are cut to this many characters, in queries and in answers. */
+/** Client ids and member ids are truncated to this length, in queries and in results. */
 export const MAX_TRACED_ID = 200;
 
-/** After this time, nobody is still looking for a client that has gone. */
+/** A client that disconnected longer ago than this is no longer relevant. */
 export const RECENT_MS = 10 * 60_000;
 
-/** The answer always has the connections that were refused something, whatever their group is. */
+/** The result always includes connections with a rejected request, whatever their group is. */
 export interface TracesQuery {
   /** Adds the connections that have named this group. */
   readonly group: string | null;
@@ -27,7 +27,7 @@ export interface Traces {
   readonly isComplete: boolean;
 }
 
-/** One connection. A Fetch names no group, and most clients fetch on a connection of its own. */
+/** One connection. A Fetch names no group, and most clients fetch on a separate connection. */
 export interface Trace {
   readonly clientId: string;
   readonly host: string;
@@ -36,17 +36,17 @@ export interface Trace {
   readonly ageMs: number;
   /** Null while it is open. */
   readonly closedAgoMs: number | null;
-  /** The last group that it has tried to join, or else whose coordinator it has looked for. */
+  /** The last group that it tried to join, or else whose coordinator it looked up. */
   readonly group: string | null;
   /** The same, or else the group whose offsets it has read or committed. */
   readonly namedGroup: string | null;
   /** Null if it has never tried to join. Empty until it has an id. */
   readonly memberId: string | null;
-  /** What the broker has refused, and what the ACLs still do not allow. */
+  /** The operations that the broker denied and that the ACLs still do not allow. */
   readonly denials: readonly Denial[];
-  /** The broker has refused it the group, but the ACLs have changed since then. */
+  /** The broker denied it access to the group, but the ACLs have changed since then. */
   readonly isAllowedNow: boolean;
-  /** The topics that it has asked for in vain and that still do not exist. */
+  /** The topics that it failed to look up and that still do not exist. */
   readonly missingTopics: readonly string[];
   /** The other topics of that request. */
   readonly foundTopics: readonly string[];
@@ -56,15 +56,15 @@ export interface Trace {
   readonly hasCommitted: boolean;
   /** When it last sent a heartbeat. Null if it never has. */
   readonly heartbeatAgoMs: number | null;
-  /** It has asked for the committed offset of this partition, which its topic does not have. */
+  /** It requested the committed offset of this partition, which its topic does not have. */
   readonly missingPartition: TopicPartition | null;
-  /** The Fetch that the broker has not answered yet. */
+  /** The Fetch that the broker has not responded to yet. */
   readonly waitingFetch: Readonly<Record<'minBytes' | 'maxWaitMs' | 'forMs', number>> | null;
-  /** The last injected fault that has hit it, unless that fault is over. */
+  /** The last injected fault that affected it, unless that fault is over. */
   readonly fault: { readonly name: string; readonly api: string } | null;
   /** Whether a ShareFetch has given it records. */
   readonly hasAcquired: boolean;
-  /** What its coordinator has last told a member of a streams group (KIP-1071). */
+  /** The latest statuses that the coordinator sent to a streams group member (KIP-1071). */
   readonly statuses: readonly { readonly code: number; readonly detail: string }[];
   readonly partitions: readonly PartitionTrace[];
 }
@@ -76,10 +76,10 @@ export interface Denial {
 }
 
 export interface PartitionTrace extends TopicPartition {
-  /** When a member first asked for the committed offset, and whether there was none. */
-  readonly askedAgoMs: number | null;
+  /** When a member first requested the committed offset, and whether there was none. */
+  readonly offsetRequestedAgoMs: number | null;
   readonly hadNoOffset: boolean;
-  /** The answer to its first request for the latest offset. */
+  /** The result of its first request for the latest offset. */
   readonly latest: Offset | null;
   /** The first offset that it got from OffsetFetch or ListOffsets. */
   readonly lookedUp: Offset | null;
@@ -87,7 +87,7 @@ export interface PartitionTrace extends TopicPartition {
 }
 
 export interface FetchTrace {
-  /** Where and when it began to fetch. It begins anew when it goes back or loses its position. */
+  /** Where and when it started to fetch. `first` restarts after a rewind or OFFSET_OUT_OF_RANGE. */
   readonly first: Offset;
   readonly firstAgoMs: number;
   readonly hasRestarted: boolean;
@@ -95,13 +95,13 @@ export interface FetchTrace {
   readonly offset: Offset;
   /** 0 while a Fetch waits for records. */
   readonly idleMs: number;
-  /** Whether it has got any batch since `first`. */
+  /** Whether it has received any batch since `first`. */
   readonly hasReceived: boolean;
-  /** It has got nothing from this offset on. */
+  /** It has received no record at or after this offset. */
   readonly receivedUpTo: Offset;
-  /** The last offset from which it has got records more than once. */
+  /** The last offset from which it received records more than once. */
   readonly repeated: Readonly<Record<'offset' | 'count' | 'agoMs', number>> | null;
-  /** The last time that it asked for a later offset than it had got. `to` is that offset. */
+  /** Its latest Fetch beyond the records that it had received. `to` is the offset of that Fetch. */
   readonly jump: Readonly<Record<'from' | 'to', Offset>> | null;
   /** The last offset for which it got OFFSET_OUT_OF_RANGE. */
   readonly outOfRangeOffset: Offset | null;

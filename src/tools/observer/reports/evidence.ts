@@ -1,9 +1,9 @@
 /**
- * The inside query `evidence`: what one broker has refused, and what was written and committed. As
+ * The query `evidence`: what one broker has rejected, and what was written and committed. As
  * in `consumer-traces.ts`, times are ages in milliseconds.
  */
 import type { NodeId, Offset, TopicPartition } from '../../../base/ids';
-import type { Refusal } from './client-activity';
+import type { Rejection } from './client-activity';
 
 export interface EvidenceQuery {
   readonly group: string | null;
@@ -17,14 +17,14 @@ export interface Evidence {
   /** Those about the group or the topics, and those about neither a group nor a topic. */
   readonly failures: readonly Failure[];
   readonly departures: readonly Departure[];
-  /** Clients that have got in since then are left out. */
-  readonly refusals: readonly (Omit<Refusal, 'firstMs' | 'lastMs'> & Repeats)[];
-  readonly directions: readonly Direction[];
-  /** Each is `LISTENER host`: a client from there has done more than look for brokers. */
-  readonly arrivals: readonly string[];
-  /** For the topics of the query, and for the few others that were written to last. */
+  /** Clients that have connected successfully since then are left out. */
+  readonly rejections: readonly (Omit<Rejection, 'firstMs' | 'lastMs'> & Occurrences)[];
+  readonly advertisedAddresses: readonly AdvertisedAddress[];
+  /** Each is `LISTENER host`: a client from there got past bootstrapping. */
+  readonly activeOrigins: readonly string[];
+  /** For the topics of the query, and for a few others with the most recent writes. */
   readonly writes: readonly Writes[];
-  /** The topics of the query that exist because a client has asked for them. */
+  /** The topics of the query that were auto-created. */
   readonly autoCreated: readonly string[];
   /** Only the coordinator of the group has them. */
   readonly commits: Commits | null;
@@ -37,25 +37,25 @@ export interface ClientName {
   readonly principal: string;
 }
 
-export interface Repeats {
+export interface Occurrences {
   readonly count: number;
   readonly firstAgoMs: number;
   readonly lastAgoMs: number;
 }
 
-/** What has become of the connection on which something happened last. */
-export interface Sequel {
+/** The state of the connection on which an incident last occurred. */
+export interface RecoveryState {
   isOpen: boolean;
-  /** A later request of the same kind has succeeded. After a departure, it has joined again. */
+  /** A later request to the same API succeeded. After a departure: the member rejoined. */
   hasRecovered: boolean;
-  /** How often it has happened again after a recovery. */
-  relapses: number;
+  /** How often the incident recurred after a recovery. */
+  recurrences: number;
   /** The broker's message, or the reason that a member gave for leaving. */
   detail: string | null;
 }
 
-/** A client has got an error code. A producer with `acks=0` has lost its connection instead. */
-export interface Failure extends ClientName, Repeats, Sequel {
+/** A client received an error code. A producer with `acks=0` loses its connection instead. */
+export interface Failure extends ClientName, Occurrences, RecoveryState {
   readonly api: string;
   readonly code: number;
   readonly topic: string | null;
@@ -65,22 +65,22 @@ export interface Failure extends ClientName, Repeats, Sequel {
 }
 
 /** A member has left its group. */
-export interface Departure extends ClientName, Repeats, Sequel {
+export interface Departure extends ClientName, Occurrences, RecoveryState {
   readonly group: string;
   /** Its `max.poll.interval.ms`, if it had been a member for at least that long. */
   readonly pollIntervalMs: number | null;
 }
 
-/** A client that was looking for brokers has been told where one is. */
-export interface Direction extends ClientName, Repeats {
+/** The address of a broker, as it was given to a bootstrapping client. */
+export interface AdvertisedAddress extends ClientName, Occurrences {
   readonly listener: string;
   readonly nodeId: NodeId;
   readonly address: string;
   /** The broker's own end of the client's connection. Null if `nodeId` is another broker. */
-  readonly reached: string | null;
-  /** A connection of this client is open, and has still only looked for brokers. */
+  readonly localAddress: string | null;
+  /** A connection of this client is open and still bootstrapping. */
   readonly isOpen: boolean;
-  /** What it has asked about. Both are null if it has asked only for the brokers. */
+  /** What it looked up. Both are null if it requested only the list of brokers. */
   readonly topic: string | null;
   readonly group: string | null;
 }
@@ -108,8 +108,8 @@ export interface Commits {
 export interface PartitionCommit extends TopicPartition {
   /** When the offset last changed. Null if this broker has not seen that. */
   readonly changedAgoMs: number | null;
-  /** Who committed last. Empty for a client that is no member. */
+  /** Who committed last. Empty for a client that is not a member. */
   readonly memberId: string;
   /** The offset before that member's first commit: -1 if there was none, null if it is unknown. */
-  readonly inherited: Offset | null;
+  readonly previousOffset: Offset | null;
 }

@@ -1,10 +1,10 @@
 /**
- * Connects a fetching connection with a group. A Fetch names no member, and most clients fetch on
- * connections of their own. So the sender may be any member that has the same client id and owns
- * the partition, or a consumer without a group. The test helpers and `explain` both decide it here.
+ * Attributes a fetching connection to a group. A Fetch names no member, and most clients fetch on
+ * separate connections. So the sender may be any member that has the same client id and owns the
+ * partition, or a consumer without a group. The test helpers and `explain` both decide it here.
  *
- * A group is ruled out only if something speaks against it. So a group's real connection is among
- * its senders, and what is true for all of them is true for the group.
+ * A group is ruled out only on evidence. So a group's real connection is always among its senders,
+ * and whatever holds for all of them holds for the group.
  */
 import type { Offset } from '../../../base/ids';
 
@@ -14,7 +14,7 @@ export interface Sender {
   readonly groups: readonly string[];
 }
 
-/** The member that has the partition in one group. */
+/** The member that owns the partition in one group. */
 export interface Owner {
   readonly group: string;
   /** The first offset that its own connection got from OffsetFetch or ListOffsets. */
@@ -31,21 +31,21 @@ export function groupsOfSender(offset: Offset, owners: readonly Owner[]): string
   const possible =
     starting.length > 0
       ? starting.filter(({ lookedUp }) => !isExpected || (lookedUp ?? offset) === offset)
-      : // The leader may have moved. A member then goes on where it was.
+      : // The leader may have moved. A member then continues at its position.
         owners.filter(
           ({ lookedUp, committed }) => offset >= Math.max(lookedUp ?? 0, committed ?? 0),
         );
   return possible.map(({ group }) => group);
 }
 
-/** Whether the member has fetched: it and its rivals have as many connections as they are. */
+/** True if there are at least as many fetching connections as candidate groups. */
 export function hasSender({ senders }: Owner, owners: readonly Owner[]): boolean {
   const named = new Set(senders.flatMap(({ groups }) => groups));
-  const rivals = owners.filter(({ group }) => named.has(group));
-  const theirs = new Set(
-    rivals.flatMap((rival) =>
-      rival.senders.filter(({ groups }) => groups.every((id) => named.has(id))),
+  const candidates = owners.filter(({ group }) => named.has(group));
+  const connections = new Set(
+    candidates.flatMap((candidate) =>
+      candidate.senders.filter(({ groups }) => groups.every((id) => named.has(id))),
     ),
   );
-  return senders.length > 0 && theirs.size >= rivals.length;
+  return senders.length > 0 && connections.size >= candidates.length;
 }

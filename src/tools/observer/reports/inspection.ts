@@ -1,39 +1,39 @@
 /**
- * Questions about the inside of an ottla broker, and their answers. Both travel as JSON in a tagged
- * field of DescribeCluster, so they can contain no bigint and no Map.
+ * Queries about the internal state of an ottla broker, and their results. Both travel as JSON in a
+ * tagged field of DescribeCluster, so they can contain no bigint and no Map.
  * See docs/decisions/last-rebalance-field.md.
  */
 import type { RebalanceTimeline } from '../../../protocol/rebalances';
-import type { ClientsAnswer, ConnectionSummary, LoggedRequest } from './client-activity';
+import type { ClientsReport, ConnectionSummary, LoggedRequest } from './client-activity';
 import type { Traces, TracesQuery } from './consumer-traces';
 import type { Evidence, EvidenceQuery } from './evidence';
 
-/** Each kind of query: its arguments, and the answer of one broker. */
+/** Each kind of query: its arguments, and the result from one broker. */
 export interface Inspections {
-  consumers: { query: TracesQuery; answer: Traces };
-  evidence: { query: EvidenceQuery; answer: Evidence };
-  /** Ask the coordinator of the group. */
-  rebalances: { query: { groupId: string }; answer: RebalanceTimeline };
+  consumers: { query: TracesQuery; result: Traces };
+  evidence: { query: EvidenceQuery; result: Evidence };
+  /** Send it to the coordinator of the group. */
+  rebalances: { query: { groupId: string }; result: RebalanceTimeline };
   /**
    * For each position, the age of the next batch of records below the high watermark: 0 if there is
-   * none, null if it is unknown. Ask the leader.
+   * none, null if it is unknown. Send it to the leader.
    */
   recordAges: {
     query: { positions: readonly { topic: string; partition: number; offset: number }[] };
-    answer: { agesMs: readonly (number | null)[] };
+    result: { agesMs: readonly (number | null)[] };
   };
   /** The locks of a share group in the partitions that the broker leads, up to a limit. */
   recordLocks: {
     query: { groupId: string };
-    answer: { readonly locks: readonly ShareLock[]; readonly givenUp: readonly GivenUp[] };
+    result: { readonly locks: readonly ShareLock[]; readonly archived: readonly ArchivedRecords[] };
   };
-  rates: { query: object; answer: TopicTotals };
-  /** The first of these two makes the broker keep requests. Both need ALTER on the cluster. */
-  clients: { query: object; answer: ClientsAnswer };
+  rates: { query: object; result: TopicTotals };
+  /** The first of these two enables the request log. Both need ALTER on the cluster. */
+  clients: { query: object; result: ClientsReport };
   requests: {
     /** `connectionId` limits the requests, but not the list of connections. */
     query: { clientId: string; connectionId?: number | undefined };
-    answer: {
+    result: {
       readonly connections: readonly ConnectionSummary[];
       readonly requests: readonly LoggedRequest[];
     };
@@ -56,19 +56,19 @@ export interface ShareLock {
 }
 
 /** The records of a partition that were rejected or out of attempts while this broker led it. */
-export interface GivenUp {
+export interface ArchivedRecords {
   readonly topic: string;
   readonly partition: number;
   readonly count: number;
-  /** The record that the group has given up most recently. */
+  /** The most recently archived record. */
   readonly lastOffset: number;
 }
 
 /** The number of offsets in these locks. */
-export const lockedIn = (locks: readonly ShareLock[]): number =>
+export const countLocked = (locks: readonly ShareLock[]): number =>
   locks.reduce((sum, { firstOffset, lastOffset }) => sum + lastOffset - firstOffset + 1, 0);
 
-/** In one answer to `recordLocks`. */
+/** In one result of `recordLocks`. */
 export const MAX_LOCKS = 2000;
 
 /** For one query `recordAges`. Each costs a few small reads. */
@@ -76,7 +76,7 @@ export const MAX_AGE_POSITIONS = 100;
 
 export type InspectionKind = keyof Inspections;
 export type Query<Kind extends InspectionKind> = { kind: Kind } & Inspections[Kind]['query'];
-export type Answer<Kind extends InspectionKind> = Inspections[Kind]['answer'];
+export type QueryResult<Kind extends InspectionKind> = Inspections[Kind]['result'];
 
 /** Two of these give rates. The totals start at 0 again when the broker restarts or is reset. */
 export interface TopicTotals {
@@ -87,6 +87,6 @@ export interface TopicTotals {
     readonly bytesIn: number;
     readonly bytesOut: number;
   }[];
-  /** The broker has more topics than an answer may list. */
+  /** The broker has more topics than a result may list. */
   readonly isTruncated: boolean;
 }
