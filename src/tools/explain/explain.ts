@@ -211,7 +211,7 @@ export async function explainAll(client: ClusterClient) {
   const active = (await listGroupsUnsorted(client))
     .filter(({ protocol, state }) => EXPLAINED_PROTOCOLS.includes(protocol) && state !== 'Empty')
     .map(({ group }) => group);
-  const groups = [...new Set([...rejections.groupsWithFailures(clients), ...active.sort()])];
+  const groups = [...new Set([...errors.groupsWithFailures(clients), ...active.sort()])];
   const explanations: Explanation[] = [];
   for (const group of groups.slice(0, MAX_GROUPS)) {
     await nextTurn(client.platform.clock);
