@@ -10,7 +10,7 @@ import { clockPart } from './clock';
 import { groupsPart } from './groups';
 import { logsPart } from './logs';
 import { metadataPart } from './metadata';
-import { shareStatePart } from './share-state';
+import { shareStatePart } from './record-states';
 import { transactionsPart } from './transactions';
 
 /**
