@@ -2,6 +2,7 @@
  * Records which address each bootstrapping client was given, and from which hosts clients got past
  * bootstrapping. A client that cannot reach the advertised address gets no error from any broker.
  */
+import { BoundedMap } from '../../base/bounded-map';
 import type { ResponseDraft } from '../../protocol/api';
 import type { FindCoordinator } from '../../protocol/apis/find-coordinator';
 import type { Metadata } from '../../protocol/apis/metadata';
@@ -22,7 +23,7 @@ export class AdvertisedAddressLog {
   /** Their times are monotonic. */
   readonly entries = new IncidentLog<Omit<AdvertisedAddress, keyof Occurrences | 'isOpen'>>();
   /** The origins of closed connections that got past bootstrapping, oldest first. */
-  readonly #closedOrigins = new Set<string>();
+  readonly #closedOrigins = new BoundedMap<string, true>(MAX_ORIGINS);
 
   constructor(
     private readonly nodeId: number,
@@ -31,7 +32,7 @@ export class AdvertisedAddressLog {
 
   get activeOrigins(): string[] {
     const open = [...this.openSessions.keys()].filter(({ isBootstrapping }) => !isBootstrapping);
-    return [...new Set([...this.#closedOrigins, ...open.map(originOf)])];
+    return [...new Set([...this.#closedOrigins.keys(), ...open.map(originOf)])];
   }
 
   /** Call it only for connections that are still bootstrapping. */
@@ -58,10 +59,7 @@ export class AdvertisedAddressLog {
 
   onClosed(session: Session): void {
     if (session.isBootstrapping) return;
-    const origin = originOf(session);
-    this.#closedOrigins.delete(origin);
-    const [oldest = ''] = this.#closedOrigins.add(origin);
-    if (this.#closedOrigins.size > MAX_ORIGINS) this.#closedOrigins.delete(oldest);
+    this.#closedOrigins.setNewest(originOf(session), true);
   }
 
   /** The broker to which the response directs the client, if the client needs to connect to one. */

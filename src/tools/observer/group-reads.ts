@@ -3,6 +3,7 @@
  * assignments that coordinators hand out with the fetches that the leaders track
  * (`consumer-traces.ts`). All nodes share it, so it outlives their restarts.
  */
+import { BoundedMap } from '../../base/bounded-map';
 import type { Offset, Uuid } from '../../base/ids';
 import { whenReady } from '../../base/when-ready';
 import type { MetadataImage } from '../../metadata/image/image';
@@ -87,7 +88,7 @@ class Group {
 }
 
 export class GroupReads {
-  readonly #groups = new Map<string, Group>();
+  readonly #groups = new BoundedMap<string, Group>(MAX_GROUPS);
   readonly #fetchers = new WeakMap<PartitionProgress, Fetcher>();
 
   constructor(private readonly coordinators: Coordinators) {}
@@ -364,8 +365,7 @@ export class GroupReads {
 
   #group(groupId: string): Group {
     const group = this.#groups.get(groupId) ?? new Group();
-    const [oldest = ''] = this.#groups.set(groupId, group).keys();
-    if (this.#groups.size > MAX_GROUPS) this.#groups.delete(oldest);
+    this.#groups.set(groupId, group);
     return group;
   }
 
