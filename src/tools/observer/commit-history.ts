@@ -62,7 +62,7 @@ export class CommitHistory {
     return this.#groups.get(groupId);
   }
 
-  /** Call it for each response without an error. */
+  /** Call it for successful responses. */
   onSuccess(request: ObservedRequest, response: unknown, nowMs: number): void {
     const { name } = request.handler.api;
     if (name === 'OffsetCommit' || name === 'TxnOffsetCommit') this.#onCommit(request, nowMs);
@@ -125,11 +125,6 @@ export class CommitHistory {
         Object.assign(commits, { offset, previousOffset: offset, changedMs: null });
       }
     }
-  }
-
-  clear(): void {
-    this.#groups.clear();
-    this.#size = 0;
   }
 
   #groupOf(groupId: string): GroupCommits {

@@ -9,7 +9,7 @@ import type { RequestContext } from '../../server/context';
 import type { FirstError } from '../../server/response-errors';
 import type { ClientRejection, Session } from '../../server/session';
 import { AdvertisedAddressLog } from './advertised-address-log';
-import { CommitHistory } from './commit-history';
+import type { CommitHistory } from './commit-history';
 import { ConsumerTracker } from './consumer-tracker';
 import { clientNameOf, FailureLog } from './failure-log';
 import { type DeniedOperation, IncidentLog, type RejectedClient, shorten } from './incident-log';
@@ -22,6 +22,10 @@ const MAX_DENIALS_PER_MS = 50;
 const MAX_AUTO_CREATED = 1000;
 /** A client with a mistyped topic name requests only a few topics. */
 const MAX_AUTO_CREATED_PER_REQUEST = 20;
+// biome-ignore format: a list
+const COMMIT_APIS = new Set([
+  'OffsetCommit', 'TxnOffsetCommit', 'OffsetFetch', 'ShareFetch', 'ShareAcknowledge',
+]);
 
 /** Pass this to `startNode`. */
 export const createObserver = (node: ObservedNode): ClientObserver => new Observer(node);
@@ -37,7 +41,6 @@ export class Observer implements ClientObserver {
   readonly sessions = new Map<Session, number>();
   readonly consumers: ConsumerTracker;
   readonly failures: FailureLog;
-  readonly commits: CommitHistory;
   readonly addresses: AdvertisedAddressLog;
   readonly denials = new IncidentLog<DeniedOperation>();
   readonly rejections = new IncidentLog<RejectedClient>();
@@ -45,6 +48,8 @@ export class Observer implements ClientObserver {
   readonly writes = new Map<string, RecentWrites>();
   /** The topics that were most recently auto-created. */
   readonly autoCreated = new BoundedMap<string, true>(MAX_AUTO_CREATED);
+  /** Undefined until the first request to one of `COMMIT_APIS`. */
+  commits: CommitHistory | undefined;
   /** Lets the console clear its own history. */
   onReset: (() => void) | undefined;
   /** Undefined until `enableRequestLog`. */
@@ -58,7 +63,6 @@ export class Observer implements ClientObserver {
     const image = () => node.metadata.image;
     this.consumers = new ConsumerTracker(node.clock, image, this.sessions);
     this.failures = new FailureLog(image, this.sessions);
-    this.commits = new CommitHistory(image);
     this.addresses = new AdvertisedAddressLog(node.settings.nodeId, this.sessions);
     node.metadata.subscribe((_image, { deletedTopics }) => {
       for (const { name } of deletedTopics.values()) {
@@ -107,11 +111,20 @@ export class Observer implements ClientObserver {
     error: FirstError | undefined,
     nowMs: number,
   ): void {
-    if (request.handler.api.name !== 'Produce') this.consumers.onResponse(request, sent, nowMs);
+    const { name } = request.handler.api;
+    if (name !== 'Produce') this.consumers.onResponse(request, sent, nowMs);
     this.failures.onResponse(request, result, error, nowMs);
-    if (error === undefined) this.commits.onSuccess(request, result, nowMs);
+    if (error === undefined && COMMIT_APIS.has(name)) {
+      this.commits ??= this.#createCommitHistory();
+      this.commits.onSuccess(request, result, nowMs);
+    }
     if (request.session.isBootstrapping) this.addresses.onResponse(request, result, nowMs);
     this.#requestLog?.onResponse(request, result, sentBytes, nowMs, error);
+  }
+
+  #createCommitHistory(): CommitHistory {
+    const loaded: typeof import('./commit-history') = require('./commit-history');
+    return new loaded.CommitHistory(() => this.node.metadata.image);
   }
 
   /** Includes the records of the console and the test helpers, because consumers get them too. */
@@ -180,7 +193,7 @@ export class Observer implements ClientObserver {
     this.writes.clear();
     this.consumers.reset();
     this.failures.clear();
-    this.commits.clear();
+    this.commits = undefined;
     this.addresses.entries.clear();
     this.denials.clear();
     this.rejections.clear();

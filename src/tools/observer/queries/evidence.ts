@@ -138,7 +138,7 @@ function commitsOf(
   topics: Set<string>,
   { observed, services }: QueryContext,
 ): Commits | null {
-  const history = observed.commits.of(group);
+  const history = observed.commits?.of(group);
   if (history === undefined) return null;
   const nowMs = services.clock.monotonicMs();
   const ago = (thenMs: number | null) => (thenMs === null ? null : nowMs - thenMs);

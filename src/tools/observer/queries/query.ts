@@ -21,7 +21,7 @@ export interface Observed {
   readonly sessions: ReadonlyMap<Session, number>;
   readonly consumers: ConsumerTracker;
   readonly failures: FailureLog;
-  readonly commits: CommitHistory;
+  readonly commits: CommitHistory | undefined;
   readonly addresses: AdvertisedAddressLog;
   readonly denials: IncidentLog<DeniedOperation>;
   readonly rejections: IncidentLog<RejectedClient>;
