@@ -219,10 +219,10 @@ function neverConnected({ activeOrigins }: ClientFacts, advertised: AdvertisedAd
 }
 
 export function unreachable(facts: ClientFacts): Finding | undefined {
-  const lost = facts.advertisedAddresses.find((advertised) => neverConnected(facts, advertised));
-  if (lost === undefined) return undefined;
-  const { clientId, host, nodeId, address, localAddress, listener } = lost;
-  const unless = lost.group === null ? 'unless it is a tool that only looks up brokers, ' : '';
+  const given = facts.advertisedAddresses.find((advertised) => neverConnected(facts, advertised));
+  if (given === undefined) return undefined;
+  const { clientId, host, nodeId, address, localAddress, listener } = given;
+  const unless = given.group === null ? 'unless it is a tool that only looks up brokers, ' : '';
   const came =
     localAddress === null
       ? ''

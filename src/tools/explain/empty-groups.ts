@@ -96,10 +96,11 @@ export async function noMembers(facts: Facts): Promise<Finding> {
   const advertisedAddresses = facts.advertisedAddresses.filter(
     (to) => to.group === null && isStillTrying(to),
   );
-  const lost = failed.length === 0 ? undefined : unreachable({ ...facts, advertisedAddresses });
+  const badAddress =
+    failed.length === 0 ? undefined : unreachable({ ...facts, advertisedAddresses });
   // KafkaJS looks up its topics before its group, and gives up if that fails.
   const denied = failed.find(({ cause }) => cause === 'missing-topic' || cause === 'missing-acl');
-  const first = exists ? undefined : (denied ?? lost);
+  const first = exists ? undefined : (denied ?? badAddress);
   if (first !== undefined) {
     const link = 'and a client that may or may not be its consumer failed before it named a group';
     return { ...first, parts: msg`${state}, ${link}. ${first.parts}` };

@@ -146,12 +146,12 @@ async function failingClient(facts: Facts): Promise<Finding | undefined> {
       (isOpen(trace) ? trace.ageMs : (trace.closedAgoMs ?? 0)) + facts.sinceConnectionsMs <
         lastAgoMs,
   );
-  const lost = facts.advertisedAddresses.filter(
+  const advertisedAddresses = facts.advertisedAddresses.filter(
     (to) => errors.isStillTrying(to) && matchesTopic(to.topic ?? ''),
   );
   const linked =
     (await errors.missingAclOrTopic(client, withoutGroup, matchesTopic)) ??
-    errors.unreachable({ ...facts, advertisedAddresses: lost });
+    errors.unreachable({ ...facts, advertisedAddresses });
   // This comes last because it fetches, and a fault can delay the Fetch of a command too.
   if (linked === undefined || (await firstWithMessages(facts))) return undefined;
   const subject = msg`${describeGroup(facts)} is waiting for records in ${fmt.topicsOf(all)}`;

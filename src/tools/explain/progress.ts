@@ -185,7 +185,7 @@ export function ratesOf(facts: Facts) {
       ),
     );
   const read = ((last.total - first.total) * 1000) / spanMs;
-  // The current second is not complete, and the one in which the window began may be too early.
+  // The current second is not complete, and the one in which the window started may be too early.
   const windowMs = Math.max(2000, Math.min(first.agoMs - 1000, RECENT_SECONDS * 2000));
   const written = secondsAgo(1000, windowMs);
   // A single burst must not count as a rate.
