@@ -80,7 +80,7 @@ const CASES: [string, Handler, Case, RegExp | string][] = [
     'finds acks=0',
     ({ send }) => send('invoices', 0),
     {},
-    /loses messages[^$]*remedy: set acks=all/,
+    /loses messages[^$]*Suggested fix: set acks=all/,
   ],
   [
     'finds a swallowed error after long pauses between the attempts',
@@ -92,7 +92,7 @@ const CASES: [string, Handler, Case, RegExp | string][] = [
     'finds a send that is not awaited',
     ({ send }) => void send().catch(ignore),
     {},
-    /^billing loses messages: it committed offset 3 of orders-0 .*\n[^$]*remedy: await each/,
+    /^billing loses messages: it committed offset 3 of orders-0 .*\n[^$]*fix: await each/,
   ],
   [
     'finds a second send that is not awaited',
