@@ -65,17 +65,20 @@ export async function failedResponse(
   if (lists === undefined || call.entry.topics.every(isHit)) {
     return api.errorResponse(body, errorCode, apiVersion, MESSAGE);
   }
-  const [asked, answered] = lists;
+  const [inRequest, inResponse] = lists;
   const request = body as TopicLists;
-  const topics = request[asked] ?? [];
-  const hit = { ...request, [asked]: topics.filter(isHit) };
+  const topics = request[inRequest] ?? [];
+  const hit = { ...request, [inRequest]: topics.filter(isHit) };
   const failed = api.errorResponse(hit, errorCode, apiVersion, MESSAGE) as TopicLists;
-  request[asked] = topics.filter((one) => !isHit(one));
+  request[inRequest] = topics.filter((one) => !isHit(one));
   try {
     const rest = (await run()) as TopicLists | undefined;
-    return { ...rest, [answered]: [...(failed[answered] ?? []), ...(rest?.[answered] ?? [])] };
+    return {
+      ...rest,
+      [inResponse]: [...(failed[inResponse] ?? []), ...(rest?.[inResponse] ?? [])],
+    };
   } finally {
-    request[asked] = topics;
+    request[inRequest] = topics;
   }
 }
 
