@@ -15,10 +15,7 @@ function shown(text: string): string {
   return visible(text.length > MAX_NAME ? `${text.slice(0, half)}…${text.slice(-half)}` : text);
 }
 
-/**
- * An untrusted string on one line. If it does not fit, it loses its middle: names differ at the
- * end.
- */
+/** An untrusted string on one line. If too long, it loses its middle: names differ at the end. */
 export function Name({ text }: { text: string }) {
   if (text === '') return <span class="muted">(empty)</span>;
   const whole = shown(text);

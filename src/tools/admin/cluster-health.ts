@@ -84,9 +84,7 @@ export interface ReplicaCounts {
   leading: number;
   following: number;
   outOfSync: number;
-  /**
-   * How many of the partitions that it leads have no other in-sync replica that could take over.
-   */
+  /** How many partitions that it leads have no other in-sync replica that could take over. */
   irreplaceable: number;
 }
 

@@ -12,9 +12,7 @@ export interface ConsumeOptions {
   readonly partition: number | undefined;
   /** A relative position counts from the end. */
   readonly from: Position;
-  /**
-   * Waits for new records and partitions. Otherwise stops at the end offsets from when it started.
-   */
+  /** Waits for new records and partitions. Otherwise stops at the initial end offsets. */
   readonly follows: boolean;
   /** Leaves out records of open and aborted transactions. */
   readonly isReadCommitted: boolean;

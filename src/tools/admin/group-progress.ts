@@ -53,10 +53,7 @@ export interface GroupProgress {
 /** This many topics or partitions fit into one turn of the event loop, here and on the broker. */
 const ITEMS_PER_TURN = 250;
 
-/**
- * The progress of one group. Offsets that a leader does not report are unknown, and `failure` says
- * why.
- */
+/** The progress of one group. Offsets that cannot be read are unknown, and `failure` says why. */
 export async function progressOf(
   client: ClusterClient,
   description: GroupDescription,

@@ -66,9 +66,7 @@ export interface Member {
   readonly epoch?: number;
   /** The partitions that the member will have after the rebalance. */
   readonly targetAssignment?: readonly TopicPartition[];
-  /**
-   * Whether the member still uses the classic protocol. Brokers before Kafka 4.0 do not report it.
-   */
+  /** Whether the member still uses the classic protocol. Only reported since Kafka 4.0. */
   readonly isClassic?: boolean;
   /** Only in streams groups. The threads of one instance have the same process id. */
   readonly processId?: string;

@@ -38,9 +38,7 @@ export interface GroupPosition {
   readonly shareLag?: number | null | undefined;
 }
 
-/**
- * The lag as Kafka defines it. It counts deleted records and markers, and is null without a commit.
- */
+/** The lag as Kafka defines it. Includes deleted records and markers. Null without a commit. */
 export function lagIn({ committed, end, shareLag }: Omit<GroupPosition, 'start'>): number | null {
   if (shareLag !== undefined) return shareLag;
   return committed === null || end === null ? null : Math.max(0, end - Number(committed));

@@ -88,10 +88,7 @@ export class Producer {
     return [...this.#written.values()].sort((one, other) => one.partition - other.partition);
   }
 
-  /**
-   * Resolves with the position of each message when all in-sync replicas have them. Calls must not
-   * overlap.
-   */
+  /** Resolves with the messages' positions once they are replicated. Calls must not overlap. */
   async send(messages: readonly NewMessage[]): Promise<MessagePosition[]> {
     const placed = messages.map((message) => ({
       message,

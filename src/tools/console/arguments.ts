@@ -35,9 +35,7 @@ export function string(source: Source, name: string, maxLength = 32_767): string
   throw invalidArgument(name, `a string of at most ${maxLength} characters`);
 }
 
-/**
- * Also accepts the number as a string. By default, it must fit Kafka's int32 and not be negative.
- */
+/** Also accepts a numeric string. By default, it must fit Kafka's int32 and not be negative. */
 export function integer(source: Source, name: string, min = 0, max = 2 ** 31 - 1): number {
   const given = rawValue(source, name);
   const value = typeof given === 'string' && /^-?\d+$/.test(given) ? Number(given) : given;

@@ -50,9 +50,7 @@ export type PortSettings = ReturnType<typeof portSettings>;
 /** A longer token cannot be brute-forced. */
 const SAFE_TOKEN_LENGTH = 16;
 
-/**
- * Where the port listens, and under which names. Throws an OperatorError if a setting is invalid.
- */
+/** The port's address and allowed hosts. Throws an OperatorError if a setting is invalid. */
 export function addressSettings(properties: Properties, node?: HttpPortOptions['node']) {
   const host = staticSetting(properties, 'ottla.http.host');
   const port = staticSetting(properties, 'ottla.http.port') ?? 0;

@@ -20,9 +20,7 @@ export type { HttpPortOptions };
 export interface HttpPort {
   /** For example `http://127.0.0.1:8080`. */
   readonly url: string;
-  /**
-   * The link with the token. Undefined if the console is off. Read it after the node has started.
-   */
+  /** The link with the token. Undefined if the console is off. Read it after startup. */
   readonly consoleUrl: string | undefined;
   /** Whether the user has chosen the console's token, and so needs no link to learn it. */
   readonly isTokenGiven: boolean;

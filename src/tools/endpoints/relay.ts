@@ -16,10 +16,7 @@ import { listen } from './port';
 
 /** A node that takes longer to report that it is ready may be paused. */
 const PROBE_MS = 1_000;
-/**
- * Requests to a node are aborted after this long without a response to probes. A busy node must not
- * reach it.
- */
+/** Requests to a node that is unresponsive for this long are aborted. A busy node needs less. */
 const SILENT_MS = 4_000;
 
 /**
@@ -75,9 +72,7 @@ export async function openRegistryRelay(platform: Platform, port: number, urls: 
   return `http://${host}:${opened}`;
 }
 
-/**
- * Sticks to one node for as long as possible, because nodes learn of changes at different times.
- */
+/** Sticks to one node while it is ready, because nodes learn of changes at different times. */
 function chooser(urls: readonly string[], isReady: (url: string) => Promise<boolean>) {
   let current = 0;
   return async (): Promise<string | undefined> => {
@@ -93,7 +88,7 @@ function chooser(urls: readonly string[], isReady: (url: string) => Promise<bool
 }
 
 /**
- * Aborted with `request`, or when the node stops responding: a paused process keeps its
+ * Aborted with `request`, or if the node is unresponsive: a paused process keeps its
  * connections.
  */
 function whileAlive(clock: Clock, url: string, request: AbortSignal): AbortSignal {

@@ -35,9 +35,7 @@ interface TopicCommits {
   readonly partitions: ReadonlyMap<number, ReadPartition>;
 }
 
-/**
- * A copy of the committed offsets, because groups keep committing while the leaders are queried.
- */
+/** A copy of the committed offsets, because groups keep committing while leaders are queried. */
 export class Commits {
   readonly all: TopicCommits[] = [];
   /** With their subscriptions. A request has to collect their offsets from share coordinators. */

@@ -1,6 +1,4 @@
-/**
- * Lets simultaneous scrapes share one response body, and limits the memory that slow readers hold.
- */
+/** Lets simultaneous scrapes share one body, and limits the memory that slow readers hold. */
 import { nextTurn } from '../../base/next-turn';
 import { coalesceCalls } from '../../platform/coalesce-calls';
 import type { Clock } from '../../platform/platform';

@@ -10,9 +10,7 @@ import type { Store } from './store';
 import { modeOf } from './subjects';
 
 export class Registrations {
-  /**
-   * By subject. Retries run one at a time, or else N concurrent registrations would need N² checks.
-   */
+  /** By subject. Retries run one at a time, or N concurrent registrations would need N² checks. */
   readonly #retries = new Map<string, Mutex>();
 
   /** Resolves with the new version, or the one that has this schema. Rejects as `schemas` does. */

@@ -87,9 +87,7 @@ export interface Version extends SchemaBody {
   readonly metadata?: object | undefined;
 }
 
-/**
- * The round trip through a Buffer replaces lone surrogates, for which `encodeURIComponent` throws.
- */
+/** A Buffer round trip replaces lone surrogates, for which `encodeURIComponent` throws. */
 export const subjectPath = (subject: string): string =>
   `/subjects/${encodeURIComponent(Buffer.from(subject).toString())}`;
 

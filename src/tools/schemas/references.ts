@@ -1,6 +1,4 @@
-/**
- * Collects all that a schema refers to. The server reads its state, and a client queries a server.
- */
+/** Collects everything that a schema refers to, for both the server and the client. */
 import { SchemaError, type SchemaSource, type SchemaType } from './formats/format';
 
 /** Of one schema, with the references of references. */

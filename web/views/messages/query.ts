@@ -11,9 +11,7 @@ export const paramsOf = (...names: string[]): Params =>
 
 export const isSearch = (): boolean => (param('search') ?? param('where')) !== undefined;
 
-/**
- * The cursor of a page fits only the filter that it was created with. What the user chose stays.
- */
+/** The cursor of a page is valid only for its original filter. What the user chose stays. */
 export const withoutPage = (): Params =>
   /^(offsets|row):/.test(param('before') ?? param('from') ?? '') ? LIVE : {};
 

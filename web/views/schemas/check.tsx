@@ -1,6 +1,4 @@
-/**
- * The form that asks the registry whether a subject would accept a schema. It registers nothing.
- */
+/** The form that asks the registry whether a subject would accept a schema. It only checks. */
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { reasonsIn } from '../../../src/base/incompatibility-reasons';
 import type { checkSchema } from '../../../src/tools/console/schemas';

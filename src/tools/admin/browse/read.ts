@@ -125,10 +125,7 @@ const mutexes = new WeakMap<Offload, Mutex>();
 /** V8 frees shared memory late, so a reader reuses its buffer. It runs one task at a time. */
 const sharedMemory = new WeakMap<Reader, Uint8Array>();
 
-/**
- * Copies the bytes, over several turns, to memory that the worker thread can read without a further
- * copy.
- */
+/** Copies the bytes, over several turns, to memory that is shared with the worker thread. */
 async function shared(reader: Reader, bytes: Uint8Array): Promise<Uint8Array> {
   let memory = sharedMemory.get(reader);
   if (memory === undefined || memory.length < bytes.length) {

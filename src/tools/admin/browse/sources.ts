@@ -1,7 +1,4 @@
-/**
- * The partitions that a reader covers, and their offsets. A partition that fails does not stop the
- * others.
- */
+/** The partitions that a reader covers, and their offsets. Each one fails on its own. */
 import { groupBy } from '../../../base/group-by';
 import {
   type NodeId,
@@ -51,9 +48,7 @@ const NO_SUCH_TOPIC: readonly number[] = [
 /** How many partitions one request names. A search for a time reads from each log. */
 const PARTITIONS_PER_REQUEST = { ends: 250, times: 50 };
 
-/**
- * The sources have no offsets yet. `listed` is the number of partitions in the Metadata response.
- */
+/** The sources have no offsets yet. `listed` counts the partitions in the Metadata response. */
 export async function sourcesOf(client: ClusterClient, selection: Selection) {
   const { topic = '*', partition, hasInternal } = selection;
   const prefix = topic.replace(/\*$/, '');

@@ -44,9 +44,7 @@ const ORDERS = {
 
 const hasProblems = ({ failure, summary }: GroupRow) => !!(failure || summary?.problems.length);
 
-/**
- * Arguments: `search` (part of the name), `withProblems` (only those), `sort` (`name` or `lag`).
- */
+/** Arguments: `search` (a substring), `withProblems` (only those), `sort` (`name` or `lag`). */
 export const groupList = read('/groups', async (context, { query, signal }): Promise<GroupList> => {
   const { client, now, lagHistory } = context;
   const search = optional(query, 'search', string)?.toLowerCase() ?? '';

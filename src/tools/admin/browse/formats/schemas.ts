@@ -45,9 +45,7 @@ export class SchemaDecoder {
 
   constructor(private readonly schemas: Schemas) {}
 
-  /**
-   * A few bytes can decode to megabytes. If `scan` takes too long, it runs again without decoding.
-   */
+  /** A few bytes can decode to megabytes. If `scan` takes too long, it reruns without decoding. */
   withinTime<Result>(scan: () => Result): Result {
     if (this.schemas.known.size === 0) return scan();
     try {
