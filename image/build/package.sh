@@ -16,7 +16,7 @@ cd "$target/node_modules"
 rm -rf -- */*-musl
 find . -path '*/prebuilds/*' -prune ! -name "linux-$(node -p process.arch)" -exec rm -r {} +
 # Builds for browsers.
-rm -rf @bokuweb/zstd-wasm/dist/{esm,web} node-forge/{dist,flash} re2js/build/*.umd.js yaml/browser
+rm -r @bokuweb/zstd-wasm/dist/{esm,web} node-forge/{dist,flash} re2js/build/*.umd.js yaml/browser
 rm node-forge/lib/{form,http,index.all,socket,tlssocket,xhr}.js pino/browser.js
 # ottla loads the CommonJS builds of these packages, and lets yargs print only English.
 rm -r @bufbuild/protobuf/dist/esm re2js/build/index.js fast-copy/dist/{es,umd}

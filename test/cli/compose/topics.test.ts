@@ -143,6 +143,14 @@ test.each([
   expect(notes[0]).toMatch(/^service init: ottla does not understand .* Use --topics\.$/);
 });
 
+test('a script is read up to its first syntax error, and a note reports the rest', async () => {
+  const { names, notes } = await readScript('CREATE --topic a\n&& CREATE --topic b');
+  expect(names).toBe('a');
+  expect(notes).toEqual([
+    expect.stringContaining('does not understand the command with --topic b'),
+  ]);
+});
+
 test('a mounted script is read, but not run', async () => {
   place.file(
     `#!/bin/sh\r\ntouch ${place.path('ran')}\r\n${CREATE} --topic $1\r\n`,
