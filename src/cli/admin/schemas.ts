@@ -106,12 +106,12 @@ const check: AdminCommand<FileArgs & { allowNew?: boolean }> = {
     }
     const query = `verbose=true&normalize=${normalize}`;
     const path = `/compatibility${subjectPath(subject)}/versions?${query}`;
-    const answer = await client.request<{ is_compatible?: boolean; messages?: string[] }>(
+    const response = await client.request<{ is_compatible?: boolean; messages?: string[] }>(
       'POST',
       path,
       body,
     );
-    const { is_compatible: isCompatible = false, messages = [] } = answer;
+    const { is_compatible: isCompatible = false, messages = [] } = response;
     const compatibility = await levelOf(client, subject);
     const verdict = `${file} is ${isCompatible ? '' : 'not '}compatible with ${subject}`;
     await print(

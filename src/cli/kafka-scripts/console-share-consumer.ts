@@ -49,10 +49,10 @@ export const SHARE_CONSUMER: Tool = {
   async run(args, context) {
     args.forbid('reject', 'release');
     const properties = consumerProperties(args, NAME, OLD_CONFIG);
-    const refused = UNSUPPORTED_PROPERTIES.filter((name) => properties.has(name));
-    if (refused.length > 0) {
+    const unsupported = UNSUPPORTED_PROPERTIES.filter((name) => properties.has(name));
+    if (unsupported.length > 0) {
       throw new UsageError(
-        `a share consumer cannot set ${refused.join(', ')}. ` +
+        `a share consumer cannot set ${unsupported.join(', ')}. ` +
           'The group has settings such as share.auto.offset.reset: use kafka-configs --group',
       );
     }

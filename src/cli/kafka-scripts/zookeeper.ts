@@ -41,10 +41,10 @@ export const ZK_SERVER: Tool = {
     if (command === 'start-foreground') return startInForeground(context, file);
     if (command !== 'status') throw new UsageError('use start, start-foreground or status');
     const { clientPort: port } = readRole(context.env, file);
-    const answer = await exchange({ host: 'localhost', port }, 'srvr', STATUS_TIMEOUT_MS).catch(
+    const response = await exchange({ host: 'localhost', port }, 'srvr', STATUS_TIMEOUT_MS).catch(
       () => '',
     );
-    const mode = /^Mode: .*/m.exec(answer)?.[0];
+    const mode = /^Mode: .*/m.exec(response)?.[0];
     if (mode === undefined) throw new ToolError(`nothing serves requests on port ${port}`);
     await context.print(`Client port found: ${port}. Client address: localhost.`, mode);
   },
