@@ -1,7 +1,4 @@
-/**
- * Detects a common misconfiguration: clients reach the broker, then get an address that does not
- * exist.
- */
+/** Warns if clients would reach the broker, and then get an address that does not resolve. */
 import type { Logger } from '../platform/platform';
 import type { ListenerConfig } from '../settings/listeners';
 

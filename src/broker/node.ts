@@ -115,9 +115,7 @@ export class KafkaNode implements TestableNode {
   #hasStarted = false;
   #isClosing = false;
   #hasFailed = false;
-  /**
-   * Rejects if the node cannot start because of its metadata, or because the other nodes reject it.
-   */
+  /** Rejects if the node's metadata prevents startup, or if the other nodes reject the node. */
   readonly #startupFailure = deferred<never>();
 
   private constructor(options: NodeOptions) {

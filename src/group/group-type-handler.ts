@@ -7,9 +7,7 @@ import type { CommitRequest, FetchRequest } from './offsets';
 import type { AwaitedMembers } from './rebalance-history';
 import type { GroupTimer } from './timers';
 
-/**
- * To add a group type, implement this in a new directory, and give `Groups` a field named after it.
- */
+/** To add a group type, implement this in a new directory and add a field to `Groups`. */
 export interface GroupTypeHandler {
   /** Whether the client may commit offsets for the group. */
   commitError(request: CommitRequest, caller: Caller, isTransactional: boolean): ErrorCode;

@@ -156,9 +156,7 @@ const nameOf = ({ memberId, clientId, clientHost }: MemberName): MemberName => (
   clientHost,
 });
 
-/**
- * Ids differ at their end. `join` copies, whereas a slice would keep the whole string in memory.
- */
+/** Ids differ at their end. `join` copies, whereas a slice would retain the whole string. */
 const shortened = (text: string): string =>
   text.length <= MAX_STRING_LENGTH
     ? text

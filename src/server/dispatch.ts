@@ -43,10 +43,7 @@ import {
 import { findErrors } from './response-errors';
 import type { Services } from './services';
 
-/**
- * A login needs no arrays. A few items are allowed so that other requests still get an error
- * response.
- */
+/** A login needs no arrays. A few items are allowed so that other requests get an error. */
 const MAX_ITEMS_DURING_LOGIN = 100;
 
 /** Lets test helpers watch and change the requests that arrive on connections. */
@@ -252,9 +249,7 @@ export function handleRequest(
   }
 }
 
-/**
- * Kafka's response has no message, and clients report little, so only the log can explain the fix.
- */
+/** Kafka's response has no message and clients report little, so the log explains the fix. */
 function disabled(
   api: AnyApi,
   body: unknown,

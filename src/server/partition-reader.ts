@@ -145,10 +145,7 @@ export class PartitionReader {
     return this.options.redirect?.(partition, wanted) ?? partition.read(read);
   }
 
-  /**
-   * Offsets that a test's reset has removed count as a gap, as after compaction, not as out of
-   * range.
-   */
+  /** Offsets that a test's reset has removed count as a compaction gap, not as out of range. */
   #offsetOf({ log }: Partition, { fetchOffset }: FetchRequestPartition): bigint {
     const firstOffset = (log && this.context.session.removedUpTo?.(log)) ?? 0;
     const isInGap = firstOffset > 0 && fetchOffset >= 0n && fetchOffset < firstOffset;

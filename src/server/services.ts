@@ -103,10 +103,7 @@ export interface ControllerAccess {
     context: RequestContext,
     services: Services,
   ): Promise<ResponseDraft<A> | EncodedResponse>;
-  /**
-   * Like `forward`, for a request that this broker has created or changed for the client in
-   * `context`.
-   */
+  /** Like `forward`, for a request that this broker has created or changed for the client. */
   send<A extends AnyApi>(
     api: A,
     request: RequestDraft<A>,

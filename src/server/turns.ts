@@ -81,10 +81,7 @@ function runTurn<Item, Result>(
   return results.length === items.length;
 }
 
-/**
- * Like `mapInTurns`, for the partitions of topics. Returns each topic with the results of its
- * partitions.
- */
+/** Like `mapInTurns`, for partitions. Returns each topic with the results of its partitions. */
 export function mapPartitionsInTurns<Partition, Result>(
   topics: readonly { readonly name: string; readonly partitions: readonly Partition[] }[],
   clock: TurnClock,

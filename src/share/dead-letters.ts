@@ -30,9 +30,7 @@ export interface DeadLetterBatch {
   /** One batch, with a dead letter for each of the first `count` records. */
   readonly batch: Uint8Array;
   readonly count: number;
-  /**
-   * How many dead letters lack their key and value, because the original is deleted or too large.
-   */
+  /** How many dead letters lack key and value, because the original is deleted or too large. */
   readonly missingCopies: number;
 }
 

@@ -22,9 +22,7 @@ import type { ShareRules } from './rules';
 
 /** A batch of the log, or offsets that have none. */
 export interface LogSpan extends OffsetRange {
-  /**
-   * These offsets are never delivered: they were compacted away, or their transaction was aborted.
-   */
+  /** These offsets are never delivered: they were compacted away or belong to an aborted batch. */
   readonly isSkipped: boolean;
 }
 
@@ -410,9 +408,7 @@ export class SharePartition {
     return range;
   }
 
-  /**
-   * Splits ranges at the boundaries of ascending `spans`. Returns those inside, and their spans.
-   */
+  /** Splits ranges at the bounds of ascending `spans`. Returns those inside, and their spans. */
   #splitAt<Span extends OffsetRange>(spans: readonly Span[]): { ranges: Range[]; spans: Span[] } {
     const inside = { ranges: [] as Range[], spans: [] as Span[] };
     if (spans.length === 0) return inside;
@@ -436,9 +432,7 @@ export class SharePartition {
     return inside;
   }
 
-  /**
-   * Moves the start offset past finished records, and merges adjacent ranges with the same state.
-   */
+  /** Moves the start offset past finished records, and merges equal adjacent ranges. */
   #compact(): void {
     const ranges = this.#ranges;
     let count = 0;

@@ -28,10 +28,7 @@ export interface State<R> {
   replay(record: R, at: ReplayedAt): void;
   /** Runs before an append, and changes nothing. Throws `AppendRejected` if `replay` would fail. */
   check?(records: readonly R[]): void;
-  /**
-   * A transaction ended at `offset`: the producer's records in it now take effect, or are
-   * discarded.
-   */
+  /** A transaction ended at `offset`: its records now take effect, or are discarded. */
   replayMarker(
     producerId: ProducerId,
     producerEpoch: ProducerEpoch,

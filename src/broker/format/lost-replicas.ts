@@ -26,9 +26,7 @@ interface MissingReplicas {
    * id.
    */
   readonly dirs: Map<Uuid, string[]>;
-  /**
-   * The subset of these partitions for which no other broker is known to have a complete replica.
-   */
+  /** The partitions among these for which no other broker is known to have a complete replica. */
   readonly lastCopies: Set<string>;
   /** The paths of partition directories that are gone, by partition name. */
   readonly partitions: Map<string, string>;

@@ -79,10 +79,7 @@ export function createTopics(
   return { records: request.validateOnly ? [] : records, response: { topics: results } };
 }
 
-/**
- * A consumer often auto-creates `_schemas` before the registry, which needs one compacted
- * partition.
- */
+/** A consumer may auto-create `_schemas` first, but a registry needs one compacted partition. */
 function withRegistryDefaults({ image }: ControllerContext, topic: RequestedTopic): RequestedTopic {
   const { numPartitions, replicationFactor } = topic;
   const compaction = { name: 'cleanup.policy', value: 'compact' };

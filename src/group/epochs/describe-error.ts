@@ -1,7 +1,4 @@
-/**
- * The description of a group with an error. Handlers use this without loading the group
- * coordinator.
- */
+/** Describes a group with an error. Handlers use this without loading the group coordinator. */
 
 /** A consumer group or a share group that cannot be described. Both responses have these fields. */
 export const describeError = (

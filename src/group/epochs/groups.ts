@@ -10,10 +10,7 @@ import type { EpochGroup, EpochRecord } from './group';
 import { completeJob, updateEpoch } from './target-assignment';
 import type { EpochGroupUpdate } from './update';
 
-/**
- * A part of `GroupTypeHandler`. The subclass adds its heartbeat, its timers and its rules for
- * offsets.
- */
+/** Implements part of `GroupTypeHandler`. Subclasses add heartbeats, timers and offset rules. */
 export abstract class EpochGroups<Update extends EpochGroupUpdate> {
   constructor(
     protected readonly state: GroupState,

@@ -147,9 +147,7 @@ function changeTopics(
   update.write(topicsRecord(update.groupId, all));
 }
 
-/**
- * The group epoch serves as the state epoch. The targets stay valid, so this is not a rebalance.
- */
+/** The group epoch serves as the state epoch. The targets stay valid, so nothing rebalances. */
 function raiseEpoch(update: ShareGroupUpdate): void {
   const { epoch, metadataHash, assignmentEpoch, assignmentTimestampMs } = update.group;
   update.writeEpoch(epoch + 1, metadataHash);

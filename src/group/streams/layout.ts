@@ -1,7 +1,4 @@
-/**
- * Computes the tasks and the partition counts of internal topics from a topology and the existing
- * topics.
- */
+/** Computes the tasks of a topology, and the partition counts of its internal topics. */
 import { addTo } from '../../base/group-by';
 import type { MetadataImage } from '../../metadata/image/image';
 import { ApiError, Errors } from '../../protocol/errors';
@@ -18,10 +15,7 @@ import {
 
 /** The group is ready if there is no `problem`. */
 export interface TopologyLayout {
-  /**
-   * An ApiError if the topology can never work, and a status if creating or changing topics would
-   * fix it.
-   */
+  /** An ApiError if the topology can never work, or a status if changing topics would fix it. */
   readonly problem: Status | ApiError | undefined;
   /** By subtopology id. Empty unless the group is ready. */
   readonly taskCounts: ReadonlyMap<string, number>;

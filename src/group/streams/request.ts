@@ -107,9 +107,7 @@ function problemOf(request: StreamsHeartbeatRequest): string | undefined {
 
 const capitalized = (name: string): string => name.charAt(0).toUpperCase() + name.slice(1);
 
-/**
- * Kafka validates only the changelogs. It responds to the other errors with UNKNOWN_SERVER_ERROR.
- */
+/** Kafka validates only the changelogs, and returns UNKNOWN_SERVER_ERROR for the other errors. */
 function topologyErrorOf({ epoch, subtopologies }: TopologyValue): string | undefined {
   if (epoch < 0) return 'The epoch of the topology is negative.';
   const ids = new Set<string>();

@@ -68,9 +68,7 @@ export class PasswordQueue {
     this.#drop(({ signals }) => signals.every(({ aborted }) => aborted));
   }
 
-  /**
-   * Drops a check of the busiest client. Dropping the newest would let a flood lock everyone out.
-   */
+  /** Drops a check of the busiest client. Dropping the newest would let a flood block everyone. */
   #dropExcess(user: string): void {
     const ofUser = this.#waiting.filter((check) => check.user === user);
     if (ofUser.length <= MAX_WAITING_PER_USER && this.#waiting.length <= MAX_WAITING) return;

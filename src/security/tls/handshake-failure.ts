@@ -1,6 +1,4 @@
-/**
- * Explains why a TLS handshake failed, and how to fix it. The codes are those of Node and OpenSSL.
- */
+/** Explains the TLS handshake errors of Node and OpenSSL, and how to fix them. */
 import { errorMessage, systemErrorCode } from '../../base/system-error';
 
 const UNTRUSTED_CLIENT =

@@ -8,10 +8,7 @@ import type { MonotonicMs } from '../../base/times';
 import type { FrameAssembler } from '../../protocol/frame-assembler';
 
 const MIB = 1024 * 1024;
-/**
- * Larger requests are read one at a time under memory pressure. Clients send up to 1 MiB by
- * default.
- */
+/** Under memory pressure, larger requests are read one at a time. Clients default to 1 MiB. */
 const LARGE_REQUEST_BYTES = 16 * MIB;
 /** The memory reserved for ordinary requests under memory pressure. */
 const RESERVE_BYTES = 64 * MIB;

@@ -2,9 +2,7 @@
 import type { Clock } from '../../platform/platform';
 import type { Meter, QuotaWindows } from './rate';
 
-/**
- * The entity whose usage is measured. Quotas of IP addresses have the address in place of the user.
- */
+/** The entity whose usage is measured. For IP quotas, `user` holds the address. */
 export interface QuotaClient {
   readonly user: string;
   readonly clientId: string | null;

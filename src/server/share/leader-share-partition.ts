@@ -150,9 +150,7 @@ export class LeaderSharePartition {
     this.#run(this.#confirm());
   }
 
-  /**
-   * Like `confirm`, unless the coordinator was queried after `tick` or reports resets by itself.
-   */
+  /** Like `confirm`, unless the coordinator was queried after `tick` or reports resets itself. */
   confirmSince(tick: number): void {
     if (this.context.hasOtherBrokers() && !this.#store.hasContactedSince(tick)) this.confirm();
   }
@@ -243,9 +241,7 @@ export class LeaderSharePartition {
     return Errors.NONE;
   }
 
-  /**
-   * Moves all lock deadlines earlier, for `advanceTime`. Resolves when the expired ones are stored.
-   */
+  /** Moves lock deadlines earlier, for `advanceTime`. Resolves when expirations are stored. */
   async ageLocks(byMs: number): Promise<void> {
     this.records?.ageLocks(byMs);
     this.#expireLocks();

@@ -99,9 +99,7 @@ function isAborted({ header, baseOffset, isControl, hasProducerId }: BatchIterat
   return (ofProducer.at(-1)?.firstOffset ?? Infinity) <= baseOffset;
 }
 
-/**
- * Applies `share.auto.offset.reset`. If no record is recent enough, the group starts at the end.
- */
+/** Applies `share.auto.offset.reset`. Without a recent enough record, it returns the log end. */
 export async function chooseStartOffset(
   partition: Partition,
   offsetReset: string,

@@ -53,10 +53,7 @@ export class ShareSession {
   epoch = OPENING_EPOCH;
   /** By `partitionKey`. */
   readonly partitions = new Map<string, SessionPartition>();
-  /**
-   * The partitions in which the member may hold locks, by `partitionKey`. That includes forgotten
-   * partitions.
-   */
+  /** The partitions in which the member may hold locks, even forgotten ones, by `partitionKey`. */
   readonly used = new Map<string, LeaderSharePartition>();
   /** Ends the fetch that is in progress, which then acquires nothing. */
   endFetch: (() => void) | undefined;
@@ -113,10 +110,7 @@ export class ShareSessions {
     return this.#all.get(sessionKey(session.groupId, session.memberId)) === session;
   }
 
-  /**
-   * Closes the session and throws an ApiError if it has `maxPartitions`, or no session can be
-   * evicted.
-   */
+  /** Closes the session and throws an ApiError at `maxPartitions`, or if none can be evicted. */
   add(session: ShareSession, added: TopicIdPartition, maxPartitions: number): void {
     const key = partitionKey(added);
     if (session.partitions.has(key)) return;

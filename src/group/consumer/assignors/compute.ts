@@ -31,9 +31,7 @@ const FREE_STEPS_PER_MEMBER = 10;
 
 class TooManySteps extends Error {}
 
-/**
- * Undefined if it exceeds the step budget. That depends on what moves, so it cannot be predicted.
- */
+/** Undefined if it exceeds the step budget, which depends on what moves and is unpredictable. */
 export function computeWithin(
   input: AssignorInput,
   maxSteps: number,

@@ -1,7 +1,4 @@
-/**
- * The input and the interface of an assignor. The input is plain data, so it can go to another
- * thread.
- */
+/** The assignor interface. Its input is plain data, so it can go to another thread. */
 import type { Uuid } from '../../../base/ids';
 import type { PartitionList } from '../../epochs/partitions';
 

@@ -166,9 +166,7 @@ function balance(loads: Iterable<Load>, chargeSteps: ChargeSteps): boolean {
   return hasMoved;
 }
 
-/**
- * Moves a partition to the least loaded member that can take it, if that has at least two fewer.
- */
+/** Moves a partition to the least loaded eligible member, if that has at least two fewer. */
 function moveOne(load: Load, chargeSteps: ChargeSteps): boolean {
   chargeSteps(load.shares.length);
   let best: { readonly from: Share; readonly to: Share } | undefined;

@@ -43,9 +43,7 @@ export const assignRanges: Assignor = ({ topics, members }, { kept }, chargeStep
 const orderOf = ({ instanceId, memberId }: AssignorMember): string =>
   instanceId === null ? `1${memberId}` : `0${instanceId}`;
 
-/**
- * The first and last element do not prove that it is a range, because Kafka writes it in any order.
- */
+/** Checks every element, because Kafka writes the partitions of a range in any order. */
 const isSame = (target: PartitionList, ranges: readonly Range[]): boolean =>
   target.length === ranges.length &&
   target.every(({ topicId, partitions }, index) => {

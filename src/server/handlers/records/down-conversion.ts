@@ -28,9 +28,7 @@ const MAX_PARTITION_BYTES = 1024 * 1024;
  */
 const MAX_TOTAL_BYTES = 128 * 1024 * 1024;
 
-/**
- * The conversions of one node. They run one at a time, so each sees how much memory the others use.
- */
+/** A node's conversions run one at a time, so each sees how much memory the others use. */
 interface Running {
   readonly conversions: Set<Conversion>;
   readonly mutex: Mutex;

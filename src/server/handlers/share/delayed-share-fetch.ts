@@ -143,9 +143,7 @@ export class DelayedShareFetch {
     });
   }
 
-  /**
-   * A session can have thousands of partitions, so the others are checked only if the wait may end.
-   */
+  /** A session can have thousands of partitions, so check the others only if the wait may end. */
   #onChanged(partition: FetchedPartition): void {
     // A partition that an attempt closes calls all fetches that wait for it, including this one.
     if (this.#isChecking || this.#stopWaiting === undefined) return;

@@ -70,9 +70,7 @@ export class FetchedPartition {
     this.#onChanged = undefined;
   }
 
-  /**
-   * See `LeaderSharePartition.availableBytes`. This also notices if the share partition was closed.
-   */
+  /** See `LeaderSharePartition.availableBytes`. Also notices if that partition was closed. */
   availableBytes(tick: number, limits: ByteLimits, rules: ShareRules): number {
     const bytes = this.sharePartition?.availableBytes(tick, limits, rules) ?? 0;
     if (this.sharePartition?.closedWith !== undefined)

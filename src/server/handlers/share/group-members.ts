@@ -12,10 +12,7 @@ import { callerOf } from '../groups/caller';
 import { describeEach, HAS_DENIED_TOPICS } from '../groups/describe-each';
 import { checkMemberId } from './member-id';
 
-/**
- * How long a response waits for the state of partitions. After that, a later heartbeat assigns
- * them.
- */
+/** How long a response waits for partitions to be initialized. A later heartbeat gets the rest. */
 const MAX_WAIT_MS = 3_000;
 
 export const heartbeat: Handler<typeof ShareGroupHeartbeat>['handle'] = async (

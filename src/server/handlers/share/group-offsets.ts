@@ -53,10 +53,7 @@ interface DescribedPartition extends SharePartitionKey {
   errorMessage: string | null;
 }
 
-/**
- * Each step covers all groups. If each group ran its own steps, they would all run in the same
- * turn.
- */
+/** Each step covers all groups. Separate steps for each group would all run in the same turn. */
 export const describeOffsets: Handler<typeof DescribeShareGroupOffsets>['handle'] = async (
   request,
   { session, apiVersion },

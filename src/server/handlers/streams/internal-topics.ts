@@ -1,6 +1,4 @@
-/**
- * Creates the changelog and repartition topics of streams groups, with the client's permissions.
- */
+/** Creates the internal topics of streams groups, with the client's permissions. */
 import { BoundedMap } from '../../../base/bounded-map';
 import { summarizeList } from '../../../group/streams/status';
 import type { InternalTopic } from '../../../group/streams/topology';
