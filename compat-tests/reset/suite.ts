@@ -6,7 +6,7 @@
  *
  * Each test prints how long its resets took, and how many lines the client logged because of them.
  */
-import { deepStrictEqual } from 'node:assert/strict';
+import { deepStrictEqual, ok } from 'node:assert/strict';
 import { type RunningBroker, type RunningCluster, startBroker, startCluster } from '../../src';
 import { Host, type Library, missingLibrary } from '../services/host';
 import type { OwnBrokersSuite } from '../support/suite';
@@ -136,6 +136,8 @@ function suiteOf(
       host.run('copier', { servers, group: 'g', topics: ['in'], ...optionsFor(mode) });
       try {
         const summary = await check(target, host, mode);
+        // Java always logs its startup. Without that, the check of its log would prove nothing.
+        ok(library !== 'Java' || host.output.length > 0, 'the log of the client was not captured');
         process.stdout.write(`${name}: ${library} (${mode}): ${summary}\n`);
       } catch (error) {
         throw new Error(`${error}\nThe service printed:\n${host.tail}`, { cause: error });
