@@ -7,11 +7,13 @@
 import { execFileSync } from 'node:child_process';
 import { randomInt } from 'node:crypto';
 import { parseArgs } from 'node:util';
+import { suite as crash } from './chaos/single-node';
+import { suite as torture } from './chaos/suite';
+import { suites as fire } from './chaos/transactions/suite';
 import { suite as cluster } from './cluster/suite';
 import { suites as commands } from './commands/suite';
 import { suite as compaction } from './compaction/suite';
 import { suite as consoleOfKafka } from './console/suite';
-import { suite as crash } from './crash/suite';
 import { suites as diagnoses } from './diagnoses/suite';
 import { suites as differences } from './differences/suite';
 import { suite as disks } from './disks/suite';
@@ -20,7 +22,6 @@ import { suite as httpMocks } from './embed/mocks';
 import { suites as nodeVersions } from './embed/node-versions';
 import { suite as embed } from './embed/suite';
 import { suite as falsePasses } from './false-passes/suite';
-import { suites as fire } from './fire/suite';
 import { suites as groups } from './groups/suite';
 import { suite as guarantees } from './guarantees/suite';
 import { suites as image } from './image/suite';
@@ -53,7 +54,6 @@ import { commandLine, numberOf, oneOf } from './support/command-line';
 import { commonOptions } from './support/ottla';
 import { type Command, runSuites } from './support/runner';
 import type { AnySuite } from './support/suite';
-import { suite as torture } from './torture/suite';
 import { suites as windows } from './windows/suite';
 
 const SUITES: readonly AnySuite[] = [

@@ -1,5 +1,5 @@
 /** Checks the output of a client after the test. */
-import type { Load } from './load';
+import type { Load } from './pipeline';
 import type { Reader } from './reader';
 
 export interface Verdict {

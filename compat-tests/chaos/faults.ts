@@ -1,7 +1,7 @@
 /** Chooses faults with a seed, and applies them to the nodes. */
-import { seededRandom } from '../../test/support/seeded-random';
-import type { Links } from './links';
-import type { StormNode } from './nodes';
+import { seededNumbers } from '../../test/support/seeded-numbers';
+import type { StormNode } from './cluster';
+import type { Links } from './network';
 import { activeController } from './watch';
 
 /**
@@ -32,7 +32,7 @@ export interface Fault {
 
 /** Generates endless random faults. The same seed gives the same faults. */
 export function* drawFaults(seed: string, longestMs: number): Generator<Fault, never> {
-  const below = seededRandom(seed);
+  const below = seededNumbers(seed);
   const urn = Object.entries(KINDS).flatMap(([kind, share]) =>
     Array.from({ length: share }, () => kind as FaultKind),
   );

@@ -5,7 +5,7 @@ import { closeSync, mkdirSync, openSync, readFileSync, writeFileSync } from 'nod
 import { join } from 'node:path';
 import { freePorts } from '../support/free-port';
 import { COMMAND, formatOttla, stressOptions } from '../support/ottla';
-import type { Door, Links } from './links';
+import type { Door, Links } from './network';
 
 /** The maximum time for starting or stopping a node, in milliseconds. */
 const STOP_WITHIN_MS = 60_000;

@@ -1,7 +1,7 @@
 /** Kills one broker at a time, including the active controller and transaction coordinators. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { FindCoordinator } from '../../src/protocol/apis/find-coordinator';
-import type { LocalCluster } from '../support/local-cluster';
+import { FindCoordinator } from '../../../src/protocol/apis/find-coordinator';
+import type { LocalCluster } from '../../support/local-cluster';
 
 const TRANSACTION = 1;
 const WHOLE_WITHIN_MS = 90_000;

@@ -1,10 +1,12 @@
 /** Runs the whole test and creates the report. */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { Clients } from './clients';
+import { makeNodes, type StormNode } from './cluster';
 import { drawFaults, type Fault, Hand, sleep } from './faults';
-import { Ledger } from './ledger';
-import { Links } from './links';
+import { Links } from './network';
+import type { StormOptions } from './options';
+import { Clients } from './records/clients';
+import { Ledger } from './records/ledger';
 import {
   batchesOf,
   checkCommits,
@@ -12,9 +14,7 @@ import {
   checkSame,
   isOffsetsLog,
   partitionsIn,
-} from './logs';
-import { makeNodes, type StormNode } from './nodes';
-import type { StormOptions } from './options';
+} from './records/logs';
 import type { Report } from './report';
 import { ailment } from './watch';
 

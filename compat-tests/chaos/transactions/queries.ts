@@ -1,11 +1,11 @@
 /** Queries the state of topics, groups and transactions from the brokers. */
-import { DescribeProducers } from '../../src/protocol/apis/describe-producers';
-import { FindCoordinator } from '../../src/protocol/apis/find-coordinator';
-import { ListOffsets } from '../../src/protocol/apis/list-offsets';
-import { ListTransactions } from '../../src/protocol/apis/list-transactions';
-import { Metadata } from '../../src/protocol/apis/metadata';
-import { OffsetFetch } from '../../src/protocol/apis/offset-fetch';
-import type { LocalCluster } from '../support/local-cluster';
+import { DescribeProducers } from '../../../src/protocol/apis/describe-producers';
+import { FindCoordinator } from '../../../src/protocol/apis/find-coordinator';
+import { ListOffsets } from '../../../src/protocol/apis/list-offsets';
+import { ListTransactions } from '../../../src/protocol/apis/list-transactions';
+import { Metadata } from '../../../src/protocol/apis/metadata';
+import { OffsetFetch } from '../../../src/protocol/apis/offset-fetch';
+import type { LocalCluster } from '../../support/local-cluster';
 
 const LATEST = -1n;
 const OPEN_STATES = ['Ongoing', 'PrepareCommit', 'PrepareAbort', 'PrepareEpochFence'];

@@ -1,6 +1,6 @@
 /** The command line options of `npm run fire`. */
 import { parseArgs } from 'node:util';
-import { numberOf, oneOf } from '../support/command-line';
+import { numberOf, oneOf } from '../../support/command-line';
 import { CLIENTS, type FireClient } from './clients';
 import type { GroupProtocol } from './workers/task';
 

@@ -2,7 +2,7 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { createWriteStream, type WriteStream } from 'node:fs';
 import { createInterface } from 'node:readline';
-import { endsWithUs } from '../support/process';
+import { endsWithUs } from '../../support/process';
 
 /** The numbers that workers print. Each line starts with one of these words. */
 export interface WorkerCounts {

@@ -2,10 +2,10 @@
 import { execFileSync } from 'node:child_process';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { commandLine } from '../support/command-line';
-import { temporaryDir } from '../support/ottla';
-import { fire } from './fire';
+import { commandLine } from '../../support/command-line';
+import { temporaryDir } from '../../support/ottla';
 import { parseOptions, USAGE } from './options';
+import { fire } from './workload';
 
 const say = (line: string): void => {
   process.stdout.write(`${new Date().toISOString().slice(11, 19)} ${line}\n`);

@@ -9,7 +9,7 @@ import {
   type Producer,
 } from 'kafkajs';
 import type { GroupLedger, Ledger, Violated } from './ledger';
-import '../../test/support/patch-kafkajs';
+import '../../../test/support/mend-kafkajs';
 
 process.env.KAFKAJS_NO_PARTITIONER_WARNING = '1';
 

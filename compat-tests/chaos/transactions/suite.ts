@@ -1,9 +1,9 @@
 /** A short form of `npm run fire`: some seconds of faults for each available client. */
 import { ok } from 'node:assert';
-import { temporaryDir } from '../support/ottla';
-import type { OwnBrokersSuite } from '../support/suite';
+import { temporaryDir } from '../../support/ottla';
+import type { OwnBrokersSuite } from '../../support/suite';
 import { CLIENTS, type FireClient } from './clients';
-import { fire } from './fire';
+import { fire } from './workload';
 
 const SECONDS = 15;
 const RATE = 60;

@@ -2,8 +2,8 @@
 import { temporaryDir } from '../support/ottla';
 import type { OwnBrokersSuite } from '../support/suite';
 import { printed } from './report';
+import { Storm } from './run';
 import { addPartitionsWhileLeaderIsSlow } from './slow-leader';
-import { Storm } from './storm';
 
 export const suite: OwnBrokersSuite = {
   name: 'torture',

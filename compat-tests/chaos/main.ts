@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { commandLine } from '../support/command-line';
 import { parseOptions, USAGE } from './options';
 import { printed, replayCommand } from './report';
-import { type Progress, Storm } from './storm';
+import { type Progress, Storm } from './run';
 
 void main();
 

@@ -1,11 +1,11 @@
 /** The checks of `npm run torture` find every difference between a log and what clients saw. */
-import { Ledger } from '../../compat-tests/torture/ledger';
+import { Ledger } from '../../compat-tests/chaos/records/ledger';
 import {
   checkCommits,
   checkRecords,
   checkSame,
   type StoredBatch,
-} from '../../compat-tests/torture/logs';
+} from '../../compat-tests/chaos/records/logs';
 import { ZERO_UUID } from '../../src/base/ids';
 import { GROUP_RECORDS } from '../../src/group/records';
 import { buildBatch, type RecordIn } from '../../src/protocol/records/builder';

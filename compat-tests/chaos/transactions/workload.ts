@@ -6,16 +6,16 @@ import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Kafka, logLevel } from 'kafkajs';
-import { CreateTopics } from '../../src/protocol/apis/create-topics';
-import { UpdateFeatures } from '../../src/protocol/apis/update-features';
-import { seededRandom } from '../../test/support/seeded-random';
-import { LocalCluster } from '../support/local-cluster';
-import { stressOptions } from '../support/ottla';
+import { CreateTopics } from '../../../src/protocol/apis/create-topics';
+import { UpdateFeatures } from '../../../src/protocol/apis/update-features';
+import { seededNumbers } from '../../../test/support/seeded-numbers';
+import { LocalCluster } from '../../support/local-cluster';
+import { stressOptions } from '../../support/ottla';
 import { check, type Verdict } from './check';
 import type { FireClient } from './clients';
-import { Load, PARTITIONS } from './load';
+import { Load, PARTITIONS } from './pipeline';
+import { committedOffsets, endOffsets, openTransactions } from './queries';
 import { Reader } from './reader';
-import { committedOffsets, endOffsets, openTransactions } from './rest';
 import { Storm } from './storm';
 import type { GroupProtocol } from './workers/task';
 
@@ -135,7 +135,7 @@ async function underFire(
   loads: readonly Load[],
   { seconds, seed, say }: FireOptions,
 ): Promise<Storm> {
-  const pick = seededRandom(`${seed} storm`);
+  const pick = seededNumbers(`${seed} storm`);
   const transactionalIds = loads.flatMap((load) => load.transactionalIds);
   const storm = new Storm({ cluster, transactionalIds, pick, say });
   const [feeding, harming] = [new AbortController(), new AbortController()];

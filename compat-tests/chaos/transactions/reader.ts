@@ -4,20 +4,20 @@
  * begin before the first record of a response.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { ResponseOf } from '../../src/protocol/api';
-import { Fetch } from '../../src/protocol/apis/fetch';
+import type { ResponseOf } from '../../../src/protocol/api';
+import { Fetch } from '../../../src/protocol/apis/fetch';
 import {
   isControl,
   isTransactional,
   lastOffset,
   producerId,
-} from '../../src/protocol/records/batch';
-import { batchPositions } from '../../src/protocol/records/batches';
-import { transactionMarkerOf } from '../../src/protocol/records/control';
-import { readAllRecords } from '../../src/protocol/records/record';
-import type { Element } from '../../src/protocol/schema';
-import type { LocalCluster } from '../support/local-cluster';
-import { endOffsets, leadersOf } from './rest';
+} from '../../../src/protocol/records/batch';
+import { batchPositions } from '../../../src/protocol/records/batches';
+import { transactionMarkerOf } from '../../../src/protocol/records/control';
+import { readAllRecords } from '../../../src/protocol/records/record';
+import type { Element } from '../../../src/protocol/schema';
+import type { LocalCluster } from '../../support/local-cluster';
+import { endOffsets, leadersOf } from './queries';
 
 const PAUSE_MS = 500;
 const READ_COMMITTED = 1;

@@ -3,7 +3,7 @@ import { Channel, channelBuffers } from '../../src/client/channel';
 import { nodePlatform } from '../../src/platform/node';
 import { DescribeQuorum } from '../../src/protocol/apis/describe-quorum';
 import { Metadata } from '../../src/protocol/apis/metadata';
-import type { StormNode } from './nodes';
+import type { StormNode } from './cluster';
 
 /** A node that takes longer to respond is skipped. */
 const ANSWER_WITHIN_MS = 3_000;

@@ -2,12 +2,12 @@
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Kafka } from 'kafkajs';
-import { seededRandom } from '../../test/support/seeded-random';
-import type { LocalCluster } from '../support/local-cluster';
+import { seededNumbers } from '../../../test/support/seeded-numbers';
+import type { LocalCluster } from '../../support/local-cluster';
 import type { FireClient, WorkerCommand } from './clients';
-import { Feed } from './feed';
+import { Feed } from './input-producer';
 import { Reader } from './reader';
-import { Slot } from './slot';
+import { Slot } from './supervisor';
 import { Worker, type WorkerCounts } from './worker';
 import type { GroupProtocol, WorkerTask } from './workers/task';
 
@@ -55,7 +55,7 @@ export class Load {
     this.input = `${name}-input`;
     this.output = `${name}-output`;
     this.group = `${name}-group`;
-    this.#pick = seededRandom(`${seed} ${name}`);
+    this.#pick = seededNumbers(`${seed} ${name}`);
     const [topic, partitions] = [this.input, PARTITIONS];
     this.reader = new Reader(cluster, this.output, PARTITIONS);
     const done = () => this.reader.count;

@@ -1,7 +1,7 @@
 /** The clients that `npm run fire` tests: what they need, and how to start their workers. */
 import { resolve } from 'node:path';
-import { compileWithKafka, missingKafka } from '../support/apache-kafka';
-import { confluentPython, missingConfluentKafka } from '../support/confluent-kafka';
+import { compileWithKafka, missingKafka } from '../../support/apache-kafka';
+import { confluentPython, missingConfluentKafka } from '../../support/confluent-kafka';
 import { type WorkerTask, workerArguments } from './workers/task';
 
 /** Returns a program and its arguments. */

@@ -1,13 +1,13 @@
 /** Checks the log directories of the nodes after a clean shutdown. */
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { METADATA_TOPIC, OFFSETS_TOPIC } from '../../src/base/ids';
-import { GROUP_RECORDS } from '../../src/group/records';
-import * as batch from '../../src/protocol/records/batch';
-import { walkBatches } from '../../src/protocol/records/batches';
-import { readRecords } from '../../src/protocol/records/record';
-import { recordCodec } from '../../src/state-machine/record-codec';
-import { parsePartitionDir, parseSegmentFile } from '../../src/storage/files/names';
+import { METADATA_TOPIC, OFFSETS_TOPIC } from '../../../src/base/ids';
+import { GROUP_RECORDS } from '../../../src/group/records';
+import * as batch from '../../../src/protocol/records/batch';
+import { walkBatches } from '../../../src/protocol/records/batches';
+import { readRecords } from '../../../src/protocol/records/record';
+import { recordCodec } from '../../../src/state-machine/record-codec';
+import { parsePartitionDir, parseSegmentFile } from '../../../src/storage/files/names';
 import { idIn } from './clients';
 import type { GroupLedger, Ledger, Violated } from './ledger';
 
