@@ -5,7 +5,9 @@
  * that it follows. After each round, the node comes back and the test waits until all replicas are
  * in sync.
  */
-import { Cluster, KAFKA_NODES, type NodeKind, OTTLA_NODES } from './clusters';
+import type { LocalCluster } from '../compat-tests/support/local-cluster';
+import { temporaryDir } from '../compat-tests/support/ottla';
+import { formatCluster, KAFKA_NODES, type NodeKind, OTTLA_NODES, pidsOf } from './clusters';
 import { FailoverAdmin, partitionLedBy } from './failover-admin';
 import { kafkajsWriter, lengthMs, type Writer, wireWriter } from './failover-writers';
 import type { FailoverCommand, Fault } from './options';
@@ -48,28 +50,29 @@ export async function measureFailover(command: FailoverCommand): Promise<void> {
   const { fault, times, kafkaTimes, profile, settings, client, maxWarmUpSeconds } = command;
   const kinds = [{ kind: OTTLA_NODES, settings, times }];
   if (kafkaTimes !== undefined) {
-    const known = settings.filter((line) => !line.startsWith('ottla.'));
-    kinds.push({ kind: KAFKA_NODES, settings: known, times: kafkaTimes });
+    const known = Object.entries(settings).filter(([name]) => !name.startsWith('ottla.'));
+    kinds.push({ kind: KAFKA_NODES, settings: Object.fromEntries(known), times: kafkaTimes });
   }
   say(`${SIGNALS[fault]}, ${profile ?? 'default settings'}, client: ${client}`);
   const makeWriter = client === 'kafkajs' ? kafkajsWriter : wireWriter;
-  for (const { kind, settings: lines, times: rounds } of kinds) {
-    await measure(kind, lines, { fault, times: rounds, makeWriter, maxWarmUpSeconds });
+  for (const { kind, settings: overrides, times: rounds } of kinds) {
+    await measure(kind, overrides, { fault, times: rounds, makeWriter, maxWarmUpSeconds });
   }
 }
 
 async function measure(
   kind: NodeKind,
-  settings: readonly string[],
+  settings: FailoverCommand['settings'],
   plan: Omit<Plan, 'isController'>,
 ): Promise<void> {
   const reason = await kind.missing();
   if (reason !== undefined) throw new Error(`${kind.name} cannot be measured: ${reason}`);
-  const cluster = await Cluster.format(kind, settings);
+  const dir = temporaryDir();
+  const cluster = await formatCluster(dir.path, kind, settings);
   try {
     await cluster.startAll();
-    const admin = new FailoverAdmin([...cluster.ports.values()]);
-    await admin.createTopic(cluster.ids);
+    const admin = new FailoverAdmin(cluster.nodes.map(({ port }) => port));
+    await admin.createTopic(cluster.nodes.map(({ nodeId }) => nodeId));
     for (const isController of [false, true]) {
       const rounds: Round[] = [];
       for (let at = 0; at < plan.times; at++) {
@@ -87,35 +90,37 @@ async function measure(
     }
     admin.close();
   } finally {
-    await cluster.end();
+    await cluster.stop();
+    dir.end();
   }
 }
 
 async function round(
-  cluster: Cluster,
+  cluster: LocalCluster,
   admin: FailoverAdmin,
   { fault, isController, makeWriter, maxWarmUpSeconds }: Plan,
   at: number,
 ): Promise<Round> {
   await admin.untilWhole();
   const controller = await admin.activeController();
-  const others = cluster.ids.filter((id) => id !== controller);
+  const ids = cluster.nodes.map(({ nodeId }) => nodeId);
+  const others = ids.filter((id) => id !== controller);
   const victim = isController ? controller : (others[at % others.length] as number);
-  const ports = [...cluster.ports.values()];
-  const writers = await Promise.all(cluster.ids.map((id) => makeWriter(ports, partitionLedBy(id))));
-  const led = writers[cluster.ids.indexOf(victim)] as Writer;
+  const ports = cluster.nodes.map(({ port }) => port);
+  const writers = await Promise.all(ids.map((id) => makeWriter(ports, partitionLedBy(id))));
+  const led = writers[ids.indexOf(victim)] as Writer;
   const followed = writers.filter((writer) => writer !== led);
   try {
     for (const writer of writers) writer.start();
     await Promise.all(writers.map((writer) => writer.next()));
     // Before each fault, because the victim of the last one is a new process.
-    const warmedUp = await warmUp(() => roundOn(cluster.pids, () => recordsOfRound(writers)), {
+    const warmedUp = await warmUp(() => roundOn(pidsOf(cluster), () => recordsOfRound(writers)), {
       periodSeconds: WARM_UP_PERIOD_SECONDS,
       maxSeconds: maxWarmUpSeconds,
     });
     await pause(Math.random() * SPREAD_MS);
     for (const writer of writers) writer.watch();
-    const server = cluster.node(victim);
+    const server = cluster.server(victim);
     const faultAtMs = performance.now();
     server.signal(SIGNALS[fault]);
     await (fault === 'freeze' ? pause(FROZEN_MS) : server.ended);
@@ -129,7 +134,7 @@ async function round(
       warmedUp,
     };
     if (fault === 'freeze') server.signal('SIGCONT');
-    else await cluster.start(victim);
+    else await cluster.startNode(victim);
     return result;
   } finally {
     await Promise.all(writers.map((writer) => writer.stop()));

@@ -1,7 +1,8 @@
 /** The command line options of `npm run bench`. */
-import { existsSync, readFileSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import { parseArgs } from 'node:util';
 import { numberOf, oneOf } from '../compat-tests/support/command-line';
+import { readSettings } from '../compat-tests/support/local-cluster';
 import { OperatorError } from '../src/base/operator-error';
 
 export const USAGE = `npm run bench -- [--against kafka] [--repetitions 5] [--only TEXT …] [--max-warm-up 300]
@@ -86,8 +87,7 @@ export interface FailoverCommand {
   /** The number of rounds with Apache Kafka; undefined if it is not measured. */
   readonly kafkaTimes: number | undefined;
   readonly profile: string | undefined;
-  /** Additional lines of properties. */
-  readonly settings: readonly string[];
+  readonly settings: Readonly<Record<string, string>>;
   readonly client: 'wire' | 'kafkajs';
   /** Before each fault. */
   readonly maxWarmUpSeconds: number;
@@ -319,7 +319,7 @@ function failoverCommand(args: readonly string[]): FailoverCommand {
     times: countOf('times', values.times),
     kafkaTimes: isBesideKafka(values.against) ? kafkaTimes : undefined,
     profile: values.profile,
-    settings: values.profile === undefined ? [] : settingsIn(values.profile),
+    settings: values.profile === undefined ? {} : readSettings(values.profile),
     client: oneOf('client', ['wire', 'kafkajs'], values.client),
     maxWarmUpSeconds: numberOf('max-warm-up', values['max-warm-up']),
   };
@@ -360,8 +360,3 @@ function floorCommand(args: readonly string[]): FloorCommand {
 
 const isBesideKafka = (against: string | undefined): boolean =>
   against !== undefined && oneOf('against', ['kafka'], against) === 'kafka';
-
-const settingsIn = (file: string): readonly string[] =>
-  readFileSync(file, 'utf8')
-    .split('\n')
-    .filter((line) => line !== '' && !line.startsWith('#'));

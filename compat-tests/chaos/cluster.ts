@@ -1,256 +1,153 @@
-/** The nodes: `ottla` processes, each with its own directory. */
-import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
-import { randomBytes } from 'node:crypto';
-import { closeSync, mkdirSync, openSync, readFileSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+/** The cluster under test, and the checks of its nodes that apply to every workload. */
+import { execFile } from 'node:child_process';
+import { appendFileSync } from 'node:fs';
 import { freePorts } from '../support/free-port';
-import { COMMAND, formatOttla, stressOptions } from '../support/ottla';
-import type { Door, Links } from './network';
+import { LocalCluster, type LocalNode } from '../support/local-cluster';
+import { COMMAND, commonOptions, stressOptions } from '../support/ottla';
+import { Server } from '../support/process';
+import { Network, type Proxy } from './network';
+import type { Report } from './report';
 
-/** The maximum time for starting or stopping a node, in milliseconds. */
-const STOP_WITHIN_MS = 60_000;
-const SERVE_WITHIN_MS = 90_000;
+const START_TIMEOUT_MS = 90_000;
+export const RECOVERY_TIMEOUT_MS = 60_000;
+/** For queries about the state of the cluster, which may reach a frozen or isolated node. */
+export const QUERY_TIMEOUT_MS = 3_000;
+/** Under these workloads, nodes need much less. */
+const MAX_MEMORY_MIB = 600;
+const MEMORY_CHECK_MS = 2_000;
 
-/**
- * A replica truncates committed records. This must not happen, because no unflushed data is lost
- * here.
- */
-const CUT_COMMITTED = /^\{"level":"warn".*"event":"truncating the log /;
+const HARMLESS_LOG_LINE = /^\{"level":"(debug|info|warn)"/;
+/** No fault here loses unflushed data, so a replica must never truncate committed records. */
+const TRUNCATED_COMMITTED = /^\{"level":"warn".*"event":"truncating the log /;
 
-export type NodeState = 'up' | 'starting' | 'down' | 'stopping' | 'frozen';
+export class ChaosCluster {
+  readonly network = new Network();
+  readonly #report: Report;
+  readonly #proxies = new Map<number, readonly Proxy[]>();
+  readonly #peakMemoryMiB = new Map<number, number>();
+  #memoryTimer: NodeJS.Timeout | undefined;
+  #local: LocalCluster | undefined;
 
-interface Ports {
-  readonly client: number;
-  /** The port of the listener for other brokers, and the port of its proxy. */
-  readonly broker: number;
-  readonly brokerDoor: number;
-  readonly controller: number;
-  readonly controllerDoor: number;
-}
-const PORTS_A_NODE = 5;
-
-/** Creates the directories of a new cluster. */
-export async function makeNodes(options: {
-  readonly count: number;
-  readonly dir: string;
-  readonly profile: string;
-  readonly links: Links;
-  /** Called when a node violates a guarantee. */
-  readonly violated: (sentence: string) => void;
-}): Promise<StormNode[]> {
-  const { count, dir, profile, links, violated } = options;
-  mkdirSync(dir, { recursive: true });
-  const free = await freePorts(PORTS_A_NODE * count);
-  const plans = Array.from({ length: count }, (_, index) => {
-    const [client = 0, broker = 0, brokerDoor = 0, controller = 0, controllerDoor = 0] = free.slice(
-      PORTS_A_NODE * index,
-    );
-    const ports: Ports = { client, broker, brokerDoor, controller, controllerDoor };
-    return { id: index + 1, ports, directoryId: newId() };
-  });
-  const clusterId = newId();
-  const controllers = plans
-    .map(({ id, ports, directoryId }) => `${id}@${place(ports.controllerDoor)}:${directoryId}`)
-    .join(',');
-  const bootstrap = plans.map(({ ports }) => place(ports.controllerDoor)).join(',');
-  const nodes: StormNode[] = [];
-  for (const { id, ports } of plans) {
-    const file = join(dir, `node-${id}.properties`);
-    const data = join(dir, `node-${id}`);
-    writeFileSync(file, propertiesOf(id, ports, data, bootstrap, profile));
-    await formatOttla(file, clusterId, '--initial-controllers', controllers);
-    const doors = [
-      links.door(id, ports.brokerDoor, ports.broker),
-      links.door(id, ports.controllerDoor, ports.controller),
-    ];
-    nodes.push(new StormNode({ id, port: ports.client, file, data, doors, violated }));
-  }
-  return nodes;
-}
-
-interface NodeOptions {
-  readonly id: number;
-  /** The port for clients. */
-  readonly port: number;
-  readonly file: string;
-  readonly data: string;
-  readonly doors: readonly Door[];
-  readonly violated: (sentence: string) => void;
-}
-
-export class StormNode {
-  readonly id: number;
-  readonly port: number;
-  /** The log directory. */
-  readonly data: string;
-  readonly #options: NodeOptions;
-  #child: ChildProcess | undefined;
-  #ended: Promise<void> = Promise.resolve();
-  #serves: Promise<void> = Promise.resolve();
-  #giveUp: () => void = () => undefined;
-  #state: NodeState = 'down';
-  /** The greatest memory usage so far, in bytes. */
-  mostMemory = 0;
-
-  constructor(options: NodeOptions) {
-    this.#options = options;
-    this.id = options.id;
-    this.port = options.port;
-    this.data = options.data;
+  constructor(report: Report) {
+    this.#report = report;
   }
 
-  get state(): NodeState {
-    return this.#state;
+  get local(): LocalCluster {
+    if (this.#local === undefined) throw new Error('the cluster has not been started');
+    return this.#local;
   }
 
-  get logFile(): string {
-    return `${this.data}.log`;
-  }
-
-  /**
-   * Starts the process. Resolves when other nodes can connect to it, which is before it is ready.
-   */
-  async start(): Promise<void> {
-    this.#state = 'starting';
-    for (const door of this.#options.doors) await door.open();
-    const log = openSync(this.logFile, 'a');
-    const args = [COMMAND, 'start', this.#options.file, '--json', '--log-level', 'info'];
-    args.push(...stressOptions());
-    const child = spawn(process.execPath, args, { stdio: ['ignore', 'pipe', log] });
-    closeSync(log);
-    this.#child = child;
-    RUNNING.add(child);
-    this.#serves = new Promise((resolve) => {
-      child.stdout?.once('data', () => {
-        if (this.#state === 'starting') this.#state = 'up';
-        resolve();
-      });
-      child.once('exit', () => resolve());
-      this.#giveUp = resolve;
+  /** Starts combined nodes that reach each other only through the proxies of `network`. */
+  async start(dir: string, nodes: number, settings: Record<string, string>): Promise<void> {
+    const ports = await freePorts(3 * nodes);
+    this.#local = await LocalCluster.format(dir, {
+      nodes,
+      controllers: nodes,
+      settings: (node) => ({
+        ...this.#addProxies(node, ports.splice(0, 3)),
+        'auto.create.topics.enable': 'false',
+        ...settings,
+      }),
+      launch: (node) => this.#launch(node),
+      onUnexpectedExit: (nodeId, output) =>
+        this.#report.addViolation(`node ${nodeId} exited unexpectedly: ${output.slice(-2_000)}`),
     });
-    this.#ended = new Promise((resolve) => {
-      child.once('exit', (exitCode, signal) => {
-        RUNNING.delete(child);
-        for (const door of this.#options.doors) door.close();
-        const isExpected = signal === 'SIGKILL' || (this.#state === 'stopping' && exitCode === 0);
-        if (!isExpected) {
-          this.#options.violated(`node ${this.id} ended by itself: ${signal ?? exitCode}`);
-        }
-        this.#state = 'down';
-        resolve();
-      });
+    this.#memoryTimer = setInterval(() => this.#checkMemory(), MEMORY_CHECK_MS);
+    await this.local.startAll();
+    await this.waitUntilHealthy();
+  }
+
+  /** Waits until every node sees all brokers unfenced and all replicas in sync. */
+  async waitUntilHealthy(): Promise<void> {
+    await this.#report.expectWithin(RECOVERY_TIMEOUT_MS, async () => {
+      for (const { nodeId, server } of this.local.nodes) {
+        if (server === undefined) return `node ${nodeId} is down`;
+        const problems = await this.local.healthProblems(nodeId, QUERY_TIMEOUT_MS);
+        if (problems.length > 0) return `node ${nodeId} sees ${problems.slice(0, 5).join('; ')}`;
+      }
+      return undefined;
     });
   }
 
-  /** Resolves when the node is ready, has ended, or takes too long. */
-  async serves(): Promise<void> {
-    const timer = setTimeout(() => {
-      this.#options.violated(`node ${this.id} did not serve within ${SERVE_WITHIN_MS} ms`);
-      this.#giveUp();
-    }, SERVE_WITHIN_MS);
-    await this.#serves;
-    clearTimeout(timer);
+  /** Shuts a node down cleanly. A node that takes more than a minute is killed and reported. */
+  async stopNode(nodeId: number): Promise<void> {
+    const server = this.local.server(nodeId);
+    await this.local.stopNode(nodeId);
+    if (server.exitCode === 0) return;
+    const status = server.signalCode ?? server.exitCode;
+    this.#report.addViolation(`node ${nodeId} did not shut down cleanly: ${status}`);
   }
 
-  async kill(): Promise<void> {
-    this.#child?.kill('SIGKILL');
-    await this.#ended;
-  }
-
-  /** Stops the node cleanly. */
   async stop(): Promise<void> {
-    if (this.#state === 'down') return;
-    this.#state = 'stopping';
-    this.#child?.kill('SIGTERM');
-    const timer = setTimeout(() => {
-      this.#options.violated(`node ${this.id} did not stop within ${STOP_WITHIN_MS} ms`);
-      this.#child?.kill('SIGKILL');
-    }, STOP_WITHIN_MS);
-    await this.#ended;
-    clearTimeout(timer);
+    await Promise.all(this.local.nodes.map(({ nodeId }) => this.stopNode(nodeId)));
+    const peaks = [...this.#peakMemoryMiB.values()].join(', ');
+    this.#report.figures.push(`peak memory of the nodes: ${peaks} MiB`);
   }
 
-  /** Freezes the process until the returned function is called. */
-  freeze(): () => void {
-    const child = this.#child;
-    const before = this.#state;
-    child?.kill('SIGSTOP');
-    this.#state = 'frozen';
-    return () => {
-      child?.kill('SIGCONT');
-      if (this.#state === 'frozen') this.#state = before;
+  /** Kills the nodes that still run. */
+  async close(): Promise<void> {
+    clearInterval(this.#memoryTimer);
+    await this.#local?.stop('SIGKILL');
+  }
+
+  /** Creates the proxies of a node, and returns the settings that advertise them. */
+  #addProxies(node: LocalNode, ports: readonly number[]): Record<string, string> {
+    const [brokerProxy = 0, broker = 0, controller = 0] = ports;
+    // The voters are formatted with `controllerPort`, so the proxy must listen there.
+    const { nodeId, port, controllerPort: controllerProxy } = node;
+    this.#proxies.set(nodeId, [
+      this.network.createProxy(nodeId, brokerProxy, broker),
+      this.network.createProxy(nodeId, controllerProxy, controller),
+    ]);
+    const listeners = (brokerPort: number, controllerPort: number): string =>
+      `PLAINTEXT://localhost:${port},BROKER://localhost:${brokerPort},` +
+      `CONTROLLER://localhost:${controllerPort}`;
+    return {
+      listeners: listeners(broker, controller),
+      'advertised.listeners': listeners(brokerProxy, controllerProxy),
+      'listener.security.protocol.map': 'PLAINTEXT:PLAINTEXT,BROKER:PLAINTEXT,CONTROLLER:PLAINTEXT',
+      'inter.broker.listener.name': 'BROKER',
     };
   }
 
-  /** The resident memory in bytes, or undefined if the process does not run. */
-  memory(): number | undefined {
-    if (this.#child?.pid === undefined || this.#state === 'down') return undefined;
+  async #launch({ nodeId, propertiesFile, logDir }: LocalNode): Promise<Server> {
+    const proxies = this.#proxies.get(nodeId) ?? [];
+    for (const proxy of proxies) await proxy.open();
+    const args = [COMMAND, 'start', propertiesFile, '--json', '--log-level', 'info'];
+    const server = new Server(process.execPath, [...args, ...commonOptions, ...stressOptions()]);
+    void server.ended.then(() => {
+      for (const proxy of proxies) proxy.close();
+      appendFileSync(`${logDir}.log`, server.stderr);
+      this.#checkLogLines(nodeId, server.stderr);
+    });
     try {
-      const kibibytes = execFileSync('ps', ['-o', 'rss=', '-p', `${this.#child.pid}`]);
-      const bytes = Number(kibibytes.toString()) * 1024;
-      this.mostMemory = Math.max(this.mostMemory, bytes);
-      return bytes;
-    } catch {
-      // The process ended meanwhile.
-      return undefined;
+      await server.until(/^\{"ready":true/m, START_TIMEOUT_MS);
+    } catch (error) {
+      await server.stop('SIGKILL');
+      throw error;
+    }
+    return server;
+  }
+
+  #checkLogLines(nodeId: number, log: string): void {
+    for (const line of log.split('\n')) {
+      if (line === '' || (HARMLESS_LOG_LINE.test(line) && !TRUNCATED_COMMITTED.test(line))) continue;
+      this.#report.addViolation(`node ${nodeId} logged ${line}`);
     }
   }
 
-  /** Returns log lines about internal errors and damaged data. */
-  complaints(): string[] {
-    const lines = readFileSync(this.logFile, 'utf8').split('\n');
-    return lines.filter(
-      (line) =>
-        line !== '' && (!/^\{"level":"(debug|info|warn)"/.test(line) || CUT_COMMITTED.test(line)),
-    );
+  #checkMemory(): void {
+    for (const { nodeId, server } of this.local.nodes) {
+      if (server === undefined) continue;
+      // If the process has exited meanwhile, `ps` prints nothing, which counts as 0.
+      execFile('ps', ['-o', 'rss=', '-p', `${server.pid}`], (_error, kibibytes) => {
+        const mebibytes = Math.round(Number(kibibytes) / 1024);
+        const peak = this.#peakMemoryMiB.get(nodeId) ?? 0;
+        this.#peakMemoryMiB.set(nodeId, Math.max(peak, mebibytes));
+        if (mebibytes > MAX_MEMORY_MIB && peak <= MAX_MEMORY_MIB) {
+          this.#report.addViolation(`node ${nodeId} uses ${mebibytes} MiB of memory`);
+        }
+      });
+    }
   }
-}
-
-/** All child processes are killed when this process exits. */
-const RUNNING = new Set<ChildProcess>();
-process.on('exit', () => {
-  for (const child of RUNNING) child.kill('SIGKILL');
-});
-
-const place = (port: number): string => `127.0.0.1:${port}`;
-
-/**
- * Creates a UUID that does not begin with `-`, so that command lines do not mistake it for an
- * option.
- */
-const newId = (): string => randomBytes(16).toString('base64url').replace(/^-/, 'A');
-
-function propertiesOf(
-  id: number,
-  ports: Ports,
-  data: string,
-  bootstrap: string,
-  profile: string,
-): string {
-  const listeners = (broker: number, controller: number): string =>
-    [
-      `PLAINTEXT://${place(ports.client)}`,
-      `NODES://${place(broker)}`,
-      `CONTROLLER://${place(controller)}`,
-    ].join(',');
-  return [
-    'process.roles=broker,controller',
-    `node.id=${id}`,
-    `listeners=${listeners(ports.broker, ports.controller)}`,
-    `advertised.listeners=${listeners(ports.brokerDoor, ports.controllerDoor)}`,
-    'listener.security.protocol.map=PLAINTEXT:PLAINTEXT,NODES:PLAINTEXT,CONTROLLER:PLAINTEXT',
-    'inter.broker.listener.name=NODES',
-    'controller.listener.names=CONTROLLER',
-    `controller.quorum.bootstrap.servers=${bootstrap}`,
-    `log.dirs=${data}`,
-    'default.replication.factor=3',
-    'min.insync.replicas=2',
-    'offsets.topic.replication.factor=3',
-    'transaction.state.log.replication.factor=3',
-    'transaction.state.log.min.isr=2',
-    'auto.create.topics.enable=false',
-    'group.initial.rebalance.delay.ms=0',
-    profile,
-    '',
-  ].join('\n');
 }

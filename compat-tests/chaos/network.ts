@@ -5,28 +5,27 @@
 import { connect, createServer, type Server, type Socket } from 'node:net';
 
 /** The client ids of nodes contain their node id. */
-const ASKING = /^(?:broker|raft-client)-(\d+)(?:-|$)/;
+const NODE_CLIENT_ID = /^(?:broker|raft-client)-(\d+)(?:-|$)/;
 /**
- * The length of a request up to and including the length of its client id: size, key, version,
- * correlation id.
+ * The client id follows the size, API key, version, correlation id and its own length.
  */
-const CLIENT_ID_AT = 14;
+const CLIENT_ID_OFFSET = 14;
 
 /** The address at which other nodes reach a listener. */
-export interface Door {
+export interface Proxy {
   /** Starts to accept connections. */
   open(): Promise<void>;
-  /** Refuses connections, like the system does for a process that has ended. */
+  /** Refuses connections, as the system does for a process that has exited. */
   close(): void;
 }
 
-export class Links {
+export class Network {
   /** For each direction, the number of faults that block it. */
-  readonly #cuts = new Map<string, number>();
+  readonly #blocks = new Map<string, number>();
   readonly #pipes = new Set<Pipe>();
 
   /** Creates the address at which other nodes reach the listener of `node` on `listenerPort`. */
-  door(node: number, port: number, listenerPort: number): Door {
+  createProxy(node: number, port: number, listenerPort: number): Proxy {
     let server: Server | undefined;
     return {
       open: () =>
@@ -36,21 +35,21 @@ export class Links {
           });
           server = opened;
           opened.once('error', reject);
-          opened.listen(port, '127.0.0.1', resolve);
+          opened.listen(port, 'localhost', resolve);
         }),
       close: () => server?.close(),
     };
   }
 
   /** Blocks all data from one node to another. */
-  cut(from: number, to: number): void {
-    this.#cuts.set(`${from} ${to}`, this.#cutsOf(from, to) + 1);
+  block(from: number, to: number): void {
+    this.#blocks.set(`${from} ${to}`, this.#countBlocks(from, to) + 1);
   }
 
   /** Removes a block. After the last one, the waiting data is sent. */
-  mend(from: number, to: number): void {
-    this.#cuts.set(`${from} ${to}`, this.#cutsOf(from, to) - 1);
-    for (const pipe of this.#pipes) pipe.flow();
+  unblock(from: number, to: number): void {
+    this.#blocks.set(`${from} ${to}`, this.#countBlocks(from, to) - 1);
+    for (const pipe of this.#pipes) pipe.flush();
   }
 
   /** Connects to the node when the first request has identified the sender. */
@@ -60,46 +59,46 @@ export class Links {
     inbound.on('end', () => inbound.end());
     inbound.on('data', (chunk) => {
       first = Buffer.concat([first, chunk]);
-      const asking = askingNode(first);
-      if (asking === undefined) return;
+      const sender = parseSenderId(first);
+      if (sender === undefined) return;
       inbound.pause();
       inbound.removeAllListeners();
       const outbound = connect({
         port: listenerPort,
-        host: '127.0.0.1',
+        host: 'localhost',
         allowHalfOpen: true,
         noDelay: true,
       });
-      const there = this.#pipe(inbound, outbound, asking, node);
-      const back = this.#pipe(outbound, inbound, node, asking);
+      const requests = this.#pipe(inbound, outbound, sender, node);
+      const responses = this.#pipe(outbound, inbound, node, sender);
       const end = (): void => {
-        for (const pipe of [there, back]) this.#pipes.delete(pipe);
+        for (const pipe of [requests, responses]) this.#pipes.delete(pipe);
       };
       outbound.once('close', end);
       inbound.once('close', end);
-      there.take(first);
+      requests.push(first);
     });
   }
 
   #pipe(from: Socket, to: Socket, fromNode: number, toNode: number): Pipe {
-    const pipe = new Pipe(from, to, () => this.#cutsOf(fromNode, toNode) > 0);
+    const pipe = new Pipe(from, to, () => this.#countBlocks(fromNode, toNode) > 0);
     this.#pipes.add(pipe);
     return pipe;
   }
 
-  #cutsOf(from: number, to: number): number {
-    return this.#cuts.get(`${from} ${to}`) ?? 0;
+  #countBlocks(from: number, to: number): number {
+    return this.#blocks.get(`${from} ${to}`) ?? 0;
   }
 }
 
 /** Returns undefined if there are too few bytes. Throws if the sender is not a node. */
-function askingNode(request: Buffer): number | undefined {
-  if (request.length < CLIENT_ID_AT) return undefined;
-  const end = CLIENT_ID_AT + request.readInt16BE(CLIENT_ID_AT - 2);
+function parseSenderId(request: Buffer): number | undefined {
+  if (request.length < CLIENT_ID_OFFSET) return undefined;
+  const end = CLIENT_ID_OFFSET + request.readInt16BE(CLIENT_ID_OFFSET - 2);
   if (request.length < end) return undefined;
-  const clientId = request.toString('utf8', CLIENT_ID_AT, end);
-  const [, nodeId] = ASKING.exec(clientId) ?? [];
-  if (nodeId === undefined) throw new Error(`a stranger asks a node: '${clientId}'`);
+  const clientId = request.toString('utf8', CLIENT_ID_OFFSET, end);
+  const [, nodeId] = NODE_CLIENT_ID.exec(clientId) ?? [];
+  if (nodeId === undefined) throw new Error(`the client id '${clientId}' is not that of a node`);
   return Number(nodeId);
 }
 
@@ -107,32 +106,32 @@ function askingNode(request: Buffer): number | undefined {
 class Pipe {
   readonly #from: Socket;
   readonly #to: Socket;
-  readonly #isCut: () => boolean;
+  readonly #isBlocked: () => boolean;
   readonly #waiting: Buffer[] = [];
   /** How the sender ended the connection, if the receiver does not know it yet. */
   #ending: 'ended' | 'broken' | undefined;
 
-  constructor(from: Socket, to: Socket, isCut: () => boolean) {
+  constructor(from: Socket, to: Socket, isBlocked: () => boolean) {
     this.#from = from;
     this.#to = to;
-    this.#isCut = isCut;
-    from.on('data', (chunk) => this.take(chunk));
+    this.#isBlocked = isBlocked;
+    from.on('data', (chunk) => this.push(chunk));
     from.on('end', () => this.#end('ended'));
-    // The connection ends next.
+    // A `close` event follows.
     from.on('error', () => undefined);
     from.on('close', (isBroken) => isBroken && this.#end('broken'));
-    to.on('drain', () => this.flow());
+    to.on('drain', () => this.flush());
   }
 
-  take(chunk: Buffer): void {
+  push(chunk: Buffer): void {
     this.#waiting.push(chunk);
-    this.flow();
+    this.flush();
     if (this.#waiting.length > 0) this.#from.pause();
   }
 
   /** Forwards waiting data, unless the direction is blocked or the receiver is busy. */
-  flow(): void {
-    if (this.#isCut() || this.#to.writableNeedDrain) return;
+  flush(): void {
+    if (this.#isBlocked() || this.#to.writableNeedDrain) return;
     for (const chunk of this.#waiting.splice(0)) this.#to.write(chunk);
     const ending = this.#ending;
     this.#ending = undefined;
@@ -143,6 +142,6 @@ class Pipe {
 
   #end(how: 'ended' | 'broken'): void {
     this.#ending = how;
-    this.flow();
+    this.flush();
   }
 }

@@ -1,65 +1,96 @@
-/** The command line options of `npm run torture`. */
-import { readFileSync } from 'node:fs';
-import { resolve } from 'node:path';
+/** The command line of `npm run chaos`. */
 import { parseArgs } from 'node:util';
-import { numberOf } from '../support/command-line';
+import { numberOf, oneOf } from '../support/command-line';
+import { readSettings } from '../support/local-cluster';
+import { FAULT_TYPES, type FaultSchedule } from './faults';
+import { CLIENTS } from './transactions/clients';
+import type { TransactionOptions } from './transactions/workload';
 
-export interface StormOptions {
+export const USAGE = `npm run chaos -- [records|transactions] [options]
+
+  --minutes M      for how long faults are injected; 10 by default
+  --seed S         selects the faults and their order; random by default
+  --nodes N        1, or at least 3; 3 by default
+  --down N         how many nodes may have a fault at the same time; 1 by default
+  --fault TYPE …   ${FAULT_TYPES.join(', ')}; all by default
+  --profile FILE   a properties file with settings for all nodes
+  --dir DIR        keeps data, logs and the report there; by default they are kept only on failure
+
+Only for transactions:
+  --client NAME …            kafkajs (default), librdkafka or java; several run side by side
+  --transaction-version 1|2  the level of the feature transaction.version; 2 by default
+  --group-protocol NAME      classic (default) or consumer
+  --rate N                   input records per second for each client; 100 by default`;
+
+export interface ChaosCommand {
   readonly nodes: number;
-  /** How long faults happen, in milliseconds. Recovery and checks take additional time. */
-  readonly stormMs: number;
-  /** The maximum number of nodes that are down, frozen or disconnected at the same time. */
-  readonly down: number;
-  /** The seed for the random faults. */
-  readonly seed: string;
-  /** The maximum duration of a fault, in milliseconds. */
-  readonly longestMs: number;
-  /** How long the cluster may take to recover after the last fault, in milliseconds. */
-  readonly wholeWithinMs: number;
-  /** Additional lines of settings for all nodes. */
-  readonly profile: string;
-  /** The directory for the nodes' data, their logs and the report. */
-  readonly dir: string;
+  readonly settings: Readonly<Record<string, string>>;
+  readonly faults: FaultSchedule;
+  readonly dir: string | undefined;
+  /** Undefined for the workload `records`. */
+  readonly transactions: TransactionOptions | undefined;
 }
 
-export const USAGE = `npm run torture -- [--minutes 10] [--down 1] [--seed N] [--nodes 3] [--profile FILE] [--dir DIR]
+const COMMON_OPTIONS = {
+  minutes: { type: 'string', default: '10' },
+  seed: { type: 'string', default: String(Date.now() % 1_000_000) },
+  nodes: { type: 'string', default: '3' },
+  down: { type: 'string', default: '1' },
+  fault: { type: 'string', multiple: true },
+  profile: { type: 'string' },
+  dir: { type: 'string' },
+  help: { type: 'boolean' },
+} as const;
 
-  --minutes   how long nodes are killed, stopped, frozen and cut off
-  --down      how many of them at most at a time
-  --seed      which faults come in which order; one is chosen and printed otherwise
-  --nodes     how many nodes
-  --profile   file of settings that all nodes get
-  --dir    keeps data, log lines and report there; otherwise they are kept only if something is wrong`;
+const TRANSACTION_OPTIONS = {
+  client: { type: 'string', multiple: true },
+  'transaction-version': { type: 'string' },
+  'group-protocol': { type: 'string' },
+  rate: { type: 'string' },
+} as const;
 
-/** Parses the command line. Returns undefined for --help, and throws if an option is invalid. */
-export function parseOptions(
-  args: readonly string[],
-): (Omit<StormOptions, 'dir'> & { readonly dir: string | undefined }) | undefined {
-  const { values } = parseArgs({
-    args: [...args],
-    options: {
-      minutes: { type: 'string', default: '10' },
-      down: { type: 'string', default: '1' },
-      seed: { type: 'string', default: String(Date.now() % 1_000_000) },
-      nodes: { type: 'string', default: '3' },
-      profile: { type: 'string' },
-      dir: { type: 'string' },
-      help: { type: 'boolean', default: false },
-    },
-  });
+/** Returns undefined for --help, and throws if an option is invalid. */
+export function parseOptions(args: readonly string[]): ChaosCommand | undefined {
+  const options = { ...COMMON_OPTIONS, ...TRANSACTION_OPTIONS };
+  const { values, positionals } = parseArgs({ args: [...args], options, allowPositionals: true });
   if (values.help) return undefined;
+  const workload = positionals.join(' ') || 'records';
+  if (workload !== 'records' && workload !== 'transactions') {
+    throw new Error(`the workload must be records or transactions, not '${workload}'`);
+  }
+  const misplaced = Object.keys(TRANSACTION_OPTIONS).find((name) => name in values);
+  if (workload === 'records' && misplaced) throw new Error(`--${misplaced} is for transactions`);
+
   const nodes = numberOf('nodes', values.nodes);
+  if (!Number.isInteger(nodes) || nodes === 2) throw new Error('--nodes must be 1, or at least 3');
   const down = numberOf('down', values.down);
-  if (!Number.isInteger(nodes) || nodes < 3) throw new Error('--nodes is a whole number from 3 on');
-  if (!Number.isInteger(down) || down >= nodes) throw new Error('--down is less than --nodes');
+  if (!Number.isInteger(down) || down > Math.max(1, nodes - 1)) {
+    throw new Error('--down must be an integer below --nodes');
+  }
+  const possible = FAULT_TYPES.filter((type) => nodes > 1 || !type.startsWith('cut'));
+  const types = values.fault?.map((type) => oneOf('fault', possible, type)) ?? possible;
+  const { seed, dir, profile } = values;
+  const durationMs = numberOf('minutes', values.minutes) * 60_000;
+
+  const names = CLIENTS.map(({ name }) => name);
+  const clients = (values.client ?? ['kafkajs']).map((name) => oneOf('client', names, name));
+  const protocol = values['group-protocol'] ?? 'classic';
+  if (protocol === 'consumer' && clients.includes('kafkajs')) {
+    throw new Error('kafkajs has only the classic group protocol: use --client java or librdkafka');
+  }
+  const version = oneOf('transaction-version', ['1', '2'], values['transaction-version'] ?? '2');
+  const transactions: TransactionOptions = {
+    clients: CLIENTS.filter(({ name }) => clients.includes(name)),
+    transactionVersion: version === '1' ? 1 : 2,
+    groupProtocol: oneOf('group-protocol', ['classic', 'consumer'], protocol),
+    rate: numberOf('rate', values.rate ?? '100'),
+    seed,
+  };
   return {
     nodes,
-    down,
-    seed: values.seed,
-    stormMs: numberOf('minutes', values.minutes) * 60_000,
-    longestMs: 15_000,
-    wholeWithinMs: 60_000,
-    profile: values.profile === undefined ? '' : readFileSync(values.profile, 'utf8'),
-    dir: values.dir === undefined ? undefined : resolve(values.dir),
+    dir,
+    settings: profile === undefined ? {} : readSettings(profile),
+    faults: { seed, types, durationMs, down, maxFaultMs: 15_000 },
+    transactions: workload === 'transactions' ? transactions : undefined,
   };
 }

@@ -1,61 +1,57 @@
-/** The report of a run, as text and as JSON. */
-import type { StormOptions } from './options';
+/** Collects the events, the violated guarantees and the figures of a run. */
+import { appendFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 
-export interface Report {
-  readonly seed: string;
-  readonly nodes: number;
-  readonly down: number;
-  readonly stormMs: number;
-  /**
-   * The number of faults of each kind. `of the active controller` counts those that affected it.
-   */
-  readonly faults: Readonly<Record<string, number>>;
-  readonly sent: number;
-  readonly acknowledged: number;
-  /** Records whose outcome is unknown. They may exist, but not twice. */
-  readonly givenUp: number;
-  readonly groups: readonly {
-    readonly name: string;
-    readonly consumed: number;
-    readonly rebalances: number;
-  }[];
-  /** The longest time without any acknowledgement, in milliseconds. */
-  readonly longestWritePauseMs: number;
-  /** The longest time that one record took, in milliseconds. */
-  readonly longestWaitMs: number;
-  /**
-   * The longest time that the cluster needed to recover after a round of faults, in milliseconds.
-   */
-  readonly longestUntilWholeMs: number;
-  readonly rounds: number;
-  /** The greatest resident memory of each node, in MiB. */
-  readonly memoryMiB: readonly number[];
-  /** For each kind of violation, the first one and the number of all. */
-  readonly violations: readonly string[];
-  readonly violationCount: number;
+const POLL_MS = 200;
+const MAX_PRINTED_VIOLATIONS = 40;
+
+/** Returns what is still wrong, or undefined. A rejection counts as a problem. */
+type FindProblem = () => Promise<string | undefined> | string | undefined;
+
+export class Report {
+  readonly violations: string[] = [];
+  /** One line each. */
+  readonly figures: string[] = [];
+
+  constructor(private readonly dir: string) {}
+
+  logEvent(message: string): void {
+    appendFileSync(join(this.dir, 'events.log'), `${new Date().toISOString()} ${message}\n`);
+  }
+
+  readonly addViolation = (message: string): void => {
+    this.logEvent(`VIOLATION: ${message}`);
+    this.violations.push(message);
+  };
+
+  /** Polls until there is no problem. After the timeout, adds a violation and returns false. */
+  async expectWithin(timeoutMs: number, findProblem: FindProblem): Promise<boolean> {
+    const deadlineMs = Date.now() + timeoutMs;
+    for (;;) {
+      const problem = await Promise.resolve().then(findProblem).catch(String);
+      if (problem === undefined) return true;
+      if (Date.now() > deadlineMs) {
+        this.addViolation(`after ${timeoutMs} ms: ${problem}`);
+        return false;
+      }
+      await sleep(POLL_MS);
+    }
+  }
+
+  toString(): string {
+    const { figures, violations } = this;
+    return [
+      ...figures,
+      violations.length === 0 ? 'no violations' : `${violations.length} VIOLATIONS:`,
+      ...violations.slice(0, MAX_PRINTED_VIOLATIONS).map((message) => `  ${message}`),
+    ].join('\n');
+  }
 }
 
-export const replayCommand = ({ stormMs, down, seed, nodes }: StormOptions): string =>
-  `npm run torture -- --minutes ${stormMs / 60_000} --down ${down} --seed ${seed} --nodes ${nodes}`;
+export const formatSeconds = (ms: number): string => `${(ms / 1_000).toFixed(1)} s`;
 
-export function printed(report: Report): string {
-  const { groups, faults, violations, violationCount } = report;
-  const seconds = (ms: number): string => `${(ms / 1_000).toFixed(1)} s`;
-  return [
-    `seed ${report.seed}, ${report.nodes} nodes, at most ${report.down} down, ${seconds(report.stormMs)}`,
-    `faults: ${Object.entries(faults)
-      .map(([kind, count]) => `${kind} ${count}`)
-      .join(', ')}`,
-    `records: ${report.acknowledged} acknowledged of ${report.sent}, ${report.givenUp} given up by kafkajs`,
-    ...groups.map(
-      ({ name, consumed, rebalances }) =>
-        `group ${name}: ${consumed} records consumed, ${rebalances} times joined`,
-    ),
-    `writes: longest pause ${seconds(report.longestWritePauseMs)}, longest wait of a record ` +
-      seconds(report.longestWaitMs),
-    `whole again ${report.rounds} times, at the latest after ${seconds(report.longestUntilWholeMs)}`,
-    `memory: at most ${report.memoryMiB.join(', ')} MiB`,
-    violationCount === 0 ? 'nothing is violated' : `VIOLATED, ${violationCount} times:`,
-    ...violations.map((sentence) => `  ${sentence}`),
-  ].join('\n');
-}
+export const formatCounts = (counts: object): string =>
+  Object.entries(counts)
+    .map(([name, count]) => `${name} ${count}`)
+    .join(', ');

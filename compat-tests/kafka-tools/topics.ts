@@ -74,13 +74,8 @@ export const TOPICS: readonly Scenario[] = [
       `${T} --describe --topics-with-overrides --exclude-internal`,
       // The original prints brokers with similar hash codes in a random order.
       { line: 'kafka-broker-api-versions $B', varies: /:\d+ \(id: \d/g },
-      async (cluster) => {
-        const node = cluster.node(3);
-        const { server } = node;
-        // After a clean stop, the other brokers already know the new leaders.
-        node.server = undefined;
-        await server?.stop();
-      },
+      // After a clean stop, the other brokers already know the new leaders.
+      (cluster) => cluster.stopNode(3),
       `${T} --describe --exclude-internal`,
       `${T} --describe --under-replicated-partitions`,
       `${T} --describe --unavailable-partitions`,

@@ -3,7 +3,6 @@
  * groups.
  */
 import { match, strictEqual } from 'node:assert';
-import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { missingStreams } from '../streams/counter';
 import { compileWithKafka, formatKafka, untilOpen } from '../support/apache-kafka';
@@ -111,31 +110,17 @@ async function clusterOfOttla(move: Move): Promise<void> {
 /** Kafka formats the nodes, with its default features and a static quorum. */
 async function clusterOfKafka(move: Move): Promise<void> {
   const guide = new Guide(move.dir);
-  const places = [];
-  for (const id of [1, 2, 3]) {
-    places.push({ id, port: await freePort(), controller: `localhost:${await freePort()}` });
-  }
-  const voters = places.map(({ id, controller }) => `${id}@${controller}`).join(',');
-  const nodes: Node[] = [];
-  for (const { id, port, controller } of places) {
-    const propertiesFile = join(move.dir, `${id}.properties`);
-    const properties = Object.entries({
-      'process.roles': 'broker,controller',
-      'node.id': id,
-      listeners: `PLAINTEXT://localhost:${port},CONTROLLER://${controller}`,
-      'controller.listener.names': 'CONTROLLER',
-      'controller.quorum.voters': voters,
-      'log.dirs': join(move.dir, `data-${id}`),
-      'default.replication.factor': 3,
-      'min.insync.replicas': 2,
-      ...FEW_PARTITIONS,
-    });
-    writeFileSync(propertiesFile, properties.map((pair) => `${pair.join('=')}\n`).join(''));
-    await formatKafka(propertiesFile, 'vWQ2Zv5cSfyvN8x_sjnLPA');
-    const server = move.keep(guide.start('start Kafka', { CONFIG: propertiesFile }));
-    nodes.push({ port, propertiesFile, server });
-  }
-  for (const { port, server } of nodes) await untilOpen(port, server as Server);
+  const cluster = await LocalCluster.formatStatic(move.dir, formatKafka, {
+    nodes: 3,
+    settings: { 'default.replication.factor': '3', 'min.insync.replicas': '2', ...FEW_PARTITIONS },
+    launch: async ({ port, propertiesFile }) => {
+      const server = move.keep(guide.start('start Kafka', { CONFIG: propertiesFile }));
+      await untilOpen(port, server);
+      return server;
+    },
+  });
+  await cluster.startAll();
+  const { nodes } = cluster;
   await move.startLoad(addressesOf(nodes), nodes.length);
   await move.replaceAll(guide, nodes, 'ottla');
   await move.replaceAll(guide, nodes, 'Kafka');

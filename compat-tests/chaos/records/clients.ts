@@ -1,5 +1,6 @@
-/** The load: idempotent producers and consumer groups of kafkajs. */
-import { appendFileSync } from 'node:fs';
+/** The clients of the workload: idempotent producers and consumer groups of kafkajs. */
+import { openSync, writeSync } from 'node:fs';
+import { setTimeout as sleep } from 'node:timers/promises';
 import {
   type Consumer,
   Kafka,
@@ -8,30 +9,27 @@ import {
   logLevel,
   type Producer,
 } from 'kafkajs';
-import type { GroupLedger, Ledger, Violated } from './ledger';
+import type { GroupLedger, Ledger, AddViolation } from './ledger';
 import '../../../test/support/mend-kafkajs';
 
 process.env.KAFKAJS_NO_PARTITIONER_WARNING = '1';
 
-const TOPICS = ['orders', 'payments'] as const;
-const PARTITIONS = 4;
-const PRODUCERS_A_PARTITION = 2;
-/** The number of members in each group. */
-const GROUPS = { billing: 3, audit: 1 } as const;
-const LARGEST_SEND = 5;
-const KEYS_A_LANE = 3;
+export const TOPICS = ['orders', 'payments'] as const;
+export const PARTITIONS = 4;
+const PRODUCERS_PER_PARTITION = 2;
+const MAX_RECORDS_PER_SEND = 5;
+const KEYS_PER_PRODUCER = 3;
 const PAUSE_MS = 40;
 /** How long a crashed member waits before it joins again. */
-const JOIN_AGAIN_MS = 1_000;
-/** The request timeout. */
-const ANSWER_WITHIN_MS = 5_000;
+const REJOIN_BACKOFF_MS = 1_000;
+const REQUEST_TIMEOUT_MS = 5_000;
 
 export interface ClientsOptions {
   readonly brokers: readonly string[];
   readonly ledger: Ledger;
   /** The file for the clients' own log lines. */
   readonly logFile: string;
-  readonly violated: Violated;
+  readonly addViolation: AddViolation;
 }
 
 /** Clients that write and read until they are stopped. */
@@ -39,20 +37,27 @@ export class Clients {
   readonly #options: ClientsOptions;
   readonly #forProducers: Kafka;
   readonly #forGroups: Kafka;
-  readonly #lanes: Lane[] = [];
+  readonly #producers: PartitionProducer[] = [];
   readonly #consumers = new Set<Consumer>();
-  #isConsumingOver = false;
+  #areConsumersStopped = false;
 
   constructor(options: ClientsOptions) {
     this.#options = options;
+    // The file stays open, because clients can still log after its directory has been removed.
+    const log = openSync(options.logFile, 'a');
+    process.on('unhandledRejection', (error) => {
+      // kafkajs leaves some promises unhandled when a broker disappears while it connects.
+      if (!(error instanceof Error) || error.stack?.includes('kafkajs') !== true) throw error;
+      writeSync(log, `unhandled: ${error.stack}\n`);
+    });
     const retry = { initialRetryTime: 50, maxRetryTime: 1_000 };
     const common: KafkaConfig = {
-      clientId: 'torture',
+      clientId: 'chaos',
       brokers: [...options.brokers],
       connectionTimeout: 1_000,
-      requestTimeout: ANSWER_WITHIN_MS,
+      requestTimeout: REQUEST_TIMEOUT_MS,
       logLevel: logLevel.WARN,
-      logCreator: () => (entry) => appendFileSync(options.logFile, lineOf(entry)),
+      logCreator: () => (entry) => writeSync(log, formatLogEntry(entry)),
     };
     this.#forProducers = new Kafka({
       ...common,
@@ -65,33 +70,18 @@ export class Clients {
     });
   }
 
-  async start(): Promise<void> {
-    process.on('unhandledRejection', (error) => {
-      // kafkajs leaves some promises unhandled when a broker disappears while it connects.
-      if (!(error instanceof Error) || error.stack?.includes('kafkajs') !== true) throw error;
-      appendFileSync(this.#options.logFile, `unhandled: ${error.stack}\n`);
-    });
-    const admin = this.#forProducers.admin();
-    await admin.connect();
-    await admin.createTopics({
-      topics: TOPICS.map((topic) => ({
-        topic,
-        numPartitions: PARTITIONS,
-        replicationFactor: 3,
-        configEntries: [{ name: 'min.insync.replicas', value: '2' }],
-      })),
-    });
-    await admin.disconnect();
-    for (const [name, members] of Object.entries(GROUPS)) {
-      const ledger = this.#options.ledger.group(name);
-      for (let member = 0; member < members; member++) await this.#join(ledger);
-    }
+  async startGroup(name: string, members: number): Promise<void> {
+    const group = this.#options.ledger.addGroup(name);
+    for (let member = 0; member < members; member++) await this.#join(group);
+  }
+
+  async startProducers(): Promise<void> {
     for (const topic of TOPICS) {
-      for (let at = 0; at < PARTITIONS * PRODUCERS_A_PARTITION; at++) {
+      for (let at = 0; at < PARTITIONS * PRODUCERS_PER_PARTITION; at++) {
         const options = { ...this.#options, topic, partition: at % PARTITIONS };
-        const lane = new Lane(this.#forProducers, { ...options, number: this.#lanes.length });
-        await lane.start();
-        this.#lanes.push(lane);
+        const producer = new PartitionProducer(this.#forProducers, { ...options, number: this.#producers.length });
+        await producer.start();
+        this.#producers.push(producer);
       }
     }
   }
@@ -99,18 +89,18 @@ export class Clients {
   /**
    * The longest time from the first attempt to the acknowledgement of a record, in milliseconds.
    */
-  get longestWaitMs(): number {
-    return Math.max(...this.#lanes.map((lane) => lane.longestWaitMs));
+  get slowestSendMs(): number {
+    return Math.max(...this.#producers.map((producer) => producer.slowestSendMs));
   }
 
   /** Stops producing. Resolves when all records are acknowledged or failed. */
-  async endProducing(): Promise<void> {
-    await Promise.all(this.#lanes.map((lane) => lane.end()));
+  async stopProducers(): Promise<void> {
+    await Promise.all(this.#producers.map((producer) => producer.stop()));
   }
 
   /** Lets the groups commit their offsets, and stops them. */
-  async endConsuming(): Promise<void> {
-    this.#isConsumingOver = true;
+  async stopConsumers(): Promise<void> {
+    this.#areConsumersStopped = true;
     await Promise.all([...this.#consumers].map((consumer) => consumer.disconnect()));
   }
 
@@ -123,7 +113,7 @@ export class Clients {
       maxWaitTimeInMs: 200,
     });
     const { GROUP_JOIN, COMMIT_OFFSETS, CRASH } = consumer.events;
-    consumer.on(GROUP_JOIN, () => group.rebalances++);
+    consumer.on(GROUP_JOIN, () => group.joins++);
     consumer.on(COMMIT_OFFSETS, ({ payload }) => {
       for (const { topic, partitions } of payload.topics) {
         for (const { partition, offset } of partitions) {
@@ -132,9 +122,8 @@ export class Clients {
       }
     });
     consumer.on(CRASH, ({ payload }) => {
-      // Like an application, because kafkajs restarts only after errors that it considers
-      // temporary.
-      if (!payload.restart) void this.#joinAgain(group, consumer);
+      // kafkajs restarts only after retriable errors, so rejoin as an application would.
+      if (!payload.restart) void this.#rejoin(group, consumer);
     });
     this.#consumers.add(consumer);
     try {
@@ -143,24 +132,24 @@ export class Clients {
       await consumer.run({
         autoCommitInterval: 500,
         eachMessage: async ({ topic, partition, message }) => {
-          group.see(`${topic}-${partition}`, Number(message.offset), idIn(message.value));
+          group.consume(`${topic}-${partition}`, Number(message.offset), parseRecordId(message.value));
         },
       });
     } catch (error) {
       await this.#leave(consumer);
       throw error;
     }
-    if (this.#isConsumingOver) await this.#leave(consumer);
+    if (this.#areConsumersStopped) await this.#leave(consumer);
   }
 
-  async #joinAgain(group: GroupLedger, crashed: Consumer): Promise<void> {
+  async #rejoin(group: GroupLedger, crashed: Consumer): Promise<void> {
     await this.#leave(crashed);
-    while (!this.#isConsumingOver) {
+    while (!this.#areConsumersStopped) {
       try {
         await this.#join(group);
         return;
       } catch {
-        await new Promise((resolve) => setTimeout(resolve, JOIN_AGAIN_MS));
+        await sleep(REJOIN_BACKOFF_MS);
       }
     }
   }
@@ -173,10 +162,10 @@ export class Clients {
 }
 
 /** Returns the id in a record's value, or NaN if the value is unknown. */
-export const idIn = (value: Buffer | null): number =>
+export const parseRecordId = (value: Buffer | null): number =>
   value === null ? Number.NaN : Number.parseInt(value.toString('latin1', 0, 12), 10);
 
-interface LaneOptions extends ClientsOptions {
+interface ProducerOptions extends ClientsOptions {
   readonly topic: string;
   readonly partition: number;
   readonly number: number;
@@ -184,27 +173,27 @@ interface LaneOptions extends ClientsOptions {
 
 /**
  * A producer for one partition that sends one record after another. If leaders move, kafkajs 2.2.4
- * makes mistakes when it retries sends to several partitions, or several sends at once.
+ * has bugs when it retries sends to several partitions, or several sends at once.
  */
-class Lane {
+class PartitionProducer {
   readonly #kafka: Kafka;
-  readonly #options: LaneOptions;
+  readonly #options: ProducerOptions;
   #producer: Producer | undefined;
   #running: Promise<void> = Promise.resolve();
-  #isOver = false;
+  #isStopped = false;
   #waitingSinceMs: number | undefined;
-  #longestWaitMs = 0;
+  #slowestSendMs = 0;
 
-  constructor(kafka: Kafka, options: LaneOptions) {
+  constructor(kafka: Kafka, options: ProducerOptions) {
     this.#kafka = kafka;
     this.#options = options;
   }
 
-  get longestWaitMs(): number {
+  get slowestSendMs(): number {
     const since = this.#waitingSinceMs;
     return since === undefined
-      ? this.#longestWaitMs
-      : Math.max(this.#longestWaitMs, Date.now() - since);
+      ? this.#slowestSendMs
+      : Math.max(this.#slowestSendMs, Date.now() - since);
   }
 
   async start(): Promise<void> {
@@ -212,16 +201,16 @@ class Lane {
     this.#running = this.#run();
   }
 
-  async end(): Promise<void> {
-    this.#isOver = true;
+  async stop(): Promise<void> {
+    this.#isStopped = true;
     await this.#running;
     await this.#producer?.disconnect();
   }
 
   async #run(): Promise<void> {
-    for (let count = 1; !this.#isOver; count = (count % LARGEST_SEND) + 1) {
+    for (let count = 1; !this.#isStopped; count = (count % MAX_RECORDS_PER_SEND) + 1) {
       await this.#send(this.#producer ?? (await this.#connect()), count);
-      await new Promise((resolve) => setTimeout(resolve, PAUSE_MS));
+      await sleep(PAUSE_MS);
     }
   }
 
@@ -234,25 +223,25 @@ class Lane {
 
   async #send(producer: Producer, count: number): Promise<void> {
     const { ledger, topic, partition, number } = this.#options;
-    const ids = Array.from({ length: count }, () => ledger.send(number, `${topic}-${partition}`));
+    const ids = Array.from({ length: count }, () => ledger.add(number, `${topic}-${partition}`));
     const messages = ids.map((id) => ({
       partition,
-      key: `${number}-${id % KEYS_A_LANE}`,
+      key: `${number}-${id % KEYS_PER_PRODUCER}`,
       value: `${id}`.padEnd(id % 10 === 0 ? 2_000 : 100),
     }));
     this.#waitingSinceMs = Date.now();
     try {
-      const answers = await producer.send({ topic, acks: -1, timeout: ANSWER_WITHIN_MS, messages });
+      const responses = await producer.send({ topic, acks: -1, timeout: REQUEST_TIMEOUT_MS, messages });
       // kafkajs can confuse brokers, and resolve without having sent anything.
-      const [answer] = answers.filter((each) => each !== null);
-      if (answer === undefined) throw new Error('nothing was sent');
-      const first = Number(answer.baseOffset);
+      const [response] = responses.filter((each) => each !== null);
+      if (response === undefined) throw new Error('nothing was sent');
+      const first = Number(response.baseOffset);
       for (const [index, id] of ids.entries()) ledger.acknowledge(id, first + index);
     } catch (error) {
-      for (const id of ids) ledger.giveUp(id);
-      this.#failed(producer, error);
+      for (const id of ids) ledger.markUnknown(id);
+      this.#onSendError(producer, error);
     }
-    this.#longestWaitMs = this.longestWaitMs;
+    this.#slowestSendMs = this.slowestSendMs;
     this.#waitingSinceMs = undefined;
   }
 
@@ -260,18 +249,18 @@ class Lane {
    * After kafkajs has given up, the record may or may not exist, and the producer's sequence
    * numbers are no longer valid.
    */
-  #failed(producer: Producer, error: unknown): void {
-    const { topic, partition, violated } = this.#options;
+  #onSendError(producer: Producer, error: unknown): void {
+    const { topic, partition, addViolation } = this.#options;
     const { name, cause, message } = error as Error & { readonly cause?: Error };
     if ([name, cause?.name].includes('KafkaJSProtocolError')) {
-      violated(`${topic}-${partition} was refused: ${message}`);
+      addViolation(`${topic}-${partition} rejected a record: ${message}`);
     }
     this.#producer = undefined;
     producer.disconnect().catch(() => undefined);
   }
 }
 
-const lineOf = ({ namespace, label, log }: LogEntry): string =>
+const formatLogEntry = ({ namespace, label, log }: LogEntry): string =>
   `${log.timestamp} ${label} ${namespace} ${log.message} ${JSON.stringify({
     ...log,
     timestamp: undefined,

@@ -1,157 +1,104 @@
-/** Remembers the sent records, their acknowledgements, and what groups read and committed. */
-
-/** The state of a sent record. */
-type Fate = 'sent' | 'acknowledged' | 'given up';
+/** Tracks the sent records, their acknowledgements, and what groups consumed and committed. */
 
 export interface SentRecord {
   readonly id: number;
-  /** The number of the producer. Each one sends one record after another to one partition. */
-  readonly lane: number;
+  /** The number of the producer. Each one sends its records in sequence to one partition. */
+  readonly producer: number;
   /** `topic-partition`. */
   readonly partition: string;
-  readonly offset: number;
-  readonly fate: Fate;
+  /** -1 unless the record was acknowledged. */
+  offset: number;
+  /** `unknown` if the client gave up. Such a record may be in the log, but only once. */
+  outcome: 'pending' | 'acknowledged' | 'unknown';
 }
 
-/** Called when a guarantee is violated. */
-export type Violated = (sentence: string) => void;
+export type AddViolation = (message: string) => void;
 
 export class Ledger {
-  readonly #violated: Violated;
-  readonly #lanes: number[] = [];
-  readonly #partitions: string[] = [];
-  readonly #offsets: number[] = [];
-  readonly #fates: Fate[] = [];
-  readonly #groups = new Map<string, GroupLedger>();
+  readonly groups: GroupLedger[] = [];
   acknowledged = 0;
-  /** The number of records whose outcome is unknown because the client gave up. */
-  givenUp = 0;
-  #lastAcknowledgedAtMs = Date.now();
-  #longestPauseMs = 0;
-  #isCounting = true;
+  unknown = 0;
+  /** The longest time between two acknowledgements. */
+  longestPauseMs = 0;
+  /** Indexed by id. */
+  readonly #records: SentRecord[] = [];
+  #lastAcknowledgedAtMs: number | undefined;
 
-  constructor(violated: Violated) {
-    this.#violated = violated;
-  }
+  constructor(private readonly addViolation: AddViolation) {}
 
   get sent(): number {
-    return this.#lanes.length;
-  }
-
-  /** The longest time without any acknowledgement, in milliseconds. */
-  get longestPauseMs(): number {
-    if (!this.#isCounting) return this.#longestPauseMs;
-    return Math.max(this.#longestPauseMs, Date.now() - this.#lastAcknowledgedAtMs);
+    return this.#records.length;
   }
 
   /** Adds a record before it is sent, and returns its id. */
-  send(lane: number, partition: string): number {
-    const id = this.#lanes.length;
-    this.#lanes.push(lane);
-    this.#partitions.push(partition);
-    this.#offsets.push(-1);
-    this.#fates.push('sent');
+  add(producer: number, partition: string): number {
+    const id = this.#records.length;
+    this.#records.push({ id, producer, partition, offset: -1, outcome: 'pending' });
     return id;
   }
 
   acknowledge(id: number, offset: number): void {
-    this.#fates[id] = 'acknowledged';
-    this.#offsets[id] = offset;
+    Object.assign(this.#records[id] as SentRecord, { outcome: 'acknowledged', offset });
     this.acknowledged++;
-    this.#longestPauseMs = this.longestPauseMs;
-    this.#lastAcknowledgedAtMs = Date.now();
+    const nowMs = Date.now();
+    const pauseMs = nowMs - (this.#lastAcknowledgedAtMs ?? nowMs);
+    this.longestPauseMs = Math.max(this.longestPauseMs, pauseMs);
+    this.#lastAcknowledgedAtMs = nowMs;
   }
 
-  giveUp(id: number): void {
-    this.#fates[id] = 'given up';
-    this.givenUp++;
-  }
-
-  /** Starts to measure pauses. */
-  begin(): void {
-    this.#lastAcknowledgedAtMs = Date.now();
-    this.#longestPauseMs = 0;
-  }
-
-  /** Stops to measure pauses. */
-  end(): void {
-    this.#longestPauseMs = this.longestPauseMs;
-    this.#isCounting = false;
+  markUnknown(id: number): void {
+    (this.#records[id] as SentRecord).outcome = 'unknown';
+    this.unknown++;
   }
 
   record(id: number): SentRecord | undefined {
-    const fate = this.#fates[id];
-    if (fate === undefined) return undefined;
-    return {
-      id,
-      lane: this.#lanes[id] as number,
-      partition: this.#partitions[id] as string,
-      offset: this.#offsets[id] as number,
-      fate,
-    };
+    return this.#records[id];
   }
 
-  *records(): Generator<SentRecord> {
-    for (let id = 0; id < this.#lanes.length; id++) yield this.record(id) as SentRecord;
+  records(): readonly SentRecord[] {
+    return this.#records;
   }
 
-  group(name: string): GroupLedger {
-    const known = this.#groups.get(name);
-    if (known !== undefined) return known;
-    const group = new GroupLedger(name, this.#violated);
-    this.#groups.set(name, group);
+  addGroup(name: string): GroupLedger {
+    const group = new GroupLedger(name, this.addViolation);
+    this.groups.push(group);
     return group;
-  }
-
-  get groups(): readonly GroupLedger[] {
-    return [...this.#groups.values()];
   }
 }
 
 export class GroupLedger {
-  readonly #violated: Violated;
-  /** For each partition, the id of the record at each offset. */
-  readonly #seen = new Map<string, number[]>();
-  /** For each partition, the greatest acknowledged committed offset. */
-  readonly #committed = new Map<string, number>();
-  /** The number of records that it read, including repeated ones. */
+  /** For each partition, the greatest offset whose commit was acknowledged. */
+  readonly committed = new Map<string, number>();
+  /** The number of consumed records, including redelivered ones. */
   consumed = 0;
-  rebalances = 0;
+  joins = 0;
+  /** For each partition, the id of the record at each offset. */
+  readonly #ids = new Map<string, number[]>();
 
   constructor(
     readonly name: string,
-    violated: Violated,
-  ) {
-    this.#violated = violated;
-  }
+    private readonly addViolation: AddViolation,
+  ) {}
 
-  see(partition: string, offset: number, id: number): void {
+  consume(partition: string, offset: number, id: number): void {
     this.consumed++;
-    const seen = this.#seen.get(partition) ?? [];
-    this.#seen.set(partition, seen);
-    const before = seen[offset];
-    seen[offset] = id;
+    const ids = this.#ids.get(partition) ?? [];
+    this.#ids.set(partition, ids);
+    const before = ids[offset];
+    ids[offset] = id;
     if (before === undefined || before === id) return;
-    this.#violated(`${this.name} saw ${before}, later ${id} at ${partition}@${offset}`);
-  }
-
-  sawAt(partition: string, offset: number): number | undefined {
-    return this.#seen.get(partition)?.[offset];
+    this.addViolation(`${this.name} consumed ${before}, later ${id} at ${partition}@${offset}`);
   }
 
   commit(partition: string, offset: number): void {
-    this.#committed.set(partition, Math.max(offset, this.#committed.get(partition) ?? -1));
+    this.committed.set(partition, Math.max(offset, this.committed.get(partition) ?? -1));
   }
 
-  get committed(): ReadonlyMap<string, number> {
-    return this.#committed;
-  }
-
-  /** The acknowledged records that it has not read. */
+  /** The acknowledged records that the group has not consumed. */
   *missing(ledger: Ledger): Generator<SentRecord> {
     for (const record of ledger.records()) {
-      if (record.fate !== 'acknowledged') continue;
-      if (this.sawAt(record.partition, record.offset) !== record.id) yield record;
+      if (record.outcome !== 'acknowledged') continue;
+      if (this.#ids.get(record.partition)?.[record.offset] !== record.id) yield record;
     }
   }
 }

@@ -1,15 +1,15 @@
 /** Checks the log directories of the nodes after a clean shutdown. */
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { METADATA_TOPIC, OFFSETS_TOPIC } from '../../../src/base/ids';
+import { METADATA_TOPIC } from '../../../src/base/ids';
 import { GROUP_RECORDS } from '../../../src/group/records';
 import * as batch from '../../../src/protocol/records/batch';
 import { walkBatches } from '../../../src/protocol/records/batches';
 import { readRecords } from '../../../src/protocol/records/record';
 import { recordCodec } from '../../../src/state-machine/record-codec';
 import { parsePartitionDir, parseSegmentFile } from '../../../src/storage/files/names';
-import { idIn } from './clients';
-import type { GroupLedger, Ledger, Violated } from './ledger';
+import { parseRecordId } from './clients';
+import type { GroupLedger, Ledger, AddViolation } from './ledger';
 
 const codec = recordCodec(GROUP_RECORDS);
 
@@ -22,15 +22,15 @@ export interface StoredBatch {
 }
 
 /** Returns the names of the partitions in a node's directory. */
-export const partitionsIn = (data: string): string[] =>
-  readdirSync(data, { withFileTypes: true })
+export const listPartitions = (logDir: string): string[] =>
+  readdirSync(logDir, { withFileTypes: true })
     .filter((entry) => entry.isDirectory() && parsePartitionDir(entry.name) !== undefined)
     .map(({ name }) => name)
     .sort();
 
-/** Returns the batches of a partition's log. Reports incomplete and damaged ones. */
-export function batchesOf(data: string, partition: string, violated: Violated): StoredBatch[] {
-  const dir = join(data, partition);
+/** Returns the batches of a partition's log. Reports incomplete and corrupt ones. */
+export function readBatches(logDir: string, partition: string, addViolation: AddViolation): StoredBatch[] {
+  const dir = join(logDir, partition);
   const segments = readdirSync(dir).filter((name) => {
     const file = parseSegmentFile(name);
     return file?.suffix === '.log' && file.state === '';
@@ -40,7 +40,7 @@ export function batchesOf(data: string, partition: string, violated: Violated): 
     const bytes = readFileSync(path);
     const batches: StoredBatch[] = [];
     const { rest, end } = walkBatches(bytes, 0, bytes.length, (position, size) => {
-      if (!batch.hasValidCrc(bytes, position)) violated(`${path} is damaged at ${position}`);
+      if (!batch.hasValidCrc(bytes, position)) addViolation(`${path} is corrupt at ${position}`);
       batches.push({
         baseOffset: batch.baseOffset(bytes, position),
         nextOffset: batch.lastOffset(bytes, position) + 1,
@@ -48,7 +48,7 @@ export function batchesOf(data: string, partition: string, violated: Violated): 
         bytes: bytes.subarray(position, position + size),
       });
     });
-    if (rest !== 'none') violated(`${path} is ${rest} at ${end}`);
+    if (rest !== 'none') addViolation(`${path} is ${rest} at ${end}`);
     return batches;
   });
 }
@@ -57,16 +57,16 @@ export function batchesOf(data: string, partition: string, violated: Violated): 
  * Checks that all nodes have the same bytes at the same offsets. A metadata log can begin later,
  * after a snapshot, and end earlier, because nodes write to it when they stop.
  */
-export function checkSame(
+export function checkReplicasMatch(
   partition: string,
   logs: readonly (readonly StoredBatch[])[],
-  violated: Violated,
+  addViolation: AddViolation,
 ): void {
   const [first = [], ...others] = logs;
   const isMetadata = partition.startsWith(METADATA_TOPIC);
   for (const other of others) {
     if (!isMetadata && endOf(first) !== endOf(other)) {
-      violated(`${partition} ends at ${endOf(first)} and at ${endOf(other)}`);
+      addViolation(`${partition} ends at ${endOf(first)} and at ${endOf(other)}`);
     }
     const theirs = new Map(other.map((each) => [each.baseOffset, each]));
     const from = Math.max(first[0]?.baseOffset ?? 0, other[0]?.baseOffset ?? 0);
@@ -75,7 +75,7 @@ export function checkSame(
       if (baseOffset < from || nextOffset > until) continue;
       const same = theirs.get(baseOffset);
       if (same?.leaderEpoch === leaderEpoch && same.bytes.equals(bytes)) continue;
-      violated(`${partition}@${baseOffset} is not the same on all nodes`);
+      addViolation(`${partition}@${baseOffset} differs between replicas`);
       break;
     }
   }
@@ -88,30 +88,30 @@ export function checkRecords(
   partition: string,
   log: readonly StoredBatch[],
   ledger: Ledger,
-  violated: Violated,
+  addViolation: AddViolation,
 ): void {
   const found = new Set<number>();
   const last = new Map<number, number>();
   for (const { bytes } of log) {
     for (const { offset, value } of readRecords(bytes)) {
-      const id = idIn(value);
+      const id = parseRecordId(value);
       const at = `${partition}@${offset}`;
       const record = ledger.record(id);
       if (record === undefined || record.partition !== partition) {
-        violated(`${at}: nobody sent ${id} there`);
+        addViolation(`${at}: ${id} was not sent to this partition`);
         continue;
       }
-      if (found.has(id)) violated(`${at}: ${id} is there twice`);
+      if (found.has(id)) addViolation(`${at}: ${id} is duplicated`);
       found.add(id);
-      if (record.fate !== 'acknowledged') continue;
-      if (record.offset !== offset) violated(`${at}: ${id} was acknowledged at ${record.offset}`);
-      if ((last.get(record.lane) ?? -1) >= id) violated(`${at}: ${id} is out of order`);
-      last.set(record.lane, id);
+      if (record.outcome !== 'acknowledged') continue;
+      if (record.offset !== offset) addViolation(`${at}: ${id} was acknowledged at ${record.offset}`);
+      if ((last.get(record.producer) ?? -1) >= id) addViolation(`${at}: ${id} is out of order`);
+      last.set(record.producer, id);
     }
   }
-  for (const { id, fate, offset, partition: its } of ledger.records()) {
-    if (its !== partition || fate !== 'acknowledged' || found.has(id)) continue;
-    violated(`${partition}@${offset}: ${id} is lost`);
+  for (const { id, outcome, offset, partition: sentTo } of ledger.records()) {
+    if (sentTo !== partition || outcome !== 'acknowledged' || found.has(id)) continue;
+    addViolation(`${partition}@${offset}: ${id} is lost`);
   }
 }
 
@@ -122,7 +122,7 @@ export function checkRecords(
 export function checkCommits(
   logs: readonly (readonly StoredBatch[])[],
   groups: readonly GroupLedger[],
-  violated: Violated,
+  addViolation: AddViolation,
 ): void {
   const committed = new Map<string, number>();
   for (const { bytes } of logs.flat()) {
@@ -133,16 +133,16 @@ export function checkCommits(
       const name = `${group} ${topic}-${partition}`;
       const next = Number(decoded.record.value?.offset ?? -1);
       const before = committed.get(name) ?? -1;
-      if (next < before) violated(`${name} fell from ${before} to ${next}, at ${offset}`);
+      if (next < before) addViolation(`${name} decreased from ${before} to ${next}, at ${offset}`);
       committed.set(name, next);
     }
   }
   for (const group of groups) {
-    for (const [partition, told] of group.committed) {
+    for (const [partition, acknowledged] of group.committed) {
       const stored = committed.get(`${group.name} ${partition}`) ?? -1;
-      if (stored < told) violated(`${group.name} ${partition} is ${stored}, told was ${told}`);
+      if (stored < acknowledged) addViolation(`${group.name} ${partition} is ${stored}, but ${acknowledged} was acknowledged`);
     }
   }
 }
 
-export const isOffsetsLog = (partition: string): boolean => partition.startsWith(OFFSETS_TOPIC);
+

@@ -1,4 +1,4 @@
-/** The clients that `npm run fire` tests: what they need, and how to start their workers. */
+/** The clients of the workload: what they need, and how to start their workers. */
 import { resolve } from 'node:path';
 import { compileWithKafka, missingKafka } from '../../support/apache-kafka';
 import { confluentPython, missingConfluentKafka } from '../../support/confluent-kafka';
@@ -7,7 +7,7 @@ import { type WorkerTask, workerArguments } from './workers/task';
 /** Returns a program and its arguments. */
 export type WorkerCommand = (task: WorkerTask) => readonly [program: string, args: string[]];
 
-export interface FireClient {
+export interface TransactionalClient {
   readonly name: string;
   /** The levels of transaction.version at which the client behaves differently. */
   readonly transactionVersions: readonly (1 | 2)[];
@@ -21,7 +21,7 @@ export interface FireClient {
 
 const source = (name: string): string => resolve(__dirname, 'workers', name);
 
-export const CLIENTS: readonly FireClient[] = [
+export const CLIENTS: readonly TransactionalClient[] = [
   {
     name: 'kafkajs',
     transactionVersions: [2],
@@ -48,8 +48,8 @@ export const CLIENTS: readonly FireClient[] = [
     readsCommitted: true,
     missing: missingKafka,
     prepare: async (dir) => {
-      const java = await compileWithKafka(source('FireWorker.java'), dir);
-      return (task) => ['java', java('FireWorker', workerArguments(task))];
+      const java = await compileWithKafka(source('TransactionWorker.java'), dir);
+      return (task) => ['java', java('TransactionWorker', workerArguments(task))];
     },
   },
 ];

@@ -1,44 +1,49 @@
-/**
- * Writes the input of a client: single records at a steady rate. Remembers the acknowledged ones.
- */
+/** Produces the input of a pipeline at a steady rate, and tracks the acknowledged records. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Kafka, Producer } from 'kafkajs';
+import { Kafka, logLevel, type Producer } from 'kafkajs';
 
 const KEYS = 64;
-/** If the client falls further behind, it gets no more input. */
-const MOST_AHEAD = 3_000;
+/** If the workers fall further behind, they get no more input. */
+const MAX_LAG = 3_000;
 
-export interface FeedOptions {
-  readonly kafka: Kafka;
+export interface InputOptions {
+  readonly brokers: string[];
   readonly topic: string;
   readonly partitions: number;
   /** Records per second. */
   readonly rate: number;
-  readonly pick: (bound: number) => number;
-  /** The number of inputs that have an output. */
-  readonly done: () => number;
+  readonly random: (bound: number) => number;
+  /** Returns the number of inputs that have an output. */
+  readonly countProcessed: () => number;
 }
 
-export class Feed {
+export class InputProducer {
   /** The value at each acknowledged `partition:offset`. */
   readonly acknowledged = new Map<string, string>();
-  readonly #options: FeedOptions;
   #producer: Producer | undefined;
+  #running: Promise<void> | undefined;
+  #isStopped = false;
   #sent = 0;
 
-  constructor(options: FeedOptions) {
-    this.#options = options;
+  constructor(private readonly options: InputOptions) {}
+
+  start(): void {
+    this.#running = this.#run();
   }
 
-  /** Resolves some time after `over` is aborted. */
-  async run(over: AbortSignal): Promise<void> {
-    const { rate, pick, done } = this.#options;
-    let atMs = Date.now();
-    while (!over.aborted) {
-      const count = Math.min(Math.floor(((Date.now() - atMs) * rate) / 1_000), 20 + pick(30));
-      if (count === 0 || this.#sent - done() > MOST_AHEAD) await sleep(50);
+  async stop(): Promise<void> {
+    this.#isStopped = true;
+    await this.#running;
+  }
+
+  async #run(): Promise<void> {
+    const { rate, random, countProcessed } = this.options;
+    let sentAtMs = Date.now();
+    while (!this.#isStopped) {
+      const count = Math.min(Math.floor(((Date.now() - sentAtMs) * rate) / 1_000), 20 + random(30));
+      if (count === 0 || this.#sent - countProcessed() > MAX_LAG) await sleep(50);
       else {
-        atMs = Date.now();
+        sentAtMs = Date.now();
         await this.#send(count);
       }
     }
@@ -47,18 +52,19 @@ export class Feed {
 
   /** Sends to one partition, so that only one broker is involved. */
   async #send(count: number): Promise<void> {
-    const { kafka, topic, partitions, pick } = this.#options;
-    const partition = pick(partitions);
+    const { topic, partitions, random } = this.options;
+    const partition = random(partitions);
     const messages = Array.from({ length: count }, (_, at) => {
-      return { partition, key: `${pick(KEYS)}`, value: `${this.#sent + at}` };
+      return { partition, key: `${random(KEYS)}`, value: `${this.#sent + at}` };
     });
     this.#sent += count;
     try {
-      this.#producer ??= await connected(kafka);
-      const [answer] = await this.#producer.send({ topic, acks: -1, messages });
-      const base = Number(answer?.baseOffset);
+      this.#producer ??= await this.#connect();
+      const [response] = await this.#producer.send({ topic, acks: -1, messages });
+      // kafkajs can confuse brokers, and resolve without having sent anything.
+      if (!response) throw new Error('nothing was sent');
       messages.forEach(({ value }, at) => {
-        this.acknowledged.set(`${partition}:${base + at}`, value);
+        this.acknowledged.set(`${partition}:${Number(response.baseOffset) + at}`, value);
       });
     } catch {
       // It is unknown whether the records were written. The topic itself defines the input.
@@ -67,10 +73,16 @@ export class Feed {
       await producer?.disconnect();
     }
   }
-}
 
-async function connected(kafka: Kafka): Promise<Producer> {
-  const producer = kafka.producer({ idempotent: true, maxInFlightRequests: 1 });
-  await producer.connect();
-  return producer;
+  async #connect(): Promise<Producer> {
+    const producer = new Kafka({
+      brokers: this.options.brokers,
+      clientId: 'chaos',
+      logLevel: logLevel.NOTHING,
+      connectionTimeout: 3_000,
+      retry: { initialRetryTime: 50, maxRetryTime: 1_000, retries: 60 },
+    }).producer({ idempotent: true, maxInFlightRequests: 1 });
+    await producer.connect();
+    return producer;
+  }
 }

@@ -1,150 +1,219 @@
-/** One client of the test: its input and output, its workers, and their faults. */
+/** The workers of one client, their input and output topics, their faults and their checks. */
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Kafka } from 'kafkajs';
 import { seededNumbers } from '../../../test/support/seeded-numbers';
-import type { LocalCluster } from '../../support/local-cluster';
-import type { FireClient, WorkerCommand } from './clients';
-import { Feed } from './input-producer';
-import { Reader } from './reader';
-import { Slot } from './supervisor';
-import { Worker, type WorkerCounts } from './worker';
+import { sleepUnlessAborted } from '../faults';
+import { formatCounts } from '../report';
+import type { RunContext } from '../run';
+import { findAnomalies } from './check';
+import type { TransactionalClient, WorkerCommand } from './clients';
+import { InputProducer } from './input-producer';
+import { committedOffsets, endOffsets } from './queries';
+import { CommittedReader } from './reader';
+import { Supervisor } from './supervisor';
+import { Worker } from './worker';
 import type { GroupProtocol, WorkerTask } from './workers/task';
 
-export const PARTITIONS = 4;
-const TRANSACTION_TIMEOUT_MS = 8_000;
+const PARTITIONS = 4;
 const WORKERS = 2;
-const LARGEST = 40;
-const ABORT_PERCENT = 8;
-const BREATH_TRANSACTIONS = 5;
-const BREATH_MS = 30_000;
+/** Before each fault, the workers get time to commit this many transactions. */
+const COMMITS_BEFORE_FAULT = 5;
+const COMMITS_TIMEOUT_MS = 30_000;
+const START_TIMEOUT_MS = 180_000;
+/** A pipeline is stuck if it commits nothing for this long after the last fault. */
+const STUCK_MS = 120_000;
+const READ_TIMEOUT_MS = 60_000;
 
-export interface LoadOptions {
-  readonly client: FireClient;
-  readonly command: WorkerCommand;
-  readonly kafka: Kafka;
-  readonly cluster: LocalCluster;
-  readonly dir: string;
+export interface PipelineOptions {
   readonly groupProtocol: GroupProtocol;
+  /** Input records per second. */
   readonly rate: number;
-  readonly seed: number;
+  readonly seed: string;
 }
 
-export class Load {
-  readonly client: FireClient;
-  readonly input: string;
+export class Pipeline {
   readonly output: string;
-  readonly group: string;
-  /** The transactional ids of the client. Their coordinators are killed. */
   readonly transactionalIds: readonly string[];
-  readonly counts: WorkerCounts = { committed: 0, records: 0, aborted: 0, fenced: 0, failed: 0 };
-  readonly faults = { killed: 0, frozen: 0, replaced: 0 };
-  readonly feed: Feed;
-  /** Reads the output from the beginning during the test. */
-  readonly reader: Reader;
-  readonly #command: WorkerCommand;
-  readonly #groupProtocol: GroupProtocol;
-  readonly #dir: string;
-  readonly #servers: string;
-  readonly #slots: readonly Slot[];
-  readonly #pick: (bound: number) => number;
+  readonly #input: string;
+  readonly #group: string;
+  readonly #workerNames: readonly string[];
+  /** How many lines of the workers began with each word. */
+  readonly #outcomes = { committed: 0, aborted: 0, fenced: 0, failed: 0 };
+  readonly #faults = { killed: 0, frozen: 0, replaced: 0 };
+  readonly #random: (bound: number) => number;
+  readonly #producer: InputProducer;
+  /** Reads the output during the faults. */
+  readonly #liveReader: CommittedReader;
+  readonly #supervisors: Supervisor[] = [];
+  #command: WorkerCommand | undefined;
 
-  constructor({ client, command, kafka, cluster, dir, rate, seed, groupProtocol }: LoadOptions) {
+  constructor(
+    private readonly context: RunContext,
+    private readonly client: TransactionalClient,
+    private readonly options: PipelineOptions,
+  ) {
     const { name } = client;
-    this.client = client;
-    this.input = `${name}-input`;
+    this.#input = `${name}-input`;
     this.output = `${name}-output`;
-    this.group = `${name}-group`;
-    this.#pick = seededNumbers(`${seed} ${name}`);
-    const [topic, partitions] = [this.input, PARTITIONS];
-    this.reader = new Reader(cluster, this.output, PARTITIONS);
-    const done = () => this.reader.count;
-    this.feed = new Feed({ kafka, topic, partitions, rate, pick: this.#pick, done });
-    const workers = Array.from({ length: WORKERS }, (_, at) => `${name}-worker-${at}`);
-    const perPartition = Array.from({ length: PARTITIONS }, (_, at) => `${this.group}-${at}`);
-    this.transactionalIds = [...workers, ...perPartition];
-    this.#command = command;
-    this.#groupProtocol = groupProtocol;
-    this.#dir = dir;
-    this.#servers = cluster.bootstrapServers;
-    this.#slots = workers.map((worker) => {
-      const logFile = join(dir, `${worker}.log`);
-      return new Slot({
-        counts: this.counts,
-        logFile,
-        command: () => command(this.#task('work', worker)),
-      });
+    this.#group = `${name}-group`;
+    this.#workerNames = Array.from({ length: WORKERS }, (_, at) => `${name}-worker-${at}`);
+    // kafkajs has a transactional id for each partition, the other clients for each worker.
+    const perPartition = Array.from({ length: PARTITIONS }, (_, at) => `${this.#group}-${at}`);
+    this.transactionalIds = [...this.#workerNames, ...perPartition];
+    this.#random = seededNumbers(`${options.seed} ${name}`);
+    this.#liveReader = new CommittedReader(context.cluster, this.output, PARTITIONS);
+    this.#producer = new InputProducer({
+      brokers: context.cluster.bootstrapServers.split(','),
+      topic: this.#input,
+      partitions: PARTITIONS,
+      rate: options.rate,
+      random: seededNumbers(`${options.seed} ${name} input`),
+      countProcessed: () => this.#liveReader.count,
     });
   }
 
-  get name(): string {
-    return this.client.name;
+  /** Resolves when the workers have committed their first transactions. */
+  async start(): Promise<void> {
+    const { cluster, report, dir } = this.context;
+    this.#command = await this.client.prepare(dir);
+    for (const topic of [this.#input, this.output]) await cluster.createTopic(topic, PARTITIONS);
+    this.#producer.start();
+    this.#liveReader.start();
+    for (const name of this.#workerNames) {
+      const supervisor = new Supervisor(() =>
+        this.#spawn('work', name, (line) => this.#countOutcome(line)),
+      );
+      this.#supervisors.push(supervisor);
+      supervisor.start();
+    }
+    const hasStarted = await report.expectWithin(START_TIMEOUT_MS, () =>
+      this.#outcomes.committed >= COMMITS_BEFORE_FAULT ? undefined : this.describeProgress(),
+    );
+    if (!hasStarted) throw new Error(`the workers of ${this.client.name} did not start`);
   }
 
-  /** Starts a consumer of the output. `said` gets all lines that it prints. */
-  startReading(said: (line: string) => void): Worker {
-    const name = `${this.name}-reader`;
-    const task = this.#task('read', name);
-    const logFile = join(this.#dir, `${name}.log`);
-    return new Worker(this.#command({ ...task, group: name }), said, logFile);
-  }
-
-  start(): void {
-    for (const slot of this.#slots) slot.start();
-  }
-
-  /**
-   * Kills, freezes or replaces one worker after another. Resolves some time after `over` is
-   * aborted.
-   */
-  async harm(over: AbortSignal): Promise<void> {
-    const pick = this.#pick;
+  /** Kills, freezes or replaces one worker after another until `signal` is aborted. */
+  async runFaults(signal: AbortSignal): Promise<void> {
+    const random = this.#random;
     for (;;) {
-      await this.#breathe(over);
-      await sleep(2_000 + pick(6_000), undefined, { signal: over }).catch(() => undefined);
-      if (over.aborted) return;
-      const slot = this.#slots[pick(this.#slots.length)] as Slot;
-      const kind = pick(3);
-      if (kind === 0) {
-        this.faults.killed++;
-        await slot.kill(pick(2_000));
-      } else if (kind === 1) {
-        this.faults.frozen++;
-        await slot.freeze(1_000 + pick(9_000));
+      await sleepUnlessAborted(2_000 + random(6_000), signal);
+      if (signal.aborted) return;
+      const supervisor = this.#supervisors[random(WORKERS)] as Supervisor;
+      const type = random(3);
+      if (type === 0) {
+        this.#faults.killed++;
+        await supervisor.kill(random(2_000));
+      } else if (type === 1) {
+        this.#faults.frozen++;
+        await supervisor.freeze(1_000 + random(9_000));
       } else {
-        this.faults.replaced++;
-        await slot.replace(pick(2) * (1_000 + pick(11_000)), 10_000);
+        this.#faults.replaced++;
+        await supervisor.replace(random(2) * (1_000 + random(11_000)), 10_000);
       }
+      await this.#waitForCommits(signal);
     }
   }
 
-  #task(role: WorkerTask['role'], worker: string): WorkerTask {
-    return {
-      role,
-      servers: this.#servers,
-      worker,
-      group: this.group,
-      groupProtocol: this.#groupProtocol,
-      input: this.input,
-      output: this.output,
-      partitions: PARTITIONS,
-      transactionTimeoutMs: TRANSACTION_TIMEOUT_MS,
-      largest: LARGEST,
-      abortPercent: ABORT_PERCENT,
-      seed: this.#pick(1_000_000),
-    };
+  describeProgress(): string {
+    return (
+      `${this.client.name}: ${this.#producer.acknowledged.size} inputs acknowledged, ` +
+      `${this.#liveReader.count} outputs; transactions ${formatCounts(this.#outcomes)}; ` +
+      `workers ${formatCounts(this.#faults)}`
+    );
   }
 
-  /** Waits until the worker works again after the previous fault, or until a timeout. */
-  async #breathe(over: AbortSignal): Promise<void> {
-    const enough = this.counts.committed + BREATH_TRANSACTIONS;
-    const untilMs = Date.now() + BREATH_MS;
-    while (this.counts.committed < enough && Date.now() < untilMs && !over.aborted) {
-      await sleep(100);
+  /** Ends the input, waits until all of it is processed, and kills the workers. */
+  async drain(): Promise<void> {
+    const { cluster, report } = this.context;
+    await this.#producer.stop();
+    const ends = await endOffsets(cluster, this.#input, 'uncommitted');
+    let offsets: readonly number[] = ends.map(() => 0);
+    let isMoving = true;
+    while (isMoving && `${offsets}` !== `${ends}`) {
+      const before = `${offsets}`;
+      isMoving = await report.expectWithin(STUCK_MS, async () => {
+        offsets = await committedOffsets(cluster, this.#group, this.#input, PARTITIONS);
+        return `${offsets}` === before ? `${this.#group} is stuck at ${offsets} of ${ends}` : undefined;
+      });
+    }
+    await this.#stopWorkers();
+  }
+
+  /** Checks the output, and what consumers read of it. */
+  async check(): Promise<void> {
+    const { cluster, report } = this.context;
+    const finalReader = new CommittedReader(cluster, this.output, PARTITIONS);
+    finalReader.start();
+    for (const reader of [finalReader, this.#liveReader]) {
+      await report.expectWithin(READ_TIMEOUT_MS, () => reader.describeLag());
+      await reader.stop();
+    }
+    if (this.client.readsCommitted) await this.#checkClientConsumer(finalReader);
+    const ends = await endOffsets(cluster, this.#input, 'uncommitted');
+    const { acknowledged } = this.#producer;
+    const anomalies = findAnomalies(ends, acknowledged, this.#liveReader, finalReader);
+    for (const [type, found] of Object.entries(anomalies)) {
+      if (found.length === 0) continue;
+      const examples = found.slice(0, 10).join(', ');
+      report.addViolation(`${this.client.name}: ${found.length} ${type}: ${examples}`);
     }
   }
 
   async close(): Promise<void> {
-    await Promise.all(this.#slots.map((slot) => slot.close()));
+    await Promise.all([this.#stopWorkers(), this.#producer.stop(), this.#liveReader.stop()]);
+  }
+
+  /** The client's own consumer must return exactly the committed records. */
+  async #checkClientConsumer({ values, count }: CommittedReader): Promise<void> {
+    const { report } = this.context;
+    const name = `${this.client.name}-reader`;
+    let correct = 0;
+    const consumer = this.#spawn('read', name, (line) => {
+      const [word, partition = '', offset = '', value = ''] = line.split(' ');
+      if (word !== 'read') return;
+      if (values[Number(partition)]?.get(Number(offset)) === value) correct++;
+      else report.addViolation(`${name} read uncommitted ${value} at ${partition}:${offset}`);
+    });
+    const describe = (): string => `${name} read ${correct} of ${count} records`;
+    await report.expectWithin(READ_TIMEOUT_MS, () => (correct < count ? describe() : undefined));
+    await consumer.kill();
+    if (correct > count) report.addViolation(describe());
+  }
+
+  #spawn(role: WorkerTask['role'], worker: string, onLine: (line: string) => void): Worker {
+    const command = (this.#command as WorkerCommand)({
+      role,
+      servers: this.context.cluster.bootstrapServers,
+      worker,
+      group: role === 'work' ? this.#group : worker,
+      groupProtocol: this.options.groupProtocol,
+      input: this.#input,
+      output: this.output,
+      partitions: PARTITIONS,
+      transactionTimeoutMs: 8_000,
+      maxRecords: 40,
+      abortPercent: 8,
+      seed: this.#random(1_000_000),
+    });
+    return new Worker(command, onLine, join(this.context.dir, `${worker}.log`));
+  }
+
+  #countOutcome(line: string): void {
+    const [word] = line.split(' ');
+    if (word === 'committed' || word === 'aborted' || word === 'fenced' || word === 'failed') {
+      this.#outcomes[word]++;
+    }
+  }
+
+  async #waitForCommits(signal: AbortSignal): Promise<void> {
+    const enough = this.#outcomes.committed + COMMITS_BEFORE_FAULT;
+    const deadlineMs = Date.now() + COMMITS_TIMEOUT_MS;
+    while (this.#outcomes.committed < enough && Date.now() < deadlineMs && !signal.aborted) {
+      await sleep(100);
+    }
+  }
+
+  async #stopWorkers(): Promise<void> {
+    await Promise.all(this.#supervisors.map((supervisor) => supervisor.close()));
   }
 }

@@ -10,22 +10,22 @@ import type { LocalCluster } from '../../support/local-cluster';
 const LATEST = -1n;
 const OPEN_STATES = ['Ongoing', 'PrepareCommit', 'PrepareAbort', 'PrepareEpochFence'];
 
-/** Returns the last stable offsets if `committed` is set, otherwise the high watermarks. */
+/** Returns the last stable offsets for `committed`, otherwise the high watermarks. */
 export async function endOffsets(
   cluster: LocalCluster,
   topic: string,
-  which: 'committed' | 'uncommitted',
+  isolation: 'committed' | 'uncommitted',
 ): Promise<readonly number[]> {
   const leaders = await leadersOf(cluster, topic);
   const ends: number[] = [];
   for (const [partition, leader] of leaders.entries()) {
     const request = {
       replicaId: -1,
-      isolationLevel: which === 'committed' ? 1 : 0,
+      isolationLevel: isolation === 'committed' ? 1 : 0,
       topics: [{ name: topic, partitions: [{ partitionIndex: partition, timestamp: LATEST }] }],
     };
-    const { topics } = await cluster.ask(ListOffsets, 7, request, leader);
-    ends.push(checked(topics[0]?.partitions[0]).offset);
+    const { topics } = await cluster.request(ListOffsets, 7, request, leader);
+    ends.push(expectSuccess(topics[0]?.partitions[0]).offset);
   }
   return ends;
 }
@@ -37,17 +37,17 @@ export async function committedOffsets(
   topic: string,
   partitions: number,
 ): Promise<readonly number[]> {
-  const { coordinators } = await cluster.ask(FindCoordinator, 4, { coordinatorKeys: [groupId] });
-  const coordinator = checked(coordinators[0]).nodeId;
+  const { coordinators } = await cluster.request(FindCoordinator, 4, { coordinatorKeys: [groupId] });
+  const coordinator = expectSuccess(coordinators[0]).nodeId;
   const partitionIndexes = Array.from({ length: partitions }, (_, at) => at);
   const request = {
     groups: [{ groupId, topics: [{ name: topic, partitionIndexes }] }],
     requireStable: true,
   };
-  const { groups } = await cluster.ask(OffsetFetch, 8, request, coordinator);
-  const found = checked(groups[0]).topics[0]?.partitions ?? [];
+  const { groups } = await cluster.request(OffsetFetch, 8, request, coordinator);
+  const found = expectSuccess(groups[0]).topics[0]?.partitions ?? [];
   return partitionIndexes.map((index) => {
-    const partition = checked(found.find(({ partitionIndex }) => partitionIndex === index));
+    const partition = expectSuccess(found.find(({ partitionIndex }) => partitionIndex === index));
     return Math.max(0, Number(partition.committedOffset));
   });
 }
@@ -60,7 +60,7 @@ export async function openTransactions(
   const open: string[] = [];
   for (const { nodeId } of cluster.nodes) {
     const request = { stateFilters: OPEN_STATES, producerIdFilters: [] };
-    const { transactionStates } = checked(await cluster.ask(ListTransactions, 1, request, nodeId));
+    const { transactionStates } = expectSuccess(await cluster.request(ListTransactions, 1, request, nodeId));
     for (const { transactionalId, transactionState } of transactionStates) {
       open.push(`${transactionalId} is ${transactionState} at node ${nodeId}`);
     }
@@ -69,8 +69,8 @@ export async function openTransactions(
     const leaders = await leadersOf(cluster, topic);
     for (const [partition, leader] of leaders.entries()) {
       const request = { topics: [{ name: topic, partitionIndexes: [partition] }] };
-      const { topics } = await cluster.ask(DescribeProducers, 0, request, leader);
-      for (const producer of checked(topics[0]?.partitions[0]).activeProducers) {
+      const { topics } = await cluster.request(DescribeProducers, 0, request, leader);
+      for (const producer of expectSuccess(topics[0]?.partitions[0]).activeProducers) {
         if (producer.currentTxnStartOffset === -1) continue;
         const { producerId, currentTxnStartOffset } = producer;
         open.push(
@@ -91,20 +91,20 @@ export async function openTransactions(
 
 /** Returns the leader of each partition. */
 export async function leadersOf(cluster: LocalCluster, name: string): Promise<readonly number[]> {
-  const { topics } = await cluster.ask(Metadata, 12, {
+  const { topics } = await cluster.request(Metadata, 12, {
     topics: [{ name }],
     allowAutoTopicCreation: false,
   });
-  const { partitions } = checked(topics[0]);
+  const { partitions } = expectSuccess(topics[0]);
   return [...partitions]
     .sort((one, other) => one.partitionIndex - other.partitionIndex)
     .map(({ leaderId }) => leaderId);
 }
 
-function checked<Answer extends { readonly errorCode: number }>(
-  answer: Answer | undefined,
-): Answer {
-  if (answer === undefined) throw new Error('the answer lacks what was asked for');
-  if (answer.errorCode !== 0) throw new Error(`error ${answer.errorCode}`);
-  return answer;
+function expectSuccess<Response extends { readonly errorCode: number }>(
+  response: Response | undefined,
+): Response {
+  if (response === undefined) throw new Error('the response lacks the requested entry');
+  if (response.errorCode !== 0) throw new Error(`error ${response.errorCode}`);
+  return response;
 }

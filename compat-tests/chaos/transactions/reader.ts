@@ -1,5 +1,5 @@
 /**
- * Reads a topic with read_committed and remembers the value at each offset. It filters aborted
+ * Reads a topic with read_committed and stores the value at each offset. It filters aborted
  * records like Kafka's own consumer. kafkajs returns some of them if several aborted transactions
  * begin before the first record of a response.
  */
@@ -25,7 +25,7 @@ const MAX_BYTES = 1 << 20;
 
 type Fetched = Element<Element<ResponseOf<typeof Fetch>['responses']>['partitions']>;
 
-export class Reader {
+export class CommittedReader {
   /** For each partition, the value at each offset. */
   readonly values: readonly Map<number, string>[];
   /** Offsets that were read twice with different values. */
@@ -34,7 +34,7 @@ export class Reader {
   readonly #topic: string;
   /** The next offset of each partition. */
   readonly #positions: number[];
-  readonly #over = new AbortController();
+  #isStopped = false;
   #running: Promise<void> | undefined;
 
   constructor(cluster: LocalCluster, topic: string, partitions: number) {
@@ -48,32 +48,28 @@ export class Reader {
     return this.values.reduce((sum, { size }) => sum + size, 0);
   }
 
-  /** Reads from the beginning, repeatedly, in spite of all faults. */
+  /** Reads from the beginning, and retries after every error. */
   start(): void {
     this.#running = this.#run();
   }
 
   async stop(): Promise<void> {
-    this.#over.abort();
+    this.#isStopped = true;
     await this.#running;
   }
 
-  /** Returns whether all committed records have been read before the timeout. */
-  async hasCaughtUp(timeoutMs: number): Promise<boolean> {
+  /** Returns undefined if all committed records have been read. */
+  async describeLag(): Promise<string | undefined> {
     const ends = await endOffsets(this.#cluster, this.#topic, 'committed');
-    const untilMs = Date.now() + timeoutMs;
-    while (this.#positions.some((position, partition) => position < (ends[partition] ?? 0))) {
-      if (Date.now() > untilMs) return false;
-      await sleep(PAUSE_MS);
-    }
-    return true;
+    if (ends.every((end, partition) => (this.#positions[partition] ?? 0) >= end)) return undefined;
+    return `a reader of ${this.#topic} is stuck at ${this.#positions} of ${ends}`;
   }
 
   async #run(): Promise<void> {
-    while (!this.#over.signal.aborted) {
+    while (!this.#isStopped) {
       // Try again. Another broker may be the leader by then.
-      const isMore = await this.#readOnce().catch(() => false);
-      if (!isMore) await sleep(PAUSE_MS);
+      const hasMore = await this.#readOnce().catch(() => false);
+      if (!hasMore) await sleep(PAUSE_MS);
     }
   }
 
@@ -84,45 +80,45 @@ export class Reader {
     for (const [partition, leader] of leaders.entries()) {
       const request = {
         ...{ maxWaitMs: 0, minBytes: 0, maxBytes: MAX_BYTES, isolationLevel: READ_COMMITTED },
-        topics: [{ topic: this.#topic, partitions: [this.#wanted(partition)] }],
+        topics: [{ topic: this.#topic, partitions: [this.#fetchPosition(partition)] }],
         forgottenTopicsData: [],
       };
-      const { responses } = await this.#cluster.ask(Fetch, 11, request, leader);
+      const { responses } = await this.#cluster.request(Fetch, 11, request, leader);
       const fetched = responses[0]?.partitions[0];
-      if (fetched?.errorCode === 0) this.#take(partition, fetched);
+      if (fetched?.errorCode === 0) this.#consume(partition, fetched);
     }
     return this.#positions.reduce((sum, position) => sum + position) > before;
   }
 
-  #wanted(partition: number) {
+  #fetchPosition(partition: number) {
     const fetchOffset = BigInt(this.#positions[partition] ?? 0);
     return { partition, fetchOffset, partitionMaxBytes: MAX_BYTES };
   }
 
-  #take(partition: number, { records, abortedTransactions }: Fetched): void {
+  #consume(partition: number, { records, abortedTransactions }: Fetched): void {
     if (records === null) return;
-    const toCome = [...(abortedTransactions ?? [])].sort(
+    const upcoming = [...(abortedTransactions ?? [])].sort(
       (one, other) => one.firstOffset - other.firstOffset,
     );
     const aborted = new Set<number>();
     for (const position of batchPositions(records)) {
       const producer = producerId(records, position);
       const last = lastOffset(records, position);
-      while ((toCome[0]?.firstOffset ?? Number.POSITIVE_INFINITY) <= last) {
-        aborted.add(Number(toCome.shift()?.producerId));
+      while ((upcoming[0]?.firstOffset ?? Number.POSITIVE_INFINITY) <= last) {
+        aborted.add(Number(upcoming.shift()?.producerId));
       }
       if (isControl(records, position)) {
         if (transactionMarkerOf(records, position)?.type === 'abort') aborted.delete(producer);
       } else if (!isTransactional(records, position) || !aborted.has(producer)) {
         for (const { offset, value } of readAllRecords(records, position)) {
-          this.#note(partition, offset, `${value}`);
+          this.#store(partition, offset, `${value}`);
         }
       }
       this.#positions[partition] = last + 1;
     }
   }
 
-  #note(partition: number, offset: number, value: string): void {
+  #store(partition: number, offset: number, value: string): void {
     const values = this.values[partition] as Map<number, string>;
     const before = values.get(offset);
     if (before !== undefined && before !== value) {

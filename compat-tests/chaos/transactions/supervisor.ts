@@ -1,30 +1,20 @@
-/** A named worker of a client that is restarted or replaced when it ends. */
+/** Keeps one worker running, and injects faults into it. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { count, Worker, type WorkerCounts } from './worker';
+import type { Worker } from './worker';
 
 const RESTART_MS = 500;
 
-export interface SlotOptions {
-  readonly command: () => readonly [string, string[]];
-  readonly counts: WorkerCounts;
-  readonly logFile: string;
-}
-
-export class Slot {
-  readonly #options: SlotOptions;
+export class Supervisor {
   #current: Worker | undefined;
   readonly #zombies = new Set<Worker>();
   #isClosed = false;
 
-  constructor(options: SlotOptions) {
-    this.#options = options;
-  }
+  constructor(private readonly spawn: () => Worker) {}
 
-  /** Starts the worker. If it ends unexpectedly, another one is started. */
+  /** Starts the worker. If it exits unexpectedly, another one is started. */
   start(): void {
     if (this.#isClosed) return;
-    const { command, counts, logFile } = this.#options;
-    const worker = new Worker(command(), (line) => count(counts, line), logFile);
+    const worker = this.spawn();
     this.#current = worker;
     void worker.ended.then(async () => {
       await sleep(RESTART_MS);
@@ -46,22 +36,21 @@ export class Slot {
     const worker = this.#current;
     worker?.freeze();
     await sleep(ms);
-    worker?.thaw();
+    worker?.resume();
   }
 
   /**
-   * Freezes the worker and starts another one with the same name. Then both run until the first one
-   * ends or a timeout.
+   * Freezes the worker and starts another one with the same name. Then both run until the first one exits, for at most `overlapMs`.
    */
-  async replace(frozenMs: number, togetherMs: number): Promise<void> {
+  async replace(frozenMs: number, overlapMs: number): Promise<void> {
     const zombie = this.#current;
     if (zombie === undefined) return;
     this.#zombies.add(zombie);
     if (frozenMs > 0) zombie.freeze();
     this.start();
     await sleep(frozenMs);
-    zombie.thaw();
-    await Promise.race([zombie.ended, sleep(togetherMs)]);
+    zombie.resume();
+    await Promise.race([zombie.ended, sleep(overlapMs)]);
     await zombie.kill();
     this.#zombies.delete(zombie);
   }

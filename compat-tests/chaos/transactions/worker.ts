@@ -1,17 +1,8 @@
-/** A worker process. It is started, frozen and killed here, and prints what it does. */
+/** A worker process. It prints a line for the outcome of each transaction. */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { createWriteStream, type WriteStream } from 'node:fs';
 import { createInterface } from 'node:readline';
 import { endsWithUs } from '../../support/process';
-
-/** The numbers that workers print. Each line starts with one of these words. */
-export interface WorkerCounts {
-  committed: number;
-  records: number;
-  aborted: number;
-  fenced: number;
-  failed: number;
-}
 
 export class Worker {
   readonly #child: ChildProcess;
@@ -20,21 +11,21 @@ export class Worker {
 
   constructor(
     [program, args]: readonly [string, string[]],
-    said: (line: string) => void,
+    onLine: (line: string) => void,
     logFile: string,
   ) {
     this.#child = spawn(program, args, { stdio: ['ignore', 'pipe', 'pipe'] });
     endsWithUs(this.#child);
     this.#log = createWriteStream(logFile, { flags: 'a' });
     const { stdout, stderr } = this.#child;
-    for (const [stream, isTold] of [
+    for (const [stream, isStdout] of [
       [stdout, true],
       [stderr, false],
     ] as const) {
       if (stream === null) continue;
       createInterface({ input: stream }).on('line', (line) => {
         this.#log.write(`${new Date().toISOString()} ${this.#child.pid} ${line}\n`);
-        if (isTold) said(line);
+        if (isStdout) onLine(line);
       });
     }
     this.ended = new Promise((resolve) => {
@@ -50,22 +41,13 @@ export class Worker {
     this.#child.kill('SIGSTOP');
   }
 
-  thaw(): void {
+  resume(): void {
     this.#child.kill('SIGCONT');
   }
 
-  /** Resolves when the process has ended. */
+  /** Resolves when the process has exited. */
   async kill(): Promise<void> {
     this.#child.kill('SIGKILL');
     await this.ended;
   }
-}
-
-/** Adds a printed line to the counts. */
-export function count(counts: WorkerCounts, line: string): void {
-  const [word, number] = line.split(' ');
-  if (word === 'committed') {
-    counts.committed++;
-    counts.records += Number(number);
-  } else if (word === 'aborted' || word === 'fenced' || word === 'failed') counts[word]++;
 }

@@ -24,23 +24,23 @@ import org.apache.kafka.common.serialization.StringSerializer;
  * Reads, transforms and writes exactly once with the Java client. Each worker has a transactional
  * id and sends its group generation with the offsets (KIP-447). Arguments: see task.ts.
  */
-public final class FireWorker {
+public final class TransactionWorker {
     private static final Duration POLL = Duration.ofMillis(200);
 
     private final String source;
     private final String target;
     private final int partitions;
     private final int abortPercent;
-    private final Random chance;
+    private final Random rng;
     private final KafkaConsumer<String, String> consumer;
     private final KafkaProducer<String, String> producer;
 
-    private FireWorker(String[] args) {
+    private TransactionWorker(String[] args) {
         source = args[4];
         target = args[5];
         partitions = Integer.parseInt(args[6]);
         abortPercent = Integer.parseInt(args[9]);
-        chance = new Random(Long.parseLong(args[10]));
+        rng = new Random(Long.parseLong(args[10]));
         Properties reading = shared(args);
         reading.put("group.id", args[3]);
         reading.put("isolation.level", "read_committed");
@@ -68,7 +68,7 @@ public final class FireWorker {
 
     public static void main(String[] args) {
         try {
-            FireWorker worker = new FireWorker(args);
+            TransactionWorker worker = new TransactionWorker(args);
             if (args[0].equals("read")) {
                 worker.read();
             } else {
@@ -90,12 +90,12 @@ public final class FireWorker {
         return properties;
     }
 
-    private static void say(String line) {
+    private static void emit(String line) {
         System.out.println(line);
     }
 
     private static void end(int code, RuntimeException failure) {
-        say((code == 3 ? "fenced " : "failed ") + oneLine(failure));
+        emit((code == 3 ? "fenced " : "failed ") + oneLine(failure));
         // Leave the transaction open for the next worker, as if the process had been killed.
         Runtime.getRuntime().halt(code);
     }
@@ -108,7 +108,7 @@ public final class FireWorker {
         consumer.subscribe(List.of(target));
         while (true) {
             for (ConsumerRecord<String, String> record : consumer.poll(POLL)) {
-                say("read " + record.partition() + " " + record.offset() + " " + record.value());
+                emit("read " + record.partition() + " " + record.offset() + " " + record.value());
             }
         }
     }
@@ -123,7 +123,7 @@ public final class FireWorker {
             @Override
             public void onPartitionsAssigned(Collection<TopicPartition> assigned) {}
         });
-        say("ready");
+        emit("ready");
         while (true) {
             ConsumerRecords<String, String> records = consumer.poll(POLL);
             if (records.isEmpty()) {
@@ -154,21 +154,21 @@ public final class FireWorker {
             offsets.put(new TopicPartition(source, record.partition()),
                     new OffsetAndMetadata(record.offset() + 1));
         }
-        if (chance.nextInt(100) < abortPercent) {
-            if (chance.nextBoolean()) {
+        if (rng.nextInt(100) < abortPercent) {
+            if (rng.nextBoolean()) {
                 producer.flush();
             }
-            abort(records, "by choice");
+            abort(records, "on purpose");
             return;
         }
         producer.sendOffsetsToTransaction(offsets, member);
         retried(producer::commitTransaction);
-        say("committed " + records.count());
+        emit("committed " + records.count());
     }
 
     private void abort(ConsumerRecords<String, String> records, String reason) {
         retried(producer::abortTransaction);
-        say("aborted " + reason);
+        emit("aborted " + reason);
         for (TopicPartition partition : records.partitions()) {
             consumer.seek(partition, records.records(partition).get(0).offset());
         }

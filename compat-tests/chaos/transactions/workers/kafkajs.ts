@@ -1,6 +1,6 @@
 /**
  * Processes records exactly once with kafkajs. kafkajs does not send the group's generation with
- * offsets. So each input partition has its own transactional id: whoever is assigned the partition
+ * offsets. So each input partition has its own transactional id: the worker that is assigned the partition
  * initializes that id first, and then fetches the committed offset.
  *
  * Each partition is sent separately, and a producer is not used again after an error. kafkajs skips
@@ -13,7 +13,7 @@ import { type WorkerTask, workerTask } from './task';
 process.env.KAFKAJS_NO_PARTITIONER_WARNING = '1';
 
 const task: WorkerTask = workerTask(process.argv);
-const pick = seededNumbers(task.seed);
+const random = seededNumbers(task.seed);
 const kafka = new Kafka({
   brokers: task.servers.split(','),
   clientId: task.worker,
@@ -38,7 +38,7 @@ interface Owned {
   offset: number;
 }
 const owned = new Map<number, Owned>();
-const say = (line: string): void => void process.stdout.write(`${line}\n`);
+const emit = (line: string): void => void process.stdout.write(`${line}\n`);
 
 void main();
 
@@ -47,7 +47,7 @@ async function main(): Promise<void> {
     for (const partition of [...owned.keys()]) drop(partition);
   });
   consumer.on(consumer.events.CRASH, ({ payload }) => {
-    say(`failed ${payload.error.message}`);
+    emit(`failed ${payload.error.message}`);
     if (!payload.restart) process.exit(4);
   });
   await admin.connect();
@@ -58,7 +58,7 @@ async function main(): Promise<void> {
     eachBatchAutoResolve: false,
     eachBatch: ({ batch, resolveOffset, heartbeat }) => work(batch, resolveOffset, heartbeat),
   });
-  say('ready');
+  emit('ready');
 }
 
 async function work(
@@ -75,7 +75,7 @@ async function work(
     if (Number(first.offset) > own.offset) return seek(partition, own.offset);
     let rest = batch.messages.filter(({ offset }) => Number(offset) >= (own as Owned).offset);
     while (rest.length > 0) {
-      const part = rest.slice(0, 1 + pick(task.largest));
+      const part = rest.slice(0, 1 + random(task.maxRecords));
       const next = Number(part.at(-1)?.offset) + 1;
       if (await transact(own.producer, partition, part, next)) {
         own.offset = next;
@@ -87,7 +87,7 @@ async function work(
     const last = batch.messages.at(-1);
     if (last !== undefined) resolveOffset(last.offset);
   } catch (error) {
-    say(`failed ${(error as Error).message}`);
+    emit(`failed ${(error as Error).message}`);
     drop(partition);
     seek(partition, own?.offset ?? Number(first.offset));
     // A heartbeat reports a new generation only if the consumer gets time to send it.
@@ -119,7 +119,7 @@ async function takeOver(partition: number): Promise<Owned> {
 function drop(partition: number): void {
   const own = owned.get(partition);
   owned.delete(partition);
-  own?.producer.disconnect().catch((error) => say(`failed to disconnect: ${error.message}`));
+  own?.producer.disconnect().catch((error) => emit(`failed to disconnect: ${error.message}`));
 }
 
 const seek = (partition: number, offset: number): void =>
@@ -142,9 +142,9 @@ async function transact(
   for (const messages of byPartition.values()) {
     await transaction.send({ topic: task.output, acks: -1, messages });
   }
-  if (pick(100) < task.abortPercent) {
+  if (random(100) < task.abortPercent) {
     await transaction.abort();
-    say('aborted by choice');
+    emit('aborted on purpose');
     return false;
   }
   await transaction.sendOffsets({
@@ -152,6 +152,6 @@ async function transact(
     topics: [{ topic: task.input, partitions: [{ partition: input, offset: `${next}` }] }],
   });
   await transaction.commit();
-  say(`committed ${part.length}`);
+  emit(`committed ${part.length}`);
   return true;
 }

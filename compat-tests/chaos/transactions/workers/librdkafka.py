@@ -1,4 +1,4 @@
-"""Reads, transforms and writes exactly once with librdkafka: one transactional id a worker, and the
+"""Reads, transforms and writes exactly once with librdkafka: each worker has a transactional id, and the
 generation of its group goes with the offsets (KIP-447). Arguments: see task.ts."""
 import os
 import random
@@ -9,9 +9,9 @@ import time
 from confluent_kafka import Consumer, KafkaException, Producer, TopicPartition
 
 (role, servers, worker, group, source, target) = sys.argv[1:7]
-(partitions, timeout_ms, largest, abort_percent, seed) = map(int, sys.argv[7:12])
+(partitions, timeout_ms, max_records, abort_percent, seed) = map(int, sys.argv[7:12])
 protocol = sys.argv[12]
-chance = random.Random(seed)
+rng = random.Random(seed)
 shared = {
     'bootstrap.servers': servers,
     'client.id': worker,
@@ -21,25 +21,25 @@ shared = {
 }
 
 
-def say(line):
+def emit(line):
     sys.stdout.write(line + '\n')
     sys.stdout.flush()
 
 
 def watch():
     """Some calls never return once the broker that they wait for left (librdkafka issue 5511)."""
-    while time.monotonic() - alive_at < PATIENCE_S:
+    while time.monotonic() - alive_at < CALL_TIMEOUT_S:
         time.sleep(1)
-    say('failed a call of librdkafka has not returned for %d s' % PATIENCE_S)
+    emit('failed a call of librdkafka has not returned for %d s' % CALL_TIMEOUT_S)
     os._exit(4)
 
 
-PATIENCE_S = 30
+CALL_TIMEOUT_S = 30
 alive_at = time.monotonic()
 
 
 def end(code, error):
-    say('%s %s' % ('fenced' if code == 3 else 'failed', error))
+    emit('%s %s' % ('fenced' if code == 3 else 'failed', error))
     sys.exit(code)
 
 
@@ -58,13 +58,13 @@ producer = None
 
 
 def on_assign(_consumer, _partitions):
-    # As of this generation: that of a member which lost its place would no longer tell.
+    # Keep this generation, so that the commit fails if the member loses its partitions.
     global metadata
     metadata = consumer.consumer_group_metadata()
 
 
-def until_done(step):
-    """Again while it may help; KafkaException otherwise."""
+def retry(step):
+    """Repeats the step after retriable errors, and raises all others."""
     while True:
         try:
             return step()
@@ -94,19 +94,19 @@ def transact(messages, first, following):
                 break
             except BufferError:
                 producer.poll(0.1)
-    if chance.randrange(100) < abort_percent:
-        producer.flush(chance.choice([0, 10]))
-        abort(first, 'by choice')
+    if rng.randrange(100) < abort_percent:
+        producer.flush(rng.choice([0, 10]))
+        abort(first, 'on purpose')
         return
     offsets = [TopicPartition(source, p, offset) for p, offset in following.items()]
-    until_done(lambda: producer.send_offsets_to_transaction(offsets, metadata, 20))
-    until_done(lambda: producer.commit_transaction(20))
-    say('committed %d' % len(messages))
+    retry(lambda: producer.send_offsets_to_transaction(offsets, metadata, 20))
+    retry(lambda: producer.commit_transaction(20))
+    emit('committed %d' % len(messages))
 
 
 def abort(first, reason):
-    until_done(lambda: producer.abort_transaction(20))
-    say('aborted %s' % reason)
+    retry(lambda: producer.abort_transaction(20))
+    emit('aborted %s' % reason)
     assigned = {each.partition for each in consumer.assignment()}
     for partition, offset in first.items():
         if partition in assigned:
@@ -119,7 +119,7 @@ def read():
         for message in consumer.consume(500, timeout=0.2):
             if message.error() is None:
                 value = message.value().decode()
-                say('read %d %d %s' % (message.partition(), message.offset(), value))
+                emit('read %d %d %s' % (message.partition(), message.offset(), value))
 
 
 def work():
@@ -131,12 +131,12 @@ def work():
         'linger.ms': 1,
     })
     threading.Thread(target=watch, daemon=True).start()
-    until_done(lambda: producer.init_transactions(20))
+    retry(lambda: producer.init_transactions(20))
     consumer.subscribe([source], on_assign=on_assign)
-    say('ready')
+    emit('ready')
     while True:
         alive_at = time.monotonic()
-        consumed = consumer.consume(1 + chance.randrange(largest), timeout=0.2)
+        consumed = consumer.consume(1 + rng.randrange(max_records), timeout=0.2)
         messages = [message for message in consumed if message.error() is None]
         if not messages:
             continue

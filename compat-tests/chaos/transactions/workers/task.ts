@@ -18,8 +18,8 @@ export interface WorkerTask {
   readonly partitions: number;
   readonly transactionTimeoutMs: number;
   /** The maximum number of inputs in a transaction. */
-  readonly largest: number;
-  /** The percentage of transactions that are aborted without a reason. */
+  readonly maxRecords: number;
+  /** The percentage of transactions that are aborted on purpose. */
   readonly abortPercent: number;
   readonly seed: number;
   readonly groupProtocol: GroupProtocol;
@@ -27,7 +27,7 @@ export interface WorkerTask {
 
 export const workerArguments = (task: WorkerTask): string[] => [
   ...[task.role, task.servers, task.worker, task.group, task.input, task.output],
-  ...[task.partitions, task.transactionTimeoutMs, task.largest, task.abortPercent, task.seed].map(
+  ...[task.partitions, task.transactionTimeoutMs, task.maxRecords, task.abortPercent, task.seed].map(
     String,
   ),
   task.groupProtocol,
@@ -37,9 +37,9 @@ export const workerArguments = (task: WorkerTask): string[] => [
 export function workerTask(argv: readonly string[]): WorkerTask {
   const [role, servers = '', worker = '', group = '', input = '', output = '', ...numbers] =
     argv.slice(2);
-  const [partitions = 0, transactionTimeoutMs = 0, largest = 0, abortPercent = 0, seed = 0] =
+  const [partitions = 0, transactionTimeoutMs = 0, maxRecords = 0, abortPercent = 0, seed = 0] =
     numbers.map(Number);
-  const texts = {
+  const strings = {
     role: role === 'read' ? role : 'work',
     servers,
     worker,
@@ -48,5 +48,5 @@ export function workerTask(argv: readonly string[]): WorkerTask {
     output,
     groupProtocol: argv.at(-1) === 'consumer' ? 'consumer' : 'classic',
   } as const;
-  return { ...texts, partitions, transactionTimeoutMs, largest, abortPercent, seed };
+  return { ...strings, partitions, transactionTimeoutMs, maxRecords, abortPercent, seed };
 }
