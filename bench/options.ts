@@ -2,8 +2,8 @@
 import { existsSync } from 'node:fs';
 import { parseArgs } from 'node:util';
 import { numberOf, oneOf } from '../compat-tests/support/command-line';
-import { readSettings } from '../compat-tests/support/local-cluster';
 import { OperatorError } from '../src/base/operator-error';
+import { readProperties } from '../src/cli/shared/properties-file';
 
 export const USAGE = `npm run bench -- [--against kafka] [--repetitions 5] [--only TEXT …] [--max-warm-up 300]
 npm run bench -- --goals [--repetitions 5] [--only TEXT …] [--max-warm-up 30]
@@ -319,7 +319,8 @@ function failoverCommand(args: readonly string[]): FailoverCommand {
     times: countOf('times', values.times),
     kafkaTimes: isBesideKafka(values.against) ? kafkaTimes : undefined,
     profile: values.profile,
-    settings: values.profile === undefined ? {} : readSettings(values.profile),
+    settings:
+      values.profile === undefined ? {} : Object.fromEntries(readProperties(values.profile)),
     client: oneOf('client', ['wire', 'kafkajs'], values.client),
     maxWarmUpSeconds: numberOf('max-warm-up', values['max-warm-up']),
   };

@@ -7,9 +7,7 @@
 import { execFileSync } from 'node:child_process';
 import { randomInt } from 'node:crypto';
 import { parseArgs } from 'node:util';
-import { suite as crash } from './chaos/single-node';
-import { suite as torture } from './chaos/suite';
-import { suites as fire } from './chaos/transactions/suite';
+import { suites as chaos } from './chaos/suite';
 import { suite as cluster } from './cluster/suite';
 import { suites as commands } from './commands/suite';
 import { suite as compaction } from './compaction/suite';
@@ -61,14 +59,13 @@ const SUITES: readonly AnySuite[] = [
   ...commands,
   compaction,
   consoleOfKafka,
-  crash,
+  ...chaos,
   ...diagnoses,
   ...differences,
   disks,
   embed,
   ...examples,
   falsePasses,
-  ...fire,
   ...groups,
   guarantees,
   httpMocks,
@@ -100,7 +97,6 @@ const SUITES: readonly AnySuite[] = [
   streams,
   streamsGroups.onKafka,
   streamsGroups.onOttla,
-  torture,
   ...windows,
 ];
 const SCHEDULE: readonly { name: string; scope: string; load: string }[] = require('./schedule');

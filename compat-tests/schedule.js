@@ -21,9 +21,7 @@
  */
 const ROWS = [
   ['image', 'all', 'waits', 900, 0],
-  ['crash', 'ci', 'waits', 60, 0],
-  ['torture', 'ci', 'waits', 60, 0],
-  ['fire', 'ci', 'waits', 200, 0],
+  ['chaos', 'ci', 'waits', 300, 0],
   ['disks', 'ci', 'waits', 10, 0],
   ['reset', 'ci', 'waits', 100, 0],
   ['reset-cluster', 'all', 'waits', 100, 0],

@@ -131,7 +131,8 @@ export class ChaosCluster {
 
   #checkLogLines(nodeId: number, log: string): void {
     for (const line of log.split('\n')) {
-      if (line === '' || (HARMLESS_LOG_LINE.test(line) && !TRUNCATED_COMMITTED.test(line))) continue;
+      if (line === '' || (HARMLESS_LOG_LINE.test(line) && !TRUNCATED_COMMITTED.test(line)))
+        continue;
       this.#report.addViolation(`node ${nodeId} logged ${line}`);
     }
   }

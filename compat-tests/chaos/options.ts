@@ -1,7 +1,7 @@
 /** The command line of `npm run chaos`. */
 import { parseArgs } from 'node:util';
+import { readProperties } from '../../src/cli/shared/properties-file';
 import { numberOf, oneOf } from '../support/command-line';
-import { readSettings } from '../support/local-cluster';
 import { FAULT_TYPES, type FaultSchedule } from './faults';
 import { CLIENTS } from './transactions/clients';
 import type { TransactionOptions } from './transactions/workload';
@@ -89,7 +89,7 @@ export function parseOptions(args: readonly string[]): ChaosCommand | undefined 
   return {
     nodes,
     dir,
-    settings: profile === undefined ? {} : readSettings(profile),
+    settings: profile === undefined ? {} : Object.fromEntries(readProperties(profile)),
     faults: { seed, types, durationMs, down, maxFaultMs: 15_000 },
     transactions: workload === 'transactions' ? transactions : undefined,
   };

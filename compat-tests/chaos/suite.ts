@@ -59,6 +59,7 @@ const transactions = CLIENTS.map(
       name:
         `${client.name} with transaction.version ${version}: ` +
         'every input is processed exactly once while workers and brokers are killed',
+      isLong: client.name === 'java',
       run: () => runTransactions(client, version),
     })),
   }),

@@ -1,10 +1,10 @@
 /** A cluster of broker processes on this machine. Each node can be killed and restarted. */
 
-import { readFileSync, writeFileSync } from 'node:fs';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { randomUuid } from '../../src/broker/format/random-uuid';
 import { membersOf, newLocalCluster } from '../../src/broker/local-cluster';
-import { defaultControllerCount } from '../../src/broker/plan/complete';
+import { defaultControllerCount } from '../../src/broker/plan/complete-plans';
 import { toSettings } from '../../src/broker/plan/node-plan';
 import { Channel, channelBuffers } from '../../src/client/channel';
 import { nodePlatform } from '../../src/platform/node';
@@ -201,7 +201,13 @@ export class LocalCluster {
 
   /** Describes the fenced brokers and offline or under-replicated partitions that a node sees. */
   async healthProblems(nodeId: number, timeoutMs?: number): Promise<readonly string[]> {
-    const { brokers, topics } = await this.request(Metadata, 12, { topics: null }, nodeId, timeoutMs);
+    const { brokers, topics } = await this.request(
+      Metadata,
+      12,
+      { topics: null },
+      nodeId,
+      timeoutMs,
+    );
     const problems = topics.flatMap(({ name, partitions }) =>
       partitions
         .filter(
@@ -224,18 +230,18 @@ export class LocalCluster {
   }
 }
 
-/** Reads a properties file whose lines are `name=value` or comments. */
-export function readSettings(file: string): Settings {
-  const lines = readFileSync(file, 'utf8').matchAll(/^\s*([^#=\s]+)\s*=\s*(.*)$/gm);
-  return Object.fromEntries([...lines].map(([, name, value]) => [name, value]));
-}
-
 async function allocateNodes(dir: string, count: number): Promise<LocalNode[]> {
   const nodes: LocalNode[] = [];
   for (let nodeId = 1; nodeId <= count; nodeId++) {
     const logDir = join(dir, `node-${nodeId}`);
     const ports = { port: await freePort(), controllerPort: await freePort() };
-    nodes.push({ nodeId, ...ports, logDir, propertiesFile: `${logDir}.properties`, server: undefined });
+    nodes.push({
+      nodeId,
+      ...ports,
+      logDir,
+      propertiesFile: `${logDir}.properties`,
+      server: undefined,
+    });
   }
   return nodes;
 }

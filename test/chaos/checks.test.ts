@@ -47,10 +47,18 @@ test.each([
 test.each([
   ['lacks the last record', records(0, 1), 'orders-0@2: 2 is lost'],
   ['has a record twice', records(0, 1, 2, 1), 'orders-0@3: 1 is duplicated'],
-  ['has a record with unknown outcome twice', records(0, 1, 2, 3, 3), 'orders-0@4: 3 is duplicated'],
+  [
+    'has a record with unknown outcome twice',
+    records(0, 1, 2, 3, 3),
+    'orders-0@4: 3 is duplicated',
+  ],
   ['reorders records', records(1, 0, 2), 'orders-0@1: 0 is out of order'],
   ['has a record at another offset', records(3, 0, 1, 2), 'orders-0@1: 0 was acknowledged at 0'],
-  ['has a record that was never sent', records(0, 1, 2, 9), 'orders-0@3: 9 was not sent to this partition'],
+  [
+    'has a record that was never sent',
+    records(0, 1, 2, 9),
+    'orders-0@3: 9 was not sent to this partition',
+  ],
 ])('a log is reported if it %s', (_how, log, message) => {
   expect(violationsIn([stored(0, log)])).toContain(message);
 });
@@ -61,7 +69,9 @@ test.each([
   ['fewer records', [], 'orders-0 ends at 2 and at 0'],
 ])('a node is reported if it has %s', (_what, other, message) => {
   const found: string[] = [];
-  checkReplicasMatch(PARTITION, [[stored(0, records(0, 1))], other], (violation) => found.push(violation));
+  checkReplicasMatch(PARTITION, [[stored(0, records(0, 1))], other], (violation) =>
+    found.push(violation),
+  );
   expect(found).toContain(message);
 });
 

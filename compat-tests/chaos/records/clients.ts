@@ -9,7 +9,7 @@ import {
   logLevel,
   type Producer,
 } from 'kafkajs';
-import type { GroupLedger, Ledger, AddViolation } from './ledger';
+import type { AddViolation, GroupLedger, Ledger } from './ledger';
 import '../../../test/support/mend-kafkajs';
 
 process.env.KAFKAJS_NO_PARTITIONER_WARNING = '1';
@@ -79,7 +79,10 @@ export class Clients {
     for (const topic of TOPICS) {
       for (let at = 0; at < PARTITIONS * PRODUCERS_PER_PARTITION; at++) {
         const options = { ...this.#options, topic, partition: at % PARTITIONS };
-        const producer = new PartitionProducer(this.#forProducers, { ...options, number: this.#producers.length });
+        const producer = new PartitionProducer(this.#forProducers, {
+          ...options,
+          number: this.#producers.length,
+        });
         await producer.start();
         this.#producers.push(producer);
       }
@@ -132,7 +135,11 @@ export class Clients {
       await consumer.run({
         autoCommitInterval: 500,
         eachMessage: async ({ topic, partition, message }) => {
-          group.consume(`${topic}-${partition}`, Number(message.offset), parseRecordId(message.value));
+          group.consume(
+            `${topic}-${partition}`,
+            Number(message.offset),
+            parseRecordId(message.value),
+          );
         },
       });
     } catch (error) {
@@ -231,7 +238,12 @@ class PartitionProducer {
     }));
     this.#waitingSinceMs = Date.now();
     try {
-      const responses = await producer.send({ topic, acks: -1, timeout: REQUEST_TIMEOUT_MS, messages });
+      const responses = await producer.send({
+        topic,
+        acks: -1,
+        timeout: REQUEST_TIMEOUT_MS,
+        messages,
+      });
       // kafkajs can confuse brokers, and resolve without having sent anything.
       const [response] = responses.filter((each) => each !== null);
       if (response === undefined) throw new Error('nothing was sent');

@@ -9,7 +9,7 @@ import { readRecords } from '../../../src/protocol/records/record';
 import { recordCodec } from '../../../src/state-machine/record-codec';
 import { parsePartitionDir, parseSegmentFile } from '../../../src/storage/files/names';
 import { parseRecordId } from './clients';
-import type { GroupLedger, Ledger, AddViolation } from './ledger';
+import type { AddViolation, GroupLedger, Ledger } from './ledger';
 
 const codec = recordCodec(GROUP_RECORDS);
 
@@ -29,7 +29,11 @@ export const listPartitions = (logDir: string): string[] =>
     .sort();
 
 /** Returns the batches of a partition's log. Reports incomplete and corrupt ones. */
-export function readBatches(logDir: string, partition: string, addViolation: AddViolation): StoredBatch[] {
+export function readBatches(
+  logDir: string,
+  partition: string,
+  addViolation: AddViolation,
+): StoredBatch[] {
   const dir = join(logDir, partition);
   const segments = readdirSync(dir).filter((name) => {
     const file = parseSegmentFile(name);
@@ -104,7 +108,8 @@ export function checkRecords(
       if (found.has(id)) addViolation(`${at}: ${id} is duplicated`);
       found.add(id);
       if (record.outcome !== 'acknowledged') continue;
-      if (record.offset !== offset) addViolation(`${at}: ${id} was acknowledged at ${record.offset}`);
+      if (record.offset !== offset)
+        addViolation(`${at}: ${id} was acknowledged at ${record.offset}`);
       if ((last.get(record.producer) ?? -1) >= id) addViolation(`${at}: ${id} is out of order`);
       last.set(record.producer, id);
     }
@@ -140,9 +145,10 @@ export function checkCommits(
   for (const group of groups) {
     for (const [partition, acknowledged] of group.committed) {
       const stored = committed.get(`${group.name} ${partition}`) ?? -1;
-      if (stored < acknowledged) addViolation(`${group.name} ${partition} is ${stored}, but ${acknowledged} was acknowledged`);
+      if (stored < acknowledged)
+        addViolation(
+          `${group.name} ${partition} is ${stored}, but ${acknowledged} was acknowledged`,
+        );
     }
   }
 }
-
-

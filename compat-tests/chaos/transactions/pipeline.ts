@@ -133,7 +133,9 @@ export class Pipeline {
       const before = `${offsets}`;
       isMoving = await report.expectWithin(STUCK_MS, async () => {
         offsets = await committedOffsets(cluster, this.#group, this.#input, PARTITIONS);
-        return `${offsets}` === before ? `${this.#group} is stuck at ${offsets} of ${ends}` : undefined;
+        return `${offsets}` === before
+          ? `${this.#group} is stuck at ${offsets} of ${ends}`
+          : undefined;
       });
     }
     await this.#stopWorkers();

@@ -37,7 +37,9 @@ export async function committedOffsets(
   topic: string,
   partitions: number,
 ): Promise<readonly number[]> {
-  const { coordinators } = await cluster.request(FindCoordinator, 4, { coordinatorKeys: [groupId] });
+  const { coordinators } = await cluster.request(FindCoordinator, 4, {
+    coordinatorKeys: [groupId],
+  });
   const coordinator = expectSuccess(coordinators[0]).nodeId;
   const partitionIndexes = Array.from({ length: partitions }, (_, at) => at);
   const request = {
@@ -60,7 +62,9 @@ export async function openTransactions(
   const open: string[] = [];
   for (const { nodeId } of cluster.nodes) {
     const request = { stateFilters: OPEN_STATES, producerIdFilters: [] };
-    const { transactionStates } = expectSuccess(await cluster.request(ListTransactions, 1, request, nodeId));
+    const { transactionStates } = expectSuccess(
+      await cluster.request(ListTransactions, 1, request, nodeId),
+    );
     for (const { transactionalId, transactionState } of transactionStates) {
       open.push(`${transactionalId} is ${transactionState} at node ${nodeId}`);
     }

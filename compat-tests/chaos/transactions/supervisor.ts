@@ -40,7 +40,8 @@ export class Supervisor {
   }
 
   /**
-   * Freezes the worker and starts another one with the same name. Then both run until the first one exits, for at most `overlapMs`.
+   * Freezes the worker and starts another one with the same name. Then both run until the first one
+   * exits, for at most `overlapMs`.
    */
   async replace(frozenMs: number, overlapMs: number): Promise<void> {
     const zombie = this.#current;

@@ -1,7 +1,7 @@
 /**
  * Processes records exactly once with kafkajs. kafkajs does not send the group's generation with
- * offsets. So each input partition has its own transactional id: the worker that is assigned the partition
- * initializes that id first, and then fetches the committed offset.
+ * offsets. So each input partition has its own transactional id: the worker that is assigned the
+ * partition initializes that id first, and then fetches the committed offset.
  *
  * Each partition is sent separately, and a producer is not used again after an error. kafkajs skips
  * partitions that move between two attempts of one send, and reuses sequence numbers.

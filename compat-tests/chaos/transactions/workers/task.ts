@@ -27,9 +27,13 @@ export interface WorkerTask {
 
 export const workerArguments = (task: WorkerTask): string[] => [
   ...[task.role, task.servers, task.worker, task.group, task.input, task.output],
-  ...[task.partitions, task.transactionTimeoutMs, task.maxRecords, task.abortPercent, task.seed].map(
-    String,
-  ),
+  ...[
+    task.partitions,
+    task.transactionTimeoutMs,
+    task.maxRecords,
+    task.abortPercent,
+    task.seed,
+  ].map(String),
   task.groupProtocol,
 ];
 
