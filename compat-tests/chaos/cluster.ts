@@ -5,7 +5,7 @@ import { freePorts } from '../support/free-port';
 import { LocalCluster, type LocalNode } from '../support/local-cluster';
 import { COMMAND, commonOptions, stressOptions } from '../support/ottla';
 import { Server } from '../support/process';
-import { Network, type Proxy } from './network';
+import { Network, type ListenerProxy } from './network';
 import type { Report } from './report';
 
 const START_TIMEOUT_MS = 90_000;
@@ -23,7 +23,7 @@ const TRUNCATED_COMMITTED = /^\{"level":"warn".*"event":"truncating the log /;
 export class ChaosCluster {
   readonly network = new Network();
   readonly #report: Report;
-  readonly #proxies = new Map<number, readonly Proxy[]>();
+  readonly #proxies = new Map<number, readonly ListenerProxy[]>();
   readonly #peakMemoryMiB = new Map<number, number>();
   #memoryTimer: NodeJS.Timeout | undefined;
   #local: LocalCluster | undefined;

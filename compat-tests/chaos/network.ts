@@ -12,7 +12,7 @@ const NODE_CLIENT_ID = /^(?:broker|raft-client)-(\d+)(?:-|$)/;
 const CLIENT_ID_OFFSET = 14;
 
 /** The address at which other nodes reach a listener. */
-export interface Proxy {
+export interface ListenerProxy {
   /** Starts to accept connections. */
   open(): Promise<void>;
   /** Refuses connections, as the system does for a process that has exited. */
@@ -25,7 +25,7 @@ export class Network {
   readonly #pipes = new Set<Pipe>();
 
   /** Creates the address at which other nodes reach the listener of `node` on `listenerPort`. */
-  createProxy(node: number, port: number, listenerPort: number): Proxy {
+  createProxy(node: number, port: number, listenerPort: number): ListenerProxy {
     let server: Server | undefined;
     return {
       open: () =>
