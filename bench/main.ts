@@ -10,7 +10,6 @@ import { commandLine } from '../compat-tests/support/command-line';
 import { OperatorError } from '../src/base/operator-error';
 import { measureFirstStarts, measureFloor } from './against-floor';
 import { KAFKA_CLUSTER, OTTLA_CLUSTER } from './clusters';
-import { measureConsole } from './console-cost';
 import { measureCurves } from './curves/measure';
 import { measureEmbedded } from './embedded';
 import { measureFailover } from './failover';
@@ -27,7 +26,6 @@ import { replayRow } from './replay-row';
 import { printGoals, Result, say } from './report';
 import { type Row, replicatedRows, rows, tlsRows } from './rows';
 import { measureScrape, SCRAPE_ROW } from './scrape';
-import { measureSearch } from './search';
 import { measureFirstRecord, shareRows } from './share-rows';
 import { measureSpring } from './spring';
 import { startAndMeasure } from './start';
@@ -57,14 +55,10 @@ async function main(): Promise<void> {
   const command = commandLine(USAGE, parseOptions);
   execFileSync(process.execPath, ['scripts/build.js'], { stdio: 'inherit' });
   switch (command.measures) {
-    case 'console':
-      return measureConsole(command);
     case 'instructions':
       return measureInstructions(command);
     case 'curves':
       return measureCurves(command);
-    case 'search':
-      return measureSearch(command);
     case 'embedded':
       return measureEmbedded(command);
     case 'registry':

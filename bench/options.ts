@@ -1,5 +1,4 @@
 /** The command line options of `npm run bench`. */
-import { existsSync } from 'node:fs';
 import { parseArgs } from 'node:util';
 import { numberOf, oneOf } from '../compat-tests/support/command-line';
 import { OperatorError } from '../src/base/operator-error';
@@ -9,7 +8,6 @@ export const USAGE = `npm run bench -- [--against kafka] [--repetitions 5] [--on
 npm run bench -- --goals [--repetitions 5] [--only TEXT …] [--max-warm-up 30]
 npm run bench -- --against floor [--repetitions 5]
 npm run bench -- --instructions [--record] [--only requests|console|starts …]
-npm run bench -- --console [--baseline FILE] [--repetitions 5]
 npm run bench -- --hostile [--whole-fuzzer] [--only TEXT …]
 npm run bench -- --failover [--fault kill|stop|freeze] [--times 30] [--profile FILE] [--client wire|kafkajs]
                  [--against kafka] [--kafka-times 10] [--max-warm-up 30]
@@ -19,7 +17,6 @@ npm run bench -- --embedded [--repetitions 20]
 npm run bench -- --registry [--repetitions 20]
 npm run bench -- --starts [--repetitions 5]
 npm run bench -- --spring [--repetitions 5]
-npm run bench -- --search [--mebibytes 1024] [--only TEXT …]
 npm run bench -- --storage [--partitions 10000] [--only partitions|large|durable]
 
   --against      kafka: measures Apache Kafka as well, in turns with ottla
@@ -31,8 +28,6 @@ npm run bench -- --storage [--partitions 10000] [--only partitions|large|durable
   --goals        the comparisons with Kafka that have a goal, and a table of them
   --instructions counts the instructions of small requests and starts; fails if one has grown by 5 %
   --record       saves these counts in bench/instruction-counts.json
-  --console      the CPU time of small requests with and without the console
-  --baseline     dist/ottla.js of another commit, to compare both with
   --hostile      what hostile and very large requests cost a healthy client, and the broker's memory
   --whole-fuzzer makes a row of each of the fuzzer's requests, not only of the costliest
   --curves       measures how ottla and Kafka scale, and draws charts
@@ -40,7 +35,6 @@ npm run bench -- --storage [--partitions 10000] [--only partitions|large|durable
   --registry     what the schema registry adds to a start, and how fast it is with 10,000 schemas
   --starts       the first start next to that of Node.js, and its cost for each file in Jest and Vitest
   --spring       a Spring Boot test with @EmbeddedOttla and with @EmbeddedKafka: time and memory
-  --search       the console's search through that many mebibytes, and its live list
   --storage      restart and stop with many partitions and with a log of 100 GiB; the cost of --durable
   --groups       how consumer groups scale with their members and partitions
   --failover     how long writes wait when one of three nodes fails
@@ -98,12 +92,6 @@ export interface FloorCommand {
   readonly repetitions: number;
 }
 
-export interface ConsoleCommand {
-  readonly measures: 'console';
-  readonly repetitions: number;
-  readonly baseline: string | undefined;
-}
-
 export interface InstructionsCommand {
   readonly measures: 'instructions';
   readonly isRecording: boolean;
@@ -142,13 +130,6 @@ export interface EmbeddedCommand {
   readonly repetitions: number;
 }
 
-export interface SearchCommand {
-  readonly measures: 'search';
-  /** How much each row searches, without compression. */
-  readonly mebibytes: number;
-  readonly select: Selection;
-}
-
 export interface StorageCommand {
   readonly measures: 'storage';
   readonly partitions: number;
@@ -158,12 +139,10 @@ export interface StorageCommand {
 const STORAGE_PARTS = ['partitions', 'large', 'durable'] as const;
 
 type Command =
-  | ConsoleCommand
   | CurvesCommand
   | StorageCommand
   | EmbeddedCommand
   | StartsCommand
-  | SearchCommand
   | FailoverCommand
   | FloorCommand
   | HostileCommand
@@ -176,9 +155,7 @@ export function parseOptions(args: readonly string[]): Command | undefined {
   if (args.includes('--storage')) return storageCommand(args);
   if (args.includes('--hostile')) return hostileCommand(args);
   if (args.includes('--instructions')) return instructionsCommand(args);
-  if (args.includes('--console')) return consoleCommand(args);
   if (args.includes('--curves')) return curvesCommand(args);
-  if (args.includes('--search')) return searchCommand(args);
   if (args.includes('--starts') || args.includes('--spring')) return startsCommand(args);
   if (args.includes('--embedded') || args.includes('--registry')) return embeddedCommand(args);
   return args.includes('--failover') ? failoverCommand(args) : rowsCommand(args);
@@ -191,23 +168,6 @@ function instructionsCommand(args: readonly string[]): InstructionsCommand {
   });
   const isRecording = values.record === true;
   return { measures: 'instructions', isRecording, select: selectionOf(values.only) };
-}
-
-function consoleCommand(args: readonly string[]): ConsoleCommand {
-  const { values } = parseArgs({
-    args: [...args],
-    options: {
-      console: { type: 'boolean' },
-      repetitions: { type: 'string', default: '5' },
-      baseline: { type: 'string' },
-    },
-  });
-  const repetitions = countOf('repetitions', values.repetitions);
-  const { baseline } = values;
-  if (baseline !== undefined && !existsSync(baseline)) {
-    throw new Error(`--baseline names a file that does not exist: ${baseline}`);
-  }
-  return { measures: 'console', repetitions, baseline };
 }
 
 function curvesCommand(args: readonly string[]): CurvesCommand {
@@ -264,22 +224,6 @@ function startsCommand(args: readonly string[]): StartsCommand {
   });
   const measures = values.spring ? 'spring' : 'starts';
   return { measures, repetitions: countOf('repetitions', values.repetitions) };
-}
-
-function searchCommand(args: readonly string[]): SearchCommand {
-  const { values } = parseArgs({
-    args: [...args],
-    options: {
-      search: { type: 'boolean' },
-      mebibytes: { type: 'string', default: '1024' },
-      only: ONLY,
-    },
-  });
-  return {
-    measures: 'search',
-    mebibytes: numberOf('mebibytes', values.mebibytes),
-    select: selectionOf(values.only),
-  };
 }
 
 function storageCommand(args: readonly string[]): StorageCommand {

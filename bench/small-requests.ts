@@ -1,4 +1,4 @@
-/** The small requests whose CPU time `against-floor.ts` and `console-cost.ts` measure. */
+/** The small requests that `against-floor.ts` and `instructions.ts` measure. */
 import { Heartbeat } from '../src/protocol/apis/heartbeat';
 import { Metadata } from '../src/protocol/apis/metadata';
 import { OffsetCommit } from '../src/protocol/apis/offset-commit';

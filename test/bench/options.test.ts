@@ -14,7 +14,6 @@ describe.each([
   '--groups',
   '--hostile',
   '--curves',
-  '--search',
   '--instructions',
 ])('the benchmark %s', (mode) => {
   test('measures all rows without --only, and otherwise those that contain one of the texts', () => {
@@ -36,7 +35,6 @@ test.each([
   ['--against=', "--against must be one of kafka, floor, not ''"],
   ['--failover --against floor', "--against must be one of kafka, not 'floor'"],
   ['--embedded --repetitions 1.5', "--repetitions is a whole number, not '1.5'"],
-  ['--console --baseline no-such-file.js', '--baseline names a file that does not exist'],
 ])('the benchmark refuses %s', (line, message) => {
   expect(() => parseOptions(line.split(' '))).toThrow(message);
 });

@@ -12,7 +12,7 @@ import { growth, longRun } from './long-run';
 import { withPlanted } from './planted/plant';
 import { PLANTS, plantOf } from './planted/plants';
 import { runSeed } from './run-seed';
-import { FLAWS, findFlaw, findPlanted } from './searches';
+import { findPlanted } from './searches';
 import { shrink } from './shrink';
 import { sourceHash } from './source-hash';
 import { searchTransactions, TRANSACTION_SEARCHES } from './transaction-search';
@@ -146,12 +146,6 @@ async function findPlantedBugs(run: Run): Promise<void> {
       `planted bug ${plant.name}`,
       async () => `found with ${await findCompactionPlant(plant)}`,
     );
-  }
-  for (const search of FLAWS) {
-    await run.check(`toy node that ${search.flaw}`, async () => {
-      const { seed, failure } = await findFlaw(search);
-      return `found with seed ${seed}: ${failure?.message}`;
-    });
   }
 }
 

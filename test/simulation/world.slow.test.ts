@@ -1,20 +1,35 @@
+import type { Platform } from '../../src/platform/platform';
+import { startBrokerNode } from './broker-node';
 import { Stream } from './engine/seeds';
 import { withPlanted } from './planted/plant';
 import { plantOf } from './planted/plants';
 import { runSeed } from './run-seed';
-import { FLAWS, type FlawSearch, findFlaw, firstFailure, plantedWorld, toyWorld } from './searches';
+import { firstFailure, plantedWorld } from './searches';
 import { shrink } from './shrink';
-import { type Flaw, startToyNode } from './toy-node';
 import { describeFault, drawFaults, type Fault } from './world/faults';
-import type { WorldReport } from './world/world';
+import type { WorldOptions } from './world/world';
 
-const runToy = (seed: number, flaw: Flaw = 'none'): Promise<WorldReport> =>
-  runSeed(toyWorld(seed, flaw));
+/** A short simulation of one node. `beforeStart` runs at each of its starts. */
+const smallWorld = (seed: number, beforeStart?: (platform: Platform) => void): WorldOptions => ({
+  seed,
+  limits: {
+    nodes: 1,
+    maxMembers: 1,
+    maxAdmins: 0,
+    maxTransactors: 0,
+    minSafetyMs: 4000,
+    maxSafetyMs: 8000,
+  },
+  startNode: async (platform, ...rest) => {
+    beforeStart?.(platform);
+    return startBrokerNode(platform, ...rest);
+  },
+});
 
 test('a correct node passes with all kinds of faults', async () => {
   let crashes = 0;
   for (let seed = 1; seed <= 5; seed += 1) {
-    const report = await runToy(seed);
+    const report = await runSeed(smallWorld(seed));
     expect(report.failure).toBeUndefined();
     expect(report.counts.acknowledged).toBeGreaterThan(0);
     expect(report.counts.commits).toBeGreaterThan(0);
@@ -36,30 +51,21 @@ test('all kinds of faults occur', () => {
 
 test('two runs of one seed have the same trace', async () => {
   for (let seed = 1; seed <= 2; seed += 1) {
-    const [one, two] = [await runToy(seed), await runToy(seed)];
+    const [one, two] = [await runSeed(smallWorld(seed)), await runSeed(smallWorld(seed))];
     expect(two.traceHash).toBe(one.traceHash);
     expect(two.events).toBe(one.events);
     expect(two.counts).toEqual(one.counts);
   }
 });
 
-test('a node that is not deterministic is detected by its trace', async () => {
+test('the trace detects a node whose timers differ between runs', async () => {
   const traces = new Set<string>();
-  for (let run = 0; run < 3; run += 1) {
-    traces.add((await runToy(4, 'is-not-deterministic')).traceHash);
+  for (let run = 0; run < 2; run += 1) {
+    const world = smallWorld(4, ({ clock }) => clock.setTimer(100 + run, () => undefined));
+    traces.add((await runSeed(world)).traceHash);
   }
-  expect(traces.size).toBeGreaterThan(1);
+  expect(traces.size).toBe(2);
 });
-
-/** `npm run simulate -- --ci --all` searches for all of them. */
-const SAMPLE: readonly Flaw[] = ['forgets-commits', 'hangs', 'miscounts'];
-
-test.each(FLAWS.filter(({ flaw }) => SAMPLE.includes(flaw)))(
-  'a node that $flaw is detected',
-  async (search) => {
-    expect((await findFlaw(search)).failure).toBeDefined();
-  },
-);
 
 test('a bug that is planted into the real broker is detected', async () => {
   const plant = plantOf('keeps-what-it-should-cut');
@@ -71,11 +77,13 @@ test('a bug that is planted into the real broker is detected', async () => {
 });
 
 test('the faults of a failing seed are reduced to the necessary ones, which fail again', async () => {
-  const search = FLAWS.find(({ flaw }) => flaw === 'forgets-commits') as FlawSearch;
-  const failed = await findFlaw(search);
-  const options = toyWorld(failed.seed, search.flaw);
+  const failToRestart = ({ disk }: Platform): void => {
+    if (disk.exists('/data/meta.properties')) throw new Error('the node cannot restart');
+  };
+  const failed = await firstFailure(10, (seed) => smallWorld(seed, failToRestart));
+  const options = smallWorld(failed.seed, failToRestart);
   const { report } = await shrink(options, failed);
-  expect(report.failure).toBeDefined();
+  expect(report.failure?.message).toContain('the node cannot restart');
   expect(report.faults.length).toBeLessThan(failed.faults.length);
   const recorded = JSON.parse(JSON.stringify(report.faults)) as readonly Fault[];
   const again = await runSeed({ ...options, faults: recorded });
@@ -84,15 +92,12 @@ test('the faults of a failing seed are reduced to the necessary ones, which fail
 });
 
 test('an unhandled exception fails the seed', async () => {
-  const report = await runSeed({
-    ...toyWorld(1, 'none'),
-    startNode: async (platform, nodeId, scenario) => {
-      const node = await startToyNode(platform, nodeId, scenario, 'none');
-      platform.clock.setTimer(2000, () => {
+  const report = await runSeed(
+    smallWorld(1, ({ clock }) =>
+      clock.setTimer(2000, () => {
         throw new Error('a callback failed');
-      });
-      return node;
-    },
-  });
+      }),
+    ),
+  );
   expect(report.failure?.message).toContain('a callback failed');
 });
