@@ -10,7 +10,7 @@ import {
   type Producer,
 } from 'kafkajs';
 import type { AddViolation, GroupLedger, Ledger } from './ledger';
-import '../../../test/support/mend-kafkajs';
+import '../../../test/support/patch-kafkajs';
 
 process.env.KAFKAJS_NO_PARTITIONER_WARNING = '1';
 

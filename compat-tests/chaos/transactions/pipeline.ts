@@ -1,7 +1,7 @@
 /** The workers of one client, their input and output topics, their faults and their checks. */
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { seededNumbers } from '../../../test/support/seeded-numbers';
+import { seededNumbers } from '../../../test/support/seeded-random';
 import { sleepUnlessAborted } from '../faults';
 import { formatCounts } from '../report';
 import type { RunContext } from '../run';

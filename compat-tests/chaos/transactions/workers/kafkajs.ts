@@ -7,7 +7,7 @@
  * partitions that move between two attempts of one send, and reuses sequence numbers.
  */
 import { type Batch, Kafka, logLevel, type Message, type Producer } from 'kafkajs';
-import { seededNumbers } from '../../../../test/support/seeded-numbers';
+import { seededNumbers } from '../../../../test/support/seeded-random';
 import { type WorkerTask, workerTask } from './task';
 
 process.env.KAFKAJS_NO_PARTITIONER_WARNING = '1';
