@@ -14,8 +14,8 @@ import { metadataFrame } from './frames';
 import { installCopy, removeCaches } from './installed-copy';
 import { LoadProcess } from './load';
 import { median } from './median';
+import { cpuSeconds, residentMebibytes, roundOn } from './resource-usage';
 import { prepareSmallRequests } from './small-requests';
-import { cpuSeconds, residentMebibytes, roundOn } from './usage';
 import { warmUp, warmUpText } from './warm-up';
 
 const TOPIC = 'floor';

@@ -11,7 +11,7 @@ import { formatCluster, KAFKA_NODES, type NodeKind, OTTLA_NODES, pidsOf } from '
 import { FailoverAdmin, partitionLedBy } from './failover-admin';
 import { kafkajsWriter, lengthMs, type Writer, wireWriter } from './failover-writers';
 import type { FailoverCommand, Fault } from './options';
-import { roundOn } from './usage';
+import { roundOn } from './resource-usage';
 import { type WarmUp, warmUp } from './warm-up';
 
 const SIGNALS = { kill: 'SIGKILL', stop: 'SIGTERM', freeze: 'SIGSTOP' } as const;

@@ -4,9 +4,9 @@ import { keysOf, type PartitionList } from '../src/group/epochs/partitions';
 import { ConsumerGroupHeartbeat, CreateTopics, FindCoordinator } from '../src/protocol/apis';
 import { Errors, errorName, isRetriable } from '../src/protocol/errors';
 import { ClassicGroup } from './classic-group';
+import { cpuSeconds } from './resource-usage';
 import type { Figure, Row } from './rows';
 import type { Target } from './targets';
-import { cpuSeconds } from './usage';
 import { WireClient } from './wire-client';
 
 const SIZES = [

@@ -1,11 +1,11 @@
 /**
- * A producer and a consumer of kafkajs with its default settings. Each runs in a load process of its
- * own. A record contains its number and the time at which the application sent it.
+ * A producer and a consumer of kafkajs with its default settings. Each runs in a load process of
+ * its own. A record contains its number and the time at which the application sent it.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Kafka, logLevel } from 'kafkajs';
 import { type JobReport, type KafkajsJob, percentiles } from './job';
-import { cpuSeconds } from './usage';
+import { cpuSeconds } from './resource-usage';
 
 const MAX_SILENCE_MS = 30_000;
 const SENT_AT = 4;

@@ -1,12 +1,14 @@
 /** What the users of kafkajs feel: the way of records from `send` to `eachMessage`. */
 import type { KafkajsJob } from './job';
 import type { LoadProcess } from './load';
+import { cpuSeconds } from './resource-usage';
 import { latencyFigures, loadFigure, type Row } from './rows';
 import type { Target } from './targets';
 import { withTopic } from './topics';
-import { cpuSeconds } from './usage';
 
-/** At full speed, the latency would only show how far the consumer is behind. So there are two rows. */
+/**
+ * At full speed, the latency would only show how far the consumer is behind. So there are two rows.
+ */
 export function kafkajsRows(second: LoadProcess): readonly Row[] {
   const measure = (
     target: Target,

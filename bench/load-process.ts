@@ -9,9 +9,9 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { connect as connectTls } from 'node:tls';
 import { type AnyJob, type Job, type JobReport, percentiles } from './job';
 import { runConsumer, runProducer } from './kafkajs-clients';
+import { cpuSeconds } from './resource-usage';
 import { runShareConsumers } from './share-consumers';
 import { runTransactions } from './transactions';
-import { cpuSeconds } from './usage';
 
 const MAX_SAMPLES = 2_000_000;
 const RESPONSE_MS = 30_000;

@@ -24,6 +24,7 @@ import { measurePackageStarts } from './package-starts';
 import { measureRegistry } from './registry';
 import { replayRow } from './replay-row';
 import { printGoals, Result, say } from './report';
+import { roundOn } from './resource-usage';
 import { type Row, replicatedRows, rows, tlsRows } from './rows';
 import { measureScrape, SCRAPE_ROW } from './scrape';
 import { measureFirstRecord, shareRows } from './share-rows';
@@ -33,7 +34,6 @@ import { measureStorage } from './storage';
 import { KAFKA, OTTLA, type Target, type TargetKind } from './targets';
 import { measureTestFiles } from './test-files';
 import { withTls } from './tls';
-import { roundOn } from './usage';
 import { measureValidation } from './validation';
 import { warmUp, warmUpText } from './warm-up';
 

@@ -5,10 +5,10 @@ import { tmpdir } from 'node:os';
 import { batchOf, fetchErrorAt, fetchFrame, produceErrorAt, produceFrame } from './frames';
 import type { JobReport } from './job';
 import type { LoadProcess } from './load';
+import { diskReadBytes } from './resource-usage';
 import type { Figure, Row } from './rows';
 import type { Target } from './targets';
 import { Backlog, withTopic } from './topics';
-import { diskReadBytes } from './usage';
 
 const KIB = 1024;
 const REPLAYED_BYTES = 3e9;

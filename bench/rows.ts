@@ -13,9 +13,9 @@ import {
 import type { Job, JobReport, TransactionJob } from './job';
 import type { LoadProcess } from './load';
 import { median } from './median';
+import { cpuSeconds, writeBackBytes } from './resource-usage';
 import type { Target } from './targets';
 import { Backlog, PARTITIONS, upTo, withTopic } from './topics';
-import { cpuSeconds, writeBackBytes } from './usage';
 
 /** One measured value. */
 export interface Figure {

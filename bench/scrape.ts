@@ -5,7 +5,7 @@ import { runWell } from '../compat-tests/support/process';
 import { TopicClient } from '../compat-tests/support/topic-client';
 import { adminOf, commit } from '../test/tools/metrics/admin';
 import { median } from './median';
-import { mainThreadSeconds } from './usage';
+import { mainThreadSeconds } from './resource-usage';
 
 export const SCRAPE_ROW = 'scrape of 10,000 partitions in which a group is behind';
 const TOPICS = 20;

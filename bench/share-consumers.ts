@@ -13,7 +13,7 @@ import { Errors, errorName, isRetriable } from '../src/protocol/errors';
 import { baseOffset, lastOffset, sizeInBytes } from '../src/protocol/records/batch';
 import { type OffsetRange, sizeOf } from '../src/share/acknowledgements';
 import { type JobReport, percentiles, type ShareJob } from './job';
-import { cpuSeconds } from './usage';
+import { cpuSeconds } from './resource-usage';
 import { WireClient } from './wire-client';
 
 export const MAX_RECORDS = 500;

@@ -8,11 +8,11 @@ import { Produce } from '../src/protocol/apis/produce';
 import { recordCount } from '../src/protocol/records/batch';
 import { batchOf, produceErrorAt, produceFrame } from './frames';
 import type { LoadProcess } from './load';
+import { cpuSeconds } from './resource-usage';
 import { type Figure, loadFigure, type Row } from './rows';
 import { checked, insist, MAX_RECORDS, ShareMember, TIMEOUT_MS } from './share-consumers';
 import type { Target } from './targets';
 import { createTopic } from './topics';
-import { cpuSeconds } from './usage';
 import { WireClient } from './wire-client';
 
 const BACKLOG = 'share-backlog';

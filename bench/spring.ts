@@ -11,7 +11,7 @@ import { EXAMPLE, replaceIn, useBuiltJar } from '../compat-tests/packages/spring
 import { inProject, type Project, ROOT } from '../compat-tests/packages/support';
 import { median } from './median';
 import { say } from './report';
-import { peakMebibytes } from './usage';
+import { peakMebibytes } from './resource-usage';
 
 const TESTS = 'src/test/java/com/example/billing';
 const NO_BROKER = 'no broker, empty test';

@@ -1,9 +1,9 @@
 /** Measures the startup time and the idle memory of a broker. */
 import { batchOf, produceErrorAt, produceFrame } from './frames';
 import type { LoadProcess } from './load';
+import { residentMebibytes } from './resource-usage';
 import type { Figure } from './rows';
 import type { Target, TargetKind } from './targets';
-import { residentMebibytes } from './usage';
 
 const IDLE_MS = 3000;
 

@@ -9,7 +9,7 @@ import { segmentPath } from '../src/storage/files/names';
 import { batchOf, produceErrorAt, produceFrame } from './frames';
 import { LoadProcess } from './load';
 import type { StorageCommand } from './options';
-import { cpuSeconds, residentMebibytes, roundOn } from './usage';
+import { cpuSeconds, residentMebibytes, roundOn } from './resource-usage';
 import { warmUp, warmUpText } from './warm-up';
 
 const MIB = 1024 * 1024;

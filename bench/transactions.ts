@@ -12,7 +12,7 @@ import { Errors, errorName } from '../src/protocol/errors';
 import { recordCount, setCrc } from '../src/protocol/records/batch';
 import { buildBatch } from '../src/protocol/records/builder';
 import { type JobReport, percentiles, type TransactionJob } from './job';
-import { cpuSeconds } from './usage';
+import { cpuSeconds } from './resource-usage';
 import { WireClient } from './wire-client';
 
 const TRANSACTIONAL_ID_KEY = 1;

@@ -2,7 +2,7 @@
 import { wallMs } from '../src/base/times';
 import { type ValidationSettings, validateAppend } from '../src/protocol/records/validate';
 import { batchOf } from './frames';
-import { roundOn } from './usage';
+import { roundOn } from './resource-usage';
 import { warmUp, warmUpText } from './warm-up';
 
 const SECONDS = 0.5;

@@ -13,7 +13,7 @@ import { hostileRequests } from '../../test/support/hostile-requests';
 import { streamsJoin, topologyOf } from '../../test/support/topologies';
 import { batchOf } from '../frames';
 import { RawConnection } from './raw-connection';
-import { createTopics, creationOf, USER, type Victim } from './victim';
+import { createTopics, creationOf, USER, type Victim } from './target-broker';
 
 export interface Attack {
   readonly name: string;
@@ -27,7 +27,9 @@ export interface Attack {
 
 export interface Shot {
   readonly bytes: number;
-  /** Sends the bytes. The result decodes the response, which must wait until after the measurement. */
+  /**
+   * Sends the bytes. The result decodes the response, which must wait until after the measurement.
+   */
   fire(): Promise<() => Outcome>;
 }
 
@@ -414,8 +416,9 @@ export const KNOWN_ATTACKS: readonly Attack[] = [
 ];
 
 /**
- * The kinds of the fuzzer's requests that cost the broker most, by the fuzzer's count or in CPU time.
- * Each comes in several sizes, because the worst one is the largest that the broker still accepts.
+ * The kinds of the fuzzer's requests that cost the broker most, by the fuzzer's count or in CPU
+ * time. Each comes in several sizes, because the worst one is the largest that the broker still
+ * accepts.
  */
 export const COSTLIEST: readonly RegExp[] = [
   /^Metadata 9: \d+ different \/topics$/,

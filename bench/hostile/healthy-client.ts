@@ -1,11 +1,11 @@
 /**
  * The healthy client, a process of its own. It writes one batch after another and reports how long
- * it had to wait. `victim.ts` starts it and communicates with it over the IPC channel.
+ * it had to wait. `target-broker.ts` starts it and communicates with it over the IPC channel.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { batchOf, produceErrorAt, produceFrame } from '../frames';
 import { median } from '../median';
-import { mainThreadSeconds } from '../usage';
+import { mainThreadSeconds } from '../resource-usage';
 import { RawConnection } from './raw-connection';
 
 /** The process answers a broker after its first write, and `stop` with its `Waits`. */

@@ -3,10 +3,10 @@
  * writes to it. The fuzzer counts work; this sees what counters cannot, such as hash collisions.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { cpuSeconds, peakMebibytes, resetPeakMemory } from '../usage';
+import { cpuSeconds, peakMebibytes, resetPeakMemory } from '../resource-usage';
 import { type Attack, fuzzerAttacks, KNOWN_ATTACKS, ORDINARY_REQUESTS, sizeText } from './attacks';
 import { BUSY_CONNECTIONS, NEW_CONNECTIONS, roundTripsUntilAnswered } from './new-connections';
-import { HealthyClient, startVictim, type Victim } from './victim';
+import { HealthyClient, startVictim, type Victim } from './target-broker';
 
 const MIB = 1024 * 1024;
 const MAX_EXTRA_DELAY_MS = 100;
@@ -56,7 +56,8 @@ export async function measureHostile(
   let previous: Attack | undefined;
   try {
     for (const attack of attacks) {
-      // A process that has grown before hides the next growth. But 10,000 topics take long to create.
+      // A process that has grown before hides the next growth. But 10,000 topics take long to
+      // create.
       const isShared = attack.isOrdinary && attack.prepare === previous?.prepare;
       if (victim === undefined || !isShared) {
         await victim?.end();

@@ -4,7 +4,7 @@ import { METADATA_ERROR_AT, metadataFrame } from '../frames';
 import { LoadProcess } from '../load';
 import { API_VERSIONS_FRAME } from './attacks';
 import { RawConnection } from './raw-connection';
-import { createTopics, type Victim } from './victim';
+import { createTopics, type Victim } from './target-broker';
 
 export const BUSY_CONNECTIONS = 40;
 export const NEW_CONNECTIONS = 100;
@@ -15,7 +15,8 @@ const BUSY_SECONDS = 600;
  * Rejects if the broker closes a connection.
  */
 export async function roundTripsUntilAnswered({ client, port }: Victim): Promise<number> {
-  // Such a response is much more work for the broker than for the client, so the broker never rests.
+  // Such a response is much more work for the broker than for the client, so the broker never
+  // rests.
   await createTopics(client, ['busy'], 300);
   const frame = metadataFrame('busy');
   const job = { port, depth: 1, frames: [frame], errorAt: METADATA_ERROR_AT };

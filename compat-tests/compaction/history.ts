@@ -15,7 +15,7 @@ import { COMPRESSION_TYPES } from '../../src/protocol/records/batch';
 import { type BatchOptions, buildBatch, type RecordIn } from '../../src/protocol/records/builder';
 import { fetchedRecords } from '../../src/protocol/records/fetched';
 import type { BatchRecord } from '../../src/protocol/records/record';
-import { Stream } from '../../test/simulation/engine/seeds';
+import { Stream } from '../../test/simulation/engine/random-stream';
 import type { Broker } from './broker';
 
 export interface TopicPlan {

@@ -6,7 +6,7 @@ import { temporaryDir } from '../../compat-tests/support/ottla';
 import { verify } from '../../src/cli/log/verify';
 import { appendFetched } from '../../src/replication/partition/follower-role';
 import type { Log } from '../../src/storage/log/log';
-import { Stream } from '../simulation/engine/seeds';
+import { Stream } from '../simulation/engine/random-stream';
 import { CleanerFixture } from '../storage/cleaner/support';
 import { namesIn, range, TOPIC_ID } from '../storage/support';
 

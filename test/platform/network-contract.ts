@@ -7,7 +7,7 @@ import type {
   ListenOptions,
   Network,
 } from '../../src/platform/platform';
-import { Stream } from '../simulation/engine/seeds';
+import { Stream } from '../simulation/engine/random-stream';
 
 export interface NetworkUnderTest {
   readonly server: Network;

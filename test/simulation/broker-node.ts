@@ -10,11 +10,11 @@ import { uuidOf } from '../../src/protocol/uuid';
 import { withFastDefaults } from '../../src/settings/differences';
 import { createObserver } from '../../src/tools/observer/observer';
 import { singleNodeProperties } from '../support/single-node-properties';
-import { patch } from './planted/plant';
+import { patch } from './planted/planted-bug';
+import { OFFSETS_PARTITIONS, type Shape } from './world/cluster-layout';
 import type { MetadataLog } from './world/metadata-replay';
 import { CLIENT_PORT, nodeName, type StartNode } from './world/node';
 import { type Scenario, shapeOf } from './world/scenario';
-import { OFFSETS_PARTITIONS, type Shape } from './world/shape';
 
 const CONTROLLER_PORT = 9093;
 const DATA_DIR = '/data';

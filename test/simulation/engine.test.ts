@@ -3,7 +3,7 @@ import { silentLogger } from '../../src/platform/logger';
 import { TestWorld } from '../support/world';
 import { EventQueue } from './engine/event-queue';
 import { Machine, USUAL_TRAITS } from './engine/machine';
-import { Stream } from './engine/seeds';
+import { Stream } from './engine/random-stream';
 
 test('a random stream depends only on the seed and its name', () => {
   const draw = (seed: number, name: string): number[] => {

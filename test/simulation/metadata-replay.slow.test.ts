@@ -14,13 +14,13 @@ import { dataBatch } from '../../src/raft/log/batches';
 import { encodeSnapshot, snapshotName } from '../../src/raft/log/snapshots';
 import { segmentPath } from '../../src/storage/files/names';
 import { startBrokerNode } from './broker-node';
-import { Stream } from './engine/seeds';
-import { patch, withPlanted } from './planted/plant';
-import { quiet } from './planted/quiet';
+import { Stream } from './engine/random-stream';
+import { quiet } from './planted/few-clients';
+import { patch, withPlanted } from './planted/planted-bug';
 import { runSeed } from './run-seed';
+import { plainShape } from './world/cluster-layout';
 import { type MetadataLog, MetadataReplay } from './world/metadata-replay';
 import { drawScenario, USUAL_LIMITS } from './world/scenario';
-import { plainShape } from './world/shape';
 
 const DIR = '/metadata';
 const EPOCH = 3;

@@ -3,7 +3,7 @@ import type { ListeningSocket } from '../../src/platform/platform';
 import { Recorder } from '../platform/network-contract';
 import { TestWorld } from '../support/world';
 import { Machine } from './engine/machine';
-import { Stream } from './engine/seeds';
+import { Stream } from './engine/random-stream';
 
 let world: TestWorld;
 let server: Machine;

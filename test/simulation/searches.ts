@@ -3,8 +3,8 @@
  * the simulation must find each of them. `npm test` runs a small sample.
  */
 import { startBrokerNode } from './broker-node';
-import { Stream } from './engine/seeds';
-import { type Plant, withPlanted } from './planted/plant';
+import { Stream } from './engine/random-stream';
+import { type Plant, withPlanted } from './planted/planted-bug';
 import { runSeed } from './run-seed';
 import { drawScenario, USUAL_LIMITS } from './world/scenario';
 import type { WorldOptions, WorldReport } from './world/world';

@@ -1,8 +1,8 @@
 import type { Platform } from '../../src/platform/platform';
 import { startBrokerNode } from './broker-node';
-import { Stream } from './engine/seeds';
-import { withPlanted } from './planted/plant';
-import { plantOf } from './planted/plants';
+import { Stream } from './engine/random-stream';
+import { plantOf } from './planted/all-bugs';
+import { withPlanted } from './planted/planted-bug';
 import { runSeed } from './run-seed';
 import { firstFailure, plantedWorld } from './searches';
 import { shrink } from './shrink';

@@ -9,7 +9,7 @@ import type { LogManager } from '../../../src/storage/log-manager';
 import { COMPACTED, cleanerSettings, temporaryFiles } from '../../storage/cleaner/support';
 import { CrashingHost, openLogs, prepare } from '../../storage/recovery/crashing-host';
 import { TOPIC_ID } from '../../storage/support';
-import { Stream } from '../engine/seeds';
+import { Stream } from '../engine/random-stream';
 import type { CrashKind } from '../engine/simulated-disk';
 import { Violation } from '../world/history';
 import { Ledger } from './ledger';

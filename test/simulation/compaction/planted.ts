@@ -7,7 +7,7 @@ import {
 } from '../../../src/storage/log-dir/offset-checkpoints';
 import { LogSegment } from '../../../src/storage/segment/segment';
 import { LogSegments } from '../../../src/storage/segment/segments';
-import { type Plant, patch, withPlanted } from '../planted/plant';
+import { type Plant, patch, withPlanted } from '../planted/planted-bug';
 import { searchCrashes } from './crash-search';
 
 interface CompactionPlant extends Pick<Plant, 'name' | 'plant'> {

@@ -5,7 +5,7 @@
 import { posix } from 'node:path';
 import { ChunkedBuffer } from '../../../src/platform/chunked-buffer';
 import { diskError } from '../../../src/platform/disk-error';
-import type { Stream } from './seeds';
+import type { Stream } from './random-stream';
 
 const PAGE_BYTES = 4096;
 /** A disk writes whole sectors. A power loss can leave some sectors of a page unwritten. */

@@ -2,11 +2,11 @@
 import { inlineOffload } from '../../../src/platform/inline-offload';
 import { createLogger } from '../../../src/platform/logger';
 import type { Logger, Offload, Platform } from '../../../src/platform/platform';
-import { Life } from './life';
-import type { Stream } from './seeds';
+import type { Stream } from './random-stream';
 import { simulatedClock } from './simulated-clock';
 import { type CrashKind, MachineDisk, SimulatedDisk } from './simulated-disk';
 import type { SimulatedNetworks } from './simulated-network';
+import { Life } from './simulated-process';
 import type { Simulation } from './simulation';
 
 export interface MachineTraits {

@@ -1,8 +1,8 @@
 /** The clocks of a simulated process. */
 import { monotonicMs, wallMs } from '../../../src/base/times';
 import type { Clock, Timer } from '../../../src/platform/platform';
-import type { Life } from './life';
-import type { Stream } from './seeds';
+import type { Stream } from './random-stream';
+import type { Life } from './simulated-process';
 import type { Simulation } from './simulation';
 
 /** 2026-01-01T00:00:00Z, the time at which each simulation starts. */

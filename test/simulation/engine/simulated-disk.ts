@@ -14,9 +14,9 @@ import type {
   OpenMode,
 } from '../../../src/platform/platform';
 import { DiskImage, ImageDir, ImageFile } from './disk-image';
-import type { Life } from './life';
-import type { Stream } from './seeds';
+import type { Stream } from './random-stream';
 import { SimulatedFile } from './simulated-file';
+import type { Life } from './simulated-process';
 import type { Simulation } from './simulation';
 
 /** The operations that are counted: changes, and syncs. */

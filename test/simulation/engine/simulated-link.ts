@@ -4,8 +4,8 @@
  * if the receiver does not read.
  */
 import type { DiskFile, FileSender, Link, LinkOwner } from '../../../src/platform/platform';
-import type { Life } from './life';
 import type { SimulatedNetworks } from './simulated-network';
+import type { Life } from './simulated-process';
 
 /** The receive buffer of the system. */
 const WINDOW_BYTES = 256 * 1024;

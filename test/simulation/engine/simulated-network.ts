@@ -7,9 +7,9 @@ import type {
   ListenOptions,
   Network,
 } from '../../../src/platform/platform';
-import type { Life } from './life';
-import type { Stream } from './seeds';
+import type { Stream } from './random-stream';
 import { networkError, SimulatedLink } from './simulated-link';
+import type { Life } from './simulated-process';
 import type { Simulation } from './simulation';
 
 export interface NetworkTraits {

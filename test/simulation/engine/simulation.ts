@@ -7,8 +7,8 @@ import timers from 'node:timers';
 import { invariant } from '../../../src/base/invariant';
 import { crc32c } from '../../../src/protocol/records/crc32c';
 import { EventQueue, type QueuedEvent } from './event-queue';
-import type { Life } from './life';
-import { Stream } from './seeds';
+import { Stream } from './random-stream';
+import type { Life } from './simulated-process';
 
 const { setImmediate } = timers;
 

@@ -2,10 +2,10 @@
  * A group with the consumer protocol or both protocols. It is idle once each partition has exactly
  * one owner whose commits are accepted.
  */
+import { type GroupContext, RestlessGroup } from './churning-group';
 import { GroupMember } from './member';
 import type { Ownership } from './ownership';
 import type { GroupPlan } from './plan';
-import { type GroupContext, RestlessGroup } from './restless-group';
 
 export class SimulatedGroup extends RestlessGroup {
   constructor(

@@ -1,5 +1,5 @@
 /** The plan for a group whose members use the consumer protocol (KIP-848), or both protocols. */
-import type { Stream } from '../engine/seeds';
+import type { Stream } from '../engine/random-stream';
 
 /** `eager` and `cooperative` are the two ways in which classic consumers rebalance. */
 export type MemberKind = 'consumer' | 'eager' | 'cooperative';

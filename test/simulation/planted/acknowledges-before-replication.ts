@@ -1,6 +1,6 @@
 /** A leader that responds to acks=all before the followers have the records. */
 import { Partition } from '../../../src/replication/partition/partition';
-import { type Plant, patch } from './plant';
+import { type Plant, patch } from './planted-bug';
 
 export const acknowledgesBeforeReplication: Plant = {
   name: 'acknowledges-before-replication',

@@ -1,6 +1,6 @@
 /** A log that counts records while another thread is still writing them. */
 import { LogFlusher } from '../../../src/storage/log/flusher';
-import { type Plant, patch } from './plant';
+import { type Plant, patch } from './planted-bug';
 
 export const acknowledgesBeforeWriting: Plant = {
   name: 'acknowledges-before-writing',

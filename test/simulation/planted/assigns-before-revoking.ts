@@ -1,6 +1,6 @@
 /** A coordinator that gives a partition to its new owner while the old one is still revoking it. */
 import { ConsumerGroupUpdate } from '../../../src/group/consumer/update';
-import { type Plant, patch } from './plant';
+import { type Plant, patch } from './planted-bug';
 
 export const assignsBeforeRevoking: Plant = {
   name: 'assigns-before-revoking',

@@ -3,7 +3,7 @@
  * producer continues as if the transaction were open.
  */
 import { TransactionUpdate } from '../../../src/transaction/update';
-import { type Plant, patch } from './plant';
+import { type Plant, patch } from './planted-bug';
 
 export const keepsEpochAfterTimeout: Plant = {
   name: 'keeps-epoch-after-timeout',

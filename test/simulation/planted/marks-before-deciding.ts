@@ -1,7 +1,7 @@
 /** A coordinator that sends transaction markers before its decision is committed. */
 import { DeferredEffects } from '../../../src/state-machine/deferred-effects';
 import type { Scenario } from '../world/scenario';
-import { type Plant, patch } from './plant';
+import { type Plant, patch } from './planted-bug';
 
 /** An offset that is always committed. */
 const NOTHING = -1;

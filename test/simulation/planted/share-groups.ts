@@ -6,9 +6,9 @@ import { mergeBatches } from '../../../src/share/coordinator/state-batches';
 import { RecordState } from '../../../src/share/record-state';
 import { SharePartition } from '../../../src/share/share-partition';
 import { QUEUE_TOPIC, type SharePlan } from '../share/plan';
+import { plainShape } from '../world/cluster-layout';
 import type { Scenario } from '../world/scenario';
-import { plainShape } from '../world/shape';
-import { type Plant, patch } from './plant';
+import { type Plant, patch } from './planted-bug';
 
 /** These bugs need no transactions, which take most of the time. */
 function onlyQueue({

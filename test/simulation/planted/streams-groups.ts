@@ -1,7 +1,7 @@
 /** Bugs in the coordinator of streams groups. */
 import type { GroupRecord } from '../../../src/group/records';
 import { StreamsGroupUpdate } from '../../../src/group/streams/update';
-import { type Plant, patch } from './plant';
+import { type Plant, patch } from './planted-bug';
 
 const ON_ONE_NODE = { nodes: 1, maxSeeds: 20, focus: 'streams' } as const;
 

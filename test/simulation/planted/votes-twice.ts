@@ -2,9 +2,9 @@
 
 import { Raft } from '../../../src/raft/core/raft';
 import { MetadataLog } from '../../../src/raft/log/metadata-log';
-import { plainShape } from '../world/shape';
-import { type Plant, patch } from './plant';
-import { quiet } from './quiet';
+import { plainShape } from '../world/cluster-layout';
+import { quiet } from './few-clients';
+import { type Plant, patch } from './planted-bug';
 
 export const votesTwice: Plant = {
   name: 'votes-twice',

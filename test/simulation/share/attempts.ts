@@ -3,7 +3,7 @@
  * uses an attempt if the response is lost.
  */
 import { LeaderSharePartition } from '../../../src/server/share/leader-share-partition';
-import { patch } from '../planted/plant';
+import { patch } from '../planted/planted-bug';
 import type { RecordLedger } from './record-ledger';
 
 let watcher: RecordLedger | undefined;

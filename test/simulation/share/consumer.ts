@@ -3,7 +3,7 @@ import { ShareGroupHeartbeat } from '../../../src/protocol/apis';
 import { Errors } from '../../../src/protocol/errors';
 import type { ClientProcess } from '../clients/client';
 import { expectNone, isPassing, type Place, TryAgain } from '../clients/cluster-view';
-import type { Participant } from '../groups/restless-group';
+import type { Participant } from '../groups/churning-group';
 import type { Oracle } from './oracle';
 import { type QueuePartition, SHARE_GROUP, type ShareSlot } from './plan';
 import type { Lock, RecordLedger, Verdict } from './record-ledger';

@@ -1,6 +1,6 @@
 /**
- * A share group. It is idle once its start offsets have reached the ends of all partitions, and each
- * record has been checked.
+ * A share group. It is idle once its start offsets have reached the ends of all partitions, and
+ * each record has been checked.
  */
 import type { Uuid } from '../../../src/base/ids';
 import {
@@ -11,18 +11,20 @@ import {
 import { fetchedRecords } from '../../../src/protocol/records/fetched';
 import { type ClusterView, expectNone, TryAgain } from '../clients/cluster-view';
 import { fetchBatches } from '../clients/reader';
-import { type GroupContext, RestlessGroup } from '../groups/restless-group';
+import { type GroupContext, RestlessGroup } from '../groups/churning-group';
 import { endFor, readMarkers } from '../transactions/committed-read';
 import { watchAttempts } from './attempts';
 import { ShareConsumer } from './consumer';
+import { straggle } from './deposed-leader-consumer';
 import type { Oracle } from './oracle';
 import { DEAD_LETTER_TOPIC, type QueuePartition, SHARE_GROUP, type SharePlan } from './plan';
 import type { RecordLedger } from './record-ledger';
-import { straggle } from './straggler';
 
 const GROUP_RESOURCE = 32;
 
-/** Call this before the topics are created, so that each broker that has a topic has the settings. */
+/**
+ * Call this before the topics are created, so that each broker that has a topic has the settings.
+ */
 export async function configureShareGroup(cluster: ClusterView, plan: SharePlan): Promise<void> {
   const configs = Object.entries({
     'share.auto.offset.reset': 'earliest',

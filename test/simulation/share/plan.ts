@@ -1,6 +1,6 @@
 /** The plan for a share group (KIP-932). */
 import type { Uuid } from '../../../src/base/ids';
-import type { Stream } from '../engine/seeds';
+import type { Stream } from '../engine/random-stream';
 import { SESSION_TIMEOUT_MS } from '../groups/plan';
 
 export interface SharePlan {

@@ -1,5 +1,5 @@
 /** The plan for a streams group (KIP-1071), and its topology. */
-import type { Stream } from '../engine/seeds';
+import type { Stream } from '../engine/random-stream';
 import { SESSION_TIMEOUT_MS } from '../groups/plan';
 
 export interface StreamsPlan {

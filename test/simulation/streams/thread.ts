@@ -4,8 +4,8 @@ import { OffsetCommit, StreamsGroupHeartbeat } from '../../../src/protocol/apis'
 import { Errors } from '../../../src/protocol/errors';
 import type { ClientProcess } from '../clients/client';
 import { expectNone, TryAgain } from '../clients/cluster-view';
+import type { Participant } from '../groups/churning-group';
 import { REBALANCE_TIMEOUT_MS } from '../groups/plan';
-import type { Participant } from '../groups/restless-group';
 import { INPUTS, SOURCE_TOPIC, STREAMS_GROUP, TOPOLOGY } from './plan';
 import { type TaskHold, type TaskLedger, taskOf } from './task-ledger';
 

@@ -1,6 +1,6 @@
 /** The plans for the transactions of a simulation. */
 import type { MembershipPlan } from '../clients/membership';
-import type { Stream } from '../engine/seeds';
+import type { Stream } from '../engine/random-stream';
 import type { TopicPlan } from '../world/scenario';
 
 /**

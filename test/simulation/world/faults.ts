@@ -3,7 +3,7 @@
  * one by one.
  */
 import type { DiskErrorCode } from '../../../src/platform/disk-error';
-import type { Stream } from '../engine/seeds';
+import type { Stream } from '../engine/random-stream';
 import type { CrashKind, DiskOperation } from '../engine/simulated-disk';
 
 interface At {

@@ -7,7 +7,7 @@ import type { CrashKind } from '../engine/simulated-disk';
 import type { Simulation } from '../engine/simulation';
 import type { MetadataLog } from './metadata-replay';
 import type { Scenario } from './scenario';
-import type { Inside } from './watch';
+import type { Inside } from './state-checker';
 
 /** The port for clients. */
 export const CLIENT_PORT = 9092;

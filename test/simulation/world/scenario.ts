@@ -2,13 +2,13 @@
 import type { ConsumerPlan } from '../clients/consumer';
 import type { MemberPlan } from '../clients/group-member';
 import type { ProducerPlan } from '../clients/producer';
-import type { Stream } from '../engine/seeds';
+import type { Stream } from '../engine/random-stream';
 import type { CrashKind } from '../engine/simulated-disk';
 import { drawGroup, GROUP, type GroupPlan } from '../groups/plan';
 import { drawShare, QUEUE_TOPIC, type SharePlan } from '../share/plan';
 import { drawStreams, SOURCE_TOPIC, type StreamsPlan } from '../streams/plan';
 import { drawTransactions, type TransactionsPlan } from '../transactions/plan';
-import { brokersOf, drawShape, plainShape, type Shape } from './shape';
+import { brokersOf, drawShape, plainShape, type Shape } from './cluster-layout';
 
 export interface Scenario {
   readonly nodes: number;

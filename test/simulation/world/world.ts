@@ -12,8 +12,8 @@ import type { Client, ClientProcess } from '../clients/client';
 import { ClusterView, type Place } from '../clients/cluster-view';
 import { SimulatedConsumer } from '../clients/consumer';
 import { SimulatedMember } from '../clients/group-member';
-import { SimulatedMover } from '../clients/mover';
 import { SimulatedProducer } from '../clients/producer';
+import { SimulatedMover } from '../clients/reassigner';
 import { SimulatedTableWriter, TABLE_TOPIC } from '../clients/table-writer';
 import { SimulatedAdmin } from '../clients/topic-admin';
 import { Machine, USUAL_TRAITS } from '../engine/machine';
@@ -29,7 +29,9 @@ import { SimulatedStreamsGroup } from '../streams/group';
 import { TaskLedger } from '../streams/task-ledger';
 import type { TransactionCounts } from '../transactions/transaction-history';
 import { WorldTransactions } from '../transactions/world-transactions';
-import { Casualties } from './casualties';
+import { brokersOf, OFFSETS_PARTITIONS } from './cluster-layout';
+import { Casualties } from './failure-budget';
+import { Strikes } from './fault-injector';
 import { drawFaults, drawIsolations, type Fault, type FaultPlan } from './faults';
 import { History, type HistoryCounts, Violation } from './history';
 import type { MetadataLog } from './metadata-replay';
@@ -42,9 +44,7 @@ import {
   shapeOf,
   USUAL_LIMITS,
 } from './scenario';
-import { brokersOf, OFFSETS_PARTITIONS } from './shape';
-import { Strikes } from './strikes';
-import { Watch } from './watch';
+import { Watch } from './state-checker';
 
 export interface WorldOptions {
   readonly seed: number;

@@ -5,7 +5,7 @@
 import type { Platform } from '../../../src/platform/platform';
 import type { Log } from '../../../src/storage/log/log';
 import type { LogManager } from '../../../src/storage/log-manager';
-import type { Stream } from '../../simulation/engine/seeds';
+import type { Stream } from '../../simulation/engine/random-stream';
 import type { CrashKind } from '../../simulation/engine/simulated-disk';
 import { batchBy, TOPIC_ID, withDefaults } from '../support';
 import { CrashingHost, openLogs, prepare } from './crashing-host';

@@ -5,7 +5,7 @@ import type { Settings } from '../../../src/settings/settings';
 import { LogManager } from '../../../src/storage/log-manager';
 import type { LogSettings } from '../../../src/storage/settings';
 import { Machine } from '../../simulation/engine/machine';
-import type { Stream } from '../../simulation/engine/seeds';
+import type { Stream } from '../../simulation/engine/random-stream';
 import { SimulatedNetworks } from '../../simulation/engine/simulated-network';
 import { Simulation } from '../../simulation/engine/simulation';
 import { DIR, DIRECTORY_ID, format } from '../support';

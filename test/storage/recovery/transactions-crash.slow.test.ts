@@ -7,7 +7,7 @@ import * as batch from '../../../src/protocol/records/batch';
 import { batchPositions } from '../../../src/protocol/records/batches';
 import type { Log } from '../../../src/storage/log/log';
 import type { LogManager } from '../../../src/storage/log-manager';
-import type { Stream } from '../../simulation/engine/seeds';
+import type { Stream } from '../../simulation/engine/random-stream';
 import type { CrashKind } from '../../simulation/engine/simulated-disk';
 import { batchBy, batchOf, markerBy, TOPIC_ID, withDefaults } from '../support';
 import { CrashingHost, openLogs, prepare } from './crashing-host';

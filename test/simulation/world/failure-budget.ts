@@ -5,7 +5,7 @@
  * lose no data and are always allowed.
  */
 import type { MetadataImage } from '../../../src/metadata/image/image';
-import type { Inside } from './watch';
+import type { Inside } from './state-checker';
 
 /** The part of `SimulatedNode` that is needed here. */
 export interface Mortal {

@@ -1,5 +1,5 @@
 /** The shape of a cluster: its voters, its brokers, and its replication. */
-import type { Stream } from '../engine/seeds';
+import type { Stream } from '../engine/random-stream';
 
 /** The same as `process.roles`. */
 export type NodeRoles = 'broker,controller' | 'broker' | 'controller';

@@ -1,8 +1,8 @@
 /** Applies the faults of a simulation at their times, and ends all of them at the end. */
-import { Stream } from '../engine/seeds';
+import { Stream } from '../engine/random-stream';
 import type { SimulatedNetworks } from '../engine/simulated-network';
 import type { Simulation } from '../engine/simulation';
-import type { Casualties } from './casualties';
+import type { Casualties } from './failure-budget';
 import type { Fault, FaultKind } from './faults';
 import { nodeName, type SimulatedNode } from './node';
 

@@ -3,9 +3,9 @@
  * So it joins the ISR with a different log.
  */
 import { FollowerRole } from '../../../src/replication/partition/follower-role';
-import { plainShape } from '../world/shape';
-import { type Plant, patch } from './plant';
-import { quiet } from './quiet';
+import { plainShape } from '../world/cluster-layout';
+import { quiet } from './few-clients';
+import { type Plant, patch } from './planted-bug';
 
 export const keepsWhatItShouldCut: Plant = {
   name: 'keeps-what-it-should-cut',

@@ -3,15 +3,15 @@ import { acknowledgesBeforeReplication } from './acknowledges-before-replication
 import { acknowledgesBeforeWriting } from './acknowledges-before-writing';
 import { assignsBeforeRevoking } from './assigns-before-revoking';
 import { keepsEpochAfterTimeout } from './keeps-epoch-after-timeout';
-import { keepsWhatItShouldCut } from './keeps-what-it-should-cut';
 import { marksBeforeDeciding } from './marks-before-deciding';
-import type { Plant } from './plant';
+import type { Plant } from './planted-bug';
 import {
   releasesLocksOfOthers,
   skipsHoles,
   snapshotsOnlyTheStart,
   trustsThatItLeads,
 } from './share-groups';
+import { keepsWhatItShouldCut } from './skips-truncation';
 import { ignoresProcesses, movesRunningTasks } from './streams-groups';
 import { votesTwice } from './votes-twice';
 

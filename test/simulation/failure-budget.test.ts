@@ -1,6 +1,6 @@
 import type { MetadataImage } from '../../src/metadata/image/image';
 import { imageOf, partition, topic } from '../metadata/record-builders';
-import { Casualties } from './world/casualties';
+import { Casualties } from './world/failure-budget';
 
 /** A fake broker. The test sets when it dies, when it is back, and what its image contains. */
 class Broker {
