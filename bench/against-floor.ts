@@ -16,7 +16,7 @@ import { LoadProcess } from './load';
 import { median } from './median';
 import { cpuSeconds, residentMebibytes, roundOn } from './resource-usage';
 import { prepareSmallRequests } from './small-requests';
-import { warmUp, warmUpText } from './warm-up';
+import { warmUp, formatWarmUp } from './warm-up';
 
 const TOPIC = 'floor';
 /** A small request should cost at most this many times the CPU time of the floor. */
@@ -31,7 +31,7 @@ const WARM_UP_PERIOD_SECONDS = 0.9;
 const STARTS_PER_REPETITION = 3;
 const IDLE_MS = 2000;
 /** How long a client waits between attempts to connect while the broker starts. */
-const CONNECT_AGAIN_MS = 1;
+const RECONNECT_MS = 1;
 const START_TIMEOUT_MS = 60_000;
 
 interface Ratio {
@@ -73,10 +73,10 @@ export async function compareStarts(
   reset: () => void,
   goals?: typeof START_GOALS,
 ): Promise<void> {
-  // With this variable, Node.js 20 loads certificates at every start, which would flatter ottla.
+  // With this variable, Node.js 20 loads certificates at every start, which would skew the ratio in ottla's favour.
   delete process.env.NODE_EXTRA_CA_CERTS;
   const compare = async (row: string, start: () => Promise<number>, goal?: number) => {
-    const ratio = await inTurn(repetitions * STARTS_PER_REPETITION, start, emptyProcessMs);
+    const ratio = await alternate(repetitions * STARTS_PER_REPETITION, start, emptyProcessMs);
     print(row, 'ms', ratio, 'node -e 0', goal);
   };
   const firstMs = (): Promise<number> => {
@@ -99,7 +99,7 @@ function print(name: string, unit: string, result: Ratio, other: string, goal?: 
 /**
  * Runs both measurements alternately. The ratio is the median of the ratios of neighbouring runs.
  */
-async function inTurn(
+async function alternate(
   repetitions: number,
   ottla: () => Promise<number>,
   floor: () => Promise<number>,
@@ -138,7 +138,7 @@ async function measureRequests(repetitions: number): Promise<void> {
         const round = () => roundOn([pid], () => cpuMicros(port, pid, WARM_UP_ROUND_SECONDS));
         // A quick run, such as that of CI, also gives up sooner.
         const limits = { periodSeconds: WARM_UP_PERIOD_SECONDS, maxSeconds: 1 + repetitions };
-        return warmUpText(side, await warmUp(round, limits));
+        return formatWarmUp(side, await warmUp(round, limits));
       };
       const warmUps = [
         await warmed('ottla', ottlaPort, ottla.server.pid),
@@ -146,7 +146,7 @@ async function measureRequests(repetitions: number): Promise<void> {
       ];
       const ofOttla = () => cpuMicros(ottlaPort, ottla.server.pid, SECONDS);
       const ofFloor = () => cpuMicros(Number(floorPort), floor.pid, SECONDS);
-      const result = await inTurn(repetitions, ofOttla, ofFloor);
+      const result = await alternate(repetitions, ofOttla, ofFloor);
       print(name, 'us of CPU time', result, 'floor', goalOf(name));
       process.stdout.write(`  warm-up: ${warmUps.join(', ')}\n`);
     }
@@ -211,7 +211,7 @@ async function requestMetadata(port: number): Promise<void> {
       socket.once('end', () => end(false));
     });
     if (hasResponse) return;
-    await new Promise((resolve) => setTimeout(resolve, CONNECT_AGAIN_MS));
+    await new Promise((resolve) => setTimeout(resolve, RECONNECT_MS));
   }
   throw new Error('the broker does not respond');
 }

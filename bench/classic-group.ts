@@ -30,7 +30,7 @@ export class ClassicGroup {
   async fill(size: number): Promise<void> {
     while (this.#clients.length < size) {
       await this.addMember();
-      // Only a later rebalance waits for all who have an id, so the first member starts alone.
+      // Only a later rebalance waits for all members that have an id, so the first member starts alone.
       if (this.#clients.length === 1 || this.#clients.length === size) await this.rebalance();
     }
   }
@@ -65,14 +65,14 @@ export async function classicGroup(port: number, groupId: string, size: number):
 
 async function untilRebalancing(client: WireClient, member: Member): Promise<void> {
   for (;;) {
-    const { errorCode } = await client.askAny(Heartbeat, member);
+    const { errorCode } = await client.requestAny(Heartbeat, member);
     if (errorCode === Errors.REBALANCE_IN_PROGRESS) return;
     if (errorCode !== Errors.NONE) throw new Error(`Heartbeat failed: ${errorName(errorCode)}`);
   }
 }
 
 const joinGroup = (client: WireClient, groupId: string, memberId: string) =>
-  client.askAny(JoinGroup, {
+  client.requestAny(JoinGroup, {
     groupId,
     memberId,
     sessionTimeoutMs: SESSION_TIMEOUT_MS,
@@ -87,7 +87,7 @@ async function newMemberId(client: WireClient, groupId: string): Promise<string>
     const { errorCode, memberId } = await joinGroup(client, groupId, '');
     if (errorCode === Errors.MEMBER_ID_REQUIRED) return memberId;
     if (attempt === 600) throw new Error(`JoinGroup failed: ${errorName(errorCode)}`);
-    await client.askAny(FindCoordinator, { coordinatorKeys: [groupId] });
+    await client.requestAny(FindCoordinator, { coordinatorKeys: [groupId] });
     await new Promise((resolve) => setTimeout(resolve, 50));
   }
 }
@@ -103,7 +103,7 @@ async function rejoin(client: WireClient, groupId: string, memberId: string): Pr
     memberId: one.memberId,
     assignment: PAYLOAD,
   }));
-  const { errorCode } = await client.askAny(SyncGroup, {
+  const { errorCode } = await client.requestAny(SyncGroup, {
     ...member,
     protocolType,
     protocolName,

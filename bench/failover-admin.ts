@@ -14,8 +14,8 @@ export const TOPIC = 'failover';
 
 const PREFERRED = 0;
 const REQUEST_TIMEOUT_MS = 10_000;
-const LOOK_MS = 100;
-const WHOLE_WITHIN_MS = 120_000;
+const POLL_MS = 100;
+const RECOVERY_TIMEOUT_MS = 120_000;
 
 /** Returns the partition whose preferred leader is this node. */
 export const partitionLedBy = (id: number): number => id - 1;
@@ -35,7 +35,7 @@ export class FailoverAdmin {
       brokerIds: [id, ...ids.filter((other) => other !== id)],
     }));
     await this.#untilDone(async () => {
-      const { topics } = await this.#client.askAny(CreateTopics, {
+      const { topics } = await this.#client.requestAny(CreateTopics, {
         topics: [
           {
             name: TOPIC,
@@ -55,10 +55,10 @@ export class FailoverAdmin {
   /**
    * Waits until all nodes report that all replicas are in sync and that the preferred leaders lead.
    */
-  untilWhole(): Promise<void> {
+  waitUntilHealthy(): Promise<void> {
     return this.#untilDone(async () => {
       for (const port of this.#ports) {
-        const { topics } = await this.#client.ask(port, Metadata, { topics: [{ name: TOPIC }] });
+        const { topics } = await this.#client.request(port, Metadata, { topics: [{ name: TOPIC }] });
         const partitions = topics[0]?.partitions ?? [];
         const isInSync = partitions.every(({ isrNodes }) => isrNodes.length === 3);
         if (partitions.length < 3 || !isInSync) return false;
@@ -74,7 +74,7 @@ export class FailoverAdmin {
   async activeController(): Promise<number> {
     let leaderId = -1;
     await this.#untilDone(async () => {
-      const { topics } = await this.#client.askAny(DescribeQuorum, {
+      const { topics } = await this.#client.requestAny(DescribeQuorum, {
         topics: [{ topicName: '__cluster_metadata', partitions: [{ partitionIndex: 0 }] }],
       });
       leaderId = topics[0]?.partitions[0]?.leaderId ?? -1;
@@ -88,7 +88,7 @@ export class FailoverAdmin {
   }
 
   async #electPreferred(): Promise<void> {
-    const { errorCode } = await this.#client.askAny(ElectLeaders, {
+    const { errorCode } = await this.#client.requestAny(ElectLeaders, {
       electionType: PREFERRED,
       topicPartitions: null,
       timeoutMs: REQUEST_TIMEOUT_MS,
@@ -99,7 +99,7 @@ export class FailoverAdmin {
   }
 
   async #untilDone(look: () => Promise<boolean>): Promise<void> {
-    const endsAtMs = performance.now() + WHOLE_WITHIN_MS;
+    const endsAtMs = performance.now() + RECOVERY_TIMEOUT_MS;
     for (;;) {
       try {
         if (await look()) return;
@@ -107,9 +107,9 @@ export class FailoverAdmin {
         if (!(error instanceof ChannelError)) throw error;
       }
       if (performance.now() > endsAtMs) {
-        throw new Error(`the cluster is not whole within ${WHOLE_WITHIN_MS / 1000} s`);
+        throw new Error(`the cluster did not recover within ${RECOVERY_TIMEOUT_MS / 1000} s`);
       }
-      await new Promise((resolve) => setTimeout(resolve, LOOK_MS));
+      await new Promise((resolve) => setTimeout(resolve, POLL_MS));
     }
   }
 }

@@ -20,14 +20,14 @@ export interface Write {
 
 export const lengthMs = ({ beganAtMs, endedAtMs }: Write): number => endedAtMs - beganAtMs;
 
-/** A way to write a record. Resolves when the record is acknowledged. */
-interface Way {
+/** A client that writes one record at a time. Resolves when the record is acknowledged. */
+interface Transport {
   write(): Promise<void>;
   close(): Promise<void>;
 }
 
 export class Writer {
-  readonly #way: Way;
+  readonly #transport: Transport;
   readonly #waiting = new Set<(write: Write) => void>();
   #longest: Write = { beganAtMs: 0, endedAtMs: 0 };
   #count = 0;
@@ -39,8 +39,8 @@ export class Writer {
     this.#failed = reject;
   });
 
-  constructor(way: Way) {
-    this.#way = way;
+  constructor(way: Transport) {
+    this.#transport = way;
     this.#failure.catch(() => undefined);
   }
 
@@ -72,13 +72,13 @@ export class Writer {
   async stop(): Promise<void> {
     this.#isOver = true;
     await this.#running;
-    await this.#way.close();
+    await this.#transport.close();
   }
 
   async #run(): Promise<void> {
     while (!this.#isOver) {
       const beganAtMs = performance.now();
-      await this.#way.write();
+      await this.#transport.write();
       const write = { beganAtMs, endedAtMs: performance.now() };
       this.#count += 1;
       if (lengthMs(write) > lengthMs(this.#longest)) this.#longest = write;
@@ -103,13 +103,13 @@ export class Writer {
 /** The pause between two records, because this measures delays and not throughput. */
 const PAUSE_MS = 2;
 /** The pause between two attempts to find the leader. */
-const LOOK_MS = 5;
-/** A request to a node that hangs is given up after this time. */
+const POLL_MS = 5;
+/** A request to a node that hangs times out after this time. */
 const REQUEST_TIMEOUT_MS = 500;
 const PRODUCE_TIMEOUT_MS = 30_000;
 
-/** Temporary errors. After one of them, the producer looks for the leader again. */
-const PASSING: ReadonlySet<number> = new Set([
+/** After one of these, the producer looks up the leader again. */
+const RETRIABLE_ERRORS: ReadonlySet<number> = new Set([
   Errors.NOT_LEADER_OR_FOLLOWER,
   Errors.UNKNOWN_TOPIC_OR_PARTITION,
   Errors.UNKNOWN_TOPIC_ID,
@@ -123,7 +123,7 @@ const PASSING: ReadonlySet<number> = new Set([
 export async function wireWriter(ports: readonly number[], partition: number): Promise<Writer> {
   const client = new WireClient(ports, REQUEST_TIMEOUT_MS);
   const producer = await identity(client);
-  const way = new WireWay(client, partition, producer);
+  const way = new WireTransport(client, partition, producer);
   return new Writer(way);
 }
 
@@ -131,16 +131,16 @@ async function identity(client: WireClient) {
   for (;;) {
     try {
       const body = { transactionalId: null, transactionTimeoutMs: 60_000 };
-      const answer = await client.askAny(InitProducerId, body);
-      if (answer.errorCode === Errors.NONE) return answer;
+      const response = await client.requestAny(InitProducerId, body);
+      if (response.errorCode === Errors.NONE) return response;
     } catch (error) {
       if (!(error instanceof ChannelError)) throw error;
     }
-    await new Promise((resolve) => setTimeout(resolve, LOOK_MS));
+    await new Promise((resolve) => setTimeout(resolve, POLL_MS));
   }
 }
 
-class WireWay implements Way {
+class WireTransport implements Transport {
   readonly #client: WireClient;
   readonly #partition: number;
   readonly #producer: { readonly producerId: number; readonly producerEpoch: number };
@@ -179,26 +179,26 @@ class WireWay implements Way {
     try {
       this.#leader ??= await this.#findLeader();
       const { port, topicId } = this.#leader;
-      const { responses } = await this.#client.ask(port, Produce, {
+      const { responses } = await this.#client.request(port, Produce, {
         transactionalId: null,
         acks: -1,
         timeoutMs: PRODUCE_TIMEOUT_MS,
         topicData: [{ name: TOPIC, topicId, partitionData: [{ index: this.#partition, records }] }],
       });
-      const answer = responses[0]?.partitionResponses[0];
-      if (answer === undefined) throw new Error('Produce was answered without the partition');
-      if (answer.errorCode === Errors.NONE) {
-        this.#check(BigInt(answer.baseOffset));
+      const response = responses[0]?.partitionResponses[0];
+      if (response === undefined) throw new Error('Produce returned no result for the partition');
+      if (response.errorCode === Errors.NONE) {
+        this.#check(BigInt(response.baseOffset));
         return true;
       }
-      if (!PASSING.has(answer.errorCode)) {
-        throw new Error(`Produce got ${errorName(answer.errorCode)}`);
+      if (!RETRIABLE_ERRORS.has(response.errorCode)) {
+        throw new Error(`Produce got ${errorName(response.errorCode)}`);
       }
     } catch (error) {
       if (!(error instanceof ChannelError)) throw error;
     }
     this.#leader = undefined;
-    await new Promise((resolve) => setTimeout(resolve, LOOK_MS));
+    await new Promise((resolve) => setTimeout(resolve, POLL_MS));
     return false;
   }
 
@@ -212,7 +212,7 @@ class WireWay implements Way {
   }
 
   async #findLeader(): Promise<{ readonly port: number; readonly topicId: string }> {
-    const { brokers, topics } = await this.#client.askAny(Metadata, { topics: [{ name: TOPIC }] });
+    const { brokers, topics } = await this.#client.requestAny(Metadata, { topics: [{ name: TOPIC }] });
     const topic = topics[0];
     const partition = topic?.partitions.find((one) => one.partitionIndex === this.#partition);
     const leader = brokers.find(({ nodeId }) => nodeId === partition?.leaderId);

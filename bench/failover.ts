@@ -18,7 +18,7 @@ const SIGNALS = { kill: 'SIGKILL', stop: 'SIGTERM', freeze: 'SIGSTOP' } as const
 const WARM_UP_PERIOD_SECONDS = 1;
 const WARM_UP_ROUND_MS = 500;
 /**
- * The faults happen at random moments within this time, so that they meet all phases of the timers.
+ * The faults happen at random moments within this time, so that they hit all phases of the timers.
  */
 const SPREAD_MS = 2_000;
 /** After this time, a process that got SIGSTOP has stopped. */
@@ -31,7 +31,7 @@ interface Plan {
   readonly times: number;
   readonly isController: boolean;
   readonly maxWarmUpSeconds: number;
-  readonly makeWriter: (ports: readonly number[], partition: number) => Promise<Writer>;
+  readonly createWriter: (ports: readonly number[], partition: number) => Promise<Writer>;
 }
 
 /** The delays of one fault, in milliseconds. */
@@ -53,10 +53,10 @@ export async function measureFailover(command: FailoverCommand): Promise<void> {
     const known = Object.entries(settings).filter(([name]) => !name.startsWith('ottla.'));
     kinds.push({ kind: KAFKA_NODES, settings: Object.fromEntries(known), times: kafkaTimes });
   }
-  say(`${SIGNALS[fault]}, ${profile ?? 'default settings'}, client: ${client}`);
-  const makeWriter = client === 'kafkajs' ? kafkajsWriter : wireWriter;
+  printLine(`${SIGNALS[fault]}, ${profile ?? 'default settings'}, client: ${client}`);
+  const createWriter = client === 'kafkajs' ? kafkajsWriter : wireWriter;
   for (const { kind, settings: overrides, times: rounds } of kinds) {
-    await measure(kind, overrides, { fault, times: rounds, makeWriter, maxWarmUpSeconds });
+    await measure(kind, overrides, { fault, times: rounds, createWriter, maxWarmUpSeconds });
   }
 }
 
@@ -79,12 +79,12 @@ async function measure(
         rounds.push(await round(cluster, admin, { ...plan, isController }, at));
       }
       const who = isController ? 'the active controller' : 'not the active controller';
-      say(`  ${kind.name}, the victim is ${who}, ${rounds.length} times`);
-      say(`    partition it led        ${summary(rounds.map(({ ledMs }) => ledMs))}`);
-      say(`    partitions it followed  ${summary(rounds.map(({ followedMs }) => followedMs))}`);
+      printLine(`  ${kind.name}, the failing node is ${who}, ${rounds.length} times`);
+      printLine(`    partition it led        ${summary(rounds.map(({ ledMs }) => ledMs))}`);
+      printLine(`    partitions it followed  ${summary(rounds.map(({ followedMs }) => followedMs))}`);
       const warmUps = summary(rounds.map(({ warmedUp }) => 1000 * warmedUp.seconds));
       const unsteady = rounds.filter(({ warmedUp }) => warmedUp.problem !== undefined).length;
-      say(
+      printLine(
         `    warm-up                 ${warmUps}${unsteady ? ` (NOT STEADY ${unsteady} times)` : ''}`,
       );
     }
@@ -98,22 +98,22 @@ async function measure(
 async function round(
   cluster: LocalCluster,
   admin: FailoverAdmin,
-  { fault, isController, makeWriter, maxWarmUpSeconds }: Plan,
+  { fault, isController, createWriter, maxWarmUpSeconds }: Plan,
   at: number,
 ): Promise<Round> {
-  await admin.untilWhole();
+  await admin.waitUntilHealthy();
   const controller = await admin.activeController();
   const ids = cluster.nodes.map(({ nodeId }) => nodeId);
   const others = ids.filter((id) => id !== controller);
   const victim = isController ? controller : (others[at % others.length] as number);
   const ports = cluster.nodes.map(({ port }) => port);
-  const writers = await Promise.all(ids.map((id) => makeWriter(ports, partitionLedBy(id))));
+  const writers = await Promise.all(ids.map((id) => createWriter(ports, partitionLedBy(id))));
   const led = writers[ids.indexOf(victim)] as Writer;
   const followed = writers.filter((writer) => writer !== led);
   try {
     for (const writer of writers) writer.start();
     await Promise.all(writers.map((writer) => writer.next()));
-    // Before each fault, because the victim of the last one is a new process.
+    // Before each fault, because the node that failed last is a new process.
     const warmedUp = await warmUp(() => roundOn(pidsOf(cluster), () => recordsOfRound(writers)), {
       periodSeconds: WARM_UP_PERIOD_SECONDS,
       maxSeconds: maxWarmUpSeconds,
@@ -157,6 +157,6 @@ function summary(values: readonly number[]): string {
 
 const pause = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms));
 
-function say(line: string): void {
+function printLine(line: string): void {
   process.stdout.write(`${line}\n`);
 }

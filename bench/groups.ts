@@ -131,7 +131,7 @@ async function withGroup<T>(
       assignments: [],
       configs: [],
     };
-    const created = await admin.askAny(CreateTopics, { topics: [topic], timeoutMs: TIMEOUT_MS });
+    const created = await admin.requestAny(CreateTopics, { topics: [topic], timeoutMs: TIMEOUT_MS });
     const code = created.topics[0]?.errorCode;
     if (code && code !== Errors.TOPIC_ALREADY_EXISTS) throw new Error(errorName(code));
   }
@@ -173,7 +173,7 @@ class Member {
 
   static async connect(group: Group): Promise<Member> {
     const client = new WireClient([group.target.port], TIMEOUT_MS);
-    await client.askAny(FindCoordinator, { coordinatorKeys: [group.groupId] });
+    await client.requestAny(FindCoordinator, { coordinatorKeys: [group.groupId] });
     const member = new Member(group, client, `member-${group.members.length}`);
     group.members.push(member);
     return member;
@@ -181,7 +181,7 @@ class Member {
 
   async heartbeat(): Promise<void> {
     const { groupId, topics } = this.group;
-    const { errorCode, memberEpoch, assignment } = await this.client.askAny(
+    const { errorCode, memberEpoch, assignment } = await this.client.requestAny(
       ConsumerGroupHeartbeat,
       {
         groupId,
@@ -205,7 +205,7 @@ class Member {
 
   async leave(): Promise<void> {
     const request = { groupId: this.group.groupId, memberId: this.memberId, memberEpoch: -1 };
-    await this.client.askAny(ConsumerGroupHeartbeat, request);
+    await this.client.requestAny(ConsumerGroupHeartbeat, request);
     this.client.close();
   }
 }

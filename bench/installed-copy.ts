@@ -15,7 +15,7 @@ export function installCopy(project: string): string {
   return path;
 }
 
-/** Makes the package in `path` as it was before its first run. */
+/** Restores the package in `path` to its state before the first run. */
 export function removeCaches(path: string): void {
   const caches = readdirSync(join(path, 'dist')).filter((name) => name.endsWith('.cache'));
   for (const name of caches) rmSync(join(path, 'dist', name));

@@ -3,7 +3,7 @@
 /** Instructions, by the name of the request or start. */
 export type Counts = Readonly<Record<string, number>>;
 
-/** The end of the name of a request to a broker that has a console, at which nobody looks. */
+/** The suffix for requests to a broker whose console is enabled but not open in a browser. */
 export const WITH_CONSOLE = ', with the console';
 
 /** A count may exceed its record by this share, and the console may add as much to a request. */
@@ -15,7 +15,7 @@ export interface Verdict {
 }
 
 /** A count without a record fails, and so does one that could not be read. */
-export function judge(counts: Counts, recorded: Counts): readonly Verdict[] {
+export function checkCounts(counts: Counts, recorded: Counts): readonly Verdict[] {
   return Object.entries(counts).map(([name, count]) => {
     const plain = name.endsWith(WITH_CONSOLE) ? counts[name.replace(WITH_CONSOLE, '')] : undefined;
     const changes = [{ growth: count / (recorded[name] ?? Number.NaN) - 1, to: 'its record' }];

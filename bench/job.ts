@@ -17,8 +17,8 @@ export interface Job {
    * responses must have error code 0 at `errorAt`.
    */
   readonly frames: readonly string[];
-  /** The frames are dealt out like cards, so that each connection can keep to one partition. */
-  readonly dealsFrames?: boolean;
+  /** The frames are distributed round-robin, so that each connection can keep to one partition. */
+  readonly partitionsFrames?: boolean;
   /** A shorter response is an error. */
   readonly minResponseBytes?: number;
   /** The position of the partition's error code in a response, including the length prefix. */
@@ -27,7 +27,7 @@ export interface Job {
   readonly rate?: number;
 }
 
-/** One end of the way from a producer to a consumer, as described in bench/kafkajs-clients.ts. */
+/** A producer or a consumer, as described in bench/kafkajs-clients.ts. */
 export interface KafkajsJob {
   readonly kafkajs: 'producer' | 'consumer';
   readonly port: number;

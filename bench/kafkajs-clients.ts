@@ -63,7 +63,7 @@ export async function runConsumer(job: KafkajsJob, onReady: () => void): Promise
     consumer.on(consumer.events.END_BATCH_PROCESS, () => silence.refresh());
     const take = (value: Buffer): void => {
       const [number, sentAt] = [value.readUInt32BE(), value.readDoubleBE(SENT_AT)];
-      if (latencies[number] !== 0) reject(new Error(`record ${number} came twice`));
+      if (latencies[number] !== 0) reject(new Error(`record ${number} was delivered twice`));
       latencies[number] = nowMs() - sentAt;
       if (number === 0) startedAt = sentAt;
       if (++received === records) resolve();

@@ -1,4 +1,4 @@
-/** What the users of kafkajs feel: the way of records from `send` to `eachMessage`. */
+/** End-to-end throughput and latency with kafkajs, from `send` to `eachMessage`. */
 import type { KafkajsJob } from './job';
 import type { LoadProcess } from './load';
 import { cpuSeconds } from './resource-usage';

@@ -49,7 +49,7 @@ class Load {
     this.frames = job.frames.map((frame) => Buffer.from(frame, 'base64'));
   }
 
-  note(latencyMs: number): void {
+  record(latencyMs: number): void {
     if (this.requests < MAX_SAMPLES) this.samples[this.requests] = latencyMs;
     this.requests++;
     if (this.requests === this.job.requests) this.enough();
@@ -66,10 +66,10 @@ class Load {
 async function run(job: Job): Promise<JobReport> {
   const load = new Load(job);
   current = load;
-  const lines: Line[] = [];
+  const lines: Connection[] = [];
   // One at a time, because Kafka's backlog holds only 50 connections.
   while (lines.length < job.connections) {
-    const line = new Line(load, lines.length);
+    const line = new Connection(load, lines.length);
     lines.push(line);
     await line.opened;
   }
@@ -101,7 +101,7 @@ async function run(job: Job): Promise<JobReport> {
  * Sends `rate` requests per second, on each connection in turn, without waiting for responses. It
  * sleeps in between, because a loop that spins would take a core from a broker with many threads.
  */
-function sendPaced(load: Load, lines: readonly Line[], rate: number): void {
+function sendPaced(load: Load, lines: readonly Connection[], rate: number): void {
   let dueMs = performance.now();
   let sent = 0;
   const sendDue = (): void => {
@@ -115,7 +115,7 @@ function sendPaced(load: Load, lines: readonly Line[], rate: number): void {
 }
 
 /** One connection to the broker. */
-class Line {
+class Connection {
   readonly opened: Promise<void>;
   readonly #socket: Socket;
   readonly #sentAt: number[] = [];
@@ -131,9 +131,9 @@ class Line {
   ) {
     // Connections start far apart, so that they do not profit from each other's cached work.
     const distance = Math.max(1, Math.floor(load.frames.length / load.job.connections) - 1);
-    const { dealsFrames, connections } = load.job;
-    this.#next = (dealsFrames ? at : at * distance) % load.frames.length;
-    this.#step = dealsFrames ? connections : 1;
+    const { partitionsFrames, connections } = load.job;
+    this.#next = (partitionsFrames ? at : at * distance) % load.frames.length;
+    this.#step = partitionsFrames ? connections : 1;
     const buffer = READ_BUFFER;
     const options = {
       port: load.job.port,
@@ -198,7 +198,7 @@ class Line {
       this.#headLength = 0;
       answered++;
     }
-    if (answered > 0) this.#answered(answered);
+    if (answered > 0) this.#onResponse(answered);
   }
 
   #check(): void {
@@ -208,9 +208,9 @@ class Line {
     else if (this.#head.readInt32BE(0) < minResponseBytes) this.load.fail('too few records');
   }
 
-  #answered(count: number): void {
+  #onResponse(count: number): void {
     const now = performance.now();
-    for (const sentAt of this.#sentAt.splice(0, count)) this.load.note(now - sentAt);
+    for (const sentAt of this.#sentAt.splice(0, count)) this.load.record(now - sentAt);
     if (this.load.job.rate === undefined) this.send(count);
   }
 }

@@ -23,8 +23,8 @@ export class LoadProcess {
       this.#child.send(job);
     });
     const errors = Object.keys(report.errors);
-    if (errors.length > 0) throw new Error(`answers with errors ${errors.join(', ')}`);
-    if (report.requests === 0) throw new Error('no request was answered');
+    if (errors.length > 0) throw new Error(`responses with errors ${errors.join(', ')}`);
+    if (report.requests === 0) throw new Error('no request got a response');
     return report;
   }
 

@@ -23,7 +23,7 @@ import { parseOptions, type RowsCommand, USAGE } from './options';
 import { measurePackageStarts } from './package-starts';
 import { measureRegistry } from './registry';
 import { replayRow } from './replay-row';
-import { printGoals, Result, say } from './report';
+import { printGoals, Result, printLine } from './report';
 import { roundOn } from './resource-usage';
 import { type Row, replicatedRows, rows, tlsRows } from './rows';
 import { measureScrape, SCRAPE_ROW } from './scrape';
@@ -35,7 +35,7 @@ import { KAFKA, OTTLA, type Target, type TargetKind } from './targets';
 import { measureTestFiles } from './test-files';
 import { withTls } from './tls';
 import { measureValidation } from './validation';
-import { warmUp, warmUpText } from './warm-up';
+import { warmUp, formatWarmUp } from './warm-up';
 
 const START_ROW = 'footprint: start on an empty directory';
 const FIRST_SHARE_GROUP_ROW = 'first share group of a broker, on an empty directory';
@@ -88,9 +88,9 @@ async function main(): Promise<void> {
 }
 
 async function measureRows(command: RowsCommand): Promise<void> {
-  const { measures, isBesideKafka, repetitions } = command;
-  const kinds = [OTTLA, ...(isBesideKafka ? [KAFKA] : [])];
-  const clusters = [OTTLA_CLUSTER, ...(isBesideKafka ? [KAFKA_CLUSTER] : [])];
+  const { measures, comparesWithKafka, repetitions } = command;
+  const kinds = [OTTLA, ...(comparesWithKafka ? [KAFKA] : [])];
+  const clusters = [OTTLA_CLUSTER, ...(comparesWithKafka ? [KAFKA_CLUSTER] : [])];
   for (const kind of kinds) {
     const reason = await kind.missing();
     if (reason !== undefined) throw new OperatorError(`${kind.name} cannot be measured: ${reason}`);
@@ -101,8 +101,8 @@ async function measureRows(command: RowsCommand): Promise<void> {
     // These rows share one process of each broker, so that they also share its warm-up.
     const alone = [...rows(second), ...kafkajsRows(second), replayRow(second), ...tlsRows()];
     const [replicated, groups, shared] = [replicatedRows(), groupRows(), shareRows()];
-    // Only ottla gets the hostile requests, so they are no part of a comparison.
-    const hostile = isBesideKafka ? [] : hostileRows();
+    // Only ottla gets the hostile requests, so they are not part of a comparison.
+    const hostile = comparesWithKafka ? [] : hostileRows();
     const others = [START_ROW, FIRST_SHARE_GROUP_ROW, VALIDATION_ROW, SCRAPE_ROW];
     const names = {
       groups: namesOf(groups),
@@ -120,8 +120,8 @@ async function measureRows(command: RowsCommand): Promise<void> {
     ];
     if (measures === 'goals') printGoals(results);
     if (selected.has(FIRST_SHARE_GROUP_ROW)) await measureFirstShareGroups(kinds, repetitions);
-    if (selected.has(VALIDATION_ROW)) await measureValidation(say);
-    if (selected.has(SCRAPE_ROW)) await measureScrape(repetitions, say);
+    if (selected.has(VALIDATION_ROW)) await measureValidation(printLine);
+    if (selected.has(SCRAPE_ROW)) await measureScrape(repetitions, printLine);
     if (hostile.some((name) => selected.has(name))) await measureHostile(selected);
   } finally {
     load.stop();
@@ -145,7 +145,7 @@ async function measureAll(
     for (const row of wanted) {
       const reason = row.missing?.();
       if (reason !== undefined) {
-        say(`${row.name}\n  skipped: ${reason}`);
+        printLine(`${row.name}\n  skipped: ${reason}`);
         continue;
       }
       for (const target of targets) await row.prepare?.(target, load);
@@ -156,12 +156,12 @@ async function measureAll(
         // The row itself is the warm-up. So it runs the same code.
         const rate = async () => (await row.run(target, load))[0]?.value ?? Number.NaN;
         warmUps.push(
-          warmUpText(target.name, await warmUp(() => roundOn(target.pids, rate), limits)),
+          formatWarmUp(target.name, await warmUp(() => roundOn(target.pids, rate), limits)),
         );
       }
       const result = new Result(row, row.noWarmUp ?? warmUps.join(', '));
       for (let round = 0; round < repetitions; round++) {
-        for (const target of targets) result.note(target.name, await row.run(target, load));
+        for (const target of targets) result.record(target.name, await row.run(target, load));
       }
       result.print();
       results.push(result);
@@ -183,12 +183,12 @@ async function measureStarts(
     for (const kind of kinds) {
       const { target, figures } = await startAndMeasure(kind, load);
       await target.stop();
-      if (round > 0) result.note(kind.name, figures);
+      if (round > 0) result.record(kind.name, figures);
     }
   }
   for (const kind of kinds) {
     const value = kind === KAFKA ? dirMebibytes(kafkaJars) : await installedPackageMebibytes();
-    result.note(kind.name, [{ name: 'install size', unit: 'MiB', value, isBetterWhen: 'less' }]);
+    result.record(kind.name, [{ name: 'install size', unit: 'MiB', value, isBetterWhen: 'less' }]);
   }
   result.print();
 }
@@ -202,7 +202,7 @@ async function measureFirstShareGroups(
   for (let round = 0; round < repetitions; round++) {
     for (const kind of kinds) {
       const target = await (await kind.prepare())();
-      result.note(kind.name, await measureFirstRecord(target).finally(() => target.stop()));
+      result.record(kind.name, await measureFirstRecord(target).finally(() => target.stop()));
     }
   }
   result.print();

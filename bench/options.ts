@@ -19,17 +19,17 @@ npm run bench -- --starts [--repetitions 5]
 npm run bench -- --spring [--repetitions 5]
 npm run bench -- --storage [--partitions 10000] [--only partitions|large|durable]
 
-  --against      kafka: measures Apache Kafka as well, in turns with ottla
+  --against      kafka: measures Apache Kafka as well, alternating with ottla
                  floor: compares ottla with a minimal Node server and with \`node -e 0\`
   --repetitions  how often each row is measured; medians are printed
-  --only         the rows whose name has that text; if there is none, it lists the names
+  --only         the rows whose name contains that string; if there is none, it lists the names
   --max-warm-up  after how many seconds a broker is measured although its rate is not steady;
                  the first row of a new process gets three times as long
   --goals        the comparisons with Kafka that have a goal, and a table of them
   --instructions counts the instructions of small requests and starts; fails if one has grown by 5 %
   --record       saves these counts in bench/instruction-counts.json
   --hostile      what hostile and very large requests cost a healthy client, and the broker's memory
-  --whole-fuzzer makes a row of each of the fuzzer's requests, not only of the costliest
+  --whole-fuzzer adds a row for each of the fuzzer's requests, not only of the costliest
   --curves       measures how ottla and Kafka scale, and draws charts
   --embedded     how long one embedded node and three take to start and to stop
   --registry     what the schema registry adds to a start, and how fast it is with 10,000 schemas
@@ -53,24 +53,24 @@ const MAX_WARM_UP = { type: 'string', default: '300' } as const;
 
 /**
  * Takes the names of all rows of a benchmark, and returns those that `--only` selects. Throws an
- * OperatorError with all names if a text selects no row.
+ * OperatorError with all names if a filter selects no row.
  */
 export type Selection = (names: readonly string[]) => ReadonlySet<string>;
 
 const selectionOf =
-  (texts: readonly string[] = ['']): Selection =>
+  (filters: readonly string[] = ['']): Selection =>
   (names) => {
-    const unknown = texts.find((text) => !names.some((name) => name.includes(text)));
+    const unknown = filters.find((text) => !names.some((name) => name.includes(text)));
     if (unknown !== undefined) {
       const list = names.join('\n  ');
       throw new OperatorError(`--only '${unknown}' selects no row. The rows are:\n  ${list}`);
     }
-    return new Set(names.filter((name) => texts.some((text) => name.includes(text))));
+    return new Set(names.filter((name) => filters.some((text) => name.includes(text))));
   };
 
 function countOf(name: string, text: string): number {
   const count = numberOf(name, text);
-  if (!Number.isInteger(count)) throw new Error(`--${name} is a whole number, not '${text}'`);
+  if (!Number.isInteger(count)) throw new Error(`--${name} must be an integer, not '${text}'`);
   return count;
 }
 
@@ -106,7 +106,7 @@ interface HostileCommand {
 
 export interface RowsCommand {
   readonly measures: 'rows' | 'groups' | 'goals';
-  readonly isBesideKafka: boolean;
+  readonly comparesWithKafka: boolean;
   readonly repetitions: number;
   readonly select: Selection;
   readonly maxWarmUpSeconds: number;
@@ -261,7 +261,7 @@ function failoverCommand(args: readonly string[]): FailoverCommand {
     measures: 'failover',
     fault: oneOf('fault', FAULTS, values.fault),
     times: countOf('times', values.times),
-    kafkaTimes: isBesideKafka(values.against) ? kafkaTimes : undefined,
+    kafkaTimes: comparesWithKafka(values.against) ? kafkaTimes : undefined,
     profile: values.profile,
     settings:
       values.profile === undefined ? {} : Object.fromEntries(readProperties(values.profile)),
@@ -287,14 +287,14 @@ function rowsCommand(args: readonly string[]): FloorCommand | RowsCommand {
   if (against === 'floor') return floorCommand(args);
   return {
     measures: values.goals ? 'goals' : values.groups ? 'groups' : 'rows',
-    isBesideKafka: values.goals === true || against === 'kafka',
+    comparesWithKafka: values.goals === true || against === 'kafka',
     repetitions: countOf('repetitions', values.repetitions),
     select: selectionOf(values.only),
     maxWarmUpSeconds: numberOf('max-warm-up', values['max-warm-up']),
   };
 }
 
-/** Parses the arguments again, to refuse options such as `--only` that do not apply here. */
+/** Parses the arguments again, to reject options such as `--only` that do not apply here. */
 function floorCommand(args: readonly string[]): FloorCommand {
   const { values } = parseArgs({
     args: [...args],
@@ -303,5 +303,5 @@ function floorCommand(args: readonly string[]): FloorCommand {
   return { measures: 'floor', repetitions: countOf('repetitions', values.repetitions) };
 }
 
-const isBesideKafka = (against: string | undefined): boolean =>
+const comparesWithKafka = (against: string | undefined): boolean =>
   against !== undefined && oneOf('against', ['kafka'], against) === 'kafka';

@@ -5,7 +5,7 @@ import { delimiter, join } from 'node:path';
 import { temporaryDir } from '../compat-tests/support/ottla';
 import { compareStarts } from './against-floor';
 import { removeCaches } from './installed-copy';
-import { say } from './report';
+import { printLine } from './report';
 
 const RELEASE = join(__dirname, '../release');
 
@@ -53,11 +53,11 @@ export async function measurePackageStarts(repetitions: number): Promise<void> {
   }
 }
 
-/** Says why if it returns undefined. */
+/** Prints the reason if it returns undefined. */
 function built(target: string, extension: string, tool: string): string | undefined {
   const name = existsSync(RELEASE) && readdirSync(RELEASE).find((one) => one.endsWith(extension));
   const hasTool = spawnSync(tool, ['--version']).status === 0;
   if (name && hasTool) return join(RELEASE, name);
-  say(`the ${target}: skipped, because it needs ${hasTool ? '`npm run package`' : tool}`);
+  printLine(`the ${target}: skipped, because it needs ${hasTool ? '`npm run package`' : tool}`);
   return undefined;
 }

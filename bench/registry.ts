@@ -45,18 +45,18 @@ function startInNewProcess(registry: boolean): number {
 async function measureManySchemas(dataDir: string): Promise<void> {
   const { startBroker }: typeof Ottla = require(LIBRARY);
   let broker = await startBroker({ registry: true, dataDir });
-  const ask = (path: string, body?: object) => request(broker.registryUrl + path, body);
+  const send = (path: string, body?: object) => request(broker.registryUrl + path, body);
   await measure(`register one of ${SCHEMAS} schemas`, SCHEMAS, (at) =>
-    ask(`/subjects/s${Math.floor(at / VERSIONS_PER_SUBJECT)}/versions`, schemaOf(at)),
+    send(`/subjects/s${Math.floor(at / VERSIONS_PER_SUBJECT)}/versions`, schemaOf(at)),
   );
   await broker.stop();
   await measure('start the broker again', 1, async () => {
     broker = await startBroker({ registry: true, dataDir });
   });
-  await measure('then the first answer, with the replay', 1, () => ask(`/schemas/ids/${SCHEMAS}`));
-  await measure('look up an id', LOOKUPS, (at) => ask(`/schemas/ids/${1 + ((at * 7) % SCHEMAS)}`));
-  await measure('list all subjects', 10, () => ask('/subjects'));
-  await measure('list all schemas', 10, () => ask('/schemas'));
+  await measure('then the first response, with the replay', 1, () => send(`/schemas/ids/${SCHEMAS}`));
+  await measure('look up an id', LOOKUPS, (at) => send(`/schemas/ids/${1 + ((at * 7) % SCHEMAS)}`));
+  await measure('list all subjects', 10, () => send('/subjects'));
+  await measure('list all schemas', 10, () => send('/schemas'));
   await broker.stop();
 }
 
@@ -64,7 +64,7 @@ async function measureManySchemas(dataDir: string): Promise<void> {
 function schemaOf(at: number) {
   const names = Array.from({ length: 20 }, (_, field) => `field_${at}_${field}`);
   const fields = names.map((name) => ({ name, type: 'string', default: '' }));
-  return { schema: JSON.stringify({ type: 'record', name: 'Order', fields }) };
+  return { schema: JSON.stringify({ type: 'record', name: 'ClientCommand', fields }) };
 }
 
 async function measure(name: string, count: number, work: (at: number) => Promise<void>) {

@@ -17,7 +17,7 @@ export class Result {
     readonly warmUps: string,
   ) {}
 
-  note(target: string, figures: readonly Figure[]): void {
+  record(target: string, figures: readonly Figure[]): void {
     for (const figure of figures) {
       const { values } = this.#series.get(figure.name) ?? { values: new Map<string, number[]>() };
       this.#series.set(figure.name, { figure, values });
@@ -26,7 +26,7 @@ export class Result {
   }
 
   print(): void {
-    say(`${this.row.name}\n  ${'warm-up'.padEnd(12)} ${this.warmUps}`);
+    printLine(`${this.row.name}\n  ${'warm-up'.padEnd(12)} ${this.warmUps}`);
     for (const series of this.#series.values()) {
       const { name, unit, isBetterWhen } = series.figure;
       const texts = [...series.values].map(([who, all]) => `${who} ${short(median(all))} ${unit}`);
@@ -35,7 +35,7 @@ export class Result {
         const { ratio, range } = compare(series);
         comparison = `  ratio ${ratio.toFixed(2)} (${range}; better is ${isBetterWhen})`;
       }
-      say(`  ${name.padEnd(12)} ${texts.join(', ')}${comparison}`);
+      printLine(`  ${name.padEnd(12)} ${texts.join(', ')}${comparison}`);
     }
   }
 
@@ -62,9 +62,9 @@ const GOAL_COLUMNS = 'row,figure,ottla,Kafka,ratio,range of ratios,goal,result,w
 /** Prints a table in Markdown. */
 export function printGoals(results: readonly Result[]): void {
   const lines = results.flatMap((result) => result.goalCells());
-  say('');
+  printLine('');
   for (const cells of [GOAL_COLUMNS, GOAL_COLUMNS.map(() => '---'), ...lines]) {
-    say(`| ${cells.join(' | ')} |`);
+    printLine(`| ${cells.join(' | ')} |`);
   }
 }
 
@@ -81,6 +81,6 @@ function compare({ values }: Series): { ratio: number; range: string } {
 const short = (value: number): string =>
   value >= 100 ? value.toFixed(0) : value >= 1 ? value.toFixed(2) : value.toFixed(4);
 
-export function say(line: string): void {
+export function printLine(line: string): void {
   process.stdout.write(`${line}\n`);
 }

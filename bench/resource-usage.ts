@@ -28,13 +28,13 @@ const numberIn = (file: string, pattern: RegExp): number =>
 export const residentMebibytes = (pids: readonly number[]): number =>
   pids.reduce((sum, pid) => sum + residentMebibytesOf(pid), 0);
 
-/** The most memory that was resident since `resetPeakMemory`, in MiB. NaN if the process has ended. */
+/** The most memory that was resident since `resetPeakMemory`, in MiB. NaN if the process has exited. */
 export const peakMebibytes = (pid: number): number =>
   Number(/VmHWM:\s+(\d+)/.exec(readIfRunning(`/proc/${pid}/status`))?.[1]) / 1024;
 
 export const resetPeakMemory = (pid: number): void => writeFileSync(`/proc/${pid}/clear_refs`, '5');
 
-/** The CPU seconds that the main thread has used so far. 0 if the process has ended. */
+/** The CPU seconds that the main thread has used so far. 0 if the process has exited. */
 export const mainThreadSeconds = (pid: number): number => threadSeconds(pid, pid);
 
 /** Runs one round of a warm-up on these processes. `load` returns the rate that it reached. */

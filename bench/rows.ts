@@ -22,7 +22,7 @@ export interface Figure {
   readonly name: string;
   readonly unit: string;
   readonly value: number;
-  /** Missing if the figure is no result, and only helps to judge the others. */
+  /** Missing if the figure is not a result, and only helps to checkCounts the others. */
   readonly isBetterWhen?: 'more' | 'less';
 }
 
@@ -42,7 +42,7 @@ export interface Row {
 
 /** The first requests for a new topic open files, and wait for followers. They are not measured. */
 const LEAD_IN_SECONDS = 0.25;
-/** A follower of Kafka pauses for a second if it asks before the leader knows the topic. */
+/** A follower of Kafka pauses for a second if it fetches before the leader knows the topic. */
 const CLUSTER_LEAD_IN_SECONDS = 1.5;
 const SECONDS = 1.5;
 const KIB = 1024;
@@ -53,7 +53,7 @@ const MIB = 1024 * KIB;
 const FETCHED_BYTES = 256 * MIB;
 
 /**
- * A produce row ends early when it has written this share of what the page cache holds back.
+ * A produce row ends early when it has written this share of the dirty pages that Linux allows before writeback.
  * Otherwise it would measure the disk. Its lead-in writes a tenth of that.
  */
 const WRITE_BACK_SHARE = 0.8;
@@ -64,7 +64,7 @@ const partitions = upTo(PARTITIONS);
 /** The requests of producers that each write the batch to one partition, again and again. */
 const producing = (topic: string, batch: Buffer) => ({
   frames: partitions.map((index) => produceFrame(topic, index, -1, batch)),
-  dealsFrames: true,
+  partitionsFrames: true,
   errorAt: produceErrorAt(topic),
 });
 
@@ -140,7 +140,7 @@ function fetchRow(recordBytes: number, batchBytes: number, fetchBytes: number): 
 
 function smallRow(name: string, connections: number, depth: number): Row {
   return {
-    name: `${name}: one 100 B record a request, acks=all`,
+    name: `${name}: one 100 B record per request, acks=all`,
     run: (target, load) =>
       withTopic(target, async (topic) => {
         const batch = batchOf(100, 1);
@@ -283,7 +283,7 @@ const compactionRow: Row = {
     ),
 };
 
-/** Produces and fetches in turns. Returns the medians of all turns. */
+/** Produces and fetches alternately. Returns the medians of all turns. */
 async function latenciesUntil(
   { port }: Target,
   load: LoadProcess,
@@ -309,16 +309,16 @@ async function latenciesUntil(
   );
 }
 
-const RECORDS_A_TRANSACTION = 100;
+const RECORDS_PER_TRANSACTION = 100;
 
 function transactionRow(producers: number): Row {
   return {
     name:
-      `transactions of ${RECORDS_A_TRANSACTION} records of 1 KiB, ` +
+      `transactions of ${RECORDS_PER_TRANSACTION} records of 1 KiB, ` +
       `${producers === 1 ? 'one producer' : `${producers} producers`}`,
     run: (target, load) =>
       withTopic(target, async (topic) => {
-        const job = { topic, producers, partitions: PARTITIONS, records: RECORDS_A_TRANSACTION };
+        const job = { topic, producers, partitions: PARTITIONS, records: RECORDS_PER_TRANSACTION };
         const sizes = { recordBytes: KIB, batchBytes: 16 * KIB };
         const { report, cpuSeconds: cpu } = await measure(target, load, { ...job, ...sizes });
         const perSecond = report.requests / report.seconds;
@@ -329,7 +329,7 @@ function transactionRow(producers: number): Row {
           {
             name: 'records',
             unit: '1/s',
-            value: perSecond * RECORDS_A_TRANSACTION,
+            value: perSecond * RECORDS_PER_TRANSACTION,
             isBetterWhen: more,
           },
           { name: 'CPU', unit: 'us/transaction', value: micros, isBetterWhen: less },

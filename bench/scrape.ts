@@ -11,7 +11,7 @@ export const SCRAPE_ROW = 'scrape of 10,000 partitions in which a group is behin
 const TOPICS = 20;
 const PARTITIONS = 500;
 
-export async function measureScrape(repetitions: number, say: (line: string) => void) {
+export async function measureScrape(repetitions: number, printLine: (line: string) => void) {
   const dir = temporaryDir();
   const ottla = await startOttla(dir.path, ['--http-port', '0']);
   const { pid, stdout } = ottla.server;
@@ -40,14 +40,14 @@ export async function measureScrape(repetitions: number, say: (line: string) => 
       }
       return { result: await done, waitMs, stallMs };
     };
-    say(SCRAPE_ROW);
+    printLine(SCRAPE_ROW);
     const first = await during(scrape());
     const rounds = [];
     for (let round = 0; round < repetitions; round++) rounds.push(await during(scrape()));
     const idle = await during(sleep(1000));
     const [bytes = 0] = first.result.stdout.split(' ').map(Number);
     const seconds = median(rounds.map(({ result }) => Number(result.stdout.split(' ')[1])));
-    say(`  ${(bytes / 2 ** 20).toFixed(1)} MiB in ${(seconds * 1000).toFixed(0)} ms`);
+    printLine(`  ${(bytes / 2 ** 20).toFixed(1)} MiB in ${(seconds * 1000).toFixed(0)} ms`);
     for (const [name, field] of [
       ['longest stall (CPU time of the broker during one small request)', 'stallMs'],
       ['longest wait of that request', 'waitMs'],
@@ -59,7 +59,7 @@ export async function measureScrape(repetitions: number, say: (line: string) => 
         worst: Math.max(...all),
         'without a scrape': idle[field],
       };
-      say(
+      printLine(
         `  ${name}: ${Object.entries(figures)
           .map(([kind, ms]) => `${kind} ${ms.toFixed(1)} ms`)
           .join(', ')}`,

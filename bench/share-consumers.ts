@@ -68,7 +68,7 @@ function countAccepted(members: readonly ShareMember[]): number {
   let next = 0;
   for (const range of ranges.sort((one, other) => one.firstOffset - other.firstOffset)) {
     if (range.firstOffset > next) throw new Error(`record ${next} is missing`);
-    if (range.firstOffset < next) throw new Error(`record ${range.firstOffset} came twice`);
+    if (range.firstOffset < next) throw new Error(`record ${range.firstOffset} was delivered twice`);
     next += sizeOf(range);
   }
   return next;
@@ -98,13 +98,13 @@ export class ShareMember {
    * long as the broker says. It sends none afterwards, because it leaves within seconds.
    */
   async join(intervalMs?: number): Promise<void> {
-    await insist(async () => {
+    await retry(async () => {
       const keys = { coordinatorKeys: [this.#ids.groupId] };
-      return (await this.#leader.askAny(FindCoordinator, keys)).coordinators[0];
+      return (await this.#leader.requestAny(FindCoordinator, keys)).coordinators[0];
     });
     for (let epoch = 0; ; ) {
-      const { memberEpoch, heartbeatIntervalMs, assignment } = await insist(() =>
-        this.#coordinator.askAny(ShareGroupHeartbeat, {
+      const { memberEpoch, heartbeatIntervalMs, assignment } = await retry(() =>
+        this.#coordinator.requestAny(ShareGroupHeartbeat, {
           ...this.#ids,
           memberEpoch: epoch,
           subscribedTopicNames: epoch === 0 ? [this.#topic] : null,
@@ -114,23 +114,23 @@ export class ShareMember {
       epoch = memberEpoch;
       await sleep(intervalMs ?? heartbeatIntervalMs);
     }
-    const { topics } = await this.#leader.askAny(Metadata, { topics: [{ name: this.#topic }] });
-    this.#topicId = checked(topics[0]).topicId;
+    const { topics } = await this.#leader.requestAny(Metadata, { topics: [{ name: this.#topic }] });
+    this.#topicId = expectSuccess(topics[0]).topicId;
   }
 
   /** Accepts the records that it holds, and acquires more. Returns their last offset, if any. */
   async fetch(): Promise<number | undefined> {
     const request = { ...this.#nextRequest(), ...FETCH_OPTIONS, forgottenTopicsData: [] };
-    const { responses } = checked(await this.#leader.askAny(ShareFetch, request));
+    const { responses } = expectSuccess(await this.#leader.requestAny(ShareFetch, request));
     const partition = responses[0]?.partitions[0];
     // A response may leave out a partition only if there is nothing to confirm.
     if (partition === undefined && this.#held.length === 0) return undefined;
-    const { acknowledgeErrorCode, acquiredRecords, records } = checked(partition);
-    checked({ errorCode: acknowledgeErrorCode });
+    const { acknowledgeErrorCode, acquiredRecords, records } = expectSuccess(partition);
+    expectSuccess({ errorCode: acknowledgeErrorCode });
     this.accepted.push(...this.#held);
     this.#held = acquiredRecords;
     for (const range of acquiredRecords) {
-      if (range.deliveryCount !== 1) throw new Error(`record ${range.firstOffset} came again`);
+      if (range.deliveryCount !== 1) throw new Error(`record ${range.firstOffset} was redelivered`);
       if (!contains(records, range)) throw new Error(`record ${range.firstOffset} was not sent`);
     }
     return acquiredRecords.at(-1)?.lastOffset;
@@ -139,8 +139,8 @@ export class ShareMember {
   /** Accepts the records that it holds. */
   async accept(): Promise<void> {
     if (this.#held.length === 0) return;
-    const { responses } = checked(await this.#leader.askAny(ShareAcknowledge, this.#nextRequest()));
-    checked(responses[0]?.partitions[0]);
+    const { responses } = expectSuccess(await this.#leader.requestAny(ShareAcknowledge, this.#nextRequest()));
+    expectSuccess(responses[0]?.partitions[0]);
     this.accepted.push(...this.#held);
     this.#held = [];
   }
@@ -148,7 +148,7 @@ export class ShareMember {
   /** The session ends with its connection. */
   async leave(): Promise<void> {
     const request = { ...this.#ids, memberEpoch: FINAL_EPOCH };
-    checked(await this.#coordinator.askAny(ShareGroupHeartbeat, request));
+    expectSuccess(await this.#coordinator.requestAny(ShareGroupHeartbeat, request));
     this.#coordinator.close();
     this.#leader.close();
   }
@@ -178,17 +178,17 @@ interface Result {
   readonly errorCode: number;
 }
 
-export function checked<R extends Result>(result: R | undefined): R {
+export function expectSuccess<R extends Result>(result: R | undefined): R {
   if (result === undefined) throw new Error('a response lacks a result');
   if (result.errorCode !== Errors.NONE) throw new Error(errorName(result.errorCode));
   return result;
 }
 
 /** Retries while the error is temporary, with the pause that the Java client starts with. */
-export async function insist<R extends Result>(ask: () => Promise<R | undefined>): Promise<R> {
+export async function retry<R extends Result>(send: () => Promise<R | undefined>): Promise<R> {
   for (const endsAt = performance.now() + TIMEOUT_MS; ; await sleep(RETRY_BACKOFF_MS)) {
-    const result = await ask();
+    const result = await send();
     const isTemporary = result !== undefined && isRetriable(result.errorCode);
-    if (!isTemporary || performance.now() > endsAt) return checked(result);
+    if (!isTemporary || performance.now() > endsAt) return expectSuccess(result);
   }
 }

@@ -10,7 +10,7 @@ import { batchOf, produceErrorAt, produceFrame } from './frames';
 import type { LoadProcess } from './load';
 import { cpuSeconds } from './resource-usage';
 import { type Figure, loadFigure, type Row } from './rows';
-import { checked, insist, MAX_RECORDS, ShareMember, TIMEOUT_MS } from './share-consumers';
+import { expectSuccess, retry, MAX_RECORDS, ShareMember, TIMEOUT_MS } from './share-consumers';
 import type { Target } from './targets';
 import { createTopic } from './topics';
 import { WireClient } from './wire-client';
@@ -25,7 +25,7 @@ const WRITE_INTERVAL_MS = 2;
 const GROUP_RESOURCE = 32;
 
 const filled = new WeakSet<Target>();
-let made = 0;
+let created = 0;
 
 export const shareRows = (): readonly Row[] => [
   ...[1, 4, 16].map(
@@ -49,7 +49,7 @@ async function measureRate(target: Target, load: LoadProcess, consumers: number)
   const { port, pids } = target;
   const batch = batchOf(100, 16 * 1024);
   if (!filled.has(target)) await fillBacklog(target, load, batch);
-  const groupId = `share-${made++}`;
+  const groupId = `share-${created++}`;
   await prepareGroup(port, groupId);
   const untilOffset = (BACKLOG_BATCHES - SPARE_BATCHES) * recordCount(batch, 0);
   const job = { port, topic: BACKLOG, groupId, consumers, untilOffset, seconds: SECONDS };
@@ -78,14 +78,14 @@ async function prepareGroup(port: number, groupId: string): Promise<void> {
   const client = new WireClient([port], TIMEOUT_MS);
   const configs = [{ name: 'share.assignment.interval.ms', configOperation: 0, value: '0' }];
   const resources = [{ resourceType: GROUP_RESOURCE, resourceName: groupId, configs }];
-  const altered = await client.askAny(IncrementalAlterConfigs, { resources, validateOnly: false });
-  checked(altered.responses[0]);
+  const altered = await client.requestAny(IncrementalAlterConfigs, { resources, validateOnly: false });
+  expectSuccess(altered.responses[0]);
   const topics = [{ topicName: BACKLOG, partitions: [{ partitionIndex: 0, startOffset: 0n }] }];
-  const { responses } = await insist(async () => {
-    await client.askAny(FindCoordinator, { coordinatorKeys: [groupId] });
-    return client.askAny(AlterShareGroupOffsets, { groupId, topics });
+  const { responses } = await retry(async () => {
+    await client.requestAny(FindCoordinator, { coordinatorKeys: [groupId] });
+    return client.requestAny(AlterShareGroupOffsets, { groupId, topics });
   });
-  checked(responses[0]?.partitions[0]);
+  expectSuccess(responses[0]?.partitions[0]);
   client.close();
 }
 
@@ -94,15 +94,15 @@ async function prepareGroup(port: number, groupId: string): Promise<void> {
  * group starts at the end of the partition, so a producer writes all the time.
  */
 export async function measureFirstRecord(target: Target): Promise<readonly Figure[]> {
-  const name = `share-${made++}`;
+  const name = `share-${created++}`;
   await createTopic(target, name, 1);
   const producer = new WireClient([target.port], TIMEOUT_MS);
-  const { topics } = await producer.askAny(Metadata, { topics: [{ name }] });
+  const { topics } = await producer.requestAny(Metadata, { topics: [{ name }] });
   const partitionData = [{ index: 0, records: batchOf(100, 1) }];
-  const topicData = [{ topicId: checked(topics[0]).topicId, partitionData }];
+  const topicData = [{ topicId: expectSuccess(topics[0]).topicId, partitionData }];
   const write = async (): Promise<void> => {
     const request = { transactionalId: null, acks: -1, timeoutMs: TIMEOUT_MS, topicData };
-    checked((await producer.askAny(Produce, request)).responses[0]?.partitionResponses[0]);
+    expectSuccess((await producer.requestAny(Produce, request)).responses[0]?.partitionResponses[0]);
   };
   await write();
   const member = new ShareMember({ port: target.port, groupId: name, topic: name });

@@ -21,7 +21,7 @@ export interface SmallRequest extends Pick<Job, 'frames' | 'errorAt'> {
 export async function prepareSmallRequests(port: number): Promise<readonly SmallRequest[]> {
   const client = new WireClient([port], 30_000);
   const topics = [{ name: TOPIC }, { name: EMPTY_TOPIC }];
-  await client.askAny(Metadata, { topics, allowAutoTopicCreation: true });
+  await client.requestAny(Metadata, { topics, allowAutoTopicCreation: true });
   client.close();
   const [member] = (await classicGroup(port, 'small-requests', 1)) as [Member];
   const batch = batchOf(100, 1);

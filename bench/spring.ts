@@ -1,5 +1,5 @@
 /**
- * Runs one test of examples/spring-boot with @EmbeddedOttla and with @EmbeddedKafka, in turns.
+ * Runs one test of examples/spring-boot with @EmbeddedOttla and with @EmbeddedKafka, alternately.
  * README.md defines the figures.
  */
 import { spawn, spawnSync } from 'node:child_process';
@@ -10,7 +10,7 @@ import { createInterface } from 'node:readline';
 import { EXAMPLE, replaceIn, useBuiltJar } from '../compat-tests/packages/spring';
 import { inProject, type Project, ROOT } from '../compat-tests/packages/support';
 import { median } from './median';
-import { say } from './report';
+import { printLine } from './report';
 import { peakMebibytes } from './resource-usage';
 
 const TESTS = 'src/test/java/com/example/billing';
@@ -52,21 +52,21 @@ function report(names: readonly string[], rounds: readonly Record<string, Figure
     rounds.map((round) => round[name]?.[figure] ?? Number.NaN);
   const range = (values: number[], digits: number): string =>
     `${Math.min(...values).toFixed(digits)} to ${Math.max(...values).toFixed(digits)}`;
-  say('from the start of the JVM to the first passing test; peak memory with child processes');
+  printLine('from the start of the JVM to the first passing test; peak memory with child processes');
   for (const name of names) {
     const [ms, memory] = [all(name, 'ms'), median(all(name, 'mebibytes'))];
-    say(`  ${name}: ${median(ms).toFixed(0)} ms (${range(ms, 0)}), ${memory.toFixed(0)} MiB`);
+    printLine(`  ${name}: ${median(ms).toFixed(0)} ms (${range(ms, 0)}), ${memory.toFixed(0)} MiB`);
   }
   for (const baseline of [NO_BROKER, RUNNING]) {
     const without = all(baseline, 'ms');
     const added = (name: string) => all(name, 'ms').map((ms, i) => ms - Number(without[i]));
     const ofKafka = added(KAFKA);
-    say(`added to "${baseline}"\n  ${KAFKA}: ${median(ofKafka).toFixed(0)} ms`);
+    printLine(`added to "${baseline}"\n  ${KAFKA}: ${median(ofKafka).toFixed(0)} ms`);
     for (const name of [FIRST, LATER]) {
       const ms = median(added(name));
       const ratios = added(name).map((one, i) => one / Number(ofKafka[i]));
       const ratio = `${(ms / median(ofKafka)).toFixed(2)} of that (${range(ratios, 2)})`;
-      say(`  ${name}: ${ms.toFixed(0)} ms, ${ratio}; the target is 0.20`);
+      printLine(`  ${name}: ${ms.toFixed(0)} ms, ${ratio}; the target is 0.20`);
     }
   }
 }
@@ -114,7 +114,7 @@ async function withRunningBroker(project: Project): Promise<Figures> {
       const address = `-Dspring.kafka.bootstrap-servers=${bootstrapServers}`;
       return await runTest(project, 'WithRunning', address);
     }
-    throw new Error('The broker has ended before it was ready.');
+    throw new Error('The broker exited before it was ready.');
   } finally {
     broker.stdin.end();
   }

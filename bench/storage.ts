@@ -10,7 +10,7 @@ import { batchOf, produceErrorAt, produceFrame } from './frames';
 import { LoadProcess } from './load';
 import type { StorageCommand } from './options';
 import { cpuSeconds, residentMebibytes, roundOn } from './resource-usage';
-import { warmUp, warmUpText } from './warm-up';
+import { warmUp, formatWarmUp } from './warm-up';
 
 const MIB = 1024 * 1024;
 const PARTITIONS_PER_TOPIC = 500;
@@ -30,7 +30,7 @@ export async function measureStorage({ parts, partitions }: StorageCommand): Pro
 
 /** The worst case: every partition has new records and producer state at each stop. */
 async function manyPartitions(dir: string, partitions: number): Promise<void> {
-  say(`${partitions} partitions`);
+  printLine(`${partitions} partitions`);
   let ottla = await startOttla(dir);
   const forEachTopic = async (work: (topic: TopicClient) => Promise<void>): Promise<void> => {
     for (let left = partitions; left > 0; left -= PARTITIONS_PER_TOPIC) {
@@ -56,7 +56,7 @@ async function manyPartitions(dir: string, partitions: number): Promise<void> {
 
 async function largeLog(dir: string, batchesPerSegment: number): Promise<void> {
   const gibibytes = (SEGMENTS * batchesPerSegment * SPARSE_BATCH_BYTES) / 1024 / MIB;
-  say(`one log of ${gibibytes.toFixed(1)} GiB in ${SEGMENTS} segments`);
+  printLine(`one log of ${gibibytes.toFixed(1)} GiB in ${SEGMENTS} segments`);
   const first = await startOttla(dir);
   await new TopicClient(first.bootstrapServers, 'large', 1).create();
   await first.stop();
@@ -85,7 +85,7 @@ function writeSparseSegments(path: string, batchesPerSegment: number): void {
 }
 
 async function produce(dir: string, flags: readonly string[]): Promise<void> {
-  say(`produce one record of 100 B with acks=all, ${flags[0] ?? 'default'}`);
+  printLine(`produce one record of 100 B with acks=all, ${flags[0] ?? 'default'}`);
   const ottla = await startOttla(dir, flags);
   const load = new LoadProcess();
   try {
@@ -102,7 +102,7 @@ async function produce(dir: string, flags: readonly string[]): Promise<void> {
       const { requests, seconds, latency } = await load.run({ ...job, connections });
       const latencies = `p50 ${latency.p50.toFixed(2)} ms, p99 ${latency.p99.toFixed(2)} ms`;
       row(`${connections} at a time`, `${Math.round(requests / seconds)} requests/s, ${latencies}`);
-      row('', warmUpText('warm-up', warmedUp));
+      row('', formatWarmUp('warm-up', warmedUp));
     }
   } finally {
     load.stop();
@@ -135,8 +135,8 @@ async function inDir(work: (dir: string) => Promise<void>): Promise<void> {
   }
 }
 
-const row = (name: string, text: string): void => say(`  ${name.padEnd(44)} ${text}`);
+const row = (name: string, text: string): void => printLine(`  ${name.padEnd(44)} ${text}`);
 
-function say(line: string): void {
+function printLine(line: string): void {
   process.stdout.write(`${line}\n`);
 }

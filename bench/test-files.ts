@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { temporaryDir } from '../compat-tests/support/ottla';
 import { installCopy } from './installed-copy';
 import { median } from './median';
-import { say } from './report';
+import { printLine } from './report';
 
 const FILES = 10;
 const PACKAGES = join(__dirname, '../node_modules');
@@ -53,7 +53,7 @@ export function measureTestFiles(repetitions: number): void {
       }));
       const added = median(rounds.map((round) => round.with - round.without)).toFixed(0);
       const empty = median(rounds.map((round) => round.without)).toFixed(0);
-      say(`${runner.name}: a broker adds ${added} ms to a file of ${empty} ms`);
+      printLine(`${runner.name}: a broker adds ${added} ms to a file of ${empty} ms`);
     }
   } finally {
     project.end();

@@ -14,7 +14,7 @@ const SEGMENT_BYTES = 1024 ** 3;
 const DELETION_MS = 60_000;
 
 export const upTo = (length: number): number[] => Array.from({ length }, (_, index) => index);
-let made = 0;
+let created = 0;
 
 /**
  * Creates a topic for `body`. Afterwards it deletes the topic, and waits until its files are gone.
@@ -23,7 +23,7 @@ export async function withTopic<T>(
   target: Target,
   body: (topic: string) => Promise<T>,
 ): Promise<T> {
-  const topic = `bench-${made++}`;
+  const topic = `bench-${created++}`;
   await createTopic(target, topic, PARTITIONS);
   const result = await body(topic);
   await target.admin.deleteTopics({ topics: [topic] });
@@ -50,14 +50,14 @@ export async function createTopic(
     topics: [{ topic, configEntries, ...placed }],
     waitForLeaders: true,
   });
-  await untilLed(target, topic);
+  await waitForLeader(target, topic);
 }
 
 /**
  * Waits until the leader knows the topic. With Apache Kafka, it may learn of it later than other
  * brokers.
  */
-export async function untilLed({ admin }: Target, topic: string): Promise<void> {
+export async function waitForLeader({ admin }: Target, topic: string): Promise<void> {
   for (const attempt of upTo(1000)) {
     try {
       await admin.fetchTopicOffsets(topic);
@@ -81,7 +81,7 @@ interface BacklogShape {
 export class Backlog {
   /** The size of the whole batches in a response. Consumers drop a part of a batch after them. */
   readonly responseBytes: number;
-  readonly #topic = `backlog-${made++}`;
+  readonly #topic = `backlog-${created++}`;
   readonly #batchesPerFetch: number;
   readonly #fetchesPerPartition: number;
 
@@ -132,7 +132,7 @@ export class Backlog {
       upTo(partitions).map((partition) => fetchFrame(topic, partition, at * step, fetchBytes)),
     );
     return {
-      ...{ connections: partitions, depth: 1, frames, dealsFrames: true },
+      ...{ connections: partitions, depth: 1, frames, partitionsFrames: true },
       errorAt: fetchErrorAt(topic),
       minResponseBytes: this.responseBytes,
     };

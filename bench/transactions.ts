@@ -23,7 +23,7 @@ const BACKOFF_MS = 20;
 const PRODUCER_ID_AT = 43;
 const PRODUCER_EPOCH_AT = 51;
 const BASE_SEQUENCE_AT = 53;
-const AGAIN: readonly number[] = [
+const RETRIABLE_ERRORS: readonly number[] = [
   Errors.CONCURRENT_TRANSACTIONS,
   Errors.COORDINATOR_LOAD_IN_PROGRESS,
   Errors.COORDINATOR_NOT_AVAILABLE,
@@ -105,19 +105,19 @@ class Producer {
 
   async init(): Promise<void> {
     const { port, topic } = this.#job;
-    const { topicId } = await insist(async () => {
-      const answer = await this.#client.ask(port, Metadata, { topics: [{ name: topic }] });
-      return answer.topics[0] ?? { errorCode: Errors.UNKNOWN_TOPIC_OR_PARTITION, topicId: '' };
+    const { topicId } = await retry(async () => {
+      const response = await this.#client.request(port, Metadata, { topics: [{ name: topic }] });
+      return response.topics[0] ?? { errorCode: Errors.UNKNOWN_TOPIC_OR_PARTITION, topicId: '' };
     });
     this.#topicId = topicId;
-    const found = await insist(async () => {
+    const found = await retry(async () => {
       const keys = { keyType: TRANSACTIONAL_ID_KEY, coordinatorKeys: [this.#transactionalId] };
-      const answer = await this.#client.ask(port, FindCoordinator, keys);
-      return answer.coordinators[0] ?? { errorCode: Errors.COORDINATOR_NOT_AVAILABLE, port: 0 };
+      const response = await this.#client.request(port, FindCoordinator, keys);
+      return response.coordinators[0] ?? { errorCode: Errors.COORDINATOR_NOT_AVAILABLE, port: 0 };
     });
     this.#coordinatorPort = found.port;
-    const { producerId, producerEpoch } = await insist(() =>
-      this.#client.ask(this.#coordinatorPort, InitProducerId, {
+    const { producerId, producerEpoch } = await retry(() =>
+      this.#client.request(this.#coordinatorPort, InitProducerId, {
         transactionalId: this.#transactionalId,
         transactionTimeoutMs: 60_000,
       }),
@@ -135,8 +135,8 @@ class Producer {
       last[partition] = this.#write(partition, batch);
     }
     await Promise.all(last);
-    const { producerId, producerEpoch } = await insist(() =>
-      this.#client.ask(this.#coordinatorPort, EndTxn, {
+    const { producerId, producerEpoch } = await retry(() =>
+      this.#client.request(this.#coordinatorPort, EndTxn, {
         transactionalId: this.#transactionalId,
         producerId: BigInt(this.#producerId),
         producerEpoch: this.#producerEpoch,
@@ -164,26 +164,26 @@ class Producer {
     batch.writeInt16BE(this.#producerEpoch, PRODUCER_EPOCH_AT);
     batch.writeInt32BE(baseSequence, BASE_SEQUENCE_AT);
     setCrc(batch, 0);
-    await insist(async () => {
-      const { responses } = await this.#client.ask(this.#job.port, Produce, {
+    await retry(async () => {
+      const { responses } = await this.#client.request(this.#job.port, Produce, {
         transactionalId: this.#transactionalId,
         acks: -1,
         timeoutMs: TIMEOUT_MS,
         topicData: [{ topicId: this.#topicId, partitionData: [{ index, records: batch }] }],
       });
-      const answer = responses[0]?.partitionResponses[0];
-      if (answer === undefined) throw new Error('Produce was answered without a partition');
-      return answer;
+      const response = responses[0]?.partitionResponses[0];
+      if (response === undefined) throw new Error('Produce returned no result for the partition');
+      return response;
     });
   }
 }
 
 /** Retries while the error is temporary. Rejects on other errors. */
-async function insist<A extends { readonly errorCode: number }>(ask: () => Promise<A>): Promise<A> {
+async function retry<A extends { readonly errorCode: number }>(send: () => Promise<A>): Promise<A> {
   for (;;) {
-    const answer = await ask();
-    if (answer.errorCode === Errors.NONE) return answer;
-    if (!AGAIN.includes(answer.errorCode)) throw new Error(errorName(answer.errorCode));
+    const response = await send();
+    if (response.errorCode === Errors.NONE) return response;
+    if (!RETRIABLE_ERRORS.includes(response.errorCode)) throw new Error(errorName(response.errorCode));
     await new Promise((resolve) => setTimeout(resolve, BACKOFF_MS));
   }
 }

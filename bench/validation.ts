@@ -3,7 +3,7 @@ import { wallMs } from '../src/base/times';
 import { type ValidationSettings, validateAppend } from '../src/protocol/records/validate';
 import { batchOf } from './frames';
 import { roundOn } from './resource-usage';
-import { warmUp, warmUpText } from './warm-up';
+import { warmUp, formatWarmUp } from './warm-up';
 
 const SECONDS = 0.5;
 const WARM_UP = { periodSeconds: 1, maxSeconds: 10 };
@@ -19,18 +19,18 @@ const SETTINGS: ValidationSettings = {
   maxRecordBytes: Infinity,
 };
 
-/** Says one line for each record size. */
-export async function measureValidation(say: (line: string) => void): Promise<void> {
+/** Prints one line for each record size. */
+export async function measureValidation(printLine: (line: string) => void): Promise<void> {
   for (const recordBytes of [100, 1024, 10 * 1024]) {
     const batch = batchOf(recordBytes, 16 * 1024);
     const round = () => roundOn([process.pid], async () => microsPerBatch(batch));
-    const warmedUp = warmUpText('warm-up', await warmUp(round, WARM_UP));
+    const warmedUp = formatWarmUp('warm-up', await warmUp(round, WARM_UP));
     const micros = microsPerBatch(batch);
     const perRecord = (micros * 1000) / batch.readInt32BE(57);
     const gigabytes = batch.length / micros / 1000;
-    say(
-      `validation, ${recordBytes} B records in 16 KiB batches: ${micros.toFixed(2)} us a batch, ` +
-        `${perRecord.toFixed(0)} ns a record, ${gigabytes.toFixed(2)} GB/s; ${warmedUp}`,
+    printLine(
+      `validation, ${recordBytes} B records in 16 KiB batches: ${micros.toFixed(2)} us per batch, ` +
+        `${perRecord.toFixed(0)} ns per record, ${gigabytes.toFixed(2)} GB/s; ${warmedUp}`,
     );
   }
 }

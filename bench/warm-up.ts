@@ -50,7 +50,7 @@ export async function warmUp(
 }
 
 /** For example `kafka 84 s`. */
-export const warmUpText = (name: string, { seconds, problem }: WarmUp): string =>
+export const formatWarmUp = (name: string, { seconds, problem }: WarmUp): string =>
   `${name} ${seconds.toFixed(seconds < 10 ? 1 : 0)} s${problem ? ` (NOT STEADY: ${problem})` : ''}`;
 
 function problemOf(rounds: readonly Round[], periodSeconds: number): string | undefined {

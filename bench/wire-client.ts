@@ -5,7 +5,7 @@ import type { AnyApi, RequestDraft, ResponseOf } from '../src/protocol/api';
 
 const CONNECT_TIMEOUT_MS = 500;
 
-const world = { ...nodePlatform(), buffers: channelBuffers() };
+const channelPlatform = { ...nodePlatform(), buffers: channelBuffers() };
 
 export class WireClient {
   readonly #ports: readonly number[];
@@ -19,15 +19,15 @@ export class WireClient {
   }
 
   /** Rejects with ChannelError. */
-  async ask<A extends AnyApi>(port: number, api: A, body: RequestDraft<A>): Promise<ResponseOf<A>> {
+  async request<A extends AnyApi>(port: number, api: A, body: RequestDraft<A>): Promise<ResponseOf<A>> {
     const channel = await this.#channel(port);
     return channel.request(api, 'newest', body);
   }
 
   /** Sends the request to the next node each time. Rejects with ChannelError. */
-  askAny<A extends AnyApi>(api: A, body: RequestDraft<A>): Promise<ResponseOf<A>> {
+  requestAny<A extends AnyApi>(api: A, body: RequestDraft<A>): Promise<ResponseOf<A>> {
     this.#next = (this.#next + 1) % this.#ports.length;
-    return this.ask(this.#ports[this.#next] as number, api, body);
+    return this.request(this.#ports[this.#next] as number, api, body);
   }
 
   close(): void {
@@ -53,7 +53,7 @@ export class WireClient {
   }
 
   async #open(port: number): Promise<Channel> {
-    const channel = await Channel.connect(world, {
+    const channel = await Channel.connect(channelPlatform, {
       host: '127.0.0.1',
       port,
       clientId: 'bench',

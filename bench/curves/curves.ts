@@ -6,7 +6,7 @@ import type { Job } from '../job';
 import type { LoadProcess } from '../load';
 import { heartbeatLoad } from '../small-requests';
 import type { Target } from '../targets';
-import { untilLed } from '../topics';
+import { waitForLeader } from '../topics';
 
 const KIB = 1024;
 const MIB = 1024 * KIB;
@@ -50,7 +50,7 @@ async function createTopic(
     timeout: 30_000,
     waitForLeaders: false,
   });
-  await untilLed(target, topic);
+  await waitForLeader(target, topic);
 }
 
 const produceLoad = (topic: string, partitions: number, batch: Buffer) => ({

@@ -10,7 +10,7 @@ import { median } from '../median';
 import type { CurvesCommand } from '../options';
 import { roundOn } from '../resource-usage';
 import { KAFKA, OTTLA, type Target } from '../targets';
-import { warmUp, warmUpText } from '../warm-up';
+import { warmUp, formatWarmUp } from '../warm-up';
 import { drawChart, type Measurement } from './chart';
 import { CURVES, type Curve, type PointLoad } from './curves';
 
@@ -95,7 +95,7 @@ function print(
   const parts = [
     `${point} ${axis}: ${broker} ${maximum.toFixed(1)} ${unit}`,
     `at half of that p50 ${p50} ms, p99 ${p99} ms, p99.9 ${p999} ms`,
-    warmUpText('warm-up', warmedUp),
+    formatWarmUp('warm-up', warmedUp),
   ];
   process.stdout.write(`  ${parts.join('; ')}\n`);
 }

@@ -13,24 +13,24 @@ import { hostileRequests } from '../../test/support/hostile-requests';
 import { streamsJoin, topologyOf } from '../../test/support/topologies';
 import { batchOf } from '../frames';
 import { RawConnection } from './raw-connection';
-import { createTopics, creationOf, USER, type Victim } from './target-broker';
+import { createTopics, topicSpec, USER, type TargetBroker } from './target-broker';
 
 export interface Attack {
   readonly name: string;
   /** An ordinary request must get a response without errors. */
   readonly isOrdinary?: boolean;
   /** Creates what the request needs. Ordinary requests with the same function share a broker. */
-  readonly prepare?: (victim: Victim) => Promise<void>;
+  readonly prepare?: (broker: TargetBroker) => Promise<void>;
   /** Builds the bytes and opens the connections, before the measurement begins. */
-  aim(victim: Victim): Promise<Shot>;
+  build(broker: TargetBroker): Promise<PreparedRequest>;
 }
 
-export interface Shot {
+export interface PreparedRequest {
   readonly bytes: number;
   /**
    * Sends the bytes. The result decodes the response, which must wait until after the measurement.
    */
-  fire(): Promise<() => Outcome>;
+  send(): Promise<() => Outcome>;
 }
 
 export interface Outcome {
@@ -60,33 +60,33 @@ function request<A extends AnyApi>(
   version: number,
   body: () => RequestDraft<A>,
   stage: Stage = 'no login',
-): Attack['aim'] {
-  return (victim) => shotOf(victim, stage, api, version, frameOf(api, version, body()));
+): Attack['build'] {
+  return (broker) => prepareRequest(broker, stage, api, version, frameOf(api, version, body()));
 }
 
-async function shotOf(
-  victim: Victim,
+async function prepareRequest(
+  broker: TargetBroker,
   stage: Stage,
   api: AnyApi,
   version: number,
   frame: Buffer,
-): Promise<Shot> {
-  const connection = await connectionAt(victim, stage);
+): Promise<PreparedRequest> {
+  const connection = await connectionAt(broker, stage);
   return {
     bytes: frame.length,
-    async fire() {
-      const response = await connection.ask(frame);
+    async send() {
+      const response = await connection.request(frame);
       return () => outcomeOf(api, version, response);
     },
   };
 }
 
-async function connectionAt(victim: Victim, stage: Stage): Promise<RawConnection> {
-  if (stage === 'no login') return new RawConnection(victim.port);
-  if (stage === 'controller') return new RawConnection(victim.controllerPort);
-  const connection = new RawConnection(victim.saslPort);
+async function connectionAt(broker: TargetBroker, stage: Stage): Promise<RawConnection> {
+  if (stage === 'no login') return new RawConnection(broker.port);
+  if (stage === 'controller') return new RawConnection(broker.controllerPort);
+  const connection = new RawConnection(broker.saslPort);
   const step = async <A extends AnyApi>(api: A, body: RequestDraft<A>): Promise<void> => {
-    const { isServed, text } = outcomeOf(api, 1, await connection.ask(frameOf(api, 1, body)));
+    const { isServed, text } = outcomeOf(api, 1, await connection.request(frameOf(api, 1, body)));
     if (!isServed) throw new Error(`${api.name} failed: ${text}`);
   };
   await step(apis.SaslHandshake, { mechanism: 'PLAIN' });
@@ -104,7 +104,7 @@ function outcomeOf(api: AnyApi, version: number, response: Buffer | undefined): 
   const errors = new Set<number>();
   collectErrors(decodeResponse(api, version, reader), errors);
   const kind = errors.size === 0 ? 'answered' : `error ${[...errors].map(errorName).join(', ')}`;
-  return { text: `${kind} (${sizeText(response.length)})`, isServed: errors.size === 0 };
+  return { text: `${kind} (${formatSize(response.length)})`, isServed: errors.size === 0 };
 }
 
 function collectErrors(value: unknown, errors: Set<number>): void {
@@ -113,7 +113,7 @@ function collectErrors(value: unknown, errors: Set<number>): void {
   for (const inner of Object.values(value)) collectErrors(inner, errors);
 }
 
-export const sizeText = (bytes: number): string =>
+export const formatSize = (bytes: number): string =>
   bytes < 1e4
     ? `${bytes} B`
     : bytes < 1e6
@@ -150,13 +150,13 @@ const produceOf = (topics: readonly string[], partitions: number, records: Buffe
 });
 
 /** Such a request has no response. The response to the next one shows that it has been handled. */
-async function produceWithoutAcks({ port }: Victim): Promise<Shot> {
+async function produceWithoutAcks({ port }: TargetBroker): Promise<PreparedRequest> {
   const frame = frameOf(apis.Produce, 7, { ...produceOf([LONG_NAME], 15_000, null), acks: 0 });
   const connection = new RawConnection(port);
   return {
     bytes: frame.length,
-    async fire() {
-      const isServed = !!(await connection.ask(Buffer.concat([frame, API_VERSIONS_FRAME])));
+    async send() {
+      const isServed = !!(await connection.request(Buffer.concat([frame, API_VERSIONS_FRAME])));
       return () => ({ text: isServed ? 'accepted' : 'connection closed', isServed });
     },
   };
@@ -164,7 +164,7 @@ async function produceWithoutAcks({ port }: Victim): Promise<Shot> {
 
 /** Five connections announce a Produce request of 100 MB, and send only `sentBytes` of it. */
 const unfinishedFrames =
-  (sentBytes: number): Attack['aim'] =>
+  (sentBytes: number): Attack['build'] =>
   async ({ port }) => {
     const start = Buffer.alloc(sentBytes);
     frameOf(apis.Produce, 7, produceOf(['unfinished'], 1, null)).copy(start);
@@ -172,9 +172,9 @@ const unfinishedFrames =
     const connections = times(5, () => new RawConnection(port));
     return {
       bytes: connections.length * sentBytes,
-      async fire() {
+      async send() {
         let closed = 0;
-        for (const connection of connections) void connection.ask(start).then(() => closed++);
+        for (const connection of connections) void connection.request(start).then(() => closed++);
         await sleep(UNFINISHED_FOR_MS);
         const text = `${closed} of ${connections.length} connections closed`;
         return () => ({ text, isServed: false });
@@ -182,13 +182,13 @@ const unfinishedFrames =
     };
   };
 
-async function createLongTransactionalIds({ client }: Victim): Promise<void> {
-  for (let made = 0; made < 20; ) {
-    const transactionalId = `e${made}${'a'.repeat(30_000)}`;
-    await client.askAny(apis.FindCoordinator, { keyType: 1, coordinatorKeys: [transactionalId] });
+async function createLongTransactionalIds({ client }: TargetBroker): Promise<void> {
+  for (let created = 0; created < 20; ) {
+    const transactionalId = `e${created}${'a'.repeat(30_000)}`;
+    await client.requestAny(apis.FindCoordinator, { keyType: 1, coordinatorKeys: [transactionalId] });
     const body = { transactionalId, transactionTimeoutMs: 60_000 };
-    const { errorCode } = await client.askAny(apis.InitProducerId, body);
-    if (errorCode === Errors.NONE) made++;
+    const { errorCode } = await client.requestAny(apis.InitProducerId, body);
+    if (errorCode === Errors.NONE) created++;
     else if (errorCode === Errors.COORDINATOR_LOAD_IN_PROGRESS) await sleep(50);
     else throw new Error(`InitProducerId got ${errorName(errorCode)}`);
   }
@@ -204,63 +204,63 @@ const shareOffsetsOf = (groups: number, partitions: readonly number[]) => ({
   })),
 });
 
-const createQueue = ({ client }: Victim) => createTopics(client, ['queue'], 10);
+const createQueue = ({ client }: TargetBroker) => createTopics(client, ['queue'], 10);
 
 /** A member acquires one batch, and then accepts and releases its records in turn. */
-async function alternatingAcknowledgements(victim: Victim): Promise<Shot> {
-  const { client } = victim;
+async function alternatingAcknowledgements(broker: TargetBroker): Promise<PreparedRequest> {
+  const { client } = broker;
   const count = 49_000;
   const member = { groupId: 'queue', memberId: 'member' };
-  await client.askAny(apis.FindCoordinator, { coordinatorKeys: [member.groupId] });
+  await client.requestAny(apis.FindCoordinator, { coordinatorKeys: [member.groupId] });
   const join = { ...member, memberEpoch: 0, subscribedTopicNames: ['queue'] };
-  const { assignment } = await client.askAny(apis.ShareGroupHeartbeat, join);
+  const { assignment } = await client.requestAny(apis.ShareGroupHeartbeat, join);
   const topicId = assignment?.topicPartitions[0]?.topicId ?? '';
   const records = buildBatch(times(count, () => ({ timestamp: Date.now(), value: '' })));
-  await (await request(apis.Produce, 9, () => produceOf(['queue'], 1, records))(victim)).fire();
+  await (await request(apis.Produce, 9, () => produceOf(['queue'], 1, records))(broker)).send();
   const topicsWith = <Batch>(acknowledgementBatches: Batch[]) => [
     { topicId, partitions: [{ partitionIndex: 0, partitionMaxBytes: 0, acknowledgementBatches }] },
   ];
-  await client.askAny(apis.ShareFetch, {
+  await client.requestAny(apis.ShareFetch, {
     ...{ ...member, shareSessionEpoch: 0, maxWaitMs: 30_000, minBytes: 1 },
     ...{ maxRecords: 1, batchSize: 1, topics: topicsWith<never>([]), forgottenTopicsData: [] },
   });
   const acknowledgeTypes = times(count, (index) => 2 - (index % 2));
   const topics = topicsWith([{ firstOffset: 0n, lastOffset: BigInt(count - 1), acknowledgeTypes }]);
   const body = { ...member, shareSessionEpoch: 1, topics };
-  return request(apis.ShareAcknowledge, 2, () => body)(victim);
+  return request(apis.ShareAcknowledge, 2, () => body)(broker);
 }
 
 const STREAMS_GROUPS = times(60, (index) => `streams-${index}`);
 
-async function createStreamsGroups(victim: Victim): Promise<void> {
-  const { client } = victim;
+async function createStreamsGroups(broker: TargetBroker): Promise<void> {
+  const { client } = broker;
   await createTopics(client, ['input'], 12);
-  await client.askAny(apis.FindCoordinator, { coordinatorKeys: STREAMS_GROUPS });
+  await client.requestAny(apis.FindCoordinator, { coordinatorKeys: STREAMS_GROUPS });
   const topology = topologyOf(times(2000, () => 'input').join('|'));
   const resources = STREAMS_GROUPS.map((resourceName) => ({
     ...{ resourceType: 32, resourceName },
     configs: [{ name: 'streams.initial.rebalance.delay.ms', value: '0', configOperation: 0 }],
   }));
-  await client.askAny(apis.IncrementalAlterConfigs, { resources, validateOnly: false });
+  await client.requestAny(apis.IncrementalAlterConfigs, { resources, validateOnly: false });
   for (const groupId of STREAMS_GROUPS) {
     const join = { ...streamsJoin(''), groupId, topology };
-    const shot = await request(apis.StreamsGroupHeartbeat, 1, () => join)(victim);
-    const { isServed, text } = (await shot.fire())();
+    const prepared = await request(apis.StreamsGroupHeartbeat, 1, () => join)(broker);
+    const { isServed, text } = (await prepared.send())();
     if (!isServed) throw new Error(`a member cannot join: ${text}`);
   }
   // Another thread assigns the tasks, and storing them must not count.
   const last = { groupIds: STREAMS_GROUPS.slice(-1), includeAuthorizedOperations: false };
   for (let tasks = 0; tasks === 0; await sleep(500)) {
-    const { groups } = await client.askAny(apis.StreamsGroupDescribe, last);
+    const { groups } = await client.requestAny(apis.StreamsGroupDescribe, last);
     const [member] = groups[0]?.members ?? [];
     if (member === undefined) throw new Error('the member has timed out');
     tasks = member.targetAssignment.activeTasks.length;
   }
 }
 
-/** Each connection sends the text to the HTTP port, and reads nothing. */
+/** Each connection sends these bytes to the HTTP port, and reads nothing. */
 const httpFlood =
-  (connections: number, text: string): Attack['aim'] =>
+  (connections: number, text: string): Attack['build'] =>
   async ({ httpPort }) => {
     // The broker may reset them.
     const sockets = times(connections, () => connect(httpPort).on('error', () => undefined));
@@ -268,7 +268,7 @@ const httpFlood =
     const bytes = Buffer.from(text);
     return {
       bytes: connections * bytes.length,
-      async fire() {
+      async send() {
         for (const socket of sockets) socket.write(bytes);
         await sleep(UNFINISHED_FOR_MS);
         for (const socket of sockets) socket.destroy();
@@ -283,19 +283,19 @@ const LIVEZ = 'GET /livez HTTP/1.1\r\nHost: localhost\r\n';
 export const KNOWN_ATTACKS: readonly Attack[] = [
   {
     name: 'Fetch: a topic name of 32,000 bytes with 6,000 partitions',
-    aim: request(apis.Fetch, 12, () => fetchOf([LONG_NAME], 6000)),
+    build: request(apis.Fetch, 12, () => fetchOf([LONG_NAME], 6000)),
   },
   {
     name: 'ListOffsets: a topic name of 32,000 bytes with 6,000 partitions',
-    aim: request(apis.ListOffsets, 7, () => listOffsetsOf([LONG_NAME], 6000)),
+    build: request(apis.ListOffsets, 7, () => listOffsetsOf([LONG_NAME], 6000)),
   },
   {
     name: 'Produce with acks=0: a topic name of 32,000 bytes with 15,000 partitions',
-    aim: produceWithoutAcks,
+    build: produceWithoutAcks,
   },
   {
     name: 'DescribeGroups of 500 kB in the middle of the SASL login',
-    aim: request(
+    build: request(
       apis.DescribeGroups,
       5,
       () => ({ groups: times(500_000, () => ''), includeAuthorizedOperations: false }),
@@ -304,20 +304,20 @@ export const KNOWN_ATTACKS: readonly Attack[] = [
   },
   {
     name: 'DescribeGroups: 999,000 names',
-    aim: request(apis.DescribeGroups, 5, () => ({
+    build: request(apis.DescribeGroups, 5, () => ({
       groups: times(999_000, (index) => index.toString(36)),
       includeAuthorizedOperations: true,
     })),
   },
-  { name: 'five unfinished frames of 100 MB, just begun', aim: unfinishedFrames(1000) },
+  { name: 'five unfinished frames of 100 MB, just begun', build: unfinishedFrames(1000) },
   {
     name: 'five unfinished frames of 100 MB, almost complete',
-    aim: unfinishedFrames(UNFINISHED_FRAME_BYTES),
+    build: unfinishedFrames(UNFINISHED_FRAME_BYTES),
   },
   {
     name: 'ListTransactions: the pattern e.(.*a){600}b and 20 ids of 30,000 bytes',
     prepare: createLongTransactionalIds,
-    aim: request(apis.ListTransactions, 2, () => ({
+    build: request(apis.ListTransactions, 2, () => ({
       ...{ stateFilters: [], producerIdFilters: [] },
       transactionalIdPattern: 'e.(.*a){600}b',
     })),
@@ -325,21 +325,21 @@ export const KNOWN_ATTACKS: readonly Attack[] = [
   {
     name: 'Produce: 3,000 small gzip batches of 1 MB each',
     prepare: ({ client }) => createTopics(client, ['gzip'], 3000),
-    aim: request(apis.Produce, 7, () => produceOf(['gzip'], 3000, gzipBatchOf(1_000_000))),
+    build: request(apis.Produce, 7, () => produceOf(['gzip'], 3000, gzipBatchOf(1_000_000))),
   },
   {
     name: 'Produce: 50 gzip batches of 16 MB each',
     prepare: ({ client }) => createTopics(client, ['gzip'], 50),
-    aim: request(apis.Produce, 7, () => produceOf(['gzip'], 50, gzipBatchOf(16_000_000))),
+    build: request(apis.Produce, 7, () => produceOf(['gzip'], 50, gzipBatchOf(16_000_000))),
   },
   {
     name: 'CreateTopics: 9,999 partitions',
-    aim: request(apis.CreateTopics, 7, () => creationOf(['huge'], 9999)),
+    build: request(apis.CreateTopics, 7, () => topicSpec(['huge'], 9999)),
   },
   {
     name: 'CreateTopics: 5,000 topics',
-    aim: request(apis.CreateTopics, 7, () =>
-      creationOf(
+    build: request(apis.CreateTopics, 7, () =>
+      topicSpec(
         times(5000, (at) => `new-${at}`),
         1,
       ),
@@ -349,19 +349,19 @@ export const KNOWN_ATTACKS: readonly Attack[] = [
     name: 'DeleteTopics: 9,999 partitions',
     async prepare({ client }) {
       await createTopics(client, ['huge'], 9999);
-      await client.askAny(apis.ListOffsets, listOffsetsOf(['huge'], 9999));
+      await client.requestAny(apis.ListOffsets, listOffsetsOf(['huge'], 9999));
     },
-    aim: request(apis.DeleteTopics, 5, () => ({ topicNames: ['huge'], timeoutMs: 30_000 })),
+    build: request(apis.DeleteTopics, 5, () => ({ topicNames: ['huge'], timeoutMs: 30_000 })),
   },
   {
     name: 'Metadata: creates 5,000 topics',
-    aim: request(apis.Metadata, 9, () => ({
+    build: request(apis.Metadata, 9, () => ({
       topics: times(5000, (at) => ({ name: `new-${at}` })),
     })),
   },
   {
     name: 'CreateDelegationToken: a renewer name of 32,767 bytes',
-    aim: request(
+    build: request(
       apis.CreateDelegationToken,
       2,
       () => ({
@@ -374,12 +374,12 @@ export const KNOWN_ATTACKS: readonly Attack[] = [
   {
     name: 'DescribeShareGroupOffsets: 3,400 groups with 10 partitions each',
     prepare: createQueue,
-    aim: request(apis.DescribeShareGroupOffsets, 1, () => shareOffsetsOf(3400, times(10, Number))),
+    build: request(apis.DescribeShareGroupOffsets, 1, () => shareOffsetsOf(3400, times(10, Number))),
   },
   {
     name: 'DescribeShareGroupOffsets: one partition 49,000 times',
     prepare: createQueue,
-    aim: request(apis.DescribeShareGroupOffsets, 1, () =>
+    build: request(apis.DescribeShareGroupOffsets, 1, () =>
       shareOffsetsOf(
         1,
         times(49_000, () => 0),
@@ -389,26 +389,26 @@ export const KNOWN_ATTACKS: readonly Attack[] = [
   {
     name: 'ShareAcknowledge: 49,000 alternating acknowledgements in one batch',
     prepare: createQueue,
-    aim: alternatingAcknowledgements,
+    build: alternatingAcknowledgements,
   },
   {
     name: 'StreamsGroupDescribe: 60 groups with 2,000 subtopologies each',
     prepare: createStreamsGroups,
-    aim: request(apis.StreamsGroupDescribe, 1, () => ({
+    build: request(apis.StreamsGroupDescribe, 1, () => ({
       ...{ groupIds: STREAMS_GROUPS, includeAuthorizedOperations: false },
     })),
   },
   {
     name: 'HTTP: 40 connections with 64 kB of pipelined requests each',
-    aim: httpFlood(40, `${LIVEZ}\r\n`.repeat(1600)),
+    build: httpFlood(40, `${LIVEZ}\r\n`.repeat(1600)),
   },
   {
     name: 'HTTP: 200 connections with 1,000 headers in each of 16 requests',
-    aim: httpFlood(200, `${LIVEZ}${times(1000, (at) => `h${at}:\r\n`).join('')}\r\n`.repeat(16)),
+    build: httpFlood(200, `${LIVEZ}${times(1000, (at) => `h${at}:\r\n`).join('')}\r\n`.repeat(16)),
   },
   {
     name: 'HTTP: 200 connections with 100,000 chunks of one byte each',
-    aim: httpFlood(
+    build: httpFlood(
       200,
       `${LIVEZ}Transfer-Encoding: chunked\r\n\r\n${'1\r\na\r\n'.repeat(100_000)}`,
     ),
@@ -439,30 +439,30 @@ export const fuzzerAttacks = (isAll: boolean): Attack[] =>
     .filter(({ name }) => isAll || COSTLIEST.some((pattern) => pattern.test(name)))
     .map(({ name, api, version, listeners, frame }) => ({
       name: `fuzzer: ${name}`,
-      async aim(victim) {
-        await createTopics(victim.client, ['topic'], 1);
-        await victim.client.askAny(apis.FindCoordinator, { coordinatorKeys: ['group'] });
-        const { topics } = await victim.client.askAny(apis.Metadata, {
+      async build(broker) {
+        await createTopics(broker.client, ['topic'], 1);
+        await broker.client.requestAny(apis.FindCoordinator, { coordinatorKeys: ['group'] });
+        const { topics } = await broker.client.requestAny(apis.Metadata, {
           topics: [{ name: 'topic' }],
         });
         const stage = listeners.includes('broker') ? 'no login' : 'controller';
-        return shotOf(victim, stage, api, version, frame({ topicId: topics[0]?.topicId }));
+        return prepareRequest(broker, stage, api, version, frame({ topicId: topics[0]?.topicId }));
       },
     }));
 
 const MANY_TOPICS = times(10_000, (index) => `one-of-many-topics-${index}`);
 
-async function createManyTopics({ client }: Victim): Promise<void> {
+async function createManyTopics({ client }: TargetBroker): Promise<void> {
   for (let at = 0; at < MANY_TOPICS.length; at += 1000) {
     await createTopics(client, MANY_TOPICS.slice(at, at + 1000), 1);
   }
-  await client.askAny(apis.FindCoordinator, { coordinatorKeys: ['many'] });
+  await client.requestAny(apis.FindCoordinator, { coordinatorKeys: ['many'] });
 }
 
-const createWideTopic = ({ client }: Victim) => createTopics(client, ['wide'], 50);
+const createWideTopic = ({ client }: TargetBroker) => createTopics(client, ['wide'], 50);
 
-const ordinary = (name: string, aim: Attack['aim'], prepare = createManyTopics): Attack => ({
-  ...{ name: `ordinary ${name}`, aim, prepare },
+const ordinary = (name: string, build: Attack['build'], prepare = createManyTopics): Attack => ({
+  ...{ name: `ordinary ${name}`, build, prepare },
   isOrdinary: true,
 });
 
@@ -485,7 +485,7 @@ export const ORDINARY_REQUESTS: readonly Attack[] = [
   ),
   ordinary(
     'CreateTopics: 1,000 topics',
-    request(apis.CreateTopics, 7, () => creationOf(MANY_TOPICS.slice(0, 1000), 1)),
+    request(apis.CreateTopics, 7, () => topicSpec(MANY_TOPICS.slice(0, 1000), 1)),
     createWideTopic,
   ),
   ordinary(

@@ -8,8 +8,8 @@ import { median } from '../median';
 import { mainThreadSeconds } from '../resource-usage';
 import { RawConnection } from './raw-connection';
 
-/** The process answers a broker after its first write, and `stop` with its `Waits`. */
-export type Order =
+/** The process replies to a broker's address after its first write, and to `stop` with its `Waits`. */
+export type ClientCommand =
   | { readonly port: number; readonly pid: number; readonly topic: string }
   | 'stop';
 
@@ -21,25 +21,25 @@ export interface Waits {
    * does not grow when other programs use the machine.
    */
   readonly longestCpuMs: number;
-  /** Why the client could not go on writing. */
+  /** Why the client could not continue to write. */
   readonly failure: string | undefined;
 }
 
 const PAUSE_MS = 5;
 /** How long the last write may still take after `stop`. */
-const PATIENCE_MS = 2000;
+const LAST_WRITE_TIMEOUT_MS = 2000;
 /** Every tenth batch is too large for one read, so it needs a share of the broker's memory. */
 const BATCHES = [batchOf(1000, 512 * 1024), ...Array<Buffer>(9).fill(batchOf(100, 1))];
 
 let stop = (): void => undefined;
 
-process.on('message', (order: Order) => {
+process.on('message', (order: ClientCommand) => {
   if (order === 'stop') stop();
   else void write(order).then((waits) => process.send?.(waits));
 });
 process.on('disconnect', () => process.exit(0));
 
-async function write({ port, pid, topic }: Exclude<Order, 'stop'>): Promise<Waits> {
+async function write({ port, pid, topic }: Exclude<ClientCommand, 'stop'>): Promise<Waits> {
   const frames = BATCHES.map((batch) => Buffer.from(produceFrame(topic, 0, -1, batch), 'base64'));
   const connection = new RawConnection(port);
   const waits: number[] = [];
@@ -51,13 +51,13 @@ async function write({ port, pid, topic }: Exclude<Order, 'stop'>): Promise<Wait
       patience = setTimeout(() => {
         failure = 'was still waiting at the end';
         connection.close();
-      }, PATIENCE_MS);
+      }, LAST_WRITE_TIMEOUT_MS);
       resolve();
     };
   });
   while (patience === undefined && failure === undefined) {
     const [startMs, startCpu] = [performance.now(), mainThreadSeconds(pid)];
-    const response = await connection.ask(frames[waits.length % frames.length] as Buffer);
+    const response = await connection.request(frames[waits.length % frames.length] as Buffer);
     const waitMs = performance.now() - startMs;
     longestMs = Math.max(longestMs, waitMs);
     longestCpuMs = Math.max(longestCpuMs, 1000 * (mainThreadSeconds(pid) - startCpu));

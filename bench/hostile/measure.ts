@@ -4,9 +4,9 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { cpuSeconds, peakMebibytes, resetPeakMemory } from '../resource-usage';
-import { type Attack, fuzzerAttacks, KNOWN_ATTACKS, ORDINARY_REQUESTS, sizeText } from './attacks';
-import { BUSY_CONNECTIONS, NEW_CONNECTIONS, roundTripsUntilAnswered } from './new-connections';
-import { HealthyClient, startVictim, type Victim } from './target-broker';
+import { type Attack, fuzzerAttacks, KNOWN_ATTACKS, ORDINARY_REQUESTS, formatSize } from './attacks';
+import { BUSY_CONNECTIONS, NEW_CONNECTIONS, countRoundTripsUntilServed } from './new-connections';
+import { HealthyClient, startTargetBroker, type TargetBroker } from './target-broker';
 
 const MIB = 1024 * 1024;
 const MAX_EXTRA_DELAY_MS = 100;
@@ -18,7 +18,7 @@ const maxGrowthMebibytes = (requestBytes: number): number =>
 const TIMEOUT_MS = 30_000;
 /** How long the healthy client writes alone, before the request. */
 const BEFORE_MS = 700;
-/** A broker may go on working after it has responded or closed the connection. */
+/** A broker may continue to work after it has responded or closed the connection. */
 const AFTERWARDS_MS = 300;
 const CONNECTIONS_ROW = `${NEW_CONNECTIONS} new connections next to ${BUSY_CONNECTIONS} busy ones`;
 
@@ -48,76 +48,76 @@ export async function measureHostile(
   const rowCount = attacks.length + Number(selected.has(CONNECTIONS_ROW));
   const failed: string[] = [];
   const report = (name: string, { lines, faults }: Result): void => {
-    say([name, ...lines, ...faults.map((fault) => `FAILED: ${fault}`)].join('\n  '));
+    printLine([name, ...lines, ...faults.map((fault) => `FAILED: ${fault}`)].join('\n  '));
     if (faults.length > 0) failed.push(`${name}: ${faults.join('; ')}`);
   };
   const healthy = new HealthyClient();
-  let victim: Victim | undefined;
+  let broker: TargetBroker | undefined;
   let previous: Attack | undefined;
   try {
     for (const attack of attacks) {
       // A process that has grown before hides the next growth. But 10,000 topics take long to
       // create.
       const isShared = attack.isOrdinary && attack.prepare === previous?.prepare;
-      if (victim === undefined || !isShared) {
-        await victim?.end();
-        victim = await startVictim();
+      if (broker === undefined || !isShared) {
+        await broker?.end();
+        broker = await startTargetBroker();
       }
       previous = undefined;
       try {
-        if (!isShared) await attack.prepare?.(victim);
-        const { isUsable, ...result } = await measureAttack(attack, victim, healthy);
+        if (!isShared) await attack.prepare?.(broker);
+        const { isUsable, ...result } = await measureAttack(attack, broker, healthy);
         report(attack.name, result);
         if (isUsable) previous = attack;
       } catch (error) {
-        report(attack.name, { lines: [lastWords(victim)], faults: [`no measurement: ${error}`] });
+        report(attack.name, { lines: [logTail(broker)], faults: [`no measurement: ${error}`] });
       }
     }
   } finally {
     healthy.end();
-    await victim?.end();
+    await broker?.end();
   }
   if (selected.has(CONNECTIONS_ROW)) report(CONNECTIONS_ROW, await measureConnections());
   const summary = `${rowCount - failed.length} of ${rowCount} rows met their targets`;
-  say([summary, ...failed].join('\n  '));
+  printLine([summary, ...failed].join('\n  '));
   if (failed.length > 0) process.exitCode = 1;
 }
 
 async function measureAttack(
   attack: Attack,
-  victim: Victim,
+  broker: TargetBroker,
   healthy: HealthyClient,
 ): Promise<Result & { readonly isUsable: boolean }> {
-  const { server } = victim;
+  const { server } = broker;
   const { pid } = server;
-  const shot = await attack.aim(victim);
-  const [usual] = await healthy.during(victim, () => sleep(BEFORE_MS));
+  const prepared = await attack.build(broker);
+  const [usual] = await healthy.during(broker, () => sleep(BEFORE_MS));
   resetPeakMemory(pid);
   const before = { memory: peakMebibytes(pid), cpu: cpuSeconds([pid]), log: server.output.length };
-  const [waits, { decode, tookMs }] = await healthy.during(victim, async () => {
+  const [waits, { decode, tookMs }] = await healthy.during(broker, async () => {
     const startMs = performance.now();
-    const fired = { decode: await within(shot.fire()), tookMs: performance.now() - startMs };
+    const sent = { decode: await within(prepared.send()), tookMs: performance.now() - startMs };
     await sleep(AFTERWARDS_MS);
-    return fired;
+    return sent;
   });
   const outcome = decode?.();
   const happened = `${outcome?.text ?? 'no response'} after ${tookMs.toFixed(0)} ms`;
-  const lines = [`request         ${sizeText(shot.bytes)}: ${happened}`];
+  const lines = [`request         ${formatSize(prepared.bytes)}: ${happened}`];
   const peak = peakMebibytes(pid);
   if (Number.isNaN(peak)) {
     await server.ended;
     const fault = `the broker crashed with exit code ${server.exitCode}`;
-    return { lines: [...lines, lastWords(victim)], faults: [fault], isUsable: false };
+    return { lines: [...lines, logTail(broker)], faults: [fault], isUsable: false };
   }
   const extraMs = waits.longestMs - usual.medianMs;
-  const [growth, maxGrowth] = [peak - before.memory, maxGrowthMebibytes(shot.bytes)];
+  const [growth, maxGrowth] = [peak - before.memory, maxGrowthMebibytes(prepared.bytes)];
   const cpuMs = 1000 * (cpuSeconds([pid]) - before.cpu);
   lines.push(
     `healthy client  waited ${extraMs.toFixed(0)} ms longer (target ${MAX_EXTRA_DELAY_MS}; ` +
       `up to ${(usual.longestMs - usual.medianMs).toFixed(0)} without the request)`,
     `peak memory     grew by ${growth.toFixed(0)} MiB (target ${maxGrowth.toFixed(0)})`,
     `broker          ${cpuMs.toFixed(0)} ms of CPU time, at most ${waits.longestCpuMs.toFixed(0)} ` +
-      `ms during one healthy write; ${sizeText(server.output.length - before.log)} of log`,
+      `ms during one healthy write; ${formatSize(server.output.length - before.log)} of log`,
   );
   const failure = usual.failure ?? waits.failure;
   const faults = [
@@ -130,25 +130,25 @@ async function measureAttack(
   return { lines, faults, isUsable: outcome !== undefined && failure === undefined };
 }
 
-const lastWords = ({ server }: Victim): string =>
+const logTail = ({ server }: TargetBroker): string =>
   `the log ends with: ${server.stderr.slice(-800).trim()}`;
 
 async function measureConnections(): Promise<Result> {
-  const victim = await startVictim();
+  const broker = await startTargetBroker();
   try {
-    const roundTrips = await within(roundTripsUntilAnswered(victim));
+    const roundTrips = await within(countRoundTripsUntilServed(broker));
     if (roundTrips === undefined) {
-      return { lines: [], faults: [`not all were answered within ${TIMEOUT_MS / 1000} s`] };
+      return { lines: [], faults: [`not all got a response within ${TIMEOUT_MS / 1000} s`] };
     }
     const text = `${roundTrips} round trips of an old connection`;
     return {
-      lines: [`the last one was answered after ${text} (target ${MAX_ROUND_TRIPS})`],
+      lines: [`the last one got its response after ${text} (target ${MAX_ROUND_TRIPS})`],
       faults: roundTrips > MAX_ROUND_TRIPS ? [text] : [],
     };
   } catch (error) {
-    return { lines: [lastWords(victim)], faults: [`${error}`] };
+    return { lines: [logTail(broker)], faults: [`${error}`] };
   } finally {
-    await victim.end();
+    await broker.end();
   }
 }
 
@@ -156,6 +156,6 @@ async function measureConnections(): Promise<Result> {
 const within = <T>(work: Promise<T>): Promise<T | undefined> =>
   Promise.race([work, sleep(TIMEOUT_MS, undefined, { ref: false })]);
 
-function say(line: string): void {
+function printLine(line: string): void {
   process.stdout.write(`${line}\n`);
 }

@@ -22,7 +22,7 @@ export class RawConnection {
    * Sends the bytes. Resolves with the next response, including its length, or with undefined if
    * the connection ends first. Only one call may wait at a time.
    */
-  ask(bytes: Buffer): Promise<Buffer | undefined> {
+  request(bytes: Buffer): Promise<Buffer | undefined> {
     if (this.#socket.destroyed) return this.closed;
     this.#socket.write(bytes);
     return new Promise((resolve) => {

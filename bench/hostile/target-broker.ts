@@ -10,13 +10,13 @@ import type { Server } from '../../compat-tests/support/process';
 import { CreateTopics } from '../../src/protocol/apis';
 import { Errors, errorName } from '../../src/protocol/errors';
 import { WireClient } from '../wire-client';
-import type { Order, Waits } from './healthy-client';
+import type { ClientCommand, Waits } from './healthy-client';
 
 export const USER = { name: 'mallory', password: 'benchmark' };
 const HEALTHY_TOPIC = 'healthy';
 const PREPARE_TIMEOUT_MS = 300_000;
 
-export interface Victim {
+export interface TargetBroker {
   readonly server: Server;
   /** The listener without a login. */
   readonly port: number;
@@ -30,7 +30,7 @@ export interface Victim {
 }
 
 /** Starts a node with the default limits, in a process of its own. */
-export async function startVictim(): Promise<Victim> {
+export async function startTargetBroker(): Promise<TargetBroker> {
   const dir = temporaryDir();
   const [port, saslPort, controllerPort] = [await freePort(), await freePort(), await freePort()];
   const httpPort = await freePort();
@@ -59,7 +59,7 @@ export async function startVictim(): Promise<Victim> {
   return { server, port, saslPort, controllerPort, httpPort, client, end };
 }
 
-export const creationOf = (names: readonly string[], numPartitions: number) => ({
+export const topicSpec = (names: readonly string[], numPartitions: number) => ({
   topics: names.map((name) => ({
     ...{ name, numPartitions, replicationFactor: 1 },
     ...{ assignments: [], configs: [] },
@@ -72,7 +72,7 @@ export async function createTopics(
   names: readonly string[],
   partitions: number,
 ): Promise<void> {
-  const { topics } = await client.askAny(CreateTopics, creationOf(names, partitions));
+  const { topics } = await client.requestAny(CreateTopics, topicSpec(names, partitions));
   const failed = topics.find(({ errorCode }) => errorCode !== Errors.NONE);
   if (failed !== undefined) throw new Error(`CreateTopics got ${errorName(failed.errorCode)}`);
 }
@@ -83,19 +83,19 @@ export class HealthyClient {
   });
 
   /** Writes to the broker from before `work` begins until it has ended. */
-  async during<T>({ port, server }: Victim, work: () => Promise<T>): Promise<[Waits, T]> {
-    await this.#order({ port, pid: server.pid, topic: HEALTHY_TOPIC });
+  async during<T>({ port, server }: TargetBroker, work: () => Promise<T>): Promise<[Waits, T]> {
+    await this.#sendCommand({ port, pid: server.pid, topic: HEALTHY_TOPIC });
     const result = await work();
-    return [(await this.#order('stop')) as Waits, result];
+    return [(await this.#sendCommand('stop')) as Waits, result];
   }
 
   end(): void {
     this.#child.disconnect();
   }
 
-  async #order(order: Order): Promise<unknown> {
+  async #sendCommand(order: ClientCommand): Promise<unknown> {
     this.#child.send(order);
-    const [answer] = await once(this.#child, 'message');
-    return answer;
+    const [response] = await once(this.#child, 'message');
+    return response;
   }
 }

@@ -15,7 +15,7 @@ import { COMPRESSION_TYPES } from '../../src/protocol/records/batch';
 import { type BatchOptions, buildBatch, type RecordIn } from '../../src/protocol/records/builder';
 import { fetchedRecords } from '../../src/protocol/records/fetched';
 import type { BatchRecord } from '../../src/protocol/records/record';
-import { Stream } from '../../test/simulation/engine/random-stream';
+import { RandomStream } from '../../test/simulation/engine/random-stream';
 import type { Broker } from './broker';
 
 export interface TopicPlan {
@@ -40,7 +40,7 @@ const FIRST_TIMESTAMP = Date.now() - 3_600_000;
 export class History {
   readonly topic: string;
   readonly #plan: TopicPlan;
-  readonly #chance: Stream;
+  readonly #rng: RandomStream;
   readonly #producers: Producer[] = [];
   /** Its open transaction keeps the cleaner away, so that cleanings start at known points. */
   readonly #gate = newProducer(1, true);
@@ -51,7 +51,7 @@ export class History {
   constructor(plan: TopicPlan) {
     this.topic = plan.name;
     this.#plan = plan;
-    this.#chance = new Stream(1, plan.name);
+    this.#rng = new RandomStream(1, plan.name);
   }
 
   /** What a consumer must end up with. */
@@ -81,7 +81,7 @@ export class History {
   /** Writes several segments. The cleaner leaves them alone until `release`. */
   async writeRound(broker: Broker): Promise<void> {
     const { channel } = broker;
-    const chance = this.#chance;
+    const rng = this.#rng;
     await this.#produce(channel, this.#gate);
     // That batch may have closed a segment. The cleaner must not race with the next ones.
     await broker.until('the cleaner is idle', () => broker.isCompacted(this.topic));
@@ -91,8 +91,8 @@ export class History {
     }
     const active = this.#producers.slice(-5);
     for (let batch = 0; batch < BATCHES_PER_ROUND; batch++) {
-      const producer = chance.pick([undefined, undefined, ...active]);
-      if (producer?.isTransactional && chance.chance(0.35)) await this.#end(channel, producer);
+      const producer = rng.pick([undefined, undefined, ...active]);
+      if (producer?.isTransactional && rng.chance(0.35)) await this.#end(channel, producer);
       else await this.#produce(channel, producer);
     }
     for (const producer of active) if (producer.open.length > 0) await this.#end(channel, producer);
@@ -139,14 +139,14 @@ export class History {
   }
 
   async #produce(channel: Channel, producer: Producer | undefined): Promise<void> {
-    const chance = this.#chance;
-    const records = Array.from({ length: chance.between(1, 5) }, () => ({
-      timestamp: FIRST_TIMESTAMP + chance.below(100_000),
-      key: `k${chance.below(this.#plan.keys)}`,
-      value: chance.chance(0.2) ? null : `v${chance.next()}`,
-      headers: chance.chance(0.3) ? [{ key: 'h', value: chance.pick([null, 'x']) }] : [],
+    const rng = this.#rng;
+    const records = Array.from({ length: rng.between(1, 5) }, () => ({
+      timestamp: FIRST_TIMESTAMP + rng.below(100_000),
+      key: `k${rng.below(this.#plan.keys)}`,
+      value: rng.chance(0.2) ? null : `v${rng.next()}`,
+      headers: rng.chance(0.3) ? [{ key: 'h', value: rng.pick([null, 'x']) }] : [],
     }));
-    const options: BatchOptions = { ...producer, compression: chance.pick(COMPRESSION_TYPES) };
+    const options: BatchOptions = { ...producer, compression: rng.pick(COMPRESSION_TYPES) };
     const partitionData = [{ index: 0, records: buildBatch(records, options) }];
     const { responses } = await channel.request(Produce, 9, {
       transactionalId: producer?.isTransactional ? `t${producer.producerId}` : null,
@@ -162,8 +162,8 @@ export class History {
 
   /** Some markers increase the epoch, as all do from transaction version 2 on. */
   async #end(channel: Channel, producer: Producer): Promise<void> {
-    const transactionResult = this.#chance.chance(0.6) || this.#plan.neverAborts === true;
-    if (this.#chance.chance(0.4)) {
+    const transactionResult = this.#rng.chance(0.6) || this.#plan.neverAborts === true;
+    if (this.#rng.chance(0.4)) {
       producer.producerEpoch++;
       producer.baseSequence = 0;
     }

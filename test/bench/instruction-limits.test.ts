@@ -1,7 +1,7 @@
-import { type Counts, judge, WITH_CONSOLE } from '../../bench/instruction-limits';
+import { type Counts, checkCounts, WITH_CONSOLE } from '../../bench/instruction-limits';
 
 const failures = (counts: Counts, recorded: Counts): boolean[] =>
-  judge(counts, recorded).map(({ hasFailed }) => hasFailed);
+  checkCounts(counts, recorded).map(({ hasFailed }) => hasFailed);
 
 test.each([
   [500, false],

@@ -16,12 +16,12 @@ describe.each([
   '--curves',
   '--instructions',
 ])('the benchmark %s', (mode) => {
-  test('measures all rows without --only, and otherwise those that contain one of the texts', () => {
+  test('measures all rows without --only, and otherwise those that contain one of the filters', () => {
     expect(select(mode)).toEqual(NAMES);
     expect(select(mode, '--only', 'three', '--only', 'fetch')).toEqual([NAMES[0], NAMES[2]]);
   });
 
-  test('lists its rows if one of the texts selects none', () => {
+  test('lists its rows if one of the filters selects none', () => {
     expect(() => select(mode, '--only', 'fetch', '--only', 'typo')).toThrow(
       `--only 'typo' selects no row. The rows are:\n  ${NAMES.join('\n  ')}`,
     );
@@ -34,7 +34,7 @@ test.each([
   ['--against flor', "--against must be one of kafka, floor, not 'flor'"],
   ['--against=', "--against must be one of kafka, floor, not ''"],
   ['--failover --against floor', "--against must be one of kafka, not 'floor'"],
-  ['--embedded --repetitions 1.5', "--repetitions is a whole number, not '1.5'"],
-])('the benchmark refuses %s', (line, message) => {
+  ['--embedded --repetitions 1.5', "--repetitions must be an integer, not '1.5'"],
+])('the benchmark rejects %s', (line, message) => {
   expect(() => parseOptions(line.split(' '))).toThrow(message);
 });

@@ -1,4 +1,4 @@
-import { type Round, warmUp, warmUpText } from '../../bench/warm-up';
+import { type Round, warmUp, formatWarmUp } from '../../bench/warm-up';
 
 const LIMITS = { periodSeconds: 5, maxSeconds: 100 };
 
@@ -16,7 +16,7 @@ test('a broker that is steady from the start runs for two periods', async () => 
 test.each([
   ['rises', (round: number) => 100 * 1.1 ** Math.min(round, 30)],
   ['falls', (round: number) => 100 * 0.9 ** Math.min(round, 30)],
-])('the warm-up goes on while the rate %s', async (_, rate) => {
+])('the warm-up continues while the rate %s', async (_, rate) => {
   const { seconds, problem } = await warmUpOf((round) => ({ rate: rate(round) }));
   expect(problem).toBeUndefined();
   expect(seconds).toBeGreaterThan(35);
@@ -58,7 +58,7 @@ test('a broker that does nothing is never steady', async () => {
 test('the report says how long the warm-up took, and why it was not enough', async () => {
   const rising = await warmUpOf((round) => ({ rate: 1.1 ** round }));
   const short = await warmUpOf(() => ({}), { ...LIMITS, maxSeconds: 3 });
-  expect(warmUpText('kafka', rising)).toBe('kafka 100 s (NOT STEADY: its rate changed by 61 %)');
-  expect(warmUpText('kafka', short)).toBe('kafka 3.0 s (NOT STEADY: too few rounds)');
-  expect(warmUpText('ottla', await warmUpOf(() => ({})))).toBe('ottla 10 s');
+  expect(formatWarmUp('kafka', rising)).toBe('kafka 100 s (NOT STEADY: its rate changed by 61 %)');
+  expect(formatWarmUp('kafka', short)).toBe('kafka 3.0 s (NOT STEADY: too few rounds)');
+  expect(formatWarmUp('ottla', await warmUpOf(() => ({})))).toBe('ottla 10 s');
 });

@@ -29,7 +29,7 @@ export class DurableNode {
   constructor(seed: number) {
     this.world = new TestWorld(seed);
     this.machine = new Machine(this.world.simulation, this.world.networks, 'one', 50);
-    this.machine.makePeace();
+    this.machine.limitSyncTime();
   }
 
   get disk(): SimulatedDisk {
@@ -37,7 +37,7 @@ export class DurableNode {
   }
 
   get isRunning(): boolean {
-    return this.machine.life !== undefined && this.failure === undefined;
+    return this.machine.proc !== undefined && this.failure === undefined;
   }
 
   async start(settings: Readonly<Record<string, string>>): Promise<KafkaNode> {

@@ -14,7 +14,7 @@ test.each<CrashKind>(['process-crash', 'power-loss'])(
     for (let isComplete = false; !isComplete; at++) {
       const world = new TestWorld(at);
       const machine = new Machine(world.simulation, world.networks, 'one', 50);
-      machine.makePeace();
+      machine.limitSyncTime();
       const first = machine.boot(silentLogger);
       machine.disk?.crashAt(at, (doPart) => machine.crash(kind, doPart));
       const properties = singleNodeProperties('one');
@@ -23,11 +23,11 @@ test.each<CrashKind>(['process-crash', 'power-loss'])(
         (node) => {
           clusterId = node.clusterId;
         },
-        (error: unknown) => expect(first.life.isOver || error).toBe(true),
+        (error: unknown) => expect(first.proc.isOver || error).toBe(true),
       );
-      const hasEnded = () => first.life.isOver || clusterId !== undefined;
+      const hasEnded = () => first.proc.isOver || clusterId !== undefined;
       await world.simulation.run(world.simulation.nowMs + 60_000, hasEnded);
-      isComplete = !first.life.isOver;
+      isComplete = !first.proc.isOver;
       if (isComplete) {
         machine.disk?.crashAt(Number.POSITIVE_INFINITY, () => undefined);
         machine.crash(kind);

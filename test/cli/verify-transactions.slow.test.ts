@@ -6,22 +6,22 @@ import { temporaryDir } from '../../compat-tests/support/ottla';
 import { verify } from '../../src/cli/log/verify';
 import { appendFetched } from '../../src/replication/partition/follower-role';
 import type { Log } from '../../src/storage/log/log';
-import { Stream } from '../simulation/engine/random-stream';
+import { RandomStream } from '../simulation/engine/random-stream';
 import { CleanerFixture } from '../storage/cleaner/support';
 import { namesIn, range, TOPIC_ID } from '../storage/support';
 
 /** Three producers begin and end transactions in a random order. */
-function transact(table: CleanerFixture, chance: Stream, sequences: number[]): void {
+function transact(table: CleanerFixture, rng: RandomStream, sequences: number[]): void {
   for (const _ of range(0, 40)) {
-    const producerId = chance.below(3);
-    if (chance.chance(0.3)) {
-      table.end(producerId, chance.pick(['abort', 'commit'] as const));
+    const producerId = rng.below(3);
+    if (rng.chance(0.3)) {
+      table.end(producerId, rng.pick(['abort', 'commit'] as const));
       continue;
     }
     const baseSequence = sequences[producerId] ?? 0;
     sequences[producerId] = baseSequence + 1;
     const options = { producerId, producerEpoch: 0, baseSequence, isTransactional: true };
-    table.write(`${chance.below(20)}=v`, options);
+    table.write(`${rng.below(20)}=v`, options);
   }
 }
 
@@ -37,10 +37,10 @@ function copyOf({ log, logs }: CleanerFixture): Log {
 
 test.each(range(0, 9))('overlapping transactions are not corruption (seed %i)', async (seed) => {
   const table = await CleanerFixture.start({ segmentBytes: 1500, deleteRetentionMs: 0 });
-  const chance = new Stream(seed, 'transactions');
+  const rng = new RandomStream(seed, 'transactions');
   const sequences: number[] = [];
   for (const round of range(0, 3)) {
-    transact(table, chance, sequences);
+    transact(table, rng, sequences);
     if (round < seed % 3) await table.compact();
   }
   const logs = [table.log, copyOf(table)];

@@ -7,7 +7,7 @@ import type {
   ListenOptions,
   Network,
 } from '../../src/platform/platform';
-import { Stream } from '../simulation/engine/random-stream';
+import { RandomStream } from '../simulation/engine/random-stream';
 
 export interface NetworkUnderTest {
   readonly server: Network;
@@ -124,7 +124,7 @@ export function networkContract(name: string, make: () => NetworkUnderTest): voi
     };
 
     test('transfers bytes in both directions', async () => {
-      const chance = new Stream(1, 'bytes');
+      const rng = new RandomStream(1, 'bytes');
       const { client, server } = await meet();
       const sent: Record<'up' | 'down', Buffer[]> = { up: [], down: [] };
       for (let part = 0; part < 40; part += 1) {
@@ -132,7 +132,7 @@ export function networkContract(name: string, make: () => NetworkUnderTest): voi
           ['up', client],
           ['down', server],
         ] as const) {
-          const bytes = chance.bytes(chance.pick([1, 100, 5000, 70_000]));
+          const bytes = rng.bytes(rng.pick([1, 100, 5000, 70_000]));
           sent[way].push(bytes);
           from.link?.write(bytes);
         }

@@ -26,7 +26,7 @@ const SETTINGS = {
 class CrashingVoter {
   readonly #simulation: Simulation;
   readonly machine: Machine;
-  readonly #chance;
+  readonly #rng;
   /** All texts in order. Those after the first `committed` may be lost in a crash. */
   appended: string[] = [];
   committed = 0;
@@ -43,11 +43,11 @@ class CrashingVoter {
       ownerFailed: () => undefined,
     });
     this.machine = new Machine(this.#simulation, networks, 'host', 1);
-    this.#chance = this.#simulation.stream('workload');
+    this.#rng = this.#simulation.stream('workload');
   }
 
   below(bound: number): number {
-    return this.#chance.below(bound);
+    return this.#rng.below(bound);
   }
 
   async prepare(): Promise<void> {
@@ -118,9 +118,9 @@ class CrashingVoter {
   }
 
   async #start(run: (platform: Platform, isOver: () => boolean) => Promise<void>): Promise<void> {
-    const { life, platform } = this.machine.boot(silentLogger);
+    const { proc, platform } = this.machine.boot(silentLogger);
     let outcome: { readonly error?: unknown } | undefined;
-    run(platform, () => life.isOver).then(
+    run(platform, () => proc.isOver).then(
       () => {
         outcome = {};
       },
@@ -129,10 +129,10 @@ class CrashingVoter {
       },
     );
     const limitMs = this.#simulation.nowMs + 3_600_000;
-    await this.#simulation.run(limitMs, () => outcome !== undefined || life.isOver);
+    await this.#simulation.run(limitMs, () => outcome !== undefined || proc.isOver);
     await this.#simulation.settle();
-    if (!life.isOver && outcome?.error !== undefined) throw outcome.error;
-    if (!life.isOver) this.machine.crash('process-crash');
+    if (!proc.isOver && outcome?.error !== undefined) throw outcome.error;
+    if (!proc.isOver) this.machine.crash('process-crash');
   }
 }
 

@@ -11,20 +11,20 @@ import { withFastDefaults } from '../../src/settings/differences';
 import { createObserver } from '../../src/tools/observer/observer';
 import { singleNodeProperties } from '../support/single-node-properties';
 import { patch } from './planted/planted-bug';
-import { OFFSETS_PARTITIONS, type Shape } from './world/cluster-layout';
+import { OFFSETS_PARTITIONS, type ClusterLayout } from './world/cluster-layout';
 import type { MetadataLog } from './world/metadata-replay';
 import { CLIENT_PORT, nodeName, type StartNode } from './world/node';
-import { type Scenario, shapeOf } from './world/scenario';
+import { type Scenario, layoutOf } from './world/scenario';
 
 const CONTROLLER_PORT = 9093;
 const DATA_DIR = '/data';
 const CLUSTER_ID = 'c2ltdWxhdGVkLXdvcmxkLQ';
 
-/** Look for expired transactions more often than every ten seconds. */
-const OFTEN = [['transaction.abort.timed.out.transaction.cleanup.interval.ms', '1000']] as const;
+/** Check for expired transactions more often than every ten seconds. */
+const FREQUENT_TRANSACTION_CLEANUP = [['transaction.abort.timed.out.transaction.cleanup.interval.ms', '1000']] as const;
 
 /** The controller replaces an isolated broker soon, and a single node starts with few logs. */
-const NIMBLE = [
+const FAST_FAILOVER = [
   ['broker.session.timeout.ms', '3000'],
   ['broker.heartbeat.interval.ms', '1000'],
   ['offsets.topic.num.partitions', String(OFFSETS_PARTITIONS)],
@@ -58,16 +58,16 @@ patch(MetadataQuorum, 'open', (open) => (options) => {
 export const startBrokerNode: StartNode = async (platform, nodeId, scenario, opened) => {
   if (opened !== undefined) watchers.set(platform.disk, opened);
   const host = nodeName(nodeId);
-  const isAlone = scenario.nodes === 1;
-  if (!isAlone) await format(platform, nodeId, scenario);
+  const isSingleNode = scenario.nodes === 1;
+  if (!isSingleNode) await format(platform, nodeId, scenario);
   const broker = await startNode({
     createObserver,
     platform,
     properties: new Map([
-      ...(isAlone ? soleProperties(nodeId) : clusterProperties(nodeId, scenario)),
-      ...(scenario.transactions === undefined ? [] : OFTEN),
+      ...(isSingleNode ? standaloneProperties(nodeId) : clusterProperties(nodeId, scenario)),
+      ...(scenario.transactions === undefined ? [] : FREQUENT_TRANSACTION_CLEANUP),
       ...compactionProperties(scenario),
-      ...(scenario.share || scenario.streams ? NIMBLE : []),
+      ...(scenario.share || scenario.streams ? FAST_FAILOVER : []),
       ...[scenario.group, scenario.share, scenario.streams].flatMap((plan) =>
         Object.entries(plan?.settings ?? {}),
       ),
@@ -77,12 +77,12 @@ export const startBrokerNode: StartNode = async (platform, nodeId, scenario, ope
     localHost: () => host,
     poisonsReleasedBuffers: true,
   });
-  const isBroker = isAlone || shapeOf(scenario).roles[nodeId - 1] !== 'controller';
-  const inside = {
+  const isBroker = isSingleNode || layoutOf(scenario).roles[nodeId - 1] !== 'controller';
+  const internals = {
     partitions: () => (isBroker ? broker.replicas.all() : []),
     image: () => broker.quorum.metadata.image,
   };
-  return { stop: () => broker.stop(), failed: broker.failed, inside };
+  return { stop: () => broker.stop(), failed: broker.failed, internals };
 };
 
 const flushes = ({ crash, protection }: Scenario): boolean =>
@@ -98,7 +98,7 @@ function compactionProperties({ compaction }: Scenario): Iterable<readonly [stri
   ];
 }
 
-const soleProperties = (nodeId: number): Iterable<readonly [string, string]> =>
+const standaloneProperties = (nodeId: number): Iterable<readonly [string, string]> =>
   withFastDefaults(
     singleNodeProperties(nodeName(nodeId), {
       'node.id': String(nodeId),
@@ -111,7 +111,7 @@ function clusterProperties(
   nodeId: number,
   scenario: Scenario,
 ): Iterable<readonly [string, string]> {
-  const shape = shapeOf(scenario);
+  const shape = layoutOf(scenario);
   const roles = shape.roles[nodeId - 1] ?? 'broker';
   const host = nodeName(nodeId);
   const listeners = [
@@ -152,7 +152,7 @@ function clusterProperties(
 /** Formats the directory before the first start, as an operator would. */
 async function format(platform: Platform, nodeId: number, scenario: Scenario): Promise<void> {
   if (platform.disk.exists(`${DATA_DIR}/meta.properties`)) return;
-  const shape = shapeOf(scenario);
+  const shape = layoutOf(scenario);
   const isController = shape.roles[nodeId - 1] !== 'broker';
   await formatDirs(platform, {
     dirs: [DATA_DIR],
@@ -172,7 +172,7 @@ async function format(platform: Platform, nodeId: number, scenario: Scenario): P
   });
 }
 
-function initialVoters(nodeId: number, shape: Shape): FormatOptions['initial'] {
+function initialVoters(nodeId: number, shape: ClusterLayout): FormatOptions['initial'] {
   const controllers = controllersOf(shape);
   switch (shape.voters) {
     case 'static':
@@ -193,7 +193,7 @@ function initialVoters(nodeId: number, shape: Shape): FormatOptions['initial'] {
   }
 }
 
-const controllersOf = ({ roles }: Shape): readonly number[] =>
+const controllersOf = ({ roles }: ClusterLayout): readonly number[] =>
   roles.flatMap((role, index) => (role === 'broker' ? [] : [index + 1]));
 
 const address = (id: number): string => `${nodeName(id)}:${CONTROLLER_PORT}`;

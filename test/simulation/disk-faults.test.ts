@@ -205,12 +205,12 @@ test('a full disk only rejects operations that need more space', () => {
   expect(() => one.write('/a', 'more', 4)).toThrow('ENOSPC');
   expect(() => one.write('/b', '')).toThrow('ENOSPC');
   one.disk.rename('/a', '/c');
-  one.simulated.calm();
+  one.simulated.clearFaults();
   one.write('/c', ' again', 4);
   expect(one.read('/c')).toBe('FOUR again');
 });
 
-test('a slow disk takes longer for an fsync until calm() is called', async () => {
+test('a slow disk takes longer for an fsync until clearFaults() is called', async () => {
   const one = new Case(1);
   one.write('/a', 'slow');
   const took = async (): Promise<number> => {
@@ -220,7 +220,7 @@ test('a slow disk takes longer for an fsync until calm() is called', async () =>
   };
   one.simulated.slow(10_000);
   expect(await took()).toBeGreaterThan(400);
-  one.simulated.calm();
+  one.simulated.clearFaults();
   expect(await took()).toBeLessThan(200);
 });
 

@@ -2,12 +2,12 @@ import fc from 'fast-check';
 import { silentLogger } from '../../src/platform/logger';
 import { TestWorld } from '../support/world';
 import { EventQueue } from './engine/event-queue';
-import { Machine, USUAL_TRAITS } from './engine/machine';
-import { Stream } from './engine/random-stream';
+import { Machine, DEFAULT_TRAITS } from './engine/machine';
+import { RandomStream } from './engine/random-stream';
 
 test('a random stream depends only on the seed and its name', () => {
   const draw = (seed: number, name: string): number[] => {
-    const stream = new Stream(seed, name);
+    const stream = new RandomStream(seed, name);
     return Array.from({ length: 5 }, () => stream.next());
   };
   expect(draw(1, 'network')).toEqual(draw(1, 'network'));
@@ -16,7 +16,7 @@ test('a random stream depends only on the seed and its name', () => {
 });
 
 test('random numbers are distributed over the whole range', () => {
-  const stream = new Stream(7, 'spread');
+  const stream = new RandomStream(7, 'spread');
   const counts = Array.from({ length: 10 }, () => 0);
   for (let draw = 0; draw < 10_000; draw += 1) {
     const value = stream.below(10);
@@ -70,7 +70,7 @@ test('all promises settle between two events', async () => {
 test('timers fire in time, and the wall clocks of machines can differ', async () => {
   const world = new TestWorld();
   const { clock } = world.machine('one');
-  const traits = { ...USUAL_TRAITS, wallSkewMs: 1500 };
+  const traits = { ...DEFAULT_TRAITS, wallSkewMs: 1500 };
   const other = new Machine(world.simulation, world.networks, 'two', 2, traits).boot(silentLogger);
   const startMs = clock.monotonicMs();
   const startWallMs = clock.wallMs();
@@ -99,10 +99,10 @@ test('the wall clock can jump, the monotonic clock cannot', async () => {
 test('a process that continues handles sockets first, then reports the gap, then runs timers', async () => {
   const world = new TestWorld();
   const machine = new Machine(world.simulation, world.networks, 'one', 1, {
-    ...USUAL_TRAITS,
+    ...DEFAULT_TRAITS,
     timerLatenessUs: 0,
   });
-  const { platform, life } = machine.boot(silentLogger);
+  const { platform, proc } = machine.boot(silentLogger);
   const client = world.machine('client');
   const events: string[] = [];
   platform.clock.onGap((gapMs) => events.push(`gap of ${gapMs}`));
@@ -127,11 +127,11 @@ test('a process that continues handles sockets first, then reports the gap, then
   await world.advance(100);
   const startMs = platform.clock.monotonicMs();
   platform.clock.setTimer(500, () => events.push('timer'));
-  life.pause();
+  proc.pause();
   link.write(Buffer.from('heartbeat'));
   await world.advance(60_000);
   expect(events).toEqual([]);
-  life.resume();
+  proc.resume();
   await world.advance(10);
   expect(events).toEqual(['heartbeat', 'gap of 60000', 'timer']);
   // The clock does not count the part of a gap that exceeds 250 ms.
@@ -145,16 +145,16 @@ test('a process that is killed finishes its turn without effects', async () => {
   const receivedBytes: number[] = [];
   const client = world.machine('client');
   const memory = Buffer.alloc(1000);
-  const quiet = { buffer: () => memory, ended: () => undefined, closed: () => undefined };
+  const withFewClients = { buffer: () => memory, ended: () => undefined, closed: () => undefined };
   await world.outcome(
     client.network.listen({ host: 'client', port: 1 }, () => ({
-      ...quiet,
+      ...withFewClients,
       received: (length) => receivedBytes.push(length),
     })),
   );
   const link = platform.network.connect(
     { host: 'client', port: 1 },
-    { ...quiet, received: () => undefined },
+    { ...withFewClients, received: () => undefined },
   );
   await world.advance(100);
   const after: string[] = [];

@@ -32,7 +32,7 @@ describe('the checks of a share group', () => {
     expect(() => twoLocks(at('b', 1200), at('a', 995))).not.toThrow();
   });
 
-  test('a leader must refuse an acknowledgement while another member has the lock', () => {
+  test('a leader must reject an acknowledgement while another member has the lock', () => {
     const ledger = create();
     const expired = ledger.delivered(at('a', 0), 0, 1, 'v');
     const valid = ledger.delivered(at('b', 1100), 0, 2, 'v');
@@ -47,12 +47,12 @@ describe('the checks of a share group', () => {
     expect(() => ledger.delivered(at('b', 111, 'second'), 0, 1, 'v')).toThrow('was confirmed');
   });
 
-  test('a record whose acceptance was refused must use all its attempts', () => {
+  test('a record whose acceptance failed must use all its attempts', () => {
     const ledger = create();
     ledger.attempted('queue-0', 0);
     const lock = ledger.delivered(at('a', 0), 0, 1, 'v');
     ledger.sent(lock, 'accept');
-    ledger.refused(lock, 'accept');
+    ledger.rejected(lock, 'accept');
     expect(() => ledger.verify('queue-0', record('commit'))).toThrow('after 1 attempts');
     expect(() => ledger.deadLetter('queue-0', 0)).toThrow('without a cause');
     ledger.attempted('queue-0', 0);

@@ -11,7 +11,7 @@ import { Produce } from '../../src/protocol/apis/produce';
 import { Errors } from '../../src/protocol/errors';
 import { buildBatch } from '../../src/protocol/records/builder';
 import { BrokerCluster } from '../support/broker-cluster';
-import { expectNone } from './clients/cluster-view';
+import { expectNoError } from './clients/cluster-view';
 
 export interface LongRunSample {
   readonly day: number;
@@ -36,7 +36,7 @@ const HEAP_SLACK_BYTES = 24 * 2 ** 20;
 export function growth(first: LongRunSample, later: LongRunSample): string | undefined {
   if (later.heapBytes > first.heapBytes + HEAP_SLACK_BYTES) return 'the heap has grown';
   if (later.metadataBytes > METADATA_BYTES) return 'the metadata log has grown';
-  if (later.startOffset <= first.startOffset) return 'no snapshot has cut the metadata log';
+  if (later.startOffset <= first.startOffset) return 'no snapshot has truncated the metadata log';
   return undefined;
 }
 
@@ -89,7 +89,7 @@ export async function longRun(
     if (hour === 1 || (hour > 0 && hour % 24 === 0)) sample(hour / 24);
     for (let minute = 0; minute < 60; minute += 1) {
       await produce(cluster, minute % 3);
-      if (minute % MINUTES_BETWEEN_TOPICS === 0) await comeAndGo(cluster, `${hour}-${minute}`);
+      if (minute % MINUTES_BETWEEN_TOPICS === 0) await createAndDeleteTopic(cluster, `${hour}-${minute}`);
       await cluster.advance(MINUTE_MS);
     }
   }
@@ -97,23 +97,23 @@ export async function longRun(
   return samples;
 }
 
-async function comeAndGo(cluster: BrokerCluster, name: string): Promise<void> {
+async function createAndDeleteTopic(cluster: BrokerCluster, name: string): Promise<void> {
   await createTopic(cluster, name, 1);
-  const answer = await cluster.ask(2, DeleteTopics, {
+  const answer = await cluster.requestWithRetries(2, DeleteTopics, {
     topics: [{ name, topicId: ZERO_UUID }],
     topicNames: [],
     timeoutMs: 30_000,
   });
-  expectNone(answer.responses[0]?.errorCode ?? Errors.UNKNOWN_SERVER_ERROR, 'DeleteTopics');
+  expectNoError(answer.responses[0]?.errorCode ?? Errors.UNKNOWN_SERVER_ERROR, 'DeleteTopics');
 }
 
 async function createTopic(cluster: BrokerCluster, name: string, partitions: number) {
   const topic = { name, numPartitions: partitions, replicationFactor: 3 };
-  const answer = await cluster.ask(1, CreateTopics, {
+  const answer = await cluster.requestWithRetries(1, CreateTopics, {
     topics: [{ ...topic, assignments: [], configs: [] }],
     timeoutMs: 30_000,
   });
-  expectNone(answer.topics[0]?.errorCode ?? Errors.UNKNOWN_SERVER_ERROR, 'CreateTopics');
+  expectNoError(answer.topics[0]?.errorCode ?? Errors.UNKNOWN_SERVER_ERROR, 'CreateTopics');
 }
 
 function metadataOf(cluster: BrokerCluster) {
@@ -135,11 +135,11 @@ async function produce(cluster: BrokerCluster, index: number): Promise<void> {
   const leader = topic?.partitions.get(index)?.leader;
   if (topic === undefined || leader === undefined) throw new Error('the topic has no leader');
   const records = buildBatch([{ timestamp: 0, value: 'little' }], {});
-  const answer = await cluster.ask(leader, Produce, {
+  const answer = await cluster.requestWithRetries(leader, Produce, {
     acks: -1,
     timeoutMs: 30_000,
     topicData: [{ name: topic.name, topicId: topic.id, partitionData: [{ index, records }] }],
   });
   const { errorCode } = answer.responses[0]?.partitionResponses[0] ?? {};
-  expectNone(errorCode ?? Errors.UNKNOWN_SERVER_ERROR, 'Produce');
+  expectNoError(errorCode ?? Errors.UNKNOWN_SERVER_ERROR, 'Produce');
 }

@@ -7,9 +7,9 @@ import { parseArgs } from 'node:util';
 import { numberOf } from '../../compat-tests/support/command-line';
 import { startBrokerNode } from './broker-node';
 import { searchCrashes } from './compaction/crash-search';
-import { CI_COMPACTION_SEED, COMPACTION_PLANTS, findCompactionPlant } from './compaction/planted';
+import { CI_COMPACTION_SEED, COMPACTION_BUGS, findCompactionBug } from './compaction/planted';
 import { growth, longRun } from './long-run';
-import { PLANTS, plantOf } from './planted/all-bugs';
+import { PLANTED_BUGS, plantedBugNamed } from './planted/all-bugs';
 import { withPlanted } from './planted/planted-bug';
 import { runSeed } from './run-seed';
 import { findPlanted } from './searches';
@@ -18,25 +18,25 @@ import { sourceHash } from './source-hash';
 import { searchTransactions, TRANSACTION_SEARCHES } from './transaction-search';
 import type { TransactionCounts } from './transactions/transaction-history';
 import { describeFault } from './world/faults';
-import { FOCUSES, type Focus, type ScenarioLimits, USUAL_LIMITS } from './world/scenario';
+import { FOCUSES, type Focus, type ScenarioLimits, DEFAULT_LIMITS } from './world/scenario';
 import type { Story, WorldOptions, WorldReport } from './world/world';
 
 const USAGE = `Usage: npm run simulate -- [options]
-  --seed N        runs the world of seed N, with every log line
-  --seeds A..B    runs the worlds of seeds A to B
-  --hours H       runs worlds of seeds drawn by the time for H hours (0.1 is 6 minutes)
-  --ci            runs the seeds that guard every change, the first ones twice, comparing traces
-  --all           with --ci: runs more seeds, each twice, and then looks for bugs that are planted on
-                  purpose, each of which it has to find
-  --replay FILE   runs a recorded story: seed, scenario and faults of a JSON file
-  --nodes N       how many nodes a world has; 1 by default, or 1, 3 and 5 in turn with --hours
-  --focus KIND    each world has a group of this kind, share or streams, and few other clients
-  --plain         no world has a share group or a streams group
-  --days D        lets three nodes be for D days, and tells what they keep; a week is --days 7
-  --plant NAME    plants that bug of planted/ before it runs what else is said
+  --seed N        runs the simulation of seed N and prints every log line
+  --seeds A..B    runs the seeds A to B
+  --hours H       runs random seeds for H hours (0.1 is 6 minutes)
+  --ci            runs the seeds of CI, the first ones twice to compare their traces
+  --all           with --ci: runs more seeds, each twice, and then checks that each
+                  planted bug is detected
+  --replay FILE   replays the seed, scenario and faults in a JSON file
+  --nodes N       the number of nodes; 1 by default, or 1, 3 and 5 in turn with --hours
+  --focus KIND    each simulation has a group of this type, share or streams, and few other clients
+  --plain         no simulation has a share group or a streams group
+  --days D        runs three nearly idle nodes for D simulated days and reports their resource usage
+  --plant NAME    adds this bug from planted/ to the broker
   --compaction    with --seeds: crashes a compacted log at each of its disk operations
   --twice         runs each seed twice, comparing traces
-  --no-shrink     does not look for a shorter list of faults when a seed fails
+  --no-shrink     does not minimize the list of faults when a seed fails
 `;
 
 /** The simulations that CI runs, by number of nodes. */
@@ -93,8 +93,8 @@ async function main(): Promise<void> {
   }
   // Node.js exits by itself if a simulation waits for something that can no longer happen.
   process.exitCode = 1;
-  if (values.days !== undefined) return beForDays(numberOf('days', values.days));
-  const plant = values.plant === undefined ? undefined : plantOf(values.plant);
+  if (values.days !== undefined) return runForDays(numberOf('days', values.days));
+  const plant = values.plant === undefined ? undefined : plantedBugNamed(values.plant);
   const focus = values.focus === undefined ? plant?.focus : focusOf(values.focus);
   const search = { ...values, focus, nodes: values.nodes ?? plant?.nodes.toString() };
   const isVerbose = values.seed !== undefined || values.replay !== undefined;
@@ -135,28 +135,28 @@ async function runSearches(run: Run): Promise<void> {
 
 /** Tests the simulation itself: it must find each bug that is planted on purpose. */
 async function findPlantedBugs(run: Run): Promise<void> {
-  for (const plant of PLANTS) {
+  for (const plant of PLANTED_BUGS) {
     await run.check(`planted bug ${plant.name}`, async () => {
       const { seed, failure } = await findPlanted(plant);
       return `found with seed ${seed}: ${failure?.message}`;
     });
   }
-  for (const plant of COMPACTION_PLANTS) {
+  for (const plant of COMPACTION_BUGS) {
     await run.check(
       `planted bug ${plant.name}`,
-      async () => `found with ${await findCompactionPlant(plant)}`,
+      async () => `found with ${await findCompactionBug(plant)}`,
     );
   }
 }
 
 /**
- * A check proves nothing if no simulation comes near what it forbids. So this runs clusters until
+ * A check proves nothing if no simulation reaches the situation that it checks. So this runs clusters until
  * each kind of event has happened.
  */
 async function cover(run: Run, focus: Focus): Promise<string> {
   for (let seed = FIRST_COVER_SEED; seed < FIRST_COVER_SEED + MAX_COVER_SEEDS; seed += 1) {
     await run.world(worldOf(seed, { nodes: 3, focus }));
-    if (run.missingEvents(focus).length === 0) return `everything has happened by seed ${seed}`;
+    if (run.missingEvents(focus).length === 0) return `all event types were covered by seed ${seed}`;
   }
   throw new Error(`no simulation had any ${run.missingEvents(focus).join(', ')}`);
 }
@@ -164,13 +164,13 @@ async function cover(run: Run, focus: Focus): Promise<string> {
 const worldOf = (seed: number, limits: Partial<ScenarioLimits>): WorldOptions => ({
   seed,
   startNode: startBrokerNode,
-  limits: { ...USUAL_LIMITS, hasCompaction: true, ...limits },
+  limits: { ...DEFAULT_LIMITS, hasCompaction: true, ...limits },
 });
 
 const crashCompaction = (run: Run, seed: number): Promise<void> =>
   run.check(`compaction, seed ${seed}`, async () => `${await searchCrashes(seed)} crashes`);
 
-async function beForDays(days: number): Promise<void> {
+async function runForDays(days: number): Promise<void> {
   const [first, ...later] = await longRun(days, (sample) => print(JSON.stringify(sample)));
   const { user, system } = process.cpuUsage();
   print(`${((user + system) / 1e6).toFixed(0)} CPU seconds, on src/ ${sourceHash()}`);
@@ -250,7 +250,7 @@ class Run {
     this.#count(report);
     if (report.failure !== undefined) {
       this.#totals.failed += 1;
-      await this.#tell(options, report);
+      await this.#printFailure(options, report);
     } else if (this.#runsTwice(options.seed)) {
       const again = await runSeed(options);
       this.#count(again);
@@ -282,7 +282,7 @@ class Run {
   close(): void {
     const { seeds, runs, failed, events, crashes, acknowledged, commits, simulatedMs } =
       this.#totals;
-    if (seeds === 0) throw new Error(`The options choose no seed.\n${USAGE}`);
+    if (seeds === 0) throw new Error(`The options select no seed.\n${USAGE}`);
     const seconds = (performance.now() - this.#startMs) / 1000;
     print(
       `${seeds} seeds: ${events} events, ${crashes} crashes, ${acknowledged} acknowledged records, ` +
@@ -319,14 +319,14 @@ class Run {
     }
   }
 
-  async #tell(options: WorldOptions, failed: WorldReport): Promise<void> {
+  async #printFailure(options: WorldOptions, failed: WorldReport): Promise<void> {
     print(`seed ${failed.seed} FAILED: ${failed.failure?.message}`);
     let report = failed;
     if (this.#shrinks) {
       const shrunk = await shrink(options, failed);
       report = shrunk.report;
       print(
-        `  ${report.faults.length} of ${failed.faults.length} faults do (${shrunk.runs} runs):`,
+        `  ${report.faults.length} of ${failed.faults.length} faults are enough (${shrunk.runs} runs):`,
       );
       print(`  ${report.failure?.message}`);
     }
@@ -337,7 +337,7 @@ class Run {
     const option = `${nodes === 1 ? '' : ` --nodes ${nodes}`}${focus ? ` --focus ${focus}` : ''}`;
     const isPlain = focus === undefined && options.limits?.newGroupProbability === 0;
     const plain = isPlain ? ' --plain' : '';
-    print(`  to see it again: npm run simulate -- --seed ${failed.seed}${option}${plain}`);
+    print(`  to reproduce: npm run simulate -- --seed ${failed.seed}${option}${plain}`);
     const { seed, scenario, faults } = report;
     print(`  as a story:      ${JSON.stringify({ seed, scenario, faults } satisfies Story)}`);
   }

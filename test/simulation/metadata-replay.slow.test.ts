@@ -14,13 +14,13 @@ import { dataBatch } from '../../src/raft/log/batches';
 import { encodeSnapshot, snapshotName } from '../../src/raft/log/snapshots';
 import { segmentPath } from '../../src/storage/files/names';
 import { startBrokerNode } from './broker-node';
-import { Stream } from './engine/random-stream';
-import { quiet } from './planted/few-clients';
+import { RandomStream } from './engine/random-stream';
+import { withFewClients } from './planted/few-clients';
 import { patch, withPlanted } from './planted/planted-bug';
 import { runSeed } from './run-seed';
-import { plainShape } from './world/cluster-layout';
+import { defaultLayout } from './world/cluster-layout';
 import { type MetadataLog, MetadataReplay } from './world/metadata-replay';
-import { drawScenario, USUAL_LIMITS } from './world/scenario';
+import { drawScenario, DEFAULT_LIMITS } from './world/scenario';
 
 const DIR = '/metadata';
 const EPOCH = 3;
@@ -125,7 +125,7 @@ test('correct images and checkpoints are accepted in any order', () => {
   const replay = replayOf(node);
   node.published = imageOf([version, topic('b'), topic('a'), producerIds(1000)], 3);
   node.addCheckpoint(6, [version, topic('c'), topic('b'), topic('a'), producerIds(2000)]);
-  replay.holdAll(1, node);
+  replay.verifyAll(1, node);
 });
 
 test.each([
@@ -136,10 +136,10 @@ test.each([
   const node = new Node();
   const replay = replayOf(node);
   node.published = imageOf(records, END - 1);
-  expect(() => replay.hold(1, node)).toThrow(/image of node 1 is not what the whole log says/);
+  expect(() => replay.hold(1, node)).toThrow(/image of node 1 does not match the full log/);
   node.published = imageOf(ALL, END - 1);
   node.addCheckpoint(END, records);
-  expect(() => replay.holdAll(1, node)).toThrow(/checkpoint .* of node 1 is not what the whole/);
+  expect(() => replay.verifyAll(1, node)).toThrow(/checkpoint .* of node 1 does not match the full log/);
 });
 
 test('an image with a wrong offset, or one inside a batch, is detected', () => {
@@ -147,7 +147,7 @@ test('an image with a wrong offset, or one inside a batch, is detected', () => {
   const replay = replayOf(node);
   const { provenance, ...parts } = imageOf(ALL, END - 1);
   node.published = new MetadataImage({ ...parts, provenance: { ...provenance, epoch: EPOCH - 1 } });
-  expect(() => replay.hold(1, node)).toThrow('is not what the whole log says at 5');
+  expect(() => replay.hold(1, node)).toThrow('does not match the full log at 5');
   node.published = imageOf(ALL.slice(0, 3), 2);
   expect(() => replay.hold(1, node)).toThrow('ends within a batch, at 2');
 });
@@ -157,16 +157,16 @@ test('records that one node has deleted are read from another; if all have, that
   const replay = replayOf(short);
   short.published = imageOf(WITHOUT_ONE, END - 1);
   replay.hold(1, short);
-  expect(() => replay.holdAll(1, short)).toThrow('the metadata log at 0 was not to be had');
+  expect(() => replay.verifyAll(1, short)).toThrow('the metadata log at 0 was not available');
   replay.follow(new Node());
-  expect(() => replay.holdAll(1, short)).toThrow('is not what the whole log says');
+  expect(() => replay.verifyAll(1, short)).toThrow('does not match the full log');
 });
 
 describe('a node whose checkpoints miss a topic', () => {
   const scenario = {
-    ...quiet(drawScenario(new Stream(1, 'scenario'), { ...USUAL_LIMITS, nodes: 3 })),
+    ...withFewClients(drawScenario(new RandomStream(1, 'scenario'), { ...DEFAULT_LIMITS, nodes: 3 })),
     safetyMs: 5000,
-    shape: { ...plainShape(3), snapshotBytes: 100 },
+    shape: { ...defaultLayout(3), snapshotBytes: 100 },
   };
   const forgetful = {
     name: 'forgets-a-topic',
@@ -193,12 +193,12 @@ describe('a node whose checkpoints miss a topic', () => {
   test('is detected by its files at the end', async () => {
     expect((await run()).failure).toBeUndefined();
     const { failure } = await withPlanted(forgetful, () => run());
-    expect(failure?.message).toMatch(/checkpoint .* is not what the whole log says/);
+    expect(failure?.message).toMatch(/checkpoint .* does not match the full log/);
   });
 
   test('is detected when it starts from a checkpoint', async () => {
     expect((await run(4000)).failure).toBeUndefined();
     const { failure } = await withPlanted(forgetful, () => run(4000));
-    expect(failure?.message).toMatch(/image of node 1 is not what the whole log says/);
+    expect(failure?.message).toMatch(/image of node 1 does not match the full log/);
   });
 });

@@ -3,7 +3,7 @@ import type { ListeningSocket } from '../../src/platform/platform';
 import { Recorder } from '../platform/network-contract';
 import { TestWorld } from '../support/world';
 import { Machine } from './engine/machine';
-import { Stream } from './engine/random-stream';
+import { RandomStream } from './engine/random-stream';
 
 let world: TestWorld;
 let server: Machine;
@@ -82,14 +82,14 @@ test('a disconnected machine cannot be connected to until it is reconnected', as
 
 test('a reset breaks a connection on both sides', async () => {
   const client = await connect('client');
-  expect(world.networks.reset('server', new Stream(1, 'reset'), 1)).toBe(1);
+  expect(world.networks.reset('server', new RandomStream(1, 'reset'), 1)).toBe(1);
   await world.advance(100);
   expect([codeOf(client), codeOf(accepted[0] as Recorder)]).toEqual(['ECONNRESET', 'ECONNRESET']);
 });
 
 test('a half-open connection loses all data silently', async () => {
   const client = await connect('client');
-  expect(world.networks.makeHalfOpen('server', new Stream(1, 'half-open'), 1)).toBe(1);
+  expect(world.networks.makeHalfOpen('server', new RandomStream(1, 'half-open'), 1)).toBe(1);
   client.link?.write(Buffer.from('swallowed'));
   accepted[0]?.link?.write(Buffer.from('swallowed'));
   accepted[0]?.link?.destroy();
@@ -98,9 +98,9 @@ test('a half-open connection loses all data silently', async () => {
 });
 
 test('a connection that breaks before it is accepted is closed when it is accepted', async () => {
-  server.life?.pause();
+  server.proc?.pause();
   const client = await connect('client');
-  world.networks.reset('client', new Stream(1, 'reset'), 1);
+  world.networks.reset('client', new RandomStream(1, 'reset'), 1);
   const other = await connect('other');
   other.link?.destroy();
   await world.advance(100);
@@ -109,7 +109,7 @@ test('a connection that breaks before it is accepted is closed when it is accept
     ['opened', 'closed'],
     [],
   ]);
-  server.life?.resume();
+  server.proc?.resume();
   await world.advance(100);
   expect(accepted.map(({ calls }) => calls.at(-1))).toEqual(['closed', 'closed']);
 });
@@ -131,8 +131,8 @@ test('when a process dies, its system closes the connections', async () => {
   expect(client.calls.filter((call) => call === 'closed' || call === 'ended')).toHaveLength(
     client.error === undefined ? 2 : 1,
   );
-  const refused = await connect('another');
-  expect(codeOf(refused)).toBe('ECONNREFUSED');
+  const rejected = await connect('another');
+  expect(codeOf(rejected)).toBe('ECONNREFUSED');
 });
 
 test('a machine without power sends nothing until it is back', async () => {

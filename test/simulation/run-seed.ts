@@ -3,8 +3,8 @@ import { World, type WorldOptions, type WorldReport } from './world/world';
 
 export async function runSeed(options: WorldOptions): Promise<WorldReport> {
   const world = new World(options);
-  const unhandled = (error: unknown): void => world.fail(error, 'nobody handled a rejection');
-  const uncaught = (error: unknown): void => world.fail(error, 'nobody caught an exception');
+  const unhandled = (error: unknown): void => world.fail(error, 'unhandled rejection');
+  const uncaught = (error: unknown): void => world.fail(error, 'uncaught exception');
   process.on('unhandledRejection', unhandled);
   process.on('uncaughtException', uncaught);
   try {

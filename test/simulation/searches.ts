@@ -3,10 +3,10 @@
  * the simulation must find each of them. `npm test` runs a small sample.
  */
 import { startBrokerNode } from './broker-node';
-import { Stream } from './engine/random-stream';
-import { type Plant, withPlanted } from './planted/planted-bug';
+import { RandomStream } from './engine/random-stream';
+import { type PlantedBug, withPlanted } from './planted/planted-bug';
 import { runSeed } from './run-seed';
-import { drawScenario, USUAL_LIMITS } from './world/scenario';
+import { drawScenario, DEFAULT_LIMITS } from './world/scenario';
 import type { WorldOptions, WorldReport } from './world/world';
 
 /** Runs simulations with the seeds from 1 to `maxSeeds`, and returns the first failure. */
@@ -18,28 +18,28 @@ export async function firstFailure(
     const report = await runSeed(worldOf(seed));
     if (report.failure !== undefined) return report;
   }
-  throw new Error(`no seed up to ${maxSeeds} has found it`);
+  throw new Error(`no seed up to ${maxSeeds} found the bug`);
 }
 
 /** Returns the options of a simulation in which the real broker has this bug. */
-export function plantedWorld(plant: Plant, seed: number): WorldOptions {
+export function plantedWorld(plant: PlantedBug, seed: number): WorldOptions {
   const limits = {
-    ...USUAL_LIMITS,
+    ...DEFAULT_LIMITS,
     nodes: plant.nodes,
     focus: plant.focus,
     consumerGroupProbability: plant.needsConsumerGroup ? 1 : 0,
   };
-  const scenario = drawScenario(new Stream(seed, 'scenario'), limits);
+  const scenario = drawScenario(new RandomStream(seed, 'scenario'), limits);
   return {
     seed,
     limits,
     startNode: startBrokerNode,
-    scenario: plant.tailor?.(scenario) ?? scenario,
+    scenario: plant.adjustScenario?.(scenario) ?? scenario,
   };
 }
 
 /** Searches for a planted bug, and checks that the same simulation passes without it. */
-export async function findPlanted(plant: Plant): Promise<WorldReport> {
+export async function findPlanted(plant: PlantedBug): Promise<WorldReport> {
   const found = await withPlanted(plant, () =>
     firstFailure(plant.maxSeeds, (seed) => plantedWorld(plant, seed)),
   );

@@ -1,8 +1,8 @@
 /** Checks that all violations of transactional guarantees are detected. */
 import {
   inputName,
-  makeOutput,
-  placeKey,
+  createOutput,
+  offsetKey,
   type TrackedTransaction,
   TransactionHistory,
 } from './transactions/transaction-history';
@@ -18,10 +18,10 @@ function transactionIn(
 ): { readonly transaction: TrackedTransaction; readonly values: readonly string[] } {
   const transaction = history.begin(incarnation, number);
   const values = Array.from({ length: count }, (_, index) =>
-    makeOutput(transaction.name, index, inputName(INPUT, from + index)),
+    createOutput(transaction.name, index, inputName(INPUT, from + index)),
   );
   for (const value of values) transaction.sent.set(value, OUTPUT);
-  transaction.offsets.set(placeKey('group', INPUT), from + count);
+  transaction.offsets.set(offsetKey('group', INPUT), from + count);
   return { transaction, values };
 }
 
@@ -88,9 +88,9 @@ test('an input with two outputs or none is detected', () => {
   const history = new TransactionHistory();
   const once = committedIn(history);
   const again = committedIn(history, { number: 2 });
-  expect(verify(history, [...once, ...again], 2)).toThrow('came out at');
+  expect(verify(history, [...once, ...again], 2)).toThrow('has two outputs');
   const other = new TransactionHistory();
-  expect(verify(other, committedIn(other), 3)).toThrow('input-0@2 never came out');
+  expect(verify(other, committedIn(other), 3)).toThrow('input-0@2 has no output');
 });
 
 test('records in the wrong order or partition are detected', () => {
@@ -99,8 +99,8 @@ test('records in the wrong order or partition are detected', () => {
   const second = committedIn(history, { number: 2, from: 2 });
   expect(verify(history, [...second, ...first], 4)).toThrow('out of order');
   const [value = ''] = first;
-  expect(() => history.read(OUTPUT, { offset: 9, value })).toThrow('came out at');
-  expect(() => history.read('output-1', { offset: 0, value })).toThrow('where nobody sent it');
+  expect(() => history.read(OUTPUT, { offset: 9, value })).toThrow('has two outputs');
+  expect(() => history.read('output-1', { offset: 0, value })).toThrow('but was not sent there');
 });
 
 test('a record that was read and then disappeared is detected', () => {
@@ -115,7 +115,7 @@ test('an offset that was not committed, or that is too old, is detected', () => 
   const history = new TransactionHistory();
   const { transaction } = transactionIn(history);
   expect(() => history.offsetFetched('group', INPUT, 2, history.committed())).toThrow(
-    'nobody committed',
+    'never committed',
   );
   transaction.committing();
   expect(() => history.offsetFetched('group', INPUT, -1, history.committed())).not.toThrow();
@@ -130,19 +130,19 @@ test('an offset that was not committed, or that is too old, is detected', () => 
 
 test('an epoch that is used twice is detected', () => {
   const history = new TransactionHistory();
-  history.producerGiven('t/1', 7, 0);
-  history.producerGiven('t/1', 7, 1);
-  expect(() => history.producerGiven('t/2', 7, 1)).toThrow('7/1 was given to t/1 and to t/2');
+  history.producerIdAssigned('t/1', 7, 0);
+  history.producerIdAssigned('t/1', 7, 1);
+  expect(() => history.producerIdAssigned('t/2', 7, 1)).toThrow('7/1 was assigned to t/1 and to t/2');
 });
 
 test('a last stable offset that decreases or exceeds the high watermark is detected', () => {
   const history = new TransactionHistory();
   const [one, other] = [{}, {}];
   const told = (by: object, epoch: number, stable: number, highWatermark = 10) =>
-    history.stableOffsetTold(OUTPUT, by, { epoch, stable, highWatermark });
+    history.stableOffsetReported(OUTPUT, by, { epoch, stable, highWatermark });
   told(one, 1, 5);
   told(one, 2, 3);
   told(other, 1, 4);
-  expect(() => told(one, 1, 4)).toThrow('was stable to 5 and is to 4');
+  expect(() => told(one, 1, 4)).toThrow('had the last stable offset 5, and now 4');
   expect(() => told(one, 1, 11)).toThrow('above 10');
 });

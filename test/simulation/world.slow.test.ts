@@ -1,7 +1,7 @@
 import type { Platform } from '../../src/platform/platform';
 import { startBrokerNode } from './broker-node';
-import { Stream } from './engine/random-stream';
-import { plantOf } from './planted/all-bugs';
+import { RandomStream } from './engine/random-stream';
+import { plantedBugNamed } from './planted/all-bugs';
 import { withPlanted } from './planted/planted-bug';
 import { runSeed } from './run-seed';
 import { firstFailure, plantedWorld } from './searches';
@@ -40,7 +40,7 @@ test('a correct node passes with all kinds of faults', async () => {
 
 test('all kinds of faults occur', () => {
   const plan = { nodes: 3, safetyMs: 300_000, meanGapMs: 1000 };
-  const faults = drawFaults(new Stream(1, 'faults'), { ...plan, crashes: ['power-loss'] });
+  const faults = drawFaults(new RandomStream(1, 'faults'), { ...plan, crashes: ['power-loss'] });
   expect([...new Set(faults.map(({ kind }) => kind))].sort()).toEqual([
     ...['clock-jump', 'crash', 'cut', 'disk-failure', 'disk-full', 'half-open'],
     ...['pause', 'reset', 'restart', 'slow', 'slow-disk'],
@@ -68,7 +68,7 @@ test('the trace detects a node whose timers differ between runs', async () => {
 });
 
 test('a bug that is planted into the real broker is detected', async () => {
-  const plant = plantOf('keeps-what-it-should-cut');
+  const plant = plantedBugNamed('skips-truncation');
   // Seed 3 finds it today, but that changes with the order in which the broker does things.
   const report = await withPlanted(plant, () =>
     firstFailure(plant.maxSeeds, (attempt) => plantedWorld(plant, 2 + attempt)),

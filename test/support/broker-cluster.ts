@@ -13,7 +13,7 @@ import type { AnyApi, RequestDraft, ResponseOf } from '../../src/protocol/api';
 import type { SaslClient } from '../../src/security/sasl/sasl-client';
 import { readMetaProperties } from '../../src/storage/log-dir/meta-properties';
 import { createObserver } from '../../src/tools/observer/observer';
-import { Machine, USUAL_TRAITS } from '../simulation/engine/machine';
+import { DEFAULT_TRAITS, Machine } from '../simulation/engine/machine';
 import { SimulatedNetworks } from '../simulation/engine/simulated-network';
 import { Simulation } from '../simulation/engine/simulation';
 
@@ -71,17 +71,17 @@ export class BrokerCluster {
     this.networks = new SimulatedNetworks(this.simulation, {
       minDelayUs: 50,
       maxDelayUs: 200,
-      ownerFailed: (life, error) => {
-        throw new Error(`a link's owner on ${life.host} failed`, { cause: error });
+      ownerFailed: (proc, error) => {
+        throw new Error(`a link's owner on ${proc.host} failed`, { cause: error });
       },
     });
     options.roles.forEach((roles, index) => {
       const id = index + 1;
-      const machine = new Machine(this.simulation, this.networks, hostOf(id), id, USUAL_TRAITS);
+      const machine = new Machine(this.simulation, this.networks, hostOf(id), id, DEFAULT_TRAITS);
       const directoryId = Buffer.alloc(16, 0x40 + id).toString('base64url');
       this.#nodes.set(id, { id, roles, machine, directoryId, broker: undefined });
     });
-    const client = new Machine(this.simulation, this.networks, 'client', 99, USUAL_TRAITS);
+    const client = new Machine(this.simulation, this.networks, 'client', 99, DEFAULT_TRAITS);
     this.#client = client.boot(createLogger(() => undefined)).platform;
   }
 
@@ -143,9 +143,9 @@ export class BrokerCluster {
     const log = createLogger((level, event, fields) => {
       this.lines.push({ nodeId: id, level, event, fields });
     });
-    const { life, platform } = node.machine.boot(log);
+    const { proc, platform } = node.machine.boot(log);
     const started = this.#start(node, platform).then((broker) => {
-      if (!life.isOver) node.broker = broker;
+      if (!proc.isOver) node.broker = broker;
       return broker;
     });
     // The caller of `start` gets the error. An error after a kill does not matter.
@@ -171,11 +171,11 @@ export class BrokerCluster {
   }
 
   pause(id: number): void {
-    this.#node(id).machine.life?.pause();
+    this.#node(id).machine.proc?.pause();
   }
 
   resume(id: number): void {
-    this.#node(id).machine.life?.resume();
+    this.#node(id).machine.proc?.resume();
   }
 
   /** Disconnects the node from all other nodes, but not from the client. */

@@ -6,7 +6,7 @@
 import { createLogger } from '../../src/platform/logger';
 import { memoryDisk } from '../../src/platform/memory-disk';
 import type { Disk, LogFields, LogLevel, Platform } from '../../src/platform/platform';
-import { Machine, USUAL_TRAITS } from '../simulation/engine/machine';
+import { Machine, DEFAULT_TRAITS } from '../simulation/engine/machine';
 import { SimulatedNetworks } from '../simulation/engine/simulated-network';
 import { Simulation } from '../simulation/engine/simulation';
 
@@ -31,8 +31,8 @@ export class TestWorld {
     this.networks = new SimulatedNetworks(this.simulation, {
       minDelayUs: 10,
       maxDelayUs: 10,
-      ownerFailed: (life, error) => {
-        throw new Error(`a link's owner on ${life.host} failed`, { cause: error });
+      ownerFailed: (proc, error) => {
+        throw new Error(`a link's owner on ${proc.host} failed`, { cause: error });
       },
     });
   }
@@ -40,7 +40,7 @@ export class TestWorld {
   /** Creates a machine. Its name is its host name. */
   machine(name: string, disk: Disk = memoryDisk()): TestMachine {
     this.#machines += 1;
-    const traits = { ...USUAL_TRAITS, timerLatenessUs: 0 };
+    const traits = { ...DEFAULT_TRAITS, timerLatenessUs: 0 };
     const machine = new Machine(this.simulation, this.networks, name, this.#machines, traits);
     const lines: LogLine[] = [];
     const log = createLogger((level, event, fields) => lines.push({ level, event, fields }));

@@ -165,7 +165,7 @@ class TwoStarts {
   readonly #settings = settingsWith({ 'log.dirs': '/data/a,/data/metadata' });
 
   async start(crash?: { readonly kind: CrashKind; readonly at: number }): Promise<Platform> {
-    const { platform, life } = this.#machine.boot(silentLogger);
+    const { platform, proc } = this.#machine.boot(silentLogger);
     const { disk } = this.#machine;
     if (crash !== undefined) {
       disk?.crashAt(crash.at, (doPart) => this.#machine.crash(crash.kind, doPart));
@@ -182,8 +182,8 @@ class TwoStarts {
       },
     );
     const { simulation } = this.#world;
-    await simulation.run(simulation.nowMs + 60_000, () => isDone || life.isOver);
-    if (!life.isOver) await formatting;
+    await simulation.run(simulation.nowMs + 60_000, () => isDone || proc.isOver);
+    if (!proc.isOver) await formatting;
     return platform;
   }
 

@@ -3,8 +3,8 @@ import { CreateTopics } from '../../../src/protocol/apis';
 import { Errors } from '../../../src/protocol/errors';
 import { DEAD_LETTER_TOPIC } from '../share/plan';
 import type { ReadRecord } from '../world/history';
-import { type Scenario, shapeOf } from '../world/scenario';
-import { type ClusterView, expectNone } from './cluster-view';
+import { type Scenario, layoutOf } from '../world/scenario';
+import { type ClusterView, expectNoError } from './cluster-view';
 import { endOffset, readFrom } from './reader';
 import { TABLE_TOPIC } from './table-writer';
 
@@ -15,7 +15,7 @@ export async function createTopics(cluster: ClusterView, scenario: Scenario): Pr
   const topics = all.map(({ name, partitions, segmentMs, segmentBytes }) => ({
     name,
     numPartitions: partitions,
-    replicationFactor: shapeOf(scenario).replicationFactor,
+    replicationFactor: layoutOf(scenario).replicationFactor,
     assignments: [],
     configs: [
       { name: 'segment.ms', value: String(segmentMs) },
@@ -27,7 +27,7 @@ export async function createTopics(cluster: ClusterView, scenario: Scenario): Pr
     topics.push({
       name: TABLE_TOPIC,
       numPartitions: 1,
-      replicationFactor: shapeOf(scenario).replicationFactor,
+      replicationFactor: layoutOf(scenario).replicationFactor,
       assignments: [],
       configs: [
         { name: 'cleanup.policy', value: 'compact' },
@@ -39,17 +39,17 @@ export async function createTopics(cluster: ClusterView, scenario: Scenario): Pr
     topics.push({
       name: DEAD_LETTER_TOPIC,
       numPartitions: 1,
-      replicationFactor: shapeOf(scenario).replicationFactor,
+      replicationFactor: layoutOf(scenario).replicationFactor,
       assignments: [],
       configs: [{ name: 'errors.deadletterqueue.group.enable', value: 'true' }],
     });
   }
-  await cluster.persist(async () => {
+  await cluster.retry(async () => {
     const channel = await cluster.any();
     const answer = await channel.request(CreateTopics, 5, { topics, timeoutMs: 5000 });
     for (const { errorCode, name } of answer.topics) {
       // An earlier attempt may have succeeded although its response was lost.
-      if (errorCode !== Errors.TOPIC_ALREADY_EXISTS) expectNone(errorCode, `CreateTopics ${name}`);
+      if (errorCode !== Errors.TOPIC_ALREADY_EXISTS) expectNoError(errorCode, `CreateTopics ${name}`);
     }
   });
 }
@@ -61,11 +61,11 @@ export async function readAll(
   partition: number,
 ): Promise<readonly ReadRecord[]> {
   const records: ReadRecord[] = [];
-  const end = await cluster.persist(async () =>
+  const end = await cluster.retry(async () =>
     endOffset(await cluster.leader(topic, partition), topic, partition),
   );
   while (records.length < (end ?? 0)) {
-    const more = await cluster.persist(() => {
+    const more = await cluster.retry(() => {
       const options = { maxWaitMs: 100, maxBytes: 1_000_000 };
       return readFrom(cluster, topic, partition, records.length, options);
     });

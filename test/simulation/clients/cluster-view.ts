@@ -9,12 +9,12 @@ import type { Platform } from '../../../src/platform/platform';
 import { FindCoordinator, Metadata } from '../../../src/protocol/apis';
 import { Errors, errorName, isRetriable } from '../../../src/protocol/errors';
 
-export interface Place {
+export interface BrokerAddress {
   readonly host: string;
   readonly port: number;
 }
 
-interface Leader extends Place {
+interface Leader extends BrokerAddress {
   readonly leaderEpoch: number;
 }
 
@@ -23,19 +23,19 @@ const FIND_COORDINATOR_VERSION = 3;
 const RETRY_MS = 100;
 
 /** A temporary error after which the client retries. All other errors end the client. */
-export class TryAgain extends Error {
+export class RetriableError extends Error {
   override readonly name = 'TryAgain';
 }
 
 /** Returns whether the client retries after this error. */
-export const isPassing = (error: unknown): boolean =>
-  error instanceof TryAgain || error instanceof ChannelError;
+export const shouldRetry = (error: unknown): boolean =>
+  error instanceof RetriableError || error instanceof ChannelError;
 
-/** Throws `TryAgain` for temporary error codes, and an Error for unexpected ones. */
-export function expectNone(errorCode: number, what: string): void {
+/** Throws `RetriableError` for temporary error codes, and an Error for unexpected ones. */
+export function expectNoError(errorCode: number, what: string): void {
   if (errorCode === Errors.NONE) return;
   const sentence = `${what} got ${errorName(errorCode)}`;
-  if (isRetriable(errorCode) || PASSING.has(errorCode)) throw new TryAgain(sentence);
+  if (isRetriable(errorCode) || RETRIABLE_ERRORS.has(errorCode)) throw new RetriableError(sentence);
   throw new Error(sentence);
 }
 
@@ -43,21 +43,21 @@ export function expectNone(errorCode: number, what: string): void {
  * Kafka's clients do not retry after these errors, but in simulations with failing disks they are
  * temporary.
  */
-const PASSING: ReadonlySet<number> = new Set([Errors.KAFKA_STORAGE_ERROR]);
+const RETRIABLE_ERRORS: ReadonlySet<number> = new Set([Errors.KAFKA_STORAGE_ERROR]);
 
 export class ClusterView {
   readonly clientId: string;
   readonly #platform: Platform;
-  readonly #bootstrap: readonly Place[];
+  readonly #bootstrap: readonly BrokerAddress[];
   readonly #world: ChannelContext;
   readonly #channels = new Map<string, Promise<Channel>>();
   readonly #leaders = new Map<string, Leader>();
   /** The newest known leader epoch of each partition. Older leaders are ignored. */
   readonly #newestEpochs = new Map<string, number>();
-  readonly #coordinators = new Map<string, Place>();
+  readonly #coordinators = new Map<string, BrokerAddress>();
   #attempts = 0;
 
-  constructor(platform: Platform, clientId: string, bootstrap: readonly Place[]) {
+  constructor(platform: Platform, clientId: string, bootstrap: readonly BrokerAddress[]) {
     this.#platform = platform;
     this.clientId = clientId;
     this.#bootstrap = bootstrap;
@@ -69,7 +69,7 @@ export class ClusterView {
    * Calls `attempt` until it succeeds, and retries after temporary errors. Returns undefined when
    * `isOver` returns true.
    */
-  async persist<Value>(
+  async retry<Value>(
     attempt: () => Promise<Value>,
     isOver: () => boolean = () => false,
   ): Promise<Value | undefined> {
@@ -77,7 +77,7 @@ export class ClusterView {
       try {
         return await attempt();
       } catch (error) {
-        if (!isPassing(error)) throw error;
+        if (!shouldRetry(error)) throw error;
         this.forget();
         await this.#platform.clock.sleep(RETRY_MS + this.#platform.random.below(RETRY_MS));
       }
@@ -85,7 +85,7 @@ export class ClusterView {
     return undefined;
   }
 
-  /** Forgets all metadata, because it may be outdated. */
+  /** Discards all metadata, because it may be outdated. */
   forget(): void {
     this.#leaders.clear();
     this.#coordinators.clear();
@@ -94,10 +94,10 @@ export class ClusterView {
   /** Returns a connection to any node. */
   any(): Promise<Channel> {
     this.#attempts += 1;
-    return this.channel(this.#bootstrap[this.#attempts % this.#bootstrap.length] as Place);
+    return this.channel(this.#bootstrap[this.#attempts % this.#bootstrap.length] as BrokerAddress);
   }
 
-  channel(place: Place): Promise<Channel> {
+  channel(place: BrokerAddress): Promise<Channel> {
     const key = `${place.host}:${place.port}`;
     const open = this.#channels.get(key);
     if (open !== undefined) return open;
@@ -116,14 +116,14 @@ export class ClusterView {
   /** Returns a connection to the leader of a partition. */
   async leader(topic: string, partition: number): Promise<Channel> {
     const known = this.#leaders.get(`${topic}-${partition}`);
-    return this.channel(known ?? (await this.placeOfLeader(topic, partition)));
+    return this.channel(known ?? (await this.leaderAddress(topic, partition)));
   }
 
-  async placeOfLeader(topic: string, partition: number): Promise<Place> {
+  async leaderAddress(topic: string, partition: number): Promise<BrokerAddress> {
     const key = `${topic}-${partition}`;
     if (!this.#leaders.has(key)) await this.#refresh(topic);
     const place = this.#leaders.get(key);
-    if (place === undefined) throw new TryAgain(`${key} has no leader`);
+    if (place === undefined) throw new RetriableError(`${key} has no leader`);
     return place;
   }
 
@@ -140,7 +140,7 @@ export class ClusterView {
       const channel = await this.any();
       const body = { key, keyType: kind === 'group' ? 0 : 1 };
       const answer = await channel.request(FindCoordinator, FIND_COORDINATOR_VERSION, body);
-      expectNone(answer.errorCode, 'FindCoordinator');
+      expectNoError(answer.errorCode, 'FindCoordinator');
       place = { host: answer.host, port: answer.port };
       this.#coordinators.set(name, place);
     }
@@ -159,7 +159,7 @@ export class ClusterView {
       answer.brokers.map(({ nodeId, host, port }) => [nodeId, { host, port }]),
     );
     for (const { errorCode, partitions } of answer.topics) {
-      expectNone(errorCode, 'Metadata');
+      expectNoError(errorCode, 'Metadata');
       for (const { partitionIndex, leaderId, leaderEpoch } of partitions) {
         const place = places.get(leaderId);
         const key = `${topic}-${partitionIndex}`;

@@ -41,7 +41,7 @@ export class SimulatedConsumer extends FinishingClient {
     const name = `${topic}-${partition}`;
     for (;;) {
       const isFinishing = this.isFinishing;
-      const records = await this.#cluster.persist(() =>
+      const records = await this.#cluster.retry(() =>
         readFrom(this.#cluster, topic, partition, this.#positions[partition] ?? 0, this.#plan),
       );
       for (const record of records ?? []) {
@@ -55,7 +55,7 @@ export class SimulatedConsumer extends FinishingClient {
 
   async #isAtEnd(partition: number): Promise<boolean> {
     const { topic } = this.#plan;
-    const end = await this.#cluster.persist(async () =>
+    const end = await this.#cluster.retry(async () =>
       endOffset(await this.#cluster.leader(topic, partition), topic, partition),
     );
     return end === this.#positions[partition];

@@ -37,7 +37,7 @@ export class SimulatedMember extends FinishingClient {
   async run(): Promise<void> {
     while (!this.isIdle) {
       try {
-        await this.#cluster.persist(() => this.#live());
+        await this.#cluster.retry(() => this.#live());
       } catch (error) {
         if (!(error instanceof Rejoin)) throw error;
         if (error.isUnknown) this.#membership.forget();
@@ -118,7 +118,7 @@ export class SimulatedMember extends FinishingClient {
       topics: [{ name: topic, partitions }],
     });
     const result = answer.topics[0]?.partitions[0];
-    if (result === undefined) throw new Error('OffsetCommit was answered without the partition');
+    if (result === undefined) throw new Error('OffsetCommit returned no result for the partition');
     expectMember(result.errorCode, 'OffsetCommit');
     this.#history.committed(group, `${topic}-${partition}`, offset);
   }

@@ -7,7 +7,7 @@ import {
 } from '../../../src/protocol/consumer-protocol';
 import { Errors } from '../../../src/protocol/errors';
 import type { History } from '../world/history';
-import { type ClusterView, expectNone, TryAgain } from './cluster-view';
+import { type ClusterView, expectNoError, RetriableError } from './cluster-view';
 
 export interface MembershipPlan {
   readonly group: string;
@@ -27,14 +27,14 @@ const REJOIN: ReadonlySet<number> = new Set([
 /** The member must join again. If `isUnknown` is set, it needs a new member id. */
 export class Rejoin extends Error {
   constructor(readonly isUnknown: boolean) {
-    super('the member has to join again');
+    super('the member must rejoin');
   }
 }
 
-/** Throws `Rejoin`, or the same errors as `expectNone`. */
+/** Throws `Rejoin`, or the same errors as `expectNoError`. */
 export function expectMember(errorCode: number, what: string): void {
   if (REJOIN.has(errorCode)) throw new Rejoin(errorCode === Errors.UNKNOWN_MEMBER_ID);
-  expectNone(errorCode, what);
+  expectNoError(errorCode, what);
 }
 
 /** The member id and the generation. */
@@ -76,7 +76,7 @@ export class Membership {
     const { leader, memberId, generationId, members } = answer;
     if (answer.errorCode === Errors.MEMBER_ID_REQUIRED) {
       this.#identity = { generationId: -1, memberId };
-      throw new TryAgain('the member was given its id');
+      throw new RetriableError('the member has received its id');
     }
     expectMember(answer.errorCode, 'JoinGroup');
     this.#identity = { generationId, memberId };

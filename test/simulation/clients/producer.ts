@@ -7,9 +7,9 @@ import { InitProducerId, Produce } from '../../../src/protocol/apis';
 import { Errors } from '../../../src/protocol/errors';
 import type { CompressionType } from '../../../src/protocol/records/batch';
 import { buildBatch } from '../../../src/protocol/records/builder';
-import { type History, makeValue, shortValue } from '../world/history';
+import { type History, createValue, shortValue } from '../world/history';
 import { FinishingClient } from './client';
-import { type ClusterView, expectNone } from './cluster-view';
+import { type ClusterView, expectNoError } from './cluster-view';
 import { deliver, OutOfOrder } from './delivery';
 
 export interface ProducerPlan {
@@ -50,7 +50,7 @@ export class SimulatedProducer extends FinishingClient {
     this.#cluster = cluster;
     this.#history = history;
     this.#plan = plan;
-    if (plan.isIdempotent) history.promiseOnce(plan.name);
+    if (plan.isIdempotent) history.expectNoDuplicates(plan.name);
   }
 
   /** Produces until it is told to finish. Rejects if it sees a violation. */
@@ -60,7 +60,7 @@ export class SimulatedProducer extends FinishingClient {
     while (!this.isFinishing) {
       const partition = random.below(this.#plan.partitions);
       const batches = Array.from({ length: 1 + random.below(this.#plan.maxInFlight) }, () =>
-        this.#makeBatch(partition),
+        this.#createBatch(partition),
       );
       await this.#deliver(batches);
       await clock.sleep(random.below(this.#plan.maxPauseMs));
@@ -69,23 +69,23 @@ export class SimulatedProducer extends FinishingClient {
   }
 
   async #identify(): Promise<void> {
-    this.#identity = await this.#cluster.persist(async () => {
+    this.#identity = await this.#cluster.retry(async () => {
       const channel = await this.#cluster.any();
       const body = { transactionalId: null, transactionTimeoutMs: 60_000 };
       const answer = await channel.request(InitProducerId, 4, body);
-      expectNone(answer.errorCode, 'InitProducerId');
-      this.#history.producerIdGiven(answer.producerId, answer.producerEpoch);
+      expectNoError(answer.errorCode, 'InitProducerId');
+      this.#history.producerIdAssigned(answer.producerId, answer.producerEpoch);
       return answer;
     });
   }
 
-  #makeBatch(partition: number): Batch {
+  #createBatch(partition: number): Batch {
     const { name, maxRecordsPerBatch, maxPadding, compression } = this.#plan;
     const { random, clock } = this.#platform;
     const timestamp = clock.wallMs();
     const values = Array.from({ length: 1 + random.below(maxRecordsPerBatch) }, () => {
       this.#sent += 1;
-      return makeValue(name, this.#sent, random.below(maxPadding + 1));
+      return createValue(name, this.#sent, random.below(maxPadding + 1));
     });
     const baseSequence = this.#sequences.get(partition) ?? 0;
     this.#sequences.set(partition, baseSequence + values.length);
@@ -105,18 +105,18 @@ export class SimulatedProducer extends FinishingClient {
         topicData: [{ name: topic, partitionData: [{ index: partition, records: batch.bytes }] }],
       });
       const result = answer.responses[0]?.partitionResponses[0];
-      if (result === undefined) throw new Error('Produce was answered without the partition');
+      if (result === undefined) throw new Error('Produce returned no result for the partition');
       this.#take(batch, result.errorCode, result.baseOffset);
     });
   }
 
   #take(batch: Batch, errorCode: number, baseOffset: number): void {
-    // The broker remembers only five batches. For an older duplicate it does not know the offset.
+    // The broker caches only five batches. For an older duplicate it does not know the offset.
     if (errorCode === Errors.DUPLICATE_SEQUENCE_NUMBER && this.#plan.isIdempotent) return;
     if (errorCode === Errors.OUT_OF_ORDER_SEQUENCE_NUMBER) {
       throw new OutOfOrder(`${this.#plan.name} got OUT_OF_ORDER_SEQUENCE_NUMBER`);
     }
-    expectNone(errorCode, 'Produce');
+    expectNoError(errorCode, 'Produce');
     batch.values.forEach((value, index) => {
       this.#history.acknowledged(
         `${this.#plan.topic}-${batch.partition}`,

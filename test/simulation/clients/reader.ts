@@ -5,7 +5,7 @@ import { hasValidCrc } from '../../../src/protocol/records/batch';
 import { batchPositions } from '../../../src/protocol/records/batches';
 import { readAllRecords } from '../../../src/protocol/records/record';
 import { type ReadRecord, shortValue, Violation } from '../world/history';
-import { type ClusterView, expectNone } from './cluster-view';
+import { type ClusterView, expectNoError } from './cluster-view';
 
 /**
  * The last version in which only leaders respond (KIP-392). A lagging replica would not know the
@@ -50,10 +50,10 @@ export async function fetchBatches(
     topics: [{ topic, partitions: [{ ...wanted, partitionMaxBytes: options.maxBytes }] }],
     forgottenTopicsData: [],
   });
-  expectNone(answer.errorCode, 'Fetch');
+  expectNoError(answer.errorCode, 'Fetch');
   const result = answer.responses[0]?.partitions[0];
   if (result === undefined) return null;
-  expectNone(result.errorCode, `Fetch of ${topic}-${partition} from ${offset}`);
+  expectNoError(result.errorCode, `Fetch of ${topic}-${partition} from ${offset}`);
   return result.records;
 }
 
@@ -69,8 +69,8 @@ export async function endOffset(
     topics: [{ name: topic, partitions: [{ partitionIndex: partition, timestamp: LATEST }] }],
   });
   const result = answer.topics[0]?.partitions[0];
-  if (result === undefined) throw new Error('ListOffsets was answered without the partition');
-  expectNone(result.errorCode, 'ListOffsets');
+  if (result === undefined) throw new Error('ListOffsets returned no result for the partition');
+  expectNoError(result.errorCode, 'ListOffsets');
   return result.offset;
 }
 
@@ -80,7 +80,7 @@ function recordsIn(records: Buffer | null, offset: number): ReadRecord[] {
   const found: ReadRecord[] = [];
   for (const position of batchPositions(records)) {
     if (!hasValidCrc(records, position))
-      throw new Violation('Fetch brought a batch that is corrupt');
+      throw new Violation('Fetch returned a corrupt batch');
     for (const record of readAllRecords(records, position)) {
       if (record.offset < offset) continue;
       found.push({ offset: record.offset, value: shortValue(record.value?.toString() ?? '') });

@@ -10,9 +10,9 @@ import {
 } from '../../../src/protocol/apis';
 import { Errors } from '../../../src/protocol/errors';
 import { FinishingClient } from './client';
-import { type ClusterView, expectNone, TryAgain } from './cluster-view';
+import { type ClusterView, expectNoError, RetriableError } from './cluster-view';
 
-export interface MoverPlan {
+export interface ReassignerPlan {
   readonly topic: string;
   readonly partitions: number;
   readonly brokers: readonly number[];
@@ -22,7 +22,7 @@ export interface MoverPlan {
 
 const PREFERRED = 0;
 /** There was no reassignment to cancel, or none of the previous replicas could lead. */
-const NOT_CALLED_OFF: ReadonlySet<number> = new Set([
+const NOT_CANCELLED: ReadonlySet<number> = new Set([
   Errors.NO_REASSIGNMENT_IN_PROGRESS,
   Errors.INVALID_REPLICA_ASSIGNMENT,
 ]);
@@ -32,12 +32,12 @@ const NOT_ELECTED: ReadonlySet<number> = new Set([
   Errors.PREFERRED_LEADER_NOT_AVAILABLE,
 ]);
 
-export class SimulatedMover extends FinishingClient {
+export class SimulatedReassigner extends FinishingClient {
   readonly #platform: Platform;
   readonly #cluster: ClusterView;
-  readonly #plan: MoverPlan;
+  readonly #plan: ReassignerPlan;
 
-  constructor(platform: Platform, cluster: ClusterView, plan: MoverPlan) {
+  constructor(platform: Platform, cluster: ClusterView, plan: ReassignerPlan) {
     super();
     this.#platform = platform;
     this.#cluster = cluster;
@@ -47,13 +47,13 @@ export class SimulatedMover extends FinishingClient {
   async run(): Promise<void> {
     const { random, clock } = this.#platform;
     while (!this.isFinishing) {
-      const chance = random.below(10);
-      if (chance < 6) await this.#reassign(this.#drawReplicas());
-      else if (chance < 7) await this.#reassign(null);
+      const rng = random.below(10);
+      if (rng < 6) await this.#reassign(this.#drawReplicas());
+      else if (rng < 7) await this.#reassign(null);
       else await this.#elect();
       await clock.sleep(random.below(this.#plan.maxPauseMs));
     }
-    await this.#cluster.persist(() => this.#expectAllMoved());
+    await this.#cluster.retry(() => this.#expectAllMoved());
     this.rest();
   }
 
@@ -69,31 +69,31 @@ export class SimulatedMover extends FinishingClient {
   async #reassign(replicas: readonly number[] | null): Promise<void> {
     const { topic: name, partitions } = this.#plan;
     const partitionIndex = this.#platform.random.below(partitions);
-    await this.#cluster.persist(async () => {
+    await this.#cluster.retry(async () => {
       const answer = await (await this.#cluster.any()).request(AlterPartitionReassignments, 0, {
         timeoutMs: 5000,
         topics: [{ name, partitions: [{ partitionIndex, replicas: replicas && [...replicas] }] }],
       });
-      expectNone(answer.errorCode, 'AlterPartitionReassignments');
+      expectNoError(answer.errorCode, 'AlterPartitionReassignments');
       const code = answer.responses[0]?.partitions[0]?.errorCode ?? Errors.UNKNOWN_SERVER_ERROR;
-      if (replicas === null && NOT_CALLED_OFF.has(code)) return;
-      expectNone(code, `reassigning ${name}-${partitionIndex} to ${replicas}`);
+      if (replicas === null && NOT_CANCELLED.has(code)) return;
+      expectNoError(code, `reassigning ${name}-${partitionIndex} to ${replicas}`);
     });
   }
 
   async #elect(): Promise<void> {
     const { topic, partitions } = this.#plan;
     const partition = this.#platform.random.below(partitions);
-    await this.#cluster.persist(async () => {
+    await this.#cluster.retry(async () => {
       const answer = await (await this.#cluster.any()).request(ElectLeaders, 2, {
         electionType: PREFERRED,
         topicPartitions: [{ topic, partitions: [partition] }],
         timeoutMs: 5000,
       });
-      expectNone(answer.errorCode, 'ElectLeaders');
+      expectNoError(answer.errorCode, 'ElectLeaders');
       const [result] = answer.replicaElectionResults[0]?.partitionResult ?? [];
       if (result === undefined || NOT_ELECTED.has(result.errorCode)) return;
-      expectNone(result.errorCode, `electing a leader of ${topic}-${partition}`);
+      expectNoError(result.errorCode, `electing a leader of ${topic}-${partition}`);
     });
   }
 
@@ -101,7 +101,7 @@ export class SimulatedMover extends FinishingClient {
     const answer = await (await this.#cluster.any()).request(ListPartitionReassignments, 0, {
       topics: null,
     });
-    expectNone(answer.errorCode, 'ListPartitionReassignments');
-    if (answer.topics.length > 0) throw new TryAgain('replicas are on their way');
+    expectNoError(answer.errorCode, 'ListPartitionReassignments');
+    if (answer.topics.length > 0) throw new RetriableError('a reassignment is still in progress');
   }
 }

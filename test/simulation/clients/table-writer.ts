@@ -8,12 +8,12 @@ import { buildBatch } from '../../../src/protocol/records/builder';
 import { fetchedRecords } from '../../../src/protocol/records/fetched';
 import { Violation } from '../world/history';
 import { FinishingClient } from './client';
-import { type ClusterView, expectNone } from './cluster-view';
+import { type ClusterView, expectNoError } from './cluster-view';
 import { fetchBatches } from './reader';
 
 export const TABLE_TOPIC = 'table';
 const KEYS = 12;
-/** Idempotent, so that a late retry cannot overwrite a newer value. No broker gives out this id. */
+/** Idempotent, so that a late retry cannot overwrite a newer value. No broker assigns this id. */
 const PRODUCER = { producerId: 2 ** 40, producerEpoch: 0 };
 
 export class SimulatedTableWriter extends FinishingClient {
@@ -48,7 +48,7 @@ export class SimulatedTableWriter extends FinishingClient {
       value: random.below(4) === 0 ? null : `v${this.#endOffset + index}`,
     }));
     const bytes = buildBatch(records, { ...PRODUCER, baseSequence: this.#endOffset });
-    await this.#cluster.persist(async () => {
+    await this.#cluster.retry(async () => {
       const channel = await this.#cluster.leader(TABLE_TOPIC, 0);
       const { responses } = await channel.request(Produce, 9, {
         acks: -1,
@@ -56,7 +56,7 @@ export class SimulatedTableWriter extends FinishingClient {
         topicData: [{ name: TABLE_TOPIC, partitionData: [{ index: 0, records: bytes }] }],
       });
       const { errorCode = -1, baseOffset } = responses[0]?.partitionResponses[0] ?? {};
-      expectNone(errorCode, 'Produce');
+      expectNoError(errorCode, 'Produce');
       if (baseOffset === this.#endOffset) return;
       throw new Violation(`the table continues at ${baseOffset} instead of ${this.#endOffset}`);
     });
@@ -67,7 +67,7 @@ export class SimulatedTableWriter extends FinishingClient {
   async #restore(): Promise<void> {
     const restored = new Map<string, string | undefined>();
     for (let offset = 0; offset < this.#endOffset; ) {
-      const bytes = await this.#cluster.persist(() =>
+      const bytes = await this.#cluster.retry(() =>
         fetchBatches(this.#cluster, TABLE_TOPIC, 0, offset, { maxWaitMs: 100, maxBytes: 400 }),
       );
       const { records, nextOffset } = fetchedRecords(bytes ?? Buffer.alloc(0), offset, []);

@@ -16,7 +16,7 @@ import {
 import { Errors } from '../../../src/protocol/errors';
 import { Violation } from '../world/history';
 import { FinishingClient } from './client';
-import { type ClusterView, expectNone, TryAgain } from './cluster-view';
+import { type ClusterView, expectNoError, RetriableError } from './cluster-view';
 
 interface KnownTopic {
   readonly partitions: number;
@@ -33,7 +33,7 @@ export class SimulatedAdmin extends FinishingClient {
   readonly #platform: Platform;
   readonly #cluster: ClusterView;
   readonly #maxPauseMs: number;
-  readonly #isAlone: boolean;
+  readonly #isSingleNode: boolean;
   readonly #topics = new Map<string, KnownTopic>();
   readonly #deleted = new Set<string>();
   #created = 0;
@@ -42,9 +42,9 @@ export class SimulatedAdmin extends FinishingClient {
    * A single node shows each change when it has responded. In a cluster, a lagging node may take
    * longer than the controller waits for it, so only the final state is checked.
    */
-  constructor(platform: Platform, cluster: ClusterView, maxPauseMs: number, isAlone: boolean) {
+  constructor(platform: Platform, cluster: ClusterView, maxPauseMs: number, isSingleNode: boolean) {
     super();
-    this.#isAlone = isAlone;
+    this.#isSingleNode = isSingleNode;
     this.#platform = platform;
     this.#cluster = cluster;
     this.#maxPauseMs = maxPauseMs;
@@ -55,15 +55,15 @@ export class SimulatedAdmin extends FinishingClient {
     while (!this.isFinishing) {
       const names = [...this.#topics.keys()];
       const name = names[random.below(names.length)];
-      const chance = random.below(10);
-      if (name === undefined || chance < 5) await this.#create();
-      else if (chance < 7) await this.#delete(name);
+      const rng = random.below(10);
+      if (name === undefined || rng < 5) await this.#create();
+      else if (rng < 7) await this.#delete(name);
       else await this.#alter(name);
-      if (this.#isAlone) await this.#look();
+      if (this.#isSingleNode) await this.#check();
       await clock.sleep(random.below(this.#maxPauseMs));
     }
-    await this.#look();
-    for (const name of this.#topics.keys()) await this.#lookAtSetting(name);
+    await this.#check();
+    for (const name of this.#topics.keys()) await this.#checkSetting(name);
     this.rest();
   }
 
@@ -72,7 +72,7 @@ export class SimulatedAdmin extends FinishingClient {
     const name = `made-${this.#created}`;
     const partitions = 1 + this.#platform.random.below(3);
     const topic = { name, numPartitions: partitions, replicationFactor: -1 };
-    const id = await this.#cluster.persist(async () => {
+    const id = await this.#cluster.retry(async () => {
       const answer = await (await this.#cluster.any()).request(CreateTopics, 7, {
         topics: [{ ...topic, assignments: [], configs: [] }],
         timeoutMs: 5000,
@@ -81,8 +81,8 @@ export class SimulatedAdmin extends FinishingClient {
       // An earlier attempt may have succeeded although its response was lost.
       if (errorCode === Errors.TOPIC_ALREADY_EXISTS) return undefined;
       // While its disk fails, the only broker is fenced, so there is no broker for the replicas.
-      if (errorCode === Errors.INVALID_REPLICATION_FACTOR) throw new TryAgain('no broker is there');
-      expectNone(errorCode, `CreateTopics ${name}`);
+      if (errorCode === Errors.INVALID_REPLICATION_FACTOR) throw new RetriableError('no broker is available');
+      expectNoError(errorCode, `CreateTopics ${name}`);
       return topicId;
     });
     this.#topics.set(name, { partitions, id, retentionMs: undefined });
@@ -90,7 +90,7 @@ export class SimulatedAdmin extends FinishingClient {
 
   async #delete(name: string): Promise<void> {
     this.#topics.delete(name);
-    await this.#cluster.persist(async () => {
+    await this.#cluster.retry(async () => {
       const answer = await (await this.#cluster.any()).request(DeleteTopics, 6, {
         topics: [{ name, topicId: ZERO_UUID }],
         topicNames: [],
@@ -99,7 +99,7 @@ export class SimulatedAdmin extends FinishingClient {
       const { errorCode = Errors.UNKNOWN_SERVER_ERROR } = answer.responses[0] ?? {};
       // An earlier attempt may have deleted it already.
       if (errorCode !== Errors.UNKNOWN_TOPIC_OR_PARTITION) {
-        expectNone(errorCode, `DeleteTopics ${name}`);
+        expectNoError(errorCode, `DeleteTopics ${name}`);
       }
     });
     this.#deleted.add(name);
@@ -107,7 +107,7 @@ export class SimulatedAdmin extends FinishingClient {
 
   async #alter(name: string): Promise<void> {
     const value = String(1_000_000_000 + this.#platform.random.below(1_000_000));
-    await this.#cluster.persist(async () => {
+    await this.#cluster.retry(async () => {
       const answer = await (await this.#cluster.any()).request(IncrementalAlterConfigs, 1, {
         resources: [
           {
@@ -119,18 +119,18 @@ export class SimulatedAdmin extends FinishingClient {
         validateOnly: false,
       });
       const { errorCode = Errors.UNKNOWN_SERVER_ERROR } = answer.responses[0] ?? {};
-      expectNone(errorCode, `IncrementalAlterConfigs ${name}`);
+      expectNoError(errorCode, `IncrementalAlterConfigs ${name}`);
     });
     (this.#topics.get(name) as KnownTopic).retentionMs = value;
-    if (this.#isAlone) await this.#lookAtSetting(name);
+    if (this.#isSingleNode) await this.#checkSetting(name);
   }
 
   /** Checks that the changes are visible, on any node. */
-  #look(): Promise<unknown> {
-    return this.#cluster.persist(async () => {
+  #check(): Promise<unknown> {
+    return this.#cluster.retry(async () => {
       const body = { topics: null, includeTopicAuthorizedOperations: false };
       const told = await (await this.#cluster.any()).request(Metadata, 12, body);
-      for (const { errorCode, name } of told.topics) expectNone(errorCode, `Metadata ${name}`);
+      for (const { errorCode, name } of told.topics) expectNoError(errorCode, `Metadata ${name}`);
       this.#compare(told.topics);
     });
   }
@@ -140,39 +140,39 @@ export class SimulatedAdmin extends FinishingClient {
     for (const [name, topic] of this.#topics) {
       const found = seen.get(name);
       if (found === undefined) {
-        this.#contradicted(`${name} was created and is not to be seen`);
+        this.#failOrRetry(`${name} was created but is not visible`);
       }
       const { length } = found.partitions;
       if (length !== topic.partitions) {
         throw new Violation(`${name} has ${length} of its ${topic.partitions} partitions`);
       }
       topic.id ??= found.topicId;
-      if (found.topicId !== topic.id) throw new Violation(`${name} has become another topic`);
+      if (found.topicId !== topic.id) throw new Violation(`${name} has a different topic id`);
     }
     for (const name of this.#deleted) {
-      if (seen.has(name)) this.#contradicted(`${name} was deleted and is to be seen`);
+      if (seen.has(name)) this.#failOrRetry(`${name} was deleted but is still visible`);
     }
   }
 
-  async #lookAtSetting(name: string): Promise<void> {
+  async #checkSetting(name: string): Promise<void> {
     const { retentionMs } = this.#topics.get(name) as KnownTopic;
     if (retentionMs === undefined) return;
     const resource = { resourceType: TOPIC_RESOURCE, resourceName: name };
-    await this.#cluster.persist(async () => {
+    await this.#cluster.retry(async () => {
       const answer = await (await this.#cluster.any()).request(DescribeConfigs, 4, {
         resources: [{ ...resource, configurationKeys: [SETTING] }],
       });
       const [result] = answer.results;
-      expectNone(result?.errorCode ?? Errors.UNKNOWN_SERVER_ERROR, `DescribeConfigs ${name}`);
+      expectNoError(result?.errorCode ?? Errors.UNKNOWN_SERVER_ERROR, `DescribeConfigs ${name}`);
       const value = result?.configs[0]?.value;
       if (value !== retentionMs) {
-        this.#contradicted(`${SETTING} of ${name} was set to ${retentionMs} and is ${value}`);
+        this.#failOrRetry(`${SETTING} of ${name} was set to ${retentionMs} and is ${value}`);
       }
     });
   }
 
   /** In a cluster, a node may lag. Then it must catch up within the time limit. */
-  #contradicted(sentence: string): never {
-    throw this.#isAlone ? new Violation(sentence) : new TryAgain(sentence);
+  #failOrRetry(sentence: string): never {
+    throw this.#isSingleNode ? new Violation(sentence) : new RetriableError(sentence);
   }
 }

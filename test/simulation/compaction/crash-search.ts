@@ -9,7 +9,7 @@ import type { LogManager } from '../../../src/storage/log-manager';
 import { COMPACTED, cleanerSettings, temporaryFiles } from '../../storage/cleaner/support';
 import { CrashingHost, openLogs, prepare } from '../../storage/recovery/crashing-host';
 import { TOPIC_ID } from '../../storage/support';
-import { Stream } from '../engine/random-stream';
+import { RandomStream } from '../engine/random-stream';
 import type { CrashKind } from '../engine/simulated-disk';
 import { Violation } from '../world/history';
 import { Ledger } from './ledger';
@@ -18,7 +18,7 @@ const CRASHES: readonly CrashKind[] = ['process-crash', 'power-loss'];
 const SETTINGS = { ...COMPACTED, segmentBytes: 700, indexIntervalBytes: 100, deleteRetentionMs: 0 };
 /** The second map has room for only some of the keys. */
 const CLEANERS = [cleanerSettings(), cleanerSettings({ 'log.cleaner.dedupe.buffer.size': 24 * 6 })];
-/** A marker goes in the third cleaning. */
+/** A marker is removed in the third cleaning. */
 const ROUNDS = 3;
 
 /**
@@ -45,7 +45,7 @@ class Trial {
   readonly #host: CrashingHost;
   readonly #ledger = new Ledger();
   /** All trials have the same history, but each must lose other data. */
-  readonly #luck: Stream;
+  readonly #crashRng: RandomStream;
   #log: Log | undefined;
   /** The log must reach this offset after the next start. */
   #safeEndOffset = 0;
@@ -54,7 +54,7 @@ class Trial {
   #deletedUntil = 0;
 
   constructor(seed: number, name: string) {
-    this.#luck = new Stream(seed, name);
+    this.#crashRng = new RandomStream(seed, name);
     this.#seed = seed;
     this.#host = new CrashingHost(seed);
   }
@@ -63,9 +63,9 @@ class Trial {
   async run(operation: number, kind: CrashKind): Promise<boolean> {
     await prepare(this.#host);
     if (!(await this.#crashDuring(operation, kind, (p) => this.#history(p)))) return false;
-    const chance = this.#luck;
-    const early = chance.below(chance.pick([8, 40]));
-    await this.#crashDuring(early, chance.pick(CRASHES), (platform) => this.#open(platform));
+    const rng = this.#crashRng;
+    const early = rng.below(rng.pick([8, 40]));
+    await this.#crashDuring(early, rng.pick(CRASHES), (platform) => this.#open(platform));
     let isChecked = false;
     await this.#host.run(async (platform) => {
       await this.#check(platform);
@@ -89,7 +89,7 @@ class Trial {
         this.#flushedEndOffset = this.#log?.flushedEndOffset ?? this.#flushedEndOffset;
         this.#safeEndOffset = this.#log?.endOffset ?? this.#safeEndOffset;
         if (kind === 'power-loss') this.#safeEndOffset = this.#flushedEndOffset;
-        machine.crash(kind, doPart, this.#luck);
+        machine.crash(kind, doPart, this.#crashRng);
       });
       await work(platform);
     });
@@ -97,7 +97,7 @@ class Trial {
   }
 
   async #history(platform: Platform): Promise<void> {
-    const { chance } = this.#host;
+    const { rng } = this.#host;
     const logs = await this.#open(platform);
     const log = logs.create({ topic: 'table', partition: 0 }, TOPIC_ID);
     this.#log = log;
@@ -106,34 +106,34 @@ class Trial {
       this.#endTransactions(log, platform);
       log.roll();
       if (round === ROUNDS) {
-        this.#deletedUntil = log.segments.at(1).baseOffset + chance.below(2);
+        this.#deletedUntil = log.segments.at(1).baseOffset + rng.below(2);
         log.increaseStartOffset(this.#deletedUntil);
       }
       const compacting = logs.compactNow();
-      await platform.clock.sleep(chance.below(150));
-      if (chance.chance(0.5)) this.#appendAnything(log, platform);
+      await platform.clock.sleep(rng.below(150));
+      if (rng.chance(0.5)) this.#appendAnything(log, platform);
       await compacting;
     }
     await logs.close(1);
   }
 
   #appendAnything(log: Log, { clock }: Platform): void {
-    const { chance } = this.#host;
-    const producerId = chance.pick([undefined, 1, 2]);
-    const words = Array.from({ length: chance.between(1, 2) }, (_, index) => {
-      const key = chance.pick([...'aabbcdefgh']);
-      return chance.chance(0.3) ? key : `${key}=${log.endOffset + index}`;
+    const { rng } = this.#host;
+    const producerId = rng.pick([undefined, 1, 2]);
+    const words = Array.from({ length: rng.between(1, 2) }, (_, index) => {
+      const key = rng.pick([...'aabbcdefgh']);
+      return rng.chance(0.3) ? key : `${key}=${log.endOffset + index}`;
     });
-    const isEnd = producerId !== undefined && chance.chance(0.3);
-    const text = isEnd ? chance.pick(['commit', 'abort']) : words.join(' ');
+    const isEnd = producerId !== undefined && rng.chance(0.3);
+    const text = isEnd ? rng.pick(['commit', 'abort']) : words.join(' ');
     this.#ledger.append(log, text, clock.wallMs(), producerId);
-    if (chance.chance(0.2)) log.roll();
+    if (rng.chance(0.2)) log.roll();
   }
 
   #endTransactions(log: Log, { clock }: Platform): void {
     for (const { producerId, currentTxnFirstOffset } of log.activeProducers()) {
       if (currentTxnFirstOffset < 0) continue;
-      const outcome = this.#host.chance.pick(['commit', 'abort']);
+      const outcome = this.#host.rng.pick(['commit', 'abort']);
       this.#ledger.append(log, outcome, clock.wallMs(), producerId);
     }
   }
@@ -154,9 +154,9 @@ class Trial {
       throw new Violation(`the records below ${log.startOffset} are lost`);
     }
     if (log.startOffset > this.#deletedUntil) return;
-    // Some damage shows only when the tombstones expire, in the second cleaning. That takes
+    // Some corruption shows only when the tombstones expire, in the second cleaning. That takes
     // long, and neighbouring operations leave similar files, so a sample is enough.
-    const cleanings = this.#luck.chance(0.25) ? 2 : 0;
+    const cleanings = this.#crashRng.chance(0.25) ? 2 : 0;
     for (let cleaning = 0; cleaning < cleanings; cleaning++) {
       this.#ledger.check(log);
       this.#endTransactions(log, platform);

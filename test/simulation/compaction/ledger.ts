@@ -1,4 +1,4 @@
-/** Remembers everything that was appended to a compacted log, and checks the log against it. */
+/** Records everything that was appended to a compacted log, and checks the log against it. */
 import type { Log } from '../../../src/storage/log/log';
 import { appendCommitted, batchesOf, keyedBatch, textOf } from '../../storage/cleaner/support';
 import { markerBy } from '../../storage/support';
@@ -34,7 +34,7 @@ export class Ledger {
     }
   }
 
-  /** Forgets what a crash took from the end of the log, and checks the rest. */
+  /** Discards what a crash truncated from the log, and checks the rest. */
   check(log: Log): void {
     if (log.endOffset > this.endOffset) throw new Violation(`the log ends at ${log.endOffset}`);
     this.#entries.length = log.endOffset;
@@ -53,7 +53,7 @@ export class Ledger {
     );
     const found = tableOf(this.#readCommitted(log));
     for (const [key, text] of found) {
-      if (!expected.has(key)) throw new Violation(`${text} was deleted or aborted, but is back`);
+      if (!expected.has(key)) throw new Violation(`${text} was deleted or aborted, but has reappeared`);
     }
     for (const [key, text] of expected) {
       if (found.get(key) !== text) throw new Violation(`the committed record ${text} is lost`);
@@ -89,7 +89,7 @@ export class Ledger {
     const records = this.#entries.slice(log.startOffset).filter((entry) => !isMarker(entry));
     for (const id of new Set(records.map(({ producerId }) => producerId))) {
       if (id === undefined || known.get(id) === this.#nextSequence(id) - 1) continue;
-      throw new Violation(`the log has forgotten the last sequence of producer ${id}`);
+      throw new Violation(`the log has lost the last sequence of producer ${id}`);
     }
   }
 

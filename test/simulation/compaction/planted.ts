@@ -7,18 +7,18 @@ import {
 } from '../../../src/storage/log-dir/offset-checkpoints';
 import { LogSegment } from '../../../src/storage/segment/segment';
 import { LogSegments } from '../../../src/storage/segment/segments';
-import { type Plant, patch, withPlanted } from '../planted/planted-bug';
+import { type PlantedBug, patch, withPlanted } from '../planted/planted-bug';
 import { searchCrashes } from './crash-search';
 
-interface CompactionPlant extends Pick<Plant, 'name' | 'plant'> {
+interface CompactionBug extends Pick<PlantedBug, 'name' | 'plant'> {
   /** The expected message of the violation. */
   readonly failure: RegExp;
 }
 
-export const COMPACTION_PLANTS: readonly CompactionPlant[] = [
+export const COMPACTION_BUGS: readonly CompactionBug[] = [
   {
     name: 'swaps-before-flushing',
-    failure: /lost|no valid batch|forgotten/,
+    failure: /lost|no valid batch/,
     plant: () =>
       patch(
         LogSegment.prototype,
@@ -31,7 +31,7 @@ export const COMPACTION_PLANTS: readonly CompactionPlant[] = [
   },
   {
     name: 'swaps-without-syncing-the-directory',
-    failure: /lost|is back|follows|cleaning failed/,
+    failure: /lost|has reappeared|follows|cleaning failed/,
     plant: () =>
       patch(
         LogSegments.prototype,
@@ -46,7 +46,7 @@ export const COMPACTION_PLANTS: readonly CompactionPlant[] = [
   {
     // The checkpoint says that all flushed records are clean as soon as the cleaning begins.
     name: 'checkpoints-before-cleaning',
-    failure: /is back/,
+    failure: /has reappeared/,
     plant: () => {
       let recoveryPoints: readonly CheckpointEntry[] = [];
       return patch(
@@ -69,7 +69,7 @@ export const CI_COMPACTION_SEED = 2;
 const STRIDE = 4;
 
 /** Returns the violation. Throws if the search finds none, or another one. */
-export async function findCompactionPlant(plant: CompactionPlant): Promise<string> {
+export async function findCompactionBug(plant: CompactionBug): Promise<string> {
   try {
     await withPlanted(plant, () => searchCrashes(CI_COMPACTION_SEED, STRIDE));
   } catch (error) {
@@ -77,5 +77,5 @@ export async function findCompactionPlant(plant: CompactionPlant): Promise<strin
     if (plant.failure.test(message)) return message;
     throw error;
   }
-  throw new Error('the search has not found it');
+  throw new Error('the search did not find the bug');
 }

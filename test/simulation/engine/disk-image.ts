@@ -5,7 +5,7 @@
 import { posix } from 'node:path';
 import { ChunkedBuffer } from '../../../src/platform/chunked-buffer';
 import { diskError } from '../../../src/platform/disk-error';
-import type { Stream } from './random-stream';
+import type { RandomStream } from './random-stream';
 
 const PAGE_BYTES = 4096;
 /** A disk writes whole sectors. A power loss can leave some sectors of a page unwritten. */
@@ -44,7 +44,7 @@ export class ImageFile {
     this.current.truncate(length);
   }
 
-  /** Remembers the current contents when an fsync begins. Call the result when it ends. */
+  /** Captures the current contents when an fsync begins. Call the result when it ends. */
   beginSync(): () => void {
     const pages = [...this.#dirty].map(
       ([page, write]) => ({ page, write, bytes: pageOf(this.current, page) }) as const,
@@ -75,18 +75,18 @@ export class ImageFile {
   }
 
   /** Returns the file after a power loss, with a random part of the unsynced pages. */
-  afterPowerLoss(chance: Stream): ImageFile {
+  afterPowerLoss(rng: RandomStream): ImageFile {
     const survivor = new ImageFile();
     copyBytes(this.#durable, survivor.current);
     const lengths = [this.#durable.length, this.current.length];
-    const length = chance.chance(0.2)
-      ? chance.between(Math.min(...lengths), Math.max(...lengths))
-      : chance.pick(lengths);
-    const keptShare = chance.pick([0, 0, 0.5, 0.9, 1]);
+    const length = rng.chance(0.2)
+      ? rng.between(Math.min(...lengths), Math.max(...lengths))
+      : rng.pick(lengths);
+    const keptShare = rng.pick([0, 0, 0.5, 0.9, 1]);
     for (const page of [...this.#dirty.keys()].sort((a, b) => a - b)) {
-      if (!chance.chance(keptShare)) continue;
+      if (!rng.chance(keptShare)) continue;
       const sectors = PAGE_BYTES / SECTOR_BYTES;
-      const keptSectors = chance.chance(0.1) ? chance.below(sectors) : sectors;
+      const keptSectors = rng.chance(0.1) ? rng.below(sectors) : sectors;
       const kept = pageOf(this.current, page).subarray(0, keptSectors * SECTOR_BYTES);
       survivor.current.write(kept, page * PAGE_BYTES);
     }
@@ -148,7 +148,7 @@ export class DiskImage {
     this.#unsynced.push(changes);
   }
 
-  /** Remembers the current names when an fsync of the directory begins. */
+  /** Captures the current names when an fsync of the directory begins. */
   beginSync(dir: ImageDir): () => void {
     const synced = this.#unsynced.filter((changes) => changes.some((one) => one.dir === dir));
     return () => {
@@ -175,13 +175,13 @@ export class DiskImage {
   }
 
   /** Returns the disk after a power loss, with a random part of the unsynced names and bytes. */
-  afterPowerLoss(chance: Stream): DiskImage {
-    const isInOrder = chance.chance(0.5);
-    const keptInOrder = chance.between(0, this.#unsynced.length);
+  afterPowerLoss(rng: RandomStream): DiskImage {
+    const isInOrder = rng.chance(0.5);
+    const keptInOrder = rng.between(0, this.#unsynced.length);
     this.#unsynced.forEach((changes, index) => {
-      if (isInOrder ? index < keptInOrder : chance.chance(0.5)) makeDurable(changes);
+      if (isInOrder ? index < keptInOrder : rng.chance(0.5)) makeDurable(changes);
     });
-    return new DiskImage(survivingDir(this.#root, chance));
+    return new DiskImage(survivingDir(this.#root, rng));
   }
 }
 
@@ -216,12 +216,12 @@ class Copier {
   }
 }
 
-function survivingDir(dir: ImageDir, chance: Stream): ImageDir {
+function survivingDir(dir: ImageDir, rng: RandomStream): ImageDir {
   const survivor = new ImageDir();
   for (const name of [...dir.durableEntries.keys()].sort()) {
     const inode = dir.durableEntries.get(name) as Inode;
     const surviving =
-      inode.kind === 'directory' ? survivingDir(inode, chance) : inode.afterPowerLoss(chance);
+      inode.kind === 'directory' ? survivingDir(inode, rng) : inode.afterPowerLoss(rng);
     survivor.entries.set(name, surviving);
     survivor.durableEntries.set(name, surviving);
   }

@@ -2,11 +2,11 @@
 import { inlineOffload } from '../../../src/platform/inline-offload';
 import { createLogger } from '../../../src/platform/logger';
 import type { Logger, Offload, Platform } from '../../../src/platform/platform';
-import type { Stream } from './random-stream';
+import type { RandomStream } from './random-stream';
 import { simulatedClock } from './simulated-clock';
 import { type CrashKind, MachineDisk, SimulatedDisk } from './simulated-disk';
 import type { SimulatedNetworks } from './simulated-network';
-import { Life } from './simulated-process';
+import { SimulatedProcess } from './simulated-process';
 import type { Simulation } from './simulation';
 
 export interface MachineTraits {
@@ -20,7 +20,7 @@ export interface MachineTraits {
 }
 
 /** The default behaviour of a machine. */
-export const USUAL_TRAITS: MachineTraits = {
+export const DEFAULT_TRAITS: MachineTraits = {
   timerLatenessUs: 2_000,
   syncUs: 2_000,
   offloadUs: 20_000,
@@ -32,12 +32,12 @@ export class Machine {
   readonly #simulation: Simulation;
   readonly #networks: SimulatedNetworks;
   readonly #traits: MachineTraits;
-  readonly #chance: Stream;
+  readonly #rng: RandomStream;
   readonly #machineDisk = new MachineDisk();
   readonly #number: number;
   #wallSkewMs: number;
-  #lives = 0;
-  #life: Life | undefined;
+  #boots = 0;
+  #proc: SimulatedProcess | undefined;
   #disk: SimulatedDisk | undefined;
 
   constructor(
@@ -45,7 +45,7 @@ export class Machine {
     networks: SimulatedNetworks,
     name: string,
     number: number,
-    traits: MachineTraits = USUAL_TRAITS,
+    traits: MachineTraits = DEFAULT_TRAITS,
   ) {
     this.#simulation = simulation;
     this.#networks = networks;
@@ -53,12 +53,12 @@ export class Machine {
     this.#number = number;
     this.#traits = traits;
     this.#wallSkewMs = traits.wallSkewMs;
-    this.#chance = simulation.stream(`machine ${name}`);
+    this.#rng = simulation.stream(`machine ${name}`);
   }
 
   /** The current process, or `undefined` while the machine is down. */
-  get life(): Life | undefined {
-    return this.#life;
+  get proc(): SimulatedProcess | undefined {
+    return this.#proc;
   }
 
   /** The disk of the current process. */
@@ -67,8 +67,8 @@ export class Machine {
   }
 
   /** From now on, no fsync takes unusually long. */
-  makePeace(): void {
-    this.#machineDisk.isAtPeace = true;
+  limitSyncTime(): void {
+    this.#machineDisk.hasLimitedSyncTime = true;
   }
 
   /** Changes the wall clock to this difference from the simulated time. */
@@ -77,57 +77,57 @@ export class Machine {
   }
 
   /** Starts a new process. `log` gets its log lines. */
-  boot(log: Logger): { readonly life: Life; readonly platform: Platform } {
-    this.#lives += 1;
-    const life = new Life(this.#simulation, this.name, this.#number * 1000 + this.#lives);
-    const chance = this.#simulation.stream(`${this.name} life ${this.#lives}`);
+  boot(log: Logger): { readonly proc: SimulatedProcess; readonly platform: Platform } {
+    this.#boots += 1;
+    const proc = new SimulatedProcess(this.#simulation, this.name, this.#number * 1000 + this.#boots);
+    const rng = this.#simulation.stream(`${this.name} life ${this.#boots}`);
     const { timerLatenessUs: latenessUs, syncUs, writeUs, hasPageCache } = this.#traits;
-    const clock = simulatedClock(this.#simulation, life, {
-      chance,
+    const clock = simulatedClock(this.#simulation, proc, {
+      rng,
       latenessUs,
       wallSkewMs: () => this.#wallSkewMs,
     });
-    const traits = { chance: this.#chance, syncUs, writeUs, hasPageCache };
-    const disk = new SimulatedDisk(this.#simulation, life, this.#machineDisk, traits);
+    const traits = { rng: this.#rng, syncUs, writeUs, hasPageCache };
+    const disk = new SimulatedDisk(this.#simulation, proc, this.#machineDisk, traits);
     this.#disk = disk;
-    this.#life = life;
+    this.#proc = proc;
     const platform = {
       clock,
-      random: this.#simulation.stream(`${this.name} random ${this.#lives}`),
+      random: this.#simulation.stream(`${this.name} random ${this.#boots}`),
       disk: this.#disk,
       files: { readFile: (path: string) => disk.readFile(path), realPath: (path: string) => path },
       variables: {},
-      network: this.#networks.of(life),
-      offload: this.#offload(life, chance),
+      network: this.#networks.of(proc),
+      offload: this.#offload(proc, rng),
       log: createLogger(log.log, clock),
     };
-    return { life, platform };
+    return { proc, platform };
   }
 
   /**
-   * Ends the process. `doPart` completes a part of the current disk operation. `chance` decides
+   * Ends the process. `doPart` completes a part of the current disk operation. `rng` decides
    * what survives a power loss.
    */
-  crash(kind: CrashKind, doPart: () => void = () => undefined, chance = this.#chance): void {
-    const life = this.#life;
-    if (life === undefined || life.isOver) return;
+  crash(kind: CrashKind, doPart: () => void = () => undefined, rng = this.#rng): void {
+    const proc = this.#proc;
+    if (proc === undefined || proc.isOver) return;
     doPart();
     this.#simulation.note(kind.length);
     const { image } = this.#machineDisk;
     if (kind === 'power-loss') this.#networks.powerLost(this.name);
     this.#machineDisk.image =
-      kind === 'power-loss' ? image.afterPowerLoss(chance) : image.afterProcessCrash();
+      kind === 'power-loss' ? image.afterPowerLoss(rng) : image.afterProcessCrash();
     this.#machineDisk.locked.clear();
-    life.end();
-    this.#life = undefined;
+    proc.end();
+    this.#proc = undefined;
     this.#disk = undefined;
   }
 
-  #offload(life: Life, chance: Stream): Offload {
+  #offload(proc: SimulatedProcess, rng: RandomStream): Offload {
     return inlineOffload({
       nextTurn: (callback) => {
-        const delayUs = chance.between(100, this.#traits.offloadUs);
-        this.#simulation.schedule(delayUs, 'offload', life, callback);
+        const delayUs = rng.between(100, this.#traits.offloadUs);
+        this.#simulation.schedule(delayUs, 'offload', proc, callback);
       },
     });
   }

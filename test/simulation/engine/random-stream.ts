@@ -2,7 +2,7 @@
 import type { Random } from '../../../src/platform/platform';
 
 /** A stream of random numbers. Streams do not affect each other. */
-export class Stream implements Random {
+export class RandomStream implements Random {
   #a: number;
   #b: number;
   #c: number;

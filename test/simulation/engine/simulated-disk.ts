@@ -14,9 +14,9 @@ import type {
   OpenMode,
 } from '../../../src/platform/platform';
 import { DiskImage, ImageDir, ImageFile } from './disk-image';
-import type { Stream } from './random-stream';
+import type { RandomStream } from './random-stream';
 import { SimulatedFile } from './simulated-file';
-import type { Life } from './simulated-process';
+import type { SimulatedProcess } from './simulated-process';
 import type { Simulation } from './simulation';
 
 /** The operations that are counted: changes, and syncs. */
@@ -26,12 +26,12 @@ export type CrashKind = 'process-crash' | 'power-loss';
 
 export interface DiskTraits {
   /** Random numbers for durations, and for how much of an interrupted operation is completed. */
-  readonly chance: Stream;
+  readonly rng: RandomStream;
   /** The usual maximum duration of an fsync. */
   readonly syncUs: number;
   /** Whether reads of older bytes wait for the disk. */
   readonly hasPageCache?: boolean | undefined;
-  /** The usual maximum duration of a write on another thread. Without it, there is none. */
+  /** The usual maximum duration of a write on another thread. If unset, all writes are synchronous. */
   readonly writeUs?: number | undefined;
 }
 
@@ -41,7 +41,7 @@ export class MachineDisk {
   /** The paths that the current process has locked. */
   readonly locked = new Set<string>();
   /** Whether fsyncs have a limited duration, so that tests can wait for the end of all work. */
-  isAtPeace = false;
+  hasLimitedSyncTime = false;
 }
 
 /** The maximum duration of an fsync. It is much shorter than the time limits of the simulation. */
@@ -50,7 +50,7 @@ const LONGEST_SYNC_US = 20_000_000;
 export class SimulatedDisk implements Disk {
   readonly descriptorLimit = Number.POSITIVE_INFINITY;
   readonly #simulation: Simulation;
-  readonly #life: Life;
+  readonly #proc: SimulatedProcess;
   readonly #machine: MachineDisk;
   readonly #traits: DiskTraits;
   readonly #image: DiskImage;
@@ -62,9 +62,9 @@ export class SimulatedDisk implements Disk {
   #slowness = 1;
   #operations = 0;
 
-  constructor(simulation: Simulation, life: Life, machine: MachineDisk, traits: DiskTraits) {
+  constructor(simulation: Simulation, proc: SimulatedProcess, machine: MachineDisk, traits: DiskTraits) {
     this.#simulation = simulation;
-    this.#life = life;
+    this.#proc = proc;
     this.#machine = machine;
     this.#traits = traits;
     this.#image = machine.image;
@@ -98,7 +98,7 @@ export class SimulatedDisk implements Disk {
   }
 
   /** Cancels all planned faults. */
-  calm(): void {
+  clearFaults(): void {
     this.#crash = undefined;
     this.#failures.length = 0;
     this.#isFull = false;
@@ -229,12 +229,12 @@ export class SimulatedDisk implements Disk {
     if (locked.has(path)) return undefined;
     this.open(path, 'create').close();
     // The process may have crashed while it created the file.
-    if (!this.#life.isOver) locked.add(path);
+    if (!this.#proc.isOver) locked.add(path);
     let isHeld = true;
     return {
       isEnforced: true,
       unlock: () => {
-        if (isHeld && !this.#life.isOver) locked.delete(path);
+        if (isHeld && !this.#proc.isOver) locked.delete(path);
         isHeld = false;
       },
     };
@@ -247,13 +247,13 @@ export class SimulatedDisk implements Disk {
     const code = this.#failureOf(operation);
     if (code !== undefined) {
       // A failed write may have written a part.
-      if (operation === 'write') work(this.#traits.chance.next() / 2 ** 32);
+      if (operation === 'write') work(this.#traits.rng.next() / 2 ** 32);
       throw diskError(code, syscall, path);
     }
     const crash = this.#crash;
-    if (crash !== undefined && !this.#life.isOver) {
+    if (crash !== undefined && !this.#proc.isOver) {
       if (crash.after === 0) {
-        const share = this.#traits.chance.pick([0, 1, this.#traits.chance.next() / 2 ** 32]);
+        const share = this.#traits.rng.pick([0, 1, this.#traits.rng.next() / 2 ** 32]);
         crash.crash(() => work(share));
       }
       crash.after -= 1;
@@ -266,18 +266,18 @@ export class SimulatedDisk implements Disk {
     if (this.#isFull && moreBytes > 0) throw diskError('ENOSPC', syscall, path);
   }
 
-  /** Whatever the size of the write, because the batches of a simulation are small. */
+  /** Ignores the size of the write, because the batches of a simulation are small. */
   prefersBackground(): boolean {
-    return this.#traits.writeUs !== undefined && this.#traits.chance.chance(0.5);
+    return this.#traits.writeUs !== undefined && this.#traits.rng.chance(0.5);
   }
 
-  /** The bytes reach the file at one moment, and the process hears of it at a later one. */
+  /** The bytes reach the file at one moment, and the process is notified at a later one. */
   runInBackground(write: () => void): Promise<void> {
-    const { chance, writeUs = 0 } = this.#traits;
+    const { rng, writeUs = 0 } = this.#traits;
     const later = (step: () => void): void => {
-      const isLong = chance.chance(0.02) && !this.#machine.isAtPeace;
-      const delayUs = isLong ? writeUs * 50 : chance.between(1, writeUs);
-      this.#simulation.schedule(delayUs, 'disk', this.#life, step);
+      const isLong = rng.chance(0.02) && !this.#machine.hasLimitedSyncTime;
+      const delayUs = isLong ? writeUs * 50 : rng.between(1, writeUs);
+      this.#simulation.schedule(delayUs, 'disk', this.#proc, step);
     };
     return new Promise((resolve, reject) => {
       later(() => {
@@ -303,12 +303,12 @@ export class SimulatedDisk implements Disk {
       } catch (error) {
         failure = error;
       }
-      const { chance, syncUs } = this.#traits;
+      const { rng, syncUs } = this.#traits;
       // Sometimes a disk takes very long.
-      const isLong = chance.chance(0.02) && !this.#machine.isAtPeace;
-      const delayUs = isLong ? syncUs * 50 : chance.between(50, syncUs);
+      const isLong = rng.chance(0.02) && !this.#machine.hasLimitedSyncTime;
+      const delayUs = isLong ? syncUs * 50 : rng.between(50, syncUs);
       const slowUs = Math.min(delayUs * this.#slowness, LONGEST_SYNC_US);
-      this.#simulation.schedule(slowUs, 'disk', this.#life, () => {
+      this.#simulation.schedule(slowUs, 'disk', this.#proc, () => {
         if (failure !== undefined) return reject(failure);
         end();
         resolve();
@@ -318,9 +318,9 @@ export class SimulatedDisk implements Disk {
 
   /** Waits like a read that misses the page cache. */
   runLoad(): Promise<void> {
-    const delayUs = this.#traits.chance.between(20, this.#traits.syncUs);
+    const delayUs = this.#traits.rng.between(20, this.#traits.syncUs);
     return new Promise((resolve) =>
-      this.#simulation.schedule(delayUs, 'disk', this.#life, resolve),
+      this.#simulation.schedule(delayUs, 'disk', this.#proc, resolve),
     );
   }
 

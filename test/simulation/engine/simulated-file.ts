@@ -75,7 +75,7 @@ export class SimulatedFile implements DiskFile {
   }
 
   #assertOpen(): void {
-    invariant(!this.#isClosed, 'a closed file is not used');
+    invariant(!this.#isClosed, 'a closed file must not be used');
   }
 
   #assertWritable(syscall: string): void {

@@ -1,17 +1,17 @@
 /**
  * One side of a simulated connection. Written bytes wait in the sender's queue, are flushed to the
- * network, arrive in order after a delay, and are read in pieces of any size. The sender must wait
+ * network, arrive in order after a delay, and are read in chunks of any size. The sender must wait
  * if the receiver does not read.
  */
 import type { DiskFile, FileSender, Link, LinkOwner } from '../../../src/platform/platform';
 import type { SimulatedNetworks } from './simulated-network';
-import type { Life } from './simulated-process';
+import type { SimulatedProcess } from './simulated-process';
 
 /** The receive buffer of the system. */
 const WINDOW_BYTES = 256 * 1024;
 
-export interface LinkPlace {
-  readonly life: Life;
+export interface LinkEndpoint {
+  readonly proc: SimulatedProcess;
   readonly host: string;
   readonly port: number;
 }
@@ -23,7 +23,7 @@ interface Queued {
 }
 
 /** What is sent: bytes, the end of the stream, or a reset. */
-type Parcel =
+type Packet =
   | { readonly kind: 'bytes'; readonly bytes: Buffer }
   | { readonly kind: 'end' }
   | { readonly kind: 'reset' };
@@ -33,8 +33,8 @@ export class SimulatedLink implements Link {
   readonly remotePort: number;
   readonly localAddress: string;
   readonly localPort: number;
-  readonly life: Life;
-  readonly place: LinkPlace;
+  readonly proc: SimulatedProcess;
+  readonly place: LinkEndpoint;
   peerName?: string;
 
   readonly #networks: SimulatedNetworks;
@@ -46,25 +46,25 @@ export class SimulatedLink implements Link {
   #isFlushScheduled = false;
   /** Flushed bytes that the peer has not read yet. */
   #unreadBytes = 0;
-  /** The arrival time of the last parcel. Later parcels must not overtake it. */
+  /** The arrival time of the last packet. Later packets must not overtake it. */
   #lastArrivalUs = 0;
   /** Received data that is not read yet. */
   #arrived: Buffer[] = [];
   #hasEnded = false;
   #isEndSent = false;
   #isEndArrived = false;
-  #isEndTold = false;
+  #isEndReported = false;
   #isPaused = false;
   #isReadScheduled = false;
   #isOpen = false;
   #isGone = false;
-  #isClosedTold = false;
+  #isCloseReported = false;
   #error: Error | undefined;
 
-  constructor(networks: SimulatedNetworks, place: LinkPlace, remote: Omit<LinkPlace, 'life'>) {
+  constructor(networks: SimulatedNetworks, place: LinkEndpoint, remote: Omit<LinkEndpoint, 'proc'>) {
     this.#networks = networks;
     this.place = place;
-    this.life = place.life;
+    this.proc = place.proc;
     this.remoteAddress = remote.host;
     this.remotePort = remote.port;
     this.localAddress = place.host;
@@ -86,7 +86,7 @@ export class SimulatedLink implements Link {
   }
 
   /** Sets the other side of the connection. */
-  meet(peer: SimulatedLink): void {
+  pairWith(peer: SimulatedLink): void {
     this.#peer = peer;
   }
 
@@ -138,7 +138,7 @@ export class SimulatedLink implements Link {
     if (this.#isGone) return;
     const peer = this.#peer;
     // The system closes the connection: normally, or with a reset if there is unread data.
-    const isRude = this.#arrived.length > 0 || this.#networks.chance.chance(0.3);
+    const isRude = this.#arrived.length > 0 || this.#networks.rng.chance(0.3);
     if (peer !== undefined) this.#send(peer, isRude ? { kind: 'reset' } : { kind: 'end' });
     this.fail(undefined);
   }
@@ -166,8 +166,8 @@ export class SimulatedLink implements Link {
   }
 
   #close(): void {
-    if (this.#isClosedTold || this.#owner === undefined) return;
-    this.#isClosedTold = true;
+    if (this.#isCloseReported || this.#owner === undefined) return;
+    this.#isCloseReported = true;
     const queue = this.#queue;
     this.#queue = [];
     this.#queuedBytes = 0;
@@ -180,7 +180,7 @@ export class SimulatedLink implements Link {
   #scheduleFlush(): void {
     if (this.#isFlushScheduled || !this.#isOpen || this.#isGone) return;
     this.#isFlushScheduled = true;
-    this.#networks.schedule(this.#networks.chance.between(1, 40), this.life, () => {
+    this.#networks.schedule(this.#networks.rng.between(1, 40), this.proc, () => {
       this.#isFlushScheduled = false;
       this.#flush();
     });
@@ -213,25 +213,25 @@ export class SimulatedLink implements Link {
     }
   }
 
-  #send(peer: SimulatedLink, parcel: Parcel): void {
+  #send(peer: SimulatedLink, packet: Packet): void {
     const arrivalUs = this.#networks.arrivalUs(this.place.host, peer.place.host);
     if (arrivalUs === undefined) return;
     this.#lastArrivalUs = Math.max(this.#lastArrivalUs + 1, arrivalUs);
-    this.#networks.deliver(this.#lastArrivalUs, this, peer, () => peer.#arrive(parcel));
+    this.#networks.deliver(this.#lastArrivalUs, this, peer, () => peer.#arrive(packet));
   }
 
-  #arrive(parcel: Parcel): void {
+  #arrive(packet: Packet): void {
     if (this.#isGone) {
       // There is no process any more, so the sender gets a reset.
-      if (parcel.kind === 'bytes' && this.#peer !== undefined && !this.#peer.isGone) {
+      if (packet.kind === 'bytes' && this.#peer !== undefined && !this.#peer.isGone) {
         const peer = this.#peer;
         this.#send(peer, { kind: 'reset' });
       }
       return;
     }
-    switch (parcel.kind) {
+    switch (packet.kind) {
       case 'bytes':
-        this.#arrived.push(parcel.bytes);
+        this.#arrived.push(packet.bytes);
         break;
       case 'end':
         this.#isEndArrived = true;
@@ -244,11 +244,11 @@ export class SimulatedLink implements Link {
   }
 
   #scheduleRead(): void {
-    const isSomethingThere = this.#arrived.length > 0 || (this.#isEndArrived && !this.#isEndTold);
+    const isSomethingThere = this.#arrived.length > 0 || (this.#isEndArrived && !this.#isEndReported);
     if (!isSomethingThere || !this.#isOpen) return;
     if (this.#isReadScheduled || this.#isPaused || this.#isGone) return;
     this.#isReadScheduled = true;
-    this.#networks.schedule(this.#networks.chance.between(0, 20), this.life, () => {
+    this.#networks.schedule(this.#networks.rng.between(0, 20), this.proc, () => {
       this.#isReadScheduled = false;
       if (!this.#isGone && !this.#isPaused) this.#read();
     });
@@ -257,13 +257,13 @@ export class SimulatedLink implements Link {
   #read(): void {
     const first = this.#arrived[0];
     if (first === undefined) {
-      this.#tellEnd();
+      this.#reportEnd();
       return;
     }
     this.#guarded(() => {
       const into = this.#owner?.buffer() as Uint8Array;
       const length = this.#take(into);
-      this.#networks.noteBytes(into.subarray(0, length));
+      this.#networks.traceBytes(into.subarray(0, length));
       this.#unreadByPeer(length);
       this.#owner?.received(length);
     });
@@ -272,9 +272,9 @@ export class SimulatedLink implements Link {
 
   /** Copies received bytes to `into`, sometimes fewer than available. */
   #take(into: Uint8Array): number {
-    const { chance } = this.#networks;
+    const { rng } = this.#networks;
     let room = into.byteLength;
-    if (chance.chance(0.1)) room = Math.min(room, chance.between(1, 64));
+    if (rng.chance(0.1)) room = Math.min(room, rng.between(1, 64));
     let length = 0;
     while (this.#arrived.length > 0 && length < room) {
       const next = this.#arrived[0] as Buffer;
@@ -294,19 +294,19 @@ export class SimulatedLink implements Link {
     peer.#scheduleFlush();
   }
 
-  #tellEnd(): void {
-    if (this.#isEndTold) return;
-    this.#isEndTold = true;
+  #reportEnd(): void {
+    if (this.#isEndReported) return;
+    this.#isEndReported = true;
     this.#guarded(() => this.#owner?.ended());
     this.#closeIfBothEnded();
   }
 
   #closeIfBothEnded(): void {
-    if (this.#isEndSent && this.#isEndTold) this.fail(undefined);
+    if (this.#isEndSent && this.#isEndReported) this.fail(undefined);
   }
 
   #later(action: () => void): void {
-    this.#networks.schedule(0, this.life, () => this.#guarded(action));
+    this.#networks.schedule(0, this.proc, () => this.#guarded(action));
   }
 
   #guarded(action: () => void): void {

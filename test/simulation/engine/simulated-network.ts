@@ -7,21 +7,21 @@ import type {
   ListenOptions,
   Network,
 } from '../../../src/platform/platform';
-import type { Stream } from './random-stream';
+import type { RandomStream } from './random-stream';
 import { networkError, SimulatedLink } from './simulated-link';
-import type { Life } from './simulated-process';
+import type { SimulatedProcess } from './simulated-process';
 import type { Simulation } from './simulation';
 
 export interface NetworkTraits {
-  /** The usual minimum and maximum delay of a parcel. */
+  /** The usual minimum and maximum delay of a packet. */
   readonly minDelayUs: number;
   readonly maxDelayUs: number;
   /** Called with errors that an owner's callback threw. */
-  readonly ownerFailed: (life: Life, error: unknown) => void;
+  readonly ownerFailed: (proc: SimulatedProcess, error: unknown) => void;
 }
 
 interface Listener {
-  readonly life: Life;
+  readonly proc: SimulatedProcess;
   readonly host: string;
   readonly accept: (link: Link) => LinkOwner;
 }
@@ -40,7 +40,7 @@ const OWN_NAMES = new Set(['localhost', '0.0.0.0', '::', '127.0.0.1', '::1']);
 
 /** The networks of all machines. `of` returns the network of one process. */
 export class SimulatedNetworks {
-  readonly chance: Stream;
+  readonly rng: RandomStream;
   readonly #simulation: Simulation;
   readonly #traits: NetworkTraits;
   readonly #listeners = new Map<string, Listener[]>();
@@ -57,17 +57,17 @@ export class SimulatedNetworks {
   constructor(simulation: Simulation, traits: NetworkTraits) {
     this.#simulation = simulation;
     this.#traits = traits;
-    this.chance = simulation.stream('network');
+    this.rng = simulation.stream('network');
   }
 
   /** Returns the network of a process. */
-  of(life: Life): Network {
-    this.#downHosts.delete(life.host);
-    this.#hosts.add(life.host);
-    life.onEnd(() => this.#processEnded(life));
+  of(proc: SimulatedProcess): Network {
+    this.#downHosts.delete(proc.host);
+    this.#hosts.add(proc.host);
+    proc.onEnd(() => this.#processEnded(proc));
     return {
-      listen: (options, accept) => this.#listen(life, options, accept),
-      connect: (options, owner) => this.#connect(life, options, owner),
+      listen: (options, accept) => this.#listen(proc, options, accept),
+      connect: (options, owner) => this.#connect(proc, options, owner),
       download: () => Promise.reject(new Error('there is no web server')),
     };
   }
@@ -108,13 +108,13 @@ export class SimulatedNetworks {
   }
 
   /** Breaks a random part of a machine's connections on both sides, and returns how many. */
-  reset(host: string, chance: Stream, share: number): number {
-    return this.#some(host, chance, share, (link) => link.breakBoth());
+  reset(host: string, rng: RandomStream, share: number): number {
+    return this.#some(host, rng, share, (link) => link.breakBoth());
   }
 
   /** From now on, a random part of a machine's connections loses all data silently. */
-  makeHalfOpen(host: string, chance: Stream, share: number): number {
-    return this.#some(host, chance, share, (link) => void this.#halfOpen.add(link));
+  makeHalfOpen(host: string, rng: RandomStream, share: number): number {
+    return this.#some(host, rng, share, (link) => void this.#halfOpen.add(link));
   }
 
   /** The machine is down, so its connections are not closed. */
@@ -122,12 +122,12 @@ export class SimulatedNetworks {
     this.#downHosts.add(host);
   }
 
-  schedule(delayUs: number, life: Life | undefined, action: () => void): void {
-    this.#simulation.schedule(delayUs, 'network', life, action);
+  schedule(delayUs: number, proc: SimulatedProcess | undefined, action: () => void): void {
+    this.#simulation.schedule(delayUs, 'network', proc, action);
   }
 
-  noteBytes(bytes: Uint8Array): void {
-    this.#simulation.noteBytes(bytes);
+  traceBytes(bytes: Uint8Array): void {
+    this.#simulation.traceBytes(bytes);
   }
 
   forget(link: SimulatedLink): void {
@@ -135,16 +135,16 @@ export class SimulatedNetworks {
   }
 
   ownerFailed(link: SimulatedLink, error: unknown): void {
-    if (!link.life.isOver) this.#traits.ownerFailed(link.life, error);
+    if (!link.proc.isOver) this.#traits.ownerFailed(link.proc, error);
   }
 
-  /** Returns when a parcel that is sent now arrives, or `undefined` if the receiver is down. */
+  /** Returns when a packet that is sent now arrives, or `undefined` if the receiver is down. */
   arrivalUs(from: string, to: string): number | undefined {
     if (this.#downHosts.has(to)) return undefined;
     return this.#simulation.nowUs + this.#delayUs(from, to);
   }
 
-  /** Schedules the arrival of a parcel, or keeps it while the machines are disconnected. */
+  /** Schedules the arrival of a packet, or keeps it while the machines are disconnected. */
   deliver(arrivalUs: number, from: SimulatedLink, to: SimulatedLink, arrive: () => void): void {
     if (this.#halfOpen.has(from) || this.#halfOpen.has(to)) return;
     const fromHost = from.place.host;
@@ -164,29 +164,29 @@ export class SimulatedNetworks {
   }
 
   async #listen(
-    life: Life,
+    proc: SimulatedProcess,
     options: ListenOptions,
     accept: (link: Link) => LinkOwner,
   ): Promise<ListeningSocket> {
-    await this.#passes(life, 100);
+    await this.#passes(proc, 100);
     const port = options.port === 0 ? this.#freePort() : options.port;
-    const key = `${life.host}:${port}`;
+    const key = `${proc.host}:${port}`;
     const listeners = this.#listeners.get(key) ?? [];
     if (listeners.some((listener) => listener.host === options.host)) {
       throw networkError('EADDRINUSE', 'listen');
     }
-    const listener = { life, host: options.host, accept };
+    const listener = { proc, host: options.host, accept };
     this.#listeners.set(key, [...listeners, listener]);
     const close = async (): Promise<void> => {
       this.#removeListeners((other) => other === listener);
-      await this.#passes(life, 10);
+      await this.#passes(proc, 10);
     };
     return { host: options.host, port, close };
   }
 
-  #connect(life: Life, options: ConnectOptions, owner: LinkOwner): Link {
-    const host = OWN_NAMES.has(options.host) ? life.host : options.host;
-    const here = { life, host: life.host, port: this.#freePort() };
+  #connect(proc: SimulatedProcess, options: ConnectOptions, owner: LinkOwner): Link {
+    const host = OWN_NAMES.has(options.host) ? proc.host : options.host;
+    const here = { proc, host: proc.host, port: this.#freePort() };
     const link = new SimulatedLink(this, here, { host, port: options.port });
     link.own(owner);
     this.#links.add(link);
@@ -194,32 +194,32 @@ export class SimulatedNetworks {
     const attempt = (): void => {
       if (link.isGone) return;
       const isCut =
-        this.#cuts.has(`${life.host} ${host}`) || this.#cuts.has(`${host} ${life.host}`);
+        this.#cuts.has(`${proc.host} ${host}`) || this.#cuts.has(`${host} ${proc.host}`);
       const isReached = !this.#downHosts.has(host) && !isCut;
-      if (isReached) this.#meet(link, `${host}:${options.port}`);
+      if (isReached) this.#pairWith(link, `${host}:${options.port}`);
       else if (this.#simulation.nowUs - startUs > CONNECT_TIMEOUT_US) {
         link.fail(networkError('ETIMEDOUT', 'connect'));
-      } else this.schedule(1_000_000, life, attempt);
+      } else this.schedule(1_000_000, proc, attempt);
     };
-    this.schedule(2 * this.#delayUs(life.host, host), life, attempt);
+    this.schedule(2 * this.#delayUs(proc.host, host), proc, attempt);
     return link;
   }
 
-  /** The first parcel arrives at the machine. The connection is accepted or refused. */
-  #meet(link: SimulatedLink, key: string): void {
+  /** The first packet arrives at the machine. The connection is accepted or refused. */
+  #pairWith(link: SimulatedLink, key: string): void {
     const listener = this.#listeners.get(key)?.[0];
     if (listener === undefined) {
       link.fail(networkError('ECONNREFUSED', 'connect'));
       return;
     }
-    const there = { life: listener.life, host: listener.life.host, port: link.remotePort };
+    const there = { proc: listener.proc, host: listener.proc.host, port: link.remotePort };
     const accepted = new SimulatedLink(this, there, link.place);
     this.#links.add(accepted);
-    accepted.meet(link);
-    link.meet(accepted);
+    accepted.pairWith(link);
+    link.pairWith(accepted);
     // The system accepts connections even if the process is stopped. The process learns of them
     // later.
-    this.schedule(this.chance.between(1, 100), listener.life, () => {
+    this.schedule(this.rng.between(1, 100), listener.proc, () => {
       if (this.#listeners.get(key)?.includes(listener) !== true) {
         accepted.destroy();
         return;
@@ -236,11 +236,11 @@ export class SimulatedNetworks {
     link.open(true);
   }
 
-  #processEnded(life: Life): void {
-    this.#removeListeners((listener) => listener.life === life);
-    const isMachineAlive = !this.#downHosts.has(life.host);
+  #processEnded(proc: SimulatedProcess): void {
+    this.#removeListeners((listener) => listener.proc === proc);
+    const isMachineAlive = !this.#downHosts.has(proc.host);
     for (const link of [...this.#links]) {
-      if (link.life !== life) continue;
+      if (link.proc !== proc) continue;
       link.abandon(isMachineAlive);
       this.#links.delete(link);
     }
@@ -257,19 +257,19 @@ export class SimulatedNetworks {
 
   #some(
     host: string,
-    chance: Stream,
+    rng: RandomStream,
     share: number,
     action: (link: SimulatedLink) => void,
   ): number {
     const links = [...this.#links].filter((link) => link.place.host === host);
-    const chosen = links.filter(() => chance.chance(share));
+    const chosen = links.filter(() => rng.chance(share));
     for (const link of chosen) action(link);
     return chosen.length;
   }
 
   #delayUs(from: string, to: string): number {
     const { minDelayUs, maxDelayUs } = this.#traits;
-    const delayUs = this.chance.between(minDelayUs, maxDelayUs) * this.#slowness;
+    const delayUs = this.rng.between(minDelayUs, maxDelayUs) * this.#slowness;
     return from === to ? delayUs / 10 : delayUs;
   }
 
@@ -278,7 +278,7 @@ export class SimulatedNetworks {
     return this.#nextPort;
   }
 
-  #passes(life: Life, delayUs: number): Promise<void> {
-    return new Promise((resolve) => this.schedule(delayUs, life, resolve));
+  #passes(proc: SimulatedProcess, delayUs: number): Promise<void> {
+    return new Promise((resolve) => this.schedule(delayUs, proc, resolve));
   }
 }

@@ -7,7 +7,7 @@ import type { Simulation, SimulationEvent } from './simulation';
 
 const TOLERATED_LATENESS_US = TOLERATED_LATENESS_MS * 1_000;
 
-export class Life {
+export class SimulatedProcess {
   /** The name of the machine. */
   readonly host: string;
   /** Distinguishes the processes of a machine in the trace. */
@@ -15,8 +15,8 @@ export class Life {
   readonly #simulation: Simulation;
   #isOver = false;
   #pausedAtUs: number | undefined;
-  #leftOutUs = 0;
-  #heldBack: SimulationEvent[] = [];
+  #uncountedUs = 0;
+  #deferred: SimulationEvent[] = [];
   readonly #endListeners: (() => void)[] = [];
   readonly #gapListeners = new Set<(gapMs: number) => void>();
 
@@ -39,15 +39,15 @@ export class Life {
   }
 
   /** The time in which the process was stopped, as far as its monotonic clock does not count it. */
-  get leftOutUs(): number {
-    return this.#leftOutUs;
+  get uncountedUs(): number {
+    return this.#uncountedUs;
   }
 
   /** Ends the process, like SIGKILL or a power loss. */
   end(): void {
     if (this.#isOver) return;
     this.#isOver = true;
-    this.#heldBack = [];
+    this.#deferred = [];
     for (const listener of this.#endListeners) listener();
   }
 
@@ -66,11 +66,11 @@ export class Life {
     const pausedUs = this.#simulation.nowUs - this.#pausedAtUs;
     this.#pausedAtUs = undefined;
     const isGap = pausedUs > TOLERATED_LATENESS_US;
-    if (isGap) this.#leftOutUs += pausedUs - TOLERATED_LATENESS_US;
-    const heldBack = this.#heldBack;
-    this.#heldBack = [];
+    if (isGap) this.#uncountedUs += pausedUs - TOLERATED_LATENESS_US;
+    const deferred = this.#deferred;
+    this.#deferred = [];
     const [late, early] = [true, false].map((isTimer) =>
-      heldBack.filter((event) => (event.kind === 'timer') === isTimer),
+      deferred.filter((event) => (event.kind === 'timer') === isTimer),
     ) as [SimulationEvent[], SimulationEvent[]];
     for (const event of early) this.#again(event, 0);
     if (isGap) {
@@ -87,8 +87,8 @@ export class Life {
   }
 
   /** Keeps an event that arrived while the process was stopped. */
-  holdBack(event: SimulationEvent): void {
-    this.#heldBack.push(event);
+  defer(event: SimulationEvent): void {
+    this.#deferred.push(event);
   }
 
   #again(event: SimulationEvent, delayUs: number): void {

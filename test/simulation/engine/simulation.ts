@@ -7,8 +7,8 @@ import timers from 'node:timers';
 import { invariant } from '../../../src/base/invariant';
 import { crc32c } from '../../../src/protocol/records/crc32c';
 import { EventQueue, type QueuedEvent } from './event-queue';
-import { Stream } from './random-stream';
-import type { Life } from './simulated-process';
+import { RandomStream } from './random-stream';
+import type { SimulatedProcess } from './simulated-process';
 
 const { setImmediate } = timers;
 
@@ -21,7 +21,7 @@ export type EventKind = 'timer' | 'turn' | 'network' | 'disk' | 'offload' | 'wor
 export interface SimulationEvent extends QueuedEvent {
   readonly kind: EventKind;
   /** The process of the event. Events of a process that has ended are dropped. */
-  readonly life: Life | undefined;
+  readonly proc: SimulatedProcess | undefined;
   action: (() => void) | undefined;
 }
 
@@ -32,7 +32,7 @@ export class Simulation {
   #events = 0;
   #hash = 0;
   readonly #queue = new EventQueue<SimulationEvent>();
-  #afterTurn: { readonly life: Life; readonly callback: () => void }[] = [];
+  #afterTurn: { readonly proc: SimulatedProcess; readonly callback: () => void }[] = [];
 
   constructor(seed: number) {
     this.seed = seed;
@@ -61,27 +61,27 @@ export class Simulation {
     return (this.#hash >>> 0).toString(16).padStart(8, '0');
   }
 
-  stream(name: string): Stream {
-    return new Stream(this.seed, name);
+  stream(name: string): RandomStream {
+    return new RandomStream(this.seed, name);
   }
 
   /** Schedules `action`. To cancel the event, set its action to undefined. */
   schedule(
     delayUs: number,
     kind: EventKind,
-    life: Life | undefined,
+    proc: SimulatedProcess | undefined,
     action: () => void,
   ): SimulationEvent {
     const atUs = this.#nowUs + Math.max(0, Math.round(delayUs));
     this.#order += 1;
-    const event = { atUs, order: this.#order, kind, life, action };
+    const event = { atUs, order: this.#order, kind, proc, action };
     this.#queue.add(event);
     return event;
   }
 
   /** Calls back when the current event and all its promises are done. */
-  afterTurn(life: Life, callback: () => void): void {
-    this.#afterTurn.push({ life, callback });
+  afterTurn(proc: SimulatedProcess, callback: () => void): void {
+    this.#afterTurn.push({ proc, callback });
   }
 
   /** Adds a number to the trace. */
@@ -91,7 +91,7 @@ export class Simulation {
   }
 
   /** Adds bytes to the trace. */
-  noteBytes(bytes: Uint8Array): void {
+  traceBytes(bytes: Uint8Array): void {
     this.note(crc32c(bytes));
   }
 
@@ -105,7 +105,7 @@ export class Simulation {
         return;
       }
       this.#queue.take();
-      await this.#happen(next);
+      await this.#runEvent(next);
     }
   }
 
@@ -115,23 +115,23 @@ export class Simulation {
     while (this.#afterTurn.length > 0) {
       const waiting = this.#afterTurn;
       this.#afterTurn = [];
-      for (const { life, callback } of waiting) if (life.isRunning) callback();
+      for (const { proc, callback } of waiting) if (proc.isRunning) callback();
       await promisesSettled();
     }
   }
 
-  async #happen(event: SimulationEvent): Promise<void> {
-    const { action, life, kind } = event;
-    if (action === undefined || life?.isOver === true) return;
-    if (life?.isPaused === true) {
-      life.holdBack(event);
+  async #runEvent(event: SimulationEvent): Promise<void> {
+    const { action, proc, kind } = event;
+    if (action === undefined || proc?.isOver === true) return;
+    if (proc?.isPaused === true) {
+      proc.defer(event);
       return;
     }
     invariant(event.atUs >= this.#nowUs, 'simulated time never goes back');
     this.#nowUs = event.atUs;
     this.#events += 1;
     this.note(event.atUs);
-    this.note(kind.length * 31 + (life?.number ?? 0));
+    this.note(kind.length * 31 + (proc?.number ?? 0));
     action();
     await this.settle();
     this.afterEvent();

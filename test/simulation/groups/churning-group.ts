@@ -2,27 +2,27 @@
 import { type ClientProcess, FinishingClient } from '../clients/client';
 import { SESSION_TIMEOUT_MS } from './plan';
 
-/** What runs in one process. */
+/** The member that runs in one process. */
 export interface Participant {
-  /** It still sends heartbeats, but is slow to give up what it holds. */
+  /** It still sends heartbeats, but is slow to revoke its assignment. */
   isBehind: boolean;
   isLeaving: boolean;
   /** Resolves when it has left. */
   run(): Promise<void>;
 }
 
-/** What the simulation gives to a group. */
+/** The services that the simulation provides to a group. */
 export interface GroupContext {
   start(name: string): ClientProcess;
   failed(error: unknown): void;
 }
 
-export abstract class RestlessGroup extends FinishingClient {
+export abstract class ChurningGroup extends FinishingClient {
   protected readonly supervisor: ClientProcess;
 
   constructor(
     name: string,
-    private readonly meanCalmMs: number,
+    private readonly meanFaultGapMs: number,
     protected readonly context: GroupContext,
   ) {
     super();
@@ -40,14 +40,14 @@ export abstract class RestlessGroup extends FinishingClient {
       const participant = create(process);
       const left = participant.run().catch(this.context.failed);
       for (;;) {
-        await this.sleep(2 * this.meanCalmMs);
+        await this.sleep(2 * this.meanFaultGapMs);
         if (this.isFinishing) return participant;
         if (random.below(3) > 0) break;
         if (random.below(2) === 0) participant.isBehind = true;
-        else process.machine.life?.pause();
+        else process.machine.proc?.pause();
         await this.sleep(2 * SESSION_TIMEOUT_MS);
         participant.isBehind = false;
-        process.machine.life?.resume();
+        process.machine.proc?.resume();
       }
       participant.isLeaving = random.below(3) > 0;
       if (participant.isLeaving) await left;

@@ -2,18 +2,18 @@
  * A group with the consumer protocol or both protocols. It is idle once each partition has exactly
  * one owner whose commits are accepted.
  */
-import { type GroupContext, RestlessGroup } from './churning-group';
+import { type GroupContext, ChurningGroup } from './churning-group';
 import { GroupMember } from './member';
 import type { Ownership } from './ownership';
 import type { GroupPlan } from './plan';
 
-export class SimulatedGroup extends RestlessGroup {
+export class SimulatedGroup extends ChurningGroup {
   constructor(
     private readonly plan: GroupPlan,
     private readonly ownership: Ownership,
     context: GroupContext,
   ) {
-    super('group', plan.meanCalmMs, context);
+    super('group', plan.meanFaultGapMs, context);
   }
 
   async run(): Promise<void> {

@@ -20,7 +20,7 @@ import {
 } from '../../../src/protocol/consumer-protocol';
 import { Errors } from '../../../src/protocol/errors';
 import type { ClientProcess } from '../clients/client';
-import { expectNone, TryAgain } from '../clients/cluster-view';
+import { expectNoError, RetriableError } from '../clients/cluster-view';
 import type { Hold, Ownership } from './ownership';
 import { GROUP, type MemberKind, REBALANCE_TIMEOUT_MS, SESSION_TIMEOUT_MS } from './plan';
 
@@ -57,14 +57,14 @@ export class GroupMember {
   async run(): Promise<void> {
     const { cluster, platform } = this.process;
     while (!this.isLeaving) {
-      await cluster.persist(
+      await cluster.retry(
         async () => this.#round(await cluster.coordinator(GROUP)),
         () => this.isLeaving,
       );
       await platform.clock.sleep(platform.random.below(MAX_PAUSE_MS));
     }
     this.holds.clear();
-    await cluster.persist(async () => this.#leave(await cluster.coordinator(GROUP)));
+    await cluster.retry(async () => this.#leave(await cluster.coordinator(GROUP)));
   }
 
   get #identity() {
@@ -133,7 +133,7 @@ export class GroupMember {
     this.#mustJoin = owned.some((partition) => !assigned.includes(partition));
   }
 
-  /** Commits and gives up the partitions that are no longer assigned. Then takes the new ones. */
+  /** Commits and revokes the partitions that are no longer assigned. Then takes the new ones. */
   async #accept(channel: Channel, assigned: readonly number[], askedAt: number): Promise<void> {
     const owner = this.instanceId ?? this.#memberId;
     for (const partition of assigned)
@@ -148,7 +148,7 @@ export class GroupMember {
       groupId: GROUP,
       topics: [{ name: GROUP, partitionIndexes }],
     });
-    expectNone(fetched.errorCode, 'OffsetFetch');
+    expectNoError(fetched.errorCode, 'OffsetFetch');
     for (const { partitionIndex: partition, committedOffset } of fetched.topics[0]?.partitions ??
       []) {
       this.holds.set(partition, { owner, partition, since, offset: Number(committedOffset) });
@@ -175,7 +175,7 @@ export class GroupMember {
     }
   }
 
-  /** Like real clients, it does not care about the response. */
+  /** Like real clients, it ignores the response. */
   async #leave(channel: Channel): Promise<void> {
     const { instanceId } = this;
     if (this.kind === 'consumer') {
@@ -200,15 +200,15 @@ export class GroupMember {
       this.holds.clear();
       if (errorCode !== Errors.ILLEGAL_GENERATION) this.#memberId = '';
       [this.#epoch, this.#mustJoin] = [0, true];
-      throw new TryAgain('the member was fenced');
+      throw new RetriableError('the member was fenced');
     }
-    if (errorCode === Errors.STALE_MEMBER_EPOCH) throw new TryAgain('the epoch has changed');
-    expectNone(errorCode, `a request of ${this.process.cluster.clientId}`);
+    if (errorCode === Errors.STALE_MEMBER_EPOCH) throw new RetriableError('the epoch has changed');
+    expectNoError(errorCode, `a request of ${this.process.cluster.clientId}`);
     return true;
   }
 }
 
-/** The work of a classic leader. A partition that another member still owns goes to nobody. */
+/** The work of a classic leader. A partition that another member still owns stays unassigned. */
 function assignEvenly(members: readonly { memberId: string; metadata: Buffer }[], count: number) {
   const owned = members.map(
     ({ metadata }) => decodeSubscription(metadata).ownedPartitions[0]?.partitions ?? [],

@@ -1,7 +1,7 @@
-/** Checks what the members of the group were told about their partitions and offsets. */
+/** Checks the assignments and offsets that the members of the group received. */
 import { Violation } from '../world/history';
 
-/** One member's hold on one partition, from its assignment to its revocation. */
+/** One member's ownership of one partition, from its assignment to its revocation. */
 export interface Hold {
   /** The instance id of a static member, else the member id. */
   readonly owner: string;
@@ -40,7 +40,7 @@ export class Ownership {
     this.#ownersByEpoch.set(key, owner);
   }
 
-  /** No partition has two owners at one time, and its committed offset never goes back. */
+  /** No partition has two owners at one time, and its committed offset never decreases. */
   committed(hold: Hold, sentAt: number): void {
     const { partition, offset, owner } = hold;
     this.#confirmedUntil.set(hold, sentAt);

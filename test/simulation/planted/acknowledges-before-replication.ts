@@ -1,8 +1,8 @@
 /** A leader that responds to acks=all before the followers have the records. */
 import { Partition } from '../../../src/replication/partition/partition';
-import { type Plant, patch } from './planted-bug';
+import { type PlantedBug, patch } from './planted-bug';
 
-export const acknowledgesBeforeReplication: Plant = {
+export const acknowledgesBeforeReplication: PlantedBug = {
   name: 'acknowledges-before-replication',
   nodes: 3,
   maxSeeds: 10,

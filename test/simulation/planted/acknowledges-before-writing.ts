@@ -1,13 +1,13 @@
 /** A log that counts records while another thread is still writing them. */
 import { LogFlusher } from '../../../src/storage/log/flusher';
-import { type Plant, patch } from './planted-bug';
+import { type PlantedBug, patch } from './planted-bug';
 
-export const acknowledgesBeforeWriting: Plant = {
+export const acknowledgesBeforeWriting: PlantedBug = {
   name: 'acknowledges-before-writing',
   nodes: 1,
   maxSeeds: 20,
   // Consumers would make the log write at once, and so would an fsync for each append.
-  tailor: (scenario) => ({
+  adjustScenario: (scenario) => ({
     ...scenario,
     crash: 'process-crash',
     consumers: [],

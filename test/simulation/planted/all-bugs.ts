@@ -4,21 +4,21 @@ import { acknowledgesBeforeWriting } from './acknowledges-before-writing';
 import { assignsBeforeRevoking } from './assigns-before-revoking';
 import { keepsEpochAfterTimeout } from './keeps-epoch-after-timeout';
 import { marksBeforeDeciding } from './marks-before-deciding';
-import type { Plant } from './planted-bug';
+import type { PlantedBug } from './planted-bug';
 import {
   releasesLocksOfOthers,
   skipsHoles,
   snapshotsOnlyTheStart,
-  trustsThatItLeads,
+  skipsLeadershipCheck,
 } from './share-groups';
-import { keepsWhatItShouldCut } from './skips-truncation';
+import { skipsTruncation } from './skips-truncation';
 import { ignoresProcesses, movesRunningTasks } from './streams-groups';
 import { votesTwice } from './votes-twice';
 
-export const PLANTS: readonly Plant[] = [
+export const PLANTED_BUGS: readonly PlantedBug[] = [
   acknowledgesBeforeReplication,
   acknowledgesBeforeWriting,
-  keepsWhatItShouldCut,
+  skipsTruncation,
   votesTwice,
   marksBeforeDeciding,
   keepsEpochAfterTimeout,
@@ -26,13 +26,13 @@ export const PLANTS: readonly Plant[] = [
   releasesLocksOfOthers,
   snapshotsOnlyTheStart,
   skipsHoles,
-  trustsThatItLeads,
+  skipsLeadershipCheck,
   movesRunningTasks,
   ignoresProcesses,
 ];
 
-export function plantOf(name: string): Plant {
-  const plant = PLANTS.find((one) => one.name === name);
+export function plantedBugNamed(name: string): PlantedBug {
+  const plant = PLANTED_BUGS.find((one) => one.name === name);
   if (plant !== undefined) return plant;
-  throw new Error(`no bug of the name ${name}; there are ${PLANTS.map((one) => one.name)}`);
+  throw new Error(`unknown bug ${name}; the bugs are ${PLANTED_BUGS.map((one) => one.name)}`);
 }

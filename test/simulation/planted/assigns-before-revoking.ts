@@ -1,8 +1,8 @@
 /** A coordinator that gives a partition to its new owner while the old one is still revoking it. */
 import { ConsumerGroupUpdate } from '../../../src/group/consumer/update';
-import { type Plant, patch } from './planted-bug';
+import { type PlantedBug, patch } from './planted-bug';
 
-export const assignsBeforeRevoking: Plant = {
+export const assignsBeforeRevoking: PlantedBug = {
   name: 'assigns-before-revoking',
   nodes: 1,
   maxSeeds: 40,

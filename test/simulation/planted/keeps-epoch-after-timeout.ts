@@ -3,9 +3,9 @@
  * producer continues as if the transaction were open.
  */
 import { TransactionUpdate } from '../../../src/transaction/update';
-import { type Plant, patch } from './planted-bug';
+import { type PlantedBug, patch } from './planted-bug';
 
-export const keepsEpochAfterTimeout: Plant = {
+export const keepsEpochAfterTimeout: PlantedBug = {
   name: 'keeps-epoch-after-timeout',
   nodes: 1,
   maxSeeds: 60,

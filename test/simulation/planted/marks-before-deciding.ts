@@ -1,16 +1,16 @@
 /** A coordinator that sends transaction markers before its decision is committed. */
 import { DeferredEffects } from '../../../src/state-machine/deferred-effects';
 import type { Scenario } from '../world/scenario';
-import { type Plant, patch } from './planted-bug';
+import { type PlantedBug, patch } from './planted-bug';
 
 /** An offset that is always committed. */
 const NOTHING = -1;
 
-export const marksBeforeDeciding: Plant = {
+export const marksBeforeDeciding: PlantedBug = {
   name: 'marks-before-deciding',
   nodes: 1,
   maxSeeds: 60,
-  tailor: manyCommitsAndPowerLosses,
+  adjustScenario: manyCommitsAndPowerLosses,
   plant: () =>
     patch(
       DeferredEffects.prototype,

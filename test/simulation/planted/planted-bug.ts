@@ -4,7 +4,7 @@
  */
 import type { Focus, Scenario } from '../world/scenario';
 
-export interface Plant {
+export interface PlantedBug {
   readonly name: string;
   /** The number of nodes in the simulations. */
   readonly nodes: number;
@@ -17,7 +17,7 @@ export interface Plant {
   /** The violation that the bug must cause. By default, any failure counts. */
   readonly failure?: RegExp;
   /** Changes the scenario so that the bug has an effect more often. */
-  tailor?(scenario: Scenario): Scenario;
+  adjustScenario?(scenario: Scenario): Scenario;
   /** Adds the bug to this process, and returns how to remove it. */
   plant(): () => void;
 }
@@ -37,13 +37,13 @@ export function patch<Owner extends object, Name extends keyof Owner>(
 
 /** Runs `work` with the bug. */
 export async function withPlanted<Value>(
-  plant: Pick<Plant, 'plant'>,
+  plant: Pick<PlantedBug, 'plant'>,
   work: () => Promise<Value>,
 ): Promise<Value> {
-  const takeOut = plant.plant();
+  const restore = plant.plant();
   try {
     return await work();
   } finally {
-    takeOut();
+    restore();
   }
 }

@@ -6,9 +6,9 @@ import { mergeBatches } from '../../../src/share/coordinator/state-batches';
 import { RecordState } from '../../../src/share/record-state';
 import { SharePartition } from '../../../src/share/share-partition';
 import { QUEUE_TOPIC, type SharePlan } from '../share/plan';
-import { plainShape } from '../world/cluster-layout';
+import { defaultLayout } from '../world/cluster-layout';
 import type { Scenario } from '../world/scenario';
-import { type Plant, patch } from './planted-bug';
+import { type PlantedBug, patch } from './planted-bug';
 
 /** These bugs need no transactions, which take most of the time. */
 function onlyQueue({
@@ -31,22 +31,22 @@ function withBacklog(drawn: Scenario): Scenario {
   const busy = { maxRecordsPerBatch: 10, maxPauseMs: 500 };
   return {
     ...scenario,
-    share: { ...share, slots, meanCalmMs: 1500 },
+    share: { ...share, slots, meanFaultGapMs: 1500 },
     producers: scenario.producers.map((producer) => ({ ...producer, ...busy })),
-    shape: plainShape(drawn.nodes),
+    shape: defaultLayout(drawn.nodes),
     safetyMs: 12_000,
     meanFaultGapMs: 1e6,
   };
 }
 
-const ON_ONE_NODE = { nodes: 1, maxSeeds: 20, focus: 'share', tailor: onlyQueue } as const;
+const ON_ONE_NODE = { nodes: 1, maxSeeds: 20, focus: 'share', adjustScenario: onlyQueue } as const;
 
 /** A leader that releases the records of all members when the session of one ends. */
-export const releasesLocksOfOthers: Plant = {
+export const releasesLocksOfOthers: PlantedBug = {
   ...ON_ONE_NODE,
   name: 'releases-locks-of-others',
   failure: /has two valid locks/,
-  tailor: withBacklog,
+  adjustScenario: withBacklog,
   plant: () =>
     patch(
       SharePartition.prototype,
@@ -60,7 +60,7 @@ export const releasesLocksOfOthers: Plant = {
 };
 
 /** A share coordinator whose snapshots keep the start offset, but not the states above it. */
-export const snapshotsOnlyTheStart: Plant = {
+export const snapshotsOnlyTheStart: PlantedBug = {
   ...ON_ONE_NODE,
   name: 'snapshots-only-the-start',
   failure: /its acceptance was confirmed/,
@@ -78,11 +78,11 @@ export const snapshotsOnlyTheStart: Plant = {
     ),
 };
 
-/** A new leader that takes the holes between the stored ranges for finished records. */
-export const skipsHoles: Plant = {
+/** A new leader that treats the gaps between the stored ranges as finished records. */
+export const skipsHoles: PlantedBug = {
   ...ON_ONE_NODE,
   name: 'skips-holes',
-  failure: /was given up after/,
+  failure: /was archived after/,
   plant: () =>
     patch(
       StatePersister.prototype,
@@ -103,14 +103,14 @@ export const skipsHoles: Plant = {
     ),
 };
 
-/** A leader that delivers records without asking whether it was deposed, as Kafka's leaders do. */
-export const trustsThatItLeads: Plant = {
-  name: 'trusts-that-it-leads',
+/** A leader that delivers records without checking whether it was deposed, as Kafka's leaders do. */
+export const skipsLeadershipCheck: PlantedBug = {
+  name: 'skips-leadership-check',
   nodes: 3,
   maxSeeds: 60,
   focus: 'share',
   failure: /by a deposed leader/,
-  tailor: withBacklog,
+  adjustScenario: withBacklog,
   plant() {
     const { prototype } = LeaderSharePartition;
     // To the leader, each fetch seems to have arrived before its last write.

@@ -3,17 +3,17 @@
  * So it joins the ISR with a different log.
  */
 import { FollowerRole } from '../../../src/replication/partition/follower-role';
-import { plainShape } from '../world/cluster-layout';
-import { quiet } from './few-clients';
-import { type Plant, patch } from './planted-bug';
+import { defaultLayout } from '../world/cluster-layout';
+import { withFewClients } from './few-clients';
+import { type PlantedBug, patch } from './planted-bug';
 
-export const keepsWhatItShouldCut: Plant = {
-  name: 'keeps-what-it-should-cut',
+export const skipsTruncation: PlantedBug = {
+  name: 'skips-truncation',
   nodes: 3,
   maxSeeds: 60,
   // Leaders are disconnected or down while producers have many batches in flight.
-  tailor: (scenario) => ({
-    ...quiet(scenario),
+  adjustScenario: (scenario) => ({
+    ...withFewClients(scenario),
     crash: 'process-crash',
     producers: scenario.producers.slice(0, 1).map((plan) => ({
       ...plan,
@@ -23,7 +23,7 @@ export const keepsWhatItShouldCut: Plant = {
     })),
     safetyMs: 40_000,
     meanFaultGapMs: 500,
-    shape: { ...plainShape(3), minInsyncReplicas: 2 },
+    shape: { ...defaultLayout(3), minInsyncReplicas: 2 },
   }),
   plant: () => {
     const keeping = new WeakSet<FollowerRole>();

@@ -1,21 +1,21 @@
-/** A voter that forgets its vote immediately. */
+/** A voter that does not store its vote. */
 
 import { Raft } from '../../../src/raft/core/raft';
 import { MetadataLog } from '../../../src/raft/log/metadata-log';
-import { plainShape } from '../world/cluster-layout';
-import { quiet } from './few-clients';
-import { type Plant, patch } from './planted-bug';
+import { defaultLayout } from '../world/cluster-layout';
+import { withFewClients } from './few-clients';
+import { type PlantedBug, patch } from './planted-bug';
 
-export const votesTwice: Plant = {
+export const votesTwice: PlantedBug = {
   name: 'votes-twice',
   nodes: 5,
   maxSeeds: 30,
   // Five voters with many elections and little else.
-  tailor: (scenario) => ({
-    ...quiet(scenario),
+  adjustScenario: (scenario) => ({
+    ...withFewClients(scenario),
     safetyMs: 60_000,
     meanFaultGapMs: 500,
-    shape: { ...plainShape(5), replicationFactor: 1 },
+    shape: { ...defaultLayout(5), replicationFactor: 1 },
   }),
   plant: () => {
     const undo = [

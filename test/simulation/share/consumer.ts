@@ -2,11 +2,11 @@
 import { ShareGroupHeartbeat } from '../../../src/protocol/apis';
 import { Errors } from '../../../src/protocol/errors';
 import type { ClientProcess } from '../clients/client';
-import { expectNone, isPassing, type Place, TryAgain } from '../clients/cluster-view';
+import { expectNoError, shouldRetry, type BrokerAddress, RetriableError } from '../clients/cluster-view';
 import type { Participant } from '../groups/churning-group';
 import type { Oracle } from './oracle';
 import { type QueuePartition, SHARE_GROUP, type ShareSlot } from './plan';
-import type { Lock, RecordLedger, Verdict } from './record-ledger';
+import type { Lock, RecordLedger, AcknowledgeType } from './record-ledger';
 import { type SessionOwner, ShareSession } from './session';
 
 export interface ConsumerContext {
@@ -27,7 +27,7 @@ export class ShareConsumer implements Participant, SessionOwner {
   isBehind = false;
   isLeaving = false;
   /** The faults have ended, and it works as fast as it can. */
-  isHurrying = false;
+  isDraining = false;
   readonly memberId: string;
   readonly platform: ClientProcess['platform'];
   readonly ledger: RecordLedger;
@@ -61,32 +61,32 @@ export class ShareConsumer implements Participant, SessionOwner {
       ),
     ]);
     await Promise.all(this.#sessions.values());
-    await this.process.cluster.persist(() => this.#sendHeartbeat(-1));
+    await this.process.cluster.retry(() => this.#sendHeartbeat(-1));
   }
 
   wantedFrom(host: string): readonly QueuePartition[] {
     return this.isLeaving ? [] : this.#assigned.filter((one) => this.#leaders.get(one) === host);
   }
 
-  judge({ offset, isGap }: Lock): Verdict | undefined {
-    const chance = this.platform.random.below(100);
-    if (this.isBehind && chance > 2) return undefined;
+  chooseAcknowledgeType({ offset, isGap }: Lock): AcknowledgeType | undefined {
+    const rng = this.platform.random.below(100);
+    if (this.isBehind && rng > 2) return undefined;
     if (isGap) return 'gap';
     if (offset % POISON === 0) return 'release';
-    if (this.isHurrying || chance < 70) return 'accept';
-    if (chance < 80) return 'release';
-    if (chance < 84) return 'reject';
-    return chance < 88 ? 'renew' : undefined;
+    if (this.isDraining || rng < 70) return 'accept';
+    if (rng < 80) return 'release';
+    if (rng < 84) return 'reject';
+    return rng < 88 ? 'renew' : undefined;
   }
 
   async work(): Promise<void> {
     const { clock, random } = this.platform;
-    if (!this.isHurrying) await clock.sleep(random.below(this.slot.maxPauseMs));
+    if (!this.isDraining) await clock.sleep(random.below(this.slot.maxPauseMs));
   }
 
   async #repeat(step: () => Promise<void>, pauseMs: () => number): Promise<void> {
     while (!this.isLeaving) {
-      await this.process.cluster.persist(step, () => this.isLeaving);
+      await this.process.cluster.retry(step, () => this.isLeaving);
       await this.platform.clock.sleep(pauseMs());
     }
   }
@@ -95,9 +95,9 @@ export class ShareConsumer implements Participant, SessionOwner {
     const { errorCode, memberEpoch, assignment } = await this.#sendHeartbeat(this.#epoch);
     if (FENCED.includes(errorCode)) {
       [this.#epoch, this.#assigned] = [0, []];
-      throw new TryAgain('the member was fenced');
+      throw new RetriableError('the member was fenced');
     }
-    expectNone(errorCode, `ShareGroupHeartbeat of ${this.memberId}`);
+    expectNoError(errorCode, `ShareGroupHeartbeat of ${this.memberId}`);
     this.#epoch = memberEpoch;
     if (assignment === null) return;
     this.#assigned = this.context.partitions.filter(({ topicId, index }) =>
@@ -121,19 +121,19 @@ export class ShareConsumer implements Participant, SessionOwner {
   async #route(): Promise<void> {
     for (const partition of this.#assigned) {
       if (this.#sessions.has(this.#leaders.get(partition) ?? '')) continue;
-      const place = await this.process.cluster.placeOfLeader(partition.topic, partition.index);
+      const place = await this.process.cluster.leaderAddress(partition.topic, partition.index);
       this.#leaders.set(partition, place.host);
       if (this.#sessions.has(place.host)) continue;
       this.#sessions.set(place.host, this.#runSession(place));
     }
   }
 
-  async #runSession(place: Place): Promise<void> {
+  async #runSession(place: BrokerAddress): Promise<void> {
     const { cluster } = this.process;
     try {
       await new ShareSession(this, place.host, await cluster.channel(place)).run();
     } catch (error) {
-      if (!isPassing(error)) this.context.failed(error);
+      if (!shouldRetry(error)) this.context.failed(error);
     }
     cluster.forget();
     this.#sessions.delete(place.host);

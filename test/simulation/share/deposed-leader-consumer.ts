@@ -1,10 +1,10 @@
 /**
  * A consumer that acts only while a partition has two leaders. It accepts records at the new one,
  * and then fetches from the deposed one. Other consumers rarely do that, because they wait for their
- * acknowledgements until the deposed leader has learned the truth.
+ * acknowledgements until the deposed leader has noticed that it was replaced.
  */
 import type { ClientProcess } from '../clients/client';
-import { isPassing } from '../clients/cluster-view';
+import { shouldRetry } from '../clients/cluster-view';
 import { CLIENT_PORT } from '../world/node';
 import type { ConsumerContext } from './consumer';
 import type { QueuePartition } from './plan';
@@ -14,7 +14,7 @@ import { ShareSession } from './session';
 const SLOT = { name: 'straggler', acquireMode: 1, maxRecords: 50, maxPauseMs: 0 } as const;
 const PAUSE_MS = 400;
 
-export async function straggle(
+export async function consumeFromDeposedLeader(
   { cluster, platform }: ClientProcess,
   { partitions, ledger, oracle }: ConsumerContext,
   isOver: () => boolean,
@@ -32,13 +32,13 @@ export async function straggle(
       ledger,
       oracle,
       wantedFrom: () => wanted.splice(0),
-      judge: ({ isGap }: Lock) => (accepts && !isGap ? ('accept' as const) : undefined),
+      chooseAcknowledgeType: ({ isGap }: Lock) => (accepts && !isGap ? ('accept' as const) : undefined),
       work: async () => undefined,
     };
     try {
       await new ShareSession(owner, host, await cluster.channel({ host, port: CLIENT_PORT })).run();
     } catch (error) {
-      if (!isPassing(error)) throw error;
+      if (!shouldRetry(error)) throw error;
     }
   };
   while (!isOver()) {

@@ -9,13 +9,13 @@ import {
   Metadata,
 } from '../../../src/protocol/apis';
 import { fetchedRecords } from '../../../src/protocol/records/fetched';
-import { type ClusterView, expectNone, TryAgain } from '../clients/cluster-view';
+import { type ClusterView, expectNoError, RetriableError } from '../clients/cluster-view';
 import { fetchBatches } from '../clients/reader';
-import { type GroupContext, RestlessGroup } from '../groups/churning-group';
+import { type GroupContext, ChurningGroup } from '../groups/churning-group';
 import { endFor, readMarkers } from '../transactions/committed-read';
 import { watchAttempts } from './attempts';
 import { ShareConsumer } from './consumer';
-import { straggle } from './deposed-leader-consumer';
+import { consumeFromDeposedLeader } from './deposed-leader-consumer';
 import type { Oracle } from './oracle';
 import { DEAD_LETTER_TOPIC, type QueuePartition, SHARE_GROUP, type SharePlan } from './plan';
 import type { RecordLedger } from './record-ledger';
@@ -31,32 +31,32 @@ export async function configureShareGroup(cluster: ClusterView, plan: SharePlan)
     'share.isolation.level': plan.isReadCommitted ? 'read_committed' : 'read_uncommitted',
     ...(plan.hasDeadLetters && { 'errors.deadletterqueue.topic.name': DEAD_LETTER_TOPIC }),
   }).map(([name, value]) => ({ name, value, configOperation: 0 }));
-  await cluster.persist(async () => {
+  await cluster.retry(async () => {
     const { responses } = await (await cluster.any()).request(IncrementalAlterConfigs, 1, {
       resources: [{ resourceType: GROUP_RESOURCE, resourceName: SHARE_GROUP, configs }],
       validateOnly: false,
     });
-    for (const { errorCode } of responses) expectNone(errorCode, 'IncrementalAlterConfigs');
+    for (const { errorCode } of responses) expectNoError(errorCode, 'IncrementalAlterConfigs');
   });
 }
 
-export class SimulatedShareGroup extends RestlessGroup {
+export class SimulatedShareGroup extends ChurningGroup {
   constructor(
     private readonly plan: SharePlan,
     private readonly ledger: RecordLedger,
     private readonly oracle: Oracle,
     context: GroupContext,
   ) {
-    super('share', plan.meanCalmMs, context);
+    super('share', plan.meanFaultGapMs, context);
   }
 
   async run(): Promise<void> {
     const { ledger, oracle } = this;
     const { cluster } = this.supervisor;
-    const partitions = (await cluster.persist(() => this.#findPartitions())) ?? [];
+    const partitions = (await cluster.retry(() => this.#findPartitions())) ?? [];
     watchAttempts(ledger);
     const context = { partitions, ledger, oracle, failed: this.context.failed };
-    straggle(this.context.start('straggler'), context, () => this.isFinishing).catch(
+    consumeFromDeposedLeader(this.context.start('straggler'), context, () => this.isFinishing).catch(
       context.failed,
     );
     const consumers = await Promise.all(
@@ -64,8 +64,8 @@ export class SimulatedShareGroup extends RestlessGroup {
         this.runSlot(slot.name, (process) => new ShareConsumer(process, slot, context)),
       ),
     );
-    for (const consumer of consumers) consumer.isHurrying = true;
-    for (const partition of partitions) await cluster.persist(() => this.#verify(partition));
+    for (const consumer of consumers) consumer.isDraining = true;
+    for (const partition of partitions) await cluster.retry(() => this.#verify(partition));
     for (const consumer of consumers) consumer.isLeaving = true;
     if (this.plan.hasDeadLetters) await this.#verifyDeadLetters();
     Object.assign(ledger.counts, oracle.countInStateLogs());
@@ -78,7 +78,7 @@ export class SimulatedShareGroup extends RestlessGroup {
       allowAutoTopicCreation: false,
     });
     return topics.flatMap(({ errorCode, name, topicId, partitions }) => {
-      expectNone(errorCode, 'Metadata');
+      expectNoError(errorCode, 'Metadata');
       return partitions.map(({ partitionIndex: index }) => ({
         name: `${name}-${index}`,
         topic: name as string,
@@ -88,7 +88,7 @@ export class SimulatedShareGroup extends RestlessGroup {
     });
   }
 
-  /** Throws `TryAgain` until the group has finished the partition. */
+  /** Throws `RetriableError` until the group has finished the partition. */
   async #verify({ name, topic, index: partition }: QueuePartition): Promise<void> {
     const { cluster } = this.supervisor;
     const leader = await cluster.leader(topic, partition);
@@ -98,9 +98,9 @@ export class SimulatedShareGroup extends RestlessGroup {
     const { groups } = await coordinator.request(DescribeShareGroupOffsets, 1, {
       groups: [{ groupId: SHARE_GROUP, topics: [{ topicName: topic, partitions: [partition] }] }],
     });
-    for (const { errorCode } of groups) expectNone(errorCode, 'DescribeShareGroupOffsets');
+    for (const { errorCode } of groups) expectNoError(errorCode, 'DescribeShareGroupOffsets');
     const start = groups[0]?.topics[0]?.partitions[0]?.startOffset ?? -1;
-    if (Math.max(start, 0) < end) throw new TryAgain(`${name} starts at ${start}, not at ${end}`);
+    if (Math.max(start, 0) < end) throw new RetriableError(`${name} starts at ${start}, not at ${end}`);
     const records = await readMarkers(leader, place);
     this.ledger.verify(
       name,
@@ -112,7 +112,7 @@ export class SimulatedShareGroup extends RestlessGroup {
     const { cluster } = this.supervisor;
     const sizes = { maxWaitMs: 0, maxBytes: 1_000_000 };
     for (let next = 0; ; ) {
-      const bytes = await cluster.persist(() =>
+      const bytes = await cluster.retry(() =>
         fetchBatches(cluster, DEAD_LETTER_TOPIC, 0, next, sizes),
       );
       if (!bytes?.length) return;

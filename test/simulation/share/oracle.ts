@@ -1,4 +1,4 @@
-/** What the checks know, and a real client does not. */
+/** Cluster state that the checks can read but a real client cannot. */
 import { SHARE_STATE_TOPIC } from '../../../src/base/ids';
 import type { Simulation } from '../engine/simulation';
 import type { SimulatedNode } from '../world/node';
@@ -15,21 +15,21 @@ export class Oracle {
     return this.simulation.nowMs;
   }
 
-  /** A ShareFetch response does not say in which leader epoch it was made, so this asks the node. */
+  /** A ShareFetch response does not say in which leader epoch it was created, so this reads it from the node. */
   leadership(host: string, partition: QueuePartition): Pick<Exchange, 'leader' | 'isDeposed'> {
     const node = this.nodes.find(({ machine }) => machine.name === host) as SimulatedNode;
     const replica = replicaOn(node, partition);
     if (replica?.leaderId !== node.id) return { leader: undefined, isDeposed: false };
     const epoch = replica.leaderEpoch;
     return {
-      leader: `process ${node.machine.life?.number} of ${host} in epoch ${epoch}`,
+      leader: `process ${node.machine.proc?.number} of ${host} in epoch ${epoch}`,
       isDeposed: this.nodes.some(
         (other) => (replicaOn(other, partition)?.leaderEpoch ?? 0) > epoch,
       ),
     };
   }
 
-  /** The hosts that believe that they lead the partition. The one that is right comes first. */
+  /** The hosts that believe that they lead the partition. The actual leader comes first. */
   leaders(partition: QueuePartition): readonly string[] {
     const hosts = this.nodes.map(({ machine }) => machine.name);
     return hosts
@@ -50,7 +50,7 @@ export class Oracle {
   }
 }
 
-const replicasOn = ({ inside }: SimulatedNode) => [...(inside?.partitions() ?? [])];
+const replicasOn = ({ internals }: SimulatedNode) => [...(internals?.partitions() ?? [])];
 
 const replicaOn = (node: SimulatedNode, { topicId, index }: QueuePartition) =>
   replicasOn(node).find((replica) => replica.topicId === topicId && replica.index === index);

@@ -1,6 +1,6 @@
 /** The plan for a share group (KIP-932). */
 import type { Uuid } from '../../../src/base/ids';
-import type { Stream } from '../engine/random-stream';
+import type { RandomStream } from '../engine/random-stream';
 import { SESSION_TIMEOUT_MS } from '../groups/plan';
 
 export interface SharePlan {
@@ -13,7 +13,7 @@ export interface SharePlan {
   readonly isReadCommitted: boolean;
   readonly hasDeadLetters: boolean;
   /** The mean time until a consumer leaves, crashes, freezes or falls behind. */
-  readonly meanCalmMs: number;
+  readonly meanFaultGapMs: number;
   /** Settings of the brokers. */
   readonly settings: Readonly<Record<string, string>>;
 }
@@ -33,23 +33,23 @@ export const DEAD_LETTER_TOPIC = 'dlq.workers';
 /** The number of partitions of `__share_group_state`. With few, keys share a log that is pruned. */
 export const STATE_PARTITIONS = 2;
 
-export function drawShare(chance: Stream, topics: SharePlan['topics']): SharePlan {
-  const lockMs = chance.pick([1000, 3000, 8000]);
-  const deliveryLimit = chance.pick([2, 3, 5]);
-  const oneOf = (...values: number[]): string => String(chance.pick(values));
+export function drawShare(rng: RandomStream, topics: SharePlan['topics']): SharePlan {
+  const lockMs = rng.pick([1000, 3000, 8000]);
+  const deliveryLimit = rng.pick([2, 3, 5]);
+  const oneOf = (...values: number[]): string => String(rng.pick(values));
   return {
     topics: topics.map(({ name, partitions }) => ({ name, partitions })),
-    slots: Array.from({ length: chance.between(2, 4) }, (_, index) => ({
+    slots: Array.from({ length: rng.between(2, 4) }, (_, index) => ({
       name: `s${index}`,
-      acquireMode: chance.pick([0, 1] as const),
-      maxRecords: chance.pick([3, 10, 100]),
-      maxPauseMs: chance.pick([50, 200, 600]),
+      acquireMode: rng.pick([0, 1] as const),
+      maxRecords: rng.pick([3, 10, 100]),
+      maxPauseMs: rng.pick([50, 200, 600]),
     })),
     lockMs,
     deliveryLimit,
-    isReadCommitted: chance.chance(0.7),
-    hasDeadLetters: chance.chance(0.5),
-    meanCalmMs: chance.pick([1500, 5000]),
+    isReadCommitted: rng.chance(0.7),
+    hasDeadLetters: rng.chance(0.5),
+    meanFaultGapMs: rng.pick([1500, 5000]),
     settings: {
       'group.share.min.session.timeout.ms': '1000',
       'group.share.session.timeout.ms': String(SESSION_TIMEOUT_MS),

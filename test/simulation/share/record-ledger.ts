@@ -1,5 +1,5 @@
 /**
- * Checks what the consumers of a share group were told about records. A client does not know when
+ * Checks the records and responses that the consumers of a share group received. A client does not know when
  * the broker handled a request, only that it was between sending and receiving. So each rule uses
  * the end of that span that is in the broker's favour.
  */
@@ -8,8 +8,8 @@ import { Violation } from '../world/history';
 import type { SharePlan } from './plan';
 
 /** The acknowledge types, by their number in the protocol. */
-export const VERDICTS = ['gap', 'accept', 'release', 'reject', 'renew'] as const;
-export type Verdict = (typeof VERDICTS)[number];
+export const ACKNOWLEDGE_TYPES = ['gap', 'accept', 'release', 'reject', 'renew'] as const;
+export type AcknowledgeType = (typeof ACKNOWLEDGE_TYPES)[number];
 
 /** A request and its response, as far as they concern one partition. Times are simulated. */
 export interface Exchange {
@@ -34,12 +34,12 @@ export interface Lock {
   validUntilMs: number;
 }
 
-interface Fate {
+interface RecordState {
   readonly locks: Lock[];
   /** The acknowledgements that leaders have confirmed. */
   readonly confirmations: Exchange[];
-  /** The verdicts that were sent and not refused. A lost one may have had its effect. */
-  readonly verdicts: Verdict[];
+  /** The acknowledgements that were sent and not rejected. A lost one may have had its effect. */
+  readonly acknowledgeTypes: AcknowledgeType[];
   value?: string;
   acceptedMs?: number;
   /** How often a leader acquired it, including responses that no consumer received. */
@@ -61,14 +61,14 @@ export class RecordLedger {
     reject: 0,
     renew: 0,
     gap: 0,
-    'refused acknowledgements': 0,
+    'rejected acknowledgements': 0,
     'records out of attempts': 0,
     'aborted records left out': 0,
     'dead letters': 0,
     'pruned state logs': 0,
     'changes of a share coordinator': 0,
   };
-  readonly #fates = new Map<string, Fate>();
+  readonly #states = new Map<string, RecordState>();
   readonly #startedPartitions = new Set<string>();
 
   constructor(
@@ -80,33 +80,33 @@ export class RecordLedger {
   }
 
   attempted(partition: string, offset: number): void {
-    this.#fate(partition, offset).attempts += 1;
+    this.#state(partition, offset).attempts += 1;
   }
 
   /** A consumer has received the record. `value` is undefined for a gap. */
   delivered(grant: Exchange, offset: number, count: number, value: string | undefined): Lock {
-    const fate = this.#fate(grant.partition, offset);
+    const state = this.#state(grant.partition, offset);
     const what = `${nameOf(grant.partition, offset)} was delivered to ${grant.member}`;
-    if (fate.acceptedMs !== undefined && fate.acceptedMs < grant.sentMs) {
+    if (state.acceptedMs !== undefined && state.acceptedMs < grant.sentMs) {
       throw new Violation(
         `${what} by ${grant.isDeposed ? 'a deposed leader' : 'its leader'}, ` +
-          `although its acceptance was confirmed at ${fate.acceptedMs} ms`,
+          `although its acceptance was confirmed at ${state.acceptedMs} ms`,
       );
     }
     if (count < 1 || count > this.plan.deliveryLimit) {
       throw new Violation(`${what} with delivery count ${count}`);
     }
-    const before = fate.locks.at(-1)?.grant;
+    const before = state.locks.at(-1)?.grant;
     this.#startedPartitions.add(grant.partition);
     this.counts.deliveries += 1;
     if (before !== undefined) {
       this.counts.redeliveries += 1;
       if (before.leader !== grant.leader) this.counts['redeliveries by another leader'] += 1;
     }
-    if (value !== undefined) fate.value = value;
+    if (value !== undefined) state.value = value;
     const expiresMs = this.#expiry(grant);
     const lock = { grant, offset, isGap: value === undefined, expiresMs, validUntilMs: 0 };
-    fate.locks.push(lock);
+    state.locks.push(lock);
     return lock;
   }
 
@@ -116,34 +116,34 @@ export class RecordLedger {
    */
   kept(lock: Lock, sentMs: number): void {
     lock.validUntilMs = Math.min(sentMs, lock.expiresMs);
-    const fate = this.#fateOf(lock);
-    for (const other of fate.locks) {
+    const state = this.#stateOf(lock);
+    for (const other of state.locks) {
       if (other === lock || !haveOneLeader(lock.grant, other.grant)) continue;
       this.counts['pairs of locks compared'] += 1;
       const bothFromMs = Math.max(lock.grant.receivedMs, other.grant.receivedMs);
       if (bothFromMs < Math.min(lock.validUntilMs, other.validUntilMs)) twoLocks(lock, other.grant);
     }
-    for (const confirmation of fate.confirmations) expectNotDuring(lock, confirmation);
+    for (const confirmation of state.confirmations) expectNotDuring(lock, confirmation);
   }
 
-  sent(lock: Lock, verdict: Verdict): void {
-    this.#fateOf(lock).verdicts.push(verdict);
+  sent(lock: Lock, acknowledgeType: AcknowledgeType): void {
+    this.#stateOf(lock).acknowledgeTypes.push(acknowledgeType);
   }
 
-  refused(lock: Lock, verdict: Verdict): void {
-    const { verdicts } = this.#fateOf(lock);
-    verdicts.splice(verdicts.indexOf(verdict), 1);
-    this.counts['refused acknowledgements'] += 1;
+  rejected(lock: Lock, acknowledgeType: AcknowledgeType): void {
+    const { acknowledgeTypes } = this.#stateOf(lock);
+    acknowledgeTypes.splice(acknowledgeTypes.indexOf(acknowledgeType), 1);
+    this.counts['rejected acknowledgements'] += 1;
   }
 
   /** This does not prove that the lock was valid: offsets below the start offset always succeed. */
-  confirmed(lock: Lock, verdict: Verdict, exchange: Exchange): void {
-    const fate = this.#fateOf(lock);
-    this.counts[verdict] += 1;
-    fate.confirmations.push(exchange);
-    for (const other of fate.locks) expectNotDuring(other, exchange);
-    if (verdict === 'accept') fate.acceptedMs ??= exchange.receivedMs;
-    if (verdict === 'renew' && exchange.receivedMs < lock.expiresMs) {
+  confirmed(lock: Lock, acknowledgeType: AcknowledgeType, exchange: Exchange): void {
+    const state = this.#stateOf(lock);
+    this.counts[acknowledgeType] += 1;
+    state.confirmations.push(exchange);
+    for (const other of state.locks) expectNotDuring(other, exchange);
+    if (acknowledgeType === 'accept') state.acceptedMs ??= exchange.receivedMs;
+    if (acknowledgeType === 'renew' && exchange.receivedMs < lock.expiresMs) {
       lock.expiresMs = this.#expiry(exchange);
     }
   }
@@ -152,16 +152,16 @@ export class RecordLedger {
   verify(partition: string, records: readonly DecidedRecord[]): void {
     for (const { offset, value, outcome } of records) {
       const name = nameOf(partition, offset);
-      const fate = this.#fate(partition, offset);
-      if (fate.locks.length > 0 && fate.value !== value) {
-        throw new Violation(`${name} is ${value}, and was delivered as ${fate.value}`);
+      const state = this.#state(partition, offset);
+      if (state.locks.length > 0 && state.value !== value) {
+        throw new Violation(`${name} is ${value}, and was delivered as ${state.value}`);
       }
       if (this.plan.isReadCommitted && outcome !== 'commit') {
-        if (fate.locks.length > 0) throw new Violation(`${name} was delivered, but not committed`);
+        if (state.locks.length > 0) throw new Violation(`${name} was delivered, but not committed`);
         this.counts['aborted records left out'] += 1;
-      } else if (!fate.verdicts.includes('accept') && !fate.verdicts.includes('reject')) {
-        if (fate.attempts < this.plan.deliveryLimit) {
-          throw new Violation(`${name} was given up after ${fate.attempts} attempts`);
+      } else if (!state.acknowledgeTypes.includes('accept') && !state.acknowledgeTypes.includes('reject')) {
+        if (state.attempts < this.plan.deliveryLimit) {
+          throw new Violation(`${name} was archived after ${state.attempts} attempts`);
         }
         this.counts['records out of attempts'] += 1;
       }
@@ -170,8 +170,8 @@ export class RecordLedger {
 
   /** Only a record that was rejected or is out of attempts may have a dead letter. */
   deadLetter(partition: string, offset: number): void {
-    const { verdicts, attempts } = this.#fate(partition, offset);
-    if (!verdicts.includes('reject') && attempts < this.plan.deliveryLimit) {
+    const { acknowledgeTypes, attempts } = this.#state(partition, offset);
+    if (!acknowledgeTypes.includes('reject') && attempts < this.plan.deliveryLimit) {
       throw new Violation(`${nameOf(partition, offset)} has a dead letter without a cause`);
     }
     this.counts['dead letters'] += 1;
@@ -181,18 +181,18 @@ export class RecordLedger {
     return sentMs + this.plan.lockMs - ROUNDING_MS;
   }
 
-  #fateOf({ grant, offset }: Lock): Fate {
-    return this.#fate(grant.partition, offset);
+  #stateOf({ grant, offset }: Lock): RecordState {
+    return this.#state(grant.partition, offset);
   }
 
-  #fate(partition: string, offset: number): Fate {
+  #state(partition: string, offset: number): RecordState {
     const name = nameOf(partition, offset);
-    let fate = this.#fates.get(name);
-    if (fate === undefined) {
-      fate = { locks: [], confirmations: [], verdicts: [], attempts: 0 };
-      this.#fates.set(name, fate);
+    let state = this.#states.get(name);
+    if (state === undefined) {
+      state = { locks: [], confirmations: [], acknowledgeTypes: [], attempts: 0 };
+      this.#states.set(name, state);
     }
-    return fate;
+    return state;
   }
 }
 

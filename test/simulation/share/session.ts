@@ -7,7 +7,7 @@ import { ShareAcknowledge, ShareFetch } from '../../../src/protocol/apis';
 import { Errors } from '../../../src/protocol/errors';
 import { isControl } from '../../../src/protocol/records/batch';
 import { batchPositions } from '../../../src/protocol/records/batches';
-import { expectNone } from '../clients/cluster-view';
+import { expectNoError } from '../clients/cluster-view';
 import { valuesOf } from '../transactions/committed-read';
 import type { Oracle } from './oracle';
 import { type QueuePartition, SHARE_GROUP, type ShareSlot } from './plan';
@@ -15,8 +15,8 @@ import {
   type Exchange,
   type Lock,
   type RecordLedger,
-  VERDICTS,
-  type Verdict,
+  ACKNOWLEDGE_TYPES,
+  type AcknowledgeType,
 } from './record-ledger';
 
 export interface SessionOwner {
@@ -28,7 +28,7 @@ export interface SessionOwner {
   /** The partitions to fetch from this broker. If there are none, the session closes. */
   wantedFrom(host: string): readonly QueuePartition[];
   /** Returns undefined to keep working on the record. */
-  judge(lock: Lock): Verdict | undefined;
+  chooseAcknowledgeType(lock: Lock): AcknowledgeType | undefined;
   /** Works on the records for a while. */
   work(): Promise<void>;
 }
@@ -37,7 +37,7 @@ export interface SessionOwner {
 interface Part {
   readonly partition: QueuePartition;
   readonly held: Map<number, Lock>;
-  readonly verdicts: readonly (readonly [Lock, Verdict])[];
+  readonly acknowledgements: readonly (readonly [Lock, AcknowledgeType])[];
   readonly leadership: ReturnType<Oracle['leadership']>;
 }
 
@@ -49,7 +49,7 @@ const MAX_WAIT_MS = 400;
 export class ShareSession {
   #epoch = 0;
   #fetching: readonly QueuePartition[] = [];
-  /** The locks by partition and offset. They stay when the session forgets their partition. */
+  /** The locks by partition and offset. They stay when their partition is removed from the session. */
   readonly #held = new Map<QueuePartition, Map<number, Lock>>();
 
   constructor(
@@ -89,38 +89,38 @@ export class ShareSession {
       };
       for (const lock of part.held.values()) ledger.kept(lock, sentMs);
       const result = results(partition);
-      if (part.verdicts.length > 0) this.#settle(part, exchange, result?.acknowledgeErrorCode);
+      if (part.acknowledgements.length > 0) this.#settle(part, exchange, result?.acknowledgeErrorCode);
       if (result !== undefined) this.#receive(part, exchange, result);
     }
     for (const { partition } of parts) {
-      expectNone(results(partition)?.errorCode ?? Errors.NONE, `ShareFetch of ${partition.name}`);
+      expectNoError(results(partition)?.errorCode ?? Errors.NONE, `ShareFetch of ${partition.name}`);
     }
   }
 
   #part(partition: QueuePartition, held: Map<number, Lock>, epoch: number): Part {
-    const verdicts = [...held.values()]
+    const acknowledgements = [...held.values()]
       .sort((one, other) => one.offset - other.offset)
       .flatMap((lock) => {
-        const verdict = this.owner.judge(lock);
-        if (verdict === undefined || (verdict === 'renew' && epoch === CLOSE)) return [];
-        this.owner.ledger.sent(lock, verdict);
-        return [[lock, verdict] as const];
+        const acknowledgeType = this.owner.chooseAcknowledgeType(lock);
+        if (acknowledgeType === undefined || (acknowledgeType === 'renew' && epoch === CLOSE)) return [];
+        this.owner.ledger.sent(lock, acknowledgeType);
+        return [[lock, acknowledgeType] as const];
       });
     const leadership = this.owner.oracle.leadership(this.host, partition);
     if (leadership.isDeposed) this.owner.ledger.counts['requests to a deposed leader'] += 1;
-    return { partition, held, verdicts, leadership };
+    return { partition, held, acknowledgements, leadership };
   }
 
-  /** Sends the verdicts with either API. Resolves with the result of each partition. */
+  /** Sends the acknowledgements with either API. Resolves with the result of each partition. */
   async #send(parts: readonly Part[], wanted: readonly QueuePartition[], epoch: number) {
     const { memberId, platform, slot } = this.owner;
-    const judged = parts.filter(({ verdicts }) => verdicts.length > 0);
-    const isRenewAck = judged.some(({ verdicts }) => verdicts.some(([, one]) => one === 'renew'));
+    const acknowledging = parts.filter(({ acknowledgements }) => acknowledgements.length > 0);
+    const isRenewAck = acknowledging.some(({ acknowledgements }) => acknowledgements.some(([, one]) => one === 'renew'));
     const common = { groupId: SHARE_GROUP, memberId, shareSessionEpoch: epoch, isRenewAck };
-    if (judged.length > 0 && platform.random.below(3) === 0) {
-      const body = { ...common, topics: topicsOf(judged) };
+    if (acknowledging.length > 0 && platform.random.below(3) === 0) {
+      const body = { ...common, topics: topicsOf(acknowledging) };
       const { errorCode, responses } = await this.channel.request(ShareAcknowledge, 2, body);
-      expectNone(errorCode, 'ShareAcknowledge');
+      expectNoError(errorCode, 'ShareAcknowledge');
       return (partition: QueuePartition): Result | undefined => {
         const result = find(responses, partition);
         return result && { ...NOTHING_FETCHED, acknowledgeErrorCode: result.errorCode };
@@ -129,9 +129,9 @@ export class ShareSession {
     const added = parts.filter(
       ({ partition }) => wanted.includes(partition) && !this.#fetching.includes(partition),
     );
-    const listed = [...new Set([...judged, ...added])];
+    const listed = [...new Set([...acknowledging, ...added])];
     const forgotten = this.#fetching.filter((partition) => !wanted.includes(partition));
-    this.#fetching = [...new Set([...wanted, ...judged.map(({ partition }) => partition)])];
+    this.#fetching = [...new Set([...wanted, ...acknowledging.map(({ partition }) => partition)])];
     const limit = (value: number): number => (isRenewAck ? 0 : value);
     const { errorCode, responses } = await this.channel.request(ShareFetch, 2, {
       ...common,
@@ -146,28 +146,28 @@ export class ShareSession {
         .filter((partition) => !this.#fetching.includes(partition))
         .map(({ topicId, index }) => ({ topicId, partitions: [index] })),
     });
-    expectNone(errorCode, 'ShareFetch');
+    expectNoError(errorCode, 'ShareFetch');
     return (partition: QueuePartition): Result | undefined => find(responses, partition);
   }
 
-  #settle({ held, verdicts }: Part, exchange: Exchange, errorCode: number | undefined): void {
+  #settle({ held, acknowledgements }: Part, exchange: Exchange, errorCode: number | undefined): void {
     const { ledger } = this.owner;
     const what = `an acknowledgement for ${exchange.partition}`;
-    if (errorCode === undefined) throw new Error(`${what} was not answered`);
-    // A new leader has not yet handed out the offsets that the previous one did.
+    if (errorCode === undefined) throw new Error(`${what} got no response`);
+    // A new leader has not yet delivered the offsets that the previous one did.
     const isBeyond =
-      errorCode === Errors.INVALID_REQUEST && this.#hasOtherLeader(verdicts, exchange);
+      errorCode === Errors.INVALID_REQUEST && this.#hasOtherLeader(acknowledgements, exchange);
     const isRefused = errorCode === Errors.INVALID_RECORD_STATE || isBeyond;
-    if (!isRefused) expectNone(errorCode, what);
-    for (const [lock, verdict] of verdicts) {
-      if (isRefused) ledger.refused(lock, verdict);
-      else ledger.confirmed(lock, verdict, exchange);
-      if (isRefused || verdict !== 'renew') held.delete(lock.offset);
+    if (!isRefused) expectNoError(errorCode, what);
+    for (const [lock, acknowledgeType] of acknowledgements) {
+      if (isRefused) ledger.rejected(lock, acknowledgeType);
+      else ledger.confirmed(lock, acknowledgeType, exchange);
+      if (isRefused || acknowledgeType !== 'renew') held.delete(lock.offset);
     }
   }
 
-  #hasOtherLeader(verdicts: Part['verdicts'], { leader }: Exchange): boolean {
-    return leader === undefined || verdicts.some(([{ grant }]) => grant.leader !== leader);
+  #hasOtherLeader(acknowledgements: Part['acknowledgements'], { leader }: Exchange): boolean {
+    return leader === undefined || acknowledgements.some(([{ grant }]) => grant.leader !== leader);
   }
 
   #receive({ held }: Part, exchange: Exchange, { records, acquiredRecords }: Result): void {
@@ -203,17 +203,17 @@ const topicsOf = (parts: readonly Part[]) =>
     topicId,
     partitions: parts
       .filter(({ partition }) => partition.topicId === topicId)
-      .map(({ partition, verdicts }) => ({
+      .map(({ partition, acknowledgements }) => ({
         partitionIndex: partition.index,
-        acknowledgementBatches: batchesOf(verdicts),
+        acknowledgementBatches: batchesOf(acknowledgements),
       })),
   }));
 
-/** Each run of offsets is one batch, which has a single type if all its verdicts are the same. */
-function batchesOf(verdicts: Part['verdicts']) {
+/** Each run of offsets is one batch, which has a single type if all its acknowledgements are the same. */
+function batchesOf(acknowledgements: Part['acknowledgements']) {
   const runs: { first: number; types: number[] }[] = [];
-  for (const [{ offset }, verdict] of verdicts) {
-    const [run, type] = [runs.at(-1), VERDICTS.indexOf(verdict)];
+  for (const [{ offset }, acknowledgeType] of acknowledgements) {
+    const [run, type] = [runs.at(-1), ACKNOWLEDGE_TYPES.indexOf(acknowledgeType)];
     if (run !== undefined && run.first + run.types.length === offset) run.types.push(type);
     else runs.push({ first: offset, types: [type] });
   }

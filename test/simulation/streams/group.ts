@@ -3,18 +3,18 @@
  * exactly one member, all standbys exist, and the commits of all these members are accepted.
  */
 import type { ClientProcess } from '../clients/client';
-import { type GroupContext, type Participant, RestlessGroup } from '../groups/churning-group';
+import { type GroupContext, type Participant, ChurningGroup } from '../groups/churning-group';
 import type { StreamsPlan, StreamsSlot } from './plan';
 import { type TaskLedger, taskOf } from './task-ledger';
 import { StreamThread } from './thread';
 
-export class SimulatedStreamsGroup extends RestlessGroup {
+export class SimulatedStreamsGroup extends ChurningGroup {
   constructor(
     private readonly plan: StreamsPlan,
     private readonly ledger: TaskLedger,
     context: GroupContext,
   ) {
-    super('streams', plan.meanCalmMs, context);
+    super('streams', plan.meanFaultGapMs, context);
   }
 
   async run(): Promise<void> {

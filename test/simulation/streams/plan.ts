@@ -1,15 +1,15 @@
 /** The plan for a streams group (KIP-1071), and its topology. */
-import type { Stream } from '../engine/random-stream';
+import type { RandomStream } from '../engine/random-stream';
 import { SESSION_TIMEOUT_MS } from '../groups/plan';
 
 export interface StreamsPlan {
-  /** Of the source topic. Each of the two subtopologies has this many tasks. */
+  /** The partition count of the source topic. Each of the two subtopologies has this many tasks. */
   readonly partitions: number;
   /** Each slot runs one process at a time. */
   readonly slots: readonly StreamsSlot[];
   readonly standbys: number;
   /** The mean time until a process leaves, crashes, freezes or falls behind. */
-  readonly meanCalmMs: number;
+  readonly meanFaultGapMs: number;
   /** Settings of the brokers. */
   readonly settings: Readonly<Record<string, string>>;
 }
@@ -65,26 +65,26 @@ export const TOPOLOGY = {
   ],
 };
 
-export function drawStreams(chance: Stream): StreamsPlan {
-  const standbys = chance.pick([0, 1, 1, 2]);
+export function drawStreams(rng: RandomStream): StreamsPlan {
+  const standbys = rng.pick([0, 1, 1, 2]);
   return {
-    partitions: chance.between(1, 4),
-    slots: Array.from({ length: chance.between(2, 3) }, (_, index) => ({
+    partitions: rng.between(1, 4),
+    slots: Array.from({ length: rng.between(2, 3) }, (_, index) => ({
       name: `k${index}`,
-      threads: chance.between(1, 3),
-      isStatic: chance.chance(0.4),
-      keepsProcessId: chance.chance(0.5),
+      threads: rng.between(1, 3),
+      isStatic: rng.chance(0.4),
+      keepsProcessId: rng.chance(0.5),
     })),
     standbys,
-    meanCalmMs: chance.pick([1500, 5000]),
+    meanFaultGapMs: rng.pick([1500, 5000]),
     settings: {
       'group.streams.min.session.timeout.ms': '1000',
       'group.streams.session.timeout.ms': String(SESSION_TIMEOUT_MS),
       'group.streams.min.heartbeat.interval.ms': '500',
       'group.streams.heartbeat.interval.ms': '500',
       'group.streams.num.standby.replicas': String(standbys),
-      'group.streams.assignment.interval.ms': chance.pick(['0', '1000']),
-      'group.streams.initial.rebalance.delay.ms': chance.pick(['0', '1000']),
+      'group.streams.assignment.interval.ms': rng.pick(['0', '1000']),
+      'group.streams.initial.rebalance.delay.ms': rng.pick(['0', '1000']),
     },
   };
 }

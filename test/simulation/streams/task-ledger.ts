@@ -1,5 +1,5 @@
 /**
- * Checks what the members of a streams group were told about their tasks.
+ * Checks the task assignments that the members of a streams group received.
  *
  * A member that was removed, or that talks to a deposed coordinator, still believes that it has its
  * tasks. So only an accepted commit, which the coordinator must replicate, proves that a member is
@@ -7,7 +7,7 @@
  */
 import { Violation } from '../world/history';
 
-/** One member's hold on one task in one role. */
+/** One member's ownership of one task in one role. */
 export interface TaskHold {
   readonly member: string;
   readonly processId: string;

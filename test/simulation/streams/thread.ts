@@ -3,7 +3,7 @@ import type { Channel } from '../../../src/client/channel';
 import { OffsetCommit, StreamsGroupHeartbeat } from '../../../src/protocol/apis';
 import { Errors } from '../../../src/protocol/errors';
 import type { ClientProcess } from '../clients/client';
-import { expectNone, TryAgain } from '../clients/cluster-view';
+import { expectNoError, RetriableError } from '../clients/cluster-view';
 import type { Participant } from '../groups/churning-group';
 import { REBALANCE_TIMEOUT_MS } from '../groups/plan';
 import { INPUTS, SOURCE_TOPIC, STREAMS_GROUP, TOPOLOGY } from './plan';
@@ -43,16 +43,16 @@ export class StreamThread {
   async run(): Promise<void> {
     const { cluster, platform } = this.process;
     while (!this.mood.isLeaving) {
-      await cluster.persist(
+      await cluster.retry(
         async () => this.#round(await cluster.coordinator(STREAMS_GROUP)),
         () => this.mood.isLeaving,
       );
       await platform.clock.sleep(platform.random.below(MAX_PAUSE_MS));
     }
     this.holds.clear();
-    // Like real clients, it does not care about the response.
+    // Like real clients, it ignores the response.
     const memberEpoch = this.identity.instanceId === null ? -1 : -2;
-    await cluster.persist(async () => {
+    await cluster.retry(async () => {
       const channel = await cluster.coordinator(STREAMS_GROUP);
       const body = {
         ...this.identity,
@@ -92,7 +92,7 @@ export class StreamThread {
     this.#assigned = [...tasksOf(activeTasks, 'active'), ...tasksOf(standbyTasks, 'standby')];
   }
 
-  /** A thread that is behind takes new tasks, but gives up none. */
+  /** A thread that is behind takes new tasks, but revokes none. */
   #reconcile(): void {
     for (const [name, { role }] of this.mood.isBehind ? [] : this.holds) {
       const isKept = this.#assigned.some((task) => taskOf(task) === name && task.role === role);
@@ -152,9 +152,9 @@ export class StreamThread {
       if (this.#epoch > 0) this.ledger.counts['fenced members'] += 1;
       this.holds.clear();
       [this.#epoch, this.#assigned] = [0, []];
-      throw new TryAgain('the member was fenced');
+      throw new RetriableError('the member was fenced');
     }
-    expectNone(errorCode, `${what} of ${this.identity.memberId}`);
+    expectNoError(errorCode, `${what} of ${this.identity.memberId}`);
   }
 }
 

@@ -5,7 +5,7 @@ import * as batch from '../../../src/protocol/records/batch';
 import { batchPositions } from '../../../src/protocol/records/batches';
 import { transactionMarkerOf } from '../../../src/protocol/records/control';
 import { readAllRecords } from '../../../src/protocol/records/record';
-import { expectNone } from '../clients/cluster-view';
+import { expectNoError } from '../clients/cluster-view';
 import { type ReadRecord, shortValue, Violation } from '../world/history';
 
 /**
@@ -26,7 +26,7 @@ export interface CommittedRead {
   readonly highWatermark: number;
 }
 
-export interface CommittedPlace {
+export interface FetchTarget {
   readonly topic: string;
   readonly partition: number;
   /** The leader epoch. Another leader rejects the request. */
@@ -41,7 +41,7 @@ export interface FetchSizes {
 /** Sends one Fetch with read_committed, and removes aborted transactions like Kafka's clients. */
 export async function fetchCommitted(
   channel: Channel,
-  place: CommittedPlace,
+  place: FetchTarget,
   offset: number,
   sizes: FetchSizes,
 ): Promise<CommittedRead> {
@@ -57,7 +57,7 @@ export async function fetchCommitted(
   for (const at of batchPositions(bytes)) {
     const last = batch.lastOffset(bytes, at);
     if (last >= lastStableOffset) {
-      throw new Violation(`${place.topic} showed offset ${last}, stable to ${lastStableOffset}`);
+      throw new Violation(`${place.topic} showed offset ${last}, beyond the last stable offset ${lastStableOffset}`);
     }
     while ((aborted[0]?.firstOffset ?? Number.POSITIVE_INFINITY) <= last) {
       producers.add(aborted.shift()?.producerId as number);
@@ -82,7 +82,7 @@ export interface DecidedRecord extends ReadRecord {
  */
 export async function readMarkers(
   channel: Channel,
-  place: CommittedPlace,
+  place: FetchTarget,
 ): Promise<readonly DecidedRecord[]> {
   const decided: { offset: number; value: string; outcome: DecidedRecord['outcome'] }[] = [];
   const open = new Map<number, (typeof decided)[number][]>();
@@ -115,7 +115,7 @@ export async function readMarkers(
 /** Returns the end of a partition for this isolation level. */
 export async function endFor(
   channel: Channel,
-  { topic, partition }: Pick<CommittedPlace, 'topic' | 'partition'>,
+  { topic, partition }: Pick<FetchTarget, 'topic' | 'partition'>,
   isolation: 'uncommitted' | 'committed',
 ): Promise<number> {
   const answer = await channel.request(ListOffsets, LIST_OFFSETS_VERSION, {
@@ -124,14 +124,14 @@ export async function endFor(
     topics: [{ name: topic, partitions: [{ partitionIndex: partition, timestamp: LATEST }] }],
   });
   const result = answer.topics[0]?.partitions[0];
-  if (result === undefined) throw new Error('ListOffsets was answered without the partition');
-  expectNone(result.errorCode, 'ListOffsets');
+  if (result === undefined) throw new Error('ListOffsets returned no result for the partition');
+  expectNoError(result.errorCode, 'ListOffsets');
   return result.offset;
 }
 
 async function fetch(
   channel: Channel,
-  { topic, partition, leaderEpoch }: CommittedPlace,
+  { topic, partition, leaderEpoch }: FetchTarget,
   offset: number,
   { maxWaitMs, maxBytes }: FetchSizes,
   isolationLevel: number,
@@ -145,16 +145,16 @@ async function fetch(
     topics: [{ topic, partitions: [{ ...wanted, currentLeaderEpoch: leaderEpoch }] }],
     forgottenTopicsData: [],
   });
-  expectNone(answer.errorCode, 'Fetch');
+  expectNoError(answer.errorCode, 'Fetch');
   const result = answer.responses[0]?.partitions[0];
-  if (result === undefined) throw new Error('Fetch was answered without the partition');
-  expectNone(result.errorCode, `Fetch of ${topic}-${partition} from ${offset}`);
+  if (result === undefined) throw new Error('Fetch returned no result for the partition');
+  expectNoError(result.errorCode, `Fetch of ${topic}-${partition} from ${offset}`);
   return result;
 }
 
 /** The values of transactional producers are short and are not shortened further. */
 export function valuesOf(bytes: Buffer, at: number): ReadRecord[] {
-  if (!batch.hasValidCrc(bytes, at)) throw new Violation('Fetch brought a batch that is corrupt');
+  if (!batch.hasValidCrc(bytes, at)) throw new Violation('Fetch returned a corrupt batch');
   return readAllRecords(bytes, at).map(({ offset, value }) => {
     const text = value?.toString() ?? '';
     return { offset, value: text.includes('/') ? text : shortValue(text) };

@@ -40,7 +40,7 @@ export class CommittedReader extends FinishingClient {
     for (;;) {
       const isFinishing = this.isFinishing;
       const position = this.#positions[partition];
-      await this.#cluster.persist(() => this.#read(partition));
+      await this.#cluster.retry(() => this.#read(partition));
       // At the end of the simulation, it reads without pauses.
       if (isFinishing && this.#positions[partition] !== position) continue;
       if (isFinishing && (await this.#isAtEnd(partition))) return;
@@ -56,7 +56,7 @@ export class CommittedReader extends FinishingClient {
     const position = this.#positions[partition] as number;
     const read = await fetchCommitted(channel, place, position, this.#plan);
     const { lastStableOffset: stable, highWatermark } = read;
-    this.#history.stableOffsetTold(name, channel, { epoch, stable, highWatermark });
+    this.#history.stableOffsetReported(name, channel, { epoch, stable, highWatermark });
     for (const record of read.records) this.#history.read(name, record);
     this.#positions[partition] = read.nextOffset;
   }
@@ -64,7 +64,7 @@ export class CommittedReader extends FinishingClient {
   /** The end also counts open transactions, because all of them must end. */
   async #isAtEnd(partition: number): Promise<boolean> {
     const place = { topic: OUTPUT_TOPIC, partition };
-    const end = await this.#cluster.persist(async () =>
+    const end = await this.#cluster.retry(async () =>
       endFor(await this.#cluster.leader(OUTPUT_TOPIC, partition), place, 'uncommitted'),
     );
     return end === this.#positions[partition];

@@ -3,7 +3,7 @@ import type { Platform } from '../../../src/platform/platform';
 import { UpdateFeatures } from '../../../src/protocol/apis';
 import { Errors } from '../../../src/protocol/errors';
 import { FinishingClient } from '../clients/client';
-import { type ClusterView, expectNone, TryAgain } from '../clients/cluster-view';
+import { type ClusterView, expectNoError, RetriableError } from '../clients/cluster-view';
 
 const FEATURE = 'transaction.version';
 const LEVELS = 3;
@@ -34,7 +34,7 @@ export class FeatureAdmin extends FinishingClient {
 
   async #setLevel(level: number): Promise<void> {
     let upgradeType = level < this.#level ? SAFE_DOWNGRADE : UPGRADE;
-    await this.#cluster.persist(async () => {
+    await this.#cluster.retry(async () => {
       const answer = await (await this.#cluster.any()).request(UpdateFeatures, 1, {
         timeoutMs: 5000,
         featureUpdates: [{ feature: FEATURE, maxVersionLevel: level, upgradeType }],
@@ -43,9 +43,9 @@ export class FeatureAdmin extends FinishingClient {
       // earlier attempt was carried out late, so the next change goes in the other direction.
       if (answer.errorCode === Errors.INVALID_UPDATE_VERSION) {
         upgradeType = upgradeType === UPGRADE ? SAFE_DOWNGRADE : UPGRADE;
-        throw new TryAgain(answer.errorMessage ?? 'not every node is known');
+        throw new RetriableError(answer.errorMessage ?? 'the controller does not know all nodes');
       }
-      expectNone(answer.errorCode, 'UpdateFeatures');
+      expectNoError(answer.errorCode, 'UpdateFeatures');
     });
     this.#level = level;
   }

@@ -4,24 +4,24 @@
  */
 import type { Platform } from '../../../src/platform/platform';
 import { OffsetFetch } from '../../../src/protocol/apis';
-import { type ClusterView, isPassing, TryAgain } from '../clients/cluster-view';
+import { type ClusterView, shouldRetry, RetriableError } from '../clients/cluster-view';
 import { expectMember, Membership, Rejoin } from '../clients/membership';
 import { endOffset, readFrom } from '../clients/reader';
 import type { History } from '../world/history';
 import type { TransactorPlan } from './plan';
 import {
   inputName,
-  makeOutput,
-  placeKey,
+  createOutput,
+  offsetKey,
   type TrackedTransaction,
   type TransactionHistory,
 } from './transaction-history';
 import {
-  DIALECTS,
-  type Dialect,
+  API_VERSION_SETS,
+  type ApiVersionSet,
   Fenced,
   MustAbort,
-  MustBeginAnew,
+  MustBumpEpoch,
   TransactionalProducer,
 } from './transactional-producer';
 
@@ -36,7 +36,7 @@ export interface IncarnationOptions {
 }
 
 /** Some records of one input partition. */
-interface Taken {
+interface InputBatch {
   readonly partition: number;
   readonly offsets: readonly number[];
   /** The offset after the last record. */
@@ -73,7 +73,7 @@ export class Incarnation {
       transactionalId,
       timeoutMs: plan.timeoutMs,
       events: {
-        given: (id, epoch) => transactions.producerGiven(name, id, epoch),
+        given: (id, epoch) => transactions.producerIdAssigned(name, id, epoch),
         acknowledged: (_partition, _offset, values) => history.countAcknowledged(values.length),
       },
     });
@@ -82,7 +82,7 @@ export class Incarnation {
     }
   }
 
-  /** Lets it end when it has processed all its input. */
+  /** Makes it exit when it has processed all its input. */
   finish(): void {
     this.#isFinishing = true;
   }
@@ -103,14 +103,14 @@ export class Incarnation {
   /** Works until it must join the group or fetch its offsets again. */
   async #live(): Promise<boolean> {
     try {
-      await this.#options.cluster.persist(() => this.#start());
+      await this.#options.cluster.retry(() => this.#start());
       for (;;) {
         const isFinishing = this.#isFinishing;
         const taken = await this.#take();
         if (taken.length > 0) await this.#transform(taken);
         else if (isFinishing && (await this.#hasReadAll())) break;
         else await this.#options.platform.clock.sleep(this.#below(IDLE_MS));
-        await this.#beat();
+        await this.#heartbeat();
       }
       await this.#leave();
       return true;
@@ -148,22 +148,22 @@ export class Incarnation {
       transactions.offsetFetched(group, `${topic}-${partitionIndex}`, offset, before);
       positions.set(partitionIndex, Math.max(offset, 0));
     }
-    if (!isStable) throw new TryAgain('these places were only looked at');
+    if (!isStable) throw new RetriableError('the offsets are not stable');
     return positions;
   }
 
   /** Returns the next records of one or more partitions. */
-  async #take(): Promise<readonly Taken[]> {
-    const taken: Taken[] = [];
+  async #take(): Promise<readonly InputBatch[]> {
+    const taken: InputBatch[] = [];
     for (const [partition, position] of this.#positions) {
       if (taken.length > 0 && this.#chance(0.5)) break;
-      const one = await this.#options.cluster.persist(() => this.#read(partition, position));
+      const one = await this.#options.cluster.retry(() => this.#read(partition, position));
       if (one !== undefined && one.offsets.length > 0) taken.push(one);
     }
     return taken;
   }
 
-  async #read(partition: number, position: number): Promise<Taken> {
+  async #read(partition: number, position: number): Promise<InputBatch> {
     const { cluster, plan } = this.#options;
     const { topic } = plan.membership;
     const records = await readFrom(cluster, topic, partition, position, READ);
@@ -172,24 +172,24 @@ export class Incarnation {
     return { partition, offsets, nextOffset: (offsets.at(-1) ?? position - 1) + 1 };
   }
 
-  async #transform(taken: readonly Taken[]): Promise<void> {
+  async #transform(taken: readonly InputBatch[]): Promise<void> {
     const { transactions } = this.#options;
     this.#begun += 1;
     const transaction = transactions.begin(this.#name, this.#begun);
-    const dialect = this.#dialect();
+    const apiVersions = this.#apiVersions();
     try {
-      await this.#producer.open(dialect);
+      await this.#producer.open(apiVersions);
       await this.#fill(transaction, taken);
       const { abortProbability } = this.#options.plan;
       await this.#end(transaction, this.#isFinishing || !this.#chance(abortProbability));
       if (transaction.outcome !== 'committed') return;
       for (const { partition, nextOffset } of taken) this.#positions.set(partition, nextOffset);
     } catch (error) {
-      await this.#recover(transaction, dialect, error);
+      await this.#recover(transaction, apiVersions, error);
     }
   }
 
-  async #fill(transaction: TrackedTransaction, taken: readonly Taken[]): Promise<void> {
+  async #fill(transaction: TrackedTransaction, taken: readonly InputBatch[]): Promise<void> {
     const { topic } = this.#options.plan.membership;
     const inputs = taken.flatMap(({ partition, offsets }) =>
       offsets.map((offset) => inputName(`${topic}-${partition}`, offset)),
@@ -202,7 +202,7 @@ export class Incarnation {
       const count = 1 + this.#below(inputs.length - number);
       const values = inputs
         .slice(number, number + count)
-        .map((input, index) => makeOutput(transaction.name, number + index, input));
+        .map((input, index) => createOutput(transaction.name, number + index, input));
       number += count;
       await this.#send(transaction, values);
     }
@@ -238,11 +238,11 @@ export class Incarnation {
     );
   }
 
-  async #sendOffsets(transaction: TrackedTransaction, taken: readonly Taken[]): Promise<void> {
+  async #sendOffsets(transaction: TrackedTransaction, taken: readonly InputBatch[]): Promise<void> {
     const { group, topic } = this.#options.plan.membership;
     const offsets = new Map(taken.map(({ partition, nextOffset }) => [partition, nextOffset]));
     for (const [partition, offset] of offsets) {
-      transaction.offsets.set(placeKey(group, `${topic}-${partition}`), offset);
+      transaction.offsets.set(offsetKey(group, `${topic}-${partition}`), offset);
     }
     const nobody = { generationId: -1, memberId: '' };
     const member = this.#membership?.identity ?? nobody;
@@ -257,9 +257,9 @@ export class Incarnation {
   }
 
   /** After any error, the whole transaction must be aborted. */
-  async #recover(transaction: TrackedTransaction, dialect: Dialect, error: unknown): Promise<void> {
+  async #recover(transaction: TrackedTransaction, apiVersions: ApiVersionSet, error: unknown): Promise<void> {
     const isOver = error instanceof MustAbort || error instanceof Rejoin;
-    const isUnsure = error instanceof MustBeginAnew;
+    const isUnsure = error instanceof MustBumpEpoch;
     if (!isOver && !isUnsure) throw error;
     // The request to commit may have succeeded although it was lost. The committed offsets show
     // this.
@@ -268,41 +268,41 @@ export class Incarnation {
     if (isUnsure) {
       await this.#producer.begin(this.#chance(0.5));
     } else {
-      await this.#abort(dialect);
+      await this.#abort(apiVersions);
     }
     if (error instanceof Rejoin) throw error;
     const own = [...this.#positions.keys()];
-    const places = await this.#options.cluster.persist(() => this.#places(own));
+    const places = await this.#options.cluster.retry(() => this.#places(own));
     this.#positions = places ?? this.#positions;
   }
 
-  async #abort(dialect: Dialect): Promise<void> {
+  async #abort(apiVersions: ApiVersionSet): Promise<void> {
     try {
       await this.#producer.end(false);
     } catch (error) {
-      if (!(error instanceof MustBeginAnew)) throw error;
+      if (!(error instanceof MustBumpEpoch)) throw error;
     }
     // Version 1 does not change the epoch by itself, so request a new one after an error.
-    if (dialect.addsPartitions) await this.#producer.begin(this.#chance(0.5));
+    if (apiVersions.addsPartitions) await this.#producer.begin(this.#chance(0.5));
   }
 
-  #dialect(): Dialect {
+  #apiVersions(): ApiVersionSet {
     const { versions } = this.#options.plan;
     const version = versions[this.#below(versions.length)];
-    if (version === 2) return DIALECTS.implicit;
-    return this.#chance(0.5) ? DIALECTS.old : DIALECTS.abortable;
+    if (version === 2) return API_VERSION_SETS.implicit;
+    return this.#chance(0.5) ? API_VERSION_SETS.old : API_VERSION_SETS.abortable;
   }
 
-  async #beat(): Promise<void> {
+  async #heartbeat(): Promise<void> {
     const membership = this.#membership;
-    if (membership !== undefined) await this.#options.cluster.persist(() => membership.heartbeat());
+    if (membership !== undefined) await this.#options.cluster.retry(() => membership.heartbeat());
   }
 
   async #leave(): Promise<void> {
     const membership = this.#membership;
     if (membership === undefined) return;
     try {
-      await this.#options.cluster.persist(() => membership.leave());
+      await this.#options.cluster.retry(() => membership.leave());
     } catch (error) {
       // It was no longer a member of the group.
       if (!(error instanceof Rejoin)) throw error;
@@ -321,7 +321,7 @@ export class Incarnation {
       }
       return true;
     } catch (error) {
-      if (!isPassing(error)) throw error;
+      if (!shouldRetry(error)) throw error;
       cluster.forget();
       return false;
     }

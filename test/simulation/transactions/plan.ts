@@ -1,6 +1,6 @@
 /** The plans for the transactions of a simulation. */
 import type { MembershipPlan } from '../clients/membership';
-import type { Stream } from '../engine/random-stream';
+import type { RandomStream } from '../engine/random-stream';
 import type { TopicPlan } from '../world/scenario';
 
 /**
@@ -47,24 +47,24 @@ export const OUTPUT_TOPIC = 'output';
 
 /** Creates random plans for transactions that read this topic. */
 export function drawTransactions(
-  chance: Stream,
+  rng: RandomStream,
   input: { readonly topic: string; readonly partitions: number },
   maxTransactors: number,
 ): TransactionsPlan {
   const output: TopicPlan = {
     name: OUTPUT_TOPIC,
-    partitions: chance.between(1, 3),
-    segmentMs: chance.pick([500, 3000, 60_000]),
-    segmentBytes: chance.pick([10_000, 50_000, 2 ** 20]),
+    partitions: rng.between(1, 3),
+    segmentMs: rng.pick([500, 3000, 60_000]),
+    segmentBytes: rng.pick([10_000, 50_000, 2 ** 20]),
   };
-  const count = chance.between(1, Math.min(maxTransactors, input.partitions));
-  // Groups wait for members that are gone, so use fewer of them with a single node.
-  const isGroup = chance.chance(0.35);
+  const count = rng.between(1, Math.min(maxTransactors, input.partitions));
+  // Groups wait for dead members, so use fewer of them with a single node.
+  const isGroup = rng.chance(0.35);
   const membership = {
     ...input,
     group: 'transform',
     sessionTimeoutMs: 6000,
-    rebalanceTimeoutMs: chance.pick([2000, 10_000]),
+    rebalanceTimeoutMs: rng.pick([2000, 10_000]),
   };
   const transactors = Array.from({ length: count }, (_, index): TransactorPlan => {
     const own = Array.from({ length: input.partitions }, (_, partition) => partition).filter(
@@ -72,22 +72,22 @@ export function drawTransactions(
     );
     return {
       name: `t${index}`,
-      hasOneId: !isGroup || chance.chance(0.5),
+      hasOneId: !isGroup || rng.chance(0.5),
       membership,
       ...(isGroup ? {} : { owns: own }),
       outputPartitions: output.partitions,
-      versions: chance.pick([[1], [2], [2], [1, 2]]),
-      timeoutMs: chance.pick([1500, 6000, 15_000]),
-      abortProbability: chance.pick([0, 0.1, 0.4]),
-      maxInputs: chance.pick([3, 10, 100]),
-      maxPauseMs: chance.pick([0, 20, 20, 500, 4000]),
-      meanLifeMs: chance.pick([1500, 5000, 20_000]),
+      versions: rng.pick([[1], [2], [2], [1, 2]]),
+      timeoutMs: rng.pick([1500, 6000, 15_000]),
+      abortProbability: rng.pick([0, 0.1, 0.4]),
+      maxInputs: rng.pick([3, 10, 100]),
+      maxPauseMs: rng.pick([0, 20, 20, 500, 4000]),
+      meanLifeMs: rng.pick([1500, 5000, 20_000]),
     };
   });
-  const readers = Array.from({ length: chance.between(1, 2) }, () => ({
-    maxWaitMs: chance.pick([0, 50, 1000]),
-    maxBytes: chance.pick([300, 3000, 50_000]),
+  const readers = Array.from({ length: rng.between(1, 2) }, () => ({
+    maxWaitMs: rng.pick([0, 50, 1000]),
+    maxBytes: rng.pick([300, 3000, 50_000]),
   }));
-  const featurePausesMs = chance.chance(0.4) ? [chance.pick([1000, 8000])] : [];
+  const featurePausesMs = rng.chance(0.4) ? [rng.pick([1000, 8000])] : [];
   return { output, transactors, readers, featurePausesMs };
 }

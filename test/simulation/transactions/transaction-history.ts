@@ -22,7 +22,7 @@ export class TrackedTransaction {
   readonly producer: Producer;
   /** All records and their partitions. They must be acknowledged before the commit. */
   readonly sent = new Map<string, string>();
-  /** The offsets up to which it has read, by `placeKey`. */
+  /** The offsets up to which it has read, by `offsetKey`. */
   readonly offsets = new Map<string, number>();
   #outcome: Outcome = 'open';
   /** A consumer with read_committed has read a part of it. */
@@ -94,11 +94,11 @@ export class TransactionHistory {
   }
 
   /** Checks that each epoch of a producer id is given to one process only. */
-  producerGiven(incarnation: string, producerId: number, epoch: number): void {
+  producerIdAssigned(incarnation: string, producerId: number, epoch: number): void {
     const key = `${producerId}/${epoch}`;
     const owner = this.#given.get(key);
     if (owner !== undefined) {
-      throw new Violation(`producer id ${key} was given to ${owner} and to ${incarnation}`);
+      throw new Violation(`producer id ${key} was assigned to ${owner} and to ${incarnation}`);
     }
     this.#given.set(key, incarnation);
     this.#producers.set(incarnation, { id: producerId, epoch });
@@ -122,7 +122,7 @@ export class TransactionHistory {
     offset: number,
     before: readonly TrackedTransaction[],
   ): void {
-    const key = placeKey(group, partition);
+    const key = offsetKey(group, partition);
     const all = [...this.#transactions.values()];
     if (offset > 0) {
       const candidates = all.filter(
@@ -130,10 +130,10 @@ export class TransactionHistory {
           offsets.get(key) === offset && outcome !== 'open' && outcome !== 'aborted',
       );
       if (candidates.length === 0) {
-        throw new Violation(`${group} is at ${offset} of ${partition}, which nobody committed`);
+        throw new Violation(`${group} is at ${offset} of ${partition}, which was never committed`);
       }
       const [only] = candidates;
-      if (candidates.length === 1) only?.seen(`as the place of ${group} in ${partition}`);
+      if (candidates.length === 1) only?.seen(`as the committed offset of ${group} in ${partition}`);
     }
     for (const { name, offsets } of before) {
       const place = offsets.get(key) ?? -1;
@@ -151,7 +151,7 @@ export class TransactionHistory {
     if (parsed === undefined) return;
     const transaction = this.#transactions.get(parsed.transaction);
     if (transaction?.sent.get(value) !== partition) {
-      throw new Violation(`${value} is at offset ${offset} of ${partition}, where nobody sent it`);
+      throw new Violation(`${value} is at offset ${offset} of ${partition}, but was not sent there`);
     }
     transaction.seen(`at offset ${offset} of ${partition}`);
     const visible = this.#visible.get(partition) ?? new Map<number, string>();
@@ -164,7 +164,7 @@ export class TransactionHistory {
     const place = `${partition}@${offset}`;
     const before = this.#inputs.get(parsed.input);
     if (before !== undefined && before !== place) {
-      throw new Violation(`${parsed.input} came out at ${before} and, by ${value}, at ${place}`);
+      throw new Violation(`${parsed.input} has two outputs: at ${before}, and ${value} at ${place}`);
     }
     this.#inputs.set(parsed.input, place);
   }
@@ -173,20 +173,20 @@ export class TransactionHistory {
    * Checks a last stable offset. It must not decrease over one connection in one epoch, and must
    * not exceed the high watermark.
    */
-  stableOffsetTold(
+  stableOffsetReported(
     partition: string,
     by: object,
     told: { readonly epoch: number; readonly stable: number; readonly highWatermark: number },
   ): void {
     const { epoch, stable, highWatermark } = told;
     if (stable > highWatermark) {
-      throw new Violation(`${partition} is stable to ${stable}, above ${highWatermark}`);
+      throw new Violation(`${partition} has the last stable offset ${stable}, above ${highWatermark}`);
     }
     const known = this.#stable.get(by) ?? new Map<string, number>();
     this.#stable.set(by, known);
     const key = `${partition} in epoch ${epoch}`;
     const before = known.get(key) ?? 0;
-    if (stable < before) throw new Violation(`${key} was stable to ${before} and is to ${stable}`);
+    if (stable < before) throw new Violation(`${key} had the last stable offset ${before}, and now ${stable}`);
     known.set(key, stable);
   }
 
@@ -200,11 +200,11 @@ export class TransactionHistory {
       this.#verifyKept(partition, records);
       this.#verifyOrder(partition, records);
     }
-    this.#verifyWhole(output);
+    this.#verifyAtomicity(output);
     for (const [partition, end] of inputEnds) {
       for (let offset = 0; offset < end; offset += 1) {
         const input = inputName(partition, offset);
-        if (!this.#inputs.has(input)) throw new Violation(`${input} never came out`);
+        if (!this.#inputs.has(input)) throw new Violation(`${input} has no output`);
       }
     }
   }
@@ -250,12 +250,12 @@ export class TransactionHistory {
 
   #producerOf(transaction: string): Producer {
     const known = this.#transactions.get(transaction);
-    if (known === undefined) throw new Violation(`nobody began ${transaction}`);
+    if (known === undefined) throw new Violation(`unknown transaction ${transaction}`);
     return known.producer;
   }
 
   /** Of each transaction, all records must exist or none, depending on its result. */
-  #verifyWhole(output: ReadonlyMap<string, readonly ReadRecord[]>): void {
+  #verifyAtomicity(output: ReadonlyMap<string, readonly ReadRecord[]>): void {
     const found = new Set([...output.values()].flat().map(({ value }) => value));
     for (const { name, sent, outcome, isSeen } of this.#transactions.values()) {
       const missing = [...sent.keys()].filter((value) => !found.has(value));
@@ -273,12 +273,12 @@ const isBehind = (place: readonly number[], before: readonly number[]): boolean 
   return at >= 0 && (place[at] as number) > (before[at] as number);
 };
 
-export const placeKey = (group: string, partition: string): string => `${group} ${partition}`;
+export const offsetKey = (group: string, partition: string): string => `${group} ${partition}`;
 
 export const inputName = (partition: string, offset: number): string => `${partition}@${offset}`;
 
 /** `id/incarnation.transaction:number input`. Other values contain no slash. */
-export const makeOutput = (transaction: string, number: number, input: string): string =>
+export const createOutput = (transaction: string, number: number, input: string): string =>
   `${transaction}:${number} ${input}`;
 
 interface ParsedOutput {

@@ -19,7 +19,7 @@ import {
 } from '../../../src/protocol/apis';
 import { Errors, errorName } from '../../../src/protocol/errors';
 import { buildBatch } from '../../../src/protocol/records/builder';
-import { type ClusterView, expectNone } from '../clients/cluster-view';
+import { type ClusterView, expectNoError } from '../clients/cluster-view';
 import { deliver, OutOfOrder } from '../clients/delivery';
 import { expectMember, type Identity } from '../clients/membership';
 import { OUTPUT_TOPIC } from './plan';
@@ -35,26 +35,26 @@ export class MustAbort extends Error {
 }
 
 /** A response was lost. Only a new epoch makes delayed requests harmless. */
-export class MustBeginAnew extends Error {
+export class MustBumpEpoch extends Error {
   override readonly name = 'MustBeginAnew';
 }
 
 /** The request versions of a client. */
-export interface Dialect {
+export interface ApiVersionSet {
   readonly addsPartitions: boolean;
   readonly produce: number;
   readonly txnOffsetCommit: number;
   readonly endTxn: number;
 }
 
-export const DIALECTS = {
+export const API_VERSION_SETS = {
   /** Before KIP-890. */
   old: { addsPartitions: true, produce: 9, txnOffsetCommit: 3, endTxn: 3 },
   /** Version 1, with clients that know TRANSACTION_ABORTABLE. */
   abortable: { addsPartitions: true, produce: 11, txnOffsetCommit: 4, endTxn: 4 },
   /** Version 2. */
   implicit: { addsPartitions: false, produce: 12, txnOffsetCommit: 5, endTxn: 5 },
-} as const satisfies Record<string, Dialect>;
+} as const satisfies Record<string, ApiVersionSet>;
 
 export interface ProducerEvents {
   /** Called with the producer id and epoch when they are new. */
@@ -76,7 +76,7 @@ interface Batch {
 }
 
 const ACKS_ALL = -1;
-const REFUSED_FOR_EPOCH: ReadonlySet<number> = new Set([
+const EPOCH_ERRORS: ReadonlySet<number> = new Set([
   Errors.INVALID_PRODUCER_EPOCH,
   Errors.PRODUCER_FENCED,
 ]);
@@ -91,7 +91,7 @@ export class TransactionalProducer {
   #hasKeptEpoch = false;
   readonly #sequences = new Map<number, number>();
   readonly #added = new Set<number>();
-  #dialect: Dialect = DIALECTS.implicit;
+  #apiVersions: ApiVersionSet = API_VERSION_SETS.implicit;
   #producerId = -1;
   #producerEpoch = -1;
 
@@ -104,17 +104,17 @@ export class TransactionalProducer {
   }
 
   /**
-   * Initializes the transactional id. With `goesOn`, it sends its current producer id and epoch
+   * Initializes the transactional id. With `keepsProducerId`, it sends its current producer id and epoch
    * (KIP-360).
    */
-  async begin(goesOn: boolean): Promise<void> {
-    const expected = goesOn ? this.#own : {};
+  async begin(keepsProducerId: boolean): Promise<void> {
+    const expected = keepsProducerId ? this.#own : {};
     const body = { transactionalId: this.transactionalId, transactionTimeoutMs: this.#timeoutMs };
-    await this.#cluster.persist(async () => {
+    await this.#cluster.retry(async () => {
       const channel = await this.#coordinator();
       const answer = await channel.request(InitProducerId, 4, { ...body, ...expected });
-      if (goesOn) this.#expectOwn(answer.errorCode, 'InitProducerId');
-      expectNone(answer.errorCode, 'InitProducerId');
+      if (keepsProducerId) this.#expectOwn(answer.errorCode, 'InitProducerId');
+      expectNoError(answer.errorCode, 'InitProducerId');
       this.#take(answer.producerId, answer.producerEpoch);
     });
   }
@@ -124,18 +124,18 @@ export class TransactionalProducer {
    * version 2, it requests a new epoch like Kafka's client. Otherwise, a partition in which the
    * previous transaction is still open would add the new records to that one.
    */
-  async open(dialect: Dialect): Promise<void> {
-    if (this.#hasKeptEpoch && !dialect.addsPartitions) await this.begin(true);
-    this.#dialect = dialect;
+  async open(apiVersions: ApiVersionSet): Promise<void> {
+    if (this.#hasKeptEpoch && !apiVersions.addsPartitions) await this.begin(true);
+    this.#apiVersions = apiVersions;
     this.#added.clear();
   }
 
   /** Adds the partitions to the transaction, if clients must do that in this version. */
   async add(partitions: readonly number[]): Promise<void> {
     const missing = partitions.filter((partition) => !this.#added.has(partition));
-    if (!this.#dialect.addsPartitions || missing.length === 0) return;
+    if (!this.#apiVersions.addsPartitions || missing.length === 0) return;
     const { producerId, producerEpoch } = this.#own;
-    await this.#ask(
+    await this.#requestWithRetries(
       AddPartitionsToTxn,
       3,
       () => this.#coordinator(),
@@ -158,7 +158,7 @@ export class TransactionalProducer {
 
   /** Sends batches to one partition, all at once. */
   async send(partition: number, batches: readonly (readonly string[])[]): Promise<void> {
-    const made = batches.map((values) => this.#makeBatch(partition, values));
+    const made = batches.map((values) => this.#createBatch(partition, values));
     const place = { topic: OUTPUT_TOPIC, partition };
     await deliver(this.#cluster, place, made, (channel, batch) =>
       this.#produce(channel, partition, batch),
@@ -173,9 +173,9 @@ export class TransactionalProducer {
     offsets: ReadonlyMap<number, number>,
   ): Promise<void> {
     const { transactionalId } = this;
-    if (this.#dialect.addsPartitions) {
+    if (this.#apiVersions.addsPartitions) {
       const named = { transactionalId, groupId: group, ...this.#own };
-      await this.#ask(
+      await this.#requestWithRetries(
         AddOffsetsToTxn,
         3,
         () => this.#coordinator(),
@@ -196,9 +196,9 @@ export class TransactionalProducer {
       memberId: member.memberId,
       topics: [{ name: topic, partitions }],
     };
-    const version = this.#dialect.txnOffsetCommit;
+    const version = this.#apiVersions.txnOffsetCommit;
     const coordinator = () => this.#cluster.coordinator(group);
-    await this.#ask(TxnOffsetCommit, version, coordinator, body, ({ topics }) => {
+    await this.#requestWithRetries(TxnOffsetCommit, version, coordinator, body, ({ topics }) => {
       for (const { errorCode } of topics.flatMap((one) => [...one.partitions])) {
         this.#expectInTransaction(errorCode, 'TxnOffsetCommit', expectMember);
       }
@@ -209,9 +209,9 @@ export class TransactionalProducer {
   async end(isCommit: boolean): Promise<void> {
     const body = { transactionalId: this.transactionalId, ...this.#own, committed: isCommit };
     const coordinator = () => this.#coordinator();
-    const answer = await this.#ask(
+    const answer = await this.#requestWithRetries(
       EndTxn,
-      this.#dialect.endTxn,
+      this.#apiVersions.endTxn,
       coordinator,
       body,
       ({ errorCode }) => {
@@ -242,7 +242,7 @@ export class TransactionalProducer {
     this.#events.given(producerId, producerEpoch);
   }
 
-  #makeBatch(partition: number, values: readonly string[]): Batch {
+  #createBatch(partition: number, values: readonly string[]): Batch {
     const baseSequence = this.#sequences.get(partition) ?? 0;
     this.#sequences.set(partition, baseSequence + values.length);
     const timestamp = this.#clock.wallMs();
@@ -252,7 +252,7 @@ export class TransactionalProducer {
   }
 
   async #produce(channel: Channel, partition: number, batch: Batch): Promise<void> {
-    const answer = await this.#request(channel, Produce, this.#dialect.produce, {
+    const answer = await this.#request(channel, Produce, this.#apiVersions.produce, {
       transactionalId: this.transactionalId,
       acks: ACKS_ALL,
       timeoutMs: 5000,
@@ -261,9 +261,9 @@ export class TransactionalProducer {
       ],
     });
     const result = answer.responses[0]?.partitionResponses[0];
-    if (result === undefined) throw new Error('Produce was answered without the partition');
+    if (result === undefined) throw new Error('Produce returned no result for the partition');
     const { errorCode, baseOffset } = result;
-    // The broker remembers only five batches. For an older duplicate it does not know the offset.
+    // The broker caches only five batches. For an older duplicate it does not know the offset.
     if (errorCode === Errors.DUPLICATE_SEQUENCE_NUMBER) return;
     if (errorCode === Errors.OUT_OF_ORDER_SEQUENCE_NUMBER) {
       throw new OutOfOrder(`${this.transactionalId} got OUT_OF_ORDER_SEQUENCE_NUMBER`);
@@ -273,14 +273,14 @@ export class TransactionalProducer {
   }
 
   /** Sends the request until there is a response without a temporary error. */
-  async #ask<A extends AnyApi>(
+  async #requestWithRetries<A extends AnyApi>(
     api: A,
     version: number,
     channel: () => Promise<Channel>,
     body: RequestDraft<A>,
     check: (answer: ResponseOf<A>) => void,
   ): Promise<ResponseOf<A>> {
-    const answer = await this.#cluster.persist(async () => {
+    const answer = await this.#cluster.retry(async () => {
       const given = await this.#request(await channel(), api, version, body);
       check(given);
       return given;
@@ -297,19 +297,19 @@ export class TransactionalProducer {
     try {
       return await channel.request(api, version, body);
     } catch (error) {
-      const isLost = error instanceof ChannelError && this.#dialect.addsPartitions;
-      throw isLost ? new MustBeginAnew(`${api.name} was not answered`, { cause: error }) : error;
+      const isLost = error instanceof ChannelError && this.#apiVersions.addsPartitions;
+      throw isLost ? new MustBumpEpoch(`${api.name} got no response`, { cause: error }) : error;
     }
   }
 
   #expectOwn(errorCode: number, what: string): void {
-    if (REFUSED_FOR_EPOCH.has(errorCode)) throw new Fenced(`${what} got ${errorName(errorCode)}`);
-    expectNone(errorCode, what);
+    if (EPOCH_ERRORS.has(errorCode)) throw new Fenced(`${what} got ${errorName(errorCode)}`);
+    expectNoError(errorCode, what);
   }
 
   /** A partition cannot distinguish a fenced producer from one whose transaction expired. */
-  #expectInTransaction(errorCode: number, what: string, expect = expectNone): void {
-    if (REFUSED_FOR_EPOCH.has(errorCode)) {
+  #expectInTransaction(errorCode: number, what: string, expect = expectNoError): void {
+    if (EPOCH_ERRORS.has(errorCode)) {
       throw new MustAbort(`${what} got ${errorName(errorCode)}`);
     }
     expect(errorCode, what);

@@ -40,7 +40,7 @@ export class SimulatedTransactor extends FinishingClient {
     this.#options = options;
   }
 
-  /** Lets it end when all input is processed. Zombies may still have to help with that. */
+  /** Makes it exit when all input is processed. Zombies may still have to help with that. */
   override finish(): void {
     super.finish();
     this.#newest?.incarnation.finish();
@@ -99,10 +99,10 @@ export class SimulatedTransactor extends FinishingClient {
       const isOver = (): void => void this.#zombies.delete(running);
       running.ended.then(isOver, (error: unknown) => this.#options.failed(error));
       // Some processes continue in parallel with their successors.
-      const { life } = machine;
+      const { proc } = machine;
       if (random.below(3) > 0) {
-        life?.pause();
-        clock.setTimer(random.below(LONGEST_STOP_MS), () => life?.resume());
+        proc?.pause();
+        clock.setTimer(random.below(LONGEST_STOP_MS), () => proc?.resume());
       }
     }
     await clock.sleep(isMissedAfterMs);

@@ -1,7 +1,7 @@
 /** The final checks of a simulation with transactions, after all clients have finished. */
 import { ListTransactions, OffsetFetch } from '../../../src/protocol/apis';
 import { readAll } from '../clients/admin';
-import { type ClusterView, expectNone, type Place, TryAgain } from '../clients/cluster-view';
+import { type ClusterView, expectNoError, type BrokerAddress, RetriableError } from '../clients/cluster-view';
 import { type History, type ReadRecord, Violation } from '../world/history';
 import { endFor, fetchCommitted, readMarkers } from './committed-read';
 import { OUTPUT_TOPIC, type TransactionsPlan } from './plan';
@@ -9,7 +9,7 @@ import type { TransactionHistory } from './transaction-history';
 
 export interface Verified {
   readonly cluster: ClusterView;
-  readonly nodes: readonly Place[];
+  readonly nodes: readonly BrokerAddress[];
   readonly history: History;
   readonly transactions: TransactionHistory;
   readonly plan: TransactionsPlan;
@@ -17,7 +17,7 @@ export interface Verified {
 
 export async function verifyTransactions(world: Verified): Promise<void> {
   const { cluster, history, transactions, plan } = world;
-  await cluster.persist(() => nothingIsOpen(world));
+  await cluster.retry(() => waitForTransactionsToEnd(world));
   const output = new Map<string, readonly ReadRecord[]>();
   for (let partition = 0; partition < plan.output.partitions; partition += 1) {
     const name = `${OUTPUT_TOPIC}-${partition}`;
@@ -35,23 +35,23 @@ export async function verifyTransactions(world: Verified): Promise<void> {
   for (let partition = 0; partition < partitions; partition += 1) {
     const { length } = await readAll(cluster, topic, partition);
     inputEnds.set(`${topic}-${partition}`, length);
-    await cluster.persist(() => placeIs(world, group, topic, partition, length));
+    await cluster.retry(() => expectCommittedOffset(world, group, topic, partition, length));
   }
   transactions.verify(output, inputEnds);
 }
 
 /** Waits until no transaction is open. Those of killed clients end after their timeout. */
-async function nothingIsOpen({ cluster, nodes }: Verified): Promise<void> {
+async function waitForTransactionsToEnd({ cluster, nodes }: Verified): Promise<void> {
   for (const node of nodes) {
     const channel = await cluster.channel(node);
     const answer = await channel.request(ListTransactions, 0, {
       stateFilters: ['Ongoing', 'PrepareCommit', 'PrepareAbort'],
       producerIdFilters: [],
     });
-    expectNone(answer.errorCode, 'ListTransactions');
+    expectNoError(answer.errorCode, 'ListTransactions');
     const [open] = answer.transactionStates;
     if (open !== undefined) {
-      throw new TryAgain(`${open.transactionalId} is ${open.transactionState}`);
+      throw new RetriableError(`${open.transactionalId} is ${open.transactionState}`);
     }
   }
 }
@@ -63,14 +63,14 @@ async function readDecided(
 ): Promise<readonly ReadRecord[]> {
   const topic = OUTPUT_TOPIC;
   const name = `${topic}-${partition}`;
-  const decided = await cluster.persist(async () => {
+  const decided = await cluster.retry(async () => {
     const channel = await cluster.leader(topic, partition);
     const place = { topic, partition, leaderEpoch: -1 };
     const [end, stable] = [
       await endFor(channel, place, 'uncommitted'),
       await endFor(channel, place, 'committed'),
     ];
-    if (stable < end) throw new TryAgain(`${name} ends at ${end} and is stable to ${stable}`);
+    if (stable < end) throw new RetriableError(`${name} ends at ${end} and has the last stable offset ${stable}`);
     return readMarkers(channel, place);
   });
   const all = decided ?? [];
@@ -80,7 +80,7 @@ async function readDecided(
   let offset = 0;
   let isAtEnd = false;
   while (!isAtEnd) {
-    const read = await cluster.persist(async () => {
+    const read = await cluster.retry(async () => {
       const channel = await cluster.leader(topic, partition);
       const place = { topic, partition, leaderEpoch: -1 };
       return fetchCommitted(channel, place, offset, { maxWaitMs: 0, maxBytes: 5000 });
@@ -113,7 +113,7 @@ function compare(
 }
 
 /** Checks that all input is committed. */
-async function placeIs(
+async function expectCommittedOffset(
   { cluster, transactions }: Verified,
   group: string,
   topic: string,
@@ -124,10 +124,10 @@ async function placeIs(
   const topics = [{ name: topic, partitionIndexes: [partition] }];
   const body = { groupId: group, topics, requireStable: true };
   const answer = await channel.request(OffsetFetch, 7, body);
-  expectNone(answer.errorCode, 'OffsetFetch');
+  expectNoError(answer.errorCode, 'OffsetFetch');
   const result = answer.topics[0]?.partitions[0];
-  if (result === undefined) throw new Error('OffsetFetch was answered without the partition');
-  expectNone(result.errorCode, 'OffsetFetch');
+  if (result === undefined) throw new Error('OffsetFetch returned no result for the partition');
+  expectNoError(result.errorCode, 'OffsetFetch');
   const name = `${topic}-${partition}`;
   const offset = Math.max(Number(result.committedOffset), 0);
   transactions.offsetFetched(group, name, offset, transactions.committed());

@@ -1,6 +1,6 @@
 /** The transactional part of a simulation. It does nothing if the scenario has no transactions. */
 import type { Client, ClientProcess } from '../clients/client';
-import type { Place } from '../clients/cluster-view';
+import type { BrokerAddress } from '../clients/cluster-view';
 import type { History } from '../world/history';
 import { CommittedReader } from './committed-reader';
 import { FeatureAdmin } from './feature-admin';
@@ -58,7 +58,7 @@ export class WorldTransactions {
   }
 
   /** Runs the checks after all clients have finished. */
-  async verify(nodes: readonly Place[]): Promise<void> {
+  async verify(nodes: readonly BrokerAddress[]): Promise<void> {
     if (this.#plan === undefined) return;
     const { cluster } = this.#start('transactions-verifier');
     const [history, transactions, plan] = [this.#history, this.#transactions, this.#plan];

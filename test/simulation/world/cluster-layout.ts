@@ -1,5 +1,5 @@
-/** The shape of a cluster: its voters, its brokers, and its replication. */
-import type { Stream } from '../engine/random-stream';
+/** The layout of a cluster: its voters, its brokers, and its replication. */
+import type { RandomStream } from '../engine/random-stream';
 
 /** The same as `process.roles`. */
 export type NodeRoles = 'broker,controller' | 'broker' | 'controller';
@@ -10,7 +10,7 @@ export type NodeRoles = 'broker,controller' | 'broker' | 'controller';
  */
 export type VoterKind = 'static' | 'initial' | 'joining';
 
-export interface Shape {
+export interface ClusterLayout {
   /** The roles of node 1, node 2, … Each role occurs at least once. */
   readonly roles: readonly NodeRoles[];
   readonly voters: VoterKind;
@@ -22,11 +22,11 @@ export interface Shape {
   readonly metadataRetentionBytes: number;
 }
 
-/** Of `__consumer_offsets`. Fewer than Kafka's 50, because each start syncs all of them. */
+/** The partition count of `__consumer_offsets`. Fewer than Kafka's 50, because each start syncs all of them. */
 export const OFFSETS_PARTITIONS = 3;
 
 /** The possible distributions of roles, by number of nodes. */
-const DIVISIONS: ReadonlyMap<number, readonly (readonly [both: number, controllers: number])[]> =
+const ROLE_LAYOUTS: ReadonlyMap<number, readonly (readonly [both: number, controllers: number])[]> =
   new Map([
     [
       2,
@@ -75,30 +75,30 @@ const DIVISIONS: ReadonlyMap<number, readonly (readonly [both: number, controlle
     ],
   ]);
 
-export function drawShape(chance: Stream, nodes: number): Shape {
-  const [both, controllers] = chance.pick(DIVISIONS.get(nodes) ?? [[nodes, 0] as const]);
+export function drawLayout(rng: RandomStream, nodes: number): ClusterLayout {
+  const [both, controllers] = rng.pick(ROLE_LAYOUTS.get(nodes) ?? [[nodes, 0] as const]);
   const roles = Array.from({ length: nodes }, (_, index): NodeRoles => {
     if (index < both) return 'broker,controller';
     return index < both + controllers ? 'controller' : 'broker';
   });
   const brokers = nodes - controllers;
-  const replicationFactor = chance.chance(0.8) ? Math.min(brokers, 3) : chance.between(1, brokers);
+  const replicationFactor = rng.chance(0.8) ? Math.min(brokers, 3) : rng.between(1, brokers);
   return {
     roles,
-    voters: chance.pick(['static', 'static', 'initial', 'joining'] as const),
+    voters: rng.pick(['static', 'static', 'initial', 'joining'] as const),
     replicationFactor,
-    minInsyncReplicas: chance.pick([1, Math.min(2, replicationFactor)]),
-    snapshotBytes: chance.pick([1000, 10_000, 20 * 2 ** 20]),
-    metadataRetentionBytes: chance.pick([10_000, 100 * 2 ** 20]),
+    minInsyncReplicas: rng.pick([1, Math.min(2, replicationFactor)]),
+    snapshotBytes: rng.pick([1000, 10_000, 20 * 2 ** 20]),
+    metadataRetentionBytes: rng.pick([10_000, 100 * 2 ** 20]),
   };
 }
 
 /** Returns the ids of the brokers. */
-export const brokersOf = ({ roles }: Shape): readonly number[] =>
+export const brokersOf = ({ roles }: ClusterLayout): readonly number[] =>
   roles.flatMap((role, index) => (role === 'controller' ? [] : [index + 1]));
 
-/** The default shape, which old recorded simulations use. */
-export const plainShape = (nodes: number): Shape => ({
+/** The default layout, which old recorded simulations use. */
+export const defaultLayout = (nodes: number): ClusterLayout => ({
   roles: Array.from({ length: nodes }, () => 'broker,controller'),
   voters: 'static',
   replicationFactor: Math.min(nodes, 3),

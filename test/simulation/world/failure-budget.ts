@@ -5,23 +5,23 @@
  * lose no data and are always allowed.
  */
 import type { MetadataImage } from '../../../src/metadata/image/image';
-import type { Inside } from './state-checker';
+import type { NodeInternals } from './state-checker';
 
 /** The part of `SimulatedNode` that is needed here. */
-export interface Mortal {
+export interface BudgetedNode {
   readonly id: number;
   readonly isUp: boolean;
-  readonly machine: { readonly life: object | undefined };
-  readonly inside: Pick<Inside, 'image'> | undefined;
+  readonly machine: { readonly proc: object | undefined };
+  readonly internals: Pick<NodeInternals, 'image'> | undefined;
 }
 
-export class Casualties {
-  readonly #brokers: readonly Mortal[];
+export class FailureBudget {
+  readonly #brokers: readonly BudgetedNode[];
   readonly #limit: number;
   /** The brokers that went down since all replicas were last in sync, with their last process. */
-  readonly #struck = new Map<Mortal, object>();
+  readonly #downed = new Map<BudgetedNode, object>();
 
-  constructor(brokers: readonly Mortal[], limit: number) {
+  constructor(brokers: readonly BudgetedNode[], limit: number) {
     this.#brokers = brokers;
     this.#limit = limit;
   }
@@ -30,24 +30,24 @@ export class Casualties {
    * Returns whether the node may go down, now or later in this process. If so, it counts as down
    * from now on. A stopped node cannot go down.
    */
-  admits(node: Mortal): boolean {
-    const { life } = node.machine;
-    if (life === undefined) return false;
+  allowsCrash(node: BudgetedNode): boolean {
+    const { proc } = node.machine;
+    if (proc === undefined) return false;
     if (!this.#brokers.includes(node)) return true;
-    if (this.#areWhole()) this.#struck.clear();
-    if (!this.#struck.has(node) && this.#struck.size >= this.#limit) return false;
-    this.#struck.set(node, life);
+    if (this.#haveRecovered()) this.#downed.clear();
+    if (!this.#downed.has(node) && this.#downed.size >= this.#limit) return false;
+    this.#downed.set(node, proc);
     return true;
   }
 
   /**
    * Whether all brokers run, with new processes if they went down, and all replicas are in sync.
    */
-  #areWhole(): boolean {
-    for (const [node, life] of this.#struck) if (node.machine.life === life) return false;
+  #haveRecovered(): boolean {
+    for (const [node, proc] of this.#downed) if (node.machine.proc === proc) return false;
     // A broker that runs has registered again, which removed its previous process from the ISRs.
     if (!this.#brokers.every(({ isUp }) => isUp)) return false;
-    const images = this.#brokers.flatMap(({ inside }) => inside?.image() ?? []);
+    const images = this.#brokers.flatMap(({ internals }) => internals?.image() ?? []);
     const [newest] = images.sort((a, b) => b.offset - a.offset);
     return newest !== undefined && areAllInSync(newest);
   }

@@ -1,21 +1,21 @@
 /** Applies the faults of a simulation at their times, and ends all of them at the end. */
-import { Stream } from '../engine/random-stream';
+import { RandomStream } from '../engine/random-stream';
 import type { SimulatedNetworks } from '../engine/simulated-network';
 import type { Simulation } from '../engine/simulation';
-import type { Casualties } from './failure-budget';
+import type { FailureBudget } from './failure-budget';
 import type { Fault, FaultKind } from './faults';
 import { nodeName, type SimulatedNode } from './node';
 
 /** Faults that end the process, now or later. */
-const DEADLY: ReadonlySet<FaultKind> = new Set(['crash', 'restart', 'disk-failure', 'disk-full']);
+const FATAL_FAULTS: ReadonlySet<FaultKind> = new Set(['crash', 'restart', 'disk-failure', 'disk-full']);
 
 type NodeFault = Exclude<Fault, { kind: 'slow' }>;
 
-export class Strikes {
+export class FaultInjector {
   readonly #simulation: Simulation;
   readonly #networks: SimulatedNetworks;
   readonly #nodes: readonly SimulatedNode[];
-  readonly #casualties: Casualties | undefined;
+  readonly #failureBudget: FailureBudget | undefined;
   readonly #log: (line: string) => void;
   #isHealed = false;
 
@@ -23,13 +23,13 @@ export class Strikes {
     simulation: Simulation,
     networks: SimulatedNetworks,
     nodes: readonly SimulatedNode[],
-    casualties: Casualties | undefined,
+    failureBudget: FailureBudget | undefined,
     log: (line: string) => void,
   ) {
     this.#simulation = simulation;
     this.#networks = networks;
     this.#nodes = nodes;
-    this.#casualties = casualties;
+    this.#failureBudget = failureBudget;
     this.#log = log;
   }
 
@@ -39,7 +39,7 @@ export class Strikes {
       this.#after(fault.atMs, () => {
         const at = this.#simulation.nowMs.toFixed(3).padStart(12);
         this.#log(`${at} fault ${JSON.stringify(fault)}`);
-        this.#strike(fault);
+        this.#inject(fault);
       });
     }
   }
@@ -59,29 +59,29 @@ export class Strikes {
     });
   }
 
-  #strike(fault: Fault): void {
+  #inject(fault: Fault): void {
     if (fault.kind === 'slow') {
       this.#networks.slow(fault.factor);
       this.#after(fault.forMs, () => this.#networks.slow(1));
       return;
     }
     const node = this.#nodes[fault.node - 1] as SimulatedNode;
-    if (!DEADLY.has(fault.kind) || this.#admits(node)) this.#strikeNode(fault, node);
+    if (!FATAL_FAULTS.has(fault.kind) || this.#allowsCrash(node)) this.#injectIntoNode(fault, node);
   }
 
   /** Returns whether the node may go down. */
-  #admits(node: SimulatedNode): boolean {
-    if (this.#casualties?.admits(node) !== false) return true;
-    this.#log(`node ${node.id} is spared`);
+  #allowsCrash(node: SimulatedNode): boolean {
+    if (this.#failureBudget?.allowsCrash(node) !== false) return true;
+    this.#log(`node ${node.id} stays up, because the failure budget is used up`);
     return false;
   }
 
   /** Restarts the node after a fault of its disk. */
   #restart(node: SimulatedNode): void {
-    if (this.#admits(node)) node.restart(0);
+    if (this.#allowsCrash(node)) node.restart(0);
   }
 
-  #strikeNode(fault: NodeFault, node: SimulatedNode): void {
+  #injectIntoNode(fault: NodeFault, node: SimulatedNode): void {
     const name = nodeName(fault.node);
     switch (fault.kind) {
       case 'crash':
@@ -94,7 +94,7 @@ export class Strikes {
         node.restart(fault.downMs);
         break;
       case 'disk-failure':
-        node.excuse();
+        node.tolerateFailures();
         node.machine.disk?.failAt(fault.afterOperations, fault.operation, fault.code);
         this.#after(fault.restartAfterMs, () => this.#restart(node));
         break;
@@ -102,10 +102,10 @@ export class Strikes {
         this.#fill(node, fault.forMs);
         break;
       case 'reset':
-        this.#networks.reset(name, new Stream(fault.seed, 'reset'), fault.share);
+        this.#networks.reset(name, new RandomStream(fault.seed, 'reset'), fault.share);
         break;
       case 'half-open':
-        this.#networks.makeHalfOpen(name, new Stream(fault.seed, 'half-open'), fault.share);
+        this.#networks.makeHalfOpen(name, new RandomStream(fault.seed, 'half-open'), fault.share);
         break;
       case 'cut':
         this.#cut(fault);
@@ -120,14 +120,14 @@ export class Strikes {
   }
 
   #pause(node: SimulatedNode, forMs: number): void {
-    const { life } = node.machine;
-    life?.pause();
-    this.#after(forMs, () => life?.resume());
+    const { proc } = node.machine;
+    proc?.pause();
+    this.#after(forMs, () => proc?.resume());
   }
 
   #fill(node: SimulatedNode, forMs: number): void {
     const { disk } = node.machine;
-    node.excuse();
+    node.tolerateFailures();
     disk?.setFull(true);
     this.#after(forMs, () => {
       disk?.setFull(false);
@@ -142,10 +142,10 @@ export class Strikes {
   }
 
   #cut(fault: Extract<Fault, { kind: 'cut' }>): void {
-    const chance = new Stream(fault.seed, 'cut');
+    const rng = new RandomStream(fault.seed, 'cut');
     const name = nodeName(fault.node);
     for (const other of this.#networks.hosts) {
-      if (other === name || !chance.chance(fault.share)) continue;
+      if (other === name || !rng.chance(fault.share)) continue;
       if (fault.sparesClients && !this.#nodes.some(({ id }) => nodeName(id) === other)) continue;
       if (fault.isOneWay !== 'to') this.#networks.cutFrom(name, other);
       if (fault.isOneWay !== 'from') this.#networks.cutFrom(other, name);

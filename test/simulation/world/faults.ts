@@ -3,7 +3,7 @@
  * one by one.
  */
 import type { DiskErrorCode } from '../../../src/platform/disk-error';
-import type { Stream } from '../engine/random-stream';
+import type { RandomStream } from '../engine/random-stream';
 import type { CrashKind, DiskOperation } from '../engine/simulated-disk';
 
 interface At {
@@ -90,70 +90,70 @@ const KINDS: readonly FaultKind[] = [
 ];
 
 /** Returns the faults of a seed, ordered by time. */
-export function drawFaults(chance: Stream, plan: FaultPlan): readonly Fault[] {
+export function drawFaults(rng: RandomStream, plan: FaultPlan): readonly Fault[] {
   const faults: Fault[] = [];
-  let atMs = chance.between(0, plan.meanGapMs);
+  let atMs = rng.between(0, plan.meanGapMs);
   while (atMs < plan.safetyMs) {
-    faults.push(drawFault(chance, plan, atMs));
-    atMs += chance.between(1, 2 * plan.meanGapMs);
+    faults.push(drawFault(rng, plan, atMs));
+    atMs += rng.between(1, 2 * plan.meanGapMs);
   }
   return faults;
 }
 
 /**
  * Cuts one node after another off from all others, for so long that it is replaced as a leader and
- * as a coordinator. It does not learn that, and goes on serving clients.
+ * as a coordinator. It does not learn that, and continues to serve clients.
  */
-export function drawIsolations(chance: Stream, { nodes, safetyMs }: FaultPlan): readonly Fault[] {
+export function drawIsolations(rng: RandomStream, { nodes, safetyMs }: FaultPlan): readonly Fault[] {
   const faults: Fault[] = [];
-  for (let atMs = chance.between(2000, 8000); nodes > 1 && atMs < safetyMs; ) {
-    const [node, forMs] = [chance.between(1, nodes), chance.between(6000, 12_000)];
+  for (let atMs = rng.between(2000, 8000); nodes > 1 && atMs < safetyMs; ) {
+    const [node, forMs] = [rng.between(1, nodes), rng.between(6000, 12_000)];
     faults.push({ atMs, node, kind: 'cut', share: 1, seed: 0, forMs, sparesClients: true });
-    atMs += forMs + chance.between(2000, 8000);
+    atMs += forMs + rng.between(2000, 8000);
   }
   return faults;
 }
 
-function drawFault(chance: Stream, plan: FaultPlan, atMs: number): Fault {
-  const base = { atMs, node: chance.between(1, plan.nodes) };
-  const share = chance.pick([0.3, 1]);
-  const seed = chance.below(2 ** 31);
-  const kind = chance.pick(KINDS);
+function drawFault(rng: RandomStream, plan: FaultPlan, atMs: number): Fault {
+  const base = { atMs, node: rng.between(1, plan.nodes) };
+  const share = rng.pick([0.3, 1]);
+  const seed = rng.below(2 ** 31);
+  const kind = rng.pick(KINDS);
   switch (kind) {
     case 'crash': {
-      const crash = chance.pick(plan.crashes);
-      const death = { ...base, kind, crash, downMs: chance.between(0, 3000) };
-      const bound = chance.pick([0, 0, 20, 20, 200]);
-      return bound === 0 ? death : { ...death, afterOperations: chance.below(bound) };
+      const crash = rng.pick(plan.crashes);
+      const death = { ...base, kind, crash, downMs: rng.between(0, 3000) };
+      const bound = rng.pick([0, 0, 20, 20, 200]);
+      return bound === 0 ? death : { ...death, afterOperations: rng.below(bound) };
     }
     case 'pause':
-      return { ...base, kind, forMs: chance.pick([100, 1000, 8000]) };
+      return { ...base, kind, forMs: rng.pick([100, 1000, 8000]) };
     case 'restart':
-      return { ...base, kind, downMs: chance.between(0, 2000) };
+      return { ...base, kind, downMs: rng.between(0, 2000) };
     case 'disk-failure': {
-      const operation = chance.pick<DiskOperation>(['write', 'sync', 'name', 'truncate']);
-      const code = operation === 'sync' ? 'EIO' : chance.pick<DiskErrorCode>(['EIO', 'ENOSPC']);
-      const afterOperations = chance.below(10);
-      const restartAfterMs = chance.between(500, 5000);
+      const operation = rng.pick<DiskOperation>(['write', 'sync', 'name', 'truncate']);
+      const code = operation === 'sync' ? 'EIO' : rng.pick<DiskErrorCode>(['EIO', 'ENOSPC']);
+      const afterOperations = rng.below(10);
+      const restartAfterMs = rng.between(500, 5000);
       return { ...base, kind, operation, code, afterOperations, restartAfterMs };
     }
     case 'disk-full':
-      return { ...base, kind, forMs: chance.between(500, 5000) };
+      return { ...base, kind, forMs: rng.between(500, 5000) };
     case 'reset':
     case 'half-open':
       return { ...base, kind, share, seed };
     case 'cut': {
-      const cut = { ...base, kind, share, seed, forMs: chance.between(200, 8000) };
-      const isOneWay = chance.pick([undefined, undefined, 'from', 'to'] as const);
+      const cut = { ...base, kind, share, seed, forMs: rng.between(200, 8000) };
+      const isOneWay = rng.pick([undefined, undefined, 'from', 'to'] as const);
       return isOneWay === undefined ? cut : { ...cut, isOneWay };
     }
     case 'slow-disk':
-      return { ...base, kind, factor: chance.pick([20, 200]), forMs: chance.between(500, 8000) };
+      return { ...base, kind, factor: rng.pick([20, 200]), forMs: rng.between(500, 8000) };
     case 'clock-jump':
       // Less than an hour, because the timestamps of a producer may not be further in the future.
-      return { ...base, kind, skewMs: chance.between(-1_500_000, 1_500_000) };
+      return { ...base, kind, skewMs: rng.between(-1_500_000, 1_500_000) };
     case 'slow':
-      return { atMs, kind, factor: chance.pick([5, 50, 500]), forMs: chance.between(500, 5000) };
+      return { atMs, kind, factor: rng.pick([5, 50, 500]), forMs: rng.between(500, 5000) };
   }
 }
 

@@ -1,5 +1,5 @@
 /**
- * Records what clients were told, and checks the guarantees. The first violation ends the
+ * Records the responses that clients received, and checks the guarantees. The first violation ends the
  * simulation.
  */
 
@@ -36,24 +36,24 @@ export class History {
   readonly #producers = new Set<string>();
 
   /** This producer writes each of its values once. */
-  promiseOnce(producer: string): void {
+  expectNoDuplicates(producer: string): void {
     this.#onceOnly.add(producer);
   }
 
-  /** Checks that a producer id is never given out twice with the same epoch. */
-  producerIdGiven(producerId: number, epoch: number): void {
+  /** Checks that a producer id is never assigned twice with the same epoch. */
+  producerIdAssigned(producerId: number, epoch: number): void {
     const key = `${producerId}/${epoch}`;
-    if (this.#producers.has(key)) throw new Violation(`producer id ${key} was given out twice`);
+    if (this.#producers.has(key)) throw new Violation(`producer id ${key} was assigned twice`);
     this.#producers.add(key);
   }
 
   /** The record has this offset from now on. */
   acknowledged(partition: string, offset: number, value: string): void {
     this.counts.acknowledged += 1;
-    this.#know(partition, offset, value, 'acknowledged');
+    this.#recordValue(partition, offset, value, 'acknowledged');
   }
 
-  /** Counts acknowledged records that are remembered elsewhere. */
+  /** Counts acknowledged records that are tracked elsewhere. */
   countAcknowledged(records: number): void {
     this.counts.acknowledged += records;
   }
@@ -61,7 +61,7 @@ export class History {
   /** A consumer has read the record. */
   read(partition: string, record: ReadRecord): void {
     this.counts.read += 1;
-    this.#know(partition, record.offset, record.value, 'read');
+    this.#recordValue(partition, record.offset, record.value, 'read');
   }
 
   committed(group: string, partition: string, offset: number): void {
@@ -75,7 +75,7 @@ export class History {
     const acknowledged = this.#committed.get(`${group} ${partition}`) ?? -1;
     if (offset < acknowledged) {
       throw new Violation(
-        `group ${group} had committed ${acknowledged} on ${partition} and was told ${offset}`,
+        `group ${group} had committed ${acknowledged} on ${partition} but fetched ${offset}`,
       );
     }
   }
@@ -94,11 +94,11 @@ export class History {
     this.counts.rebalances += 1;
   }
 
-  /** Compares the final contents of a partition with everything that clients were told. */
+  /** Compares the final contents of a partition with all responses that clients received. */
   verify(partition: string, records: readonly ReadRecord[]): void {
     records.forEach(({ offset }, index) => {
       if (offset !== index) {
-        throw new Violation(`${partition} has offset ${offset} where ${index} was due`);
+        throw new Violation(`${partition} has offset ${offset} instead of ${index}`);
       }
     });
     this.verifySome(partition, records);
@@ -106,7 +106,7 @@ export class History {
 
   /** The same, if others also write to the partition. */
   verifySome(partition: string, records: readonly ReadRecord[]): void {
-    for (const record of records) this.#know(partition, record.offset, record.value, 'found');
+    for (const record of records) this.#recordValue(partition, record.offset, record.value, 'found');
     const found = new Map(records.map(({ offset, value }) => [offset, value]));
     for (const [offset, value] of this.#of(partition).values) {
       if (found.get(offset) !== value) {
@@ -132,12 +132,12 @@ export class History {
     }
   }
 
-  #know(partition: string, offset: number, value: string, how: string): void {
+  #recordValue(partition: string, offset: number, value: string, how: string): void {
     const { values, places } = this.#of(partition);
     const known = values.get(offset);
     if (known !== undefined && known !== value) {
       throw new Violation(
-        `${partition} was told to have ${known} at offset ${offset}, ${how} ${value}`,
+        `${partition} had ${known} at offset ${offset}, ${how} ${value}`,
       );
     }
     values.set(offset, value);
@@ -160,7 +160,7 @@ export class History {
 }
 
 /** A value contains the name of its producer, a number, and padding. */
-export const makeValue = (producer: string, number: number, padding: number): string =>
+export const createValue = (producer: string, number: number, padding: number): string =>
   `${producer}:${number} ${'.'.repeat(padding)}`;
 
 /** Replaces the padding of a value by its length, for storing and printing. */

@@ -73,7 +73,7 @@ export class MetadataReplay {
   }
 
   /** At the end: compares each node's image and all its checkpoints without a delay. */
-  holdAll(nodeId: number, log: MetadataLog): void {
+  verifyAll(nodeId: number, log: MetadataLog): void {
     this.#expectRead(log.image().offset, `node ${nodeId} is`);
     this.hold(nodeId, log);
     for (const { id, name, state } of listSnapshots(log.disk, log.dir)) {
@@ -87,7 +87,7 @@ export class MetadataReplay {
   #expectRead(offset: number, whoIs: string): void {
     if (offset < this.#nextOffset) return;
     throw new Violation(
-      `the metadata log at ${this.#nextOffset} was not to be had while any node was looked at, ` +
+      `the metadata log at ${this.#nextOffset} was not available on any node, ` +
         `and ${whoIs} at ${offset}`,
     );
   }
@@ -116,7 +116,7 @@ export class MetadataReplay {
     const isFromThere = isDeepStrictEqual(found.provenance, expected.provenance);
     if (isFromThere && isDeepStrictEqual(found.records, expected.records)) return;
     throw new Violation(
-      `${what} is not what the whole log says at ${offset}: ` +
+      `${what} does not match the full log at ${offset}: ` +
         inspect(
           {
             only: without(found, expected),

@@ -7,7 +7,7 @@ import type { CrashKind } from '../engine/simulated-disk';
 import type { Simulation } from '../engine/simulation';
 import type { MetadataLog } from './metadata-replay';
 import type { Scenario } from './scenario';
-import type { Inside } from './state-checker';
+import type { NodeInternals } from './state-checker';
 
 /** The port for clients. */
 export const CLIENT_PORT = 9092;
@@ -20,7 +20,7 @@ export interface RunningNode {
   /** Rejects if the node stops because of a bug or its disk. */
   readonly failed?: Promise<never>;
   /** Access to its internal state, if it allows that. */
-  readonly inside?: Inside;
+  readonly internals?: NodeInternals;
 }
 
 export type StartNode = (
@@ -47,7 +47,7 @@ export interface NodeEvents {
 const SUPERVISOR_MS = 1000;
 
 /** An idle node has no disk operation in which it could crash. */
-const PATIENCE_MS = 2000;
+const CRASH_TIMEOUT_MS = 2000;
 
 export class SimulatedNode {
   readonly id: number;
@@ -78,17 +78,17 @@ export class SimulatedNode {
 
   /** Whether the node has started and runs. */
   get isUp(): boolean {
-    return this.#running !== undefined && this.machine.life !== undefined;
+    return this.#running !== undefined && this.machine.proc !== undefined;
   }
 
   /** The internal state, while the node runs. */
-  get inside(): Inside | undefined {
-    return this.isUp ? this.#running?.inside : undefined;
+  get internals(): NodeInternals | undefined {
+    return this.isUp ? this.#running?.internals : undefined;
   }
 
   /** The metadata log, from when it is open until the process ends. */
   get metadataLog(): MetadataLog | undefined {
-    return this.machine.life === undefined ? undefined : this.#metadataLog;
+    return this.machine.proc === undefined ? undefined : this.#metadataLog;
   }
 
   get crashes(): number {
@@ -97,74 +97,74 @@ export class SimulatedNode {
 
   /** Starts the process, unless it runs. */
   boot(): void {
-    if (this.machine.life !== undefined) return;
+    if (this.machine.proc !== undefined) return;
     this.#hasFailingDisk = false;
     const log = createLogger((level, event, fields) => {
-      if (!life.isOver) this.#events.logged(this, level, event, fields);
+      if (!proc.isOver) this.#events.logged(this, level, event, fields);
     });
     this.#metadataLog = undefined;
-    const { life, platform } = this.machine.boot(log);
+    const { proc, platform } = this.machine.boot(log);
     const opened = (metadataLog: MetadataLog): void => {
-      if (!life.isOver) this.#metadataLog = metadataLog;
+      if (!proc.isOver) this.#metadataLog = metadataLog;
     };
     this.#start(platform, opened).then(
       (running) => {
-        if (life.isOver) return;
+        if (proc.isOver) return;
         this.#running = running;
-        // A node stops if its only disk fails. A failing disk excuses no other error.
+        // A node stops if its only disk fails. Any other error is a bug, even with a failing disk.
         running.failed?.catch((error: unknown) =>
-          this.#gaveUp(life, error, this.#hasFailingDisk && error instanceof StorageError),
+          this.#onFailure(proc, error, this.#hasFailingDisk && error instanceof StorageError),
         );
       },
-      (error: unknown) => this.#gaveUp(life, error, this.#hasFailingDisk),
+      (error: unknown) => this.#onFailure(proc, error, this.#hasFailingDisk),
     );
   }
 
   /** Kills the process now, or during a future disk operation. */
   crash(kind: CrashKind, downMs: number, afterOperations?: number): void {
-    const { disk, life } = this.machine;
+    const { disk, proc } = this.machine;
     if (afterOperations === undefined) {
       this.#die(kind, downMs);
       return;
     }
     const die = (doPart?: () => void): void => {
-      if (life?.isOver === false && !this.#isHealed) this.#die(kind, downMs, doPart);
+      if (proc?.isOver === false && !this.#isHealed) this.#die(kind, downMs, doPart);
     };
     disk?.crashAt(afterOperations, die);
-    this.#simulation.schedule(PATIENCE_MS * 1000, 'world', undefined, die);
+    this.#simulation.schedule(CRASH_TIMEOUT_MS * 1000, 'world', undefined, die);
   }
 
   /** Stops the node cleanly and restarts it. */
   restart(downMs: number): void {
-    const { life } = this.machine;
+    const { proc } = this.machine;
     const running = this.#running;
-    if (running === undefined || life === undefined) {
+    if (running === undefined || proc === undefined) {
       this.crash('process-crash', downMs);
       return;
     }
     this.#running = undefined;
     const ended = (): void => {
-      if (life.isOver) return;
+      if (proc.isOver) return;
       this.machine.crash('process-crash');
       this.bootAfter(downMs);
     };
     running.stop().then(ended, (error: unknown) => {
-      if (!life.isOver && !this.#hasFailingDisk) this.#events.broke(this, error);
+      if (!proc.isOver && !this.#hasFailingDisk) this.#events.broke(this, error);
       ended();
     });
   }
 
   /** From now on, this process may fail to start or stop. */
-  excuse(): void {
+  tolerateFailures(): void {
     this.#hasFailingDisk = true;
   }
 
   /** There are no more faults: the node must start and keep running. */
   heal(): void {
     this.#isHealed = true;
-    this.machine.makePeace();
-    this.machine.disk?.calm();
-    this.machine.life?.resume();
+    this.machine.limitSyncTime();
+    this.machine.disk?.clearFaults();
+    this.machine.proc?.resume();
     if (this.#hasFailingDisk) this.restart(0);
     else this.boot();
   }
@@ -182,16 +182,16 @@ export class SimulatedNode {
   }
 
   #die(kind: CrashKind, downMs: number, doPart?: () => void): void {
-    if (this.machine.life === undefined) return;
+    if (this.machine.proc === undefined) return;
     this.#crashes += 1;
     this.#running = undefined;
     this.machine.crash(kind, doPart);
     this.bootAfter(downMs);
   }
 
-  #gaveUp(life: { readonly isOver: boolean }, error: unknown, isExcused: boolean): void {
-    if (life.isOver) return;
-    if (!isExcused) this.#events.broke(this, error);
+  #onFailure(proc: { readonly isOver: boolean }, error: unknown, isTolerated: boolean): void {
+    if (proc.isOver) return;
+    if (!isTolerated) this.#events.broke(this, error);
     this.#running = undefined;
     this.machine.crash('process-crash');
     this.bootAfter(SUPERVISOR_MS);

@@ -2,13 +2,13 @@
 import type { ConsumerPlan } from '../clients/consumer';
 import type { MemberPlan } from '../clients/group-member';
 import type { ProducerPlan } from '../clients/producer';
-import type { Stream } from '../engine/random-stream';
+import type { RandomStream } from '../engine/random-stream';
 import type { CrashKind } from '../engine/simulated-disk';
 import { drawGroup, GROUP, type GroupPlan } from '../groups/plan';
 import { drawShare, QUEUE_TOPIC, type SharePlan } from '../share/plan';
 import { drawStreams, SOURCE_TOPIC, type StreamsPlan } from '../streams/plan';
 import { drawTransactions, type TransactionsPlan } from '../transactions/plan';
-import { brokersOf, drawShape, plainShape, type Shape } from './cluster-layout';
+import { brokersOf, drawLayout, defaultLayout, type ClusterLayout } from './cluster-layout';
 
 export interface Scenario {
   readonly nodes: number;
@@ -19,7 +19,7 @@ export interface Scenario {
   readonly crash: CrashKind;
   /**
    * There are no flushes by number of messages, and the number of brokers that go down is limited,
-   * so that eligible leader replicas protect the records. See `Casualties`.
+   * so that eligible leader replicas protect the records. See `FailureBudget`.
    */
   readonly protection?: 'eligible-replicas';
   readonly topics: readonly TopicPlan[];
@@ -36,12 +36,12 @@ export interface Scenario {
   readonly syncUs: number;
   /** Reads of older records wait for the disk in the background, and no slice is copied. */
   readonly hasPageCache?: boolean;
-  /** The usual maximum duration of a write on another thread. Without it, there is none. */
+  /** The usual maximum duration of a write on another thread. If unset, all writes are synchronous. */
   readonly writeUs?: number | undefined;
   readonly safetyMs: number;
   readonly meanFaultGapMs: number;
-  /** The shape of a cluster. By default, that of `plainShape`. */
-  readonly shape?: Shape;
+  /** The layout of a cluster. By default, that of `defaultLayout`. */
+  readonly shape?: ClusterLayout;
   /** The maximum pause of an administrator that moves replicas and elects leaders. */
   readonly moverPauseMs?: number;
   /** A table and the logs of the coordinators roll so often that they are compacted. */
@@ -50,7 +50,7 @@ export interface Scenario {
 
 const PLAIN_TOPIC = 'records';
 
-export const shapeOf = ({ nodes, shape }: Scenario): Shape => shape ?? plainShape(nodes);
+export const layoutOf = ({ nodes, shape }: Scenario): ClusterLayout => shape ?? defaultLayout(nodes);
 
 export interface TopicPlan {
   readonly name: string;
@@ -69,9 +69,9 @@ export interface ScenarioLimits {
   readonly maxAdmins: number;
   readonly maxTransactors: number;
   readonly hasCompaction?: boolean;
-  /** Of a group with the consumer protocol; 0 by default. */
+  /** The probability of a group with the consumer protocol; 0 by default. */
   readonly consumerGroupProbability?: number;
-  /** Of a share group, and separately of a streams group; 0 by default. */
+  /** The probability of a share group, and separately of a streams group; 0 by default. */
   readonly newGroupProbability?: number;
   /** There is a group of this kind, and no client that it does not need. */
   readonly focus?: Focus | undefined;
@@ -79,7 +79,7 @@ export interface ScenarioLimits {
   readonly maxSafetyMs: number;
 }
 
-export const USUAL_LIMITS: ScenarioLimits = {
+export const DEFAULT_LIMITS: ScenarioLimits = {
   nodes: 1,
   maxMembers: 3,
   maxAdmins: 1,
@@ -89,18 +89,18 @@ export const USUAL_LIMITS: ScenarioLimits = {
   maxSafetyMs: 40_000,
 };
 
-export function drawScenario(chance: Stream, limits: ScenarioLimits): Scenario {
-  const scenario = { ...drawClients(chance, limits), hasPageCache: chance.chance(0.5) };
-  return chance.chance(0.5) ? { ...scenario, writeUs: chance.pick([500, 20_000]) } : scenario;
+export function drawScenario(rng: RandomStream, limits: ScenarioLimits): Scenario {
+  const scenario = { ...drawClients(rng, limits), hasPageCache: rng.chance(0.5) };
+  return rng.chance(0.5) ? { ...scenario, writeUs: rng.pick([500, 20_000]) } : scenario;
 }
 
-function drawClients(chance: Stream, limits: ScenarioLimits): Scenario {
-  const basics = withCompaction(chance, drawBasics(chance, limits), limits);
-  if (limits.focus === 'share') return withShare(chance, withOnlyTransactions(basics));
-  if (limits.focus === 'streams') return withStreams(chance, withoutClients(basics));
-  let scenario = withGroup(chance, basics, limits);
+function drawClients(rng: RandomStream, limits: ScenarioLimits): Scenario {
+  const basics = withCompaction(rng, drawBasics(rng, limits), limits);
+  if (limits.focus === 'share') return withShare(rng, withOnlyTransactions(basics));
+  if (limits.focus === 'streams') return withStreams(rng, withoutClients(basics));
+  let scenario = withGroup(rng, basics, limits);
   for (const add of [withShare, withStreams]) {
-    if (chance.chance(limits.newGroupProbability ?? 0)) scenario = add(chance, scenario);
+    if (rng.chance(limits.newGroupProbability ?? 0)) scenario = add(rng, scenario);
   }
   return scenario;
 }
@@ -120,98 +120,98 @@ function withOnlyTransactions(scenario: Scenario): Scenario {
   };
 }
 
-/** The load is small, because consumers judge each record, and some of them several times. */
-function withShare(chance: Stream, scenario: Scenario): Scenario {
-  const partitions = chance.between(1, 2);
+/** The load is small, because consumers acknowledge each record, and some of them several times. */
+function withShare(rng: RandomStream, scenario: Scenario): Scenario {
+  const partitions = rng.between(1, 2);
   const topic = { name: QUEUE_TOPIC, partitions, segmentMs: 3000, segmentBytes: 2 ** 20 };
   const producer = {
-    ...drawProducer(chance, 'pq', { topic: QUEUE_TOPIC, partitions }),
+    ...drawProducer(rng, 'pq', { topic: QUEUE_TOPIC, partitions }),
     maxInFlight: 2,
     maxPadding: 0,
-    maxPauseMs: chance.pick([300, 1000]),
+    maxPauseMs: rng.pick([300, 1000]),
   };
   const output = scenario.transactions?.output;
   return {
     ...scenario,
-    share: drawShare(chance, output === undefined ? [topic] : [topic, output]),
+    share: drawShare(rng, output === undefined ? [topic] : [topic, output]),
     topics: [...scenario.topics, topic],
     producers: [...scenario.producers, producer],
   };
 }
 
-function withStreams(chance: Stream, scenario: Scenario): Scenario {
-  const streams = drawStreams(chance);
+function withStreams(rng: RandomStream, scenario: Scenario): Scenario {
+  const streams = drawStreams(rng);
   const { partitions } = streams;
   const topic = { name: SOURCE_TOPIC, partitions, segmentMs: 60_000, segmentBytes: 2 ** 20 };
   return { ...scenario, streams, topics: [...scenario.topics, topic] };
 }
 
-function withCompaction(chance: Stream, scenario: Scenario, limits: ScenarioLimits): Scenario {
-  if (limits.hasCompaction !== true || chance.chance(0.6)) return scenario;
-  const segmentMs = chance.pick([1000, 3000]);
-  return { ...scenario, compaction: { segmentMs, dedupeBufferBytes: chance.pick([240, 1e6]) } };
+function withCompaction(rng: RandomStream, scenario: Scenario, limits: ScenarioLimits): Scenario {
+  if (limits.hasCompaction !== true || rng.chance(0.6)) return scenario;
+  const segmentMs = rng.pick([1000, 3000]);
+  return { ...scenario, compaction: { segmentMs, dedupeBufferBytes: rng.pick([240, 1e6]) } };
 }
 
-function withGroup(chance: Stream, scenario: Scenario, limits: ScenarioLimits): Scenario {
-  if (!chance.chance(limits.consumerGroupProbability ?? 0)) return scenario;
-  const group = drawGroup(chance);
+function withGroup(rng: RandomStream, scenario: Scenario, limits: ScenarioLimits): Scenario {
+  if (!rng.chance(limits.consumerGroupProbability ?? 0)) return scenario;
+  const group = drawGroup(rng);
   const { partitions } = group;
   const topic = { name: GROUP, partitions, segmentMs: 60_000, segmentBytes: 2 ** 20 };
   return { ...scenario, group, topics: [...scenario.topics, topic] };
 }
 
-function drawBasics(chance: Stream, limits: ScenarioLimits): Scenario {
-  const partitions = chance.between(1, 4);
+function drawBasics(rng: RandomStream, limits: ScenarioLimits): Scenario {
+  const partitions = rng.between(1, 4);
   const topic = {
     name: PLAIN_TOPIC,
     partitions,
-    segmentMs: chance.pick([500, 3000, 60_000]),
-    segmentBytes: chance.pick([50_000, 200_000, 2 ** 20]),
+    segmentMs: rng.pick([500, 3000, 60_000]),
+    segmentBytes: rng.pick([50_000, 200_000, 2 ** 20]),
   };
   const place = { topic: topic.name, partitions };
-  const producers = Array.from({ length: chance.between(1, 3) }, (_, index) =>
-    drawProducer(chance, `p${index}`, place),
+  const producers = Array.from({ length: rng.between(1, 3) }, (_, index) =>
+    drawProducer(rng, `p${index}`, place),
   );
-  const members = Array.from({ length: chance.between(1, limits.maxMembers) }, () => ({
+  const members = Array.from({ length: rng.between(1, limits.maxMembers) }, () => ({
     ...place,
     group: 'group',
     sessionTimeoutMs: 10_000,
-    rebalanceTimeoutMs: chance.pick([5000, 20_000]),
-    leaveProbability: chance.pick([0, 0.02, 0.1]),
+    rebalanceTimeoutMs: rng.pick([5000, 20_000]),
+    leaveProbability: rng.pick([0, 0.02, 0.1]),
   }));
-  const consumers = Array.from({ length: chance.between(1, 2) }, () => ({
+  const consumers = Array.from({ length: rng.between(1, 2) }, () => ({
     ...place,
-    maxWaitMs: chance.pick([0, 20, 2000]),
+    maxWaitMs: rng.pick([0, 20, 2000]),
     maxBytes: 50_000,
   }));
-  const adminPausesMs = Array.from({ length: chance.between(0, limits.maxAdmins) }, () =>
-    chance.pick([300, 3000]),
+  const adminPausesMs = Array.from({ length: rng.between(0, limits.maxAdmins) }, () =>
+    rng.pick([300, 3000]),
   );
   const usual: Scenario = {
     nodes: limits.nodes,
-    crash: chance.chance(0.5) ? 'process-crash' : 'power-loss',
+    crash: rng.chance(0.5) ? 'process-crash' : 'power-loss',
     topics: [topic],
     producers,
     consumers,
     members,
     adminPausesMs,
-    syncUs: chance.pick([500, 5000, 50_000]),
-    safetyMs: chance.between(limits.minSafetyMs, limits.maxSafetyMs),
-    meanFaultGapMs: chance.pick([1500, 3000, 8000]),
+    syncUs: rng.pick([500, 5000, 50_000]),
+    safetyMs: rng.between(limits.minSafetyMs, limits.maxSafetyMs),
+    meanFaultGapMs: rng.pick([1500, 3000, 8000]),
   };
-  const hasTransactions = limits.maxTransactors > 0 && chance.chance(0.6);
-  const scenario = hasTransactions ? withTransactions(chance, usual, limits.maxTransactors) : usual;
+  const hasTransactions = limits.maxTransactors > 0 && rng.chance(0.6);
+  const scenario = hasTransactions ? withTransactions(rng, usual, limits.maxTransactors) : usual;
   if (limits.nodes === 1) return scenario;
-  const clustered = { ...scenario, shape: drawShape(chance, limits.nodes) };
-  if (limits.maxAdmins === 0 || chance.chance(0.5)) return withProtection(chance, clustered);
-  return withProtection(chance, { ...clustered, moverPauseMs: chance.pick([1000, 4000]) });
+  const clustered = { ...scenario, shape: drawLayout(rng, limits.nodes) };
+  if (limits.maxAdmins === 0 || rng.chance(0.5)) return withProtection(rng, clustered);
+  return withProtection(rng, { ...clustered, moverPauseMs: rng.pick([1000, 4000]) });
 }
 
 /** Half of the clusters with power losses do not flush, if they are large enough for that. */
-function withProtection(chance: Stream, scenario: Scenario): Scenario {
-  const shape = shapeOf(scenario);
+function withProtection(rng: RandomStream, scenario: Scenario): Scenario {
+  const shape = layoutOf(scenario);
   if (scenario.crash !== 'power-loss' || brokersOf(shape).length < 3) return scenario;
-  if (chance.chance(0.5)) return scenario;
+  if (rng.chance(0.5)) return scenario;
   return {
     ...scenario,
     protection: 'eligible-replicas',
@@ -220,16 +220,16 @@ function withProtection(chance: Stream, scenario: Scenario): Scenario {
 }
 
 /** The input of transactions is small, because all of it is processed record by record. */
-function withTransactions(chance: Stream, usual: Scenario, maxTransactors: number): Scenario {
-  const partitions = chance.between(1, 3);
+function withTransactions(rng: RandomStream, usual: Scenario, maxTransactors: number): Scenario {
+  const partitions = rng.between(1, 3);
   const input = { topic: 'input', partitions };
-  const transactions = drawTransactions(chance, input, maxTransactors);
+  const transactions = drawTransactions(rng, input, maxTransactors);
   const { name, partitions: outputPartitions } = transactions.output;
-  const sparse = { maxInFlight: 1, maxPadding: 0, maxPauseMs: chance.pick([50, 300]) };
+  const sparse = { maxInFlight: 1, maxPadding: 0, maxPauseMs: rng.pick([50, 300]) };
   const producers = [
-    { ...drawProducer(chance, 'pi', input), ...sparse, isIdempotent: true },
+    { ...drawProducer(rng, 'pi', input), ...sparse, isIdempotent: true },
     {
-      ...drawProducer(chance, 'po', { topic: name, partitions: outputPartitions }),
+      ...drawProducer(rng, 'po', { topic: name, partitions: outputPartitions }),
       ...sparse,
       maxPauseMs: 2000,
     },
@@ -243,18 +243,18 @@ function withTransactions(chance: Stream, usual: Scenario, maxTransactors: numbe
 }
 
 function drawProducer(
-  chance: Stream,
+  rng: RandomStream,
   name: string,
   place: { readonly topic: string; readonly partitions: number },
 ): ProducerPlan {
   return {
     ...place,
     name,
-    isIdempotent: chance.chance(0.7),
-    maxInFlight: chance.between(1, 5),
-    maxRecordsPerBatch: chance.pick([1, 5, 20]),
-    maxPadding: chance.pick([0, 50, 1000]),
-    maxPauseMs: chance.pick([20, 100, 500]),
-    compression: chance.pick(['none', 'none', 'gzip'] as const),
+    isIdempotent: rng.chance(0.7),
+    maxInFlight: rng.between(1, 5),
+    maxRecordsPerBatch: rng.pick([1, 5, 20]),
+    maxPadding: rng.pick([0, 50, 1000]),
+    maxPauseMs: rng.pick([20, 100, 500]),
+    compression: rng.pick(['none', 'none', 'gzip'] as const),
   };
 }

@@ -13,13 +13,13 @@ import { Violation } from './history';
 import { type MetadataLog, MetadataReplay } from './metadata-replay';
 
 /** The internal state of one process of a node. */
-export interface Inside {
+export interface NodeInternals {
   partitions(): Iterable<Partition>;
   image(): MetadataImage;
 }
 
 /** The last known state of a replica. */
-interface Seen {
+interface ReplicaState {
   leaderEpoch: number;
   highWatermark: number;
   /** Records below this offset have been compared with other replicas. */
@@ -28,10 +28,10 @@ interface Seen {
 
 const READ_BYTES = 256 * 1024;
 
-export class Watch {
+export class StateChecker {
   /** The leader of each epoch, for the metadata log and each partition. */
   readonly #leaders = new Map<string, number>();
-  readonly #replicas = new WeakMap<Partition, Seen>();
+  readonly #replicas = new WeakMap<Partition, ReplicaState>();
   readonly #quorums = new WeakMap<MetadataLog, number>();
   readonly #replay = new MetadataReplay();
   /** For each partition, the batches below the high watermark, by base offset. */
@@ -52,21 +52,21 @@ export class Watch {
   }
 
   /** Call this after each event, for each running node. */
-  look(nodeId: number, inside: Inside): void {
-    for (const partition of inside.partitions()) this.#lookAt(nodeId, partition);
+  check(nodeId: number, internals: NodeInternals): void {
+    for (const partition of internals.partitions()) this.#checkReplica(nodeId, partition);
   }
 
   /**
    * Call this after each event, for each open metadata log. This includes nodes that are still
    * starting, because their old records may be deleted before they have started.
    */
-  lookAtMetadata(nodeId: number, log: MetadataLog): void {
+  checkMetadata(nodeId: number, log: MetadataLog): void {
     const highWatermark = log.highWatermark();
     const before = this.#quorums.get(log) ?? 0;
     if (highWatermark === before) return;
     if (highWatermark < before) {
       throw new Violation(
-        `the metadata log's high watermark fell from ${before} to ${highWatermark} on node ${nodeId}`,
+        `the metadata log's high watermark decreased from ${before} to ${highWatermark} on node ${nodeId}`,
       );
     }
     this.#quorums.set(log, highWatermark);
@@ -77,13 +77,13 @@ export class Watch {
    * Compares the committed records of all replicas. Records below a high watermark must never
    * change. Call this regularly.
    */
-  compare(nodeId: number, inside: Inside): void {
-    for (const partition of inside.partitions()) this.#compare(nodeId, partition);
+  compare(nodeId: number, internals: NodeInternals): void {
+    for (const partition of internals.partitions()) this.#compare(nodeId, partition);
   }
 
   /** Replicas compact at different times, but must have the same values. Call this at the end. */
-  compareCompacted(nodeId: number, inside: Inside): void {
-    for (const partition of inside.partitions()) {
+  compareCompacted(nodeId: number, internals: NodeInternals): void {
+    for (const partition of internals.partitions()) {
       const { log } = partition;
       if (log === undefined || log.isClosed || !this.#compacted.has(nameOf(partition))) continue;
       const name = `${nameOf(partition)} up to ${log.lastStableOffset}`;
@@ -101,11 +101,11 @@ export class Watch {
   }
 
   /** Compares the image and the checkpoints at the end of the simulation. */
-  compareAtRest(nodeId: number, log: MetadataLog): void {
-    this.#replay.holdAll(nodeId, log);
+  compareAtEnd(nodeId: number, log: MetadataLog): void {
+    this.#replay.verifyAll(nodeId, log);
   }
 
-  #lookAt(nodeId: number, partition: Partition): void {
+  #checkReplica(nodeId: number, partition: Partition): void {
     if (partition.isOffline) return;
     // A node that is still starting is not watched, but can finish a cleaning.
     const { cleaning, firstDirtyOffset = 0 } = partition.log?.segments ?? {};
@@ -116,14 +116,14 @@ export class Watch {
       if (partition.leaderId >= 0) this.leads(nameOf(partition), epoch, partition.leaderId);
       const at = partition.registration;
       const mayLead = [...(at?.isr ?? []), ...(at?.elr ?? [])];
-      const stranger = mayLead.find((id) => !at?.replicas.includes(id));
-      if (stranger !== undefined) {
-        throw new Violation(`${stranger} may lead ${nameOf(partition)} and is no replica of it`);
+      const nonReplica = mayLead.find((id) => !at?.replicas.includes(id));
+      if (nonReplica !== undefined) {
+        throw new Violation(`${nonReplica} may lead ${nameOf(partition)} but is not one of its replicas`);
       }
       seen.leaderEpoch = epoch;
     } else if (highWatermark < seen.highWatermark) {
       throw new Violation(
-        `the high watermark of ${nameOf(partition)} fell from ${seen.highWatermark} to ` +
+        `the high watermark of ${nameOf(partition)} decreased from ${seen.highWatermark} to ` +
           `${highWatermark} on node ${nodeId} in epoch ${epoch}`,
       );
     }
@@ -141,7 +141,7 @@ export class Watch {
     while (next < until) {
       const read = log.readBytes(next, { maxBytes: READ_BYTES, until, atLeastOneBatch: true });
       if (read === undefined || read.bytes.length === 0) {
-        throw new Violation(`node ${nodeId} has nothing of ${name} at ${next}, below ${until}`);
+        throw new Violation(`node ${nodeId} has no batch of ${name} at ${next}, below ${until}`);
       }
       for (const position of batchPositions(read.bytes)) {
         this.#compareBatch(nodeId, name, read.bytes, position);
@@ -168,7 +168,7 @@ export class Watch {
       from < end && base < Number.parseInt(other, 10);
     if (base < knownEnd && [...committed].some(overlaps)) {
       throw new Violation(
-        `node ${nodeId} has another batch of ${name} at ${base} than was committed there: ` +
+        `node ${nodeId} has a different batch of ${name} at ${base} than was committed there: ` +
           `(end, epoch, checksum) ${text}, and not ${known ?? 'within one'}`,
       );
     }
@@ -176,7 +176,7 @@ export class Watch {
     this.#ends.set(name, Math.max(end, knownEnd));
   }
 
-  #seen(partition: Partition): Seen {
+  #seen(partition: Partition): ReplicaState {
     let seen = this.#replicas.get(partition);
     if (seen === undefined) {
       seen = { leaderEpoch: -1, highWatermark: -1, comparedTo: 0 };

@@ -1,7 +1,7 @@
 /**
  * Runs one simulation. First nodes and clients run with faults, and no violation may occur
  * (safety). Then all faults end, and everything must finish within a time limit (liveness). At the
- * end, the contents of the partitions are compared with what clients were told.
+ * end, the contents of the partitions are compared with the responses that clients received.
  */
 import { InvariantError } from '../../../src/base/invariant';
 import { silentLogger } from '../../../src/platform/logger';
@@ -9,14 +9,14 @@ import type { LogFields, LogLevel } from '../../../src/platform/platform';
 import { QUORUM_STATE_CHANGED } from '../../../src/raft/core/shared-state';
 import { createTopics, readAll } from '../clients/admin';
 import type { Client, ClientProcess } from '../clients/client';
-import { ClusterView, type Place } from '../clients/cluster-view';
+import { ClusterView, type BrokerAddress } from '../clients/cluster-view';
 import { SimulatedConsumer } from '../clients/consumer';
 import { SimulatedMember } from '../clients/group-member';
 import { SimulatedProducer } from '../clients/producer';
-import { SimulatedMover } from '../clients/reassigner';
+import { SimulatedReassigner } from '../clients/reassigner';
 import { SimulatedTableWriter, TABLE_TOPIC } from '../clients/table-writer';
 import { SimulatedAdmin } from '../clients/topic-admin';
-import { Machine, USUAL_TRAITS } from '../engine/machine';
+import { Machine, DEFAULT_TRAITS } from '../engine/machine';
 import { SimulatedNetworks } from '../engine/simulated-network';
 import { Simulation } from '../engine/simulation';
 import { SimulatedGroup } from '../groups/group';
@@ -30,8 +30,8 @@ import { TaskLedger } from '../streams/task-ledger';
 import type { TransactionCounts } from '../transactions/transaction-history';
 import { WorldTransactions } from '../transactions/world-transactions';
 import { brokersOf, OFFSETS_PARTITIONS } from './cluster-layout';
-import { Casualties } from './failure-budget';
-import { Strikes } from './fault-injector';
+import { FailureBudget } from './failure-budget';
+import { FaultInjector } from './fault-injector';
 import { drawFaults, drawIsolations, type Fault, type FaultPlan } from './faults';
 import { History, type HistoryCounts, Violation } from './history';
 import type { MetadataLog } from './metadata-replay';
@@ -41,10 +41,10 @@ import {
   type Focus,
   type Scenario,
   type ScenarioLimits,
-  shapeOf,
-  USUAL_LIMITS,
+  layoutOf,
+  DEFAULT_LIMITS,
 } from './scenario';
-import { Watch } from './state-checker';
+import { StateChecker } from './state-checker';
 
 export interface WorldOptions {
   readonly seed: number;
@@ -97,9 +97,9 @@ export class World {
   readonly #faults: readonly Fault[];
   readonly #history = new History();
   readonly #ownership = new Ownership();
-  readonly #watch = new Watch();
+  readonly #checker = new StateChecker();
   readonly #nodes: readonly SimulatedNode[];
-  readonly #strikes: Strikes;
+  readonly #injector: FaultInjector;
   readonly #transactions: WorldTransactions;
   readonly #log: (line: string) => void;
   readonly #groupCounts: Partial<Record<Focus, Record<string, number>>> = {};
@@ -110,23 +110,23 @@ export class World {
   #failure: Error | undefined;
 
   constructor(options: WorldOptions) {
-    const { seed, startNode, limits = USUAL_LIMITS } = options;
+    const { seed, startNode, limits = DEFAULT_LIMITS } = options;
     this.#log = options.log ?? (() => undefined);
     this.#simulation = new Simulation(seed);
     this.#networks = new SimulatedNetworks(this.#simulation, {
       ...NETWORK,
-      ownerFailed: (life, error) => this.fail(error, `a connection's owner on ${life.host} threw`),
+      ownerFailed: (proc, error) => this.fail(error, `a connection's owner on ${proc.host} threw`),
     });
     const scenario = options.scenario ?? drawScenario(this.#simulation.stream('scenario'), limits);
     this.#scenario = scenario;
     this.#faults = options.faults ?? this.#drawFaults();
-    this.#nodes = range(scenario.nodes).map((index) => this.#makeNode(index + 1, startNode));
-    this.#simulation.afterEvent = () => this.#look();
-    this.#strikes = new Strikes(
+    this.#nodes = range(scenario.nodes).map((index) => this.#createNode(index + 1, startNode));
+    this.#simulation.afterEvent = () => this.#check();
+    this.#injector = new FaultInjector(
       this.#simulation,
       this.#networks,
       this.#nodes,
-      this.#casualties(),
+      this.#failureBudget(),
       this.#log,
     );
     this.#transactions = new WorldTransactions(
@@ -194,7 +194,7 @@ export class World {
     for (const client of [...producers, ...transactors, ...readers, ...admins]) {
       client.run().catch((error: unknown) => this.fail(error, 'a client'));
     }
-    this.#strikes.schedule(this.#faults);
+    this.#injector.schedule(this.#faults);
     await this.#simulation.run(
       this.#simulation.nowMs + this.#scenario.safetyMs,
       () => this.#failure !== undefined,
@@ -203,26 +203,26 @@ export class World {
     this.#heal();
     await this.#until(() => this.#areUp(), LIVENESS_LIMIT_MS, 'all nodes are up again');
     for (const clients of [producers, transactors, readers, admins]) {
-      await this.#comeToRest(clients);
+      await this.#waitUntilIdle(clients);
     }
     await this.#verify();
-    for (const { id, inside, metadataLog } of this.#nodes) {
-      if (inside !== undefined) this.#watch.compareCompacted(id, inside);
-      if (metadataLog !== undefined) this.#watch.compareAtRest(id, metadataLog);
+    for (const { id, internals, metadataLog } of this.#nodes) {
+      if (internals !== undefined) this.#checker.compareCompacted(id, internals);
+      if (metadataLog !== undefined) this.#checker.compareAtEnd(id, metadataLog);
     }
     const stopped = Promise.all(this.#nodes.map((node) => node.stop()));
     await this.#perform(stopped, 'all nodes stop');
   }
 
   /** Transactional applications may have much to do, so the limit counts from the last commit. */
-  async #comeToRest(clients: readonly Client[]): Promise<void> {
+  async #waitUntilIdle(clients: readonly Client[]): Promise<void> {
     for (const client of clients) client.finish();
     const areIdle = (): boolean => clients.every((client) => client.isIdle);
     let committed = this.#transactions.counts.committed;
     const isDone = (): boolean => areIdle() || this.#transactions.counts.committed > committed;
     const busy = (): string => {
       const names = clients.filter(({ isIdle }) => !isIdle).map((one) => one.constructor.name);
-      return `all clients come to rest (busy: ${names.join(', ')})`;
+      return `all clients are idle (busy: ${names.join(', ')})`;
     };
     while (!areIdle()) {
       await this.#until(isDone, LIVENESS_LIMIT_MS, busy);
@@ -241,7 +241,7 @@ export class World {
       }
     }
     const verified = this.#transactions.verify(this.#places());
-    await this.#perform(verified, 'every transaction is whole');
+    await this.#perform(verified, 'all transactions are verified');
   }
 
   #producers(): readonly Client[] {
@@ -295,10 +295,10 @@ export class World {
       const { platform, cluster } = this.#clientProcess(`a${index}`);
       return new SimulatedAdmin(platform, cluster, maxPauseMs, this.#nodes.length === 1);
     });
-    return [...admins, ...this.#movers()];
+    return [...admins, ...this.#reassigners()];
   }
 
-  #movers(): readonly Client[] {
+  #reassigners(): readonly Client[] {
     const { moverPauseMs, topics, compaction, share, streams } = this.#scenario;
     if (moverPauseMs === undefined) return [];
     // New replicas of the table copy a log that has gaps.
@@ -312,7 +312,7 @@ export class World {
     ]);
     return Array.from(moved, ({ name, partitions }, index) => {
       const { platform, cluster } = this.#clientProcess(`mover${index || ''}`);
-      return new SimulatedMover(platform, cluster, {
+      return new SimulatedReassigner(platform, cluster, {
         topic: name,
         partitions,
         brokers: this.#brokers().map(({ id }) => id),
@@ -324,14 +324,14 @@ export class World {
 
   /** If replicas protect each other, their number must not decrease. */
   #fewestReplicas(): number {
-    const { minInsyncReplicas, replicationFactor } = shapeOf(this.#scenario);
+    const { minInsyncReplicas, replicationFactor } = layoutOf(this.#scenario);
     return this.#scenario.protection === undefined ? minInsyncReplicas : replicationFactor;
   }
 
   /** Limits how many nodes go down, if that is necessary. */
-  #casualties(): Casualties | undefined {
+  #failureBudget(): FailureBudget | undefined {
     if (this.#scenario.protection === undefined) return undefined;
-    return new Casualties(this.#brokers(), shapeOf(this.#scenario).minInsyncReplicas - 1);
+    return new FailureBudget(this.#brokers(), layoutOf(this.#scenario).minInsyncReplicas - 1);
   }
 
   #client(name: string): ClusterView {
@@ -344,12 +344,12 @@ export class World {
     return { machine, platform, cluster: new ClusterView(platform, name, this.#places()) };
   }
 
-  #places(): readonly Place[] {
+  #places(): readonly BrokerAddress[] {
     return this.#brokers().map(({ id }) => ({ host: nodeName(id), port: CLIENT_PORT }));
   }
 
   #brokers(): readonly SimulatedNode[] {
-    const ids = brokersOf(shapeOf(this.#scenario));
+    const ids = brokersOf(layoutOf(this.#scenario));
     return this.#nodes.filter(({ id }) => ids.includes(id));
   }
 
@@ -358,16 +358,16 @@ export class World {
     const skew = this.#simulation.stream(`skew of ${name}`);
     const { syncUs, writeUs, hasPageCache } = this.#scenario;
     const wallSkewMs = skew.between(-2000, 2000);
-    const traits = { ...USUAL_TRAITS, syncUs, writeUs, hasPageCache, wallSkewMs };
+    const traits = { ...DEFAULT_TRAITS, syncUs, writeUs, hasPageCache, wallSkewMs };
     return new Machine(this.#simulation, this.#networks, name, this.#machines, traits);
   }
 
-  #makeNode(id: number, startNode: StartNode): SimulatedNode {
+  #createNode(id: number, startNode: StartNode): SimulatedNode {
     const start: ConstructorParameters<typeof SimulatedNode>[3] = (platform, opened) =>
       startNode(platform, id, this.#scenario, opened);
     return new SimulatedNode(this.#simulation, this.#machine(nodeName(id)), id, start, {
       logged: (node, level, event, fields) => this.#logged(node, level, event, fields),
-      broke: (node, error) => this.fail(error, `node ${node.id} gave up`),
+      broke: (node, error) => this.fail(error, `node ${node.id} failed`),
     });
   }
 
@@ -379,7 +379,7 @@ export class World {
     const at = this.#simulation.nowMs.toFixed(3).padStart(12);
     this.#log(`${at} node ${node.id} ${level} ${event} ${details}`);
     if (event.startsWith('group now uses')) this.#ownership.protocolChanged();
-    this.#noteLeader(node, event, fields);
+    this.#recordLeader(node, event, fields);
     if (event === 'compacted a log') this.#cleanings += 1;
     const isBug = error instanceof InvariantError || event.startsWith('log cannot be compacted');
     if (isBug) this.fail(error, `node ${node.id} logged "${event}"`);
@@ -388,39 +388,39 @@ export class World {
   /**
    * Records the leader of the quorum that a node logs, because it may change between two checks.
    */
-  #noteLeader(node: SimulatedNode, event: string, { epoch, leaderId }: LogFields): void {
+  #recordLeader(node: SimulatedNode, event: string, { epoch, leaderId }: LogFields): void {
     if (event !== QUORUM_STATE_CHANGED || typeof epoch !== 'number' || typeof leaderId !== 'number')
       return;
     try {
-      this.#watch.leads('the metadata log', epoch, leaderId);
+      this.#checker.leads('the metadata log', epoch, leaderId);
     } catch (error) {
       this.fail(error, `node ${node.id}`);
     }
   }
 
   /** Checks the internal state of all nodes. */
-  #look(): void {
+  #check(): void {
     if (this.#failure !== undefined) return;
     const isDue = this.#simulation.nowMs >= this.#compareAtMs;
     if (isDue) this.#compareAtMs = this.#simulation.nowMs + COMPARE_MS;
     try {
-      for (const { id, inside, metadataLog } of this.#nodes) {
-        if (metadataLog !== undefined) this.#lookAtMetadata(id, metadataLog);
-        if (inside === undefined) continue;
-        this.#watch.look(id, inside);
-        if (isDue) this.#watch.compare(id, inside);
+      for (const { id, internals, metadataLog } of this.#nodes) {
+        if (metadataLog !== undefined) this.#checkMetadata(id, metadataLog);
+        if (internals === undefined) continue;
+        this.#checker.check(id, internals);
+        if (isDue) this.#checker.compare(id, internals);
       }
     } catch (error) {
       this.fail(error, 'the cluster');
     }
   }
 
-  #lookAtMetadata(nodeId: number, log: MetadataLog): void {
-    this.#watch.lookAtMetadata(nodeId, log);
+  #checkMetadata(nodeId: number, log: MetadataLog): void {
+    this.#checker.checkMetadata(nodeId, log);
     const { nowMs } = this.#simulation;
     if (log.image().offset < 0 || nowMs < (this.#compareImagesAtMs.get(log) ?? 0)) return;
     this.#compareImagesAtMs.set(log, nowMs + COMPARE_IMAGE_MS);
-    this.#watch.compareImage(nodeId, log);
+    this.#checker.compareImage(nodeId, log);
   }
 
   #areUp(): boolean {
@@ -453,8 +453,8 @@ export class World {
 
   /** Ends all faults. */
   #heal(): void {
-    this.#log(`${this.#simulation.nowMs.toFixed(3).padStart(12)} all is healed`);
-    this.#strikes.heal();
+    this.#log(`${this.#simulation.nowMs.toFixed(3).padStart(12)} all faults have ended`);
+    this.#injector.heal();
   }
 }
 

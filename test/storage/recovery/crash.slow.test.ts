@@ -5,7 +5,7 @@
 import type { Platform } from '../../../src/platform/platform';
 import type { Log } from '../../../src/storage/log/log';
 import type { LogManager } from '../../../src/storage/log-manager';
-import type { Stream } from '../../simulation/engine/random-stream';
+import type { RandomStream } from '../../simulation/engine/random-stream';
 import type { CrashKind } from '../../simulation/engine/simulated-disk';
 import { batchBy, TOPIC_ID, withDefaults } from '../support';
 import { CrashingHost, openLogs, prepare } from './crashing-host';
@@ -125,15 +125,15 @@ async function work(
   steps: number,
 ): Promise<void> {
   for (let step = 0; step < steps && !hasCrashed(); step++) {
-    const topic = host.chance.pick(Object.keys(TOPICS) as Topic[]);
+    const topic = host.rng.pick(Object.keys(TOPICS) as Topic[]);
     const acknowledged = host.acknowledged[topic];
     const log = logs.get(topic, 0) ?? create(logs, topic, acknowledged, hasCrashed, host.runs);
-    const choice = host.chance.below(20);
-    if (choice < 13) append(log, acknowledged, hasCrashed, 1 + host.chance.below(3));
+    const choice = host.rng.below(20);
+    if (choice < 13) append(log, acknowledged, hasCrashed, 1 + host.rng.below(3));
     else if (choice < 15) await flush(log, acknowledged, hasCrashed);
     else if (choice === 15) log.roll();
-    else if (choice === 16) advance(log, acknowledged, platform, host.chance);
-    else await platform.clock.sleep(host.chance.below(120));
+    else if (choice === 16) advance(log, acknowledged, platform, host.rng);
+    else await platform.clock.sleep(host.rng.below(120));
   }
 }
 
@@ -187,10 +187,10 @@ async function flush(
 }
 
 /** DeleteRecords up to a random offset, then retention. The last record is always kept. */
-function advance(log: Log, acknowledged: Acknowledged, platform: Platform, chance: Stream): void {
+function advance(log: Log, acknowledged: Acknowledged, platform: Platform, rng: RandomStream): void {
   log.setHighWatermark(log.endOffset);
   if (log.endOffset === 0) return;
-  acknowledged.startOffset = Math.max(acknowledged.startOffset, chance.below(log.endOffset));
+  acknowledged.startOffset = Math.max(acknowledged.startOffset, rng.below(log.endOffset));
   log.increaseStartOffset(Math.min(acknowledged.startOffset, log.endOffset));
   log.deleteOldSegments(platform.clock.wallMs());
 }
@@ -227,15 +227,15 @@ test('a log has exactly the acknowledged records after many random crashes', asy
     await prepare(host);
     let lost: CrashKind | 'nothing' = 'nothing';
     for (let run = 0; run < 8; run++) {
-      const kind = host.chance.pick(KINDS);
-      const isClean = host.chance.chance(0.3);
+      const kind = host.rng.pick(KINDS);
+      const isClean = host.rng.chance(0.3);
       const previously = lost;
       let hasStopped = false;
       await host.run(async (platform, hasCrashed) => {
         const logs = await openLogs(platform, settingsOf);
         check(logs, host, previously);
         if (!isClean) {
-          const at = host.chance.below(120);
+          const at = host.rng.below(120);
           host.machine.disk?.crashAt(at, (doPart) => host.machine.crash(kind, doPart));
         }
         await work(logs, host, platform, hasCrashed, 30);

@@ -5,7 +5,7 @@ import type { Settings } from '../../../src/settings/settings';
 import { LogManager } from '../../../src/storage/log-manager';
 import type { LogSettings } from '../../../src/storage/settings';
 import { Machine } from '../../simulation/engine/machine';
-import type { Stream } from '../../simulation/engine/random-stream';
+import type { RandomStream } from '../../simulation/engine/random-stream';
 import { SimulatedNetworks } from '../../simulation/engine/simulated-network';
 import { Simulation } from '../../simulation/engine/simulation';
 import { DIR, DIRECTORY_ID, format } from '../support';
@@ -13,7 +13,7 @@ import { DIR, DIRECTORY_ID, format } from '../support';
 export class CrashingHost {
   readonly simulation: Simulation;
   readonly machine: Machine;
-  readonly chance: Stream;
+  readonly rng: RandomStream;
   runs = 0;
 
   constructor(seed: number) {
@@ -25,15 +25,15 @@ export class CrashingHost {
       ownerFailed,
     });
     this.machine = new Machine(this.simulation, networks, 'host', 1);
-    this.chance = this.simulation.stream('workload');
+    this.rng = this.simulation.stream('workload');
   }
 
   /** Starts a process and runs `live` until it ends or the process crashes. */
   async run(live: (platform: Platform, hasCrashed: () => boolean) => Promise<void>): Promise<void> {
-    const { life, platform } = this.machine.boot(silentLogger);
+    const { proc, platform } = this.machine.boot(silentLogger);
     this.runs++;
     let outcome: { readonly error?: unknown } | undefined;
-    live(platform, () => life.isOver).then(
+    live(platform, () => proc.isOver).then(
       () => {
         outcome = {};
       },
@@ -42,10 +42,10 @@ export class CrashingHost {
       },
     );
     const limitMs = this.simulation.nowMs + 3_600_000;
-    await this.simulation.run(limitMs, () => outcome !== undefined || life.isOver);
+    await this.simulation.run(limitMs, () => outcome !== undefined || proc.isOver);
     await this.simulation.settle();
-    if (!life.isOver && outcome?.error !== undefined) throw outcome.error;
-    if (!life.isOver) this.machine.crash('process-crash');
+    if (!proc.isOver && outcome?.error !== undefined) throw outcome.error;
+    if (!proc.isOver) this.machine.crash('process-crash');
   }
 }
 

@@ -7,7 +7,7 @@ import * as batch from '../../../src/protocol/records/batch';
 import { batchPositions } from '../../../src/protocol/records/batches';
 import type { Log } from '../../../src/storage/log/log';
 import type { LogManager } from '../../../src/storage/log-manager';
-import type { Stream } from '../../simulation/engine/random-stream';
+import type { RandomStream } from '../../simulation/engine/random-stream';
 import type { CrashKind } from '../../simulation/engine/simulated-disk';
 import { batchBy, batchOf, markerBy, TOPIC_ID, withDefaults } from '../support';
 import { CrashingHost, openLogs, prepare } from './crashing-host';
@@ -69,7 +69,7 @@ function append(
 async function work(
   logs: LogManager,
   acknowledged: Acknowledged,
-  chance: Stream,
+  rng: RandomStream,
   { clock }: Platform,
   hasCrashed: () => boolean,
   steps: number,
@@ -83,15 +83,15 @@ async function work(
   });
   const kinds: readonly Kind[] = ['plain', 'data', 'data', 'data', 'commit', 'abort', 'abort'];
   for (let step = 0; step < steps && !hasCrashed(); step++) {
-    const choice = chance.below(22);
+    const choice = rng.below(22);
     if (choice < 14) {
-      const one = { kind: chance.pick(kinds), producerId: chance.pick(PRODUCERS) };
+      const one = { kind: rng.pick(kinds), producerId: rng.pick(PRODUCERS) };
       append(log, acknowledged, one, hasCrashed);
     } else if (choice < 16) await log.flush();
     else if (choice === 16) log.roll();
     else if (choice === 17) log.writeIndexes();
     else if (choice === 18) makeAnother(logs);
-    else await clock.sleep(chance.below(120));
+    else await clock.sleep(rng.below(120));
   }
 }
 
@@ -174,7 +174,7 @@ test.each(KINDS)('a %s at any operation of the disk loses no transaction', async
       const before = disk?.operations ?? 0;
       if (total > 0) disk?.crashAt(at, (doPart) => host.machine.crash(kind, doPart));
       const logs = await openLogs(platform, settings);
-      await work(logs, acknowledged, host.chance, platform, hasCrashed, 24);
+      await work(logs, acknowledged, host.rng, platform, hasCrashed, 24);
       if (!hasCrashed()) await logs.close(2);
       if (!hasCrashed() && total === 0) total = (disk?.operations ?? 0) - before;
     });
@@ -190,22 +190,22 @@ test.each(KINDS)('a %s at any operation of the disk loses no transaction', async
 test('a log knows its ongoing and aborted transactions after many random crashes', async () => {
   for (let seed = 1; seed <= 20; seed++) {
     const host = new CrashingHost(seed);
-    const settings = settingsOf(host.chance.chance(0.5) ? 1 : Number.POSITIVE_INFINITY);
+    const settings = settingsOf(host.rng.chance(0.5) ? 1 : Number.POSITIVE_INFINITY);
     const acknowledged = await begin(host, settings().flushMessages);
     let lost: CrashKind | 'nothing' = 'nothing';
     for (let run = 0; run < 8; run++) {
-      const kind = host.chance.pick(KINDS);
-      const isClean = host.chance.chance(0.3);
+      const kind = host.rng.pick(KINDS);
+      const isClean = host.rng.chance(0.3);
       const previously = lost;
       let hasStopped = false;
       await host.run(async (platform, hasCrashed) => {
         const logs = await openLogs(platform, settings);
         check(logOf(logs), acknowledged, previously);
         if (!isClean) {
-          const at = host.chance.below(120);
+          const at = host.rng.below(120);
           host.machine.disk?.crashAt(at, (doPart) => host.machine.crash(kind, doPart));
         }
-        await work(logs, acknowledged, host.chance, platform, hasCrashed, 40);
+        await work(logs, acknowledged, host.rng, platform, hasCrashed, 40);
         if (hasCrashed()) return;
         await logs.close(run);
         hasStopped = !hasCrashed();

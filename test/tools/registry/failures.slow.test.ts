@@ -5,7 +5,7 @@ import { consume } from '../../../src/tools/admin/consumer';
 import { partitionsOf } from '../../../src/tools/admin/partitions';
 import { HttpError } from '../../../src/tools/http/types';
 import { Api } from '../../../src/tools/registry/api';
-import { Machine, USUAL_TRAITS } from '../../simulation/engine/machine';
+import { Machine, DEFAULT_TRAITS } from '../../simulation/engine/machine';
 import { BrokerCluster, hostOf } from '../../support/broker-cluster';
 import { avro, clientOf } from './support';
 
@@ -15,7 +15,7 @@ let machines = 100;
 /** A new process. `ask` resolves with the parsed body, or the code of an error. */
 function registryOf(cluster: BrokerCluster, firstNode = 1) {
   const { simulation, networks } = cluster;
-  const machine = new Machine(simulation, networks, `host${++machines}`, machines, USUAL_TRAITS);
+  const machine = new Machine(simulation, networks, `host${++machines}`, machines, DEFAULT_TRAITS);
   const lines: string[] = [];
   const { platform } = machine.boot(createLogger((_, event) => lines.push(event)));
   const servers = [firstNode, ...cluster.ids].map((id) => `${hostOf(id)}:9092`);

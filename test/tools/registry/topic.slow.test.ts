@@ -5,7 +5,7 @@ import { nodePlatform } from '../../../src/platform/node';
 import type { ClusterClient } from '../../../src/tools/admin/cluster-client';
 import { describeConfigs } from '../../../src/tools/admin/configs';
 import { createTopics, listTopics } from '../../../src/tools/admin/topics';
-import { Machine, USUAL_TRAITS } from '../../simulation/engine/machine';
+import { Machine, DEFAULT_TRAITS } from '../../simulation/engine/machine';
 import { BrokerCluster, hostOf } from '../../support/broker-cluster';
 import { clientOf } from './support';
 
@@ -61,7 +61,7 @@ test('in a cluster, a Metadata request creates three replicas', async () => {
     roles: ['broker,controller', 'broker', 'broker', 'broker'],
     settings: { ...settings, 'default.replication.factor': '1' },
   });
-  const machine = new Machine(cluster.simulation, cluster.networks, 'host100', 100, USUAL_TRAITS);
+  const machine = new Machine(cluster.simulation, cluster.networks, 'host100', 100, DEFAULT_TRAITS);
   const client = clientOf(machine.boot(createLogger(() => {})).platform, [`${hostOf(2)}:9092`]);
   await cluster.outcome(client.metadata([topic], true));
   expect(await cluster.outcome(shapeOf(client))).toEqual([1, 3, 'compact']);
