@@ -22,7 +22,7 @@ export interface Figure {
   readonly name: string;
   readonly unit: string;
   readonly value: number;
-  /** Missing if the figure is not a result, and only helps to checkCounts the others. */
+  /** Missing if the figure is not a result, and only helps to interpret the others. */
   readonly isBetterWhen?: 'more' | 'less';
 }
 

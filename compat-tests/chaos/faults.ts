@@ -1,7 +1,7 @@
 /** Draws a schedule of faults from a seed, and injects them into the nodes. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { FindCoordinator } from '../../src/protocol/apis/find-coordinator';
-import { seededNumbers } from '../../test/support/seeded-random';
+import { seededRandom } from '../../test/support/seeded-random';
 import { type ChaosCluster, QUERY_TIMEOUT_MS } from './cluster';
 import { formatCounts, formatSeconds, type Report } from './report';
 
@@ -174,7 +174,7 @@ export class FaultInjector {
 }
 
 function* drawFaults(schedule: FaultSchedule, maxPauseMs: number): Generator<Fault, never> {
-  const random = seededNumbers(schedule.seed);
+  const random = seededRandom(schedule.seed);
   const types = schedule.types.flatMap((type) => Array<FaultType>(WEIGHTS[type]).fill(type));
   for (;;) {
     yield {

@@ -1,7 +1,7 @@
 /** The workers of one client, their input and output topics, their faults and their checks. */
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { seededNumbers } from '../../../test/support/seeded-random';
+import { seededRandom } from '../../../test/support/seeded-random';
 import { sleepUnlessAborted } from '../faults';
 import { formatCounts } from '../report';
 import type { RunContext } from '../run';
@@ -60,14 +60,14 @@ export class Pipeline {
     // kafkajs has a transactional id for each partition, the other clients for each worker.
     const perPartition = Array.from({ length: PARTITIONS }, (_, at) => `${this.#group}-${at}`);
     this.transactionalIds = [...this.#workerNames, ...perPartition];
-    this.#random = seededNumbers(`${options.seed} ${name}`);
+    this.#random = seededRandom(`${options.seed} ${name}`);
     this.#liveReader = new CommittedReader(context.cluster, this.output, PARTITIONS);
     this.#producer = new InputProducer({
       brokers: context.cluster.bootstrapServers.split(','),
       topic: this.#input,
       partitions: PARTITIONS,
       rate: options.rate,
-      random: seededNumbers(`${options.seed} ${name} input`),
+      random: seededRandom(`${options.seed} ${name} input`),
       countProcessed: () => this.#liveReader.count,
     });
   }

@@ -7,13 +7,13 @@
  * partitions that move between two attempts of one send, and reuses sequence numbers.
  */
 import { type Batch, Kafka, logLevel, type Message, type Producer } from 'kafkajs';
-import { seededNumbers } from '../../../../test/support/seeded-random';
+import { seededRandom } from '../../../../test/support/seeded-random';
 import { type WorkerTask, workerTask } from './task';
 
 process.env.KAFKAJS_NO_PARTITIONER_WARNING = '1';
 
 const task: WorkerTask = workerTask(process.argv);
-const random = seededNumbers(task.seed);
+const random = seededRandom(task.seed);
 const kafka = new Kafka({
   brokers: task.servers.split(','),
   clientId: task.worker,
