@@ -16,7 +16,7 @@ import { LoadProcess } from './load';
 import { median } from './median';
 import { cpuSeconds, residentMebibytes, roundOn } from './resource-usage';
 import { prepareSmallRequests } from './small-requests';
-import { warmUp, formatWarmUp } from './warm-up';
+import { formatWarmUp, warmUp } from './warm-up';
 
 const TOPIC = 'floor';
 /** A small request should cost at most this many times the CPU time of the floor. */
@@ -73,7 +73,8 @@ export async function compareStarts(
   reset: () => void,
   goals?: typeof START_GOALS,
 ): Promise<void> {
-  // With this variable, Node.js 20 loads certificates at every start, which would skew the ratio in ottla's favour.
+  // With this variable, Node.js 20 loads certificates at every start, which would skew the ratio in
+  // ottla's favour.
   delete process.env.NODE_EXTRA_CA_CERTS;
   const compare = async (row: string, start: () => Promise<number>, goal?: number) => {
     const ratio = await alternate(repetitions * STARTS_PER_REPETITION, start, emptyProcessMs);

@@ -30,7 +30,8 @@ export class ClassicGroup {
   async fill(size: number): Promise<void> {
     while (this.#clients.length < size) {
       await this.addMember();
-      // Only a later rebalance waits for all members that have an id, so the first member starts alone.
+      // Only a later rebalance waits for all members that have an id, so the first member starts
+      // alone.
       if (this.#clients.length === 1 || this.#clients.length === size) await this.rebalance();
     }
   }

@@ -58,7 +58,9 @@ export class FailoverAdmin {
   waitUntilHealthy(): Promise<void> {
     return this.#untilDone(async () => {
       for (const port of this.#ports) {
-        const { topics } = await this.#client.request(port, Metadata, { topics: [{ name: TOPIC }] });
+        const { topics } = await this.#client.request(port, Metadata, {
+          topics: [{ name: TOPIC }],
+        });
         const partitions = topics[0]?.partitions ?? [];
         const isInSync = partitions.every(({ isrNodes }) => isrNodes.length === 3);
         if (partitions.length < 3 || !isInSync) return false;

@@ -212,7 +212,9 @@ class WireTransport implements Transport {
   }
 
   async #findLeader(): Promise<{ readonly port: number; readonly topicId: string }> {
-    const { brokers, topics } = await this.#client.requestAny(Metadata, { topics: [{ name: TOPIC }] });
+    const { brokers, topics } = await this.#client.requestAny(Metadata, {
+      topics: [{ name: TOPIC }],
+    });
     const topic = topics[0];
     const partition = topic?.partitions.find((one) => one.partitionIndex === this.#partition);
     const leader = brokers.find(({ nodeId }) => nodeId === partition?.leaderId);

@@ -81,7 +81,9 @@ async function measure(
       const who = isController ? 'the active controller' : 'not the active controller';
       printLine(`  ${kind.name}, the failing node is ${who}, ${rounds.length} times`);
       printLine(`    partition it led        ${summary(rounds.map(({ ledMs }) => ledMs))}`);
-      printLine(`    partitions it followed  ${summary(rounds.map(({ followedMs }) => followedMs))}`);
+      printLine(
+        `    partitions it followed  ${summary(rounds.map(({ followedMs }) => followedMs))}`,
+      );
       const warmUps = summary(rounds.map(({ warmedUp }) => 1000 * warmedUp.seconds));
       const unsteady = rounds.filter(({ warmedUp }) => warmedUp.problem !== undefined).length;
       printLine(

@@ -131,7 +131,10 @@ async function withGroup<T>(
       assignments: [],
       configs: [],
     };
-    const created = await admin.requestAny(CreateTopics, { topics: [topic], timeoutMs: TIMEOUT_MS });
+    const created = await admin.requestAny(CreateTopics, {
+      topics: [topic],
+      timeoutMs: TIMEOUT_MS,
+    });
     const code = created.topics[0]?.errorCode;
     if (code && code !== Errors.TOPIC_ALREADY_EXISTS) throw new Error(errorName(code));
   }

@@ -183,8 +183,8 @@ const portOf = async (server: Server): Promise<number> =>
   Number((await server.until(/"bootstrapServers":"[^"]*:(\d+)"/, TIMEOUT_MS))[1]);
 
 /**
- * Each response must fit into one packet. This cannot use the load process, because V8 discards code when
- * the connections of a job close.
+ * Each response must fit into one packet. This cannot use the load process, because V8 discards
+ * code when the connections of a job close.
  */
 async function send(socket: Socket, job: Pick<Job, 'frames' | 'errorAt'>, count: number) {
   for (let sent = 0; sent < count; sent++) {

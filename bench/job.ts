@@ -9,7 +9,9 @@ export interface Job {
   readonly connections: number;
   /** The number of requests in flight on each connection. */
   readonly depth: number;
-  /** The job sends for this long, or until it has sent `requests`. Then it waits for the responses. */
+  /**
+   * The job sends for this long, or until it has sent `requests`. Then it waits for the responses.
+   */
   readonly seconds: number;
   readonly requests?: number;
   /**

@@ -23,7 +23,7 @@ import { parseOptions, type RowsCommand, USAGE } from './options';
 import { measurePackageStarts } from './package-starts';
 import { measureRegistry } from './registry';
 import { replayRow } from './replay-row';
-import { printGoals, Result, printLine } from './report';
+import { printGoals, printLine, Result } from './report';
 import { roundOn } from './resource-usage';
 import { type Row, replicatedRows, rows, tlsRows } from './rows';
 import { measureScrape, SCRAPE_ROW } from './scrape';
@@ -35,7 +35,7 @@ import { KAFKA, OTTLA, type Target, type TargetKind } from './targets';
 import { measureTestFiles } from './test-files';
 import { withTls } from './tls';
 import { measureValidation } from './validation';
-import { warmUp, formatWarmUp } from './warm-up';
+import { formatWarmUp, warmUp } from './warm-up';
 
 const START_ROW = 'footprint: start on an empty directory';
 const FIRST_SHARE_GROUP_ROW = 'first share group of a broker, on an empty directory';

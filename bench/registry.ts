@@ -53,7 +53,9 @@ async function measureManySchemas(dataDir: string): Promise<void> {
   await measure('start the broker again', 1, async () => {
     broker = await startBroker({ registry: true, dataDir });
   });
-  await measure('then the first response, with the replay', 1, () => send(`/schemas/ids/${SCHEMAS}`));
+  await measure('then the first response, with the replay', 1, () =>
+    send(`/schemas/ids/${SCHEMAS}`),
+  );
   await measure('look up an id', LOOKUPS, (at) => send(`/schemas/ids/${1 + ((at * 7) % SCHEMAS)}`));
   await measure('list all subjects', 10, () => send('/subjects'));
   await measure('list all schemas', 10, () => send('/schemas'));

@@ -28,7 +28,9 @@ const numberIn = (file: string, pattern: RegExp): number =>
 export const residentMebibytes = (pids: readonly number[]): number =>
   pids.reduce((sum, pid) => sum + residentMebibytesOf(pid), 0);
 
-/** The most memory that was resident since `resetPeakMemory`, in MiB. NaN if the process has exited. */
+/**
+ * The most memory that was resident since `resetPeakMemory`, in MiB. NaN if the process has exited.
+ */
 export const peakMebibytes = (pid: number): number =>
   Number(/VmHWM:\s+(\d+)/.exec(readIfRunning(`/proc/${pid}/status`))?.[1]) / 1024;
 

@@ -53,8 +53,8 @@ const MIB = 1024 * KIB;
 const FETCHED_BYTES = 256 * MIB;
 
 /**
- * A produce row ends early when it has written this share of the dirty pages that Linux allows before writeback.
- * Otherwise it would measure the disk. Its lead-in writes a tenth of that.
+ * A produce row ends early when it has written this share of the dirty pages that Linux allows
+ * before writeback. Otherwise it would measure the disk. Its lead-in writes a tenth of that.
  */
 const WRITE_BACK_SHARE = 0.8;
 const PRODUCE_GOAL = 1.1;

@@ -68,7 +68,8 @@ function countAccepted(members: readonly ShareMember[]): number {
   let next = 0;
   for (const range of ranges.sort((one, other) => one.firstOffset - other.firstOffset)) {
     if (range.firstOffset > next) throw new Error(`record ${next} is missing`);
-    if (range.firstOffset < next) throw new Error(`record ${range.firstOffset} was delivered twice`);
+    if (range.firstOffset < next)
+      throw new Error(`record ${range.firstOffset} was delivered twice`);
     next += sizeOf(range);
   }
   return next;
@@ -139,7 +140,9 @@ export class ShareMember {
   /** Accepts the records that it holds. */
   async accept(): Promise<void> {
     if (this.#held.length === 0) return;
-    const { responses } = expectSuccess(await this.#leader.requestAny(ShareAcknowledge, this.#nextRequest()));
+    const { responses } = expectSuccess(
+      await this.#leader.requestAny(ShareAcknowledge, this.#nextRequest()),
+    );
     expectSuccess(responses[0]?.partitions[0]);
     this.accepted.push(...this.#held);
     this.#held = [];

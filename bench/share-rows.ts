@@ -10,7 +10,7 @@ import { batchOf, produceErrorAt, produceFrame } from './frames';
 import type { LoadProcess } from './load';
 import { cpuSeconds } from './resource-usage';
 import { type Figure, loadFigure, type Row } from './rows';
-import { expectSuccess, retry, MAX_RECORDS, ShareMember, TIMEOUT_MS } from './share-consumers';
+import { expectSuccess, MAX_RECORDS, retry, ShareMember, TIMEOUT_MS } from './share-consumers';
 import type { Target } from './targets';
 import { createTopic } from './topics';
 import { WireClient } from './wire-client';
@@ -78,7 +78,10 @@ async function prepareGroup(port: number, groupId: string): Promise<void> {
   const client = new WireClient([port], TIMEOUT_MS);
   const configs = [{ name: 'share.assignment.interval.ms', configOperation: 0, value: '0' }];
   const resources = [{ resourceType: GROUP_RESOURCE, resourceName: groupId, configs }];
-  const altered = await client.requestAny(IncrementalAlterConfigs, { resources, validateOnly: false });
+  const altered = await client.requestAny(IncrementalAlterConfigs, {
+    resources,
+    validateOnly: false,
+  });
   expectSuccess(altered.responses[0]);
   const topics = [{ topicName: BACKLOG, partitions: [{ partitionIndex: 0, startOffset: 0n }] }];
   const { responses } = await retry(async () => {
@@ -102,7 +105,9 @@ export async function measureFirstRecord(target: Target): Promise<readonly Figur
   const topicData = [{ topicId: expectSuccess(topics[0]).topicId, partitionData }];
   const write = async (): Promise<void> => {
     const request = { transactionalId: null, acks: -1, timeoutMs: TIMEOUT_MS, topicData };
-    expectSuccess((await producer.requestAny(Produce, request)).responses[0]?.partitionResponses[0]);
+    expectSuccess(
+      (await producer.requestAny(Produce, request)).responses[0]?.partitionResponses[0],
+    );
   };
   await write();
   const member = new ShareMember({ port: target.port, groupId: name, topic: name });

@@ -52,7 +52,9 @@ function report(names: readonly string[], rounds: readonly Record<string, Figure
     rounds.map((round) => round[name]?.[figure] ?? Number.NaN);
   const range = (values: number[], digits: number): string =>
     `${Math.min(...values).toFixed(digits)} to ${Math.max(...values).toFixed(digits)}`;
-  printLine('from the start of the JVM to the first passing test; peak memory with child processes');
+  printLine(
+    'from the start of the JVM to the first passing test; peak memory with child processes',
+  );
   for (const name of names) {
     const [ms, memory] = [all(name, 'ms'), median(all(name, 'mebibytes'))];
     printLine(`  ${name}: ${median(ms).toFixed(0)} ms (${range(ms, 0)}), ${memory.toFixed(0)} MiB`);

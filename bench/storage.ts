@@ -10,7 +10,7 @@ import { batchOf, produceErrorAt, produceFrame } from './frames';
 import { LoadProcess } from './load';
 import type { StorageCommand } from './options';
 import { cpuSeconds, residentMebibytes, roundOn } from './resource-usage';
-import { warmUp, formatWarmUp } from './warm-up';
+import { formatWarmUp, warmUp } from './warm-up';
 
 const MIB = 1024 * 1024;
 const PARTITIONS_PER_TOPIC = 500;

@@ -183,7 +183,8 @@ async function retry<A extends { readonly errorCode: number }>(send: () => Promi
   for (;;) {
     const response = await send();
     if (response.errorCode === Errors.NONE) return response;
-    if (!RETRIABLE_ERRORS.includes(response.errorCode)) throw new Error(errorName(response.errorCode));
+    if (!RETRIABLE_ERRORS.includes(response.errorCode))
+      throw new Error(errorName(response.errorCode));
     await new Promise((resolve) => setTimeout(resolve, BACKOFF_MS));
   }
 }

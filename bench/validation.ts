@@ -3,7 +3,7 @@ import { wallMs } from '../src/base/times';
 import { type ValidationSettings, validateAppend } from '../src/protocol/records/validate';
 import { batchOf } from './frames';
 import { roundOn } from './resource-usage';
-import { warmUp, formatWarmUp } from './warm-up';
+import { formatWarmUp, warmUp } from './warm-up';
 
 const SECONDS = 0.5;
 const WARM_UP = { periodSeconds: 1, maxSeconds: 10 };

@@ -19,7 +19,11 @@ export class WireClient {
   }
 
   /** Rejects with ChannelError. */
-  async request<A extends AnyApi>(port: number, api: A, body: RequestDraft<A>): Promise<ResponseOf<A>> {
+  async request<A extends AnyApi>(
+    port: number,
+    api: A,
+    body: RequestDraft<A>,
+  ): Promise<ResponseOf<A>> {
     const channel = await this.#channel(port);
     return channel.request(api, 'newest', body);
   }

@@ -10,7 +10,7 @@ import { median } from '../median';
 import type { CurvesCommand } from '../options';
 import { roundOn } from '../resource-usage';
 import { KAFKA, OTTLA, type Target } from '../targets';
-import { warmUp, formatWarmUp } from '../warm-up';
+import { formatWarmUp, warmUp } from '../warm-up';
 import { drawChart, type Measurement } from './chart';
 import { CURVES, type Curve, type PointLoad } from './curves';
 

@@ -13,7 +13,7 @@ import { hostileRequests } from '../../test/support/hostile-requests';
 import { streamsJoin, topologyOf } from '../../test/support/topologies';
 import { batchOf } from '../frames';
 import { RawConnection } from './raw-connection';
-import { createTopics, topicSpec, USER, type TargetBroker } from './target-broker';
+import { createTopics, type TargetBroker, topicSpec, USER } from './target-broker';
 
 export interface Attack {
   readonly name: string;
@@ -185,7 +185,10 @@ const unfinishedFrames =
 async function createLongTransactionalIds({ client }: TargetBroker): Promise<void> {
   for (let created = 0; created < 20; ) {
     const transactionalId = `e${created}${'a'.repeat(30_000)}`;
-    await client.requestAny(apis.FindCoordinator, { keyType: 1, coordinatorKeys: [transactionalId] });
+    await client.requestAny(apis.FindCoordinator, {
+      keyType: 1,
+      coordinatorKeys: [transactionalId],
+    });
     const body = { transactionalId, transactionTimeoutMs: 60_000 };
     const { errorCode } = await client.requestAny(apis.InitProducerId, body);
     if (errorCode === Errors.NONE) created++;
@@ -374,7 +377,9 @@ export const KNOWN_ATTACKS: readonly Attack[] = [
   {
     name: 'DescribeShareGroupOffsets: 3,400 groups with 10 partitions each',
     prepare: createQueue,
-    build: request(apis.DescribeShareGroupOffsets, 1, () => shareOffsetsOf(3400, times(10, Number))),
+    build: request(apis.DescribeShareGroupOffsets, 1, () =>
+      shareOffsetsOf(3400, times(10, Number)),
+    ),
   },
   {
     name: 'DescribeShareGroupOffsets: one partition 49,000 times',

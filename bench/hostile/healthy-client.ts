@@ -8,7 +8,9 @@ import { median } from '../median';
 import { mainThreadSeconds } from '../resource-usage';
 import { RawConnection } from './raw-connection';
 
-/** The process replies to a broker's address after its first write, and to `stop` with its `Waits`. */
+/**
+ * The process replies to a broker's address after its first write, and to `stop` with its `Waits`.
+ */
 export type ClientCommand =
   | { readonly port: number; readonly pid: number; readonly topic: string }
   | 'stop';

@@ -4,8 +4,14 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { cpuSeconds, peakMebibytes, resetPeakMemory } from '../resource-usage';
-import { type Attack, fuzzerAttacks, KNOWN_ATTACKS, ORDINARY_REQUESTS, formatSize } from './attacks';
-import { BUSY_CONNECTIONS, NEW_CONNECTIONS, countRoundTripsUntilServed } from './new-connections';
+import {
+  type Attack,
+  formatSize,
+  fuzzerAttacks,
+  KNOWN_ATTACKS,
+  ORDINARY_REQUESTS,
+} from './attacks';
+import { BUSY_CONNECTIONS, countRoundTripsUntilServed, NEW_CONNECTIONS } from './new-connections';
 import { HealthyClient, startTargetBroker, type TargetBroker } from './target-broker';
 
 const MIB = 1024 * 1024;

@@ -15,7 +15,8 @@ const BUSY_SECONDS = 600;
  * Rejects if the broker closes a connection.
  */
 export async function countRoundTripsUntilServed({ client, port }: TargetBroker): Promise<number> {
-  // Such a response is much more work for the broker than for the client, so the broker is never idle.
+  // Such a response is much more work for the broker than for the client, so the broker is never
+  // idle.
   await createTopics(client, ['busy'], 300);
   const frame = metadataFrame('busy');
   const job = { port, depth: 1, frames: [frame], errorAt: METADATA_ERROR_AT };

@@ -5,7 +5,7 @@ import { freePorts } from '../support/free-port';
 import { LocalCluster, type LocalNode } from '../support/local-cluster';
 import { COMMAND, commonOptions, stressOptions } from '../support/ottla';
 import { Server } from '../support/process';
-import { Network, type ListenerProxy } from './network';
+import { type ListenerProxy, Network } from './network';
 import type { Report } from './report';
 
 const START_TIMEOUT_MS = 90_000;

@@ -68,7 +68,8 @@ const transactions = CLIENTS.map(
 export const suites = [records, ...transactions];
 
 function runTransactions(client: TransactionalClient, transactionVersion: 1 | 2): Promise<void> {
-  const seed = '1';
+  // The first faults of this seed hit the active controller and a coordinator.
+  const seed = '11';
   const options = { clients: [client], transactionVersion, rate: 60, seed };
   return expectNoViolations({
     nodes: 3,

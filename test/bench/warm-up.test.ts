@@ -1,4 +1,4 @@
-import { type Round, warmUp, formatWarmUp } from '../../bench/warm-up';
+import { formatWarmUp, type Round, warmUp } from '../../bench/warm-up';
 
 const LIMITS = { periodSeconds: 5, maxSeconds: 100 };
 

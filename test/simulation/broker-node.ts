@@ -11,17 +11,19 @@ import { withFastDefaults } from '../../src/settings/differences';
 import { createObserver } from '../../src/tools/observer/observer';
 import { singleNodeProperties } from '../support/single-node-properties';
 import { patch } from './planted/planted-bug';
-import { OFFSETS_PARTITIONS, type ClusterLayout } from './world/cluster-layout';
+import { type ClusterLayout, OFFSETS_PARTITIONS } from './world/cluster-layout';
 import type { MetadataLog } from './world/metadata-replay';
 import { CLIENT_PORT, nodeName, type StartNode } from './world/node';
-import { type Scenario, layoutOf } from './world/scenario';
+import { layoutOf, type Scenario } from './world/scenario';
 
 const CONTROLLER_PORT = 9093;
 const DATA_DIR = '/data';
 const CLUSTER_ID = 'c2ltdWxhdGVkLXdvcmxkLQ';
 
 /** Check for expired transactions more often than every ten seconds. */
-const FREQUENT_TRANSACTION_CLEANUP = [['transaction.abort.timed.out.transaction.cleanup.interval.ms', '1000']] as const;
+const FREQUENT_TRANSACTION_CLEANUP = [
+  ['transaction.abort.timed.out.transaction.cleanup.interval.ms', '1000'],
+] as const;
 
 /** The controller replaces an isolated broker soon, and a single node starts with few logs. */
 const FAST_FAILOVER = [

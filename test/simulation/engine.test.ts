@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { silentLogger } from '../../src/platform/logger';
 import { TestWorld } from '../support/world';
 import { EventQueue } from './engine/event-queue';
-import { Machine, DEFAULT_TRAITS } from './engine/machine';
+import { DEFAULT_TRAITS, Machine } from './engine/machine';
 import { RandomStream } from './engine/random-stream';
 
 test('a random stream depends only on the seed and its name', () => {

@@ -102,11 +102,11 @@ test('the newest image counts, not that of a lagging node', () => {
 
 test('a stopped node cannot go down, and a controller always can', () => {
   const { one, two, controller, rule } = cluster();
-  expect([rule.allowsCrash(controller), rule.allowsCrash(one), rule.allowsCrash(controller)]).toEqual([
-    true,
-    true,
-    true,
-  ]);
+  expect([
+    rule.allowsCrash(controller),
+    rule.allowsCrash(one),
+    rule.allowsCrash(controller),
+  ]).toEqual([true, true, true]);
   one.die();
   controller.die();
   expect([rule.allowsCrash(one), rule.allowsCrash(controller), rule.allowsCrash(two)]).toEqual([

@@ -89,7 +89,8 @@ export async function longRun(
     if (hour === 1 || (hour > 0 && hour % 24 === 0)) sample(hour / 24);
     for (let minute = 0; minute < 60; minute += 1) {
       await produce(cluster, minute % 3);
-      if (minute % MINUTES_BETWEEN_TOPICS === 0) await createAndDeleteTopic(cluster, `${hour}-${minute}`);
+      if (minute % MINUTES_BETWEEN_TOPICS === 0)
+        await createAndDeleteTopic(cluster, `${hour}-${minute}`);
       await cluster.advance(MINUTE_MS);
     }
   }

@@ -18,7 +18,7 @@ import { sourceHash } from './source-hash';
 import { searchTransactions, TRANSACTION_SEARCHES } from './transaction-search';
 import type { TransactionCounts } from './transactions/transaction-history';
 import { describeFault } from './world/faults';
-import { FOCUSES, type Focus, type ScenarioLimits, DEFAULT_LIMITS } from './world/scenario';
+import { DEFAULT_LIMITS, FOCUSES, type Focus, type ScenarioLimits } from './world/scenario';
 import type { Story, WorldOptions, WorldReport } from './world/world';
 
 const USAGE = `Usage: npm run simulate -- [options]
@@ -150,13 +150,14 @@ async function findPlantedBugs(run: Run): Promise<void> {
 }
 
 /**
- * A check proves nothing if no simulation reaches the situation that it checks. So this runs clusters until
- * each kind of event has happened.
+ * A check proves nothing if no simulation reaches the situation that it checks. So this runs
+ * clusters until each kind of event has happened.
  */
 async function cover(run: Run, focus: Focus): Promise<string> {
   for (let seed = FIRST_COVER_SEED; seed < FIRST_COVER_SEED + MAX_COVER_SEEDS; seed += 1) {
     await run.world(worldOf(seed, { nodes: 3, focus }));
-    if (run.missingEvents(focus).length === 0) return `all event types were covered by seed ${seed}`;
+    if (run.missingEvents(focus).length === 0)
+      return `all event types were covered by seed ${seed}`;
   }
   throw new Error(`no simulation had any ${run.missingEvents(focus).join(', ')}`);
 }

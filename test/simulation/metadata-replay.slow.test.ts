@@ -20,7 +20,7 @@ import { patch, withPlanted } from './planted/planted-bug';
 import { runSeed } from './run-seed';
 import { defaultLayout } from './world/cluster-layout';
 import { type MetadataLog, MetadataReplay } from './world/metadata-replay';
-import { drawScenario, DEFAULT_LIMITS } from './world/scenario';
+import { DEFAULT_LIMITS, drawScenario } from './world/scenario';
 
 const DIR = '/metadata';
 const EPOCH = 3;
@@ -139,7 +139,9 @@ test.each([
   expect(() => replay.hold(1, node)).toThrow(/image of node 1 does not match the full log/);
   node.published = imageOf(ALL, END - 1);
   node.addCheckpoint(END, records);
-  expect(() => replay.verifyAll(1, node)).toThrow(/checkpoint .* of node 1 does not match the full log/);
+  expect(() => replay.verifyAll(1, node)).toThrow(
+    /checkpoint .* of node 1 does not match the full log/,
+  );
 });
 
 test('an image with a wrong offset, or one inside a batch, is detected', () => {
@@ -164,7 +166,9 @@ test('records that one node has deleted are read from another; if all have, that
 
 describe('a node whose checkpoints miss a topic', () => {
   const scenario = {
-    ...withFewClients(drawScenario(new RandomStream(1, 'scenario'), { ...DEFAULT_LIMITS, nodes: 3 })),
+    ...withFewClients(
+      drawScenario(new RandomStream(1, 'scenario'), { ...DEFAULT_LIMITS, nodes: 3 }),
+    ),
     safetyMs: 5000,
     shape: { ...defaultLayout(3), snapshotBytes: 100 },
   };

@@ -6,7 +6,7 @@ import { startBrokerNode } from './broker-node';
 import { RandomStream } from './engine/random-stream';
 import { type PlantedBug, withPlanted } from './planted/planted-bug';
 import { runSeed } from './run-seed';
-import { drawScenario, DEFAULT_LIMITS } from './world/scenario';
+import { DEFAULT_LIMITS, drawScenario } from './world/scenario';
 import type { WorldOptions, WorldReport } from './world/world';
 
 /** Runs simulations with the seeds from 1 to `maxSeeds`, and returns the first failure. */

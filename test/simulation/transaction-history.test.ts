@@ -1,7 +1,7 @@
 /** Checks that all violations of transactional guarantees are detected. */
 import {
-  inputName,
   createOutput,
+  inputName,
   offsetKey,
   type TrackedTransaction,
   TransactionHistory,
@@ -132,7 +132,9 @@ test('an epoch that is used twice is detected', () => {
   const history = new TransactionHistory();
   history.producerIdAssigned('t/1', 7, 0);
   history.producerIdAssigned('t/1', 7, 1);
-  expect(() => history.producerIdAssigned('t/2', 7, 1)).toThrow('7/1 was assigned to t/1 and to t/2');
+  expect(() => history.producerIdAssigned('t/2', 7, 1)).toThrow(
+    '7/1 was assigned to t/1 and to t/2',
+  );
 });
 
 test('a last stable offset that decreases or exceeds the high watermark is detected', () => {

@@ -6,7 +6,7 @@
 import { createLogger } from '../../src/platform/logger';
 import { memoryDisk } from '../../src/platform/memory-disk';
 import type { Disk, LogFields, LogLevel, Platform } from '../../src/platform/platform';
-import { Machine, DEFAULT_TRAITS } from '../simulation/engine/machine';
+import { DEFAULT_TRAITS, Machine } from '../simulation/engine/machine';
 import { SimulatedNetworks } from '../simulation/engine/simulated-network';
 import { Simulation } from '../simulation/engine/simulation';
 

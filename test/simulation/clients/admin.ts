@@ -3,7 +3,7 @@ import { CreateTopics } from '../../../src/protocol/apis';
 import { Errors } from '../../../src/protocol/errors';
 import { DEAD_LETTER_TOPIC } from '../share/plan';
 import type { ReadRecord } from '../world/history';
-import { type Scenario, layoutOf } from '../world/scenario';
+import { layoutOf, type Scenario } from '../world/scenario';
 import { type ClusterView, expectNoError } from './cluster-view';
 import { endOffset, readFrom } from './reader';
 import { TABLE_TOPIC } from './table-writer';
@@ -49,7 +49,8 @@ export async function createTopics(cluster: ClusterView, scenario: Scenario): Pr
     const answer = await channel.request(CreateTopics, 5, { topics, timeoutMs: 5000 });
     for (const { errorCode, name } of answer.topics) {
       // An earlier attempt may have succeeded although its response was lost.
-      if (errorCode !== Errors.TOPIC_ALREADY_EXISTS) expectNoError(errorCode, `CreateTopics ${name}`);
+      if (errorCode !== Errors.TOPIC_ALREADY_EXISTS)
+        expectNoError(errorCode, `CreateTopics ${name}`);
     }
   });
 }

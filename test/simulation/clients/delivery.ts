@@ -1,6 +1,6 @@
 /** Sends the batches of one partition in order until all are acknowledged, like Kafka's clients. */
 import type { Channel } from '../../../src/client/channel';
-import { type ClusterView, shouldRetry, RetriableError } from './cluster-view';
+import { type ClusterView, RetriableError, shouldRetry } from './cluster-view';
 
 /** A sequence number is missing. This is expected after a batch that failed. */
 export class OutOfOrder extends RetriableError {}

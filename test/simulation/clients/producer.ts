@@ -7,7 +7,7 @@ import { InitProducerId, Produce } from '../../../src/protocol/apis';
 import { Errors } from '../../../src/protocol/errors';
 import type { CompressionType } from '../../../src/protocol/records/batch';
 import { buildBatch } from '../../../src/protocol/records/builder';
-import { type History, createValue, shortValue } from '../world/history';
+import { createValue, type History, shortValue } from '../world/history';
 import { FinishingClient } from './client';
 import { type ClusterView, expectNoError } from './cluster-view';
 import { deliver, OutOfOrder } from './delivery';

@@ -79,8 +79,7 @@ function recordsIn(records: Buffer | null, offset: number): ReadRecord[] {
   if (records === null) return [];
   const found: ReadRecord[] = [];
   for (const position of batchPositions(records)) {
-    if (!hasValidCrc(records, position))
-      throw new Violation('Fetch returned a corrupt batch');
+    if (!hasValidCrc(records, position)) throw new Violation('Fetch returned a corrupt batch');
     for (const record of readAllRecords(records, position)) {
       if (record.offset < offset) continue;
       found.push({ offset: record.offset, value: shortValue(record.value?.toString() ?? '') });

@@ -81,7 +81,8 @@ export class SimulatedAdmin extends FinishingClient {
       // An earlier attempt may have succeeded although its response was lost.
       if (errorCode === Errors.TOPIC_ALREADY_EXISTS) return undefined;
       // While its disk fails, the only broker is fenced, so there is no broker for the replicas.
-      if (errorCode === Errors.INVALID_REPLICATION_FACTOR) throw new RetriableError('no broker is available');
+      if (errorCode === Errors.INVALID_REPLICATION_FACTOR)
+        throw new RetriableError('no broker is available');
       expectNoError(errorCode, `CreateTopics ${name}`);
       return topicId;
     });

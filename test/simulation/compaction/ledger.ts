@@ -53,7 +53,8 @@ export class Ledger {
     );
     const found = tableOf(this.#readCommitted(log));
     for (const [key, text] of found) {
-      if (!expected.has(key)) throw new Violation(`${text} was deleted or aborted, but has reappeared`);
+      if (!expected.has(key))
+        throw new Violation(`${text} was deleted or aborted, but has reappeared`);
     }
     for (const [key, text] of expected) {
       if (found.get(key) !== text) throw new Violation(`the committed record ${text} is lost`);

@@ -79,7 +79,11 @@ export class Machine {
   /** Starts a new process. `log` gets its log lines. */
   boot(log: Logger): { readonly proc: SimulatedProcess; readonly platform: Platform } {
     this.#boots += 1;
-    const proc = new SimulatedProcess(this.#simulation, this.name, this.#number * 1000 + this.#boots);
+    const proc = new SimulatedProcess(
+      this.#simulation,
+      this.name,
+      this.#number * 1000 + this.#boots,
+    );
     const rng = this.#simulation.stream(`${this.name} life ${this.#boots}`);
     const { timerLatenessUs: latenessUs, syncUs, writeUs, hasPageCache } = this.#traits;
     const clock = simulatedClock(this.#simulation, proc, {

@@ -18,7 +18,11 @@ export interface ClockTraits {
   readonly wallSkewMs: () => number;
 }
 
-export function simulatedClock(simulation: Simulation, proc: SimulatedProcess, traits: ClockTraits): Clock {
+export function simulatedClock(
+  simulation: Simulation,
+  proc: SimulatedProcess,
+  traits: ClockTraits,
+): Clock {
   const { rng, latenessUs, wallSkewMs } = traits;
   // Each process has a different monotonic time, so that code cannot compare them.
   const baseUs = rng.below(1_000_000) * 1000 - simulation.nowUs;

@@ -31,7 +31,9 @@ export interface DiskTraits {
   readonly syncUs: number;
   /** Whether reads of older bytes wait for the disk. */
   readonly hasPageCache?: boolean | undefined;
-  /** The usual maximum duration of a write on another thread. If unset, all writes are synchronous. */
+  /**
+   * The usual maximum duration of a write on another thread. If unset, all writes are synchronous.
+   */
   readonly writeUs?: number | undefined;
 }
 
@@ -62,7 +64,12 @@ export class SimulatedDisk implements Disk {
   #slowness = 1;
   #operations = 0;
 
-  constructor(simulation: Simulation, proc: SimulatedProcess, machine: MachineDisk, traits: DiskTraits) {
+  constructor(
+    simulation: Simulation,
+    proc: SimulatedProcess,
+    machine: MachineDisk,
+    traits: DiskTraits,
+  ) {
     this.#simulation = simulation;
     this.#proc = proc;
     this.#machine = machine;

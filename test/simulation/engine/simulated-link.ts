@@ -61,7 +61,11 @@ export class SimulatedLink implements Link {
   #isCloseReported = false;
   #error: Error | undefined;
 
-  constructor(networks: SimulatedNetworks, place: LinkEndpoint, remote: Omit<LinkEndpoint, 'proc'>) {
+  constructor(
+    networks: SimulatedNetworks,
+    place: LinkEndpoint,
+    remote: Omit<LinkEndpoint, 'proc'>,
+  ) {
     this.#networks = networks;
     this.place = place;
     this.proc = place.proc;
@@ -244,7 +248,8 @@ export class SimulatedLink implements Link {
   }
 
   #scheduleRead(): void {
-    const isSomethingThere = this.#arrived.length > 0 || (this.#isEndArrived && !this.#isEndReported);
+    const isSomethingThere =
+      this.#arrived.length > 0 || (this.#isEndArrived && !this.#isEndReported);
     if (!isSomethingThere || !this.#isOpen) return;
     if (this.#isReadScheduled || this.#isPaused || this.#isGone) return;
     this.#isReadScheduled = true;

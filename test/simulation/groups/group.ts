@@ -2,7 +2,7 @@
  * A group with the consumer protocol or both protocols. It is idle once each partition has exactly
  * one owner whose commits are accepted.
  */
-import { type GroupContext, ChurningGroup } from './churning-group';
+import { ChurningGroup, type GroupContext } from './churning-group';
 import { GroupMember } from './member';
 import type { Ownership } from './ownership';
 import type { GroupPlan } from './plan';

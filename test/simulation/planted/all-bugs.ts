@@ -8,8 +8,8 @@ import type { PlantedBug } from './planted-bug';
 import {
   releasesLocksOfOthers,
   skipsHoles,
-  snapshotsOnlyTheStart,
   skipsLeadershipCheck,
+  snapshotsOnlyTheStart,
 } from './share-groups';
 import { skipsTruncation } from './skips-truncation';
 import { ignoresProcesses, movesRunningTasks } from './streams-groups';

@@ -2,7 +2,11 @@
 import type { Scenario } from '../world/scenario';
 
 /** Keeps only one producer and one consumer of one topic. */
-export function withFewClients({ transactions: _none, moverPauseMs: _nobody, ...scenario }: Scenario) {
+export function withFewClients({
+  transactions: _none,
+  moverPauseMs: _nobody,
+  ...scenario
+}: Scenario) {
   const [topic] = scenario.topics;
   return {
     ...scenario,

@@ -103,7 +103,9 @@ export const skipsHoles: PlantedBug = {
     ),
 };
 
-/** A leader that delivers records without checking whether it was deposed, as Kafka's leaders do. */
+/**
+ * A leader that delivers records without checking whether it was deposed, as Kafka's leaders do.
+ */
 export const skipsLeadershipCheck: PlantedBug = {
   name: 'skips-leadership-check',
   nodes: 3,

@@ -2,11 +2,16 @@
 import { ShareGroupHeartbeat } from '../../../src/protocol/apis';
 import { Errors } from '../../../src/protocol/errors';
 import type { ClientProcess } from '../clients/client';
-import { expectNoError, shouldRetry, type BrokerAddress, RetriableError } from '../clients/cluster-view';
+import {
+  type BrokerAddress,
+  expectNoError,
+  RetriableError,
+  shouldRetry,
+} from '../clients/cluster-view';
 import type { Participant } from '../groups/churning-group';
 import type { Oracle } from './oracle';
 import { type QueuePartition, SHARE_GROUP, type ShareSlot } from './plan';
-import type { Lock, RecordLedger, AcknowledgeType } from './record-ledger';
+import type { AcknowledgeType, Lock, RecordLedger } from './record-ledger';
 import { type SessionOwner, ShareSession } from './session';
 
 export interface ConsumerContext {

@@ -1,7 +1,7 @@
 /**
  * A consumer that acts only while a partition has two leaders. It accepts records at the new one,
- * and then fetches from the deposed one. Other consumers rarely do that, because they wait for their
- * acknowledgements until the deposed leader has noticed that it was replaced.
+ * and then fetches from the deposed one. Other consumers rarely do that, because they wait for
+ * their acknowledgements until the deposed leader has noticed that it was replaced.
  */
 import type { ClientProcess } from '../clients/client';
 import { shouldRetry } from '../clients/cluster-view';
@@ -32,7 +32,8 @@ export async function consumeFromDeposedLeader(
       ledger,
       oracle,
       wantedFrom: () => wanted.splice(0),
-      chooseAcknowledgeType: ({ isGap }: Lock) => (accepts && !isGap ? ('accept' as const) : undefined),
+      chooseAcknowledgeType: ({ isGap }: Lock) =>
+        accepts && !isGap ? ('accept' as const) : undefined,
       work: async () => undefined,
     };
     try {

@@ -11,7 +11,7 @@ import {
 import { fetchedRecords } from '../../../src/protocol/records/fetched';
 import { type ClusterView, expectNoError, RetriableError } from '../clients/cluster-view';
 import { fetchBatches } from '../clients/reader';
-import { type GroupContext, ChurningGroup } from '../groups/churning-group';
+import { ChurningGroup, type GroupContext } from '../groups/churning-group';
 import { endFor, readMarkers } from '../transactions/committed-read';
 import { watchAttempts } from './attempts';
 import { ShareConsumer } from './consumer';
@@ -56,9 +56,11 @@ export class SimulatedShareGroup extends ChurningGroup {
     const partitions = (await cluster.retry(() => this.#findPartitions())) ?? [];
     watchAttempts(ledger);
     const context = { partitions, ledger, oracle, failed: this.context.failed };
-    consumeFromDeposedLeader(this.context.start('straggler'), context, () => this.isFinishing).catch(
-      context.failed,
-    );
+    consumeFromDeposedLeader(
+      this.context.start('straggler'),
+      context,
+      () => this.isFinishing,
+    ).catch(context.failed);
     const consumers = await Promise.all(
       this.plan.slots.map((slot) =>
         this.runSlot(slot.name, (process) => new ShareConsumer(process, slot, context)),
@@ -100,7 +102,8 @@ export class SimulatedShareGroup extends ChurningGroup {
     });
     for (const { errorCode } of groups) expectNoError(errorCode, 'DescribeShareGroupOffsets');
     const start = groups[0]?.topics[0]?.partitions[0]?.startOffset ?? -1;
-    if (Math.max(start, 0) < end) throw new RetriableError(`${name} starts at ${start}, not at ${end}`);
+    if (Math.max(start, 0) < end)
+      throw new RetriableError(`${name} starts at ${start}, not at ${end}`);
     const records = await readMarkers(leader, place);
     this.ledger.verify(
       name,

@@ -15,7 +15,10 @@ export class Oracle {
     return this.simulation.nowMs;
   }
 
-  /** A ShareFetch response does not say in which leader epoch it was created, so this reads it from the node. */
+  /**
+   * A ShareFetch response does not say in which leader epoch it was created, so this reads it from
+   * the node.
+   */
   leadership(host: string, partition: QueuePartition): Pick<Exchange, 'leader' | 'isDeposed'> {
     const node = this.nodes.find(({ machine }) => machine.name === host) as SimulatedNode;
     const replica = replicaOn(node, partition);

@@ -1,7 +1,7 @@
 /**
- * Checks the records and responses that the consumers of a share group received. A client does not know when
- * the broker handled a request, only that it was between sending and receiving. So each rule uses
- * the end of that span that is in the broker's favour.
+ * Checks the records and responses that the consumers of a share group received. A client does not
+ * know when the broker handled a request, only that it was between sending and receiving. So each
+ * rule uses the end of that span that is in the broker's favour.
  */
 import type { DecidedRecord } from '../transactions/committed-read';
 import { Violation } from '../world/history';
@@ -159,7 +159,10 @@ export class RecordLedger {
       if (this.plan.isReadCommitted && outcome !== 'commit') {
         if (state.locks.length > 0) throw new Violation(`${name} was delivered, but not committed`);
         this.counts['aborted records left out'] += 1;
-      } else if (!state.acknowledgeTypes.includes('accept') && !state.acknowledgeTypes.includes('reject')) {
+      } else if (
+        !state.acknowledgeTypes.includes('accept') &&
+        !state.acknowledgeTypes.includes('reject')
+      ) {
         if (state.attempts < this.plan.deliveryLimit) {
           throw new Violation(`${name} was archived after ${state.attempts} attempts`);
         }

@@ -12,11 +12,11 @@ import { valuesOf } from '../transactions/committed-read';
 import type { Oracle } from './oracle';
 import { type QueuePartition, SHARE_GROUP, type ShareSlot } from './plan';
 import {
+  ACKNOWLEDGE_TYPES,
+  type AcknowledgeType,
   type Exchange,
   type Lock,
   type RecordLedger,
-  ACKNOWLEDGE_TYPES,
-  type AcknowledgeType,
 } from './record-ledger';
 
 export interface SessionOwner {
@@ -49,7 +49,9 @@ const MAX_WAIT_MS = 400;
 export class ShareSession {
   #epoch = 0;
   #fetching: readonly QueuePartition[] = [];
-  /** The locks by partition and offset. They stay when their partition is removed from the session. */
+  /**
+   * The locks by partition and offset. They stay when their partition is removed from the session.
+   */
   readonly #held = new Map<QueuePartition, Map<number, Lock>>();
 
   constructor(
@@ -89,11 +91,15 @@ export class ShareSession {
       };
       for (const lock of part.held.values()) ledger.kept(lock, sentMs);
       const result = results(partition);
-      if (part.acknowledgements.length > 0) this.#settle(part, exchange, result?.acknowledgeErrorCode);
+      if (part.acknowledgements.length > 0)
+        this.#settle(part, exchange, result?.acknowledgeErrorCode);
       if (result !== undefined) this.#receive(part, exchange, result);
     }
     for (const { partition } of parts) {
-      expectNoError(results(partition)?.errorCode ?? Errors.NONE, `ShareFetch of ${partition.name}`);
+      expectNoError(
+        results(partition)?.errorCode ?? Errors.NONE,
+        `ShareFetch of ${partition.name}`,
+      );
     }
   }
 
@@ -102,7 +108,8 @@ export class ShareSession {
       .sort((one, other) => one.offset - other.offset)
       .flatMap((lock) => {
         const acknowledgeType = this.owner.chooseAcknowledgeType(lock);
-        if (acknowledgeType === undefined || (acknowledgeType === 'renew' && epoch === CLOSE)) return [];
+        if (acknowledgeType === undefined || (acknowledgeType === 'renew' && epoch === CLOSE))
+          return [];
         this.owner.ledger.sent(lock, acknowledgeType);
         return [[lock, acknowledgeType] as const];
       });
@@ -115,7 +122,9 @@ export class ShareSession {
   async #send(parts: readonly Part[], wanted: readonly QueuePartition[], epoch: number) {
     const { memberId, platform, slot } = this.owner;
     const acknowledging = parts.filter(({ acknowledgements }) => acknowledgements.length > 0);
-    const isRenewAck = acknowledging.some(({ acknowledgements }) => acknowledgements.some(([, one]) => one === 'renew'));
+    const isRenewAck = acknowledging.some(({ acknowledgements }) =>
+      acknowledgements.some(([, one]) => one === 'renew'),
+    );
     const common = { groupId: SHARE_GROUP, memberId, shareSessionEpoch: epoch, isRenewAck };
     if (acknowledging.length > 0 && platform.random.below(3) === 0) {
       const body = { ...common, topics: topicsOf(acknowledging) };
@@ -150,7 +159,11 @@ export class ShareSession {
     return (partition: QueuePartition): Result | undefined => find(responses, partition);
   }
 
-  #settle({ held, acknowledgements }: Part, exchange: Exchange, errorCode: number | undefined): void {
+  #settle(
+    { held, acknowledgements }: Part,
+    exchange: Exchange,
+    errorCode: number | undefined,
+  ): void {
     const { ledger } = this.owner;
     const what = `an acknowledgement for ${exchange.partition}`;
     if (errorCode === undefined) throw new Error(`${what} got no response`);
@@ -209,7 +222,10 @@ const topicsOf = (parts: readonly Part[]) =>
       })),
   }));
 
-/** Each run of offsets is one batch, which has a single type if all its acknowledgements are the same. */
+/**
+ * Each run of offsets is one batch, which has a single type if all its acknowledgements are the
+ * same.
+ */
 function batchesOf(acknowledgements: Part['acknowledgements']) {
   const runs: { first: number; types: number[] }[] = [];
   for (const [{ offset }, acknowledgeType] of acknowledgements) {

@@ -3,7 +3,7 @@
  * exactly one member, all standbys exist, and the commits of all these members are accepted.
  */
 import type { ClientProcess } from '../clients/client';
-import { type GroupContext, type Participant, ChurningGroup } from '../groups/churning-group';
+import { ChurningGroup, type GroupContext, type Participant } from '../groups/churning-group';
 import type { StreamsPlan, StreamsSlot } from './plan';
 import { type TaskLedger, taskOf } from './task-ledger';
 import { StreamThread } from './thread';

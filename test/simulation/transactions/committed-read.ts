@@ -57,7 +57,9 @@ export async function fetchCommitted(
   for (const at of batchPositions(bytes)) {
     const last = batch.lastOffset(bytes, at);
     if (last >= lastStableOffset) {
-      throw new Violation(`${place.topic} showed offset ${last}, beyond the last stable offset ${lastStableOffset}`);
+      throw new Violation(
+        `${place.topic} showed offset ${last}, beyond the last stable offset ${lastStableOffset}`,
+      );
     }
     while ((aborted[0]?.firstOffset ?? Number.POSITIVE_INFINITY) <= last) {
       producers.add(aborted.shift()?.producerId as number);

@@ -4,14 +4,14 @@
  */
 import type { Platform } from '../../../src/platform/platform';
 import { OffsetFetch } from '../../../src/protocol/apis';
-import { type ClusterView, shouldRetry, RetriableError } from '../clients/cluster-view';
+import { type ClusterView, RetriableError, shouldRetry } from '../clients/cluster-view';
 import { expectMember, Membership, Rejoin } from '../clients/membership';
 import { endOffset, readFrom } from '../clients/reader';
 import type { History } from '../world/history';
 import type { TransactorPlan } from './plan';
 import {
-  inputName,
   createOutput,
+  inputName,
   offsetKey,
   type TrackedTransaction,
   type TransactionHistory,
@@ -257,7 +257,11 @@ export class Incarnation {
   }
 
   /** After any error, the whole transaction must be aborted. */
-  async #recover(transaction: TrackedTransaction, apiVersions: ApiVersionSet, error: unknown): Promise<void> {
+  async #recover(
+    transaction: TrackedTransaction,
+    apiVersions: ApiVersionSet,
+    error: unknown,
+  ): Promise<void> {
     const isOver = error instanceof MustAbort || error instanceof Rejoin;
     const isUnsure = error instanceof MustBumpEpoch;
     if (!isOver && !isUnsure) throw error;

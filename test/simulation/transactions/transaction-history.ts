@@ -133,7 +133,8 @@ export class TransactionHistory {
         throw new Violation(`${group} is at ${offset} of ${partition}, which was never committed`);
       }
       const [only] = candidates;
-      if (candidates.length === 1) only?.seen(`as the committed offset of ${group} in ${partition}`);
+      if (candidates.length === 1)
+        only?.seen(`as the committed offset of ${group} in ${partition}`);
     }
     for (const { name, offsets } of before) {
       const place = offsets.get(key) ?? -1;
@@ -151,7 +152,9 @@ export class TransactionHistory {
     if (parsed === undefined) return;
     const transaction = this.#transactions.get(parsed.transaction);
     if (transaction?.sent.get(value) !== partition) {
-      throw new Violation(`${value} is at offset ${offset} of ${partition}, but was not sent there`);
+      throw new Violation(
+        `${value} is at offset ${offset} of ${partition}, but was not sent there`,
+      );
     }
     transaction.seen(`at offset ${offset} of ${partition}`);
     const visible = this.#visible.get(partition) ?? new Map<number, string>();
@@ -164,7 +167,9 @@ export class TransactionHistory {
     const place = `${partition}@${offset}`;
     const before = this.#inputs.get(parsed.input);
     if (before !== undefined && before !== place) {
-      throw new Violation(`${parsed.input} has two outputs: at ${before}, and ${value} at ${place}`);
+      throw new Violation(
+        `${parsed.input} has two outputs: at ${before}, and ${value} at ${place}`,
+      );
     }
     this.#inputs.set(parsed.input, place);
   }
@@ -180,13 +185,16 @@ export class TransactionHistory {
   ): void {
     const { epoch, stable, highWatermark } = told;
     if (stable > highWatermark) {
-      throw new Violation(`${partition} has the last stable offset ${stable}, above ${highWatermark}`);
+      throw new Violation(
+        `${partition} has the last stable offset ${stable}, above ${highWatermark}`,
+      );
     }
     const known = this.#stable.get(by) ?? new Map<string, number>();
     this.#stable.set(by, known);
     const key = `${partition} in epoch ${epoch}`;
     const before = known.get(key) ?? 0;
-    if (stable < before) throw new Violation(`${key} had the last stable offset ${before}, and now ${stable}`);
+    if (stable < before)
+      throw new Violation(`${key} had the last stable offset ${before}, and now ${stable}`);
     known.set(key, stable);
   }
 

@@ -104,8 +104,8 @@ export class TransactionalProducer {
   }
 
   /**
-   * Initializes the transactional id. With `keepsProducerId`, it sends its current producer id and epoch
-   * (KIP-360).
+   * Initializes the transactional id. With `keepsProducerId`, it sends its current producer id and
+   * epoch (KIP-360).
    */
   async begin(keepsProducerId: boolean): Promise<void> {
     const expected = keepsProducerId ? this.#own : {};

@@ -1,7 +1,12 @@
 /** The final checks of a simulation with transactions, after all clients have finished. */
 import { ListTransactions, OffsetFetch } from '../../../src/protocol/apis';
 import { readAll } from '../clients/admin';
-import { type ClusterView, expectNoError, type BrokerAddress, RetriableError } from '../clients/cluster-view';
+import {
+  type BrokerAddress,
+  type ClusterView,
+  expectNoError,
+  RetriableError,
+} from '../clients/cluster-view';
 import { type History, type ReadRecord, Violation } from '../world/history';
 import { endFor, fetchCommitted, readMarkers } from './committed-read';
 import { OUTPUT_TOPIC, type TransactionsPlan } from './plan';
@@ -70,7 +75,8 @@ async function readDecided(
       await endFor(channel, place, 'uncommitted'),
       await endFor(channel, place, 'committed'),
     ];
-    if (stable < end) throw new RetriableError(`${name} ends at ${end} and has the last stable offset ${stable}`);
+    if (stable < end)
+      throw new RetriableError(`${name} ends at ${end} and has the last stable offset ${stable}`);
     return readMarkers(channel, place);
   });
   const all = decided ?? [];

@@ -22,7 +22,10 @@ export interface ClusterLayout {
   readonly metadataRetentionBytes: number;
 }
 
-/** The partition count of `__consumer_offsets`. Fewer than Kafka's 50, because each start syncs all of them. */
+/**
+ * The partition count of `__consumer_offsets`. Fewer than Kafka's 50, because each start syncs all
+ * of them.
+ */
 export const OFFSETS_PARTITIONS = 3;
 
 /** The possible distributions of roles, by number of nodes. */

@@ -7,7 +7,12 @@ import type { Fault, FaultKind } from './faults';
 import { nodeName, type SimulatedNode } from './node';
 
 /** Faults that end the process, now or later. */
-const FATAL_FAULTS: ReadonlySet<FaultKind> = new Set(['crash', 'restart', 'disk-failure', 'disk-full']);
+const FATAL_FAULTS: ReadonlySet<FaultKind> = new Set([
+  'crash',
+  'restart',
+  'disk-failure',
+  'disk-full',
+]);
 
 type NodeFault = Exclude<Fault, { kind: 'slow' }>;
 

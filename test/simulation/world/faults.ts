@@ -104,7 +104,10 @@ export function drawFaults(rng: RandomStream, plan: FaultPlan): readonly Fault[]
  * Cuts one node after another off from all others, for so long that it is replaced as a leader and
  * as a coordinator. It does not learn that, and continues to serve clients.
  */
-export function drawIsolations(rng: RandomStream, { nodes, safetyMs }: FaultPlan): readonly Fault[] {
+export function drawIsolations(
+  rng: RandomStream,
+  { nodes, safetyMs }: FaultPlan,
+): readonly Fault[] {
   const faults: Fault[] = [];
   for (let atMs = rng.between(2000, 8000); nodes > 1 && atMs < safetyMs; ) {
     const [node, forMs] = [rng.between(1, nodes), rng.between(6000, 12_000)];

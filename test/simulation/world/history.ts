@@ -1,6 +1,6 @@
 /**
- * Records the responses that clients received, and checks the guarantees. The first violation ends the
- * simulation.
+ * Records the responses that clients received, and checks the guarantees. The first violation ends
+ * the simulation.
  */
 
 /** A violated guarantee, described in one sentence. */
@@ -106,7 +106,8 @@ export class History {
 
   /** The same, if others also write to the partition. */
   verifySome(partition: string, records: readonly ReadRecord[]): void {
-    for (const record of records) this.#recordValue(partition, record.offset, record.value, 'found');
+    for (const record of records)
+      this.#recordValue(partition, record.offset, record.value, 'found');
     const found = new Map(records.map(({ offset, value }) => [offset, value]));
     for (const [offset, value] of this.#of(partition).values) {
       if (found.get(offset) !== value) {
@@ -136,9 +137,7 @@ export class History {
     const { values, places } = this.#of(partition);
     const known = values.get(offset);
     if (known !== undefined && known !== value) {
-      throw new Violation(
-        `${partition} had ${known} at offset ${offset}, ${how} ${value}`,
-      );
+      throw new Violation(`${partition} had ${known} at offset ${offset}, ${how} ${value}`);
     }
     values.set(offset, value);
     if (!this.#onceOnly.has(parseValue(value).producer)) return;

@@ -8,7 +8,7 @@ import { drawGroup, GROUP, type GroupPlan } from '../groups/plan';
 import { drawShare, QUEUE_TOPIC, type SharePlan } from '../share/plan';
 import { drawStreams, SOURCE_TOPIC, type StreamsPlan } from '../streams/plan';
 import { drawTransactions, type TransactionsPlan } from '../transactions/plan';
-import { brokersOf, drawLayout, defaultLayout, type ClusterLayout } from './cluster-layout';
+import { brokersOf, type ClusterLayout, defaultLayout, drawLayout } from './cluster-layout';
 
 export interface Scenario {
   readonly nodes: number;
@@ -36,7 +36,9 @@ export interface Scenario {
   readonly syncUs: number;
   /** Reads of older records wait for the disk in the background, and no slice is copied. */
   readonly hasPageCache?: boolean;
-  /** The usual maximum duration of a write on another thread. If unset, all writes are synchronous. */
+  /**
+   * The usual maximum duration of a write on another thread. If unset, all writes are synchronous.
+   */
   readonly writeUs?: number | undefined;
   readonly safetyMs: number;
   readonly meanFaultGapMs: number;
@@ -50,7 +52,8 @@ export interface Scenario {
 
 const PLAIN_TOPIC = 'records';
 
-export const layoutOf = ({ nodes, shape }: Scenario): ClusterLayout => shape ?? defaultLayout(nodes);
+export const layoutOf = ({ nodes, shape }: Scenario): ClusterLayout =>
+  shape ?? defaultLayout(nodes);
 
 export interface TopicPlan {
   readonly name: string;

@@ -118,7 +118,9 @@ export class StateChecker {
       const mayLead = [...(at?.isr ?? []), ...(at?.elr ?? [])];
       const nonReplica = mayLead.find((id) => !at?.replicas.includes(id));
       if (nonReplica !== undefined) {
-        throw new Violation(`${nonReplica} may lead ${nameOf(partition)} but is not one of its replicas`);
+        throw new Violation(
+          `${nonReplica} may lead ${nameOf(partition)} but is not one of its replicas`,
+        );
       }
       seen.leaderEpoch = epoch;
     } else if (highWatermark < seen.highWatermark) {
@@ -163,7 +165,8 @@ export class StateChecker {
     const known = committed.get(base);
     if (known === text) return;
     const knownEnd = this.#ends.get(name) ?? 0;
-    // A log can be pruned before its first batches are compared, and another replica still has them.
+    // A log can be pruned before its first batches are compared, and another replica still has
+    // them.
     const overlaps = ([from, other]: [number, string]): boolean =>
       from < end && base < Number.parseInt(other, 10);
     if (base < knownEnd && [...committed].some(overlaps)) {

@@ -9,14 +9,14 @@ import type { LogFields, LogLevel } from '../../../src/platform/platform';
 import { QUORUM_STATE_CHANGED } from '../../../src/raft/core/shared-state';
 import { createTopics, readAll } from '../clients/admin';
 import type { Client, ClientProcess } from '../clients/client';
-import { ClusterView, type BrokerAddress } from '../clients/cluster-view';
+import { type BrokerAddress, ClusterView } from '../clients/cluster-view';
 import { SimulatedConsumer } from '../clients/consumer';
 import { SimulatedMember } from '../clients/group-member';
 import { SimulatedProducer } from '../clients/producer';
 import { SimulatedReassigner } from '../clients/reassigner';
 import { SimulatedTableWriter, TABLE_TOPIC } from '../clients/table-writer';
 import { SimulatedAdmin } from '../clients/topic-admin';
-import { Machine, DEFAULT_TRAITS } from '../engine/machine';
+import { DEFAULT_TRAITS, Machine } from '../engine/machine';
 import { SimulatedNetworks } from '../engine/simulated-network';
 import { Simulation } from '../engine/simulation';
 import { SimulatedGroup } from '../groups/group';
@@ -37,12 +37,12 @@ import { History, type HistoryCounts, Violation } from './history';
 import type { MetadataLog } from './metadata-replay';
 import { CLIENT_PORT, nodeName, SimulatedNode, type StartNode } from './node';
 import {
+  DEFAULT_LIMITS,
   drawScenario,
   type Focus,
+  layoutOf,
   type Scenario,
   type ScenarioLimits,
-  layoutOf,
-  DEFAULT_LIMITS,
 } from './scenario';
 import { StateChecker } from './state-checker';
 

@@ -187,7 +187,12 @@ async function flush(
 }
 
 /** DeleteRecords up to a random offset, then retention. The last record is always kept. */
-function advance(log: Log, acknowledged: Acknowledged, platform: Platform, rng: RandomStream): void {
+function advance(
+  log: Log,
+  acknowledged: Acknowledged,
+  platform: Platform,
+  rng: RandomStream,
+): void {
   log.setHighWatermark(log.endOffset);
   if (log.endOffset === 0) return;
   acknowledged.startOffset = Math.max(acknowledged.startOffset, rng.below(log.endOffset));

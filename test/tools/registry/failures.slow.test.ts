@@ -5,7 +5,7 @@ import { consume } from '../../../src/tools/admin/consumer';
 import { partitionsOf } from '../../../src/tools/admin/partitions';
 import { HttpError } from '../../../src/tools/http/types';
 import { Api } from '../../../src/tools/registry/api';
-import { Machine, DEFAULT_TRAITS } from '../../simulation/engine/machine';
+import { DEFAULT_TRAITS, Machine } from '../../simulation/engine/machine';
 import { BrokerCluster, hostOf } from '../../support/broker-cluster';
 import { avro, clientOf } from './support';
 

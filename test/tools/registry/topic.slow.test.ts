@@ -5,7 +5,7 @@ import { nodePlatform } from '../../../src/platform/node';
 import type { ClusterClient } from '../../../src/tools/admin/cluster-client';
 import { describeConfigs } from '../../../src/tools/admin/configs';
 import { createTopics, listTopics } from '../../../src/tools/admin/topics';
-import { Machine, DEFAULT_TRAITS } from '../../simulation/engine/machine';
+import { DEFAULT_TRAITS, Machine } from '../../simulation/engine/machine';
 import { BrokerCluster, hostOf } from '../../support/broker-cluster';
 import { clientOf } from './support';
 
