@@ -38,7 +38,8 @@ const records: OwnBrokersSuite = {
           nodes: 3,
           settings: {},
           createWorkload: (context) => new RecordsWorkload(context),
-          faults: { ...SHORT_FAULTS, seed: '7', types: FAULT_TYPES, durationMs: 30_000 },
+          // This seed begins with freezes, a cut, a kill and a clean stop.
+          faults: { ...SHORT_FAULTS, seed: '36', types: FAULT_TYPES, durationMs: 30_000 },
         }),
     },
     {
