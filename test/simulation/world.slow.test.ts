@@ -61,7 +61,7 @@ test('two runs of one seed have the same trace', async () => {
 test('the trace detects a node whose timers differ between runs', async () => {
   const traces = new Set<string>();
   for (let run = 0; run < 2; run += 1) {
-    const world = smallWorld(4, ({ clock }) => clock.setTimer(100 + run, () => undefined));
+    const world = smallWorld(4, ({ clock }) => clock.setTimer(100 * (run + 1), () => undefined));
     traces.add((await runSeed(world)).traceHash);
   }
   expect(traces.size).toBe(2);
