@@ -25,6 +25,8 @@ export class ChaosCluster {
   readonly #report: Report;
   readonly #proxies = new Map<number, readonly ListenerProxy[]>();
   readonly #peakMemoryMiB = new Map<number, number>();
+  /** The processes that are not ready yet, which `local` does not know. */
+  readonly #starting = new Set<Server>();
   #memoryTimer: NodeJS.Timeout | undefined;
   #local: LocalCluster | undefined;
 
@@ -88,6 +90,7 @@ export class ChaosCluster {
   async close(): Promise<void> {
     clearInterval(this.#memoryTimer);
     await this.#local?.stop('SIGKILL');
+    for (const server of this.#starting) await server.stop('SIGKILL');
   }
 
   /** Creates the proxies of a node, and returns the settings that advertise them. */
@@ -120,12 +123,9 @@ export class ChaosCluster {
       appendFileSync(`${logDir}.log`, server.stderr);
       this.#checkLogLines(nodeId, server.stderr);
     });
-    try {
-      await server.until(/^\{"ready":true/m, START_TIMEOUT_MS);
-    } catch (error) {
-      await server.stop('SIGKILL');
-      throw error;
-    }
+    this.#starting.add(server);
+    await server.until(/^\{"ready":true/m, START_TIMEOUT_MS);
+    this.#starting.delete(server);
     return server;
   }
 

@@ -100,7 +100,7 @@ export async function longRun(
 
 async function createAndDeleteTopic(cluster: BrokerCluster, name: string): Promise<void> {
   await createTopic(cluster, name, 1);
-  const answer = await cluster.requestWithRetries(2, DeleteTopics, {
+  const answer = await cluster.ask(2, DeleteTopics, {
     topics: [{ name, topicId: ZERO_UUID }],
     topicNames: [],
     timeoutMs: 30_000,
@@ -110,7 +110,7 @@ async function createAndDeleteTopic(cluster: BrokerCluster, name: string): Promi
 
 async function createTopic(cluster: BrokerCluster, name: string, partitions: number) {
   const topic = { name, numPartitions: partitions, replicationFactor: 3 };
-  const answer = await cluster.requestWithRetries(1, CreateTopics, {
+  const answer = await cluster.ask(1, CreateTopics, {
     topics: [{ ...topic, assignments: [], configs: [] }],
     timeoutMs: 30_000,
   });
@@ -136,7 +136,7 @@ async function produce(cluster: BrokerCluster, index: number): Promise<void> {
   const leader = topic?.partitions.get(index)?.leader;
   if (topic === undefined || leader === undefined) throw new Error('the topic has no leader');
   const records = buildBatch([{ timestamp: 0, value: 'little' }], {});
-  const answer = await cluster.requestWithRetries(leader, Produce, {
+  const answer = await cluster.ask(leader, Produce, {
     acks: -1,
     timeoutMs: 30_000,
     topicData: [{ name: topic.name, topicId: topic.id, partitionData: [{ index, records }] }],
