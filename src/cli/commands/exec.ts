@@ -20,10 +20,7 @@ import { logLevelOf } from './start-options';
 const SETTINGS_FILE = /\.(ya?ml|properties)$/i;
 /** Only the end of the log is kept. */
 const MAX_LOG_LINES = 100;
-/**
- * Besides the signals that stop ottla, these are forwarded to the command. Windows does not have
- * them.
- */
+/** Forwarded to the command, in addition to the stop signals. Windows does not have them. */
 const FORWARDED = ['SIGHUP', 'SIGQUIT', 'SIGUSR1', 'SIGUSR2'] as const;
 /** The exit codes of a shell. */
 const NOT_EXECUTABLE = 126;
@@ -91,10 +88,7 @@ export function findHelpOrVersion(args: readonly string[]): string | undefined {
   return undefined;
 }
 
-/**
- * The command starts after `--`, or else at the first argument that is neither an option nor a
- * file.
- */
+/** The command starts after `--`, or else at the first argument that is not an option or file. */
 function parseExec(args: readonly string[]) {
   const usage = 'Example: ottla exec --topics orders:6 -- npm test';
   const config = { args: [...args], options: EXEC_OPTIONS };

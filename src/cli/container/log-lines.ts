@@ -1,7 +1,4 @@
-/**
- * What `docker logs` shows: lines in the layout of Kafka, for users and for scripts that wait for a
- * line.
- */
+/** What `docker logs` shows: lines in Kafka's layout, which scripts can wait for. */
 
 import { types } from 'node:util';
 import type { KafkaNode } from '../../broker/node';

@@ -217,10 +217,7 @@ export class ZooKeeperBroker {
     );
   }
 
-  /**
-   * Announces this broker to the substitutes, and reacts if one appears, disappears or loses its
-   * data.
-   */
+  /** Announces this broker to the substitutes, and reacts if one starts, stops or loses data. */
   async #watch(): Promise<void> {
     const { platform, timeouts } = this.#options;
     const { clock, log } = platform;
@@ -295,10 +292,7 @@ export class ZooKeeperBroker {
     return { id: this.#node.nodeId, address: this.#address, isAlone: this.#isAlone, listeners };
   }
 
-  /**
-   * Whether no client has stored anything since this broker started standalone with new
-   * directories.
-   */
+  /** Whether nothing was stored since this broker started standalone with new directories. */
   get #isUnused(): boolean {
     const { endOffset } = this.#node.quorum.raftClient;
     return endOffset === this.#unusedOffset && !hasRecords(this.#dirs);

@@ -80,10 +80,7 @@ export const zooKeeperSecurity = (entries: Iterable<readonly [string, string | u
     )
     .map(([name]) => name);
 
-/**
- * Whether the variables of a broker suggest authentication or ACLs. Many files map all four
- * protocols.
- */
+/** Whether a broker's variables suggest logins or ACLs. Many files map all four protocols. */
 export const mayHaveLogins = (variables: Variables): boolean =>
   Object.entries(variables).some(([name, value = '']) =>
     /^KAFKA_.*(SASL|AUTHORIZER|CLIENT_AUTH)/s.test(
