@@ -22,10 +22,14 @@ const MAX_DENIALS_PER_MS = 50;
 const MAX_AUTO_CREATED = 1000;
 /** A client with a mistyped topic name requests only a few topics. */
 const MAX_AUTO_CREATED_PER_REQUEST = 20;
-// biome-ignore format: a list
-const COMMIT_APIS = new Set([
-  'OffsetCommit', 'TxnOffsetCommit', 'OffsetFetch', 'ShareFetch', 'ShareAcknowledge',
-]);
+
+/** Runs for every response. Comparisons are cheaper than a lookup in a Set. */
+const concernsCommits = (api: string): boolean =>
+  api === 'OffsetCommit' ||
+  api === 'TxnOffsetCommit' ||
+  api === 'OffsetFetch' ||
+  api === 'ShareFetch' ||
+  api === 'ShareAcknowledge';
 
 /** Pass this to `startNode`. */
 export const createObserver = (node: ObservedNode): ClientObserver => new Observer(node);
@@ -48,7 +52,7 @@ export class Observer implements ClientObserver {
   readonly writes = new Map<string, RecentWrites>();
   /** The topics that were most recently auto-created. */
   readonly autoCreated = new BoundedMap<string, true>(MAX_AUTO_CREATED);
-  /** Undefined until the first request to one of `COMMIT_APIS`. */
+  /** Undefined until the first request that `concernsCommits`. */
   commits: CommitHistory | undefined;
   /** Lets the console clear its own history. */
   onReset: (() => void) | undefined;
@@ -114,7 +118,7 @@ export class Observer implements ClientObserver {
     const { name } = request.handler.api;
     if (name !== 'Produce') this.consumers.onResponse(request, sent, nowMs);
     this.failures.onResponse(request, result, error, nowMs);
-    if (error === undefined && COMMIT_APIS.has(name)) {
+    if (error === undefined && concernsCommits(name)) {
       this.commits ??= this.#createCommitHistory();
       this.commits.onSuccess(request, result, nowMs);
     }
