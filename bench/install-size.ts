@@ -3,14 +3,14 @@ import { lstatSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { packedPackage } from '../compat-tests/embed/project';
 import { temporaryDir } from '../compat-tests/support/ottla';
-import { runWell } from '../compat-tests/support/process';
+import { runOrThrow } from '../compat-tests/support/process';
 
 /** The size in MiB of the package with its dependencies, installed in an empty project. */
 export async function installedPackageMebibytes(): Promise<number> {
   const dir = temporaryDir();
   try {
     const install = ['install', '--no-audit', '--no-fund', '--prefix', dir.path];
-    await runWell('npm', [...install, await packedPackage()]);
+    await runOrThrow('npm', [...install, await packedPackage()]);
     return dirMebibytes(join(dir.path, 'node_modules'));
   } finally {
     dir.end();

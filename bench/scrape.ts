@@ -1,7 +1,7 @@
 /** What a scrape of many partitions costs, and how long it keeps other clients waiting. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { startOttla, temporaryDir } from '../compat-tests/support/ottla';
-import { runWell } from '../compat-tests/support/process';
+import { runOrThrow } from '../compat-tests/support/process';
 import { TopicClient } from '../compat-tests/support/topic-client';
 import { adminOf, commit } from '../test/tools/metrics/admin';
 import { median } from './median';
@@ -26,7 +26,7 @@ export async function measureScrape(repetitions: number, printLine: (line: strin
     // Another process reads, so that this one sends its requests without a pause.
     const url = `${/"httpUrl":"([^"]+)"/.exec(stdout)?.[1]}/metrics`;
     const format = '%{size_download} %{time_total}';
-    const scrape = () => runWell('curl', ['-sfo', '/dev/null', '-w', format, url]);
+    const scrape = () => runOrThrow('curl', ['-sfo', '/dev/null', '-w', format, url]);
     const during = async <Result>(work: Promise<Result>) => {
       let [isDone, waitMs, stallMs] = [false, 0, 0];
       const done = work.finally(() => {

@@ -74,7 +74,7 @@ function report(names: readonly string[], rounds: readonly Record<string, Figure
 }
 
 /** Derives the other test classes from MovedTest, so that they differ only in the broker. */
-async function compile({ dir, runWell }: Project): Promise<void> {
+async function compile({ dir, runOrThrow }: Project): Promise<void> {
   const derive = (name: string, ...changes: (readonly [RegExp, string])[]): void => {
     const file = join(dir, TESTS, `${name}.java`);
     fs.copyFileSync(join(dir, TESTS, 'MovedTest.java'), file);
@@ -103,7 +103,7 @@ async function compile({ dir, runWell }: Project): Promise<void> {
   const pom = join(dir, 'pom.xml');
   replaceIn(pom, '</dependencies>', `<dependency>${launcher}</dependency></dependencies>`);
   const goals = ['test-compile', 'dependency:build-classpath', '-Dmdep.outputFile=jars.txt'];
-  await runWell('mvn', ['-B', '-q', ...goals]);
+  await runOrThrow('mvn', ['-B', '-q', ...goals]);
 }
 
 /** Each run gets a new broker, so that it finds no old messages. Its memory does not count. */

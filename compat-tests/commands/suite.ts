@@ -9,10 +9,10 @@ import { describeGroup } from '../../src/tools/admin/groups';
 import { unreadOf } from '../../src/tools/admin/unread-messages';
 import { missingKafka, withNewKafka } from '../support/apache-kafka';
 import { COMMAND } from '../support/ottla';
-import { runWell } from '../support/process';
-import type { ForeignSuite, OwnBrokersSuite } from '../support/suite';
+import { runOrThrow } from '../support/process';
+import type { OwnBrokersSuite, SharedBrokerSuite } from '../support/suite';
 
-const withOttla: ForeignSuite = {
+const withOttla: SharedBrokerSuite = {
   name: 'commands',
   broker: 'shared',
   missing: async () => undefined,
@@ -43,7 +43,7 @@ async function steps(address: string, explanation: RegExp): Promise<void> {
   const prints = async (line: string, expected: RegExp, input = ''): Promise<void> => {
     const [command = '', ...rest] = line.split(' ');
     const args = [COMMAND, command, '--timeout', '60', ...rest];
-    assert.match((await runWell(process.execPath, args, { env, input })).stdout, expected);
+    assert.match((await runOrThrow(process.execPath, args, { env, input })).stdout, expected);
   };
   await prints('users set carol --password secret', /^Set the password of carol/);
   // The name looks like a number, which must not change it.

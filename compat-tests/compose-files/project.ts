@@ -2,7 +2,7 @@
 import { chmodSync, existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { run, runWell } from '../support/process';
+import { run, runOrThrow } from '../support/process';
 import { eventually, type Outcome, type Task, useClusters } from './client';
 import {
   attemptsOf,
@@ -168,7 +168,7 @@ export class Project {
     const port = /http:\/\/[^:]*:(\d+)/.exec(listeners)?.[1] ?? 8081;
     const body = ['--header', 'content-type: application/json', '--data', '{"schema":"\\"int\\""}'];
     const url = `http://${name}:${port}/subjects/check/versions`;
-    await runWell('docker', ['exec', container.Id, 'curl', '-fsS', ...body, url]);
+    await runOrThrow('docker', ['exec', container.Id, 'curl', '-fsS', ...body, url]);
     return [`registry:${port}`];
   }
 
@@ -244,9 +244,9 @@ export class Project {
   async #containers(): Promise<Container[]> {
     const label = `label=com.docker.compose.project=${this.#name}`;
     const ids = (
-      await runWell('docker', ['ps', '--all', '--quiet', '--filter', label])
+      await runOrThrow('docker', ['ps', '--all', '--quiet', '--filter', label])
     ).stdout.match(/\w+/g);
-    return ids === null ? [] : JSON.parse((await runWell('docker', ['inspect', ...ids])).stdout);
+    return ids === null ? [] : JSON.parse((await runOrThrow('docker', ['inspect', ...ids])).stdout);
   }
 
   async logs(): Promise<string> {

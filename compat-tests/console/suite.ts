@@ -6,7 +6,7 @@ import { tokenIn } from '../../src/tools/console/link';
 import { findChromium } from '../../test/web/browser';
 import { missingKafka, withNewKafka } from '../support/apache-kafka';
 import { COMMAND } from '../support/ottla';
-import { runWell, Server } from '../support/process';
+import { runOrThrow, Server } from '../support/process';
 import type { OwnBrokersSuite } from '../support/suite';
 
 const PASSWORD = 'not-for-the-page';
@@ -89,7 +89,7 @@ async function fill(link: string, address: string): Promise<void> {
       'orders',
       '--execute',
     ];
-    await runWell(process.execPath, [COMMAND, ...commit, '-b', address]);
+    await runOrThrow(process.execPath, [COMMAND, ...commit, '-b', address]);
     const { moves } = JSON.parse(await ask('/groups/reset-preview?group=billing&to=earliest'));
     await ask('/groups/reset', { group: 'billing', moves });
     const [committed] = await admin.fetchOffsets({ groupId: 'billing', topics: ['orders'] });

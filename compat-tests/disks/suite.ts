@@ -3,7 +3,7 @@ import { deepStrictEqual, match, ok, rejects } from 'node:assert';
 import { mkdirSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { type OttlaProcess, startOttla, temporaryDir } from '../support/ottla';
-import { run, runWell } from '../support/process';
+import { run, runOrThrow } from '../support/process';
 import type { OwnBrokersSuite } from '../support/suite';
 import { TopicClient } from '../support/topic-client';
 
@@ -43,12 +43,12 @@ function on(body: (place: Disks) => Promise<void>): () => Promise<void> {
       return node;
     };
     mkdirSync(small);
-    await runWell('mount', ['-t', 'tmpfs', '-o', 'size=512k', 'tmpfs', small]);
+    await runOrThrow('mount', ['-t', 'tmpfs', '-o', 'size=512k', 'tmpfs', small]);
     try {
       await body({ plain: join(dir.path, 'plain'), small, start });
     } finally {
       for (const node of nodes) await node.stop('SIGKILL');
-      await runWell('umount', [small]);
+      await runOrThrow('umount', [small]);
       dir.end();
     }
   };
@@ -68,7 +68,7 @@ async function fullDisk({ small, start }: Disks): Promise<void> {
   await node.server.ended;
   deepStrictEqual(node.server.exitCode, 1);
   match(node.server.stderr, /^ottla: This node cannot work without .*ENOSPC/m);
-  await runWell('mount', ['-o', 'remount,size=4m', small]);
+  await runOrThrow('mount', ['-o', 'remount,size=4m', small]);
   const again = topicOf(await start(small), 1);
   ok(acknowledged > 0);
   deepStrictEqual(await again.countPartitionsWith(`<${acknowledged - 1}>`), 1);
@@ -89,12 +89,12 @@ async function unmountedDisk(place: Disks): Promise<void> {
   const { plain, small, start } = place;
   await fillBoth(place);
   // A tmpfs loses its files when it is unmounted. So an empty one hides it instead.
-  await runWell('mount', ['-t', 'tmpfs', 'tmpfs', small]);
+  await runOrThrow('mount', ['-t', 'tmpfs', 'tmpfs', small]);
   try {
     await rejects(start(plain, small), /ended with 2.*A log directory is missing: t-1/s);
     deepStrictEqual(readdirSync(small), []);
   } finally {
-    await runWell('umount', ['--lazy', small]);
+    await runOrThrow('umount', ['--lazy', small]);
   }
   deepStrictEqual(await topicOf(await start(plain, small), 2).countPartitionsWith('kept'), 2);
 }
@@ -102,12 +102,12 @@ async function unmountedDisk(place: Disks): Promise<void> {
 async function readOnlyDisk(place: Disks): Promise<void> {
   const { plain, small, start } = place;
   await fillBoth(place);
-  await runWell('mount', ['-o', 'remount,ro', small]);
+  await runOrThrow('mount', ['-o', 'remount,ro', small]);
   const node = await start(plain, small);
   match(node.server.stderr, /EROFS.*log directory is offline/);
   await topicOf(node, 1).writeToAll('more');
   await rejects(topicOf(node, 2).writeToAll('refused'));
   await node.stop();
-  await runWell('mount', ['-o', 'remount,rw', small]);
+  await runOrThrow('mount', ['-o', 'remount,rw', small]);
   deepStrictEqual(await topicOf(await start(plain, small), 2).countPartitionsWith('kept'), 2);
 }

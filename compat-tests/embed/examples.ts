@@ -5,7 +5,7 @@ import { copyFileSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { delimiter, dirname, join } from 'node:path';
 import { cacheDir, installOnce } from '../support/cache';
 import { confluentPython, missingConfluentKafka } from '../support/confluent-kafka';
-import { runWell } from '../support/process';
+import { runOrThrow } from '../support/process';
 import { long, type OwnBrokersSuite } from '../support/suite';
 import { missingNode, nodeProgram } from './node-versions';
 import { inCopyOf, inProject, manifestIn, QUIET_ENV, ROOT } from './project';
@@ -32,7 +32,7 @@ export function missingDownloads(packages = downloads): Promise<string | undefin
     // The install scripts of Bun and Deno choose the program for this machine.
     const manifest = { dependencies, allowScripts: { bun: true, deno: true } };
     writeFileSync(join(cwd, 'package.json'), JSON.stringify(manifest));
-    await runWell('npm', ['install', '--no-audit', '--no-fund'], { cwd, timeoutMs: 600_000 });
+    await runOrThrow('npm', ['install', '--no-audit', '--no-fund'], { cwd, timeoutMs: 600_000 });
   });
 }
 
@@ -63,7 +63,7 @@ async function runScript(cwd: string, script: Script, rounds = 1): Promise<strin
   };
   const command = ['run', '--silent', script.script, '--', ...args];
   const timeoutMs = 600_000 + rounds * 60_000;
-  const { stdout, stderr } = await runWell('npm', command, { cwd, env, timeoutMs });
+  const { stdout, stderr } = await runOrThrow('npm', command, { cwd, env, timeoutMs });
   return stdout + stderr;
 }
 

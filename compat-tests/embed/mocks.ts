@@ -5,7 +5,7 @@ import { match } from 'node:assert';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { cacheDir, installOnce } from '../support/cache';
-import { runWell } from '../support/process';
+import { runOrThrow } from '../support/process';
 import type { OwnBrokersSuite } from '../support/suite';
 import { NEW_NODE } from './examples';
 import { missingNode, nodeProgram } from './node-versions';
@@ -35,7 +35,7 @@ const missingMocks = (): Promise<string | undefined> =>
     mkdirSync(cache, { recursive: true });
     writeFileSync(join(cache, 'package.json'), JSON.stringify({ dependencies: PACKAGES }));
     const args = ['install', '--no-audit', '--no-fund', '--ignore-scripts'];
-    await runWell('npm', args, { cwd: cache, timeoutMs: 600_000 });
+    await runOrThrow('npm', args, { cwd: cache, timeoutMs: 600_000 });
   });
 
 async function run(runner: keyof typeof RUNNERS, mock: string): Promise<void> {
@@ -43,7 +43,7 @@ async function run(runner: keyof typeof RUNNERS, mock: string): Promise<void> {
   const packages = new Map([[mock, join(cache, 'node_modules', mock)]]);
   const env = { ...QUIET_ENV, MOCK: mock.startsWith('msw') ? `${mock}/node` : mock };
   await inCopyOf(join(__dirname, 'projects', 'mocks'), packages, async (cwd) => {
-    const { stdout, stderr } = await runWell(nodeProgram(NEW_NODE), args, { cwd, env });
+    const { stdout, stderr } = await runOrThrow(nodeProgram(NEW_NODE), args, { cwd, env });
     match(stdout + stderr, success);
   });
 }

@@ -6,7 +6,7 @@
 import { match } from 'node:assert';
 import { join } from 'node:path';
 import { cacheDir, installFromCondaForge } from '../support/cache';
-import { runWell } from '../support/process';
+import { runOrThrow } from '../support/process';
 import type { OwnBrokersSuite } from '../support/suite';
 import { inProject, ROOT } from './project';
 
@@ -42,7 +42,7 @@ export const suites: readonly OwnBrokersSuite[] = VERSIONS.map((version) => ({
       isLong: version % 2 === 1,
       run: async () => {
         const jest = [require.resolve('jest/bin/jest'), '--runInBand', '--runTestsByPath'];
-        await runWell(nodeProgram(version), [...jest, ...FAST_PATHS], { cwd: ROOT });
+        await runOrThrow(nodeProgram(version), [...jest, ...FAST_PATHS], { cwd: ROOT });
       },
     },
   ],

@@ -2,7 +2,7 @@
 import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { basename, dirname, join, resolve } from 'node:path';
-import { runWell } from '../support/process';
+import { runOrThrow } from '../support/process';
 
 export const ROOT = resolve(__dirname, '../..');
 /** The packages of this repository that the projects need besides ottla. */
@@ -33,7 +33,7 @@ async function pack(): Promise<string> {
   const dir = mkdtempSync(join(tmpdir(), 'ottla-package-'));
   process.on('exit', () => rmSync(dir, { recursive: true, force: true }));
   const args = ['pack', '--silent', '--pack-destination', dir];
-  const { stdout } = await runWell('npm', args, { cwd: ROOT, timeoutMs: 600_000 });
+  const { stdout } = await runOrThrow('npm', args, { cwd: ROOT, timeoutMs: 600_000 });
   return join(dir, stdout.trim());
 }
 
@@ -55,7 +55,7 @@ export async function inCopyOf<T>(
     });
     const ottla = join(modules, 'ottla');
     mkdirSync(ottla, { recursive: true });
-    await runWell('tar', ['-xzf', await packedPackage(), '--strip-components=1', '-C', ottla]);
+    await runOrThrow('tar', ['-xzf', await packedPackage(), '--strip-components=1', '-C', ottla]);
     linkCommands(modules, 'ottla');
     const names = [...Object.keys(manifestIn(ROOT).dependencies), ...TOOLS, ...packages.keys()];
     for (const name of new Set(names)) {
@@ -92,7 +92,7 @@ export function inProject(
   const env = { ...QUIET_ENV, NODE_EXTRA_CA_CERTS: '' };
   return inCopyOf(join(__dirname, 'projects', project), new Map(), (cwd) =>
     use(async (...args) => {
-      const { stdout, stderr } = await runWell(program, args, { cwd, env });
+      const { stdout, stderr } = await runOrThrow(program, args, { cwd, env });
       return stdout + stderr;
     }),
   );

@@ -5,7 +5,7 @@
 import { deepEqual, equal, match, ok, rejects } from 'node:assert';
 import { copyFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { run, runWell } from '../support/process';
+import { run, runOrThrow } from '../support/process';
 import type { OwnBrokersSuite } from '../support/suite';
 import { inCopyOf, inProject, packedPackage, QUIET_ENV, ROOT } from './project';
 
@@ -40,7 +40,7 @@ export const suite: OwnBrokersSuite = {
     {
       name: 'the package has its types and programs, and nothing of the tests',
       run: async () => {
-        const { stdout } = await runWell('tar', ['-tzf', await packedPackage()]);
+        const { stdout } = await runOrThrow('tar', ['-tzf', await packedPackage()]);
         const paths = stdout.replace(/^package\//gm, '');
         for (const wanted of [
           /^dist\/index\.js$/m,
@@ -106,7 +106,7 @@ export const suite: OwnBrokersSuite = {
       run: () =>
         inCopyOf(join(__dirname, 'projects', 'types'), JEST_TYPES, async (cwd) => {
           const options = ['--module', 'node16', '--skipLibCheck', '--types', 'node,jest'];
-          await runWell(process.execPath, [TSC, ...STRICT, ...options, 'jest.ts'], { cwd });
+          await runOrThrow(process.execPath, [TSC, ...STRICT, ...options, 'jest.ts'], { cwd });
         }),
     },
     ...(['jest', 'vitest'] as const).flatMap((runner) => [
@@ -159,7 +159,7 @@ function runThreeFiles(runner: 'jest' | 'vitest', options: object) {
     for (const copy of ['b', 'c']) copyFileSync(join(cwd, file), join(cwd, `${copy}-${file}`));
     const env = { ...QUIET_ENV, OPTIONS: JSON.stringify({ topics: ['orders'], ...options }) };
     const args = ['--maxWorkers=2', '--watch=false', '--silent=false'];
-    const { stdout, stderr } = await runWell(`node_modules/.bin/${runner}`, args, { cwd, env });
+    const { stdout, stderr } = await runOrThrow(`node_modules/.bin/${runner}`, args, { cwd, env });
     const reports = [...(stdout + stderr).matchAll(/worker (\d+) wrote to (\S+) at (\d+)/g)];
     return {
       workers: new Set(reports.map(([, worker]) => worker)).size,

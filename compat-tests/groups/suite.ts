@@ -11,7 +11,7 @@ import {
 } from '../support/apache-kafka';
 import { freePort } from '../support/free-port';
 import { startOttla, temporaryDir } from '../support/ottla';
-import { runWell, Server } from '../support/process';
+import { runOrThrow, Server } from '../support/process';
 import type { OwnBrokersSuite } from '../support/suite';
 
 const TIMEOUT_MS = 600_000;
@@ -65,7 +65,7 @@ interface Setup {
 }
 
 async function runScenarios({ java }: Setup): Promise<void> {
-  const run = (scenario: string) => runWell('java', java(scenario), { timeoutMs: TIMEOUT_MS });
+  const run = (scenario: string) => runOrThrow('java', java(scenario), { timeoutMs: TIMEOUT_MS });
   await Promise.all(['classic', 'consumer', 'migration'].map(run));
 }
 

@@ -3,7 +3,7 @@ import { deepStrictEqual, match, ok, strictEqual } from 'node:assert';
 import { chmodSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { freePort } from '../support/free-port';
-import { wellFinished } from '../support/process';
+import { requireSuccess } from '../support/process';
 import { Container, type ImageCase, missingCompose } from './support/docker';
 import { exchange } from './support/kafkajs';
 
@@ -245,7 +245,7 @@ export const cases: readonly ImageCase[] = [
       const start = [`--publish=${port}:9092`, `--label=${docker.label}`];
       const args = [program, `${port}`, ...start, `--env=OTTLA_PUBLISHED_PORT=${port}`];
       const finished = await docker.onHost(process.execPath, [...args, docker.image]);
-      const { container, ms } = JSON.parse(wellFinished(finished, 'first-record.js', []).stdout);
+      const { container, ms } = JSON.parse(requireSuccess(finished, 'first-record.js', []).stdout);
       const kafka = new Container(docker, container);
       await kafka.untilHealth();
       const size = await docker.run('image', 'inspect', '--format={{.Size}}', docker.image);

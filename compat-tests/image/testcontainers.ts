@@ -10,7 +10,7 @@ import { kafkaJars, missingJars, missingKafka } from '../support/apache-kafka';
 import { cacheDir, installOnce } from '../support/cache';
 import { createCa, createCertificate, openssl } from '../support/certificates';
 import { confluentPython, missingConfluentKafka } from '../support/confluent-kafka';
-import { isInstalled, runWell, wellFinished } from '../support/process';
+import { isInstalled, requireSuccess, runOrThrow } from '../support/process';
 import type { Docker, ImageCase } from './support/docker';
 import { exchange } from './support/kafkajs';
 
@@ -150,7 +150,7 @@ async function runProgram(
     TESTCONTAINERS_CONNECTION_MODE: 'docker_host',
   };
   const options = { env: { ...offline, ...host, ...variables }, cwd, timeoutMs };
-  wellFinished(await docker.onHost(program, args, options), program, args);
+  requireSuccess(await docker.onHost(program, args, options), program, args);
 }
 
 /** Returns a directory with ca.pem, keystore.pfx and truststore.pfx. */
@@ -176,14 +176,14 @@ function missingNodeModule(): Promise<string | undefined> {
     const names = ['testcontainers', '@testcontainers/kafka'];
     const packages = names.map((name) => `${name}@${VERSIONS.node}`).concat(REDPANDA_MODULE);
     const options = ['--prefix', cwd, '--ignore-scripts', '--omit=optional', '--no-audit'];
-    await runWell('npm', ['install', ...options, ...packages], { cwd, timeoutMs });
+    await runOrThrow('npm', ['install', ...options, ...packages], { cwd, timeoutMs });
   });
 }
 
 function missingPythonModule(): Promise<string | undefined> {
   return installOnce('Testcontainers for Python', cacheOf('python'), async () => {
     const install = ['-m', 'pip', 'install', '--no-compile', '--target', cacheOf('python')];
-    await runWell(confluentPython, [...install, `testcontainers==${VERSIONS.python}`], {
+    await runOrThrow(confluentPython, [...install, `testcontainers==${VERSIONS.python}`], {
       timeoutMs,
     });
   });
@@ -201,6 +201,10 @@ function missingGoProgram(): Promise<string | undefined> {
     // Without optimizations and debug information, the compiler needs less time.
     const quickly = ['-gcflags=all=-N -l -dwarf=false', '-ldflags=-s -w', '-buildvcs=false'];
     const args = ['build', ...quickly, '-o', join(goDir(), 'program')];
-    await runWell('go', args, { cwd: join(PROGRAMS, 'go'), env: { CGO_ENABLED: '0' }, timeoutMs });
+    await runOrThrow('go', args, {
+      cwd: join(PROGRAMS, 'go'),
+      env: { CGO_ENABLED: '0' },
+      timeoutMs,
+    });
   });
 }

@@ -12,7 +12,7 @@ import { dirname, join } from 'node:path';
 import { parse } from 'yaml';
 import { ROOT } from '../embed/project';
 import { COMMAND, temporaryDir } from '../support/ottla';
-import { type Finished, run, runWell } from '../support/process';
+import { type Finished, run, runOrThrow } from '../support/process';
 import type { OwnBrokersSuite } from '../support/suite';
 
 type Strings = Readonly<Record<string, string>>;
@@ -139,5 +139,5 @@ function entriesIn(file: string): Strings {
 /** A following step, which knows the broker only from its variables. */
 async function ottla({ variables }: Step, ...args: string[]): Promise<string> {
   ok(variables.KAFKA_BOOTSTRAP_SERVERS);
-  return (await runWell(process.execPath, [COMMAND, ...args], { env: variables })).stdout;
+  return (await runOrThrow(process.execPath, [COMMAND, ...args], { env: variables })).stdout;
 }

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { packedPackage, ROOT } from '../embed/project';
 import { cacheDir, installFromCondaForge } from '../support/cache';
 import { temporaryDir } from '../support/ottla';
-import { isInstalled, runWell, Server } from '../support/process';
+import { isInstalled, runOrThrow, Server } from '../support/process';
 import type { OwnBrokersSuite } from '../support/suite';
 import { actionCases } from './action';
 
@@ -38,7 +38,7 @@ export const suites: readonly OwnBrokersSuite[] = [
       {
         name: 'actionlint accepts all GitHub workflows, and the action that they use',
         run: async () => {
-          await runWell(join(cacheDir('actionlint'), 'bin', 'actionlint'), [], { cwd: ROOT });
+          await runOrThrow(join(cacheDir('actionlint'), 'bin', 'actionlint'), [], { cwd: ROOT });
         },
       },
     ],
@@ -55,16 +55,16 @@ async function installFromGit(): Promise<void> {
     // npm 12 installs from git only if it is told to.
     const env = { npm_config_allow_git: 'root', npm_config_prefer_offline: 'true' };
     const options = { cwd, env, timeoutMs: TIMEOUT_MS };
-    await runWell('npm', ['install', '-D', '--no-audit', `git+file://${repository}`], options);
+    await runOrThrow('npm', ['install', '-D', '--no-audit', `git+file://${repository}`], options);
 
     const uses = `require('ottla').connectBroker().then((broker) => broker.produce('orders', [{ value: 'tea' }]))
       .then(() => console.log('produced'))`;
     const exec = ['exec', '--topics', 'orders', '--', process.execPath, '-e', uses];
-    match((await runWell('node_modules/.bin/ottla', exec, options)).stdout, /produced/);
+    match((await runOrThrow('node_modules/.bin/ottla', exec, options)).stdout, /produced/);
     cpSync(join(ROOT, 'compat-tests/embed/projects/types/consumer.ts'), join(cwd, 'consumer.ts'));
     const types = ['--types', 'node', '--typeRoots', join(ROOT, 'node_modules/@types')];
     const check = ['--noEmit', '--strict', '--skipLibCheck', '--module', 'node16', ...types];
-    await runWell(join(ROOT, 'node_modules/.bin/tsc'), [...check, 'consumer.ts'], options);
+    await runOrThrow(join(ROOT, 'node_modules/.bin/tsc'), [...check, 'consumer.ts'], options);
   } finally {
     end();
   }
@@ -76,7 +76,7 @@ async function installWithoutOptional(): Promise<void> {
     writeFileSync(join(cwd, 'package.json'), '{}');
     const options = { cwd, env: { npm_config_prefer_offline: 'true' }, timeoutMs: TIMEOUT_MS };
     const install = ['install', '--omit=optional', '--no-audit', await packedPackage()];
-    await runWell('npm', install, options);
+    await runOrThrow('npm', install, options);
     ok(!existsSync(join(cwd, 'node_modules/ffi-rs')));
 
     // This is large enough for zero-copy.
@@ -88,7 +88,7 @@ async function installWithoutOptional(): Promise<void> {
     try {
       const [, servers] = await node.until(/ready on (\S+)\n/);
       const both = `${ottla} produce orders -b ${servers} < value && ${ottla} consume orders -b ${servers}`;
-      ok((await runWell('sh', ['-c', both], options)).stdout.includes(value));
+      ok((await runOrThrow('sh', ['-c', both], options)).stdout.includes(value));
     } finally {
       await node.stop();
     }
@@ -100,13 +100,13 @@ async function installWithoutOptional(): Promise<void> {
 /** Creates a repository with the files of this one, also with changes that are not committed. */
 async function commitWorkingTree(cwd: string): Promise<void> {
   const list = ['ls-files', '-z', '--cached', '--others', '--exclude-standard'];
-  const { stdout } = await runWell('git', list, { cwd: ROOT });
+  const { stdout } = await runOrThrow('git', list, { cwd: ROOT });
   for (const file of stdout.split('\0')) {
     if (file === '' || !existsSync(join(ROOT, file))) continue;
     cpSync(join(ROOT, file), join(cwd, file), { verbatimSymlinks: true });
   }
   const author = ['-c', 'user.name=test', '-c', 'user.email=test@example.com'];
-  await runWell('git', ['init'], { cwd });
-  await runWell('git', ['add', '.'], { cwd });
-  await runWell('git', [...author, 'commit', '--no-gpg-sign', '-qm', 'ottla'], { cwd });
+  await runOrThrow('git', ['init'], { cwd });
+  await runOrThrow('git', ['add', '.'], { cwd });
+  await runOrThrow('git', [...author, 'commit', '--no-gpg-sign', '-qm', 'ottla'], { cwd });
 }

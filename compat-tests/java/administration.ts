@@ -5,10 +5,10 @@ import { join } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
 import { kafkaTool } from '../support/apache-kafka';
 import { startOttla, temporaryDir } from '../support/ottla';
-import { type ForeignCase, unique } from '../support/suite';
+import { type SharedBrokerCase, unique } from '../support/suite';
 import { produce, tool, topics } from './tools';
 
-export const administrationCases: readonly ForeignCase[] = [
+export const administrationCases: readonly SharedBrokerCase[] = [
   {
     name: 'settings of one broker and of all brokers change while they run',
     run: async ({ bootstrapServers }) => {

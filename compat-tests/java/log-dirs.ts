@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { kafkaProperties, startKafka, untilOpen } from '../support/apache-kafka';
 import { freePort } from '../support/free-port';
 import { startOttla, temporaryDir } from '../support/ottla';
-import type { ForeignCase } from '../support/suite';
+import type { SharedBrokerCase } from '../support/suite';
 import { consume, dumpDir, groups, produce, tool } from './tools';
 
 const RECORDS = Array.from({ length: 200 }, (_, at) => `record ${at}`);
@@ -49,7 +49,7 @@ export async function withKafka(
   }
 }
 
-export const dirCases: readonly ForeignCase[] = [
+export const dirCases: readonly SharedBrokerCase[] = [
   {
     name: 'DumpLogSegments reads every file of a directory that was stopped cleanly',
     run: () =>

@@ -2,7 +2,7 @@
 import { deepStrictEqual, match, ok, rejects, strictEqual } from 'node:assert';
 import { writeFileSync } from 'node:fs';
 import { kafkaTool, missingKafka } from '../support/apache-kafka';
-import { type ForeignSuite, unique } from '../support/suite';
+import { type SharedBrokerSuite, unique } from '../support/suite';
 import { administrationCases } from './administration';
 import { dirCases } from './log-dirs';
 import { consume, groups, produce, tool, topics } from './tools';
@@ -10,7 +10,7 @@ import { transactionCases } from './transactions';
 
 const values = (count: number): string[] => Array.from({ length: count }, (_, at) => `value ${at}`);
 
-export const suite: ForeignSuite = {
+export const suite: SharedBrokerSuite = {
   name: 'java',
   broker: 'shared',
   missing: missingKafka,

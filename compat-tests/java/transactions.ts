@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { runInLongLivedJvm } from '../support/apache-kafka';
 import { freePort } from '../support/free-port';
 import { startOttla, startOttlaCluster, temporaryDir } from '../support/ottla';
-import { type ForeignCase, unique } from '../support/suite';
+import { type SharedBrokerCase, unique } from '../support/suite';
 import { withKafka } from './log-dirs';
 import { dumpDir, dumpLogs, tool, topics } from './tools';
 import { Clients } from './transaction-steps';
@@ -164,7 +164,7 @@ async function takeTooLong(clients: Clients, server: string, level: Level): Prom
   deepStrictEqual(await reader.read(1), ['in time']);
 }
 
-const atEachLevel: readonly ForeignCase[] = ([2, 1] as const).flatMap((level) => [
+const atEachLevel: readonly SharedBrokerCase[] = ([2, 1] as const).flatMap((level) => [
   {
     name: `transaction.version ${level}: what is committed is read, what is aborted or open is not`,
     run: () => withNode(level, commitAndAbort),
@@ -373,7 +373,7 @@ async function until(condition: () => Promise<boolean>): Promise<void> {
   while (!(await condition())) ok(Date.now() < untilMs, `timed out waiting for ${condition}`);
 }
 
-export const transactionCases: readonly ForeignCase[] = [
+export const transactionCases: readonly SharedBrokerCase[] = [
   ...atEachLevel,
   {
     name: 'transaction.version is lowered and raised within open transactions',

@@ -4,7 +4,7 @@ import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { dumpLogs } from '../java/tools';
 import { COMMAND } from '../support/ottla';
-import { runWell } from '../support/process';
+import { runOrThrow } from '../support/process';
 
 interface DumpedRecord {
   readonly type?: string;
@@ -46,7 +46,13 @@ async function dumpedRecords(dir: string, partitions: RegExp): Promise<DumpedRec
     .flatMap((name) => readdirSync(join(dir, name)).map((file) => join(dir, name, file)))
     .filter((file) => file.endsWith('.log'));
   if (files.length === 0) return [];
-  const { stdout } = await runWell(process.execPath, [COMMAND, 'log', 'dump', '--json', ...files]);
+  const { stdout } = await runOrThrow(process.execPath, [
+    COMMAND,
+    'log',
+    'dump',
+    '--json',
+    ...files,
+  ]);
   const batches = stdout.split('\n').flatMap((line) => (line === '' ? [] : [JSON.parse(line)]));
   return batches.flatMap(({ isControl, records }) => (isControl ? [] : records));
 }

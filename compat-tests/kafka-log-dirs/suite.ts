@@ -13,7 +13,7 @@ import {
 } from '../support/apache-kafka';
 import { freePort } from '../support/free-port';
 import { COMMAND, startOttla, temporaryDir } from '../support/ottla';
-import { runWell, Server } from '../support/process';
+import { runOrThrow, Server } from '../support/process';
 import type { OwnBrokersSuite } from '../support/suite';
 import { compareDumps } from './dumps';
 
@@ -59,7 +59,7 @@ async function handOver(root: string, { quorum, signal, isLong }: Scenario, serv
   );
   const java = await compileWithKafka(join(__dirname, 'History.java'), root);
   const history = async (...args: string[]): Promise<string> =>
-    (await runWell('java', java('History', args), { timeoutMs: TIMEOUT_MS })).stdout;
+    (await runOrThrow('java', java('History', args), { timeoutMs: TIMEOUT_MS })).stdout;
   const runKafka = async (): Promise<Server> => {
     const server = startKafka(file, ['-Xmx512m', '-XX:TieredStopAtLevel=1']);
     servers.push(server);
@@ -108,10 +108,10 @@ async function handOver(root: string, { quorum, signal, isLong }: Scenario, serv
 
 /** `ottla log` accepts every file, and the records of all kinds of groups are there. */
 async function inspect(dir: string, hasStreams: boolean): Promise<void> {
-  await runWell(process.execPath, [COMMAND, 'log', 'verify', dir]);
+  await runOrThrow(process.execPath, [COMMAND, 'log', 'verify', dir]);
   const names = readdirSync(dir, { recursive: true }) as string[];
   const files = names.filter((name) => !/(-\d+|\.lock|\.tmp|\.part|\.cleaned)$/.test(name));
-  const { stdout } = await runWell(process.execPath, [COMMAND, 'log', 'dump', ...files], {
+  const { stdout } = await runOrThrow(process.execPath, [COMMAND, 'log', 'dump', ...files], {
     cwd: dir,
   });
   const types = ['ConsumerGroupMetadata', 'ShareGroupMetadata', 'ShareSnapshot', 'TransactionLog'];

@@ -2,7 +2,7 @@
 import { existsSync, mkdirSync, rmSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
-import { isInstalled, runWell } from '../support/process';
+import { isInstalled, runOrThrow } from '../support/process';
 
 const REPOSITORY = 'https://github.com/tulios/kafkajs.git';
 /** The last commit. Its version is 2.2.4, like that of the npm package. */
@@ -17,7 +17,7 @@ export async function kafkajsCheckout(dir: string | undefined): Promise<string> 
   if (!existsSync(join(checkout, 'node_modules'))) {
     // The lock file is that of yarn 1.
     const yarn = ['--yes', 'yarn@1.22.22', 'install', '--frozen-lockfile', '--ignore-scripts'];
-    await runWell('npx', yarn, { cwd: checkout, timeoutMs: 600_000 });
+    await runOrThrow('npx', yarn, { cwd: checkout, timeoutMs: 600_000 });
   }
   return checkout;
 }
@@ -26,7 +26,7 @@ async function clone(): Promise<void> {
   if (!(await isInstalled('git'))) throw new Error('git is not installed');
   mkdirSync(home, { recursive: true });
   const git = (...args: string[]) =>
-    runWell('git', args, { cwd: home, env: { GIT_TERMINAL_PROMPT: '0' }, timeoutMs: 120_000 });
+    runOrThrow('git', args, { cwd: home, env: { GIT_TERMINAL_PROMPT: '0' }, timeoutMs: 120_000 });
   try {
     await git('init', '--quiet');
     await git('fetch', '--quiet', '--depth', '1', REPOSITORY, COMMIT);

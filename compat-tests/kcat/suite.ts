@@ -1,7 +1,7 @@
 /** kcat, which uses librdkafka. */
 import { deepStrictEqual, ok, strictEqual } from 'node:assert';
-import { isInstalled, type RunOptions, run, runWell } from '../support/process';
-import { type ForeignSuite, unique } from '../support/suite';
+import { isInstalled, type RunOptions, run, runOrThrow } from '../support/process';
+import { type SharedBrokerSuite, unique } from '../support/suite';
 
 /** Runs kcat. Rejects if it prints warnings or errors. */
 async function kcat(
@@ -9,7 +9,7 @@ async function kcat(
   args: readonly string[],
   options: RunOptions = {},
 ): Promise<string> {
-  const { stdout, stderr } = await runWell('kcat', ['-b', bootstrap, ...args], options);
+  const { stdout, stderr } = await runOrThrow('kcat', ['-b', bootstrap, ...args], options);
   const complaints = stderr.split('\n').filter((line) => /^%[0-6]\||ERROR|WARN/.test(line));
   deepStrictEqual(complaints, []);
   return stdout;
@@ -25,7 +25,7 @@ const consume = (bootstrap: string, topic: string, format: string, ...args: stri
 const lines = (count: number): string =>
   Array.from({ length: count }, (_, at) => `line ${at}\n`).join('');
 
-export const suite: ForeignSuite = {
+export const suite: SharedBrokerSuite = {
   name: 'kcat',
   broker: 'shared',
   missing: async () => ((await isInstalled('kcat')) ? undefined : 'kcat is not installed'),

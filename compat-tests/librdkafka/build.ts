@@ -7,7 +7,7 @@ import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync
 import { availableParallelism, homedir } from 'node:os';
 import { join, parse, resolve } from 'node:path';
 import { neededSettings } from '../support/docs';
-import { type Finished, isInstalled, run, runWell } from '../support/process';
+import { type Finished, isInstalled, run, runOrThrow } from '../support/process';
 import type { Counts } from '../support/suite';
 
 const PACKAGE = '@confluentinc/kafka-javascript';
@@ -158,27 +158,27 @@ export function printResults(
 async function fetchSources(): Promise<void> {
   rmSync(home, { recursive: true, force: true });
   mkdirSync(home, { recursive: true });
-  const packed = await runWell('npm', ['pack', '--silent', `${PACKAGE}@${VERSION}`], {
+  const packed = await runOrThrow('npm', ['pack', '--silent', `${PACKAGE}@${VERSION}`], {
     cwd: home,
     timeoutMs: 300_000,
   });
   const depth = `${SOURCES_IN_PACKAGE.split('/').length}`;
   const archive = packed.stdout.trim();
-  await runWell('tar', ['xzf', archive, `--strip-components=${depth}`, SOURCES_IN_PACKAGE], {
+  await runOrThrow('tar', ['xzf', archive, `--strip-components=${depth}`, SOURCES_IN_PACKAGE], {
     cwd: home,
   });
 }
 
 const make = (dir: string, ...targets: string[]) =>
-  runWell('make', [`-j${availableParallelism()}`, '-C', dir, ...targets], {
+  runOrThrow('make', [`-j${availableParallelism()}`, '-C', dir, ...targets], {
     cwd: home,
     timeoutMs: BUILD_TIMEOUT_MS,
   });
 
 async function buildLibrary(): Promise<void> {
-  await runWell('sh', ['-c', 'chmod +x configure lds-gen.py mklove/*'], { cwd: home });
+  await runOrThrow('sh', ['-c', 'chmod +x configure lds-gen.py mklove/*'], { cwd: home });
   const flags = WITHOUT.split(' ').map((feature) => `--disable-${feature}`);
-  await runWell('./configure', flags, { cwd: home, timeoutMs: BUILD_TIMEOUT_MS });
+  await runOrThrow('./configure', flags, { cwd: home, timeoutMs: BUILD_TIMEOUT_MS });
   await make('src', 'librdkafka.a');
   await make('src-cpp', 'librdkafka++.a');
 }
@@ -193,7 +193,7 @@ async function buildTests(): Promise<void> {
   // `test.o` needs a plug-in that none of these tests loads.
   await make('tests', '-o', 'interceptor_test', ...objects);
   const include = ['-I../src', '-I../src-cpp', '-I.'];
-  await runWell('g++', ['-O0', ...include, '-c', overrides, '-o', 'overrides.o'], {
+  await runOrThrow('g++', ['-O0', ...include, '-c', overrides, '-o', 'overrides.o'], {
     cwd: tests,
     timeoutMs: BUILD_TIMEOUT_MS,
   });
@@ -206,7 +206,7 @@ async function buildTests(): Promise<void> {
   ];
   const libraries = ['-L../src-cpp', '-L../src', '-lrdkafka++', '-lrdkafka'];
   const system = ['-lssl', '-lcrypto', '-lz', '-lzstd', '-lm', '-ldl', '-lpthread', '-lrt'];
-  await runWell(
+  await runOrThrow(
     'g++',
     [...link, ...objects, 'overrides.o', ...libraries, ...system, '-o', runner],
     {

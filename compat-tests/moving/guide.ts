@@ -4,7 +4,7 @@ import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { delimiter, join, resolve } from 'node:path';
 import { javaArguments } from '../support/apache-kafka';
 import { COMMAND, watched } from '../support/ottla';
-import { runWell, Server } from '../support/process';
+import { runOrThrow, Server } from '../support/process';
 
 /** The blocks of the page, in their order. */
 const STEPS = [
@@ -61,7 +61,7 @@ export class Guide {
   async run(step: Step, variables: Variables): Promise<string> {
     const env = { ...variables, PATH: this.#path };
     const options = { env, cwd: this.dir, timeoutMs: 300_000 };
-    return (await runWell('sh', ['-ec', this.#block(step)], options)).stdout;
+    return (await runOrThrow('sh', ['-ec', this.#block(step)], options)).stdout;
   }
 
   /** The last command of the step takes the place of the shell, so it has the pid of the result. */

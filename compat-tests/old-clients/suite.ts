@@ -8,7 +8,7 @@ import { errorMessage } from '../../src/base/system-error';
 import { compress } from '../../src/protocol/records/compression/compression';
 import { prepareZstd } from '../../src/protocol/records/compression/zstd';
 import { type OttlaProcess, startOttla, temporaryDir } from '../support/ottla';
-import { runWell } from '../support/process';
+import { runOrThrow } from '../support/process';
 import type { OwnBrokersSuite } from '../support/suite';
 
 const CLIENTS = { 'kafka-node': '5.0.0', 'no-kafka': '3.4.4' };
@@ -38,7 +38,7 @@ async function useClient(client: string, { bootstrapServers, server }: OttlaProc
   const old = async (action: string, count = 0) => {
     const args = [join(__dirname, 'clients.js'), client, bootstrapServers, action, 't', `${count}`];
     const env = { NODE_PATH: join(home, 'node_modules') };
-    const { stdout } = await runWell(process.execPath, args, { env, timeoutMs: 180_000 });
+    const { stdout } = await runOrThrow(process.execPath, args, { env, timeoutMs: 180_000 });
     return JSON.parse(/^result (.*)$/m.exec(stdout)?.[1] ?? '');
   };
   const first = [...(await old('produce')), ...(await produce(bootstrapServers, 'gzip'))];
@@ -81,7 +81,7 @@ async function install(): Promise<string | undefined> {
   writeFileSync(join(home, 'package.json'), JSON.stringify({ dependencies: CLIENTS }));
   try {
     const args = ['install', '--ignore-scripts', '--omit=optional', '--no-audit'];
-    await runWell('npm', args, { cwd: home, timeoutMs: 600_000 });
+    await runOrThrow('npm', args, { cwd: home, timeoutMs: 600_000 });
   } catch (error) {
     return `the clients could not be installed: ${errorMessage(error).split('\n')[0]}`;
   }

@@ -2,7 +2,7 @@
 import { deepEqual, equal, match, notEqual } from 'node:assert';
 import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { delimiter, dirname, join } from 'node:path';
-import { runWell, Server } from '../support/process';
+import { runOrThrow, Server } from '../support/process';
 import {
   ARCHIVE,
   built,
@@ -22,7 +22,7 @@ let unpacked: Promise<string> | undefined;
 export function launcher(): Promise<string> {
   unpacked ??= built('archive').then(async (archive) => {
     const dir = dirForAllCases('ottla archive-');
-    await runWell('tar', ['-xzf', archive, '-C', dir]);
+    await runOrThrow('tar', ['-xzf', archive, '-C', dir]);
     return join(dir, ARCHIVE, 'ottla');
   });
   return unpacked;
@@ -43,13 +43,13 @@ const archive = part(
   needs('tar', 'npm', 'ps'),
   withArchive(
     'the launcher of the archive works through symbolic links and with an empty PATH',
-    async ({ dir, runWell }, ottla) => {
+    async ({ dir, runOrThrow }, ottla) => {
       mkdirSync(join(dir, 'deep/bin'), { recursive: true });
       symlinkSync(ottla, join(dir, 'first link'));
       symlinkSync('../../first link', join(dir, 'deep/bin/ottla'));
       symlinkSync('deep/bin', join(dir, 'bin'));
       const env = { PATH: '', CDPATH: 'deep' };
-      const { stdout, stderr } = await runWell('bin/ottla', ['--version'], { env });
+      const { stdout, stderr } = await runOrThrow('bin/ottla', ['--version'], { env });
       deepEqual([stdout, stderr], [`${VERSION}\n`, '']);
     },
   ),
@@ -87,9 +87,9 @@ const go = part(
   needs('tar', 'npm', 'go'),
   withArchive(
     'the Go example passes with the archive on the PATH',
-    async ({ env, runWell }, ottla) => {
+    async ({ env, runOrThrow }, ottla) => {
       const PATH = [dirname(ottla), env.PATH].join(delimiter);
-      match((await runWell('go', GO_TEST, { env: { PATH } })).stdout, /--- PASS: TestAnOrder/);
+      match((await runOrThrow('go', GO_TEST, { env: { PATH } })).stdout, /--- PASS: TestAnOrder/);
     },
     'examples/go',
   ),

@@ -2,7 +2,7 @@
 import { deepEqual, doesNotMatch, equal, match, ok } from 'node:assert';
 import { cpSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
-import { runWell, Server } from '../support/process';
+import { runOrThrow, Server } from '../support/process';
 import { launcher, READY_LINE } from './archive';
 import {
   built,
@@ -40,11 +40,11 @@ function checkVersionAndLicenses(dir: string): void {
 const unpacked = (target: Target, name: string, check: (dir: string) => unknown): Case => ({
   name,
   run: () =>
-    inProject(undefined, async ({ dir, runWell }) => {
+    inProject(undefined, async ({ dir, runOrThrow }) => {
       const file = await built(target);
-      if (/gz$/.test(file)) await runWell('tar', ['-xzf', file, '--strip-components=1']);
-      else await runWell('unzip', ['-q', file]);
-      await runWell('sh', ['-c', `grep -F ${basename(file)} SHA256SUMS | shasum -a 256 -c`], {
+      if (/gz$/.test(file)) await runOrThrow('tar', ['-xzf', file, '--strip-components=1']);
+      else await runOrThrow('unzip', ['-q', file]);
+      await runOrThrow('sh', ['-c', `grep -F ${basename(file)} SHA256SUMS | shasum -a 256 -c`], {
         cwd: dirname(file),
       });
       await check(dir);
@@ -64,7 +64,7 @@ const COMPOSE = `services:
 
 /** Uses each part of ottla that loads a package or a file of its own. */
 function useEverything(node: string, files: string): Promise<void> {
-  return inProject(undefined, async ({ dir, env, run, runWell }) => {
+  return inProject(undefined, async ({ dir, env, run, runOrThrow }) => {
     // The copy cannot find the packages of the repository.
     cpSync(files, join(dir, 'app'), { recursive: true });
     const command = (line: string): string[] => ['app/dist/ottla.js', ...line.split(' ')];
@@ -105,7 +105,7 @@ function useEverything(node: string, files: string): Promise<void> {
       }
       match(await (await fetch(ready.consoleUrl)).text(), /main\.js/);
       match(
-        (await runWell(node, command(`topics list -b ${ready.bootstrapServers}`))).stdout,
+        (await runOrThrow(node, command(`topics list -b ${ready.bootstrapServers}`))).stdout,
         /zstd/,
       );
       match((await run(node, command(start))).stderr, /is in use by another process/);
@@ -115,7 +115,7 @@ function useEverything(node: string, files: string): Promise<void> {
     }
     writeFileSync(join(dir, 'compose.yml'), COMPOSE);
     for (const options of ['--tls --user ada', '--file compose.yml --port 0']) {
-      doesNotMatch((await runWell(node, command(`exec ${options} -- true`))).stderr, /warn/i);
+      doesNotMatch((await runOrThrow(node, command(`exec ${options} -- true`))).stderr, /warn/i);
     }
   });
 }
@@ -138,7 +138,7 @@ export const parts = [
       // ottla would silently use JavaScript instead of an add-on that does not load.
       const script =
         "['@node-rs/crc32', 'lz4-napi', 'snappy', 'ffi-rs'].map(require); process.version";
-      const { stdout } = await runWell(join(cwd, 'runtime/node'), ['-p', script], { cwd });
+      const { stdout } = await runOrThrow(join(cwd, 'runtime/node'), ['-p', script], { cwd });
       ok(read(ROOT, 'packages/node.properties').includes(`\nversion=${stdout.slice(1)}`), stdout);
     }),
     {
@@ -162,7 +162,7 @@ export const parts = [
     unpacked('jar', 'the jar has the version and all licenses', async (cwd) => {
       const properties = read(cwd, 'META-INF/maven/dev.ottla/ottla/pom.properties');
       ok(properties.split('\n').includes(`version=${VERSION}`), properties);
-      await runWell('unzip', ['-q', 'dev/ottla/ottla.zip', '-d', 'app'], { cwd });
+      await runOrThrow('unzip', ['-q', 'dev/ottla/ottla.zip', '-d', 'app'], { cwd });
       checkVersionAndLicenses(join(cwd, 'app'));
     }),
   ),

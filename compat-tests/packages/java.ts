@@ -2,7 +2,7 @@
 import { equal, match } from 'node:assert';
 import * as fs from 'node:fs';
 import { join } from 'node:path';
-import { runWell } from '../support/process';
+import { runOrThrow } from '../support/process';
 import { long } from '../support/suite';
 import {
   built,
@@ -37,7 +37,7 @@ async function installJar(project: Project): Promise<void> {
   const pom = join(project.dir, 'ottla.pom');
   fs.writeFileSync(pom, text.replace(`<version>${VERSION}<`, `<version>${TEST_VERSION}<`));
   const files = [`-Dfile=${jar}`, `-DpomFile=${pom}`];
-  await project.runWell('mvn', [...BATCH, 'install:install-file', ...files], { env: QUICK });
+  await project.runOrThrow('mvn', [...BATCH, 'install:install-file', ...files], { env: QUICK });
 }
 
 const ownTests = (name: string, ...options: string[]): Case => ({
@@ -47,7 +47,7 @@ const ownTests = (name: string, ...options: string[]): Case => ({
       await built('jar');
       const cwd = join(ROOT, 'packages/java');
       const args = [...BATCH, ...options, 'test'];
-      const { stdout } = await project.runWell('mvn', args, { cwd, env: WITH_NODE });
+      const { stdout } = await project.runOrThrow('mvn', args, { cwd, env: WITH_NODE });
       match(stdout, passed('([2-9]|[1-9]\\d+)'));
     }),
 });
@@ -57,10 +57,10 @@ const withDownload: Case = {
   run: () =>
     inProject(EXAMPLE, async (project) => {
       await installJar(project);
-      const registry = await runWell('npm', ['config', 'get', 'registry'], { cwd: ROOT });
+      const registry = await runOrThrow('npm', ['config', 'get', 'registry'], { cwd: ROOT });
       const OTTLA_CACHE = join(project.dir, 'cache');
       const env = { ...QUICK, OTTLA_CACHE, OTTLA_MIRROR: registry.stdout.trim() };
-      const { stdout } = await project.runWell('mvn', [...BATCH, WITH_JAR, 'test'], { env });
+      const { stdout } = await project.runOrThrow('mvn', [...BATCH, WITH_JAR, 'test'], { env });
       match(stdout, passed('3'));
       match(fs.readdirSync(OTTLA_CACHE).sort().join(' '), /^node-[\w.-]+ ottla-[0-9a-f]{16}$/);
     }),
@@ -73,7 +73,7 @@ const withOldJUnit: Case = {
     inProject(EXAMPLE, async (project) => {
       await installJar(project);
       const args = [...BATCH, WITH_JAR, '-Djunit.version=5.8.2', 'test'];
-      match((await project.runWell('mvn', args, { env: WITH_NODE })).stdout, passed('3'));
+      match((await project.runOrThrow('mvn', args, { env: WITH_NODE })).stdout, passed('3'));
     }),
 };
 
@@ -100,7 +100,7 @@ const withRedelivery: Case = {
       const runs = [
         ['BillingTest#aBrokenOrder*', 'true', 0, /delivered 1 record twice: billing 1\./],
         ['BillingTest#aLostResponse*', 'true', 1, /aLostResponseCausesNoSecondInvoice.*FAILURE/],
-        ['BillingTest#aBrokenOrder*', 'typo', 1, /Nothing came twice for typo\./],
+        ['BillingTest#aBrokenOrder*', 'typo', 1, /No record was redelivered to typo\./],
         ['NeverClosedTest#idle', 'true', 1, /delivered no record twice\./],
         ['NeverClosedTest#stuck', 'true', 1, /cannot count what came twice within 25 seconds/],
       ] as const;
@@ -120,7 +120,7 @@ const withGradle: Case = {
     inProject(EXAMPLE, async (project) => {
       await installJar(project);
       const args = ['--no-daemon', `-Pottla.version=${TEST_VERSION}`, 'test'];
-      await project.runWell(GRADLE, args, { env: WITH_NODE });
+      await project.runOrThrow(GRADLE, args, { env: WITH_NODE });
       const report = join(project.dir, 'build/test-results/test/TEST-shop.BillingTest.xml');
       match(fs.readFileSync(report, 'utf8'), /tests="3" skipped="0" failures="0" errors="0"/);
     }),

@@ -3,7 +3,7 @@ import { match } from 'node:assert';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { cacheDir, installOnce } from '../support/cache';
-import { runWell } from '../support/process';
+import { runOrThrow } from '../support/process';
 import { long } from '../support/suite';
 import { built, type Case, dirForAllCases, inProject, missingPip, part } from './support';
 
@@ -23,7 +23,7 @@ const SLOW = { timeoutMs: 600_000 };
 const missing = async (): Promise<string | undefined> =>
   (await missingPip()) ??
   installOnce('the libraries for the tests of the wheel', libraries, async () => {
-    await runWell('python3', [...PIP, 'install', '--target', libraries, ...PACKAGES], SLOW);
+    await runOrThrow('python3', [...PIP, 'install', '--target', libraries, ...PACKAGES], SLOW);
   });
 
 /** Installs the wheel into a new environment that also sees the libraries. Returns its Python. */
@@ -31,10 +31,13 @@ async function install(): Promise<string> {
   const wheel = await built('wheel');
   const home = dirForAllCases('ottla-python-');
   const python = join(home, 'bin', 'python');
-  await runWell('python3', ['-m', 'venv', '--without-pip', home], SLOW);
-  const { stdout } = await runWell(python, ['-c', 'import site; print(site.getsitepackages()[0])']);
+  await runOrThrow('python3', ['-m', 'venv', '--without-pip', home], SLOW);
+  const { stdout } = await runOrThrow(python, [
+    '-c',
+    'import site; print(site.getsitepackages()[0])',
+  ]);
   writeFileSync(join(stdout.trim(), 'libraries.pth'), libraries);
-  await runWell('python3', [...PIP, '--python', python, 'install', '--no-index', wheel], SLOW);
+  await runOrThrow('python3', [...PIP, '--python', python, 'install', '--no-index', wheel], SLOW);
   return python;
 }
 
@@ -47,7 +50,7 @@ const ownTests = (name: string, ...subjects: string[]): Case => ({
     inProject('packages', async (project) => {
       const files = subjects.map((subject) => `python/tests/test_${subject}.py`);
       const pytest = ['-m', 'pytest', '-p', 'no:asyncio', ...files];
-      match((await project.runWell(await python(), pytest)).stdout, /\d+ passed/);
+      match((await project.runOrThrow(await python(), pytest)).stdout, /\d+ passed/);
     }),
 });
 
@@ -59,7 +62,7 @@ export const parts = [
       run: () =>
         inProject('examples/pytest', async (project) => {
           const pytest = ['-m', 'pytest', '-o', 'ottla_wait_timeout=60'];
-          match((await project.runWell(await python(), pytest)).stdout, /12 passed/);
+          match((await project.runOrThrow(await python(), pytest)).stdout, /12 passed/);
           const file = join(project.dir, 'shop.py');
           writeFileSync(file, readFileSync(file, 'utf8').replace('* 100', '* 10'));
           const broken = await project.run(await python(), [...pytest, '-k', 'schema_change']);
@@ -75,7 +78,7 @@ export const parts = [
       isLong: true,
       run: () =>
         inProject('packages/python', async (project) => {
-          match((await project.runWell(await python(), ['-m', 'mypy'])).stdout, /Success/);
+          match((await project.runOrThrow(await python(), ['-m', 'mypy'])).stdout, /Success/);
         }),
     },
   ),

@@ -87,7 +87,7 @@ const withMaven = (name: string, tests: number, change?: (project: Project) => v
       fs.cpSync(join(dir, CHECKS, 'broker.properties'), join(resources, 'broker.properties'));
       await useBuiltJar(dir);
       change?.(project);
-      const { stdout } = await project.runWell('mvn', [...BATCH, 'test'], { env });
+      const { stdout } = await project.runOrThrow('mvn', [...BATCH, 'test'], { env });
       match(stdout, passed(`${tests}`));
     }),
 });
@@ -96,10 +96,10 @@ const withGradle: Case = {
   name: '@EmbeddedOttla works with Gradle',
   isLong: true,
   run: () =>
-    inProject(EXAMPLE, async ({ dir, runWell }) => {
+    inProject(EXAMPLE, async ({ dir, runOrThrow }) => {
       const jar = JSON.stringify(await built('jar'));
       replaceIn(join(dir, 'build.gradle'), /'dev\.ottla:ottla:[^']+'/, `files(${jar})`);
-      await runWell(GRADLE, ['--no-daemon', 'test'], { env });
+      await runOrThrow(GRADLE, ['--no-daemon', 'test'], { env });
       const results = fs.readdirSync(join(dir, 'build/test-results/test'));
       equal(results.filter((name) => name.endsWith('.xml')).length, 2);
     }),

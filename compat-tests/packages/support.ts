@@ -7,7 +7,7 @@ import { setTimeout } from 'node:timers/promises';
 import { systemErrorCode } from '../../src/base/system-error';
 import { ROOT } from '../embed/project';
 import { cacheDir, installFromCondaForge } from '../support/cache';
-import { type Finished, isInstalled, type RunOptions, run, runWell } from '../support/process';
+import { type Finished, isInstalled, type RunOptions, run, runOrThrow } from '../support/process';
 import type { OwnBrokersSuite } from '../support/suite';
 
 export { ROOT };
@@ -35,7 +35,7 @@ const builds = new Map<Target, Promise<unknown>>();
 export async function built(target: Target): Promise<string> {
   if (!builds.has(target)) {
     const options = { cwd: ROOT, timeoutMs: 900_000 };
-    builds.set(target, runWell(process.execPath, ['scripts/package.js', target], options));
+    builds.set(target, runOrThrow(process.execPath, ['scripts/package.js', target], options));
   }
   await builds.get(target);
   return join(ROOT, 'release', FILES[target]);
@@ -117,7 +117,7 @@ export interface Project {
   /** Runs a program in the directory with `env`, for at most ten minutes. `options` add to that. */
   readonly run: Run;
   /** The same, but rejects with the output if the exit code is not 0. */
-  readonly runWell: Run;
+  readonly runOrThrow: Run;
 }
 
 /** What tools leave in a project that somebody has run by hand. */
@@ -148,7 +148,7 @@ export async function inProject<T>(
       const filter = (path: string): boolean => !LEFTOVERS.includes(basename(path));
       fs.cpSync(join(ROOT, source), dir, { recursive: true, filter });
     }
-    const project = { dir, env, run: here(run), runWell: here(runWell) };
+    const project = { dir, env, run: here(run), runOrThrow: here(runOrThrow) };
     const { stdout } = await project.run('sh', ['-c', 'command -v node; command -v nodejs']);
     equal(stdout, '', `A project must not find Node.js, but it finds ${stdout}`);
     return await use(project);

@@ -3,7 +3,7 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { cacheDir, installOnce } from '../support/cache';
 import { freePort } from '../support/free-port';
-import { isInstalled, runWell, Server } from '../support/process';
+import { isInstalled, runOrThrow, Server } from '../support/process';
 
 export const RULES = resolve(__dirname, '../../docs/alerts.yml');
 const DIR = cacheDir('prometheus');
@@ -24,7 +24,7 @@ export async function missingPrometheus(): Promise<string | undefined> {
       # Newer releases of Debian have it in a package of its own.
       [ -e usr/bin/promtool ] || { apt-get download promtool && dpkg -x promtool_*.deb .; }
       rm ./*.deb`;
-    await runWell('sh', ['-ec', script], { cwd: DIR });
+    await runOrThrow('sh', ['-ec', script], { cwd: DIR });
   });
 }
 

@@ -12,7 +12,7 @@ import { scrape, valuesOf } from '../../test/tools/metrics/scrape';
 import { freePort } from '../support/free-port';
 import { LocalCluster } from '../support/local-cluster';
 import { COMMAND, formatOttla, startOttlaNode, temporaryDir } from '../support/ottla';
-import { run, runWell } from '../support/process';
+import { run, runOrThrow } from '../support/process';
 import type { OwnBrokersSuite } from '../support/suite';
 import { missingPrometheus, Prometheus, programOf, RULES } from './prometheus';
 
@@ -43,7 +43,7 @@ interface Monitored {
 }
 
 async function checkRules(): Promise<void> {
-  await runWell(await programOf('promtool'), ['check', 'rules', RULES]);
+  await runOrThrow(await programOf('promtool'), ['check', 'rules', RULES]);
   const unknown = [...readFileSync(RULES, 'utf8').matchAll(/\b(kafka|ottla|process)_\w+/g)]
     .map(([name]) => name)
     .filter((name) => !(name in METRICS));
@@ -91,7 +91,7 @@ async function testLagAlerts(): Promise<void> {
   try {
     const file = join(dir.path, 'test.yml');
     writeFileSync(file, JSON.stringify({ rule_files: [RULES], tests: [test] }));
-    await runWell(await programOf('promtool'), ['test', 'rules', file]);
+    await runOrThrow(await programOf('promtool'), ['test', 'rules', file]);
   } finally {
     dir.end();
   }
@@ -257,7 +257,7 @@ async function countsOnce({ prometheus }: Monitored, brokers = 3): Promise<void>
 
 async function hasExactLag({ cluster, prometheus }: Monitored): Promise<void> {
   const args = [COMMAND, 'groups', 'describe', 'behind', '-b', cluster.bootstrapServers, '--json'];
-  const described = JSON.parse((await runWell(process.execPath, args)).stdout) as {
+  const described = JSON.parse((await runOrThrow(process.execPath, args)).stdout) as {
     lag: number;
     partitions: { partition: number; lag: number }[];
   };

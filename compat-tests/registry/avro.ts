@@ -9,7 +9,7 @@ import { type Schema, SchemaError } from '../../src/tools/schemas/formats/format
 import { isObject, type Json, JsonNumber, parseJson } from '../../src/tools/schemas/formats/json';
 import { missingJars } from '../support/apache-kafka';
 import { cacheDir } from '../support/cache';
-import { isInstalled, runWell } from '../support/process';
+import { isInstalled, runOrThrow } from '../support/process';
 import type { OwnBrokersSuite } from '../support/suite';
 import { Samples, textOf } from './avro-samples';
 
@@ -156,7 +156,10 @@ export const suite: OwnBrokersSuite = {
           join(home, 'libs', '*'),
         ];
         const judge = join(__dirname, 'AvroJudge.java');
-        const { stdout } = await runWell('java', [...args, judge], { input, timeoutMs: 600_000 });
+        const { stdout } = await runOrThrow('java', [...args, judge], {
+          input,
+          timeoutMs: 600_000,
+        });
         const answers = stdout.split('\n');
         const verdicts = new Map<string, number>();
         for (const [index, { question, check }] of trials.entries()) {

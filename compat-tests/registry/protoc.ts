@@ -9,7 +9,7 @@ import {
   FileDescriptorSetSchema,
 } from '@bufbuild/protobuf/wkt';
 import { cacheDir, installOnce } from '../support/cache';
-import { isInstalled, runWell } from '../support/process';
+import { isInstalled, runOrThrow } from '../support/process';
 
 const VERSION = '4.33.0';
 const SYSTEM = process.platform === 'darwin' ? 'osx' : 'linux';
@@ -27,7 +27,7 @@ export function missingProtoc(): Promise<string | undefined> {
     const maven = (goal: string, artifact: string, dir: string) => {
       const what = [`-Dartifact=${artifact}`, '-Dmdep.unpack.includes=**/*.proto'];
       const args = ['-q', '-B', `dependency:${goal}`, ...what, `-DoutputDirectory=${dir}`];
-      return runWell('mvn', args, { cwd: home, timeoutMs: 600_000 });
+      return runOrThrow('mvn', args, { cwd: home, timeoutMs: 600_000 });
     };
     await maven('copy', `com.google.protobuf:protoc:${VERSION}:exe:${CLASSIFIER}`, home);
     await maven('unpack', `com.google.protobuf:protobuf-java:${VERSION}`, googleFiles);

@@ -21,7 +21,7 @@ import { kafkaTool, startKafka, untilOpen } from '../support/apache-kafka';
 import { createCa, createCertificate, openssl } from '../support/certificates';
 import { freePort } from '../support/free-port';
 import { formatOttla, startOttlaNode } from '../support/ottla';
-import { runWell, type Server } from '../support/process';
+import { runOrThrow, type Server } from '../support/process';
 
 export interface MixedSecurity {
   readonly controller: 'Kafka' | 'ottla';
@@ -77,7 +77,7 @@ async function createStores(dir: string): Promise<string[]> {
   const output = ['-out', keys, '-passout', `pass:${PASSWORD}`];
   await openssl('pkcs12', '-export', '-inkey', key, '-in', certificate, ...output);
   const store = ['-storetype', 'JKS', '-keystore', trusted, '-storepass', PASSWORD];
-  await runWell('keytool', ['-importcert', '-noprompt', '-file', ca, ...store]);
+  await runOrThrow('keytool', ['-importcert', '-noprompt', '-file', ca, ...store]);
   return [
     'ssl.keystore.type=PKCS12',
     `ssl.keystore.location=${keys}`,

@@ -10,7 +10,7 @@ import { missingNode, nodeProgram } from '../embed/node-versions';
 import { missingJars } from '../support/apache-kafka';
 import { cacheDir, installOnce } from '../support/cache';
 import { confluentPython, missingConfluentKafka } from '../support/confluent-kafka';
-import { endsWithUs, isInstalled, runWell } from '../support/process';
+import { isInstalled, killOnExit, runOrThrow } from '../support/process';
 
 export type Library = 'kafkajs' | '@platformatic/kafka' | 'confluent-kafka' | 'Java';
 
@@ -63,7 +63,7 @@ async function missingJava(): Promise<string | undefined> {
   // A compile error rejects. As a returned reason, it would only make CI skip the suite.
   const error = await installOnce('the Java services', dir, async () => {
     const options = ['-J-XX:TieredStopAtLevel=1', '-proc:none', '-cp', JARS, '-d', dir];
-    await runWell('javac', [...options, ...javaSources()], { timeoutMs: 300_000 });
+    await runOrThrow('javac', [...options, ...javaSources()], { timeoutMs: 300_000 });
   });
   if (error !== undefined) throw new Error(error);
   return undefined;
@@ -152,7 +152,7 @@ export class Host {
 
   private constructor(library: Library) {
     this.#child = spawnHost(library);
-    endsWithUs(this.#child);
+    killOnExit(this.#child);
     this.exited = new Promise((resolve) => this.#child.on('close', resolve));
     this.#child.on('error', (error) => this.output.push(`${error}`));
     // A write fails if the process has exited, and `waitFor` reports that.

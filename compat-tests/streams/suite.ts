@@ -14,7 +14,7 @@ import { consume } from '../java/tools';
 import { compileWithKafka, type JavaClass } from '../support/apache-kafka';
 import { freePort } from '../support/free-port';
 import { COMMAND, type OttlaProcess, startOttla, temporaryDir } from '../support/ottla';
-import { runWell, Server } from '../support/process';
+import { runOrThrow, Server } from '../support/process';
 import type { OwnBrokersSuite } from '../support/suite';
 import { TopicClient } from '../support/topic-client';
 import { compileCounter, missingStreams } from './counter';
@@ -107,7 +107,7 @@ class Deployment {
     deepStrictEqual(read, values);
     await this.#application?.stop('SIGKILL');
     await this.#ottla?.stop();
-    await runWell(process.execPath, [COMMAND, 'log', 'verify', join(this.root, 'data')]);
+    await runOrThrow(process.execPath, [COMMAND, 'log', 'verify', join(this.root, 'data')]);
   }
 }
 

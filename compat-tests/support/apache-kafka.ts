@@ -9,7 +9,7 @@ import { cacheDir } from './cache';
 import { freePort } from './free-port';
 import { JavaTools } from './java-tools';
 import { temporaryDir } from './ottla';
-import { isInstalled, type RunOptions, runWell, Server, wellFinished } from './process';
+import { isInstalled, type RunOptions, requireSuccess, runOrThrow, Server } from './process';
 
 const VERSION = '4.4.0';
 const ARTIFACTS = [
@@ -60,7 +60,7 @@ export async function missingJars(dir: string, artifacts: Artifacts): Promise<st
   writeFileSync(join(dir, 'pom.xml'), pom(artifacts));
   try {
     const args = ['-q', '-B', 'dependency:copy-dependencies', '-DoutputDirectory=libs'];
-    await runWell('mvn', args, { cwd: dir, timeoutMs: 600_000 });
+    await runOrThrow('mvn', args, { cwd: dir, timeoutMs: 600_000 });
   } catch (error) {
     const reason = error instanceof Error ? error.message.split('\n')[0] : String(error);
     return `${artifacts[0]?.[1]} could not be fetched: ${reason}`;
@@ -87,7 +87,7 @@ export async function kafkaTool(
   { toleratesWarnings = false, ...options }: ToolOptions = {},
 ): Promise<string> {
   const finished = await tools.run(className, args, options);
-  const { stdout, stderr } = wellFinished(finished, className, args);
+  const { stdout, stderr } = requireSuccess(finished, className, args);
   if (toleratesWarnings) return stdout;
   const warnings = stderr.split('\n').filter((line) => / (WARN|ERROR|FATAL) /.test(line));
   const expected = warnings.findIndex((line) => CREATES_TOPIC.test(line));
@@ -122,7 +122,7 @@ export async function runInLongLivedJvm(
   className: string,
   args: readonly string[],
 ): Promise<string> {
-  return wellFinished(await longLived.run(className, args, {}), className, args).stdout;
+  return requireSuccess(await longLived.run(className, args, {}), className, args).stdout;
 }
 
 /** Formats the directories of these properties, by default for a new cluster. */
@@ -137,7 +137,7 @@ export async function formatKafka(
 export async function compileWithKafka(source: string, dir: string): Promise<JavaClass> {
   const libs = [home, extra].map((path) => join(path, 'libs', '*')).join(delimiter);
   const paths = ['-cp', libs, '-sourcepath', dirname(source), '-d', dir];
-  await runWell('javac', [...paths, source], { timeoutMs: 120_000 });
+  await runOrThrow('javac', [...paths, source], { timeoutMs: 120_000 });
   return (className, args) => [
     ...['-Xmx128m', '-XX:TieredStopAtLevel=1', '-XX:+UseSerialGC'],
     ...['-cp', [dir, libs].join(delimiter), LOGGING_OPTION, className, ...args],

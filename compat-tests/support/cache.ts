@@ -2,7 +2,7 @@
 import { existsSync, rmSync, writeFileSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
-import { isInstalled, runWell } from './process';
+import { isInstalled, runOrThrow } from './process';
 
 export const cacheDir = (name: string): string =>
   join(process.env.XDG_CACHE_HOME ?? join(homedir(), '.cache'), `ottla-${name}`);
@@ -38,6 +38,6 @@ export function installFromCondaForge(
     if (!(await isInstalled('micromamba'))) throw new Error('micromamba is missing');
     const channel = ['--channel', 'conda-forge', '--override-channels'];
     const create = ['create', '--yes', '--quiet', '--prefix', dir, ...channel];
-    await runWell('micromamba', [...create, ...args]);
+    await runOrThrow('micromamba', [...create, ...args]);
   });
 }

@@ -1,6 +1,6 @@
 /** Creates certificates with `openssl`, for brokers and their clients. */
 import { join } from 'node:path';
-import { runWell } from './process';
+import { runOrThrow } from './process';
 
 const VALID = ['-days', '30', '-newkey', 'rsa:2048'];
 
@@ -28,5 +28,5 @@ export async function createCertificate(
 }
 
 export async function openssl(...args: readonly string[]): Promise<void> {
-  await runWell('openssl', args);
+  await runOrThrow('openssl', args);
 }

@@ -2,7 +2,7 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
-import { runWell, Server } from './process';
+import { runOrThrow, Server } from './process';
 
 export const COMMAND = resolve(__dirname, '../../dist/ottla.js');
 
@@ -95,7 +95,7 @@ export async function formatOttla(
   ...flags: readonly string[]
 ): Promise<void> {
   const args = [COMMAND, 'storage', 'format', '-t', clusterId, '-c', propertiesFile, ...flags];
-  await runWell(process.execPath, args);
+  await runOrThrow(process.execPath, args);
 }
 
 export interface OttlaCluster {

@@ -48,16 +48,16 @@ export function run(
 }
 
 /** Like `run`, but rejects with the output if the exit code is not 0. */
-export async function runWell(
+export async function runOrThrow(
   program: string,
   args: readonly string[],
   options: RunOptions = {},
 ): Promise<Finished> {
-  return wellFinished(await run(program, args, options), program, args);
+  return requireSuccess(await run(program, args, options), program, args);
 }
 
 /** Returns the output. Throws it if the exit code is not 0. */
-export function wellFinished(
+export function requireSuccess(
   finished: Finished,
   program: string,
   args: readonly string[],
@@ -72,15 +72,15 @@ export async function isInstalled(program: string): Promise<boolean> {
   return (await run('sh', ['-c', `command -v ${program}`])).exitCode === 0;
 }
 
-const living = new Set<ChildProcess>();
+const running = new Set<ChildProcess>();
 process.on('exit', () => {
-  for (const child of living) child.kill('SIGKILL');
+  for (const child of running) child.kill('SIGKILL');
 });
 
 /** Kills the child process when this process exits. */
-export function endsWithUs(child: ChildProcess): void {
-  living.add(child);
-  child.once('close', () => living.delete(child));
+export function killOnExit(child: ChildProcess): void {
+  running.add(child);
+  child.once('close', () => running.delete(child));
 }
 
 /** A process that runs until it is stopped. */
@@ -103,7 +103,7 @@ export class Server {
       stdio: [stdin ?? 'ignore', 'pipe', 'pipe'],
       cwd,
     });
-    endsWithUs(this.#child);
+    killOnExit(this.#child);
     // A write fails if the process has ended, and `until` reports that.
     this.#child.stdin?.on('error', () => undefined);
     // Any number of calls of `until` may wait at the same time.

@@ -1,7 +1,7 @@
 /** Runs suites and counts their results. Nothing that went wrong counts as passed or skipped. */
 import { stopKafkaTools } from './apache-kafka';
 import { startOttla, takeCrashes, temporaryDir } from './ottla';
-import type { AnySuite, Counts, ForeignSuite, SuiteOptions } from './suite';
+import type { AnySuite, Counts, SharedBrokerSuite, SuiteOptions } from './suite';
 
 export interface Command {
   readonly suites: readonly AnySuite[];
@@ -109,7 +109,7 @@ class Run {
     }
   }
 
-  async #shared(suite: ForeignSuite): Promise<void> {
+  async #shared(suite: SharedBrokerSuite): Promise<void> {
     const dir = temporaryDir();
     const ottla = await startOttla(dir.path);
     try {

@@ -24,7 +24,7 @@ interface Case<Arguments extends readonly unknown[]> {
 }
 
 /** A suite whose tests share one broker. The broker must not log warnings. */
-export interface ForeignSuite extends Suite<[ottla: OttlaProcess]> {
+export interface SharedBrokerSuite extends Suite<[ottla: OttlaProcess]> {
   readonly broker: 'shared';
 }
 
@@ -64,7 +64,7 @@ export interface SuiteOptions {
   readonly writesDocs: boolean;
 }
 
-export type AnySuite = ForeignSuite | OwnBrokersSuite | ClientTestsSuite;
+export type AnySuite = SharedBrokerSuite | OwnBrokersSuite | ClientTestsSuite;
 
 /** Known failures of a client's own tests are in none of these numbers. */
 export interface Counts {
@@ -74,7 +74,7 @@ export interface Counts {
   readonly skipped: number;
 }
 
-export type ForeignCase = Case<[ottla: OttlaProcess]>;
+export type SharedBrokerCase = Case<[ottla: OttlaProcess]>;
 
 /** Marks a case as long. */
 export const long = <T extends object>(one: T): T => ({ ...one, isLong: true });

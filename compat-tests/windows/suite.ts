@@ -9,7 +9,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { packedPackage, QUIET_ENV, ROOT } from '../embed/project';
 import { cacheDir, installFromCondaForge } from '../support/cache';
-import { isInstalled, run, runWell, wellFinished } from '../support/process';
+import { isInstalled, requireSuccess, run, runOrThrow } from '../support/process';
 import type { OwnBrokersSuite } from '../support/suite';
 
 const NODE_DIR = cacheDir('node-22-windows');
@@ -60,7 +60,7 @@ async function install(): Promise<string> {
   const installPackage = async (): Promise<void> => {
     const options = ['--os=win32', '--cpu=x64', '--prefer-offline', '--no-audit', '--no-fund'];
     const args = ['install', ...options, await packedPackage()];
-    await runWell('npm', args, { cwd, timeoutMs: TIMEOUT_MS });
+    await runOrThrow('npm', args, { cwd, timeoutMs: TIMEOUT_MS });
   };
   // Wine 8 claims to be Windows 7, which Node.js refuses.
   const createWindows = () => wine(dir, 'winecfg', '-v', 'win10').finally(() => stopWine(dir));
@@ -77,7 +77,7 @@ async function wine(dir: string, ...command: readonly string[]): Promise<string>
     throw new Error(`${error.message}\n${readFileSync(file, 'utf8')}`);
   });
   const stdout = readFileSync(file, 'utf8');
-  return wellFinished({ exitCode, stdout, stderr: '' }, 'wine', command).stdout;
+  return requireSuccess({ exitCode, stdout, stderr: '' }, 'wine', command).stdout;
 }
 
 /** Ends only the processes that use this directory. It fails if there are none. */

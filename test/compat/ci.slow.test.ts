@@ -3,13 +3,13 @@ import { writeFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import fc from 'fast-check';
 import { temporaryDir } from '../../compat-tests/support/ottla';
-import { run, runWell } from '../../compat-tests/support/process';
+import { run, runOrThrow } from '../../compat-tests/support/process';
 import { ROOT } from '../support/root';
 
 test('npm test has the stories, and each file is in exactly one project', async () => {
   const filesOf = async (...args: string[]): Promise<string[]> => {
     const jest = ['node_modules/jest/bin/jest.js', '--listTests', ...args];
-    const { stdout } = await runWell(process.execPath, jest, { cwd: ROOT });
+    const { stdout } = await runOrThrow(process.execPath, jest, { cwd: ROOT });
     return (stdout.match(/^\S+\.ts$/gm) ?? []).map((path) => relative(ROOT, path));
   };
   const fast = await filesOf('--selectProjects', 'fast');

@@ -1,6 +1,6 @@
 /** A broker in a process of its own that gets hostile schemas. The limits need real processes. */
 import { readFileSync } from 'node:fs';
-import { runWell, type Server } from '../../compat-tests/support/process';
+import { runOrThrow, type Server } from '../../compat-tests/support/process';
 import { systemErrorCode } from '../../src/base/system-error';
 import { withSchemaId } from '../../src/tools/schemas/frame';
 import { COMMAND, Sandbox } from '../cli/command';
@@ -70,7 +70,7 @@ export class SchemaTarget {
     const topic = `t${id}`;
     const line = JSON.stringify({ value: withSchemaId(id, payload).toString('hex') });
     const options = ['--input=json', '--encoding=hex', '-b', this.#ready.bootstrapServers];
-    await runWell(process.execPath, [COMMAND, 'produce', topic, ...options], { input: line });
+    await runOrThrow(process.execPath, [COMMAND, 'produce', topic, ...options], { input: line });
     const url = `${this.#ready.httpUrl}/api/messages?topic=${topic}&from=earliest`;
     const { text } = await this.#send(url);
     return text.includes('"offset":0') ? [] : [`the console showed ${text.slice(0, 300)}`];

@@ -2,7 +2,7 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { createWriteStream, type WriteStream } from 'node:fs';
 import { createInterface } from 'node:readline';
-import { endsWithUs } from '../../support/process';
+import { killOnExit } from '../../support/process';
 
 export class Worker {
   readonly #child: ChildProcess;
@@ -15,7 +15,7 @@ export class Worker {
     logFile: string,
   ) {
     this.#child = spawn(program, args, { stdio: ['ignore', 'pipe', 'pipe'] });
-    endsWithUs(this.#child);
+    killOnExit(this.#child);
     this.#log = createWriteStream(logFile, { flags: 'a' });
     const { stdout, stderr } = this.#child;
     for (const [stream, isStdout] of [

@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { ROOT } from '../../embed/project';
-import { run, runWell } from '../../support/process';
+import { run, runOrThrow } from '../../support/process';
 import { baseArchive } from './debian';
 import type { Engine } from './engine';
 
@@ -21,7 +21,7 @@ export async function provideBase({ env }: Engine): Promise<string[]> {
   if ((await run('docker', ['pull', base], { env, timeoutMs })).exitCode === 0) return [];
   const path = 'ENV PATH=/opt/node/bin:/usr/sbin:/usr/bin:/sbin:/bin';
   const archive = await baseArchive(version);
-  await runWell('docker', ['import', '--change', path, archive, OWN_BASE], { env, timeoutMs });
+  await runOrThrow('docker', ['import', '--change', path, archive, OWN_BASE], { env, timeoutMs });
   const proxy = process.env.NODE_EXTRA_CA_CERTS ? ['NODE_EXTRA_CA_CERTS=/etc/proxy.crt'] : [];
   return [`BASE_IMAGE=${OWN_BASE}`, ...proxy].map((each) => `--build-arg=${each}`);
 }
@@ -29,6 +29,6 @@ export async function provideBase({ env }: Engine): Promise<string[]> {
 /** Returns the name of the image. */
 export async function buildImage({ env }: Engine, options: readonly string[]): Promise<string> {
   const args = ['build', '--network=host', '--force-rm', `--tag=${IMAGE}`, ...options, ROOT];
-  await runWell('docker', args, { env, timeoutMs });
+  await runOrThrow('docker', args, { env, timeoutMs });
   return IMAGE;
 }

@@ -3,7 +3,7 @@ import { cpSync, mkdirSync, readdirSync, rmSync, symlinkSync } from 'node:fs';
 import { machine } from 'node:os';
 import { join } from 'node:path';
 import { cacheDir, installFromCondaForge, installOnce } from '../../support/cache';
-import { isInstalled, runWell } from '../../support/process';
+import { isInstalled, runOrThrow } from '../../support/process';
 
 const PACKAGES = ['docker.io', 'containerd', 'runc', 'tini', 'iptables', 'busybox', 'debootstrap'];
 const LONG = { timeoutMs: 900_000 };
@@ -20,13 +20,13 @@ export async function debianPrograms(): Promise<Record<string, string>> {
   const problem = await installOnce("Debian's Docker", root, async () => {
     const archives = join(root, 'archives');
     mkdirSync(join(archives, 'partial'), { recursive: true });
-    await runWell('apt-get', ['update'], LONG);
+    await runOrThrow('apt-get', ['update'], LONG);
     // This also downloads the libraries that the machine lacks.
     const options = ['--download-only', '--reinstall', '--yes', '--no-install-recommends'];
     const place = `-oDir::Cache::archives=${archives}`;
-    await runWell('apt-get', ['install', ...options, place, ...PACKAGES], LONG);
+    await runOrThrow('apt-get', ['install', ...options, place, ...PACKAGES], LONG);
     for (const name of readdirSync(archives).filter((each) => each.endsWith('.deb'))) {
-      await runWell('dpkg', ['--extract', join(archives, name), root], LONG);
+      await runOrThrow('dpkg', ['--extract', join(archives, name), root], LONG);
     }
     rmSync(archives, { recursive: true });
     symlinkSync('xtables-legacy-multi', join(root, 'usr/sbin/iptables'));
@@ -56,14 +56,14 @@ export async function baseArchive(nodeVersion: string): Promise<string> {
     if (missing !== undefined) throw new Error(missing);
     // In a namespace, so that an interrupted run leaves no mounts.
     const debootstrap = ['debootstrap', '--variant=minbase', 'bookworm', root];
-    await runWell('unshare', ['--mount', ...debootstrap], { ...LONG, env });
-    await runWell('mv', [join(dir, 'node'), join(root, 'opt/node')]);
-    await runWell('chroot', [root, '/usr/sbin/useradd', '--uid=1000', '--create-home', 'node']);
+    await runOrThrow('unshare', ['--mount', ...debootstrap], { ...LONG, env });
+    await runOrThrow('mv', [join(dir, 'node'), join(root, 'opt/node')]);
+    await runOrThrow('chroot', [root, '/usr/sbin/useradd', '--uid=1000', '--create-home', 'node']);
     const { NODE_EXTRA_CA_CERTS: certificates } = process.env;
     if (certificates) cpSync(certificates, join(root, 'etc/proxy.crt'), { dereference: true });
     const unused = ['var/cache/apt/*', 'var/lib/apt/lists/*', 'usr/share/locale/*'];
     const excluded = unused.map((path) => `--exclude=./${path}`);
-    await runWell('tar', ['-cf', archive, '-C', root, ...excluded, '.'], LONG);
+    await runOrThrow('tar', ['-cf', archive, '-C', root, ...excluded, '.'], LONG);
     rmSync(root, { recursive: true });
   });
   if (problem !== undefined) throw new Error(problem);

@@ -5,7 +5,7 @@ import { dirname, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { cacheDir, installFromCondaForge } from '../../support/cache';
 import { temporaryDir } from '../../support/ottla';
-import { type Finished, type RunOptions, run, wellFinished } from '../../support/process';
+import { type Finished, type RunOptions, requireSuccess, run } from '../../support/process';
 import type { Engine } from './engine';
 
 export interface ImageCase {
@@ -68,7 +68,7 @@ export class Docker {
 
   /** Runs `docker ARGS` and returns its output, trimmed. Rejects if it fails. */
   async run(...args: string[]): Promise<string> {
-    return wellFinished(await this.onHost('docker', args), 'docker', args).stdout.trim();
+    return requireSuccess(await this.onHost('docker', args), 'docker', args).stdout.trim();
   }
 
   /** Starts a container of the image. `options` are those of `docker run`. */
@@ -114,7 +114,7 @@ export class Docker {
     const compose = async (...args: string[]): Promise<string> => {
       const options = { cwd, env, timeoutMs: 2 * WAIT_MS };
       const finished = await this.onHost(join(COMPOSE, 'bin/docker-compose'), args, options);
-      return wellFinished(finished, 'docker compose', args).stdout.trim();
+      return requireSuccess(finished, 'docker compose', args).stdout.trim();
     };
     return {
       network: `${this.#id}_default`,

@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { KafkaConfig } from 'kafkajs';
 import { ROOT } from '../../embed/project';
-import { wellFinished } from '../../support/process';
+import { requireSuccess } from '../../support/process';
 import type { Docker } from './docker';
 
 export interface Exchange {
@@ -29,5 +29,5 @@ export async function exchange(docker: Docker, what: Exchange): Promise<string[]
   const finished = await (what.network === undefined
     ? docker.onHost(process.execPath, args, { cwd: ROOT })
     : docker.complete([...options, '--no-healthcheck'], ['node', ...args]));
-  return JSON.parse(wellFinished(finished, 'kafkajs', [JSON.stringify(what)]).stdout);
+  return JSON.parse(requireSuccess(finished, 'kafkajs', [JSON.stringify(what)]).stdout);
 }

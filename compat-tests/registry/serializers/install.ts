@@ -6,7 +6,7 @@ import { NEW_NODE } from '../../embed/examples';
 import { missingNode, nodeProgram } from '../../embed/node-versions';
 import { cacheDir, installOnce } from '../../support/cache';
 import { confluentPython, missingConfluentKafka } from '../../support/confluent-kafka';
-import { isInstalled, runWell } from '../../support/process';
+import { isInstalled, runOrThrow } from '../../support/process';
 
 const PYTHON_PACKAGES = ['confluent-kafka[avro,json,protobuf]==2.16.1', 'grpcio-tools==1.86.0'];
 const NODE_PACKAGES = [
@@ -34,7 +34,7 @@ export const missingPython = async () =>
   (await missingConfluentKafka()) ??
   installOnce("confluent-kafka's serializers", python, async () => {
     const install = ['-m', 'pip', 'install', '--no-compile', '--target', python];
-    await runWell(confluentPython, [...install, ...PYTHON_PACKAGES], { timeoutMs });
+    await runOrThrow(confluentPython, [...install, ...PYTHON_PACKAGES], { timeoutMs });
   });
 
 export const missingNodePackages = async () =>
@@ -42,7 +42,7 @@ export const missingNodePackages = async () =>
   installOnce('the serializers for Node.js', node, async () => {
     mkdirSync(node, { recursive: true });
     const options = ['--prefix', node, '--ignore-scripts', '--omit=optional', '--no-audit'];
-    await runWell('npm', ['install', ...options, ...NODE_PACKAGES], { cwd: node, timeoutMs });
+    await runOrThrow('npm', ['install', ...options, ...NODE_PACKAGES], { cwd: node, timeoutMs });
   });
 
 export const missingGo = () =>
@@ -51,7 +51,7 @@ export const missingGo = () =>
     // Without optimizations and debug information, the compiler needs less time.
     const quickly = ['-gcflags=all=-N -l -dwarf=false', '-ldflags=-s -w', '-buildvcs=false'];
     const options = { cwd: GO_SOURCE, env: { CGO_ENABLED: '0' }, timeoutMs };
-    await runWell('go', ['build', ...quickly, '-o', join(go, 'program')], options);
+    await runOrThrow('go', ['build', ...quickly, '-o', join(go, 'program')], options);
   });
 
 /** Writes Python's classes and a file with descriptors into `dir`, and returns that file. */
@@ -60,21 +60,21 @@ export async function compileProtobuf(dir: string): Promise<string> {
   const outputs = [`--python_out=${dir}`, `--descriptor_set_out=${file}`, '--include_imports'];
   const inputs = [`-I${SCHEMA_DIR}`, 'shop/customer.proto', 'shop/order.proto'];
   const env = { PYTHONPATH: python };
-  await runWell(confluentPython, ['-m', 'grpc_tools.protoc', ...outputs, ...inputs], { env });
+  await runOrThrow(confluentPython, ['-m', 'grpc_tools.protoc', ...outputs, ...inputs], { env });
   return file;
 }
 
 /** `dir` is that of `compileProtobuf`. */
 export const runPython = (job: string, dir: string) =>
-  runWell(confluentPython, [join(__dirname, 'client.py'), job], {
+  runOrThrow(confluentPython, [join(__dirname, 'client.py'), job], {
     env: { PYTHONPATH: [python, dir].join(delimiter) },
   });
 
 /** The program runs in the cache directory, so that it finds only the packages that are there. */
 export const runNode = (library: 'confluent' | 'kafkajs') => (job: string) =>
-  runWell(nodeProgram(NEW_NODE), ['-', job, library], {
+  runOrThrow(nodeProgram(NEW_NODE), ['-', job, library], {
     cwd: node,
     input: readFileSync(join(__dirname, 'client.cjs')),
   });
 
-export const runGo = (job: string) => runWell(join(go, 'program'), [job]);
+export const runGo = (job: string) => runOrThrow(join(go, 'program'), [job]);

@@ -132,7 +132,7 @@ def test_a_broker_judges_its_own_argument_when_it_stops(capsys):
     with Broker.start(redeliver=True) as kafka:
         bills(kafka)
     assert capsys.readouterr().err == "ottla: delivered 1 record twice: billing 1.\n"
-    with pytest.raises(FailedError, match="Nothing came twice for biling"):
+    with pytest.raises(FailedError, match="No record was redelivered to biling"):
         Broker.start(redeliver=["biling"]).stop()
 
 

@@ -26,7 +26,7 @@ export function summarize(
   if (missing.length > 0) {
     const advice = `Check the name of each chosen group, and that it ${ADVICE}.`;
     return {
-      line: `${line} Nothing came twice for ${missing.join(', ')}. ${advice}`,
+      line: `${line} No record was redelivered to ${missing.join(', ')}. ${advice}`,
       isFailure: true,
     };
   }

@@ -21,7 +21,9 @@ test('each chosen group must have received a record twice, from any of the broke
   const all = [got('billing', 0), got('billing', 1), got('mail', 0)];
   expect(summarize(all, ['billing']).isFailure).toBe(false);
   expect(summarize(all, ['billing', 'mail', 'typo'])).toEqual({
-    line: expect.stringContaining('1 record twice: billing 1. Nothing came twice for mail, typo.'),
+    line: expect.stringContaining(
+      '1 record twice: billing 1. No record was redelivered to mail, typo.',
+    ),
     isFailure: true,
   });
 });

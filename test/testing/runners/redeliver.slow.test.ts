@@ -69,7 +69,7 @@ describe('ottla exec', () => {
     const options = ['--nodes', '2', '--redeliver-groups', 'billing,typo'];
     expect(await outcome([...exec(...options), NODE, '-e', script])).toMatchObject({
       exitCode: 1,
-      lines: [expect.stringContaining(`${ONE_RECORD} Nothing came twice for typo.`)],
+      lines: [expect.stringContaining(`${ONE_RECORD} No record was redelivered to typo.`)],
     });
   });
 
@@ -213,7 +213,7 @@ describe('Vitest', () => {
     write('idle', 'expect(task.timeout).toBe(99_000)');
     expect(await outcome(VITEST)).toMatchObject({
       exitCode: 1,
-      lines: [expect.stringContaining('Nothing came twice for billing.')],
+      lines: [expect.stringContaining('No record was redelivered to billing.')],
       output: expect.stringMatching(/Tests +1 passed/),
     });
   });

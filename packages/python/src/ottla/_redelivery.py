@@ -81,7 +81,7 @@ class Run:
         missing = ", ".join(group for group in self.groups if group not in groups)
         if missing:
             advice = f"Check the name of each chosen group, and that it {_ADVICE}."
-            return f"{line} Nothing came twice for {missing}. {advice}", True
+            return f"{line} No record was redelivered to {missing}. {advice}", True
         return (line, False) if total else (f"{line} Check that a consumer group {_ADVICE}.", True)
 
     def _describe(self, group: str) -> str:

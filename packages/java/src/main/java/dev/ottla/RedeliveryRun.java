@@ -145,7 +145,7 @@ public final class RedeliveryRun {
         String missing = all.stream().flatMap(report -> report.chosen.stream())
                 .distinct().filter(group -> !groups.contains(group)).collect(joining(", "));
         if (!missing.isEmpty()) {
-            throw new AssertionError(line + " Nothing came twice for " + missing
+            throw new AssertionError(line + " No record was redelivered to " + missing
                     + ". Check the name of each chosen group, and that it " + ADVICE + ".");
         }
         if (total == 0) throw new AssertionError(line + " Check that a consumer group " + ADVICE + ".");

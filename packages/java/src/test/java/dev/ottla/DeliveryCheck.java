@@ -136,7 +136,7 @@ class DeliveryCheck {
         }
         assertEquals(List.of("ottla: delivered 1 record twice: billing 1."), lastLines());
         var idle = Ottla.builder().redeliver("biling").start();
-        assertTrue(assertThrows(AssertionError.class, idle::close).getMessage().contains("Nothing came twice for biling."));
+        assertTrue(assertThrows(AssertionError.class, idle::close).getMessage().contains("No record was redelivered to biling."));
         assertFalse(idle.process().process.isAlive());
         assertThrows(IllegalArgumentException.class, () -> Ottla.builder().arguments("--redeliver"));
     }
@@ -178,7 +178,7 @@ class DeliveryCheck {
     @Test
     void thePropertyAppliesToUnchangedClasses() {
         System.setProperty("ottla.redeliver", "billing,typo");
-        assertLinesMatch(List.of("(?s).*2 records twice: billing 2. Nothing came twice for typo.*"),
+        assertLinesMatch(List.of("(?s).*2 records twice: billing 2. No record was redelivered to typo.*"),
                 ExtensionTest.run(false, 2, Unchanged.class, WithoutContext.class));
     }
 
