@@ -13,8 +13,11 @@ import { GROUP, LONG_TIMEOUT, type Outcome, type Result, type Target, TOPICS } f
 import type { Client } from './services';
 
 const NAME = 'guarantees';
-/** The runs mostly wait for the timers of their clients. Their brokers all share this process. */
-const CONCURRENCY = 50;
+/**
+ * The runs mostly wait for the timers of their clients. But their brokers all share this process,
+ * and if it falls behind on a busy machine, librdkafka's KIP-848 consumers fail the tests.
+ */
+const CONCURRENCY = 20;
 /** Without `--runs`, each test runs in this many of its setups. */
 const SAMPLE_SIZE = 2;
 const CORRECT: readonly Outcome[] = ['found', 'held', 'passed'];
