@@ -26,7 +26,7 @@ function withExamples(document: string): string {
   );
 }
 
-/** Returns the file names in docs/ and their texts. */
+/** Returns the file names in docs/ and their contents. */
 export function generatedDocs(): ReadonlyMap<string, string> {
   return new Map([
     ['../README.md', withExamples('README.md')],
@@ -61,35 +61,34 @@ function monitoringText(): string {
     ),
     '',
   ]);
-  return [text + heading, '', 'Derived from the code by `npm run docs`.', '', ...tables].join('\n');
+  return [text + heading, '', 'Generated from the code by `npm run docs`.', '', ...tables].join('\n');
 }
 
 function apisText(): string {
   const lines = [
     '# APIs',
     '',
-    'Derived from the code by `npm run docs`. ottla also serves the versions that Kafka 4 has removed,',
+    'Generated from the code by `npm run docs`. ottla also serves the versions that Kafka 4 has removed,',
     'but advertises them only to [old clients](differences.md#old-clients).',
     '',
-    '| key | API | Kafka 4.4 | here | listeners |',
+    '| key | API | Kafka 4.4 | ottla | listeners |',
     '|---|---|---|---|---|',
   ];
   for (const api of APIS) {
-    lines.push(
-      `| ${api.key} | ${api.name} | ${range(api.servedVersions)} | ${here(api)} | ${where(api)} |`,
-    );
+    const cells = [api.key, api.name, range(api.servedVersions), versionsOf(api), listenersOf(api)];
+    lines.push(`| ${cells.join(' | ')} |`);
   }
   return `${lines.join('\n')}\n`;
 }
 
-function here(api: AnyApi): string {
+function versionsOf(api: AnyApi): string {
   const handler = handlers.find((one) => one.api.key === api.key);
   if (handler === undefined) throw new Error(`${api.name} has no handler`);
   if (handler.advertised === 'never') return `${range(servedVersions(handler))}, not advertised`;
   return range(servedVersions(handler));
 }
 
-function where(api: AnyApi): string {
+function listenersOf(api: AnyApi): string {
   const handler = handlers.find((one) => one.api.key === api.key);
   return (handler?.listeners ?? api.listeners).join(', ');
 }
@@ -100,7 +99,7 @@ const range = ([first, last]: readonly [number, number]): string => `${first}–
 function differencesText(): string {
   const page = readFileSync(join(__dirname, '../docs/reference/differences.md'), 'utf8');
   const table = /(?<=^\| Apache Kafka 4\.4 \| ottla \| with `strict` \|\n)(\|.*\n)+/m;
-  if (!table.test(page)) throw new Error('differences.md has lost the header of its first table');
+  if (!table.test(page)) throw new Error('differences.md lacks the header of its first table');
   const lines = [
     '|---|---|---|',
     ...FAST_DEFAULTS.map(
@@ -119,13 +118,13 @@ function authorizationText(): string {
   const lines = [
     '# Authorization',
     '',
-    'Derived from the code by `npm run docs`. If `authorizer.class.name` is set, each API checks these',
+    'Generated from the code by `npm run docs`. If `authorizer.class.name` is set, each API checks these',
     'ACLs, as Apache Kafka 4.4 does. [security.md](../guides/security.md#authorization) explains the rules.',
     'Create ACLs with [`ottla acls`](commands.md#acls), for example',
     '`ottla acls allow alice write --topic orders`.',
     '',
-    'Without an ACL, a request gets the error for that kind of resource, such as TOPIC_AUTHORIZATION_FAILED for a topic.',
-    'The table says where something else happens, or only a part of the request fails.',
+    'Without an ACL, a request gets the error for that resource type, such as TOPIC_AUTHORIZATION_FAILED for a topic.',
+    'The table notes where the result differs, or where only part of the request fails.',
     '',
     '| API | ACLs |',
     '|---|---|',
@@ -170,14 +169,14 @@ function settingsText(): string {
   const supported = ({ isIgnored }: SettingDefinition): boolean => isIgnored !== true;
   const isOwn = ({ name }: SettingDefinition): boolean => name.startsWith('ottla.');
   const broker = BROKER_SETTINGS.definitions.filter(supported);
-  const kafkas = broker.filter((setting) => !isOwn(setting));
+  const kafkaSettings = broker.filter((setting) => !isOwn(setting));
   const lines = [
     '# Settings',
     '',
-    'Derived from the code by `npm run docs`. Put broker settings into `server.properties`, or give them with `--set`.',
+    'Generated from the code by `npm run docs`. Put broker settings into `server.properties`, or pass them with `--set`.',
     'ottla accepts all settings of Apache Kafka 4.4, with the same types and defaults, but [ignores some](#ignored-settings).',
     "[Kafka's documentation](https://kafka.apache.org/documentation/#configuration) explains them.",
-    '[differences.md](differences.md) has the faster defaults for development and tests.',
+    '[differences.md](differences.md) lists the faster defaults for development and tests.',
     '',
     '## Settings that only ottla has',
     '',
@@ -189,14 +188,14 @@ function settingsText(): string {
     '',
     'These work differently in ottla:',
     '',
-    ...describedTable(kafkas.filter(({ name }) => WORK_DIFFERENTLY.includes(name))),
+    ...describedTable(kafkaSettings.filter(({ name }) => WORK_DIFFERENTLY.includes(name))),
   ];
-  const others = kafkas.filter(({ name }) => !WORK_DIFFERENTLY.includes(name));
+  const others = kafkaSettings.filter(({ name }) => !WORK_DIFFERENTLY.includes(name));
   for (const [title, settings] of [
-    ['### A change takes effect at once', others.filter(({ update }) => update !== undefined)],
+    ['### A change takes effect immediately', others.filter(({ update }) => update !== undefined)],
     ['### A change needs a restart', others.filter(({ update }) => update === undefined)],
     [
-      '## Topic settings\n\nA change takes effect at once.',
+      '## Topic settings\n\nA change takes effect immediately.',
       TOPIC_SETTINGS.definitions.filter(supported),
     ],
   ] as const) {
@@ -207,8 +206,8 @@ function settingsText(): string {
     '',
     '## Ignored settings',
     '',
-    'Those that affect security, such as `principal.builder.class`, prevent the start unless their value',
-    'says what ottla does anyway ([why](../decisions/ignored-settings.md)).',
+    'Those that affect security, such as `principal.builder.class`, prevent startup unless their value',
+    'matches what ottla does anyway ([why](../decisions/ignored-settings.md)).',
   );
   for (const [title, { definitions }] of [
     ['Broker', BROKER_SETTINGS],
@@ -226,7 +225,7 @@ const describedTable = (settings: readonly SettingDefinition[]): string[] => [
   '| name | default | description |',
   '|---|---|---|',
   ...settings.map((setting) => {
-    const effect = setting.update === undefined ? '' : ' A change takes effect at once.';
+    const effect = setting.update === undefined ? '' : ' A change takes effect immediately.';
     return `| \`${setting.name}\` | ${defaultOf(setting)} | ${setting.documentation}${effect} |`;
   }),
 ];
