@@ -10,6 +10,7 @@ import {
   type Uuid,
 } from '../base/ids';
 import { supports } from '../metadata/features';
+import { resourceOfKey } from '../metadata/image/config-resources';
 import type { MetadataDelta } from '../metadata/image/delta';
 import { diff } from '../metadata/image/diff';
 import { MetadataImage } from '../metadata/image/image';
@@ -20,7 +21,7 @@ import type { ReplicaFetcherManager } from '../replication/fetching/replica-fetc
 import { Purgatory } from '../replication/purgatory';
 import type { ReplicaManager } from '../replication/replica-manager';
 import type { Counters } from '../server/counters';
-import { ClientMetricsManager } from '../server/telemetry/client-metrics-manager';
+import type * as Telemetry from '../server/telemetry/client-metrics-manager';
 import { isCordoned } from '../settings/cordoned-dirs';
 import type { ListenerConfig } from '../settings/listeners';
 import type { Settings } from '../settings/settings';
@@ -61,7 +62,6 @@ export class BrokerRole {
   readonly replicas: ReplicaManager;
   readonly fetchSessions: FetchSessionCache;
   readonly producerIds: RpcProducerIdManager;
-  readonly clientMetrics: ClientMetricsManager;
   readonly #options: BrokerRoleOptions;
   /** A new one for each start of the process. */
   readonly #incarnationId: Uuid;
@@ -70,6 +70,7 @@ export class BrokerRole {
   readonly #scheduler: TimeSlicedScheduler;
   #groups: Groups.GroupCoordinatorService | undefined;
   #transactions: Transactions.TransactionCoordinatorService | undefined;
+  #clientMetrics: Telemetry.ClientMetricsManager | undefined;
   #share: Share.ShareService | undefined;
   #isInImage = false;
   #hasStoppedReplication = false;
@@ -96,11 +97,6 @@ export class BrokerRole {
     const sessionLimits = { maxSessions, maxPartitions: maxSessions * 1000, evictionMs: 120_000 };
     this.fetchSessions = new FetchSessionCache(sessionLimits, random, purgatory);
 
-    this.clientMetrics = new ClientMetricsManager({
-      clock,
-      newId: () => randomUuid(random),
-      maxBytes: settings.get('telemetry.max.bytes'),
-    });
     this.producerIds = new RpcProducerIdManager(() =>
       allocateProducerIds(controller, settings.nodeId, brokerEpoch()),
     );
@@ -133,6 +129,19 @@ export class BrokerRole {
     });
     if (this.#hasStoppedCoordinators) this.#transactions.close();
     return this.#transactions;
+  }
+
+  /** The first use loads the code of client metrics, which few clients send. */
+  get clientMetrics(): Telemetry.ClientMetricsManager {
+    if (this.#clientMetrics !== undefined) return this.#clientMetrics;
+    const loaded: typeof Telemetry = require('../server/telemetry/client-metrics-manager');
+    const { platform, settings } = this.#options;
+    this.#clientMetrics = new loaded.ClientMetricsManager({
+      clock: platform.clock,
+      newId: () => randomUuid(platform.random),
+      maxBytes: settings.get('telemetry.max.bytes'),
+    });
+    return this.#clientMetrics;
   }
 
   /** The first use loads the code of share groups. */
@@ -244,7 +253,9 @@ export class BrokerRole {
     this.replicas.apply(image, changes);
     this.#fetchers.apply(image, changes);
     groups?.onMetadataUpdate(image, changes);
-    this.clientMetrics.onMetadataUpdate(image, changes);
+    if ([...changes.configs].some((key) => resourceOfKey(key).type === 'clientMetrics')) {
+      this.clientMetrics.onMetadataUpdate(image, changes);
+    }
     transactions?.coordinator.onMetadataUpdate(image, changes);
     (has(SHARE_STATE_TOPIC) ? this.share : this.#share)?.onMetadataUpdate(image, changes);
   }
