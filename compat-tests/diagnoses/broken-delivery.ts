@@ -129,14 +129,14 @@ export const BROKEN_DELIVERY: readonly Scenario[] = [
     name: 'the records are too large',
     library: JS,
     run: (fixture) => fixture.join().then(() => fixture.send({ size: 1_100_000 }, 'failed')),
-    expected: ['refused-records', /max\.message\.bytes|MESSAGE_TOO_LARGE/],
+    expected: ['rejected-records', /max\.message\.bytes|MESSAGE_TOO_LARGE/],
   },
   {
     name: 'the records for a compacted topic have no key',
     library: PYTHON,
     broker: ordersWith({ 'cleanup.policy': 'compact' }),
     run: (fixture) => fixture.join().then(() => fixture.send({}, 'failed')),
-    expected: ['refused-records', /key/],
+    expected: ['rejected-records', /key/],
   },
   {
     name: 'the producer is not authorized to write',
@@ -147,7 +147,7 @@ export const BROKEN_DELIVERY: readonly Scenario[] = [
       await fixture.join(login('admin'));
       await fixture.send(login('bob'), 'failed');
     },
-    expected: ['refused-records', /User:bob.*write/],
+    expected: ['rejected-records', /User:bob.*write/],
   },
   {
     name: 'the producer writes to a mistyped topic, and creates it',
@@ -199,7 +199,7 @@ export const BROKEN_DELIVERY: readonly Scenario[] = [
     isLong: true,
     run: (fixture) =>
       fixture.join().then(() => fixture.send({ timestamp: Date.now() * 1000 }, 'failed')),
-    expected: ['refused-records', /timestamp/i],
+    expected: ['rejected-records', /timestamp/i],
   },
 
   // Partitions

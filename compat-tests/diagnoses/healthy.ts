@@ -114,7 +114,7 @@ export const HEALTHY: readonly Scenario[] = [
       await fixture.send({ size: 1_100_000 }, 'failed');
       await fixture.send();
     },
-    transientCauses: ['refused-records'],
+    transientCauses: ['rejected-records'],
   },
   {
     name: 'healthy: three members start one after another',

@@ -32,7 +32,7 @@ const LABELS: Partial<Record<Explanation['cause'], string>> = {
   'full-window': 'blocked by a record',
   'only-aborted': 'only aborted',
   throttled: 'throttled',
-  'refused-records': 'records rejected',
+  'rejected-records': 'records rejected',
   'under-min-isr': 'too few replicas',
   'different-subscriptions': 'shared group id',
   'duplicate-instance-id': 'shared instance id',

@@ -72,7 +72,7 @@ export function rejectedBatches(facts: ClientFacts, isWanted = (_: Failure) => t
     const parts = msg`The broker rejected records from the client ${fmt.client(clientId)} for
       ${fmt.topic(topic)}${isOver ? ', but has accepted others since' : ''}.
       ${errors.describeError(failure)}`;
-    return newFinding('refused-records', isOngoing, parts);
+    return newFinding('rejected-records', isOngoing, parts);
   });
   return findings.sort((a, b) => +b.isProblem - +a.isProblem);
 }

@@ -131,7 +131,7 @@ function archivedRecords(facts: ShareFacts): Finding | undefined {
   if (failed === undefined || unfinished(facts).length > 0) return undefined;
   const count = facts.archived.reduce((sum, one) => sum + one.count, 0);
   return newFinding(
-    'given-up',
+    'archived-records',
     false,
     msg`${describeGroup(facts)} is at the end of ${fmt.topicsOf(facts.all)}, but it gave up on
       ${fmt.counted(count, 'record')}, including offset ${failed.lastOffset} in

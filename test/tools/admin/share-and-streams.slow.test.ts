@@ -90,7 +90,11 @@ describe('the explanation of a share group', () => {
     await expectCause('all-consumed', false, 'is at the end');
     await broker.produce('jobs', records(1));
     await consumer.acknowledge(await consumer.fetch(), 'reject');
-    await expectCause('given-up', false, 'gave up on 1 record, including offset 4 in partition 0');
+    await expectCause(
+      'archived-records',
+      false,
+      'gave up on 1 record, including offset 4 in partition 0',
+    );
   });
 
   test('names the record that blocks the window, as a problem once it lasts', async () => {

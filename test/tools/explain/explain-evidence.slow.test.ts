@@ -41,10 +41,10 @@ test('rejected records are a problem until the broker accepts others, and then a
   await using fixture = await startFixture({ topics: [{ topic: 'orders', settings }] });
   const [member, till] = [await reader(fixture), fixture.client('till')];
   await till.send({ bytes: 500 });
-  await expectCause(fixture, 'refused-records', true, /till for orders.*max.message.bytes is 200/);
+  await expectCause(fixture, 'rejected-records', true, /till for orders.*max.message.bytes is 200/);
   fixture.advance(1);
   await till.send();
-  await expectCause(fixture, 'refused-records', true, /INVALID_RECORD.*need a key/);
+  await expectCause(fixture, 'rejected-records', true, /INVALID_RECORD.*need a key/);
   await alterConfigs(
     till.client,
     { type: 'topic', name: 'orders' },
@@ -53,7 +53,7 @@ test('rejected records are a problem until the broker accepts others, and then a
   await till.send();
   await member.fetchAt(0);
   await member.commitAt(1);
-  await expectCause(fixture, 'refused-records', false, /but has accepted others since/);
+  await expectCause(fixture, 'rejected-records', false, /but has accepted others since/);
   fixture.advance(61_000);
   const { facts } = await expectCause(fixture, 'all-consumed', false, /^No cause was found/);
   expect(facts.join('\n')).toMatch(/till got MESSAGE_TOO_LARGE .* has succeeded since/);
@@ -69,7 +69,7 @@ test('a producer with acks=0 is named, but not for a group that reads another to
     .client('till')
     .send({ bytes: 500, acks: 0 })
     .catch(() => 'the broker closes the connection');
-  await eventually(() => expectCause(fixture, 'refused-records', true, /MESSAGE_TOO_LARGE/));
+  await eventually(() => expectCause(fixture, 'rejected-records', true, /MESSAGE_TOO_LARGE/));
   expect(await fixture.broker.explain('audit')).toMatchObject([{ isProblem: false, others: [] }]);
 });
 
