@@ -3,7 +3,7 @@ import { appendFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 
-const POLL_MS = 200;
+const POLL_MS = 50;
 const MAX_PRINTED_VIOLATIONS = 40;
 
 /** Returns what is still wrong, or undefined. A rejection counts as a problem. */
