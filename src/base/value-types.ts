@@ -2,9 +2,9 @@
  * What a schema says about the JSON of its records. The JSON alone does not tell whether "1.10" is
  * a decimal or a string, or which other symbols an enum has. Searches need both.
  */
+import { UUID_PATTERN } from './format-uuid';
 import { addTo } from './group-by';
 import { compareNumbers, isJsonNumber, type JsonPath, scaleOf } from './json-tokens';
-import { UUID_TEXT } from './uuid-text';
 
 /** One row of a type table. It refers to other types by their row numbers. */
 export type Form =
@@ -122,7 +122,8 @@ const LOGICAL = {
   duration: ['1.5s', (text) => /^(-?\d+(?:\.\d+)?)s$/.exec(text)?.[1]],
   UUID: [
     '123e4567-e89b-12d3-a456-426614174000',
-    (text) => (UUID_TEXT.test(text) ? String(BigInt(`0x${text.replaceAll('-', '')}`)) : undefined),
+    (text) =>
+      UUID_PATTERN.test(text) ? String(BigInt(`0x${text.replaceAll('-', '')}`)) : undefined,
   ],
 } satisfies Record<string, [example: string, read: (text: string) => string | undefined]>;
 

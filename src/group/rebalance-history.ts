@@ -4,9 +4,9 @@ import type {
   AwaitedStep,
   CauseKind,
   MemberName,
+  MemberSample,
   Rebalance,
   RebalanceTimeline,
-  SomeMembers,
 } from '../protocol/rebalances';
 
 /** Why a group rebalances. */
@@ -38,7 +38,7 @@ const MAX_PER_GROUP = 30;
 const MAX_CHARACTERS = 256 * 1024;
 const MAX_MEMBERS = 8;
 const MAX_STRING_LENGTH = 200;
-const NO_MEMBERS: SomeMembers = { count: 0, first: [] };
+const NO_MEMBERS: MemberSample = { count: 0, first: [] };
 
 type Entry = { -readonly [Key in keyof Rebalance]: Rebalance[Key] };
 
@@ -141,7 +141,7 @@ function sizeOf({ reason, causedBy, waitedFor, joined, left }: Rebalance): numbe
   return size;
 }
 
-const withMembers = (some: SomeMembers, added: readonly MemberName[]): SomeMembers =>
+const withMembers = (some: MemberSample, added: readonly MemberName[]): MemberSample =>
   added.length === 0
     ? some
     : {

@@ -14,7 +14,7 @@ export type CauseKind = (typeof CAUSE_KINDS)[number];
 export type MemberName = Readonly<Record<'memberId' | 'clientId' | 'clientHost', string>>;
 
 /** The first few members, and how many there are in all. */
-export interface SomeMembers {
+export interface MemberSample {
   readonly count: number;
   readonly first: readonly MemberName[];
 }
@@ -35,8 +35,8 @@ export interface Rebalance {
   readonly causedBy: MemberName | null;
   /** The generation or group epoch that it led to, and its members. Null unless it is complete. */
   readonly result: { readonly epoch: number; readonly members: number } | null;
-  readonly joined: SomeMembers;
-  readonly left: SomeMembers;
+  readonly joined: MemberSample;
+  readonly left: MemberSample;
   /** The member for which the others waited longest. Null if nobody had to wait for another. */
   readonly waitedFor: (MemberName & { readonly step: AwaitedStep; readonly ms: number }) | null;
 }
@@ -47,5 +47,5 @@ export interface RebalanceTimeline {
   /** How many the coordinator has seen, including those that it has evicted. */
   readonly total: number;
   /** The members that hold up the running rebalance. Null if there are none. */
-  readonly waitingFor: (SomeMembers & { readonly step: AwaitedStep }) | null;
+  readonly waitingFor: (MemberSample & { readonly step: AwaitedStep }) | null;
 }

@@ -53,7 +53,7 @@ async function runLaterTurns<Item, Result>(
 }
 
 /** Resolves when the requests of other clients have been read. Call it in the turn of a request. */
-export async function afterOtherClients(clock: TurnClock): Promise<void> {
+export async function yieldToOtherClients(clock: TurnClock): Promise<void> {
   // The first turn after a request begins before the sockets are read again.
   await nextTurn(clock);
   await nextTurn(clock);

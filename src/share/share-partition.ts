@@ -333,7 +333,7 @@ export class SharePartition {
 
   archive(dead: readonly DeadLetterRange[]): void {
     for (const range of this.#splitAt(dead).ranges) {
-      invariant(range.state === RecordState.archiving, 'only archived records have dead letters');
+      invariant(range.state === RecordState.archiving, 'only archiving records have dead letters');
       change(range, RecordState.archived);
     }
     this.#compact();

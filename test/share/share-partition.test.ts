@@ -420,5 +420,5 @@ test('an invariant stops a caller that would archive records which nobody has gi
   const leader = new Leader([10]);
   leader.fetch();
   const dead = { firstOffset: 2, lastOffset: 3, deliveryCount: 1, cause: 'rejected' } as const;
-  expect(() => leader.records.archive([dead])).toThrow('only archived records');
+  expect(() => leader.records.archive([dead])).toThrow('only archiving records');
 });

@@ -1,7 +1,7 @@
 /** Random ids for clusters, log directories, topics, node starts and members of groups. */
 
+import { formatUuid } from '../../base/format-uuid';
 import type { Uuid } from '../../base/ids';
-import { uuidText } from '../../base/uuid-text';
 import type { Random } from '../../platform/platform';
 import { uuidOf } from '../../protocol/uuid';
 
@@ -17,7 +17,7 @@ export function randomUuid(random: Random): Uuid {
 }
 
 /** A UUID in Java's string format, with dashes. Kafka uses it in the ids of members. */
-export const randomJavaUuid = (random: Random): string => uuidText(version4Bytes(random));
+export const randomJavaUuid = (random: Random): string => formatUuid(version4Bytes(random));
 
 function version4Bytes(random: Random): Buffer {
   const bytes = random.bytes(16);

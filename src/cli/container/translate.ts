@@ -26,9 +26,9 @@ import { translateSasl } from './sasl';
 import { translateTls } from './tls';
 import { topicsToCreate } from './topics';
 import {
+  ignoredBitnamiVariables,
   isForBitnami,
   settingNames,
-  strayVariables,
   variablesAsSettings,
   withValuesOfFiles,
 } from './variables';
@@ -87,7 +87,7 @@ export function translate(
   translateTls(properties, plan, container);
   translateSasl(properties, plan, container, providers, log);
   dropUnknownVariables(properties, variables, log);
-  const stray = strayVariables(variables);
+  const stray = ignoredBitnamiVariables(variables);
   if (stray.length > 0) {
     log.warn('variables of bitnami/kafka are ignored, because the others are for another image', {
       variables: stray,

@@ -70,13 +70,13 @@ export const isForBitnami = (variables: Variables): boolean =>
   bitnamiCoreVariables(variables).some(({ isNeeded }) => isNeeded);
 
 /** The main variables of bitnami/kafka in a file for another image, which ignores them. */
-export const strayVariables = (variables: Variables): string[] =>
+export const ignoredBitnamiVariables = (variables: Variables): string[] =>
   isForBitnami(variables) ? [] : bitnamiCoreVariables(variables).map(({ name }) => name);
 
 /** The variables that are settings, and the name of each setting. Later entries win. */
 export function settingNames(variables: Variables): ReadonlyMap<string, string> {
   const isBitnami = isForBitnami(variables);
-  const stray = strayVariables(variables);
+  const stray = ignoredBitnamiVariables(variables);
   const isSetting = (name: string, value = ''): boolean =>
     name.startsWith('KAFKA_') &&
     (value.trim() !== '' || MAY_BE_EMPTY.test(name)) &&

@@ -48,7 +48,7 @@ export function clientProof(hash: string, salted: Uint8Array, authMessage: strin
 }
 
 /** The stored key that belongs to a client's proof. It is right if it equals the real one. */
-export const provenKey = (
+export const storedKeyFromProof = (
   hash: string,
   storedKey: Uint8Array,
   authMessage: string,

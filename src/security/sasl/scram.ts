@@ -13,11 +13,11 @@ import { type Principal, parsePrincipal } from '../principal';
 import { type SaslContext, SaslError, type SaslMechanism, type SaslServer } from './sasl-server';
 import {
   MIN_ITERATIONS,
-  provenKey,
   type ScramMechanism,
   saltedPassword,
   scramCredential,
   serverSignature,
+  storedKeyFromProof,
 } from './scram-credentials';
 
 const NAME = String.raw`(?:[\x01-\x2b\x2d-\x3c\x3e-\x7f]|=2C|=3D)+`;
@@ -128,7 +128,7 @@ class ScramServer implements SaslServer {
     const { storedKey, serverKey } = claim.credential;
     const isRight =
       proof.length === keyBytes &&
-      timingSafeEqual(provenKey(hash, storedKey, authMessage, proof), storedKey);
+      timingSafeEqual(storedKeyFromProof(hash, storedKey, authMessage, proof), storedKey);
     if (!isRight) {
       const fix =
         claim.principal.isTokenAuthenticated === true

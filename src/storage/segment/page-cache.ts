@@ -197,7 +197,7 @@ class Appends {
 }
 
 /** The end of a segment that was appended just now, and so is in the page cache. */
-export class FreshTail {
+export class CachedTail {
   readonly #fresh = new Appends();
   readonly #recent = new Appends();
 

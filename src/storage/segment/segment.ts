@@ -21,7 +21,7 @@ import {
   positionForOffset,
   SegmentIndexes,
 } from './indexes';
-import { FreshTail, ignoreLoadError, type PageCache } from './page-cache';
+import { CachedTail, ignoreLoadError, type PageCache } from './page-cache';
 import type { ReadBuffer } from './read-buffer';
 import { RecentPositions } from './recent-positions';
 import { TransactionIndex } from './transaction-index';
@@ -45,7 +45,7 @@ export class LogSegment {
   readonly #transactions: TransactionIndex;
   readonly #readBuffer: ReadBuffer;
   readonly #pageCache: PageCache | undefined;
-  readonly #tail: FreshTail | undefined;
+  readonly #tail: CachedTail | undefined;
   readonly #rollJitterMs: number;
   #createdAt: WallMs;
   /** Undefined while the segment is active. */
@@ -75,7 +75,7 @@ export class LogSegment {
     );
     this.#readBuffer = context.readBuffer;
     this.#pageCache = context.pageCache;
-    this.#tail = context.pageCache && new FreshTail(context.pageCache);
+    this.#tail = context.pageCache && new CachedTail(context.pageCache);
     this.baseOffset = baseOffset;
     this.#createdAt = context.clock.wallMs();
     this.#rollJitterMs = rollJitterMs(context, settings);

@@ -22,7 +22,7 @@ export interface PartitionState extends TopicPartition {
   readonly isr: readonly NodeId[];
 }
 
-export type LedPartition = Omit<PartitionState, 'replicas' | 'isr'>;
+export type LeaderPartitionState = Omit<PartitionState, 'replicas' | 'isr'>;
 
 /** A position in a partition. `relative` counts from an offset that the caller chooses. */
 export type Position =
@@ -113,7 +113,7 @@ export async function electLeader(
 /** By `partitionName`. With `isReadCommitted`, a range ends before the first open transaction. */
 export async function offsetRanges(
   client: ClusterClient,
-  partitions: readonly LedPartition[],
+  partitions: readonly LeaderPartitionState[],
   isReadCommitted = false,
 ): Promise<Map<string, OffsetRange>> {
   const reader = isReadCommitted ? 'committed' : 'uncommitted';
@@ -128,7 +128,7 @@ export async function offsetRanges(
 }
 
 /** By `partitionName`. After a write with `acks=1`, this offset can exceed the high watermark. */
-export const logEndOffsets = (client: ClusterClient, partitions: readonly LedPartition[]) =>
+export const logEndOffsets = (client: ClusterClient, partitions: readonly LeaderPartitionState[]) =>
   listOffsets(client, partitions, LATEST, 'debugging');
 
 /** The offset of a position in each partition, but not before its start or after its end. */
@@ -164,7 +164,7 @@ export async function offsetsAt(
 /** By `partitionName`. A partition is missing if it has no record at or after the timestamp. */
 export async function listOffsets(
   client: ClusterClient,
-  partitions: readonly LedPartition[],
+  partitions: readonly LeaderPartitionState[],
   timestamp: number,
   reader: keyof typeof READERS,
 ): Promise<Map<string, Offset>> {

@@ -28,9 +28,9 @@ import {
 } from './cluster-client';
 import type { Fetched } from './fetcher';
 import type { Contents, Range } from './lag';
-import type { LedPartition } from './partitions';
+import type { LeaderPartitionState } from './partitions';
 
-export interface LogRange extends LedPartition, Range {
+export interface LogRange extends LeaderPartitionState, Range {
   /** The end of the log, if it is after `to`: a transaction in the range may end there. */
   readonly logEnd?: Offset;
   /** The caller knows that the range is small enough to read completely. */

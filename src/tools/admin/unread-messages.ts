@@ -12,7 +12,7 @@ import { ProgressReader } from './group-progress';
 import { type GroupDescription, type Member, SETTLED_STATES, subscriptionOf } from './groups';
 import { lagOfAll, type Range, unreadIn, unreadRange } from './lag';
 import { pendingOffsets } from './offsets';
-import { byPartition, type LedPartition, logEndOffsets } from './partitions';
+import { byPartition, type LeaderPartitionState, logEndOffsets } from './partitions';
 import { EXACT_ZERO_BUDGET, RecordCounter } from './record-counter';
 import { listTopics } from './topics';
 
@@ -134,7 +134,7 @@ async function matchingTopics(client: ClusterClient, members: readonly Member[])
 /** The messages in a range of a log. 0 is certain, and a large number can be an upper bound. */
 export async function countMessages(
   client: ClusterClient,
-  led: LedPartition,
+  led: LeaderPartitionState,
   range: Range,
   logEnd: Offset,
   countsAborted = false,
@@ -143,7 +143,12 @@ export async function countMessages(
   return unreadIn(place, await contentsOf(client, led, range, logEnd), countsAborted)?.count ?? 0;
 }
 
-async function contentsOf(client: ClusterClient, led: LedPartition, range: Range, logEnd: Offset) {
+async function contentsOf(
+  client: ClusterClient,
+  led: LeaderPartitionState,
+  range: Range,
+  logEnd: Offset,
+) {
   const counter = new RecordCounter(client, EXACT_ZERO_BUDGET);
   const [contents] = await counter.count([{ ...led, ...range, logEnd }]);
   if (counter.failure !== undefined) throw counter.failure;

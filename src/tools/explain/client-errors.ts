@@ -239,7 +239,7 @@ export function unreachable(facts: ClientFacts): Finding | undefined {
 }
 
 /** A tool that looks up a topic disconnects afterwards. A client that needs it retries. */
-export const isStillTrying = ({ topic, count, isOpen }: AdvertisedAddress): boolean =>
+export const isRetrying = ({ topic, count, isOpen }: AdvertisedAddress): boolean =>
   topic !== null && (isOpen || count >= MIN_ATTEMPTS);
 
 /**
@@ -258,7 +258,7 @@ export async function failuresWithoutGroup(
   );
   const rejected = traces.filter(wasRejected).slice(0, MAX_SIMILAR);
   const advertisedAddresses = facts.advertisedAddresses.filter(
-    (entry) => isNew(entry) && entry.group === null && (which === 'all' || isStillTrying(entry)),
+    (entry) => isNew(entry) && entry.group === null && (which === 'all' || isRetrying(entry)),
   );
   const failures = facts.failures.filter(
     (entry) => isNew(entry) && entry.group === null && entry.topic === null && isPersistent(entry),
@@ -323,7 +323,7 @@ export function latestAttempts({ connections, description }: Facts): Trace[] {
 }
 
 /** Why the clients of a group without members fail to join. */
-export async function whyNoneJoins(facts: Facts): Promise<Finding | undefined> {
+export async function explainJoinFailures(facts: Facts): Promise<Finding | undefined> {
   const { client, connections, description } = facts;
   const id = description.group;
   for (const own of latestAttempts(facts)) {

@@ -5,7 +5,7 @@ import type { Trace } from '../observer/reports/consumer-traces';
 import {
   asHints,
   failuresWithoutGroup,
-  isStillTrying,
+  isRetrying,
   latestAttempts,
   unreachable,
 } from './client-errors';
@@ -94,7 +94,7 @@ export async function noMembers(facts: Facts): Promise<Finding> {
   const failed = attempts.length > 0 ? [] : await failuresWithoutGroup(facts, 'all');
   // The listener is misconfigured: no client from that host has ever connected.
   const advertisedAddresses = facts.advertisedAddresses.filter(
-    (to) => to.group === null && isStillTrying(to),
+    (to) => to.group === null && isRetrying(to),
   );
   const badAddress =
     failed.length === 0 ? undefined : unreachable({ ...facts, advertisedAddresses });

@@ -133,7 +133,7 @@ const WITH_MEMBERS = [
 ];
 const WITHOUT_MEMBERS = [
   chain(
-    errors.whyNoneJoins,
+    errors.explainJoinFailures,
     members.duplicateInstanceId,
     members.pollInterval,
     lastMemberTimedOut,

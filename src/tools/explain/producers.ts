@@ -147,7 +147,7 @@ async function failingClient(facts: Facts): Promise<Finding | undefined> {
         lastAgoMs,
   );
   const advertisedAddresses = facts.advertisedAddresses.filter(
-    (to) => errors.isStillTrying(to) && matchesTopic(to.topic ?? ''),
+    (to) => errors.isRetrying(to) && matchesTopic(to.topic ?? ''),
   );
   const linked =
     (await errors.missingAclOrTopic(client, withoutGroup, matchesTopic)) ??

@@ -2,8 +2,8 @@
 
 import { createHash } from 'node:crypto';
 import { COMPATIBILITY_LEVELS } from '../../base/compatibility-levels';
+import { formatUuid } from '../../base/format-uuid';
 import type { Steps } from '../../base/steps';
-import { uuidText } from '../../base/uuid-text';
 import { DEFAULT_REGISTRY_BYTES, REGISTRY_MAX_BYTES } from '../../settings/http-port';
 import type { SchemaType } from '../schemas/formats/format';
 import type { Reference } from '../schemas/references';
@@ -100,7 +100,7 @@ export function guidOf({ schema, references, metadata }: Content): string {
     hash.update(name).update(subject).update(digits);
   }
   if (metadata !== undefined) hash.update(`\x01${stringsOf(metadata).join('')}`);
-  return uuidText(hash.digest());
+  return formatUuid(hash.digest());
 }
 
 /** Its key for `State.referrers`. */

@@ -1,5 +1,5 @@
 /** How a record names its schema, in the format of Confluent's serializers. */
-import { uuidText } from '../../base/uuid-text';
+import { formatUuid } from '../../base/format-uuid';
 
 const ID_PREFIX_BYTES = 5;
 const GUID_PREFIX_BYTES = 17;
@@ -42,7 +42,7 @@ function readId(bytes: Buffer): Frame | undefined {
 
 function readGuid(bytes: Buffer): Frame | undefined {
   if (bytes[0] !== 1 || bytes.length < GUID_PREFIX_BYTES) return undefined;
-  const id = uuidText(bytes.subarray(1, GUID_PREFIX_BYTES));
+  const id = formatUuid(bytes.subarray(1, GUID_PREFIX_BYTES));
   return { id, payload: bytes.subarray(GUID_PREFIX_BYTES) };
 }
 

@@ -1,10 +1,10 @@
 import {
   clientProof,
-  provenKey,
   SCRAM_MECHANISMS,
   saltedPassword,
   scramCredential,
   serverSignature,
+  storedKeyFromProof,
 } from '../../../src/security/sasl/scram-credentials';
 
 const [SHA_256, SHA_512] = SCRAM_MECHANISMS as [
@@ -27,7 +27,7 @@ test('the proofs are those of the example in RFC 7677', () => {
   expect(serverSignature('sha256', serverKey, messages).toString('base64')).toBe(
     '6rriTRBi23WpRR/wtup+mMhUZUn/dB5nLTJRsjl95G4=',
   );
-  expect(provenKey('sha256', storedKey, messages, proof)).toEqual(storedKey);
+  expect(storedKeyFromProof('sha256', storedKey, messages, proof)).toEqual(storedKey);
 });
 
 test('with SHA-512, keys have 64 bytes, and only the right password proves the key', () => {
@@ -37,7 +37,12 @@ test('with SHA-512, keys have 64 bytes, and only the right password proves the k
   expect(storedKey).toHaveLength(64);
   const proven = (password: string): Uint8Array => {
     const own = saltedPassword(SHA_512, password, salt, 4096);
-    return provenKey('sha512', storedKey, 'messages', clientProof('sha512', own, 'messages'));
+    return storedKeyFromProof(
+      'sha512',
+      storedKey,
+      'messages',
+      clientProof('sha512', own, 'messages'),
+    );
   };
   expect(proven('pencil')).toEqual(storedKey);
   expect(proven('pencils')).not.toEqual(storedKey);

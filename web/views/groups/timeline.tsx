@@ -2,9 +2,9 @@
 import type {
   AwaitedStep,
   MemberName,
+  MemberSample,
   Rebalance,
   RebalanceTimeline,
-  SomeMembers,
 } from '../../../src/protocol/rebalances';
 import { formatDuration, plural, visible } from '../../lib/format';
 import { Badge, ClientLink, Notice, Time } from '../../ui';
@@ -63,7 +63,7 @@ function Entry({ rebalance, ms, longest, epochName, waitingFor }: EntryProps) {
   const { reason, causedBy, joined, left, waitedFor, result, endMs, kind } = rebalance;
   // The first part is the coordinator's. The rest is what the client said (KIP-800).
   const [cause = '', ...said] = visible(reason).split("; client's reason: ");
-  const isOnlyCause = ({ count, first }: SomeMembers) =>
+  const isOnlyCause = ({ count, first }: MemberSample) =>
     count === 0 || (count === 1 && first[0]?.memberId === causedBy?.memberId);
   const wasRemoved = left.first.some(({ memberId }) => memberId === waitedFor?.memberId);
   return (
@@ -122,7 +122,7 @@ const Who = ({ member: { clientId, memberId, clientHost } }: { member: MemberNam
   </span>
 );
 
-const Several = ({ members: { count, first } }: { members: SomeMembers }) => (
+const Several = ({ members: { count, first } }: { members: MemberSample }) => (
   <>
     {first.map((member) => (
       <Who key={member.memberId} member={member} />

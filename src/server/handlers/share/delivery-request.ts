@@ -14,7 +14,7 @@ import type { RequestContext } from '../../context';
 import type { Services } from '../../services';
 import { MAX_BATCHES_IN_SAME_TURN } from '../../share/leader-share-partition';
 import type { TopicIdPartition } from '../../share/sessions';
-import { afterOtherClients, mapInTurns } from '../../turns';
+import { mapInTurns, yieldToOtherClients } from '../../turns';
 import { currentLeader, NodeEndpoints } from '../records/current-leader';
 import { checkMemberId } from './member-id';
 
@@ -104,7 +104,7 @@ export class DeliveryRequest {
       ({ acknowledgements = [] }) => acknowledgements.length > MAX_BATCHES_IN_SAME_TURN,
     );
     if (!isLarge) return this.#acknowledgeAll();
-    return afterOtherClients(this.services.clock).then(() => this.#acknowledgeAll());
+    return yieldToOtherClients(this.services.clock).then(() => this.#acknowledgeAll());
   }
 
   #acknowledgeAll(): readonly AcknowledgeResult[] | Promise<readonly AcknowledgeResult[]> {

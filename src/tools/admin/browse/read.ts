@@ -14,7 +14,7 @@ import { type ClusterClient, checked, isTemporary, partitionName } from '../clus
 import { partitionsOf } from '../partitions';
 import type { Filter } from './filter';
 import type { FormatChoice } from './formats/formats';
-import { type Batches, type Progress, type Row, scanTask, type Wanted } from './scan';
+import { type Batches, type Progress, type RecordSelection, type Row, scanTask } from './scan';
 import type { SchemaLookup } from './schema-lookup';
 import type { Source } from './sources';
 
@@ -147,7 +147,7 @@ export async function readRows(
   reader: Reader,
   target: FetchTarget,
   range: { from: Offset; to: Offset; floor?: Offset; maxBytes: number },
-  wanted: Wanted,
+  wanted: RecordSelection,
 ) {
   const { client, filter, formats, columns } = reader;
   const { topic, partition } = target;

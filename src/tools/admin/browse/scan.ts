@@ -60,7 +60,7 @@ export interface Batches extends TopicPartition {
   readonly schemas?: WithSchemas.Schemas;
 }
 
-export interface Wanted {
+export interface RecordSelection {
   /** How many rows at most: the first or the last ones. */
   readonly limit: number;
   readonly keeps: 'first' | 'last';
@@ -106,7 +106,7 @@ const EXPORT_CHARACTERS = 1024 * 1024;
  * `rows` is in the order of the offsets. With `hasMore`, earlier matches were left out. `undecoded`
  * counts the records since then that the filter could not check.
  */
-export const scanTask = taskOf('scan records', (input: Batches & Wanted, matcher) => {
+export const scanTask = taskOf('scan records', (input: Batches & RecordSelection, matcher) => {
   const { limit, keeps } = input;
   const progress = { next: input.from, bytes: 0 };
   const found: Found[] = [];
@@ -248,7 +248,11 @@ function outcomesOf({ bytes, aborted }: Batches, positions: readonly number[]) {
   return outcomes;
 }
 
-function rowOf(input: Batches & Wanted, matcher: Matcher, { at, outcome, record }: Found): Row {
+function rowOf(
+  input: Batches & RecordSelection,
+  matcher: Matcher,
+  { at, outcome, record }: Found,
+): Row {
   const { bytes, topic, partition, columns = [] } = input;
   const row = { topic, partition, crc: batch.crc(bytes, at), key: null, value: null };
   if (record instanceof CorruptRecordError) {

@@ -5,9 +5,9 @@
  */
 
 import { ArgumentError } from '../../../../base/argument-error';
+import { formatUuid, UUID_PATTERN } from '../../../../base/format-uuid';
 import { jsonTokens, NotJsonError } from '../../../../base/json-tokens';
 import { type Field, parseField } from '../../../../base/record-filter';
-import { UUID_TEXT, uuidText } from '../../../../base/uuid-text';
 import type { ValueType } from '../../../../base/value-types';
 import type { BatchRecord } from '../../../../protocol/records/record';
 import type { Part } from '../../../schemas/frame';
@@ -217,8 +217,8 @@ function validateJson(bytes: Buffer): string {
 
 /** Kafka's UUIDSerializer writes the text. Many other programs write the 16 bytes. */
 function uuidOf(bytes: Buffer): string {
-  if (bytes.length === 16) return uuidText(bytes);
-  if (UUID_TEXT.test(bytes.toString('latin1'))) return bytes.toString();
+  if (bytes.length === 16) return formatUuid(bytes);
+  if (UUID_PATTERN.test(bytes.toString('latin1'))) return bytes.toString();
   throw new FormatError('it is neither 16 bytes nor the 36 characters of a UUID');
 }
 

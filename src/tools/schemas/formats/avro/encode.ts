@@ -1,6 +1,6 @@
 /** Turns JSON into Avro's binary encoding. */
 
-import { UUID_TEXT } from '../../../../base/uuid-text';
+import { UUID_PATTERN } from '../../../../base/format-uuid';
 import { unscaledOf } from '../decimal';
 import { DataError } from '../format';
 import { isObject, type Json, JsonNumber, type JsonObject, MAX_DEPTH } from '../json';
@@ -180,7 +180,10 @@ function scalar(
       return { bytes, isExact: !isNumber || !/^-?\d{16,}$/.test(json.text) };
     }
     case 'string': {
-      if (typeof json !== 'string' || (isUuidString(type) && !isDefault && !UUID_TEXT.test(json)))
+      if (
+        typeof json !== 'string' ||
+        (isUuidString(type) && !isDefault && !UUID_PATTERN.test(json))
+      )
         break;
       const bytes = textBytes(json);
       return bytes && exact(bytes);

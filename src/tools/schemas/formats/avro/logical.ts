@@ -3,7 +3,7 @@
  * year 275760, stays a number or bytes, and the encoder accepts those too.
  */
 
-import { UUID_TEXT, uuidText } from '../../../../base/uuid-text';
+import { formatUuid, UUID_PATTERN } from '../../../../base/format-uuid';
 import type { ScalarForm } from '../../../../base/value-types';
 import {
   bytesOfDecimal,
@@ -128,9 +128,9 @@ const bigDecimal: Logical<Buffer> = {
 const uuid: Logical<Buffer> = {
   form: { kind: 'UUID' },
   expected: 'a UUID',
-  show: uuidText,
+  show: formatUuid,
   read: (value) =>
-    typeof value === 'string' && UUID_TEXT.test(value)
+    typeof value === 'string' && UUID_PATTERN.test(value)
       ? Buffer.from(value.replaceAll('-', ''), 'hex')
       : undefined,
 };
