@@ -23,7 +23,6 @@ export interface TopicPartition {
 export const ZERO_UUID: Uuid = 'AAAAAAAAAAAAAAAAAAAAAA';
 /** Log directories contain the topic name, and most file systems limit names to 255 characters. */
 export const MAX_TOPIC_LENGTH = 249;
-/** The topic of the metadata log. */
 export const METADATA_TOPIC = '__cluster_metadata';
 /** Its only partition, which is also the name of its directory. */
 export const METADATA_PARTITION = `${METADATA_TOPIC}-0`;

@@ -9,10 +9,7 @@ export class Mutex {
     return this.#tasks > 0;
   }
 
-  /**
-   * Never calls `task` synchronously. Unlike with `SerialQueue`, its error does not fail later
-   * tasks.
-   */
+  /** Never calls `task` synchronously. Unlike in `SerialQueue`, later tasks run if it fails. */
   run<Result>(task: () => Promise<Result>): Promise<Result> {
     const result = this.#last.then(task);
     const unlock = (): void => {

@@ -318,9 +318,7 @@ export class MetadataQuorum implements RaftListener<MetadataRecord>, QuorumAcces
   }
 }
 
-/**
- * Writes to a deleted directory succeed and are lost, so check that it exists before each write.
- */
+/** Writes to a deleted directory are silently lost, so check that it exists before each write. */
 function assertExists(dir: LogDir, disk: Platform['disk']): void {
   dir.assertAvailable(disk);
   const path = `${dir.path}/${METADATA_PARTITION}`;

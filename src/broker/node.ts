@@ -396,9 +396,7 @@ export class KafkaNode implements TestableNode {
     if (areDynamic) await this.#listeners.update();
   }
 
-  /**
-   * Waits for the first image, which is published only if no replica belongs in these directories.
-   */
+  /** Waits for the first image, published only if no replica belongs in these directories. */
   async #addDirs(paths: readonly string[]): Promise<void> {
     const { platform, settings } = this.#options;
     await new Promise<void>((resolve, reject) => {

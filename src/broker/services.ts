@@ -98,10 +98,7 @@ export function createServices(context: ServicesContext): Services {
   return Object.create(services);
 }
 
-/**
- * For requests that this broker forwards to the controller, these are the versions that both nodes
- * support.
- */
+/** For requests forwarded to the controller, these are the versions that both nodes support. */
 function supportedApis(
   apis: readonly ApiVersionRange[],
   listener: ApiListener,

@@ -30,7 +30,6 @@ import { readProperties, writePrivate, writeProperties } from './shared/properti
 
 type Certificates = typeof import('../platform/generate-certificate');
 
-/** The files that clients need. */
 export interface ClientFiles {
   /** By user name. */
   readonly clientProperties: Readonly<Record<string, string>>;
@@ -51,10 +50,7 @@ export interface StoredAccess extends ClientAccess {
   readonly dir: string;
 }
 
-/**
- * Undefined if none of the options is used. `localHost` is the address of this machine. Throws
- * ExitError.
- */
+/** Undefined if no such option is used. `localHost` is this machine's address. Throws ExitError. */
 export function clientAccess(
   options: StartOptions,
   plan: NodePlan,

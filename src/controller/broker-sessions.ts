@@ -19,10 +19,7 @@ export interface BrokerSession {
   readonly hasContact: boolean;
   /** Offset of the last metadata record that the broker has applied; -1 if unknown. */
   readonly metadataOffset: Offset;
-  /**
-   * The broker may stop when all active brokers have applied this offset; -1 if it is not shutting
-   * down.
-   */
+  /** The broker may stop once all active brokers applied this offset; -1 if not shutting down. */
   readonly controlledShutdownOffset: Offset;
 }
 

@@ -45,7 +45,6 @@ export interface DelegationTokenSettings {
 
 /** The metadata quorum, as raft provides it. */
 export interface Quorum {
-  /** The ids of all voters. */
   readonly voters: readonly NodeId[];
   readonly kraftVersion: number;
   /** Finalizes a level of kraft.version. Returns NONE or the error. */
@@ -176,10 +175,7 @@ export class ControllerContext {
     return String(new TopicSettings({ static: this.settings.given }).get(MIN_INSYNC_REPLICAS));
   }
 
-  /**
-   * The log directory of a new replica. If the broker has several directories, it chooses one
-   * itself.
-   */
+  /** The log directory of a new replica. A broker with several directories chooses one itself. */
   defaultDirectory(id: NodeId): Uuid {
     if (!supports.directories(this.metadataVersion)) return DIRECTORY_MIGRATING;
     const directories = this.image.broker(id)?.directories;

@@ -80,10 +80,7 @@ export class QuorumController {
     return this.term?.machine;
   }
 
-  /**
-   * Makes this controller active. The node must lead the quorum and must have read all committed
-   * records.
-   */
+  /** Activates the controller. The node must be the leader and have read all committed records. */
   activate(epoch: LeaderEpoch, committed: CommittedState): void {
     this.deactivate();
     const { settings, bootstrap, logger, timers, failed } = this.options;
@@ -103,17 +100,13 @@ export class QuorumController {
     runner.start();
   }
 
-  /**
-   * Called when the node is no longer the leader. Rejects all pending requests and drops the state.
-   */
+  /** Called when the node loses the leadership. Rejects pending requests and drops the state. */
   deactivate(): void {
     this.term?.runner.close();
     this.term = undefined;
   }
 
-  /**
-   * Completes the responses whose records are now committed. Must not be called during an append.
-   */
+  /** Completes responses whose records are now committed. Must not be called during an append. */
   onHighWatermarkUpdated(): void {
     this.term?.runner.onHighWatermarkUpdated();
   }
@@ -137,10 +130,7 @@ export class QuorumController {
     return (await this.handle(api, request, client)).response;
   }
 
-  /**
-   * `offset` is the last record that the response depends on; `undefined` if the request was
-   * rejected.
-   */
+  /** `offset` is the last record that the response needs; undefined for a rejected request. */
   private async handle<A extends AnyApi>(
     api: A,
     request: RequestOf<A>,

@@ -1,7 +1,4 @@
-/**
- * Metadata transactions (KIP-868): their records take effect together, when the last one is
- * committed.
- */
+/** Metadata transactions (KIP-868): their records all take effect when the last is committed. */
 import { supports } from '../metadata/features';
 import { type MetadataRecord, metadataRecord } from '../metadata/records/metadata-record';
 

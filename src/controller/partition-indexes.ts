@@ -41,16 +41,13 @@ export class PartitionSet implements Iterable<TopicIdPartition> {
 
 const NONE = new PartitionSet();
 
-/**
- * Built from an image when the controller becomes active, then updated by the delta of each change.
- */
+/** Built from an image when the controller becomes active, then updated by each change's delta. */
 export class PartitionIndexes {
   private readonly byIsrMember = new Map<NodeId, PartitionSet>();
   private readonly byElrMember = new Map<NodeId, PartitionSet>();
   private readonly byLeader = new Map<NodeId, PartitionSet>();
   private readonly byDirectory = new Map<Uuid, PartitionSet>();
   private readonly byUnifiedName = new Map<string, Set<string>>();
-  /** Partitions that are being reassigned. */
   readonly reassigning = new PartitionSet();
   /** Partitions whose leader is not the preferred leader. */
   readonly imbalanced = new PartitionSet();

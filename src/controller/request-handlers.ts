@@ -1,6 +1,4 @@
-/**
- * The APIs that the active controller handles, and the function for each. To add an API, add a row.
- */
+/** The APIs of the active controller, and the function for each. To add an API, add a row. */
 import type { AnyApi, RequestOf, ResponseDraft } from '../protocol/api';
 import { AllocateProducerIds } from '../protocol/apis/allocate-producer-ids';
 import { AlterClientQuotas } from '../protocol/apis/alter-client-quotas';

@@ -36,9 +36,7 @@ export class MetadataVisibility {
     this.check();
   }
 
-  /**
-   * Call when the controller becomes active: it does not know yet what the brokers have applied.
-   */
+  /** Call when the controller becomes active: it does not know yet what brokers have applied. */
   reset(): void {
     this.reported.clear();
   }

@@ -7,10 +7,7 @@ import type { GROUP_RECORDS, GroupRecord } from './records';
 export type OffsetCommitRecord = Extract<GroupRecord, { readonly type: 'OffsetCommit' }>;
 type OffsetCommitValue = MessageOf<(typeof GROUP_RECORDS)['OffsetCommit']['value']>;
 
-/**
- * Uses version 1 for an offset with its own expiration time, since later versions have no field for
- * it.
- */
+/** Uses version 1 for an offset with its own expiration time, which later versions cannot store. */
 export function offsetRecord(
   group: string,
   topic: string,

@@ -1,6 +1,4 @@
-/**
- * OffsetCommit, OffsetFetch and OffsetDelete. The offsets themselves are in `committed-offsets.ts`.
- */
+/** OffsetCommit, OffsetFetch and OffsetDelete. The offsets are stored in `committed-offsets.ts`. */
 
 import { type Uuid, ZERO_UUID } from '../base/ids';
 import { MAX_INT64 } from '../base/int64';
@@ -101,9 +99,7 @@ export function commitResponse(
   return { topics };
 }
 
-/**
- * Limits the sum to the maximum timestamp. In Kafka it overflows, and the offset expires at once.
- */
+/** Caps the sum at the maximum timestamp. In Kafka it overflows, so the offset expires at once. */
 function expiryOf(retentionTimeMs: bigint, now: Now): bigint {
   if (retentionTimeMs === NO_RETENTION) return NO_EXPIRY;
   const atMs = BigInt(now.wallMs) + retentionTimeMs;

@@ -108,10 +108,7 @@ export function singleNodeOnlyReason(finalized: ReadonlyMap<string, number>): st
   return `The controller does not support ${names}. Disable it before you add nodes.`;
 }
 
-/**
- * Finds a level by its name (`4.4-IV2`), its release (`4.4` is the newest level of 4.4) or its
- * number.
- */
+/** Finds a level by its name (`4.4-IV2`), its release (`4.4` is its newest level) or its number. */
 export function parseMetadataVersion(text: string): MetadataVersion | undefined {
   const release = text.split('.').slice(0, 2).join('.');
   const ofRelease = METADATA_VERSIONS.filter((version) => version.name.startsWith(`${release}-`));

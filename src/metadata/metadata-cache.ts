@@ -19,10 +19,7 @@ interface Waiter {
   readonly run: () => void;
 }
 
-/**
- * Publishes each new metadata image to its listeners. Request handlers read the current image from
- * here.
- */
+/** Holds the current metadata image for request handlers, and publishes new ones to listeners. */
 export class MetadataCache {
   private readonly listeners: MetadataListener[] = [];
   private readonly queue: Publication[] = [];

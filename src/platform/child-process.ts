@@ -7,10 +7,7 @@ export interface Child<Message> {
   readonly ended: Promise<string>;
 }
 
-/**
- * Inheriting the options of this process could load mocks, wait for a debugger or start another
- * broker.
- */
+/** Inheriting this process's options could load mocks, wait for a debugger or start a broker. */
 export function childEnvironment(): NodeJS.ProcessEnv {
   const { NODE_OPTIONS, ...others } = process.env;
   // Yarn's Plug'n'Play needs NODE_OPTIONS to find packages.

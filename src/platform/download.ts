@@ -1,6 +1,4 @@
-/**
- * Downloads small files over HTTP. A module of its own, because Node's HTTP client loads slowly.
- */
+/** Downloads small files over HTTP. A separate module, because Node's HTTP client loads slowly. */
 import http from 'node:http';
 import https from 'node:https';
 import type { Socket } from 'node:net';

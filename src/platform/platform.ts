@@ -23,9 +23,7 @@ export interface Platform {
 /** A delay up to this long is normal on a busy machine and not a gap. */
 export const TOLERATED_LATENESS_MS = 250;
 
-/**
- * Time, and the turns (iterations) of the event loop. Timers do not keep the process alive.
- */
+/** Time, and the turns (iterations) of the event loop. Timers do not keep the process alive. */
 export interface Clock {
   /**
    * Milliseconds during which the event loop ran. A gap, in which the process was stopped or
@@ -251,9 +249,7 @@ export interface Network {
    * the owner after it. Rejects with Node's error, for example with the `code` EADDRINUSE.
    */
   listen(options: ListenOptions, accept: (link: Link) => LinkOwner): Promise<ListeningSocket>;
-  /**
-   * Calls `opened` of the owner, or `closed` if it cannot connect, but not before it has returned.
-   */
+  /** Calls `opened` of the owner, or `closed` if it cannot connect, but never synchronously. */
   connect(options: ConnectOptions, owner: LinkOwner): Link;
   /**
    * Returns the body of a small file from an `http:` or `https:` URL. Does not follow redirects.
@@ -345,9 +341,7 @@ export interface Link {
   /** Stops reading; `received` is not called until `resume`. */
   pause(): void;
   resume(): void;
-  /**
-   * Sends what is queued, then closes this direction. The link closes when both sides have ended.
-   */
+  /** Sends what is queued, then closes this direction. The link closes once both have ended. */
   end(): void;
   /** Closes immediately and discards queued bytes. `reset` sends a TCP reset, except with TLS. */
   destroy(how?: 'reset'): void;

@@ -4,10 +4,7 @@ import { monitorEventLoopDelay, performance } from 'node:perf_hooks';
 import { promisify } from 'node:util';
 import { systemErrorCode } from '../base/system-error';
 
-/**
- * Totals count from the start of the process. Undefined means that the system does not report the
- * value.
- */
+/** Totals count from process startup. Undefined means that the system does not report a value. */
 export interface ProcessUsage {
   /** Milliseconds since 1970. */
   readonly startedAtMs: number;

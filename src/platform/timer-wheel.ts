@@ -28,7 +28,6 @@ export class TimerWheel {
     this.#nearest = this.#levels[0] as readonly Link[];
   }
 
-  /** The number of timers. */
   get count(): number {
     return this.#count;
   }

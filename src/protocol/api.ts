@@ -83,9 +83,7 @@ export interface ApiDefinition<Req extends Shape, Res extends Shape> {
   ) => StructIn<Res>;
 }
 
-/**
- * A defined API. `Req` and `Res` are the decoded messages, the drafts are the messages to encode.
- */
+/** A defined API. `Req` and `Res` are decoded messages; the drafts are messages to encode. */
 export interface Api<Req, ReqDraft, Res, ResDraft> {
   readonly key: number;
   readonly name: string;
@@ -142,7 +140,6 @@ class ApiMessage {
   }
 }
 
-/** Defines an API. */
 export function api<const Req extends Shape, const Res extends Shape>(
   definition: ApiDefinition<Req, Res>,
 ): Api<StructOut<Req>, StructIn<Req>, StructOut<Res>, StructIn<Res>> {

@@ -17,9 +17,7 @@ export interface BufferPoolOptions {
   readonly largestKeptBytes?: number;
 }
 
-/**
- * All connections of a node share one pool. `allocatedBytes` is the memory that they use together.
- */
+/** All connections of a node share one pool. `allocatedBytes` is their total memory use. */
 export class BufferPool {
   readonly overwrites: boolean;
   readonly #largestKeptBytes: number;

@@ -15,9 +15,7 @@ import { MalformedFrameError } from './errors';
 
 /** The maximum size of an incomplete frame that is copied in front of the next read. */
 export const HEADROOM_BYTES = 64 * 1024;
-/**
- * The maximum size of a read. 64 KiB lowers throughput by 10 to 15 %; 1 MiB does not improve it.
- */
+/** The maximum read size. 64 KiB lowers throughput by 10 to 15 %; 1 MiB does not improve it. */
 export const READ_BYTES = 256 * 1024;
 
 const LENGTH_BYTES = 4;
@@ -179,9 +177,7 @@ export class FrameAssembler {
     this.settle();
   }
 
-  /**
-   * Delivers complete frames until the sink pauses; returns the end of the last delivered frame.
-   */
+  /** Delivers complete frames until the sink pauses. Returns the end of the last one. */
   private deliver(buffer: Buffer, start: number, end: number): number {
     let at = start;
     this.#isDelivering = true;

@@ -1,7 +1,4 @@
-/**
- * Messages that are neither requests nor responses: control records, and messages inside other
- * messages.
- */
+/** Messages that are neither requests nor responses: control records, and embedded messages. */
 import { message } from './api';
 import { array, bytes, int16, int32, int64, string, struct, uint16, uuid } from './schema';
 

@@ -121,9 +121,7 @@ function checkedSize(pattern: string): number {
   throw invalid('it is too expensive. Use * or + instead of {n}, and fewer Unicode classes');
 }
 
-/**
- * RE2 compiles `x{n}` to n copies of x, so a short expression can take seconds to compile.
- */
+/** RE2 compiles `x{n}` to n copies of x, so a short expression can take seconds to compile. */
 function estimatedSize(pattern: string): number {
   const count = (part: RegExp): number => pattern.match(part)?.length ?? 0;
   const foldedRanges = /\(\?[a-zA-Z]*i/.test(pattern) ? count(/-(\\x\{|[^ -~])/g) : 0;

@@ -33,7 +33,6 @@ export interface VersionRange {
   readonly last: number;
 }
 
-/** The definition of a field. */
 export interface FieldSpec {
   readonly type: FieldType;
   /** The versions that have the field, within those of the message. */
@@ -96,10 +95,7 @@ export interface Shape {
   readonly [name: string]: AnyField;
 }
 
-/**
- * A tagged field that ottla does not know. It is kept, so that a record can be written back
- * unchanged.
- */
+/** A tagged field that ottla does not know. It is kept to write a record back unchanged. */
 export interface UnknownTag {
   readonly tag: number;
   readonly bytes: Uint8Array;
@@ -251,7 +247,6 @@ export const isPresent = (spec: FieldSpec, version: number): boolean =>
 export const isNullable = (spec: FieldSpec, version: number): boolean =>
   spec.nullable !== undefined && version >= spec.nullable.first && version <= spec.nullable.last;
 
-/** Whether the field is a tagged field in this version of its message. */
 export const isTagged = (spec: FieldSpec, version: number): boolean =>
   spec.tag !== undefined && version >= spec.tag.first;
 
@@ -267,7 +262,6 @@ export function structWithDefaults(shape: Shape, draft: unknown): unknown {
   return given.unknownTags === undefined ? value : { ...value, unknownTags: given.unknownTags };
 }
 
-/** The default of a field. */
 export function defaultOf(spec: FieldSpec): unknown {
   if (spec.explicitDefault !== undefined) return spec.explicitDefault.value;
   switch (spec.type.kind) {

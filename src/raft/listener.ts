@@ -1,12 +1,8 @@
-/**
- * What the listener of a `RaftClient` receives: committed records, snapshots and leader changes.
- */
+/** What a `RaftClient`'s listener receives: committed records, snapshots and leader changes. */
 import type { LeaderEpoch, NodeId, Offset } from '../base/ids';
 import type { WallMs } from '../base/times';
 
-/**
- * Converts the records of the listener to bytes and back. This module does not know their format.
- */
+/** Converts the listener's records to bytes and back. This module does not know their format. */
 export interface RecordSerde<R> {
   /** The value of one record in the log, including the frame version. */
   encode(record: R): Uint8Array;
@@ -67,9 +63,7 @@ export interface RaftListener<R> {
    * Undefined if no snapshot is possible now, because a metadata transaction is open.
    */
   snapshotRecords(): Iterable<readonly R[]> | undefined;
-  /**
-   * This node has left the quorum: its log directory failed, or a committed record is unreadable.
-   */
+  /** This node left the quorum: its log directory failed, or a committed record is unreadable. */
   handleFailure(error: Error): void;
 }
 

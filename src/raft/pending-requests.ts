@@ -10,9 +10,7 @@ import type { FetchResponse, FetchSnapshotResponse, QuorumResponse } from './cor
 import type { Ticket } from './core/shared-state';
 import type { MetadataLog } from './log/metadata-log';
 
-/**
- * The maximum size of a response, even if the request allows more. A larger batch is sent whole.
- */
+/** The maximum response size, even if the request allows more. A larger batch is sent whole. */
 const MAX_RESPONSE_BYTES = 8 * 1024 * 1024;
 
 /** A response with its bytes: batches of the log, or a part of a snapshot. */

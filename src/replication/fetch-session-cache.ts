@@ -29,7 +29,6 @@ export interface FetchPartitionKey {
   readonly partition: number;
 }
 
-/** One partition of a Fetch request. */
 export interface FetchRequestPartition extends FetchPartitionKey {
   readonly fetchOffset: bigint;
   /** -1 = not given. */
@@ -405,9 +404,7 @@ function withoutDuplicates(
 const keyOf = (key: FetchPartitionKey): string =>
   key.topicId === ZERO_UUID ? `${key.topic}:${key.partition}` : `/${key.topicId}:${key.partition}`;
 
-/**
- * Sessions of consumers are evicted before those of followers, and small ones before large ones.
- */
+/** Consumer sessions are evicted before follower sessions, and small ones before large ones. */
 function hasLowerPriority(one: FetchSession, other: FetchSession): boolean {
   if (one.isFromFollower !== other.isFromFollower) return other.isFromFollower;
   if (one.partitions.size !== other.partitions.size) {

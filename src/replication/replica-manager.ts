@@ -64,9 +64,7 @@ export interface ReplicaManagerOptions {
 export interface PartitionListener {
   /** The partition was opened, or has a new role, leader or leader epoch. */
   changed?(partition: Partition): void;
-  /**
-   * This broker no longer serves the partition: deleted, reassigned, or its log directory failed.
-   */
+  /** The partition was deleted or reassigned away from this broker, or its log directory failed. */
   removed?(partition: Partition): void;
   /** A follower's last records are flushed, so that it can fetch again. */
   readyToFetch?(partition: Partition): void;

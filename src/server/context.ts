@@ -6,7 +6,6 @@ import type { Session } from './session';
 export interface RequestContext {
   readonly apiVersion: number;
   readonly correlationId: number;
-  /** `client.id` of the client. */
   readonly clientId: string | null;
   /** When the last byte of the request arrived. */
   readonly receivedAtMs: MonotonicMs;

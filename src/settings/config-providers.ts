@@ -194,9 +194,7 @@ function fileLookup(allowedPaths: string | undefined, { files }: SecretSources):
   };
 }
 
-/**
- * The key names a file in the directory. As in Kafka, a newline at its end is part of the value.
- */
+/** The key names a file in the directory. As in Kafka, a trailing newline is part of the value. */
 function dirLookup(allowedPaths: string | undefined, { files }: SecretSources): Lookup {
   const read = textReader(allowedPaths, files);
   return (path, key) => {

@@ -14,10 +14,7 @@ const kafka = (...names: readonly string[]): string[] =>
 const oauth = (name: string): string[] =>
   kafka(`oauthbearer.${name}`, `oauthbearer.secured.${name}`);
 
-/**
- * Settings that replace a part of Kafka's security, and the values that match ottla's built-in
- * behaviour.
- */
+/** Settings that replace part of Kafka's security, and the values that match what ottla does. */
 const BUILT_IN = new Map<string, readonly string[]>([
   ['alter.config.policy.class.name', []],
   ['client.quota.callback.class', []],

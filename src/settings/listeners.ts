@@ -1,6 +1,4 @@
-/**
- * Parses and validates the settings `listeners` and `advertised.listeners`.
- */
+/** Parses and validates the settings `listeners` and `advertised.listeners`. */
 import { isLoopback } from '../base/addresses';
 import { OperatorError } from '../base/operator-error';
 import type { Settings } from './settings';
@@ -27,9 +25,7 @@ export interface Endpoint extends Address {
 export interface ListenerConfig extends Endpoint {
   readonly protocol: SecurityProtocol;
   readonly isForControllers: boolean;
-  /**
-   * False if `advertised.listeners` is set and does not contain this listener.
-   */
+  /** False if `advertised.listeners` is set and does not contain this listener. */
   readonly isAdvertised: boolean;
   /** The address that clients connect to. Port 0 means the port on which the listener opens. */
   readonly advertised: Endpoint;

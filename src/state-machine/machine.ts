@@ -126,7 +126,6 @@ export type SendResult =
 export interface Decider<R, S, N extends Now = Now> {
   /** The whole log has been replayed: set all timers and send all unfinished requests again. */
   onLoaded(now: N): Decision<R, S>;
-  /** The timer `name` has expired. */
   onTimer(name: TimerName, now: N): Decision<R, S>;
   /** The request that was sent as `id` got a response, or failed. */
   onResponse(id: SendId, result: SendResult, now: N): Decision<R, S>;

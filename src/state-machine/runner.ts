@@ -33,10 +33,7 @@ import { NamedTimers, type Timers } from './timers';
 const LOADING_TIMEOUT_MS = 500;
 /** The most requests that may wait for the replay. One client request can name 50,000 groups. */
 const MAX_DELAYED = 1000;
-/**
- * When the log rejects the records of a timer or a response, the runner retries after this
- * time.
- */
+/** When the log rejects the records of a timer or a response, it is retried after this time. */
 const RETRY_MS = 500;
 /** After a single large item, later parts are at least this large again. */
 const MIN_PART_BYTES = 1024;
@@ -309,9 +306,7 @@ export class MachineRunner<R, S, N extends Now = Now> {
     this.#isProceeding = false;
   }
 
-  /**
-   * Handles an input that no client waits for. If the log rejects its records, it is retried.
-   */
+  /** Handles an input that no client waits for. If the log rejects its records, it is retried. */
   #input(input: RunnerInput): void {
     if (this.#phase === 'closed') return;
     try {
@@ -436,9 +431,7 @@ export class MachineRunner<R, S, N extends Now = Now> {
     return undefined;
   }
 
-  /**
-   * Timers and log lines do not wait for the commit; see docs/decisions/timers-before-commit.md.
-   */
+  /** Timers and log lines do not wait for the commit (docs/decisions/timers-before-commit.md). */
   #executeEffects(effects: readonly Effect[], offset: Offset): void {
     let hasMessages = false;
     for (const effect of effects) {
@@ -505,9 +498,7 @@ export class MachineRunner<R, S, N extends Now = Now> {
     settle(result);
   }
 
-  /**
-   * A record that this node cannot replay would stop each later leader too, so the node must stop.
-   */
+  /** A record that this node cannot replay would also stop later leaders, so the node must stop. */
   #replayOrFail(replay: () => void): void {
     try {
       replay();

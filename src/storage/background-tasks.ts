@@ -36,9 +36,7 @@ export interface BackgroundTaskTargets {
 
 /** The delay before the first retention check, as in Kafka. */
 const FIRST_RETENTION_CHECK_MS = 30_000;
-/**
- * How many logs to process in one turn of the event loop. Retention lists the directory of each.
- */
+/** How many logs to process per turn of the event loop. Retention lists the directory of each. */
 const LOGS_PER_TURN = 16;
 
 export const CHECKPOINT_FILES = [

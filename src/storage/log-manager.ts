@@ -263,9 +263,7 @@ export class LogManager {
     return this.#locked.find(hasLost)?.dir;
   }
 
-  /**
-   * Missing logs were deleted or may be recreated. Blank directories are in use from now on.
-   */
+  /** Missing logs were deleted or may be recreated. Blank directories are in use from now on. */
   clearMissingLogs(): void {
     for (const locked of this.#locked) {
       if (locked.checkpoints.isBlank) this.#tasks.scheduleCleaning(locked);
@@ -366,9 +364,7 @@ export class LogManager {
     return moved;
   }
 
-  /**
-   * Renames the partition's directory to `…-delete` and deletes it after `file.delete.delay.ms`.
-   */
+  /** Renames the partition directory to `…-delete` and deletes it after `file.delete.delay.ms`. */
   delete(log: Log): void {
     const path = this.#closeAndRename(log, 'delete');
     this.#context.log.info('deleted a log', { path: log.path });
@@ -460,10 +456,7 @@ export class LogManager {
     }
   }
 
-  /**
-   * For directories of deleted and stray logs, and of replicas that were being moved between
-   * directories.
-   */
+  /** For directories of deleted and stray logs, and of unfinished moves between log directories. */
   #skip(found: FoundLog, dir: LogDir, settings: LogSettings): void {
     const { state, path } = found;
     if (state === 'delete') {

@@ -45,10 +45,7 @@ export function endTransaction(
     : endWithSameEpoch(update, transaction, request);
 }
 
-/**
- * Aborts an open transaction with an epoch that no client has. Partitions then reject the old
- * producer.
- */
+/** Aborts an open transaction with an epoch that no client has. That fences the old producer. */
 export function fence(
   update: TransactionUpdate,
   transaction: Transaction,

@@ -46,9 +46,7 @@ export function scheduleExpiration(update: TransactionUpdate): void {
   );
 }
 
-/**
- * Checks some of the transactional ids. Sets the timer for the next part, or for the next search.
- */
+/** Checks some transactional ids. Sets the timer for the next part, or for the next search. */
 export function removeExpiredIds(update: TransactionUpdate): void {
   const { state, live } = update.context;
   const { partBytes = PART_BYTES } = update.now;

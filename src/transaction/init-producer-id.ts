@@ -48,9 +48,7 @@ export function checkInit(request: InitRequest, settings: Settings): ErrorCode {
   return isTimeoutValid ? Errors.NONE : Errors.INVALID_TRANSACTION_TIMEOUT;
 }
 
-/**
- * Call this only if `checkInit` found no error. `known` is undefined for a new transactional id.
- */
+/** Call only if `checkInit` found no error. `known` is undefined for a new transactional id. */
 export function initProducer(
   update: TransactionUpdate,
   known: Transaction | undefined,

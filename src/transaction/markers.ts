@@ -18,7 +18,6 @@ import {
 } from './transaction';
 import type { TransactionUpdate } from './update';
 
-/** The response to a marker. */
 export type MarkerOutcome =
   | { readonly kind: 'response'; readonly errorCode: number }
   /** The partition no longer exists. */
@@ -34,10 +33,7 @@ export function sendAllMarkers(update: TransactionUpdate, transaction: Transacti
   else send(update, transaction, partitions);
 }
 
-/**
- * The state after all markers are written. If the epochs are exhausted, the next producer id takes
- * over.
- */
+/** The state after all markers are written. The next producer id takes over if epochs run out. */
 export function completed(transaction: Transaction): Transaction {
   const { status, producerId, nextProducerId, clientVersion } = transaction;
   const hasNext = clientVersion >= EPOCH_BUMP_VERSION && nextProducerId !== NO_PRODUCER_ID;

@@ -12,9 +12,7 @@ import { type TransactionRecord, transactionFromRecord } from './transaction-rec
 
 /** A change to the soft state. */
 export type TransactionChange =
-  /**
-   * The epoch that the current producer had before; -1 if the epoch belonged to another producer.
-   */
+  /** The epoch that the current producer had before; -1 if it belonged to another producer. */
   | {
       readonly kind: 'last-epoch';
       readonly transactionalId: string;
@@ -97,9 +95,7 @@ export class TransactionState implements State<TransactionRecord> {
     return this.#stored.get(transactionalId)?.transaction;
   }
 
-  /**
-   * The offset of the id's newest record or, if it has none, of the newest tombstone.
-   */
+  /** The offset of the id's newest record or, if it has none, of the newest tombstone. */
   lastOffsetOf(transactionalId: string): Offset {
     return this.#stored.get(transactionalId)?.offset ?? this.#lastRemoval;
   }

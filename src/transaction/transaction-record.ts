@@ -1,7 +1,4 @@
-/**
- * The record of a transactional id in `__transaction_state`, and the `Transaction` that it
- * contains.
- */
+/** A transactional id's record in `__transaction_state`, and the `Transaction` it contains. */
 import { invariant } from '../base/invariant';
 import { wallMs } from '../base/times';
 import type { RecordOf } from '../state-machine/record-codec';

@@ -1,6 +1,4 @@
-/**
- * The transaction state of one transactional id: an immutable value, and functions that read it.
- */
+/** The state of one transactional id: an immutable value, and functions that read it. */
 import type { ProducerEpoch, ProducerId, TopicPartition } from '../base/ids';
 import type { WallMs } from '../base/times';
 
@@ -29,10 +27,7 @@ export interface Transaction {
   readonly producerId: ProducerId;
   /** The producer id before the last change, which is usually the same; -1 if there was none. */
   readonly previousProducerId: ProducerId;
-  /**
-   * The producer id that takes over once the transaction has ended, if the epochs are exhausted;
-   * else -1.
-   */
+  /** The producer id that takes over after the transaction if the epochs are exhausted; else -1. */
   readonly nextProducerId: ProducerId;
   /** -1 if no producer has been initialized yet. */
   readonly producerEpoch: ProducerEpoch;

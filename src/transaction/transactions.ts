@@ -77,9 +77,7 @@ export class Transactions implements Decider<TransactionRecord, TransactionChang
     return this.#respond(update, ticket, errorCode, transactionalId);
   }
 
-  /**
-   * AddPartitionsToTxn with `verifyOnly`. Responds with an error code for each partition, in order.
-   */
+  /** AddPartitionsToTxn with `verifyOnly`. Responds with one error code per partition, in order. */
   verify(request: PartitionsRequest, ticket: Ticket): TransactionDecision {
     const { transactionalId, partitions } = request;
     const transaction = this.#find(transactionalId);

@@ -1,7 +1,4 @@
-/**
- * Collects what one input changes in transactional ids: records, soft changes, responses and
- * timers.
- */
+/** What one input changes in transactional ids: records, soft changes, responses and timers. */
 import type { Offset, ProducerId } from '../base/ids';
 import { after } from '../base/times';
 import type { Settings } from '../settings/settings';
@@ -51,9 +48,7 @@ export class TransactionUpdate {
     this.#isTimeoutCheckSet = context.live.isTimeoutCheckSet;
   }
 
-  /**
-   * Replaces the state of a transactional id. Logs the change if the status or the epoch is new.
-   */
+  /** Replaces a transactional id's state. Logs the change if the status or the epoch is new. */
   transition(
     before: Transaction,
     next: Transaction,

@@ -52,10 +52,7 @@ export class ClientFactory {
     return new InterBrokerClient(this.#client(listenerName, options), listenerName, this.image);
   }
 
-  /**
-   * The security settings are those of the listener, as in Kafka. Throws an OperatorError if one is
-   * wrong.
-   */
+  /** Uses the listener's security settings, as in Kafka. Throws OperatorError if one is wrong. */
   #client(listenerName: string, options: ClientOptions): NetworkClient {
     const setupTimeoutMs = this.settings.get('socket.connection.setup.timeout.ms');
     const connectTimeoutMs = Math.min(setupTimeoutMs, options.requestTimeoutMs);
@@ -79,9 +76,7 @@ export class ClientFactory {
   }
 }
 
-/**
- * Undefined if the security settings are not the reason, for example if the node is not running.
- */
+/** Undefined if the security settings are not the reason, such as when the node is not running. */
 function securityProblemOf(error: unknown, usesTls: boolean): string | undefined {
   if (!(error instanceof ChannelError)) return undefined;
   if (error.failure === 'unauthenticated') return error.message;

@@ -1,7 +1,4 @@
-/**
- * Derives the settings for a log directory that was written with other settings, or by Apache
- * Kafka.
- */
+/** Derives the settings for a log directory written with other settings, or by Apache Kafka. */
 import { METADATA_PARTITION, type NodeId } from '../../base/ids';
 import { OperatorError } from '../../base/operator-error';
 import { unsupportedFeatures } from '../../metadata/features';

@@ -257,9 +257,7 @@ function writeBootstrap(
   return file;
 }
 
-/**
- * Creates a directory and its parents. They are durable when the returned directories are synced.
- */
+/** Creates a directory and its parents. They are durable once the returned paths are synced. */
 function createDir(disk: Disk, path: string): string[] {
   const parents = changedParents(disk, path);
   disk.makeDir(path);

@@ -29,9 +29,7 @@ type DirPlatform = Pick<Platform, 'disk' | 'files' | 'random' | 'clock' | 'log'>
 /** `in-use`: it has files, but no meta.properties. `unusable`: it cannot be read as a directory. */
 type DirState = 'formatted' | 'empty' | 'in-use' | 'unusable';
 
-/**
- * The absolute paths of the directories for replicas. A controller needs none besides its metadata.
- */
+/** The absolute paths of the replica directories. A controller needs none besides its metadata. */
 function replicaDirs(disk: Disk, settings: Settings): readonly string[] {
   const isNamed = settings.isSet('log.dirs') || settings.isSet('log.dir');
   const hasMetadataDir = settings.get('metadata.log.dir') !== null;

@@ -21,10 +21,7 @@ const SETTING = 'ottla.lost.log.dirs';
 const REPLICATED = 'replicated';
 
 interface MissingReplicas {
-  /**
-   * The names of the partitions in each missing log directory. `*` is a directory with an unknown
-   * id.
-   */
+  /** The partition names in each missing log directory. `*` is a directory with an unknown id. */
   readonly dirs: Map<Uuid, string[]>;
   /** The partitions among these for which no other broker is known to have a complete replica. */
   readonly lastCopies: Set<string>;

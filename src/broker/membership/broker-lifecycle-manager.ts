@@ -36,9 +36,7 @@ export interface BrokerLifecycleOptions {
     readonly port: number;
     readonly protocol: SecurityProtocol;
   }[];
-  /**
-   * The ids of the log directories that are online, and of those that have failed since the start.
-   */
+  /** The ids of the online log directories, and of those that have failed since startup. */
   readonly directories: () => {
     readonly online: readonly Uuid[];
     readonly offline: readonly Uuid[];
@@ -65,7 +63,6 @@ export class BrokerLifecycleManager {
   #heartbeat: Promise<void> | undefined;
   /** Something changed during a heartbeat: send the next one immediately after it. */
   #isHeartbeatDue = false;
-  /** Heartbeats that a controller has accepted. */
   #acceptedHeartbeats = 0;
   /** When the last of them was sent. Wall time, because it also passes while a process hangs. */
   #acceptedAtMs = -Infinity;
@@ -132,9 +129,7 @@ export class BrokerLifecycleManager {
     this.sendHeartbeat();
   }
 
-  /**
-   * Sends a heartbeat now instead of at the next interval, for example after a directory failed.
-   */
+  /** Sends a heartbeat now instead of at the next interval, such as after a directory failure. */
   sendHeartbeat(): void {
     // Before the registration, the controller would treat it as stale.
     if (this.#isStopped || this.#brokerEpoch < 0) return;

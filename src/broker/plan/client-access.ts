@@ -29,7 +29,6 @@ export interface ClientAccess {
   readonly nodePassword: string;
 }
 
-/** The user name of the nodes. */
 const NODE_USER = 'ottla-node';
 const PLAIN_MODULE = 'org.apache.kafka.common.security.plain.PlainLoginModule';
 

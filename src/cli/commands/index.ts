@@ -1,6 +1,4 @@
-/**
- * The subcommands and options for yargs. It also prints the help and the errors of `start`.
- */
+/** The subcommands and options for yargs. It also prints the help and the errors of `start`. */
 import type { Argv } from 'yargs';
 import { isTypo } from '../../base/closest';
 import type * as Admin from '../admin';

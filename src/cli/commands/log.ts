@@ -1,6 +1,4 @@
-/**
- * `ottla log dump` and `ottla log verify`. They only read, and exit with 1 if they find corruption.
- */
+/** `ottla log dump` and `ottla log verify`. They only read, and exit with 1 on corruption. */
 import { once } from 'node:events';
 import { statSync } from 'node:fs';
 import type { Argv } from 'yargs';

@@ -71,9 +71,7 @@ export function inUserVolume(given: string, mounts: Mounts, log: Logger): string
   return dir;
 }
 
-/**
- * Creates the data directories, and names those that the node can use. Throws like `usableDirs`.
- */
+/** Creates the data directories, and names those the node can use. Throws like `usableDirs`. */
 export function prepareDataDirs(
   properties: Map<string, string>,
   mounts: Mounts,
@@ -92,9 +90,7 @@ export function prepareDataDirs(
   }
 }
 
-/**
- * A new data directory must be empty. If a mount point cannot be removed, the node reports that.
- */
+/** A new data directory must be empty. If a mount point cannot be removed, the node says so. */
 function removeMountPointsIn(dir: string): void {
   for (const path of MOUNT_POINTS.filter((one) => posix.relative(one, dir) === '..')) {
     try {

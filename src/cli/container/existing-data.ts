@@ -10,9 +10,7 @@ import type { Logger } from '../../platform/platform';
 import { KAFKA_VOLUME, mountOf, readMountSources } from './volumes';
 
 const PARTITION = /-\d+$/;
-/**
- * wurstmeister/kafka has a directory `kafka-logs-HOSTNAME` beside it for each of its containers.
- */
+/** wurstmeister/kafka has a directory `kafka-logs-HOSTNAME` beside it for each container. */
 const IN_WURSTMEISTER_VOLUME = /\/kafka\/kafka-logs[-\d]*$/;
 
 /**
@@ -67,9 +65,7 @@ function hadZooKeeper(dir: string): boolean {
   return isReadable(path) && /^version=0\s*$/m.test(readFileSync(path, 'utf8'));
 }
 
-/**
- * The directories at or beside this one in which a broker with ZooKeeper has left topics of users.
- */
+/** The directories at or beside this one in which a broker with ZooKeeper has left user topics. */
 function oldTopicDirs(dir: string): string[] {
   const parent = dirname(dir);
   const hasOthers = IN_WURSTMEISTER_VOLUME.test(dir) && isReadable(parent);
@@ -112,9 +108,7 @@ const quoted = (path: string): string =>
 const isReadable = (path: string): boolean =>
   errorCodeOf(() => accessSync(path, constants.R_OK)) === undefined;
 
-/**
- * Creates the directory, or returns the code of the error. Its partitions can have other owners.
- */
+/** Creates the directory, or returns the error code. Its partitions can have other owners. */
 export const whyNotWritable = (dir: string): string | undefined =>
   errorCodeOf(() => {
     // For a missing directory that it may not create, `mkdirSync` can report ENOENT.

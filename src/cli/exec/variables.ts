@@ -1,7 +1,4 @@
-/**
- * The environment variables that `ottla exec` gives its command. docs/reference/commands.md lists
- * them.
- */
+/** The environment variables that `ottla exec` gives its command (docs/reference/commands.md). */
 
 import { type ClientAccess, protocolFor } from '../../broker/plan/client-access';
 import type { ClientFiles } from '../client-files';

@@ -166,9 +166,7 @@ function tableOf(rows: readonly Row[]): string {
 const textOf = (value: unknown): string | undefined =>
   typeof value === 'string' ? value : JSON.stringify(value);
 
-/**
- * Bytes become a string, or `{ base64 }` if they are not UTF-8. Numbers beyond 2^53 become strings.
- */
+/** Bytes become a string, or `{ base64 }` if not UTF-8. Numbers beyond 2^53 become strings. */
 function plain(value: unknown): unknown {
   if (typeof value === 'bigint')
     return Number.isSafeInteger(Number(value)) ? Number(value) : `${value}`;

@@ -38,9 +38,7 @@ export class ProducerCheck {
     private readonly snapshots: Offset[],
   ) {}
 
-  /**
-   * Batches are missing here, because of compaction or corruption. They could be from any producer.
-   */
+  /** Batches are missing here due to compaction or corruption. They could be from any producer. */
   reset(): void {
     this.#producers.clear();
     this.#openSince.clear();

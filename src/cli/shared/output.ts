@@ -40,10 +40,7 @@ export function printError(line: string): void {
   process.stderr.write(`${line}\n`);
 }
 
-/**
- * Prints an error and returns the exit code. Prints the stack trace only if the user cannot fix the
- * error.
- */
+/** Prints an error and returns the exit code. Adds the stack trace only if users cannot fix it. */
 export function reportFailure(error: unknown): number {
   if (error instanceof ExitError) {
     printError(error.message);

@@ -42,9 +42,7 @@ export function unescapeValue(setting: string, value: string): string {
   return String(parse(`value=${written}`).value);
 }
 
-/**
- * Java reads `C:\kafka\data` as `C:kafkadata`, and the data would silently go to that directory.
- */
+/** Java reads `C:\kafka\data` as `C:kafkadata`, and the data would silently go there. */
 const hasSingleBackslash = (written: string): boolean =>
   /\\[\p{L}\p{N}._]/u.test(written.replace(/\\(\\|u[0-9a-fA-F]{4})/g, '/'));
 

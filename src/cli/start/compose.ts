@@ -38,9 +38,7 @@ import {
   type Sources,
 } from './setup';
 
-/**
- * These describe one node, or would generate secrets that the file's own security does not know.
- */
+/** These describe one node, or would generate secrets the file's own security does not know. */
 const SINGLE_NODE_FLAGS = [
   'host',
   'advertised-host',

@@ -54,7 +54,6 @@ export interface Sources extends Pick<NodeSetup, 'variables' | 'mainListener'> {
   readonly isForKafka: boolean;
 }
 
-/** The defaults of a command. */
 export interface Defaults {
   readonly use: Use;
   readonly port: string;

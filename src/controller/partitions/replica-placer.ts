@@ -13,9 +13,7 @@ export interface RandomSource {
   below(bound: number): number;
 }
 
-/**
- * A registered broker that is not shutting down and has a log directory that accepts new replicas.
- */
+/** A registered broker that is not shutting down and has a log directory open to new replicas. */
 export interface UsableBroker {
   readonly id: NodeId;
   readonly rack: string | null;

@@ -1,6 +1,4 @@
-/**
- * AlterConfigs replaces all configs of a resource, IncrementalAlterConfigs changes individual ones.
- */
+/** AlterConfigs replaces all configs of a resource, IncrementalAlterConfigs changes single ones. */
 import type { NodeId } from '../../base/ids';
 import { supports } from '../../metadata/features';
 import {
@@ -143,9 +141,7 @@ function alterEach<R extends RequestedResource>(
   return { records: request.validateOnly ? [] : records, response: { responses } };
 }
 
-/**
- * Only a broker knows the paths of its log directories, so only it can check new ones (KIP-1066).
- */
+/** Only a broker knows its log directory paths, so only it can check new ones (KIP-1066). */
 function rejectNewCordon(
   current: Overrides,
   records: readonly ConfigRecord[],

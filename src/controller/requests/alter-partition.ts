@@ -1,7 +1,4 @@
-/**
- * AlterPartition: a leader asks to change the ISR of its partitions (KIP-497, KIP-704, KIP-841,
- * KIP-903).
- */
+/** AlterPartition: a leader requests ISR changes (KIP-497, KIP-704, KIP-841, KIP-903). */
 import type { BrokerEpoch, NodeId } from '../../base/ids';
 import type { PartitionRegistration, Topic } from '../../metadata/image/topics';
 import { applyPartitionChange } from '../../metadata/records/conversion';

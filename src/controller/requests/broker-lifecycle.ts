@@ -38,9 +38,7 @@ import { reject } from '../rejections';
 type Registration = RequestOf<typeof BrokerRegistration>;
 type Heartbeat = RequestOf<typeof BrokerHeartbeat>;
 
-/**
- * A snapshot has one record for a broker with all its log directories. That record must stay small.
- */
+/** A snapshot has one record for a broker and all its log directories, which must stay small. */
 const MAX_LOG_DIRS = 1000;
 
 export function registerBroker(
@@ -140,9 +138,7 @@ export function unregisterBroker(
   };
 }
 
-/**
- * Returns the broker's registration. Rejects the request if it comes from a previous incarnation.
- */
+/** Returns the broker's registration. Rejects the request if it is from a previous incarnation. */
 export function checkBrokerEpoch(
   context: ControllerContext,
   broker: NodeId,
@@ -331,10 +327,7 @@ function isReserved(directory: Uuid): boolean {
   return bytes.subarray(0, 15).every((byte) => byte === 0) && (bytes[15] ?? 0) < 100;
 }
 
-/**
- * Every broker must support all finalized feature levels; otherwise it could not read the metadata
- * log.
- */
+/** Every broker must support all finalized feature levels to be able to read the metadata log. */
 function checkFeatures(context: ControllerContext, request: Registration, quorum: Quorum): void {
   const finalized = new Map(context.image.features);
   if (request.brokerId === context.settings.nodeId) {

@@ -133,9 +133,7 @@ function createTopic(
   };
 }
 
-/**
- * As in Kafka, the defaults from broker settings are only validated if the request sets a config.
- */
+/** As in Kafka, the broker's default settings are only validated if the request sets a config. */
 function configRecords(
   context: ControllerContext,
   { name, configs }: RequestedTopic,

@@ -63,10 +63,7 @@ export function electUncleanLeaders(context: ControllerContext): readonly Metada
   return records;
 }
 
-/**
- * Elects leaders for all partitions of a topic. The response omits partitions that need no
- * election.
- */
+/** Elects leaders for all partitions of a topic. The response omits those that need no election. */
 function electAll(
   topic: Topic,
   elect: (name: string, partitionId: number) => PartitionResult,

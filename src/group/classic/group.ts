@@ -178,9 +178,7 @@ export function haveAllJoined(group: ClassicGroup): boolean {
   return true;
 }
 
-/**
- * The names of the protocols that all members support. Members may have many, so this is linear.
- */
+/** The protocol names that all members support. Members may have many, so this is linear. */
 export function commonProtocols(
   members: Iterable<Pick<ClassicMember, 'protocols'>>,
 ): ReadonlySet<string> {

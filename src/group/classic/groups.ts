@@ -1,7 +1,4 @@
-/**
- * The classic protocol: JoinGroup, SyncGroup, Heartbeat and LeaveGroup, and the timers of the
- * groups.
- */
+/** The classic protocol: JoinGroup, SyncGroup, Heartbeat and LeaveGroup, and the group timers. */
 import { invariant } from '../../base/invariant';
 import { after } from '../../base/times';
 import { type ErrorCode, Errors } from '../../protocol/errors';

@@ -46,10 +46,7 @@ export function prepareRebalance(update: ClassicGroupUpdate, cause: RebalanceCau
   else update.setTimer(joinTimer(group.groupId), delayMs);
 }
 
-/**
- * Ends the join phase if all members have rejoined. The initial delay of an empty group still
- * applies.
- */
+/** Ends the join phase once all members rejoined. An empty group's initial delay still applies. */
 export function completeIfAllJoined(update: ClassicGroupUpdate): void {
   const { group } = update;
   if (group.state !== 'PreparingRebalance' || group.isFirstRebalance) return;
@@ -179,9 +176,7 @@ function extendDelayOrComplete(update: ClassicGroupUpdate): void {
   update.setTimer(joinTimer(groupId), delayMs);
 }
 
-/**
- * Removes dynamic members that did not rejoin. Static members stay until their session times out.
- */
+/** Removes dynamic members that did not rejoin. Static members stay until their session expires. */
 function removeAbsentMembers(update: ClassicGroupUpdate): void {
   const { groupId, members } = update.group;
   const absent = [...members.values()].filter(
@@ -218,9 +213,7 @@ function becomeEmpty(update: ClassicGroupUpdate, generationId: number): void {
   update.log('info', 'group is empty', { generation: generationId });
 }
 
-/**
- * Responds to all members that have joined. The leader's response has the metadata of all members.
- */
+/** Responds to all members that have joined. The leader's response has all members' metadata. */
 function startGeneration(update: ClassicGroupUpdate, generationId: number): void {
   const protocolName = selectProtocol(update.group);
   update.change({ generationId, protocolName, isFirstRebalance: false });
@@ -270,10 +263,7 @@ function clearPendingSyncs(update: ClassicGroupUpdate): void {
   update.cancelTimer(syncTimer(update.group.groupId));
 }
 
-/**
- * Generation ids have 32 bits. They wrap around to 1, since 0 means that there was no generation
- * yet.
- */
+/** Generation ids have 32 bits. They wrap around to 1, since 0 means "no generation yet". */
 function nextGeneration(generationId: number): number {
   return generationId >= 0x7fff_ffff ? 1 : generationId + 1;
 }

@@ -1,7 +1,4 @@
-/**
- * The `GroupMetadata` record of a classic group, and the group that a new coordinator reads from
- * it.
- */
+/** The `GroupMetadata` record of a classic group, and how a new coordinator restores the group. */
 import { wallMs } from '../../base/times';
 import type { MessageOf } from '../../protocol/api';
 import type { GROUP_RECORDS, GroupRecord } from '../records';

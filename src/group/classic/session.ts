@@ -1,7 +1,4 @@
-/**
- * How a member stays in a classic group and how it leaves: Heartbeat, LeaveGroup and session
- * timeouts.
- */
+/** How members stay in a classic group or leave it: Heartbeat, LeaveGroup and session timeouts. */
 import { type ErrorCode, Errors } from '../../protocol/errors';
 import type { TimerName } from '../../state-machine/machine';
 import type { RebalanceCause } from '../rebalance-history';
@@ -68,9 +65,7 @@ export function leave(update: ClassicGroupUpdate, members: LeaveRequest['members
   return { errorCode: Errors.NONE, members: responses };
 }
 
-/**
- * Removes a member that sent no heartbeat in time, unless its JoinGroup or SyncGroup still waits.
- */
+/** Removes a member that sent no heartbeat in time, unless its JoinGroup or SyncGroup waits. */
 export function sessionTimedOut(update: ClassicGroupUpdate, memberId: string): void {
   const { group } = update;
   if (group.pendingMembers.has(memberId)) {

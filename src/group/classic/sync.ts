@@ -8,9 +8,7 @@ import { propagateAssignment } from './rebalance';
 import { memberError } from './session';
 import type { ClassicGroupUpdate } from './update';
 
-/**
- * Responds at once if the group is stable. Otherwise the request waits for the leader's assignment.
- */
+/** Responds at once if the group is stable. Otherwise it waits for the leader's assignment. */
 export function sync(update: ClassicGroupUpdate, request: SyncRequest, ticket: Ticket): void {
   const { memberId } = request;
   const error = errorOf(update, request);

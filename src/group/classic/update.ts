@@ -1,6 +1,4 @@
-/**
- * Collects what one input changes in a classic group: the new group, records, responses and timers.
- */
+/** What one input changes in a classic group: the new group, records, responses and timers. */
 import { invariant } from '../../base/invariant';
 import type { Settings } from '../../settings/settings';
 import type { Ticket } from '../../state-machine/machine';

@@ -27,7 +27,6 @@ export const withEpoch = (list: PartitionList, epoch: number): OwnedPartitions =
       assignmentEpochs: partitions.map(() => epoch),
     }));
 
-/** The partitions for which `isKept` is true. */
 export function select(
   owned: OwnedPartitions,
   isKept: (topicId: Uuid, partition: number) => boolean,

@@ -19,7 +19,6 @@ export const topicIdOf = (key: PartitionKey): Uuid => key.slice(0, key.indexOf('
 export const keysOf = (list: PartitionList): PartitionKey[] =>
   list.flatMap(({ topicId, partitions }) => partitions.map((one) => partitionKey(topicId, one)));
 
-/** Whether `test` is true for any partition of the list. */
 export const hasAny = (
   list: PartitionList,
   test: (topicId: Uuid, partition: number) => boolean,

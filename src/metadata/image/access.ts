@@ -3,9 +3,7 @@ import type { Uuid } from '../../base/ids';
 import { inHashMapOrder, javaHash } from '../../base/java-hash-map';
 import type { UnknownTag } from '../../protocol/schema';
 
-/**
- * The numbers are those of Kafka's ResourceType, PatternType, AclOperation and AclPermissionType.
- */
+/** The numbers are Kafka's ResourceType, PatternType, AclOperation and AclPermissionType. */
 export interface Acl {
   readonly id: Uuid;
   readonly resourceType: number;

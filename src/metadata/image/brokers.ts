@@ -5,7 +5,6 @@ import type { SecurityProtocol } from '../../settings/listeners';
 import { DIRECTORY_LOST, DIRECTORY_MIGRATING, DIRECTORY_UNASSIGNED } from './topics';
 
 export interface Endpoint {
-  /** The name of the listener. */
   readonly name: string;
   readonly host: string;
   readonly port: number;

@@ -20,10 +20,7 @@ export interface Topic {
   readonly unknownTags?: readonly UnknownTag[];
 }
 
-/**
- * The state of a partition in the metadata log: its replicas, ISR and leader (Kafka's
- * PartitionRegistration).
- */
+/** A partition's replicas, ISR and leader in the metadata log (Kafka's PartitionRegistration). */
 export interface PartitionRegistration {
   /** The first replica is the preferred leader. */
   readonly replicas: readonly NodeId[];

@@ -28,10 +28,7 @@ export const BrokerRegistration = api({
     rack: string.nullable(),
     isMigratingZkBroker: bool.since(1).default(false),
     logDirs: array(uuid).since(2).ignorable(),
-    /**
-     * The broker epoch before its last clean shutdown; -1 if it did not shut down cleanly
-     * (KIP-966).
-     */
+    /** The broker epoch before its last clean shutdown; -1 after an unclean one (KIP-966). */
     previousBrokerEpoch: int64.since(3).default(-1).ignorable(),
   }),
   response: () => ({

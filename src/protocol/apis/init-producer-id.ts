@@ -1,9 +1,7 @@
 import { api } from '../api';
 import { bigint64, bool, int16, int32, int64, string } from '../schema';
 
-/**
- * Allocates a producer id and epoch, or bumps the epoch of a transactional id (KIP-98, KIP-360).
- */
+/** Allocates a producer id and epoch, or bumps a transactional id's epoch (KIP-98, KIP-360). */
 export const InitProducerId = api({
   key: 22,
   name: 'InitProducerId',

@@ -1,9 +1,7 @@
 import { api } from '../api';
 import { array, int16, int32, int64, string } from '../schema';
 
-/**
- * Returns the end offset of a leader epoch, so that followers can find where to truncate (KIP-101).
- */
+/** Returns the end offset of a leader epoch, which tells followers where to truncate (KIP-101). */
 export const OffsetForLeaderEpoch = api({
   key: 23,
   name: 'OffsetForLeaderEpoch',

@@ -2,9 +2,7 @@ import { api } from '../api';
 import { array, bool, int16, int32, int64, string, uuid } from '../schema';
 import { nodeEndpoints } from './shared/quorum';
 
-/**
- * A candidate requests a vote, or asks in a pre-vote whether it would get one (KIP-595, KIP-996).
- */
+/** A candidate requests a vote, or asks in a pre-vote if it would get one (KIP-595, KIP-996). */
 export const Vote = api({
   key: 52,
   name: 'Vote',

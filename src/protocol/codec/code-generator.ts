@@ -61,9 +61,7 @@ export abstract class CodeGenerator {
     return `k[${this.#constants.length - 1}]`;
   }
 
-  /**
-   * The method of Reader or Writer for a type of variable size, such as `compactNullableString`.
-   */
+  /** The Reader or Writer method for a type of variable size, such as `compactNullableString`. */
   protected method(name: string, canBeNull: boolean, isInflexible = false): string {
     const isCompact = this.isFlexible && !isInflexible;
     const words = [...(isCompact ? ['compact'] : []), ...(canBeNull ? ['nullable'] : []), name];

@@ -92,9 +92,7 @@ export function withDefaults<M extends AnyMessage>(
   return structWithDefaults(message.shape, draft) as MessageOf<M>;
 }
 
-/**
- * Reads the body of a request, after its header. As in Kafka, extra bytes at the end are ignored.
- */
+/** Reads a request's body, after its header. As in Kafka, extra bytes at the end are ignored. */
 export function decodeRequest<A extends AnyApi>(
   api: A,
   version: number,

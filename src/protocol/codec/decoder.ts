@@ -20,9 +20,7 @@ export function compileDecoder(message: AnyMessage, version: number): Decode {
   return new DecoderGenerator(message, version).compile() as Decode;
 }
 
-/**
- * The smallest encoded size of a value. It limits the number of elements that an array can have.
- */
+/** The smallest encoded size of a value. It limits how many elements an array can have. */
 function minEncodedBytes(type: FieldType, version: number, isFlexible: boolean): number {
   switch (type.kind) {
     case 'struct':

@@ -52,10 +52,7 @@ class EncoderGenerator extends CodeGenerator {
     return { parameters: 'w, v', lines };
   }
 
-  /**
-   * The statement that reads a field of the value, or rejects a field that the version does not
-   * have.
-   */
+  /** The statement that reads a field of the value, or rejects a field that the version lacks. */
   private take(spec: FieldSpec, field: string, variable: string): string {
     if (!isPresent(spec, this.version)) {
       if (spec.isIgnorable) return '';

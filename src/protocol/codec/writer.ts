@@ -18,9 +18,7 @@ export const LARGEST_COPIED_PART = 16 * 1024;
 const LARGEST_MOVED_PART = 4096;
 
 const CHUNK_BYTES = 16 * 1024;
-/**
- * Up to this length, writing a string by character (40 ns) is faster than a native call (70 ns).
- */
+/** Up to this length, writing a string by character (40 ns) beats a native call (70 ns). */
 const SHORT_STRING_LENGTH = 16;
 
 export class Writer {

@@ -16,10 +16,7 @@ import { crc32c } from './crc32c';
 export const BATCH_OVERHEAD = 61;
 /** The size of the base offset and the length field, which the length does not include. */
 export const LOG_OVERHEAD = 12;
-/**
- * The size of the header up to and including the magic byte, which determines the format of the
- * rest.
- */
+/** The header size up to and including the magic byte, which determines the rest's format. */
 export const HEADER_UP_TO_MAGIC = 17;
 
 export const NO_TIMESTAMP = -1;
@@ -118,9 +115,7 @@ export function readBatchHeader(buffer: Uint8Array, position: number): BatchHead
   };
 }
 
-/**
- * The offset of the first record. Compaction does not change it, even if it removes that record.
- */
+/** The offset of the first record. Compaction keeps it, even if it removes that record. */
 export const baseOffset = (buffer: Uint8Array, position: number): Offset =>
   readInt64(buffer, position);
 
@@ -160,9 +155,7 @@ export const isTransactional = (buffer: Uint8Array, position: number): boolean =
 export const isControl = (buffer: Uint8Array, position: number): boolean =>
   (flags(buffer, position) & CONTROL_FLAG) !== 0;
 
-/**
- * Whether the base timestamp is the delete horizon. The timestamps of records are relative to it.
- */
+/** Whether the base timestamp is the delete horizon. Record timestamps are relative to it. */
 export const hasDeleteHorizon = (buffer: Uint8Array, position: number): boolean =>
   (flags(buffer, position) & DELETE_HORIZON_FLAG) !== 0;
 

@@ -25,7 +25,6 @@ export function batchSizeAt(buffer: Uint8Array, position: number, end: number): 
   return remaining < size ? TORN : size;
 }
 
-/** The result of `walkBatches`. */
 export interface BatchesWalk {
   /** The end of the last complete batch. */
   readonly end: number;
@@ -56,9 +55,7 @@ export function walkBatches(
   return { end: position, batchCount, rest: 'none' };
 }
 
-/**
- * The positions of the complete batches in [start, end), up to the first incomplete or invalid one.
- */
+/** The positions of the batches in [start, end), up to the first incomplete or invalid one. */
 export function batchPositions(buffer: Uint8Array, start = 0, end = buffer.length): number[] {
   const positions: number[] = [];
   walkBatches(buffer, start, end, (position) => positions.push(position));

@@ -16,9 +16,7 @@ interface HeaderIn {
 }
 
 export interface RecordIn {
-  /**
-   * The absolute offset; must increase within the batch. The default follows the previous record.
-   */
+  /** The absolute offset; must increase within the batch. By default, the next offset. */
   readonly offset?: Offset;
   /** Milliseconds since 1970; -1 for none. */
   readonly timestamp: number | bigint;
@@ -30,18 +28,13 @@ export interface RecordIn {
 export interface BatchOptions {
   /** Default 0. */
   readonly baseOffset?: Offset;
-  /**
-   * The default is the offset of the last record. It can be greater if compaction removed the last
-   * records.
-   */
+  /** By default the last record's offset. It can be greater if compaction removed later records. */
   readonly lastOffset?: Offset;
   /** Default -1. */
   readonly leaderEpoch?: LeaderEpoch;
   /** If set, the timestamp type is LogAppendTime and this is the timestamp. */
   readonly logAppendTimeMs?: number | bigint;
-  /**
-   * Default -1. A producer id requires an epoch and, except for control batches, a sequence number.
-   */
+  /** Default -1. A producer id requires an epoch and, except for control batches, a sequence. */
   readonly producerId?: number | bigint;
   readonly producerEpoch?: ProducerEpoch;
   readonly baseSequence?: number;
@@ -174,9 +167,7 @@ export function copyRecords(
   return into.subarray(0, at);
 }
 
-/**
- * The header fields that `wrapRecords` cannot compute. It sets the compression in the attributes.
- */
+/** The header fields that `wrapRecords` cannot compute. It sets the compression attribute. */
 export type HeaderOptions = Omit<batch.BatchHeaderFields, 'sizeInBytes'>;
 
 /** Builds a batch from encoded, uncompressed records, and compresses them if requested. */

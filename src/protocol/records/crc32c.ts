@@ -68,9 +68,7 @@ export function crc32cInJavaScript(buffer: Uint8Array, start: number, end: numbe
   return ~crc >>> 0;
 }
 
-/**
- * Eight tables of 256 entries: entry k·256 + b is the effect of byte b followed by k zero bytes.
- */
+/** Eight tables of 256 entries. Entry k·256 + b is the effect of byte b and then k zero bytes. */
 const TABLE = createTable();
 
 function createTable(): Int32Array {

@@ -33,9 +33,7 @@ export interface LeaderContact {
 export interface LeaderState {
   readonly kind: 'leader';
   readonly epoch: LeaderEpoch;
-  /**
-   * Offset of its LeaderChange record. Nothing is committed in this epoch before this record is.
-   */
+  /** Offset of its LeaderChange record. Nothing in this epoch is committed before it. */
   readonly epochStartOffset: Offset;
   readonly self: ReplicaKey;
   /** The leader that this node followed before. */
@@ -131,10 +129,7 @@ export function updateLocalState(
   return advanceHighWatermark(state);
 }
 
-/**
- * A replica fetched from `offset`, so it has all records before. True if the high watermark
- * advanced.
- */
+/** A replica fetched from `offset`, so it has all before it. True if the high watermark rose. */
 export function updateReplicaState(
   state: LeaderState,
   replica: ReplicaKey,
@@ -158,9 +153,7 @@ export function updateReplicaState(
   return state.voters.get(replica.id) === replicaState && advanceHighWatermark(state);
 }
 
-/**
- * Records that a voter has fetched. When a majority has, the leader may stay for another period.
- */
+/** Records that a voter has fetched. When a majority has, the leader stays for another period. */
 export function recordVoterFetch(
   state: LeaderState,
   replica: ReplicaKey,

@@ -241,7 +241,6 @@ export class Raft {
     this.#settle(nowMs);
   }
 
-  /** This node has written a snapshot. */
   snapshotWritten(id: OffsetAndEpoch): void {
     this.#core.log.addSnapshot(id);
     this.#core.history.truncateBefore(id.offset);
@@ -313,9 +312,7 @@ export class Raft {
   }
 }
 
-/**
- * Whether another voter could still win an election, with our vote and those that are available.
- */
+/** Whether another voter could still win an election, with our vote and the available ones. */
 function canElectAnotherLeader(core: Core): boolean {
   const voters = core.history.lastVoters;
   const others = [...voters.keys()].filter(

@@ -101,9 +101,7 @@ export interface Ready {
   readonly lines: readonly LogLine[];
 }
 
-/**
- * A state that the node leaves at once, as when the only voter starts, is logged at level debug.
- */
+/** A state that the node leaves at once, as when the only voter starts, is logged as debug. */
 export function writeLogLines(log: Logger, { lines }: Ready): void {
   lines.forEach(({ level, event, fields }, index) => {
     const isPassing =

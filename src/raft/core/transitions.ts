@@ -222,9 +222,7 @@ function newLeader(core: Core, state: CandidateState, nowMs: MonotonicMs): Leade
   };
 }
 
-/**
- * LeaderChange and, in a dynamic quorum, the voters if those in the log are missing or outdated.
- */
+/** LeaderChange and, in a dynamic quorum, the voters if the log's are missing or outdated. */
 function firstRecords(core: Core, voters: VoterSet, state: CandidateState): ControlRecord[] {
   const records: ControlRecord[] = [
     {

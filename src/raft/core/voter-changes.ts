@@ -39,9 +39,7 @@ interface Rejection {
   readonly message: string;
 }
 
-/**
- * First asks the new voter which kraft.version it supports; `handleApiVersionsResponse` continues.
- */
+/** First queries the new voter's supported kraft.version; `handleApiVersionsResponse` continues. */
 export function handleAddVoterRequest(
   core: Core,
   ticket: Ticket,
@@ -169,10 +167,7 @@ export function handleUpdateVoterRequest(
   return { kind: 'update-voter', error: outcome, leader: knownLeader(core) };
 }
 
-/**
- * Completes a change that is committed or timed out. Returns the deadline for the next call, if
- * any.
- */
+/** Completes a change that is committed or timed out. Returns when to call it again, if any. */
 export function pollVoterChange(
   core: Core,
   state: LeaderState,

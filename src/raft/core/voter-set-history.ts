@@ -35,9 +35,7 @@ export class VoterSetHistory {
     return this.#voters.at(-1)?.value ?? this.staticVoters;
   }
 
-  /**
-   * Undefined for static voters. The offset is -1 if the voters are from the bootstrap snapshot.
-   */
+  /** Undefined for static voters. The offset is -1 for voters from the bootstrap snapshot. */
   get lastVotersInLog(): VotersAt | undefined {
     const last = this.#voters.at(-1);
     return last && { offset: last.offset, voters: last.value };

@@ -46,9 +46,7 @@ export function* readControlBatch(
   }
 }
 
-/**
- * The voters and the kraft.version of a batch. `asOf`: use this offset for records of a snapshot.
- */
+/** A batch's voters and kraft.version. `asOf`: use this offset for records of a snapshot. */
 export function quorumRecordsIn(
   buffer: Uint8Array,
   position: number,

@@ -57,9 +57,7 @@ export class MetadataLog {
     this.log = log;
   }
 
-  /**
-   * Opens or creates the log. Checks it completely and flushes it, so that all of it is durable.
-   */
+  /** Opens or creates the log. Checks all of it and flushes it, so that it is durable. */
   static async open(
     platform: MetadataPlatform,
     dir: LogDir,
@@ -143,9 +141,7 @@ export class MetadataLog {
     return reader.sizeBytes;
   }
 
-  /**
-   * The records of the bootstrap snapshot, or of the file that releases before 4.4 wrote instead.
-   */
+  /** The bootstrap snapshot's records, or of the file that releases before 4.4 wrote instead. */
   bootstrapRecords<R>(serde: RecordSerde<R>): readonly R[] | undefined {
     const checkpoint = `${this.path}/${snapshotName(BOOTSTRAP_SNAPSHOT_ID)}`;
     for (const path of [checkpoint, `${this.log.dir.path}/${LEGACY_BOOTSTRAP_FILE}`]) {

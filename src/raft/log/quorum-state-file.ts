@@ -6,9 +6,7 @@ import type { ElectionState } from '../core/epoch-state';
 
 export const QUORUM_STATE_FILE = 'quorum-state';
 
-/**
- * A voter without this file could vote twice in an epoch. Only a single voter can do without it.
- */
+/** A voter without this file could vote twice in an epoch. Only a single voter can omit it. */
 const QUORUM_STATE_ADVICE =
   'Restore it from a backup. If this is the only controller of the cluster, you can delete it.';
 

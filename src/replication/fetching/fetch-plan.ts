@@ -13,15 +13,12 @@ import type { PartitionFetchState } from './partition-fetch-state';
 export interface FetchPlanOptions {
   readonly nodeId: NodeId;
   readonly quota: ReplicationQuotaManager;
-  /**
-   * Whether requests contain our high watermarks, so that the leader reports new ones (KIP-1166).
-   */
+  /** Whether requests carry our high watermarks, so that the leader reports new ones (KIP-1166). */
   readonly sendsHighWatermark: boolean;
   /** The session of the main connection. */
   readonly session: FetchSessionHandler;
 }
 
-/** A partition in a fetch request. */
 export interface RequestedPartition {
   readonly state: PartitionFetchState;
   readonly position: FetchPosition;

@@ -7,14 +7,11 @@ import { Errors } from '../../protocol/errors';
 import { INITIAL_EPOCH, INVALID_SESSION_ID, nextEpoch } from '../fetch-session-epochs';
 import type { FetchPosition } from '../partition/follower-role';
 
-/** One partition of a fetch request. */
 export interface FetchPartition {
   readonly topicId: Uuid;
   readonly partition: number;
   readonly position: FetchPosition;
-  /**
-   * If given, the leader responds as soon as its own high watermark is higher (KIP-1166).
-   */
+  /** If given, the leader responds as soon as its own high watermark is higher (KIP-1166). */
   readonly highWatermark: Offset | undefined;
 }
 

@@ -100,9 +100,7 @@ export class LeaderRole {
     this.advanceHighWatermark();
   }
 
-  /**
-   * A follower has every record below its fetch offset: this may commit records or expand the ISR.
-   */
+  /** A follower has all records below its fetch offset. This may commit them or expand the ISR. */
   recordFetch(id: NodeId, fetch: FollowerFetch): void {
     const { log, context, watchers } = this.#options;
     const lowBefore = this.lowWatermark;
@@ -224,9 +222,7 @@ export class LeaderRole {
     }
   }
 
-  /**
-   * KIP-73: counts the bytes for a throttled replica, and removes them if the quota is exceeded.
-   */
+  /** KIP-73: counts a throttled replica's bytes, and removes them if the quota is exceeded. */
   applyQuota(id: NodeId, read: PartitionRead): PartitionRead {
     if (!this.#isThrottled()) return read;
     if (this.isQuotaExceededFor(id)) {

@@ -129,9 +129,7 @@ export class LeaderState {
     return brokers.isEligible(id, follower.brokerEpoch);
   }
 
-  /**
-   * ISR members that have lagged for longer than `lagTimeMaxMs`; none while a change is pending.
-   */
+  /** ISR members that have lagged longer than `lagTimeMaxMs`; none while a change is pending. */
   outOfSync(leaderEnd: Offset, lagTimeMaxMs: number, nowMs: MonotonicMs): readonly NodeId[] {
     if (this.#pending !== undefined) return [];
     return [...this.#isr].filter((id) => {

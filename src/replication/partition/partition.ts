@@ -236,9 +236,7 @@ export class Partition {
     this.watchers.changed(Change.flushed);
   }
 
-  /**
-   * The log directory failed, or this broker no longer has a replica. Waiting requests complete.
-   */
+  /** The log directory failed, or this broker lost its replica. Waiting requests complete. */
   goOffline(): void {
     this.#log = undefined;
     this.#endRole();
@@ -251,9 +249,7 @@ export class Partition {
     else this.context.readyToFetch(this);
   }
 
-  /**
-   * The error code for a client with an outdated view of the leader, in Kafka's order of checks.
-   */
+  /** The error code for a client with a stale view of the leader, in Kafka's order of checks. */
   checkLeaderEpoch(expected: ExpectedLeader): number {
     if (this.#log === undefined) return Errors.KAFKA_STORAGE_ERROR;
     if (expected.leaderEpoch !== -1) {

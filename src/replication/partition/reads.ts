@@ -1,6 +1,4 @@
-/**
- * Reads from a partition's log for Fetch, ListOffsets and DeleteRecords, with Kafka's error codes.
- */
+/** Reads a partition's log for Fetch, ListOffsets and DeleteRecords, with Kafka's error codes. */
 import type { BrokerEpoch, LeaderEpoch, Offset } from '../../base/ids';
 import { int64ToNumber } from '../../base/int64';
 import { Errors } from '../../protocol/errors';

@@ -29,7 +29,6 @@ class Patterns {
   /** How many prefixes have this length. */
   readonly prefixLengths = new Map<number, number>();
 
-  /** The patterns that match a name. */
   *matching(name: string): IterableIterator<Pattern> {
     const exact = this.literal.get(name);
     if (exact !== undefined) yield exact;

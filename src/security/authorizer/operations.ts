@@ -20,7 +20,6 @@ export interface Resource {
 /** The only resource of type `cluster`. */
 export const CLUSTER: Resource = { type: 'cluster', name: CLUSTER_NAME };
 
-/** The operations that each type of resource supports. */
 export const SUPPORTED_OPERATIONS: Readonly<Record<AclResourceType, readonly AclOperation[]>> = {
   topic: [
     'read',

@@ -10,7 +10,6 @@ export interface LoginModule {
   readonly options: ReadonlyMap<string, string>;
 }
 
-/** The setting for one listener and mechanism. */
 export const jaasSetting = (listener: string, mechanism: string): string =>
   `listener.name.${listener.toLowerCase()}.${mechanism.toLowerCase()}.sasl.jaas.config`;
 

@@ -51,9 +51,7 @@ export interface ConnectionDependencies extends SendQueueOptions {
   readonly responseBatch: ResponseBatch;
   /** `socket.request.max.bytes`. */
   readonly maxRequestBytes: number;
-  /**
-   * A connection with more response bytes than this handles no further request until it sent some.
-   */
+  /** A connection with more response bytes than this handles no requests until it has sent some. */
   maxResponseBytes(): number;
   onClosed(connection: Connection): void;
 }

@@ -11,7 +11,6 @@ import type { Clock, Timer } from '../../platform/platform';
 import { ClientQuotaManager } from './client-quota-manager';
 import { type QuotaWindows, Rate } from './rate';
 
-/** The limits for connections to one listener. */
 export interface ConnectionLimits {
   /** `max.connections` and `max.connection.creation.rate` of the listener. */
   readonly ofListener: GroupLimits;

@@ -31,9 +31,7 @@ export interface CleaningTools {
   readonly map: SharedOffsetMap;
   /** How much to read at a time. A larger batch is read as a whole. */
   readonly readBytes: number;
-  /**
-   * Resolves when the current offsets of the log are durable in the checkpoints of its directory.
-   */
+  /** Resolves when the log's current offsets are durable in the checkpoints of its directory. */
   readonly writeCheckpoints: (log: Log) => Promise<void>;
   /** The broker is stopping, or the log has begun to move to another directory. */
   readonly isStopped: () => boolean;

@@ -1,7 +1,4 @@
-/**
- * Deletes files and directories after a delay (`file.delete.delay.ms`), without blocking the
- * broker.
- */
+/** Deletes files and directories after a delay (`file.delete.delay.ms`), without blocking. */
 import type { Clock, Disk, Logger, Timer } from '../../platform/platform';
 
 /**

@@ -6,7 +6,6 @@ const MAX_NAME_LENGTH = 255;
 
 export type SegmentSuffix = '.log' | '.index' | '.timeindex' | '.txnindex' | '.snapshot';
 
-/** The files of a segment. */
 export const SEGMENT_SUFFIXES = ['.log', '.index', '.timeindex', '.txnindex'] as const;
 
 /** What follows the suffix. `.cleaned` and `.swap` files are from compaction. */
@@ -62,10 +61,7 @@ export function partitionDirName(
   return name;
 }
 
-/**
- * The directory of a replica that moves here from another log directory. Undefined if it is too
- * long.
- */
+/** The directory of a replica moving here from another log directory. Undefined if too long. */
 export function futureDirName(
   { topic, partition }: TopicPartition,
   uniqueHex: string,
@@ -74,9 +70,7 @@ export function futureDirName(
   return name.length > MAX_NAME_LENGTH ? undefined : name;
 }
 
-/**
- * The new name of a directory whose log was deleted or is stray. Shortens the topic if necessary.
- */
+/** The new name of a directory whose log was deleted or is stray. Shortens the topic if needed. */
 export function deletedDirName(
   { topic, partition }: TopicPartition,
   uniqueHex: string,

@@ -45,9 +45,7 @@ export async function awaitSyncs(syncs: readonly Promise<void>[]): Promise<void>
   throw failures.find((failure) => !isTooManyOpenFiles(failure)) ?? failures[0];
 }
 
-/**
- * Repeats `work` until enough files can be opened. If `isUrgent`, it rejects instead of waiting.
- */
+/** Repeats `work` until enough files can be opened. If `isUrgent`, rejects instead of waiting. */
 export async function retryWhileTooManyOpenFiles(
   { clock, log }: { readonly clock: Clock; readonly log: Logger },
   path: string,

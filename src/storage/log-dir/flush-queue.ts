@@ -8,10 +8,7 @@ export class FlushQueue {
   readonly #waiting = new Set<() => Promise<void>>();
   #running = 0;
 
-  /**
-   * Calls `flush` now, or when it is its turn. A function that is already queued keeps its
-   * position.
-   */
+  /** Calls `flush` now, or when it is its turn. An already queued function keeps its position. */
   add(flush: () => Promise<void>): void {
     this.#waiting.add(flush);
     this.#startWaiting();

@@ -170,9 +170,7 @@ export class LogFlusher {
     this.#flushedEndOffset = Math.max(this.#flushedEndOffset, offset);
   }
 
-  /**
-   * The log was closed or deleted. A failure after this does not take the log directory offline.
-   */
+  /** The log was closed or deleted. A later failure does not take the log directory offline. */
   stop(): void {
     this.#timer?.cancel();
     this.#isStopped = true;

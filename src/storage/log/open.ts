@@ -53,9 +53,7 @@ export function openLogSync(context: StorageContext, dir: LogDir, options: LogOp
   }
 }
 
-/**
- * Creates an empty log with its directory and partition.metadata. The first flush makes it durable.
- */
+/** Creates an empty log, its directory and partition.metadata. The first flush makes it durable. */
 export function createLog(
   context: StorageContext,
   dir: LogDir,

@@ -67,9 +67,7 @@ export interface ReadOptions {
   readonly atLeastOneBatch?: boolean;
 }
 
-/**
- * With two positions in the same segment a caller can calculate how many bytes are between them.
- */
+/** With two positions in the same segment a caller can calculate the bytes between them. */
 export interface LogPosition {
   /** The base offset of the segment. */
   readonly segment: Offset;

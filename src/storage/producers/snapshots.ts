@@ -70,9 +70,7 @@ export class ProducerSnapshots {
     for (const offset of this.#offsets.filter(isUnwanted)) this.remove(offset);
   }
 
-  /**
-   * Keeps the snapshots at the start of a segment, and the latest one if it is after all of those.
-   */
+  /** Keeps the snapshots at the start of a segment, and the latest one if it follows all those. */
   removeStray(segments: readonly { readonly baseOffset: Offset }[]): void {
     const bases = new Set(segments.map(({ baseOffset }) => baseOffset));
     const lastBase = segments.at(-1)?.baseOffset ?? 0;

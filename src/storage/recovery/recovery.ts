@@ -55,9 +55,7 @@ export interface LoadedLog {
   readonly isNew: boolean;
 }
 
-/**
- * The bytes that were read since the last step, or the request to sync the partition's directory.
- */
+/** The bytes read since the last step, or the request to sync the partition's directory. */
 export type LoadStep = number | 'sync';
 
 /** Throws the disk's errors. */

@@ -13,9 +13,7 @@ import * as header from '../segment/batch-header';
 import type { LogSegment } from '../segment/segment';
 import type { LogSettings } from '../settings';
 
-/**
- * How many bytes to read at a time and between two yields. Takes about 0.3 ms with the checksum.
- */
+/** How many bytes to read at a time and between two yields. About 0.3 ms with the checksum. */
 const CHUNK_BYTES = 1024 * 1024;
 
 export class SegmentRecovery {

@@ -12,13 +12,9 @@ import type { IndexCache } from './index-cache';
 import { type IndexEntries, lastIndexWhere, MemoryIndexEntries } from './index-entries';
 import type { LoadableFile, PageCache } from './page-cache';
 
-/**
- * Last offset of a batch, relative to the base offset (int32), and position of the batch (int32).
- */
+/** A batch's last offset, relative to the base offset (int32), and the batch's position (int32). */
 export const OFFSET_ENTRY_BYTES = 8;
-/**
- * Greatest timestamp so far (int64), and last offset of its batch, relative to the base (int32).
- */
+/** Greatest timestamp so far (int64), and its batch's last offset, relative to the base (int32). */
 export const TIME_ENTRY_BYTES = 12;
 
 export class SegmentIndexes {
@@ -83,9 +79,7 @@ export class SegmentIndexes {
     this.#loaded = undefined;
   }
 
-  /**
-   * `segment.index.bytes` is reached. The time index keeps room for the entry that `write` adds.
-   */
+  /** `segment.index.bytes` is reached. The time index keeps room for the entry `write` adds. */
   areFull({ segmentIndexBytes }: LogSettings): boolean {
     const loaded = this.#loaded;
     if (loaded === undefined) return false;
@@ -115,9 +109,7 @@ export class SegmentIndexes {
     truncateTimeEntries(this.#loaded.times, relativeOffset);
   }
 
-  /**
-   * Writes the indexes in memory to their files. As in Kafka, the last time entry is the maximum.
-   */
+  /** Writes the in-memory indexes to disk. As in Kafka, the last time entry is the maximum. */
   write(maxTimestamp: number, relativeOffsetOfMaxTimestamp: number): void {
     if (this.#loaded === undefined) return;
     addTimeEntry(this.#loaded.times, maxTimestamp, relativeOffsetOfMaxTimestamp);

@@ -59,7 +59,6 @@ export class PageCache {
 
   constructor(private readonly clock: Pick<Clock, 'monotonicMs'>) {}
 
-  /** The number of the current period. */
   period(): number {
     const period = Math.floor(this.clock.monotonicMs() / PERIOD_MS);
     if (period !== this.#period) {

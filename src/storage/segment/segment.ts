@@ -511,10 +511,7 @@ export class LogSegment {
 
 const withoutSuffix = (path: string): string => path.slice(0, path.lastIndexOf('.log'));
 
-/**
- * `segment.jitter.ms`: a random time to subtract from `segment.ms`, so that logs do not all roll at
- * once.
- */
+/** `segment.jitter.ms`: a random time taken off `segment.ms`, so that logs do not roll at once. */
 function rollJitterMs({ random }: StorageContext, settings: LogSettings): number {
   const most = Math.min(settings.segmentJitterMs, settings.segmentMs);
   return most > 0 ? random.below(Math.min(most, MAX_RELATIVE_OFFSET)) : 0;

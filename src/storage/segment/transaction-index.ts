@@ -67,9 +67,7 @@ export class TransactionIndex {
     return false;
   }
 
-  /**
-   * Whether the file is intact and belongs to a segment with offsets in [baseOffset, endOffset).
-   */
+  /** Whether the file is intact and fits a segment with offsets in [baseOffset, endOffset). */
   isValid(baseOffset: Offset, endOffset: Offset): boolean {
     const bytes = this.#disk.readFile(this.#path);
     if (bytes.length % TRANSACTION_ENTRY_BYTES !== 0) return false;

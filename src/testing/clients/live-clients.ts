@@ -22,10 +22,7 @@ export class LiveClients implements Stage {
   readonly type = 'clients';
   /** By `partitionKey`, the offset up to which the last reset has removed the records. */
   readonly removedUpTo = new Map<string, Offset>();
-  /**
-   * `topicsOfReconnecting` when the last reset began. Such a member may leave and join as a new
-   * one.
-   */
+  /** `topicsOfReconnecting` when the last reset began. Such a member may rejoin as a new one. */
   returning: ReadonlyMap<string, ReadonlySet<string>> = new Map();
   /** Set by a reset, and called for each request to join a group. */
   onJoin: ((groupId: string) => void) | undefined;

@@ -68,10 +68,7 @@ export interface RemoteBroker extends TestHelpers, StateHelpers, DeliveryHelpers
 
 export interface ConnectOptions {
   readonly token?: string | undefined;
-  /**
-   * By default the environment variable OTTLA_WAIT_TIMEOUT of this process, or else that of the
-   * broker.
-   */
+  /** By default this process's OTTLA_WAIT_TIMEOUT variable, or else that of the broker. */
   readonly waitTimeout?: number | undefined;
 }
 

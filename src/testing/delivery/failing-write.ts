@@ -1,9 +1,7 @@
 /** Fails the retries of one write until the client passes an error to the service. */
 import { Errors } from '../../protocol/errors';
 
-/**
- * KafkaJS gives up after five retries. Other clients retry for minutes, so a fatal error follows.
- */
+/** KafkaJS gives up after five retries. Others retry for minutes, so a fatal error follows. */
 const RETRIABLE_ERRORS = 6;
 /** With NODE_ENV=test, KafkaJS tries more often. INVALID_RECORD would stop its consumer. */
 const IN_TESTS = { errors: 16, maxPauseMs: 5000 };

@@ -30,9 +30,7 @@ export const commitTimeoutMs = (group: CoordinatedGroup | undefined): number =>
   group?.isKafkaStreams ? 35_000 : 10_000;
 /** A group that never catches up loses its session after this many commit timeouts. */
 const MAX_POSTPONEMENTS = 3;
-/**
- * A service that adds more records to each new attempt must still be able to commit a transaction.
- */
+/** A service that adds more records to each new attempt must still be able to commit. */
 const MAX_ABORTS = 3;
 /** Most services seek back by themselves after an abort, which fails if they lose their session. */
 const ABORT_MS = 3000;
@@ -228,9 +226,7 @@ export class LostCommits implements Stage {
     return response;
   }
 
-  /**
-   * The records of the transaction must be redelivered, together with those that are still pending.
-   */
+  /** The records of the transaction must be redelivered, together with those still pending. */
   #onRejected(by: Committer, { position, repeat, from, isFirstTime }: CommitEffect): void {
     const offset = Math.max(repeat?.to ?? 0, position.offset);
     if (repeat !== undefined && repeat.phase !== 'fetched') repeat.to = offset;

@@ -1,6 +1,4 @@
-/**
- * The usual fixes for each defect. The broker cannot see the code, so they are only suggestions.
- */
+/** The usual fixes for each defect. The broker cannot see the code, so these are suggestions. */
 
 export type Client = 'kafkajs' | 'librdkafka' | 'java' | 'streams' | 'other';
 export type Defect = keyof typeof FIXES;

@@ -31,9 +31,7 @@ import { brokerSettings } from './topics';
 export interface StartClusterOptions extends SharedOptions {
   /** The number of brokers; 3 by default. Their ids start with 1. */
   readonly brokers?: number;
-  /**
-   * How many of the brokers are also controllers: by default 3, or 1 if there are fewer brokers.
-   */
+  /** How many brokers are also controllers: by default 3, or 1 if there are fewer brokers. */
   readonly controllers?: number;
   /** The port of the first broker; the others get the next ones. By default they are free ones. */
   readonly port?: number;
@@ -73,9 +71,7 @@ async function start(options: StartClusterOptions): Promise<RunningCluster> {
   return startNodes(base, options, withFastDefaults(settings, 'tests'), access);
 }
 
-/**
- * Like `startCluster`, for a caller that has read the settings and generated the passwords itself.
- */
+/** Like `startCluster`, for a caller that has already read the settings and generated passwords. */
 export async function startNodes(
   base: Platform,
   options: Omit<StartClusterOptions, 'settings' | keyof SecurityOptions>,

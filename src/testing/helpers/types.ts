@@ -164,9 +164,7 @@ export interface NewMessage {
   readonly value: Payload;
   /** As in KafkaJS, an array repeats the header for each of its items. */
   readonly headers?: Readonly<Record<string, Payload>> | undefined;
-  /**
-   * By default, the one that Kafka's Java client chooses for the key; without a key, round-robin.
-   */
+  /** By default, the one Kafka's Java client chooses for the key; without a key, round-robin. */
   readonly partition?: number | undefined;
   /** Milliseconds since 1970. By default, the time of the broker. */
   readonly timestamp?: number | undefined;

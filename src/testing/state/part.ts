@@ -1,7 +1,4 @@
-/**
- * The interface that each type of state implements for `reset`, `snapshot`, `restore` and
- * `advanceTime`.
- */
+/** What each type of state implements for `reset`, `snapshot`, `restore` and `advanceTime`. */
 import type { Blocker } from './running-nodes';
 
 /** Whether a topic stays although the saved state does not have it. */

@@ -32,9 +32,7 @@ export class ActiveConsumers {
     };
   }
 
-  /**
-   * By group id, the topics of the members that have no connection but are expected to reconnect.
-   */
+  /** By group id, the topics of members that have no connection but are expected to reconnect. */
   get topicsOfReconnecting(): Map<string, Set<string>> {
     const { connected, reconnecting } = this.members;
     const topics = new Map<string, Set<string>>();

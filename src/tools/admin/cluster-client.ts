@@ -21,7 +21,6 @@ export class NotFoundError extends Error {
   override readonly name = 'NotFoundError';
 }
 
-/** A response has an error code. */
 export class ResponseError extends ApiError {
   constructor(
     code: number,

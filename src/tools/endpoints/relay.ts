@@ -87,10 +87,7 @@ function chooser(urls: readonly string[], isReady: (url: string) => Promise<bool
   };
 }
 
-/**
- * Aborted with `request`, or if the node is unresponsive: a paused process keeps its
- * connections.
- */
+/** Aborted with `request`, or if the node is unresponsive: a paused process stays connected. */
 function whileAlive(clock: Clock, url: string, request: AbortSignal): AbortSignal {
   const ended = new AbortController();
   const check = async () => {

@@ -26,9 +26,7 @@ import { type RedpandaNode, redpandaNode, startFlags } from './settings';
 /** Tells `rpk` in the same container the `address` and `protocol` of the node. */
 export const addressFile = (): string => join(tmpdir(), 'ottla-rpk.properties');
 
-/**
- * Resolves with false if the arguments are another command of rpk. Rejects like `containerCommand`.
- */
+/** Resolves with false for any other rpk command. Rejects like `containerCommand`. */
 export async function startAsRedpanda(command: readonly string[]): Promise<boolean> {
   const flags = startFlags(command);
   if (flags === undefined) return false;

@@ -33,9 +33,7 @@ import type { Role, Server } from './role';
 import { keyFor, SET_SECRET } from './secret';
 
 const MAX_CLUSTERS = 16;
-/**
- * The limit for a cluster's record, as JSON. The records of all clusters must fit into one message.
- */
+/** The limit for a cluster's JSON record. The records of all clusters must fit into one message. */
 const MAX_CLUSTER_BYTES = 60 * 1024;
 /** Servers on one host often have adjacent ports. */
 const PORT_STEP = 10;

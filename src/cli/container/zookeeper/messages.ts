@@ -50,9 +50,7 @@ export interface Cluster {
   readonly version: number;
   /** Added to the port of each server, so that each cluster has its own. */
   readonly portOffset: number;
-  /**
-   * The controllers' certificate. A cluster gets it when the first broker with the secret joins.
-   */
+  /** The controllers' certificate. It is set once a broker first joins with the secret. */
   readonly certificate?: GeneratedCertificate | undefined;
   /** The settings of the last broker that joined, as far as a controller uses them. */
   readonly settings: Readonly<Record<string, string>>;

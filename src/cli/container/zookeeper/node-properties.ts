@@ -1,6 +1,4 @@
-/**
- * The settings that turn a substitute into a controller, and a ZooKeeper broker into KRaft.
- */
+/** The settings that turn a substitute into a controller, and a ZooKeeper broker into KRaft. */
 
 import { nodeJaasConfig } from '../../../broker/plan/client-access';
 import { completeSingleNode, INTERNAL_TOPIC_SETTINGS } from '../../../broker/plan/complete-plans';

@@ -1,6 +1,4 @@
-/**
- * A port of the substitute. Each connection carries one request and one response, within limits.
- */
+/** A port of the substitute. Each connection carries one request and response, within limits. */
 import { createServer, type Server, type Socket } from 'node:net';
 import { keyFor, SET_SECRET, TLS_WITH_SECRET } from './secret';
 

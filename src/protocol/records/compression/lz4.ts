@@ -120,10 +120,7 @@ const JAVASCRIPT: Lz4Provider = {
   },
 };
 
-/**
- * lz4-napi expects the decompressed size (u32, little-endian) before each block, and also writes
- * it.
- */
+/** lz4-napi expects the decompressed size (u32, little-endian) before each block, and writes it. */
 function nativeProvider(native: typeof import('lz4-napi')): Lz4Provider {
   return {
     compress: (bytes) => native.compressSync(asBuffer(bytes)).subarray(4),

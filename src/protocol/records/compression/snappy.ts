@@ -24,9 +24,7 @@ const HEADER_BYTES = 16;
 const VERSION = 1;
 /** The default block size of snappy-java. */
 const BLOCK_BYTES = 32 * 1024;
-/**
- * The first four bytes of the magic. Instead of a block length, they start another framed stream.
- */
+/** The magic's first four bytes. Instead of a block length, they start another framed stream. */
 const MAGIC_AS_LENGTH = MAGIC.readInt32BE(0);
 
 export function compressSnappy(bytes: Uint8Array, provider = chosenProvider()): Buffer {

@@ -11,9 +11,7 @@ import { signedTokens } from './signed-tokens';
 import type { TokenValidator, ValidToken } from './token-validator';
 import { unsecuredTokens } from './unsecured-tokens';
 
-/**
- * The validators by the Java class in `sasl.server.callback.handler.class`, without its package.
- */
+/** The validators by Java class in `sasl.server.callback.handler.class`, without its package. */
 const VALIDATORS = new Map<string, (context: SaslContext) => TokenValidator>([
   ['OAuthBearerValidatorCallbackHandler', signedTokens],
   ['OAuthBearerUnsecuredValidatorCallbackHandler', withLoginModule],

@@ -1,6 +1,4 @@
-/**
- * OffsetForLeaderEpoch 0–4 (KIP-101, KIP-279, KIP-320): returns the end offset of a leader epoch.
- */
+/** OffsetForLeaderEpoch 0–4 (KIP-101, KIP-279, KIP-320): returns a leader epoch's end offset. */
 import { OffsetForLeaderEpoch } from '../../../protocol/apis/offset-for-leader-epoch';
 import { Errors } from '../../../protocol/errors';
 import { CLUSTER } from '../../../security/authorizer/operations';

@@ -50,7 +50,6 @@ const ALL = -1;
 const NONE = 0;
 const LEADER = 1;
 
-/** The records for one partition. */
 interface ProducedRecords {
   /** Undefined if no topic has the id in the request. */
   readonly topic: string | undefined;
@@ -165,7 +164,6 @@ function keep(produced: ProducedRecords): void {
   produced.records = keepRecords(produced.records);
 }
 
-/** The result for one partition. */
 class AppendResult {
   #errorCode: number;
 
@@ -454,10 +452,7 @@ function nodeEndpoints(results: readonly AppendResult[]): Endpoints {
 
 const NO_ENDPOINTS: Endpoints = [];
 
-/**
- * A producer with `acks=0` gets no response. It refreshes its metadata only when the connection
- * closes.
- */
+/** A producer with `acks=0` gets no response. Only a disconnect makes it refresh its metadata. */
 function closeOnFailure(
   results: readonly AppendResult[],
   { session }: RequestContext,

@@ -1,6 +1,4 @@
-/**
- * DescribeTransactions 0 (KIP-664): the state of transactional ids that this broker coordinates.
- */
+/** DescribeTransactions 0 (KIP-664): the state of this coordinator's transactional ids. */
 import { DescribeTransactions } from '../../../protocol/apis/describe-transactions';
 import { Errors, errorCodeOf } from '../../../protocol/errors';
 import { type DescribedTransaction, describeError } from '../../../transaction/describe';

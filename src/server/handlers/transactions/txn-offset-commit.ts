@@ -60,10 +60,7 @@ interface Checked {
   readonly verification: VerificationGuard | 'open' | undefined;
 }
 
-/**
- * Returns whether the group's partition belongs to the transaction. Adds it first if that was
- * requested.
- */
+/** Returns whether the group's partition is in the transaction. Adds it first if requested. */
 async function check(
   request: Request,
   apiVersion: number,

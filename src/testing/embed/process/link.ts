@@ -8,9 +8,7 @@ export class ProcessLink implements Link, LinkOwner {
   #remote = { address: '', port: 0 };
   /** The calls and events that were queued while the link was blocked. */
   #held: (() => void)[] = [];
-  /**
-   * The socket requests the buffer for its first read immediately, even if there is no owner yet.
-   */
+  /** The socket requests the buffer for its first read immediately, even without an owner yet. */
   #firstByte: Uint8Array | undefined;
   #isPaused = false;
   #isDestroyed = false;
