@@ -18,7 +18,6 @@ import type { MetadataCache } from '../metadata/metadata-cache';
 import { type MetadataRecord, metadataRecordSerde } from '../metadata/records/metadata-record';
 import { snapshotBatches } from '../metadata/records/snapshot';
 import type { Platform } from '../platform/platform';
-import type { ErrorName } from '../protocol/errors';
 import { RaftClient } from '../raft/client';
 import type { FetchRequest, QuorumRequest } from '../raft/core/messages';
 import type { QuorumStatus } from '../raft/core/raft';
@@ -166,10 +165,6 @@ export class MetadataQuorum implements RaftListener<MetadataRecord>, QuorumAcces
 
   status(): QuorumStatus | undefined {
     return this.raftClient.status();
-  }
-
-  upgradeKraftVersion(level: number, validateOnly: boolean): ErrorName {
-    return this.raftClient.upgradeKraftVersion(level, validateOnly);
   }
 
   /** Calls of the `onLeaderChange` listeners so far. Compare it to notice a change. */

@@ -286,15 +286,6 @@ export class Channel {
     });
   }
 
-  /** For a Produce request with `acks=0`. Throws a ChannelError. */
-  sendWithoutResponse<A extends AnyApi>(
-    api: A,
-    version: RequestVersion,
-    body: RequestDraft<A>,
-  ): void {
-    this.#send(api, version, body);
-  }
-
   /** Closes the channel if it fails. Authenticates again before the session ends (KIP-368). */
   async #authenticate(createClient: () => SaslClient): Promise<void> {
     this.#authentication = authenticate(createClient, (...request) => this.#request(...request))

@@ -46,10 +46,6 @@ export class BrokerSessions implements SoftState<BrokerSessionChange> {
     return this.byBroker.get(broker);
   }
 
-  has(broker: NodeId, epoch: BrokerEpoch): boolean {
-    return this.byBroker.get(broker)?.epoch === epoch;
-  }
-
   /** Whether the broker contacted this controller and its session has not expired. */
   isAlive(broker: NodeId, epoch: BrokerEpoch, nowMs: MonotonicMs): boolean {
     const session = this.byBroker.get(broker);

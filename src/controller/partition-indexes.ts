@@ -24,10 +24,6 @@ export class PartitionSet implements Iterable<TopicIdPartition> {
     if (indexes?.delete(index) && indexes.size === 0) this.byTopic.delete(topicId);
   }
 
-  has(topicId: Uuid, index: number): boolean {
-    return this.byTopic.get(topicId)?.has(index) ?? false;
-  }
-
   get isEmpty(): boolean {
     return this.byTopic.size === 0;
   }

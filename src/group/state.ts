@@ -1,7 +1,6 @@
 /**
  * The state of all groups of one partition of `__consumer_offsets`. `GroupState` is replayed from
- * the records. `LiveGroups` has what changed since: a crash may lose it, because members join
- * again.
+ * the records. `LiveGroups` has later changes: a crash may lose them, because members rejoin.
  */
 
 import type { Offset, ProducerEpoch, ProducerId } from '../base/ids';

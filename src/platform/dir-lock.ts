@@ -1,8 +1,7 @@
 /**
  * Locks the `.lock` file of a log directory. This is the same lock of the operating system that
  * Java's `FileChannel.tryLock` uses (fcntl on Unix), so ottla and Apache Kafka cannot use a
- * directory at the same time. The system releases the lock when the process ends, even after a
- * crash.
+ * directory at the same time. The system releases the lock when the process exits, even by a crash.
  */
 import * as fs from 'node:fs';
 import { systemErrorCode } from '../base/system-error';
@@ -39,8 +38,7 @@ function loadNative(): NativeLocks | undefined {
   // The builds for Linux need glibc.
   if (fs.existsSync('/etc/alpine-release')) return undefined;
   try {
-    // The package's own loader reads 15 files to find this one, which takes a tenth of the startup
-    // time.
+    // The package's own loader reads 15 files to find this one, which takes a tenth of startup.
     const { platform, arch } = process;
     return require(`fs-native-extensions/prebuilds/${platform}-${arch}/fs-native-extensions.node`);
   } catch {

@@ -104,8 +104,7 @@ export function decryptInto(
 
 /**
  * `pause` stops only when Node's buffer is full, and TLS messages without data never fill it.
- * Without this, a socket that is about to be destroyed keeps reading for one turn of the event
- * loop.
+ * Without this, a socket about to be destroyed keeps reading for one turn of the event loop.
  */
 export function stopReading(socket: PrivateSocket | undefined): void {
   socket?._handle?.readStop?.();

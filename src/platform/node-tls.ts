@@ -5,8 +5,7 @@
  * Never destroy a socket here. `NodeLink.destroy` waits until OpenSSL has returned.
  */
 import { constants } from 'node:crypto';
-import type { Socket } from 'node:net';
-import { isIP } from 'node:net';
+import { isIP, type Socket } from 'node:net';
 import * as tls from 'node:tls';
 import { distinguishedName } from './distinguished-name';
 import { sharedLookup } from './host-names';

@@ -134,8 +134,7 @@ export interface Disk {
   makeDir(path: string): void;
   /**
    * Lets only this user read the file, or the directory with its present and future files. Returns
-   * false if the system denies it, for example because another user owns it. Only real disks have
-   * it.
+   * false if the system denies it, such as when another user owns it. Only real disks have it.
    */
   makePrivate?(path: string): boolean;
   /** Moves a file or directory and replaces an existing file. Open files stay open. */

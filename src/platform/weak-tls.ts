@@ -1,7 +1,6 @@
 /**
  * Java accepts certificates with SHA-1 or a key of 1024 bits, and many old key stores have them.
- * OpenSSL accepts them only if all of its limits are off. So this file enforces Java's limits
- * instead.
+ * OpenSSL accepts them only if all its limits are off. So this file enforces Java's limits instead.
  */
 import { X509Certificate } from 'node:crypto';
 import * as tls from 'node:tls';

@@ -45,8 +45,7 @@ export function windowsDisk(disk: SystemDisk, pause = blockFor): Disk {
 
   /**
    * Removes the open files at or below `path`. They first leave their directory, because their
-   * names may stay until they are closed, and would keep that directory from being renamed or
-   * removed.
+   * names may stay until they are closed, and keep that directory from being renamed or removed.
    */
   function removeOpenFiles(path: string): void {
     for (const [place, files] of places.within(disk.resolve(path))) {

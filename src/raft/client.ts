@@ -1,7 +1,6 @@
 /**
  * This node's member of the quorum. It runs the core (`core/raft.ts`) on a real log, network and
- * clock: it performs the actions in the core's outbox, and delivers committed records to the
- * listener.
+ * clock: it performs the core's outbox actions, and delivers committed records to the listener.
  */
 import type { LeaderEpoch, NodeId, Offset } from '../base/ids';
 import { InvariantError, invariant } from '../base/invariant';
@@ -233,8 +232,7 @@ export class RaftClient<R> {
       .map(({ lastFetchAtMs = -Infinity }) => platform.clock.monotonicMs() - lastFetchAtMs)
       .sort((one, other) => one - other);
     const ofMajorityMs = silencesMs[Math.floor(voters.length / 2) - 1] ?? Infinity;
-    // Other voters whose Fetch merely waited for records are healthy too, and may be the next
-    // leader.
+    // Other voters whose Fetch merely waited for records are healthy too, and may lead next.
     return Math.max(...silencesMs.filter((ms) => ms <= ofMajorityMs + FETCH_MAX_WAIT_MS));
   }
 
@@ -457,8 +455,7 @@ export class RaftClient<R> {
     if (this.#failure !== undefined || this.#isClosed) return;
     const { dir, platform } = this.#options;
     const error = asError(dir.toStorageError(`using ${this.#metadataLog.path}`, cause));
-    // A directory that fails notifies all its logs, so this method may have run within the last
-    // call.
+    // A failing directory notifies all its logs, so this method may have run within the last call.
     if (this.#failure !== undefined) return;
     this.#failure = error;
     this.#timer?.timer.cancel();

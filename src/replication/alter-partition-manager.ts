@@ -7,11 +7,10 @@ import { groupBy } from '../base/group-by';
 import type { BrokerEpoch, LeaderEpoch, NodeId, Uuid } from '../base/ids';
 import { errorMessage } from '../base/system-error';
 import { crashOnBug } from '../platform/crash';
-import type { Clock, Logger } from '../platform/platform';
 import type { RequestDraft, ResponseOf } from '../protocol/api';
 import { AlterPartition } from '../protocol/apis/alter-partition';
 import { Errors, errorName } from '../protocol/errors';
-import { type ControllerLink, ControllerRequests } from './controller-requests';
+import { ControllerRequests, type ControllerSenderOptions } from './controller-requests';
 
 /** The ISR that the leader of one partition proposes. */
 export interface AlterPartitionItem {
@@ -31,27 +30,18 @@ export interface AlterPartitionItem {
   completed(errorCode: number, partitionEpoch: number): void;
 }
 
-export interface AlterPartitionManagerOptions {
-  readonly nodeId: NodeId;
-  readonly clock: Pick<Clock, 'setTimer' | 'afterTurn' | 'nextTurn'>;
-  readonly logger: Logger;
-  readonly controller: ControllerLink;
-  /** The epoch of this broker's registration; -1 = not registered yet. */
-  readonly brokerEpoch: () => BrokerEpoch;
-}
-
 /** The same value as in Kafka. */
 const RETRY_MS = 50;
 /** Keeps a request far below the controller's `ottla.request.max.items`. */
 const MAX_PER_REQUEST = 2000;
 
 export class AlterPartitionManager {
-  readonly #options: AlterPartitionManagerOptions;
+  readonly #options: ControllerSenderOptions;
   /** By topic id and partition, in the order of their first attempt. */
   readonly #pending = new Map<string, AlterPartitionItem>();
   readonly #requests: ControllerRequests;
 
-  constructor(options: AlterPartitionManagerOptions) {
+  constructor(options: ControllerSenderOptions) {
     this.#options = options;
     this.#requests = new ControllerRequests({
       clock: options.clock,

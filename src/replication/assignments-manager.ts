@@ -4,23 +4,13 @@
  * directory.
  */
 import { groupBy } from '../base/group-by';
-import type { BrokerEpoch, NodeId, Uuid } from '../base/ids';
+import type { Uuid } from '../base/ids';
 import { errorMessage } from '../base/system-error';
 import { crashOnBug } from '../platform/crash';
-import type { Clock, Logger } from '../platform/platform';
 import type { RequestDraft, ResponseOf } from '../protocol/api';
 import { AssignReplicasToDirs } from '../protocol/apis/assign-replicas-to-dirs';
 import { Errors, errorName } from '../protocol/errors';
-import { type ControllerLink, ControllerRequests } from './controller-requests';
-
-export interface AssignmentsManagerOptions {
-  readonly nodeId: NodeId;
-  readonly clock: Pick<Clock, 'setTimer' | 'afterTurn' | 'nextTurn'>;
-  readonly logger: Logger;
-  readonly controller: ControllerLink;
-  /** The epoch of this broker's registration; -1 = not registered yet. */
-  readonly brokerEpoch: () => BrokerEpoch;
-}
+import { ControllerRequests, type ControllerSenderOptions } from './controller-requests';
 
 interface Assignment {
   readonly topicId: Uuid;
@@ -34,12 +24,12 @@ const MIN_RETRY_MS = 100;
 const MAX_RETRY_MS = 10_000;
 
 export class AssignmentsManager {
-  readonly #options: AssignmentsManagerOptions;
+  readonly #options: ControllerSenderOptions;
   readonly #pending = new Map<string, Assignment>();
   readonly #requests: ControllerRequests;
   #failures = 0;
 
-  constructor(options: AssignmentsManagerOptions) {
+  constructor(options: ControllerSenderOptions) {
     this.#options = options;
     this.#requests = new ControllerRequests({
       clock: options.clock,

@@ -1,5 +1,6 @@
 /** How replication sends requests to the active controller. */
-import type { Clock, Timer } from '../platform/platform';
+import type { BrokerEpoch, NodeId } from '../base/ids';
+import type { Clock, Logger, Timer } from '../platform/platform';
 import type { AnyApi, RequestDraft, ResponseOf } from '../protocol/api';
 
 /** The connection to the active controller, whichever node that is. */
@@ -9,6 +10,15 @@ export interface ControllerLink {
    * rejects or resolves with an error code.
    */
   sendAsNode<A extends AnyApi>(api: A, draft: RequestDraft<A>): Promise<ResponseOf<A>>;
+}
+
+export interface ControllerSenderOptions {
+  readonly nodeId: NodeId;
+  readonly clock: Pick<Clock, 'setTimer' | 'afterTurn' | 'nextTurn'>;
+  readonly logger: Logger;
+  readonly controller: ControllerLink;
+  /** The epoch of this broker's registration; -1 = not registered yet. */
+  readonly brokerEpoch: () => BrokerEpoch;
 }
 
 export interface ControllerRequestsOptions {

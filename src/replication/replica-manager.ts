@@ -186,8 +186,7 @@ export class ReplicaManager {
     if (dir.isCordoned) return Errors.INVALID_REPLICA_ASSIGNMENT;
     const partition = this.get(topic, index);
     if (partition === undefined) {
-      // If this broker gets a replica later, it will be in this directory. The topic need not
-      // exist.
+      // A later replica on this broker will be in this directory. The topic need not exist.
       this.#preferredDirs.setNewest(`${topic}-${index}`, dir);
       const errorCode = this.missingPartitionError(topic, index);
       return errorCode === Errors.NOT_LEADER_OR_FOLLOWER ? Errors.REPLICA_NOT_AVAILABLE : errorCode;

@@ -47,8 +47,7 @@ export function decodeWithinBudget(
 
 /**
  * The controller changes the metadata for a request in one step, so that cannot be spread over
- * turns. Throws POLICY_VIOLATION, as Kafka does above 10,000 records, if there are too many
- * resources.
+ * turns. Throws POLICY_VIOLATION, as Kafka does above 10,000 records, for too many resources.
  */
 export function checkChanges(api: AnyApi, body: unknown, services: Services): void {
   if (!api.isForwardable || /^(Describe|List)/.test(api.name)) return;

@@ -7,10 +7,9 @@ import type { MetadataImage } from '../metadata/image/image';
 import type { Clock, Disk, Logger, Offload } from '../platform/platform';
 import type { AnyApi, RequestDraft, RequestOf, ResponseDraft, ResponseOf } from '../protocol/api';
 import type { Envelope } from '../protocol/apis/envelope';
-import type { ErrorCode, ErrorName } from '../protocol/errors';
+import type { ErrorCode } from '../protocol/errors';
 import type { QuorumRequest } from '../raft/core/messages';
 import type { QuorumStatus } from '../raft/core/raft';
-import type { VoterSet } from '../raft/core/voter-set';
 import type { ServedResponse } from '../raft/pending-requests';
 import type { FetchSessionCache } from '../replication/fetch-session-cache';
 import type { TxnMarkerEntry } from '../replication/partition/transaction-marker';
@@ -154,10 +153,7 @@ export interface QuorumAccess {
   request(request: QuorumRequest): Promise<ServedResponse>;
   /** Undefined unless this node is the quorum's leader. */
   status(): QuorumStatus | undefined;
-  /** Raises `kraft.version`. Only the leader can. */
-  upgradeKraftVersion(level: number, validateOnly: boolean): ErrorName;
   readonly kraftVersion: number;
-  readonly voters: VoterSet;
 }
 
 export interface ProducerIdManager {

@@ -79,8 +79,7 @@ export class ConfigProviders {
   /** Resolves the placeholders in a value. `name` is for errors. Throws OperatorError. */
   resolve(name: string, text: string): string {
     if (!hasPlaceholder(text)) return text;
-    // A password can contain `${a:`. That is an error only if it is closed, or if `a` is a
-    // provider.
+    // A password can contain `${a:`. That is an error only if it is closed or `a` is a provider.
     const rest = text.replace(PLACEHOLDER, '_');
     const starts = Array.from(rest.matchAll(PLACEHOLDER_START), ([, provider = '']) => provider);
     if (rest.search(PLACEHOLDER) >= 0 || starts.some((one) => this.#names.includes(one.trim()))) {

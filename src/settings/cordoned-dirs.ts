@@ -10,13 +10,6 @@ export const isCordoned = (
   disk: { resolve(path: string): string },
 ): boolean => cordoned.some((entry) => entry === ALL || disk.resolve(entry) === path);
 
-/** The entries of the setting's text. */
-export const dirList = (text: string): string[] =>
-  text
-    .split(',')
-    .map((entry) => entry.trim())
-    .filter((entry) => entry !== '');
-
 /** Why the value is inconsistent with `log.dirs`; undefined if it is valid. */
 export function cordonProblem(
   cordoned: readonly string[],

@@ -56,8 +56,7 @@ type NameWithDefault<Name = BrokerSettingName> = Name extends `group.${infer Res
 
 /**
  * The effective number for a group that has the settings `own`: its own value, or else the
- * broker's. The broker's limits may have changed since the group got its value, so they apply
- * again.
+ * broker's. The broker's limits may have changed since the group got its value, so they reapply.
  */
 export function groupNumber(
   own: ReadonlyMap<string, string>,

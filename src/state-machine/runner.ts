@@ -1,8 +1,7 @@
 /**
  * Runs one machine while this node leads its log. It replays the log, then handles one input at a
  * time: it appends the records of the decision, replays them, and sends the responses once the
- * records are committed. It keeps the waiting requests and the timers. The machine makes all
- * decisions.
+ * records are committed. It keeps waiting requests and timers. The machine makes all decisions.
  */
 import type { Offset } from '../base/ids';
 import { invariant, unreachable } from '../base/invariant';

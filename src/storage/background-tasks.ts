@@ -203,8 +203,7 @@ export class BackgroundTasks {
 function addEntry(entries: CheckpointEntry[], file: CheckpointFile, log: Log): void {
   const { topic, partition } = log;
   if (file === RECOVERY_POINT_FILE) {
-    // Until a log that was fully truncated is flushed, a power loss can bring back its old
-    // segments.
+    // Until a fully truncated log is flushed, a power loss can bring back its old segments.
     const offset = log.flushedEndOffset > log.firstSegmentOffset ? log.flushedEndOffset : 0;
     entries.push({ topic, partition, offset });
   } else if (file === CLEANER_OFFSET_FILE) {

@@ -21,8 +21,6 @@ export interface StoragePlatform {
 export interface StorageSettings {
   /** `producer.id.expiration.ms` */
   readonly producerIdExpirationMs: number;
-  /** How much memory the indexes of closed segments may use. */
-  readonly indexCacheBytes?: number;
   /** How many `.log` files may be open. */
   readonly maxOpenFiles?: number | undefined;
   readonly backgroundWrites?: BackgroundWriteMode | undefined;
@@ -44,6 +42,7 @@ export const SAME_TIME: BrokerTimeOf = (_offset, timestamp) => timestamp;
 /** The time from which retention counts, for a segment's last offset and greatest timestamp. */
 export type RetentionTimeOf = (offset: Offset, timestamp: number, modifiedAt: WallMs) => number;
 
+/** How much memory the indexes of closed segments may use. */
 const INDEX_CACHE_BYTES = 32 * 1024 * 1024;
 /** Enough for one log, such as the metadata log. */
 const MAX_OPEN_FILES = 16;
@@ -72,7 +71,7 @@ export class StorageContext {
     this.log = platform.log;
     this.openFiles = new OpenFiles(this.disk, options.maxOpenFiles ?? MAX_OPEN_FILES);
     this.#stopClosingFiles = this.disk.onShortage(() => this.openFiles.closeAll());
-    this.indexes = new IndexCache(this.disk, options.indexCacheBytes ?? INDEX_CACHE_BYTES);
+    this.indexes = new IndexCache(this.disk, INDEX_CACHE_BYTES);
     this.backgroundWrites = new BackgroundWrites(
       options.poisonsReleasedBuffers === true,
       options.backgroundWrites,

@@ -3,7 +3,7 @@
  * the epoch, so that late records cannot become part of the next transaction (KIP-890). Also
  * fencing: the coordinator aborts a transaction with an epoch that no client has.
  */
-import type { ProducerEpoch, ProducerId } from '../base/ids';
+import type { ProducerEpoch } from '../base/ids';
 import { type ErrorCode, Errors } from '../protocol/errors';
 import type { Outcome } from '../state-machine/machine';
 import { completed, sendAllMarkers } from './markers';
@@ -15,7 +15,9 @@ import {
   NO_PRODUCER_EPOCH,
   NO_PRODUCER_ID,
   nextEpoch,
+  type ProducerResponse,
   type Transaction,
+  withoutProducer,
 } from './transaction';
 import type { TransactionUpdate } from './update';
 
@@ -28,18 +30,11 @@ export interface EndRequest {
   readonly clientVersion: number;
 }
 
-export interface EndResponse {
-  readonly errorCode: ErrorCode;
-  /** -1 if the client keeps its producer id and epoch. */
-  readonly producerId: ProducerId;
-  readonly producerEpoch: ProducerEpoch;
-}
-
 export function endTransaction(
   update: TransactionUpdate,
   transaction: Transaction,
   request: EndRequest,
-): EndResponse {
+): ProducerResponse {
   return request.clientVersion >= EPOCH_BUMP_VERSION
     ? endWithNewEpoch(update, transaction, request)
     : endWithSameEpoch(update, transaction, request);
@@ -78,7 +73,7 @@ function endWithSameEpoch(
   update: TransactionUpdate,
   transaction: Transaction,
   { producerId, producerEpoch, outcome }: EndRequest,
-): EndResponse {
+): ProducerResponse {
   if (BigInt(transaction.producerId) !== producerId) {
     return withoutProducer(Errors.INVALID_PRODUCER_ID_MAPPING);
   }
@@ -107,7 +102,7 @@ function endWithNewEpoch(
   update: TransactionUpdate,
   transaction: Transaction,
   { producerId, producerEpoch, outcome }: EndRequest,
-): EndResponse {
+): ProducerResponse {
   // Check this first: the client may already have the producer id for its next transaction.
   if (isEnding(transaction)) return withoutProducer(Errors.CONCURRENT_TRANSACTIONS);
   const isRetryWithOldProducerId =
@@ -144,7 +139,7 @@ function prepareWithNewEpoch(
   outcome: Outcome,
   reason: string,
   level: 'debug' | 'info',
-): EndResponse {
+): ProducerResponse {
   const { transactionalId, producerId, producerEpoch } = transaction;
   const { now } = update;
   const nextProducerId = isExhausted(producerEpoch) ? now.takeProducerId() : NO_PRODUCER_ID;
@@ -170,13 +165,7 @@ const statusWhileEnding = (outcome: Outcome) =>
 const statusAfter = (outcome: Outcome) =>
   outcome === 'commit' ? 'CompleteCommit' : 'CompleteAbort';
 
-const withoutProducer = (errorCode: ErrorCode): EndResponse => ({
-  errorCode,
-  producerId: NO_PRODUCER_ID,
-  producerEpoch: NO_PRODUCER_EPOCH,
-});
-
-const withProducerOf = ({ producerId, producerEpoch }: Transaction): EndResponse => ({
+const withProducerOf = ({ producerId, producerEpoch }: Transaction): ProducerResponse => ({
   errorCode: Errors.NONE,
   producerId,
   producerEpoch,

@@ -2,7 +2,7 @@
  * InitProducerId with a transactional id: a producer takes the id over, or continues after an error
  * (KIP-98, KIP-360). The new epoch fences the producer that had the id before.
  */
-import type { ProducerEpoch, ProducerId } from '../base/ids';
+import type { ProducerEpoch } from '../base/ids';
 import { type ErrorCode, Errors } from '../protocol/errors';
 import type { Settings } from '../settings/settings';
 import { fence } from './end-transaction';
@@ -11,10 +11,11 @@ import {
   isExhausted,
   NO_PARTITIONS,
   NO_PRODUCER_EPOCH,
-  NO_PRODUCER_ID,
   NO_TIMEOUT_MS,
   newTransaction,
+  type ProducerResponse,
   type Transaction,
+  withoutProducer,
 } from './transaction';
 import type { TransactionUpdate } from './update';
 
@@ -29,12 +30,6 @@ export interface InitRequest {
   readonly isTwoPhaseCommit: boolean;
   /** The client wants to keep its open transaction (KIP-939). */
   readonly keepsPrepared: boolean;
-}
-
-export interface InitResponse {
-  readonly errorCode: ErrorCode;
-  readonly producerId: ProducerId;
-  readonly producerEpoch: ProducerEpoch;
 }
 
 /** Errors in the request itself, in the order in which Kafka checks them. */
@@ -53,12 +48,14 @@ export function initProducer(
   update: TransactionUpdate,
   known: Transaction | undefined,
   request: InitRequest,
-): InitResponse {
+): ProducerResponse {
   const transaction = known ?? create(update, request);
-  if (transaction === undefined) return failed(Errors.COORDINATOR_LOAD_IN_PROGRESS);
-  if (isEnding(transaction)) return failed(Errors.CONCURRENT_TRANSACTIONS);
-  if (hasOldProducerId(transaction, request)) return failed(Errors.PRODUCER_FENCED);
-  if (transaction.status === 'Ongoing') return failed(abortOpen(update, transaction, request));
+  if (transaction === undefined) return withoutProducer(Errors.COORDINATOR_LOAD_IN_PROGRESS);
+  if (isEnding(transaction)) return withoutProducer(Errors.CONCURRENT_TRANSACTIONS);
+  if (hasOldProducerId(transaction, request)) return withoutProducer(Errors.PRODUCER_FENCED);
+  if (transaction.status === 'Ongoing') {
+    return withoutProducer(abortOpen(update, transaction, request));
+  }
   const { expected } = request;
   const isCurrent = expected === undefined || expected.producerEpoch === transaction.producerEpoch;
   if (isExhausted(transaction.producerEpoch) && isCurrent) {
@@ -103,9 +100,9 @@ function withNewProducerId(
   update: TransactionUpdate,
   transaction: Transaction,
   request: InitRequest,
-): InitResponse {
+): ProducerResponse {
   const producerId = update.now.takeProducerId();
-  if (producerId === undefined) return failed(Errors.COORDINATOR_LOAD_IN_PROGRESS);
+  if (producerId === undefined) return withoutProducer(Errors.COORDINATOR_LOAD_IN_PROGRESS);
   const isKnown = request.expected !== undefined;
   const lastEpoch = isKnown ? transaction.producerEpoch : NO_PRODUCER_EPOCH;
   const next = { ...transaction, producerId, producerEpoch: 0 };
@@ -116,7 +113,7 @@ function withNextEpoch(
   update: TransactionUpdate,
   transaction: Transaction,
   request: InitRequest,
-): InitResponse {
+): ProducerResponse {
   const { transactionalId, producerEpoch } = transaction;
   const { expected } = request;
   const next = { ...transaction, producerEpoch: producerEpoch + 1 };
@@ -132,7 +129,7 @@ function withNextEpoch(
     // A retry: the response was lost. Return the same epoch, so the producer is not fenced.
     return initialize(update, transaction, transaction, lastEpoch, request);
   }
-  return failed(Errors.PRODUCER_FENCED);
+  return withoutProducer(Errors.PRODUCER_FENCED);
 }
 
 function initialize(
@@ -141,7 +138,7 @@ function initialize(
   { producerId, producerEpoch }: Transaction,
   lastEpoch: ProducerEpoch,
   { transactionalId, timeoutMs, isTwoPhaseCommit, expected }: InitRequest,
-): InitResponse {
+): ProducerResponse {
   const next: Transaction = {
     ...before,
     status: 'Empty',
@@ -158,9 +155,3 @@ function initialize(
   update.transition(before, next, reason, 'info');
   return { errorCode: Errors.NONE, producerId, producerEpoch };
 }
-
-const failed = (errorCode: ErrorCode): InitResponse => ({
-  errorCode,
-  producerId: NO_PRODUCER_ID,
-  producerEpoch: NO_PRODUCER_EPOCH,
-});

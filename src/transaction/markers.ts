@@ -1,7 +1,6 @@
 /**
  * Completes a transaction whose outcome is decided. Once the decision is committed, the leader of
- * each partition gets a marker. Markers that fail are sent again until each partition has its
- * marker.
+ * each partition gets a marker. Failed markers are resent until each partition has its marker.
  */
 import type { TopicPartition } from '../base/ids';
 import { Errors, errorName } from '../protocol/errors';

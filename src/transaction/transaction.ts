@@ -1,6 +1,7 @@
 /** The state of one transactional id: an immutable value, and functions that read it. */
 import type { ProducerEpoch, ProducerId, TopicPartition } from '../base/ids';
 import type { WallMs } from '../base/times';
+import type { ErrorCode } from '../protocol/errors';
 
 /**
  * Kafka's names, as tools show them. Records store the index. `Dead` and `PrepareEpochFence` are
@@ -106,3 +107,17 @@ export function* partitionsOf({ partitions }: Transaction): Generator<TopicParti
     for (const partition of indexes) yield { topic, partition };
   }
 }
+
+/** The response to InitProducerId or EndTxn. */
+export interface ProducerResponse {
+  readonly errorCode: ErrorCode;
+  /** -1 after an error, or if the client keeps its producer id and epoch. */
+  readonly producerId: ProducerId;
+  readonly producerEpoch: ProducerEpoch;
+}
+
+export const withoutProducer = (errorCode: ErrorCode): ProducerResponse => ({
+  errorCode,
+  producerId: NO_PRODUCER_ID,
+  producerEpoch: NO_PRODUCER_EPOCH,
+});

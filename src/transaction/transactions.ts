@@ -22,13 +22,13 @@ import {
 } from '../state-machine/machine';
 import { addPartitions, type PartitionsRequest, verifyPartitions } from './add-partitions';
 import { describe, describeError, isListed, type ListFilter, list } from './describe';
-import { type EndRequest, type EndResponse, endTransaction } from './end-transaction';
+import { type EndRequest, endTransaction } from './end-transaction';
 import { abortTimedOut, removeExpiredIds, scheduleExpiration } from './expiration';
-import { checkInit, type InitRequest, type InitResponse, initProducer } from './init-producer-id';
+import { checkInit, type InitRequest, initProducer } from './init-producer-id';
 import { onMarkerResponse, resendMarkers, sendAllMarkers } from './markers';
 import { LiveTransactions, type TransactionChange, TransactionState } from './state';
 import { parseMarkerId, parseTimer } from './timers';
-import { isEnding, NO_PRODUCER_EPOCH, NO_PRODUCER_ID, type Transaction } from './transaction';
+import { isEnding, type ProducerResponse, type Transaction, withoutProducer } from './transaction';
 import type { TransactionRecord } from './transaction-record';
 import {
   type TransactionContext,
@@ -49,13 +49,13 @@ export class Transactions implements Decider<TransactionRecord, TransactionChang
     return this.#context;
   }
 
-  /** InitProducerId. Responds with an `InitResponse`. */
+  /** InitProducerId. Responds with a `ProducerResponse`. */
   init(request: InitRequest, ticket: Ticket, now: TransactionNow): TransactionDecision {
     const error = checkInit(request, this.#context.settings);
-    if (error !== Errors.NONE) return respond(ticket, noProducer(error));
+    if (error !== Errors.NONE) return respond(ticket, withoutProducer(error));
     const update = this.#update(now);
     const known = this.#find(request.transactionalId);
-    const response: InitResponse = initProducer(update, known, request);
+    const response: ProducerResponse = initProducer(update, known, request);
     return this.#respond(update, ticket, response, request.transactionalId);
   }
 
@@ -90,15 +90,15 @@ export class Transactions implements Decider<TransactionRecord, TransactionChang
     return respond(ticket, codes, this.#context.state.lastOffsetOf(transactionalId));
   }
 
-  /** EndTxn. Responds with an `EndResponse`. */
+  /** EndTxn. Responds with a `ProducerResponse`. */
   end(request: EndRequest, ticket: Ticket, now: TransactionNow): TransactionDecision {
     const { transactionalId } = request;
-    if (transactionalId === '') return respond(ticket, noProducer(Errors.INVALID_REQUEST));
+    if (transactionalId === '') return respond(ticket, withoutProducer(Errors.INVALID_REQUEST));
     const transaction = this.#find(transactionalId);
     const update = this.#update(now);
-    const response: EndResponse =
+    const response: ProducerResponse =
       transaction === undefined
-        ? noProducer(Errors.INVALID_PRODUCER_ID_MAPPING)
+        ? withoutProducer(Errors.INVALID_PRODUCER_ID_MAPPING)
         : endTransaction(update, transaction, request);
     return this.#respond(update, ticket, response, transactionalId);
   }
@@ -126,8 +126,7 @@ export class Transactions implements Decider<TransactionRecord, TransactionChang
 
   /**
    * Starts the timeouts of open transactions, and sends all markers of ending ones. If the log
-   * rejected this before, requests may have been handled in between, and their markers are already
-   * sent.
+   * rejected this before, requests may have been handled in between, and their markers sent.
    */
   onLoaded(now: TransactionNow): TransactionDecision {
     const update = this.#update(now);
@@ -205,9 +204,3 @@ export function transactionMachine(settings: Settings, leadership: Leadership): 
   const decider = new Transactions({ state, live: soft, settings, leadership });
   return { state, soft, decider };
 }
-
-const noProducer = (errorCode: ErrorCode) => ({
-  errorCode,
-  producerId: NO_PRODUCER_ID,
-  producerEpoch: NO_PRODUCER_EPOCH,
-});

@@ -190,16 +190,6 @@ test('the records of a response stay valid after the next response', async () =>
   expect(responses[0]?.partitions[0]?.records).toEqual(records);
 });
 
-test('a request without a response does not wait for one', async () => {
-  const channel = await connect();
-  channel.sendWithoutResponse(Produce, 3, { acks: 0, timeoutMs: 0, topicData: [] });
-  const response = channel.request(Metadata, 5, metadata);
-  await world.advance(10);
-  expect(requests.map(({ api }) => api.name)).toEqual(['Produce', 'Metadata']);
-  requests[1]?.answer(answer('after'));
-  expect((await world.outcome(response)).clusterId).toBe('after');
-});
-
 test('a response can be copied into memory of the caller', async () => {
   const channel = await connect();
   const place = Buffer.alloc(200);

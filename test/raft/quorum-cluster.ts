@@ -206,9 +206,6 @@ export class QuorumCluster {
         return client.request(request);
       },
       status: () => client.status(),
-      get voters() {
-        return client.voters;
-      },
     };
   }
 

@@ -1,6 +1,5 @@
 /** The group coordinator of this node. */
-import type { Uuid } from '../../base/ids';
-import { OFFSETS_TOPIC } from '../../base/ids';
+import { OFFSETS_TOPIC, type Uuid } from '../../base/ids';
 import { nextTurn } from '../../base/next-turn';
 import { SerialQueue } from '../../base/serial-queue';
 import { errorMessage } from '../../base/system-error';

@@ -1,6 +1,5 @@
 /** Writes transaction markers to the partitions that this node leads. */
-import type { TopicPartition } from '../../base/ids';
-import { isInternalTopic } from '../../base/ids';
+import { isInternalTopic, type TopicPartition } from '../../base/ids';
 import type { Clock } from '../../platform/platform';
 import { type ErrorCode, Errors, errorCodeOf } from '../../protocol/errors';
 import {

@@ -2,8 +2,7 @@
  * The transaction coordinator of this node, and what belongs to it: writing markers to partitions,
  * and adding partitions to transactions for producers.
  */
-import type { ProducerId } from '../../base/ids';
-import { TRANSACTIONS_TOPIC } from '../../base/ids';
+import { type ProducerId, TRANSACTIONS_TOPIC } from '../../base/ids';
 import { TRANSACTION_VERSION } from '../../metadata/features';
 import type { Purgatory } from '../../replication/purgatory';
 import type { CoordinatorTopic, GroupCoordinator } from '../../server/coordinators';
@@ -45,8 +44,7 @@ export class TransactionCoordinatorService implements TransactionServices {
     const { nodeId } = settings;
     const timeoutMs = settings.get('request.timeout.ms');
     this.markers = new MarkerWriter({ clock, replicas, purgatory, groups, timeoutMs });
-    // Responses arrive in the order of requests. With two connections, no producer waits for
-    // markers.
+    // Responses arrive in request order. With two connections, producers never wait for markers.
     const clientFor = (purpose: string) =>
       clients.toBrokers({
         clientId: `broker-${nodeId}-transaction-${purpose}`,

@@ -2,6 +2,7 @@
 
 import type { NodeId, Uuid } from '../../base/ids';
 import { OperatorError } from '../../base/operator-error';
+import { splitList } from '../../base/split-list';
 import { isUuid } from '../../protocol/uuid';
 import { MAX_KRAFT_VERSION, MIN_KRAFT_VERSION } from '../../raft/core/shared-state';
 import { type VoterSet, voterSet } from '../../raft/core/voter-set';
@@ -16,11 +17,7 @@ export interface InitialController {
 const CONTROLLER = /^(\d+)@(?:\[([^\]]+)\]|([^:[\]]+)):(\d+):(.+)$/;
 
 export function parseInitialControllers(text: string): InitialController[] {
-  const controllers = text
-    .split(',')
-    .map((part) => part.trim())
-    .filter((part) => part !== '')
-    .map(parseController);
+  const controllers = splitList(text).map(parseController);
   if (controllers.length === 0)
     throw new OperatorError('--initial-controllers is empty: use id@host:port:directory-id.');
   for (const [what, of] of [

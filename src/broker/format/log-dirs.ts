@@ -5,8 +5,7 @@ import { OperatorError } from '../../base/operator-error';
 import { isOutOfDescriptors, systemErrorCode } from '../../base/system-error';
 import type { Disk, Platform } from '../../platform/platform';
 import { listSnapshots } from '../../raft/log/snapshots';
-import type { Endpoint } from '../../settings/listeners';
-import { hostAndPort } from '../../settings/listeners';
+import { type Endpoint, hostAndPort } from '../../settings/listeners';
 import type { Settings } from '../../settings/settings';
 import {
   META_PROPERTIES_FILE,

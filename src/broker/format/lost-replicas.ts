@@ -83,8 +83,7 @@ function findMissingReplicas(
       const assigned = directoryOf(registration, nodeId);
       const isAssigned = assigned !== undefined && !RESERVED_DIRECTORY_IDS.has(assigned);
       const found = logs.logsOf({ topic, partition }, topicId);
-      // A log in another directory can be outdated, so it cannot replace the assigned
-      // directory.
+      // A log in another directory can be outdated, so it cannot replace the assigned directory.
       const missing = isAssigned ? (isPresent(assigned) ? undefined : assigned) : suspect;
       if (missing !== undefined && (isAssigned || found.length === 0)) {
         addTo(losses.dirs, missing, name);

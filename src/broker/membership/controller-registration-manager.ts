@@ -7,8 +7,7 @@ import { FEATURES_TO_REGISTER, supports } from '../../metadata/features';
 import type { Clock, Logger, Timer } from '../../platform/platform';
 import { ControllerRegistration } from '../../protocol/apis/controller-registration';
 import { Errors, errorName } from '../../protocol/errors';
-import type { ListenerConfig } from '../../settings/listeners';
-import { SECURITY_PROTOCOLS } from '../../settings/listeners';
+import { type ListenerConfig, SECURITY_PROTOCOLS } from '../../settings/listeners';
 import type { ControllerClient } from '../connections/controller-client';
 import type { MetadataQuorum } from '../metadata-quorum';
 

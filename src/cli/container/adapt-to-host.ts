@@ -15,8 +15,7 @@ import {
 } from '../../broker/plan/node-plan';
 import { addressesOf, isThisMachine } from '../../platform/host-names';
 import type { Logger } from '../../platform/platform';
-import type { Address, Endpoint } from '../../settings/listeners';
-import { isWildcardAddress } from '../../settings/listeners';
+import { type Address, type Endpoint, isWildcardAddress } from '../../settings/listeners';
 import { warnOfClosedPorts } from './closed-ports';
 
 /** Changes only single nodes, because other nodes rely on the addresses of a cluster. */

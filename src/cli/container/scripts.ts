@@ -37,8 +37,7 @@ export async function withCommandOutputs(given: Variables, log: Logger): Promise
   }
   if (given.PORT_COMMAND) insert('PORT_COMMAND', await resultOf('PORT_COMMAND'));
   if (given.HOSTNAME_COMMAND) {
-    // Most of these ask Docker or a cloud for the name of the host, with programs that the image
-    // lacks.
+    // Most of these ask Docker or a cloud for the host name, with programs that the image lacks.
     const host = await resultOf('HOSTNAME_COMMAND', 'localhost');
     insert('HOSTNAME_COMMAND', host);
     if (!given.KAFKA_LISTENERS) variables.KAFKA_ADVERTISED_HOST_NAME ||= host;

@@ -33,8 +33,6 @@ import {
   withValuesOfFiles,
 } from './variables';
 
-export type { Container } from './container';
-
 export interface Translation {
   /** The user's settings, without placeholders and without the defaults of a node. */
   readonly plan: NodePlan;

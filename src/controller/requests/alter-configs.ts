@@ -1,5 +1,6 @@
 /** AlterConfigs replaces all configs of a resource, IncrementalAlterConfigs changes single ones. */
 import type { NodeId } from '../../base/ids';
+import { splitList } from '../../base/split-list';
 import { supports } from '../../metadata/features';
 import {
   type ConfigResource,
@@ -23,7 +24,6 @@ import {
   CLIENT_METRICS_SETTINGS,
   validateClientMetricsSettings,
 } from '../../settings/client-metrics-settings';
-import { dirList } from '../../settings/cordoned-dirs';
 import type { SettingProblem, SettingsTable } from '../../settings/definition';
 import { GROUP_SETTINGS, validateGroupSettings } from '../../settings/group-settings';
 import { TOPIC_SETTINGS, validateTopicSettings } from '../../settings/topic-settings';
@@ -147,8 +147,8 @@ function rejectNewCordon(
   records: readonly ConfigRecord[],
 ): Rejected | undefined {
   const name = 'cordoned.log.dirs';
-  const before = dirList(current.get(name) ?? '');
-  const after = dirList(records.find(({ value }) => value.name === name)?.value.value ?? '');
+  const before = splitList(current.get(name) ?? '');
+  const after = splitList(records.find(({ value }) => value.name === name)?.value.value ?? '');
   if (after.every((dir) => before.includes(dir))) return undefined;
   return rejected(
     'INVALID_CONFIG',

@@ -38,8 +38,7 @@ export function assignReplicasToDirectories(
           return { partitionIndex, errorCode: Errors[assigned] };
         }
         records.push(...assigned);
-        // A log directory that the broker did not register is offline, so the replicas in it cannot
-        // lead.
+        // A log directory that the broker did not register is offline, so its replicas cannot lead.
         if (!hasOnlineDirectory(broker, id)) offline.push({ topicId, index: partitionIndex });
         return { partitionIndex, errorCode: Errors.NONE };
       }),

@@ -141,8 +141,7 @@ function joinWithId(update: ClassicGroupUpdate, attempt: JoinAttempt): void {
   const { group } = update;
   if (group.pendingMembers.has(memberId)) {
     if (groupInstanceId !== null) {
-      // Only dynamic members get their id before they join. Kafka fails with an internal error
-      // here.
+      // Only dynamic members get their id before they join. Kafka gives an internal error here.
       update.respondToJoin(ticket, joinError(memberId, Errors.UNKNOWN_MEMBER_ID));
       return;
     }

@@ -19,8 +19,7 @@ export type ShareHeartbeatResponse = ResponseDraft<typeof ShareGroupHeartbeat>;
 /**
  * When a member gets its partitions. `after-interval` is Kafka's way: the assignment interval
  * applies. `now` ignores the interval. `with-state` does too, but gives no response yet if
- * partitions must be initialized first. The caller does that, and then repeats the heartbeat with
- * `now`.
+ * partitions must be initialized first. The caller does that and repeats the heartbeat with `now`.
  */
 export type AssignmentTiming = 'after-interval' | 'now' | 'with-state';
 

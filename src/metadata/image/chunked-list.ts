@@ -20,14 +20,6 @@ export class ChunkedList<T> {
     return ChunkedList.nothing as unknown as ChunkedList<T>;
   }
 
-  static of<T>(items: readonly T[]): ChunkedList<T> {
-    const builder = ChunkedList.empty<T>().change();
-    items.forEach((item, index) => {
-      builder.set(index, item);
-    });
-    return builder.build();
-  }
-
   get(index: number): T | undefined {
     return this.chunks[index >>> 6]?.[index & (CHUNK - 1)];
   }

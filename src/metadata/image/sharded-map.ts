@@ -76,10 +76,6 @@ export class ShardedMapBuilder<V> {
     this.count = size;
   }
 
-  get size(): number {
-    return this.count;
-  }
-
   get(key: string): V | undefined {
     return (this.copied ?? this.base)[bucketOf(key)]?.get(key);
   }

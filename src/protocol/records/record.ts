@@ -1,7 +1,6 @@
 /**
  * Reads the records of a batch (magic 2), for coordinators, compaction, tools and tests. Keys,
- * values and headers are views of the batch or of the decompressed records, and are created on
- * access.
+ * values and headers are views of the batch or the decompressed records, and are created on access.
  */
 import type { Offset } from '../../base/ids';
 import * as batch from './batch';

@@ -92,8 +92,7 @@ function walkWith(
     if (at < 0) return undefined;
     if (readVarint(bytes, at) !== index) hasConsecutiveOffsets = false;
     at = cursor();
-    // In zig-zag encoding, negative numbers have their lowest bit set. A negative length means
-    // null.
+    // Zig-zag encoding sets the lowest bit of negative numbers. A negative length means null.
     if (requiresKeys && (bytes[at] as number) & 1) addIndex(withoutKey, index);
     else if (!timestamps.isInRange) addIndex(outOfRange, index);
     at = skipHeaders(bytes, skipField(bytes, skipField(bytes, at)), recordEnd);

@@ -32,14 +32,11 @@ export class CorruptMetadataError extends OperatorError {
  * The complete and valid batches at the start of a Fetch response. The rest is fetched again.
  * Copies the bytes, because the buffer of the response is reused.
  */
-export function fetchedBatches(bytes: Uint8Array): {
-  readonly batches: FetchedBatch[];
-  readonly isCorrupt: boolean;
-} {
+export function fetchedBatches(bytes: Uint8Array): FetchedBatch[] {
   const batches: FetchedBatch[] = [];
   const copy = Buffer.from(bytes);
   let isCorrupt = false;
-  const walk = walkBatches(copy, 0, copy.length, (position, size) => {
+  walkBatches(copy, 0, copy.length, (position, size) => {
     isCorrupt ||= magic(copy, position) !== 2 || !hasValidCrc(copy, position);
     if (isCorrupt) return;
     batches.push({
@@ -50,7 +47,7 @@ export function fetchedBatches(bytes: Uint8Array): {
       records: isControl(copy, position) ? quorumRecordsIn(copy, position) : {},
     });
   });
-  return { batches, isCorrupt: isCorrupt || walk.rest === 'corrupt' };
+  return batches;
 }
 
 /** Calls `visit` with the position of each batch. Throws if the last batch is incomplete. */

@@ -1,6 +1,5 @@
 /** Reads and builds the control batches of the metadata log and of snapshots. */
-import type { LeaderEpoch, NodeId, Offset } from '../../base/ids';
-import { ZERO_UUID } from '../../base/ids';
+import { type LeaderEpoch, type NodeId, type Offset, ZERO_UUID } from '../../base/ids';
 import { invariant } from '../../base/invariant';
 import type { WallMs } from '../../base/times';
 import {

@@ -3,8 +3,7 @@
  * converts the responses back.
  */
 import { METADATA_TOPIC, METADATA_TOPIC_ID, ZERO_UUID } from '../../base/ids';
-import type { Channel } from '../../client/channel';
-import { SOFTWARE } from '../../client/channel';
+import { type Channel, SOFTWARE } from '../../client/channel';
 import type { AnyApi, RequestDraft, ResponseOf } from '../../protocol/api';
 import { AddRaftVoter } from '../../protocol/apis/add-raft-voter';
 import { ApiVersions } from '../../protocol/apis/api-versions';
@@ -205,7 +204,7 @@ function fetchOutcome({ divergingEpoch, snapshotId, records }: FetchedPartition)
     const { epoch, endOffset: offset } = snapshotId;
     return { kind: 'snapshot', id: { offset, epoch } };
   }
-  return { kind: 'batches', batches: records === null ? [] : fetchedBatches(records).batches };
+  return { kind: 'batches', batches: records === null ? [] : fetchedBatches(records) };
 }
 
 async function sendFetchSnapshot(

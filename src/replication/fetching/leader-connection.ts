@@ -103,8 +103,7 @@ export class LeaderConnection {
   /**
    * Fetches the partitions of the session, or `partitions` without a session. Undefined if the
    * leader rejects the whole request, for example because it has evicted the session; the next
-   * request opens a new one. Rejects with a ChannelError. The records are valid until the next
-   * call.
+   * request opens a new one. Rejects with a ChannelError. Records are valid until the next call.
    */
   async fetch(
     channel: Channel,

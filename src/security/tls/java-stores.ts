@@ -80,7 +80,7 @@ type Asn1 = object;
 
 interface SafeBag {
   readonly type: string;
-  readonly attributes: { readonly friendlyName?: unknown; readonly localKeyId?: unknown };
+  readonly attributes: { readonly friendlyName?: unknown };
   /** An RSA key or a certificate with one. Others are only in `asn1`. */
   readonly key?: unknown;
   readonly cert?: unknown;

@@ -125,8 +125,7 @@ export class LogDir {
 
   /**
    * The path for a new log. Windows and macOS usually ignore upper and lower case in names, but the
-   * topics `a` and `A` must not share a directory. Throws StorageError if the name would be too
-   * long.
+   * topics `a` and `A` must not share a directory. Throws StorageError if the name is too long.
    */
   pathFor(
     partition: TopicPartition,
@@ -166,8 +165,7 @@ export class LogDir {
 
   /**
    * Returns what to throw for `error`. A disk error takes the directory offline. If too many files
-   * are open, only the current call fails. Errors that are not from the system are returned
-   * unchanged.
+   * are open, only the current call fails. Non-system errors are returned unchanged.
    */
   toStorageError(action: string, error: unknown): unknown {
     if (systemErrorCode(error) === undefined) return error;

@@ -1,7 +1,6 @@
 /**
  * The offset checkpoints of a log directory: recovery points, start offsets, high watermarks, and
- * how far logs are compacted. Each has one line for each partition, and is written only if it
- * changes.
+ * how far logs are compacted. Each has one line per partition, and is written only if it changes.
  */
 import type { Offset, TopicPartition } from '../../base/ids';
 import type { Disk, Logger } from '../../platform/platform';

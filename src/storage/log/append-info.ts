@@ -19,8 +19,7 @@ export interface AppendInfo {
 
 /**
  * For validated batches. Returns the offsets that they get if the first one gets `baseOffset`. If
- * they must not be appended, because of a duplicate or a rejection, returns the result of the
- * append.
+ * they must not be appended, because of a duplicate or a rejection, returns the append's result.
  */
 export function analyzeAsLeader(
   bytes: Buffer,

@@ -229,8 +229,7 @@ export class DataFile {
     try {
       this.#handle?.truncate(this.#size);
     } catch {
-      // The caller reports the failed write and takes the directory offline. Recovery truncates
-      // then.
+      // The caller reports the failed write and takes the directory offline. Recovery truncates.
     }
   }
 }

@@ -44,8 +44,7 @@ export function* swapSteps(disk: Disk, swap: Swap): Generator<void, void> {
     // deleted one by one, so that a value never outlives the tombstone that deleted it.
     if (baseOffset >= swap.endOffset || baseOffset === swap.replaced.at(-1)) yield;
   }
-  // The data file is renamed first. As long as it is `.swap`, recovery treats plain indexes as old
-  // ones.
+  // The data file is renamed first. While it is `.swap`, recovery treats plain indexes as old ones.
   rename('.log', '.swap', '');
   swap.renamed?.({ data: '', indexes: '.swap' });
   yield;

@@ -392,8 +392,7 @@ export class LostCommits implements Stage {
           if (repeat.aborts > 0 && real.committedOffset >= 0) {
             repeat.from = Number(real.committedOffset);
           }
-          // The member that has committed may only look up its offset, and continue from its
-          // position.
+          // The member that committed may only look up its offset, and continue from its position.
           const isNewOwner =
             repeat.phase === 'lost' && repeat.memberId !== '' && repeat.memberId !== memberId;
           if (memberId && (repeat.phase === 'ended' || isNewOwner)) {

@@ -116,8 +116,7 @@ export interface WaitOptions {
 export interface ProduceOptions extends WaitOptions {
   /**
    * Encodes the values with a schema of the registry; `true` means `{}`. They can then contain
-   * bigints, Dates and Buffers. If a value is invalid, nothing is written. Null is still a
-   * tombstone.
+   * bigints, Dates and Buffers. If one is invalid, nothing is written. Null is still a tombstone.
    */
   readonly schema?: boolean | SchemaChoice;
   /** The same for the keys. */

@@ -29,8 +29,7 @@ export function registryOf(context: ConsoleContext): Client.RegistryClient | und
   if (send === undefined) return undefined;
   const { RegistryClient }: typeof Client = require('../schemas/client');
   return new RegistryClient(async (...request) => {
-    // The broker's own registry can respond synchronously, and one scan can need a thousand
-    // schemas.
+    // The broker's own registry can respond synchronously, and one scan can need 1,000 schemas.
     await nextTurn(context.platform.clock);
     return send(...request);
   });

@@ -94,8 +94,7 @@ export class PacedSocket extends Duplex {
       this.socket.destroySoon();
       return;
     }
-    // Closing while a rejected body is still arriving resets the connection, and can lose the
-    // response.
+    // Closing while a rejected body still arrives resets the connection, and can lose the response.
     this.socket.end();
     request.once('end', () => this.socket.destroySoon());
     // Reading hundreds of such bodies would delay other clients, and a chunked one may never end.

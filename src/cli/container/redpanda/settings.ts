@@ -10,7 +10,7 @@ import { errorMessage } from '../../../base/system-error';
 import { type NodePlan, planOf } from '../../../broker/plan/node-plan';
 import { DEFAULT_REGISTRY_PORT } from '../../../settings/http-port';
 import { type Endpoint, isWildcardAddress } from '../../../settings/listeners';
-import type { Container } from '../translate';
+import type { Container } from '../container';
 
 export interface RedpandaNode {
   /** It says nothing about other nodes. `node.id` is missing if Redpanda would choose it. */

@@ -14,13 +14,12 @@ import { idOf, type NodePlan, toSettings } from '../../../broker/plan/node-plan'
 import { addressesOf } from '../../../platform/host-names';
 import { nodePlatform } from '../../../platform/node';
 import type { Platform } from '../../../platform/platform';
-import { interBrokerListenerName } from '../../../settings/listeners';
+import { type Address, interBrokerListenerName } from '../../../settings/listeners';
 import { type Properties, Settings } from '../../../settings/settings';
 import { isProtected } from '../../../tools/endpoints/options';
 import { CLUSTER_DEFAULTS } from '../cluster-node';
 import { completeNode } from '../complete-node';
 import {
-  type Address,
   type Admission,
   ANNOUNCE_INTERVAL_MS,
   type Listing,

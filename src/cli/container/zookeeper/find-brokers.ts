@@ -2,9 +2,9 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { isLoopback } from '../../../base/addresses';
 import { OperatorError } from '../../../base/operator-error';
-import { hostAndPort } from '../../../settings/listeners';
+import { type Address, hostAndPort } from '../../../settings/listeners';
 import type { Transport } from '../../../tools/admin/transport';
-import { type Address, parseConnect, probe, sendRequest, WAIT_TIMEOUTS } from './messages';
+import { parseConnect, probe, sendRequest, WAIT_TIMEOUTS } from './messages';
 import { secretOf } from './secret';
 
 type Variables = Readonly<Record<string, string | undefined>>;

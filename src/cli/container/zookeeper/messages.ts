@@ -7,7 +7,7 @@ import { OperatorError } from '../../../base/operator-error';
 import { splitList } from '../../../base/split-list';
 import type { GeneratedCertificate } from '../../../platform/generate-certificate';
 import { sharedLookup } from '../../../platform/host-names';
-import type { SecurityProtocol } from '../../../settings/listeners';
+import type { Address, SecurityProtocol } from '../../../settings/listeners';
 import type { NewPassword } from '../../../tools/admin/users';
 import { keyFor, SET_SECRET, TLS_WITH_SECRET } from './secret';
 
@@ -36,11 +36,6 @@ export const WAIT_TIMEOUTS = {
 
 const PROBE_TIMEOUT_MS = 2_000;
 const RESPONSE_TIMEOUT_MS = 20_000;
-
-export interface Address {
-  readonly host: string;
-  readonly port: number;
-}
 
 /** The brokers of one chroot path, as the substitute stores them. */
 export interface Cluster {

@@ -12,8 +12,9 @@ import {
   withSettings,
 } from '../../../broker/plan/node-plan';
 import { listenerPrefix } from '../../../settings/listener-settings';
+import type { Address } from '../../../settings/listeners';
 import type { Properties } from '../../../settings/settings';
-import type { Address, Admission, Cluster } from './messages';
+import type { Admission, Cluster } from './messages';
 
 /** Not CONTROLLER, because brokers with ZooKeeper can have a listener of that name. */
 const LISTENER = 'ZOOKEEPER';

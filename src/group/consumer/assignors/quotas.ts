@@ -155,8 +155,7 @@ function balance(loads: Iterable<Load>, chargeSteps: ChargeSteps): boolean {
   for (const [at, highest] of totals.entries()) {
     const lower = totals[at + 1] ?? 1;
     let givers = byTotal.get(highest) ?? [];
-    // Each round takes one partition from each of the most loaded members, until they match the
-    // next.
+    // Each round takes one partition from each most loaded member, until they match the next.
     for (let total = highest; total > lower && givers.length > 0; total--) {
       givers = givers.filter((load) => moveOne(load, chargeSteps));
       hasMoved ||= givers.length > 0;

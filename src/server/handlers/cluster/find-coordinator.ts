@@ -49,8 +49,7 @@ export const findCoordinator = serve({
     const coordinator = coordinatorFor(type, services);
     const keys = apiVersion < 4 ? [request.key] : request.coordinatorKeys;
     const isMissing = services.image().topicByName(coordinator.topic.name) === undefined;
-    // The console must not create the topic. Without it, there are no groups or transactions to
-    // show.
+    // The console must not create the topic. Without it there are no groups or transactions.
     if (isMissing && session.isConsole) {
       const code = type === 'group' ? Errors.GROUP_ID_NOT_FOUND : Errors.TRANSACTIONAL_ID_NOT_FOUND;
       return reject(code, 'It does not exist.');

@@ -3,11 +3,12 @@
  * brokers run, whether they are safe, and whether this node can work with the new values.
  */
 
+import { splitList } from '../../../base/split-list';
 import { changedList } from '../../../controller/requests/alter-configs';
 import { Errors } from '../../../protocol/errors';
 import { BROKER_SETTINGS } from '../../../settings/broker-settings';
 import { findBrokerSetting } from '../../../settings/broker-synonyms';
-import { cordonProblem, dirList } from '../../../settings/cordoned-dirs';
+import { cordonProblem } from '../../../settings/cordoned-dirs';
 import { isSettingProblem, parseSetting } from '../../../settings/definition';
 import { unsafeDynamicProblem } from '../../../settings/dynamic-limits';
 import { listenerPrefix, settingOfListener } from '../../../settings/listener-settings';
@@ -230,8 +231,8 @@ function applyProblem(
     );
   }
   return cordonProblem(
-    dirList(after('cordoned.log.dirs')),
-    dirList(after('log.dirs') || after('log.dir')),
+    splitList(after('cordoned.log.dirs')),
+    splitList(after('log.dirs') || after('log.dir')),
   );
 }
 

@@ -1,7 +1,6 @@
 /**
  * Envelope 0: a client's request that a broker has forwarded, with the client's principal and
- * address (KIP-590). Responses are sent in order, so brokers use separate connections for slow
- * requests.
+ * address (KIP-590). Responses are ordered, so brokers use separate connections for slow requests.
  */
 import { Envelope } from '../../../protocol/apis/envelope';
 import { serve } from '../../handler';

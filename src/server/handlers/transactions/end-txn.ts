@@ -3,7 +3,8 @@
  * epoch after each transaction, or a new id when its epochs are exhausted (KIP-890).
  */
 import { EndTxn } from '../../../protocol/apis/end-txn';
-import type { EndRequest, EndResponse } from '../../../transaction/end-transaction';
+import type { EndRequest } from '../../../transaction/end-transaction';
+import type { ProducerResponse } from '../../../transaction/transaction';
 import { serve } from '../../handler';
 import { knownError } from './producer-fenced';
 
@@ -19,7 +20,7 @@ export const endTxn = serve({
       outcome: committed ? 'commit' : 'abort',
       clientVersion: apiVersion >= FIRST_WITH_NEW_EPOCH ? 2 : 0,
     };
-    const response = await transactions.coordinator.request<EndResponse>(
+    const response = await transactions.coordinator.request<ProducerResponse>(
       request.transactionalId,
       (ids, ticket, now) => ids.end(end, ticket, now),
     );

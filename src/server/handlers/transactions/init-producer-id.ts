@@ -7,7 +7,8 @@ import type { RequestOf, ResponseDraft } from '../../../protocol/api';
 import { InitProducerId } from '../../../protocol/apis/init-producer-id';
 import { ApiError, Errors } from '../../../protocol/errors';
 import { CLUSTER } from '../../../security/authorizer/operations';
-import type { InitRequest, InitResponse } from '../../../transaction/init-producer-id';
+import type { InitRequest } from '../../../transaction/init-producer-id';
+import type { ProducerResponse } from '../../../transaction/transaction';
 import { serve } from '../../handler';
 import type { NewProducer, Services } from '../../services';
 import type { Session } from '../../session';
@@ -73,7 +74,7 @@ async function initTransactional(
     keepsPrepared: request.keepPreparedTxn,
   };
   const send = () =>
-    transactions.coordinator.request<InitResponse>(init.transactionalId, (ids, ticket, now) =>
+    transactions.coordinator.request<ProducerResponse>(init.transactionalId, (ids, ticket, now) =>
       ids.init(init, ticket, now),
     );
   let response = await send();

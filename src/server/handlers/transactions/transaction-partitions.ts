@@ -1,6 +1,5 @@
 /** AddPartitionsToTxn on the coordinator, for a client, for another broker, or for this one. */
-import type { ProducerEpoch, TopicPartition } from '../../../base/ids';
-import { isInternalTopic, OFFSETS_TOPIC } from '../../../base/ids';
+import { isInternalTopic, OFFSETS_TOPIC, type TopicPartition } from '../../../base/ids';
 import type { MetadataImage } from '../../../metadata/image/image';
 import { type ErrorCode, Errors, errorCodeOf } from '../../../protocol/errors';
 import type { PartitionsRequest } from '../../../transaction/add-partitions';
@@ -9,20 +8,13 @@ import type { TransactionCoordinator } from '../../coordinators';
 /** `add-for-client`: the client itself sent the request, so it does not support version 2. */
 export type AddPartitionsMode = 'add' | 'add-for-client' | 'verify';
 
-export interface TransactionPartitions extends PartitionsRequest {
-  readonly transactionalId: string;
-  readonly producerId: bigint;
-  readonly producerEpoch: ProducerEpoch;
-  readonly partitions: readonly TopicPartition[];
-}
-
 /** The `transaction.version` of the client. Brokers add partitions only for version 2 (KIP-890). */
 const VERSIONS = { add: 2, 'add-for-client': 0 } as const;
 
 /** An error code for each partition, in order. If one of them does not exist, none is added. */
 export async function transactionPartitions(
   mode: AddPartitionsMode,
-  request: TransactionPartitions,
+  request: PartitionsRequest,
   image: MetadataImage,
   coordinator: TransactionCoordinator,
   /** Whether the client may write to a topic. Brokers may write to all. */

@@ -93,8 +93,7 @@ export function shareStatePart(nodes: RunningNodes, cluster: TestCluster): State
       );
     },
 
-    // In each step, a running consumer would lock a record again, and so use up its delivery
-    // attempts.
+    // In each step, a running consumer would lock a record again, and use up its delivery attempts.
     async advanceOnce(durationMs) {
       await nodes.finish(inUse().map(({ share }) => share.leader.ageLocks(durationMs)));
     },
