@@ -73,7 +73,7 @@ describeInBrowser('the Groups view', () => {
     const parts = page.getByRole('list', { name: 'Subtopologies' }).getByRole('listitem');
     await parts.filter({ hasText: /Subtopology 0.*odrers.*does not exist/ }).waitFor();
     await page
-      .getByText(/has as its source the topic odrers/)
+      .getByText(/reads from the topic odrers/)
       .first()
       .waitFor();
     await expectAccessible(page);
