@@ -66,7 +66,7 @@ export function callsOf(service: Service, command: readonly string[]): Call[] {
   const values = Object.entries(service.variables).map(
     ([name, value = '']) => [name, [value]] as const,
   );
-  reader.call(command, {
+  const scope: Scope = {
     conditions: [],
     values: new Map(values),
     exported: new Set(),
@@ -74,7 +74,14 @@ export function callsOf(service: Service, command: readonly string[]): Call[] {
     functions: new Map(),
     args: [],
     depth: 0,
-  });
+  };
+  try {
+    reader.call(command, scope);
+  } catch (error) {
+    // Extreme nesting overflows the stack, also in the parser. The user gets a note instead.
+    if (!(error instanceof RangeError)) throw error;
+    reader.call([UNKNOWN], scope);
+  }
   return reader.calls;
 }
 
@@ -277,8 +284,10 @@ class ScriptReader {
   }
 
   #substitutions(node: Bash.SyntaxNode, scope: Scope): void {
-    if (node.type === 'ProcessSubstitution') this.#read(node.script?.commands ?? [], copyOf(scope));
-    else if (node.type !== 'CommandExpansion') {
+    if (node.type === 'ProcessSubstitution') {
+      if (scope.depth >= MAX_DEPTH) this.#add(UNKNOWN, [], scope);
+      else this.#read(node.script?.commands ?? [], { ...copyOf(scope), depth: scope.depth + 1 });
+    } else if (node.type !== 'CommandExpansion') {
       forEachChild(node, (child) => this.#substitutions(child, scope));
     } else if (CREATES_TOPIC.test(node.text)) {
       // Commands in `$(…)` are not evaluated, so the user needs a warning about this topic.
@@ -305,18 +314,17 @@ class ScriptReader {
     }
   }
 
-  /**
-   * The arguments of a wrapper such as `env` are already expanded, and can start with variables.
-   */
-  #wrappedCommand([first = '', ...rest]: readonly string[], scope: Scope): void {
-    const [, name, value = ''] = ASSIGNMENT.exec(first) ?? [];
-    if (name === undefined) this.call([first, ...rest], scope);
-    else if (rest.length > 0) {
-      const own = copyOf(scope);
+  /** The arguments of a wrapper such as `env` are expanded, and can start with variables. */
+  #wrappedCommand(args: readonly string[], scope: Scope): void {
+    const start = args.findIndex((arg) => !ASSIGNMENT.test(arg));
+    if (start < 0) return;
+    const own = start === 0 ? scope : copyOf(scope);
+    for (const arg of args.slice(0, start)) {
+      const [, name = '', value = ''] = ASSIGNMENT.exec(arg) ?? [];
       own.values.set(name, [value]);
       own.exported.add(name);
-      this.#wrappedCommand(rest, own);
     }
+    this.call(args.slice(start), own);
   }
 }
 

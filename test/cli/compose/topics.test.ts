@@ -151,6 +151,19 @@ test('a script is read up to its first syntax error, and a note reports the rest
   ]);
 });
 
+test.each([
+  ['an arithmetic expression', `echo %((${'1+'.repeat(50_000)}1))`],
+  ['function definitions', `${'f() '.repeat(50_000)}{ :; }`],
+  ['process substitutions', `cat ${'<(cat '.repeat(100)}a${')'.repeat(100)}`],
+])('extreme nesting of %s causes a note', async (_name, script) => {
+  const { notes } = await readWith({
+    image: 'apache/kafka',
+    entrypoint: ['/bin/bash', '-c'],
+    command: [script.replace('%', '$$$$')],
+  });
+  expect(notes).toEqual([expect.stringContaining('does not understand a part of its command')]);
+});
+
 test('a mounted script is read, but not run', async () => {
   place.file(
     `#!/bin/sh\r\ntouch ${place.path('ran')}\r\n${CREATE} --topic $1\r\n`,
