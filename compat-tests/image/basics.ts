@@ -116,7 +116,7 @@ export const cases: readonly ImageCase[] = [
       await kafka.untilHealth();
       match(await kafka.logs(), /command\.js cached/);
       const printed = await kafka.sh('kafka-topics --bootstrap-server localhost:9092 --list 2>&1');
-      match(printed, /command\.js cached\n.*command\.kafka-tools\.js cached/);
+      match(printed, /command\.js cached\n.*command\.cli-kafka-scripts\.js cached/);
     },
   },
   {

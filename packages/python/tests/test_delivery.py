@@ -167,7 +167,7 @@ BOTH = "ottla: delivered 2 records twice: billing 1, mailer 1."
     [
         (["--ottla-redeliver", "-n", "3"], 0, BOTH),
         (["-o", "ottla_redeliver=true", "-o", "ottla_early=true"], 0, BOTH),
-        (["--ottla-redeliver-groups", "mailer,typo"], 1, "*1 record twice: mailer 1.*for typo.*"),
+        (["--ottla-redeliver-groups", "mailer,typo"], 1, "*1 record twice: mailer 1.*to typo.*"),
         (["--ottla-redeliver", "-k", "without_a_consumer", "-n", "1"], 1, NOTHING),
     ],
 )
