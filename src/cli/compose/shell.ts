@@ -79,7 +79,7 @@ export function callsOf(service: Service, command: readonly string[]): Call[] {
     reader.call(command, scope);
   } catch (error) {
     // Extreme nesting overflows the stack, also in the parser. The user gets a note instead.
-    if (!(error instanceof RangeError)) throw error;
+    if ((error as Error).name !== 'RangeError') throw error;
     reader.call([UNKNOWN], scope);
   }
   return reader.calls;
