@@ -61,7 +61,9 @@ function monitoringText(): string {
     ),
     '',
   ]);
-  return [text + heading, '', 'Generated from the code by `npm run docs`.', '', ...tables].join('\n');
+  return [text + heading, '', 'Generated from the code by `npm run docs`.', '', ...tables].join(
+    '\n',
+  );
 }
 
 function apisText(): string {

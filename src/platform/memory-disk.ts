@@ -242,7 +242,7 @@ class MemoryFile implements DiskFile {
   }
 
   #assertOpen(): void {
-    invariant(!this.#isClosed, 'a closed file is not used');
+    invariant(!this.#isClosed, 'a closed file must not be used');
   }
 
   #assertWritable(syscall: string): void {

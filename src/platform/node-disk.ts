@@ -253,7 +253,7 @@ class NodeFile implements ClosableFile {
 
   /** The system may already have given the number of a closed descriptor to another file. */
   #assertOpen(): void {
-    invariant(!this.#isClosed, 'a closed file is not used');
+    invariant(!this.#isClosed, 'a closed file must not be used');
   }
 
   #writeOne(bytes: Uint8Array, from: number, position: number): void {

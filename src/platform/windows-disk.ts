@@ -196,7 +196,7 @@ class MovableFile implements DiskFile {
   }
 
   #use(): ClosableFile {
-    invariant(!this.#isClosed, 'a closed file is not used');
+    invariant(!this.#isClosed, 'a closed file must not be used');
     this.#handle ??= this.#open(this.#paths.of(this) ?? '');
     return this.#handle;
   }

@@ -111,10 +111,10 @@ export function diskContract(name: string, make: () => DiskUnderTest): void {
       const file = disk.open(path('a'), 'create');
       file.close();
       file.close();
-      expect(() => file.write([text('x')], 0)).toThrow('a closed file is not used');
-      expect(() => file.read(Buffer.alloc(1), 0, 1, 0)).toThrow('a closed file is not used');
-      expect(() => file.length()).toThrow('a closed file is not used');
-      expect(() => file.sync()).toThrow('a closed file is not used');
+      expect(() => file.write([text('x')], 0)).toThrow('a closed file must not be used');
+      expect(() => file.read(Buffer.alloc(1), 0, 1, 0)).toThrow('a closed file must not be used');
+      expect(() => file.length()).toThrow('a closed file must not be used');
+      expect(() => file.sync()).toThrow('a closed file must not be used');
     });
 
     test('lists a directory in the order of names, and marks directories', () => {

@@ -133,7 +133,10 @@ describe('the controller settings must fit the roles', () => {
   const autoJoin = { 'controller.quorum.auto.join.enable': 'true' };
 
   test.each([
-    [{ ...REQUIRED, ...voters }, /includes controller, but controller\.quorum\.voters has no node 1/],
+    [
+      { ...REQUIRED, ...voters },
+      /includes controller, but controller\.quorum\.voters has no node 1/,
+    ],
     [{ ...REQUIRED, ...voters, 'process.roles': 'controller' }, /has no node 1/],
     [{ ...broker, ...voters, 'node.id': '3' }, /lacks controller.* has node 3/],
     [broker, /must know its controllers/],

@@ -73,6 +73,8 @@ test('the certificate of another node must contain its host name, unless the che
 test('a missing client certificate causes one line', async () => {
   await node.start({ 'listener.name.ssl.ssl.client.auth': 'required' });
   expect(await connect({ ca: AUTHORITY })).toEqual([
-    expect.objectContaining({ reason: expect.stringMatching(/rejected the handshake: see its log/) }),
+    expect.objectContaining({
+      reason: expect.stringMatching(/rejected the handshake: see its log/),
+    }),
   ]);
 });
