@@ -8,10 +8,7 @@ import { isWildcardAddress, type ListenerConfig } from '../settings/listeners';
 /** How many attempts are made to find a port that is free on all addresses. */
 const ATTEMPTS = 20;
 
-/**
- * An open listener. Its ports are never 0, and a process on this machine can connect to `host` and
- * `port`.
- */
+/** An open listener. Its ports are never 0, and local processes can reach `host` and `port`. */
 export type BoundListener = ListenerConfig;
 
 /** The TLS and SASL configuration of a listener. */

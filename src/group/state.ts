@@ -111,10 +111,7 @@ export class GroupState implements State<GroupRecord> {
     return value instanceof EpochGroup ? value : undefined;
   }
 
-  /**
-   * The offset of the group's metadata record. For a missing group, that of the newest group
-   * tombstone.
-   */
+  /** The offset of the group's metadata record or, if missing, of the newest group tombstone. */
   metadataOffsetOf(groupId: string): Offset {
     return this.#groups.get(groupId)?.offset ?? this.#lastRemoval;
   }

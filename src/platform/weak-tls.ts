@@ -38,10 +38,7 @@ function hasWeakChain({ cert, ca }: TlsSettings): boolean {
   );
 }
 
-/**
- * Returns `settings`, or relaxed settings if our own certificate is weak. Throws if OpenSSL rejects
- * them.
- */
+/** Returns `settings`, relaxed if our own certificate is weak. Throws if OpenSSL rejects them. */
 export function usableSettings(settings: TlsSettings): TlsSettings {
   const usable = hasWeakChain(settings) ? withoutLimits(settings) : settings;
   tls.createSecureContext(usable);

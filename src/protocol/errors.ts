@@ -160,10 +160,7 @@ export const retriability = (code: number): Retriability => RETRIABILITY.get(cod
 /** Whether clients retry after this error. */
 export const isRetriable = (code: number): boolean => retriability(code) !== 'fatal';
 
-/**
- * An error that is returned to the client as an error code: an invalid request or a temporary
- * state of the cluster.
- */
+/** An error that the client gets as an error code: an invalid request or a temporary condition. */
 export class ApiError extends Error {
   override readonly name = 'ApiError';
 

@@ -6,10 +6,7 @@
 import type { LeaderEpoch, NodeId, Offset, ProducerEpoch, ProducerId } from '../base/ids';
 import type { MonotonicMs, WallMs } from '../base/times';
 
-/**
- * The time at which an input is handled. Machines may add what else they read, such as the metadata
- * image.
- */
+/** The time at which an input is handled. Machines may add other data, such as the metadata. */
 export interface Now {
   /** For deadlines and durations. */
   readonly nowMs: MonotonicMs;
@@ -145,9 +142,7 @@ export interface MachineLog<R> {
    * `EncodingError` if a value does not fit its field.
    */
   append(records: readonly R[], as?: Producer): Offset;
-  /**
-   * Appends the control batch that ends a transaction. Returns its offset. Throws `AppendRejected`.
-   */
+  /** Appends a transaction marker and returns its offset. Throws `AppendRejected`. */
   appendMarker(marker: Marker): Offset;
   /** All records below this offset are committed. */
   readonly highWatermark: Offset;

@@ -1,7 +1,4 @@
-/**
- * AddPartitionsToTxn and AddOffsetsToTxn: add partitions to a transaction, or check that they
- * belong to it.
- */
+/** AddPartitionsToTxn and AddOffsetsToTxn: add partitions to a transaction, or verify them. */
 import type { ProducerEpoch, TopicPartition } from '../base/ids';
 import { type ErrorCode, Errors } from '../protocol/errors';
 import { hasPartition, isEnding, type Transaction, withPartitions } from './transaction';

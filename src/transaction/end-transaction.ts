@@ -65,10 +65,7 @@ export function fence(
   return Errors.NONE;
 }
 
-/**
- * Before KIP-890, the epoch does not show whether a request is a retry: all transactions have the
- * same one.
- */
+/** Before KIP-890, all transactions have the same epoch, so it does not reveal a retry. */
 function endWithSameEpoch(
   update: TransactionUpdate,
   transaction: Transaction,

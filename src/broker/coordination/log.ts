@@ -1,7 +1,4 @@
-/**
- * A partition of an internal topic as the log of a state machine: converts records to batches and
- * back.
- */
+/** A state machine's log in a partition of an internal topic. Converts records and batches. */
 import type { Offset } from '../../base/ids';
 import type { Clock } from '../../platform/platform';
 import { Errors } from '../../protocol/errors';

@@ -26,9 +26,7 @@ const FORWARDED = ['SIGHUP', 'SIGQUIT', 'SIGUSR1', 'SIGUSR2'] as const;
 const NOT_EXECUTABLE = 126;
 const NOT_FOUND = 127;
 
-/**
- * `args` are the arguments after `exec`. Sets the exit code of the process to that of the command.
- */
+/** `args` are the arguments after `exec`. Sets the process's exit code to the command's. */
 export async function execCommand(args: readonly string[]): Promise<void> {
   const { options, optionWords, command } = parseExec(args);
   let log: string[] = [];

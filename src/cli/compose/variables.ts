@@ -4,9 +4,7 @@ import { parseEnv } from 'node:util';
 
 export type Variables = NodeJS.ProcessEnv;
 
-/**
- * Called for a variable without a value and a default. `demand` is the message in `${NAME:?text}`.
- */
+/** Called for a variable with no value or default. `demand` is the message in `${NAME:?text}`. */
 type OnUnset = (name: string, demand: string | undefined) => void;
 
 /** `$$`, `$NAME`, `${NAME}` or `${NAME:-text}`. The text can contain one more level of braces. */

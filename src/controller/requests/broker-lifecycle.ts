@@ -230,10 +230,7 @@ function lostDirectories(
   return broker.directories.filter((directory) => offline.has(directory));
 }
 
-/**
- * All log directories failed. A record cannot describe a broker without directories, so the broker
- * is fenced.
- */
+/** All log directories failed. A record cannot describe that, so the broker is fenced instead. */
 const isLast = (broker: Broker, lost: readonly Uuid[]): boolean =>
   lost.length > 0 && lost.length === broker.directories.length;
 

@@ -119,10 +119,7 @@ function joinWithoutId(update: ClassicGroupUpdate, attempt: JoinAttempt): void {
   }
 }
 
-/**
- * From version 4 on, a member first gets its id and then joins with it, so that retries are
- * recognized (KIP-394).
- */
+/** Since version 4, a member gets its id before it joins, so retries are recognized (KIP-394). */
 function joinDynamic(update: ClassicGroupUpdate, attempt: JoinAttempt, memberId: string): void {
   const { request, caller, ticket } = attempt;
   if (caller.apiVersion < 4) {

@@ -31,9 +31,7 @@ export interface Broker {
   readonly isMigratingFromZooKeeper: boolean;
   /** Log directories that are online. Empty if the broker did not report them (before KIP-858). */
   readonly directories: readonly Uuid[];
-  /**
-   * Log directories that accept no new replicas (KIP-1066). Null if the broker did not report them.
-   */
+  /** Log directories that accept no new replicas (KIP-1066). Null if the broker omitted them. */
   readonly cordonedDirectories: readonly Uuid[] | null;
   /** Tagged fields of a newer release, written back unchanged. */
   readonly unknownTags?: readonly UnknownTag[];

@@ -1,7 +1,4 @@
-/**
- * Changes a small map, such as the brokers, and tracks the changed keys. The map is copied on
- * the first change.
- */
+/** Changes a small map, such as the brokers, by copy-on-write, and tracks the changed keys. */
 
 export class MapBuilder<K, V> {
   private own: Map<K, V> | undefined;

@@ -79,10 +79,7 @@ export const Fetch = api({
         highWatermark: int64,
         lastStableOffset: int64.since(4).default(-1).ignorable(),
         logStartOffset: int64.since(5).default(-1).ignorable(),
-        /**
-         * Where the follower's log diverges from the leader's; the follower truncates to it
-         * (KIP-595).
-         */
+        /** Where the two logs diverge. The follower truncates to this position (KIP-595). */
         divergingEpoch: struct({
           epoch: int32.default(-1),
           endOffset: int64.default(-1),

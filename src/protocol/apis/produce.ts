@@ -21,10 +21,7 @@ export const Produce = api({
   listeners: ['broker'],
   request: () => ({
     transactionalId: string.nullable().since(3).default(null),
-    /**
-     * 0: no response; 1: respond once the leader has the records; -1: once all in-sync replicas
-     * have them.
-     */
+    /** 0: no response; 1: respond once the leader has the records; -1: once the whole ISR does. */
     acks: int16,
     timeoutMs: int32,
     /** Exactly one batch per partition since version 3. */

@@ -33,9 +33,7 @@ export interface BatchesWalk {
   readonly rest: 'none' | 'torn' | 'corrupt';
 }
 
-/**
- * Calls `visit` with the position and size of each complete batch in [start, end). Never throws.
- */
+/** Passes the position and size of each complete batch in [start, end) to `visit`. Never throws. */
 export function walkBatches(
   buffer: Uint8Array,
   start: number,

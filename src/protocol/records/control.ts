@@ -98,10 +98,7 @@ export function parseControlRecord(record: {
   }
 }
 
-/**
- * Builds a batch of control records. There must be at least one, because Kafka cannot read an empty
- * control batch.
- */
+/** Builds a batch of one or more control records. Kafka cannot read an empty control batch. */
 export function buildControlBatch(
   controls: readonly [ControlRecordDraft, ...ControlRecordDraft[]],
   timestampMs: number,

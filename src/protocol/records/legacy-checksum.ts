@@ -1,7 +1,4 @@
-/**
- * Verifies the checksum of batches with magic 0 or 1, which old segments can contain. It is a
- * CRC-32, not a CRC-32C.
- */
+/** Verifies the CRC-32 (not CRC-32C) of batches with magic 0 or 1, which old segments contain. */
 import { crc32 } from 'node:zlib';
 
 const CRC = 12;

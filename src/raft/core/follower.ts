@@ -20,10 +20,7 @@ import { type Destination, destinationOf, voterNeedsUpdate } from './voter-set';
 /** The interval between Fetches while this node has not applied all committed records. */
 const APPLYING_FETCH_INTERVAL_MS = 100;
 
-/**
- * When the leader's process exits, each voter waits for a random fraction of this before it starts
- * an election.
- */
+/** When the leader's process exits, each voter delays its election by a random part of this. */
 const ELECTION_SPREAD_MS = 150;
 
 type FetchResponse = Extract<InboundResponse, { kind: 'fetch' }>;
@@ -290,9 +287,7 @@ function fetchRequest(core: Core, nowMs: MonotonicMs): OutboundRequest {
   };
 }
 
-/**
- * A voter updates its own entry; another controller joins the voters if auto-join is on (KIP-853).
- */
+/** A voter updates its own entry; with auto-join, another controller joins the voters (KIP-853). */
 function updateMembership(
   core: Core,
   state: FollowerState,

@@ -32,10 +32,7 @@ export function handleBeginQuorumEpochRequest(
   return epochResponse(core, 'begin-quorum-epoch', error);
 }
 
-/**
- * The leader resigns. The higher it ranks this node as successor, the sooner this node starts an
- * election.
- */
+/** The leader resigns. The higher this node ranks as successor, the sooner its election starts. */
 export function handleEndQuorumEpochRequest(
   core: Core,
   request: EndQuorumEpochRequest,

@@ -11,10 +11,7 @@ import { type Core, logEvent } from './shared-state';
 import { transitionToCandidate } from './transitions';
 import { handleApiVersionsResponse } from './voter-changes';
 
-/**
- * Returns false if the response was not useful. Then the next request to this node waits for the
- * backoff.
- */
+/** Returns false for a useless response. The next request to this node then backs off. */
 export function handleResponse(
   core: Core,
   fromId: number,

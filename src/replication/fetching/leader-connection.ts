@@ -1,7 +1,4 @@
-/**
- * One connection of a fetcher to its leader. It has at most one Fetch in flight, with a fetch
- * session or without.
- */
+/** A fetcher's connection to its leader. At most one Fetch is in flight, with a session or not. */
 import type { BrokerEpoch, LeaderEpoch, NodeId, Offset, Uuid } from '../../base/ids';
 import { after, type MonotonicMs } from '../../base/times';
 import type { Channel } from '../../client/channel';

@@ -113,10 +113,7 @@ export class FollowerRole {
     return this.#apply(position, () => this.#applyFetched(fetched));
   }
 
-  /**
-   * Continues after `position` was out of the leader's range, which reaches from `leaderStart` to
-   * `leaderEnd`.
-   */
+  /** Continues after `position` was outside the leader's range, `leaderStart` to `leaderEnd`. */
   applyLeaderRange(position: FetchPosition, leaderStart: Offset, leaderEnd: Offset): FetchOutcome {
     return this.#apply(position, () => {
       // The leader's log can end before ours after an unclean election.

@@ -141,10 +141,7 @@ export class LeaderSharePartition {
     this.#closeIfUnused();
   }
 
-  /**
-   * Asks the coordinator whether the stored state is still ours, and delivers nothing until it has
-   * responded.
-   */
+  /** Delivers nothing until the coordinator has said whether the stored state is still ours. */
   confirm(): void {
     if (this.records === undefined || this.#store.confirmation === 'asking') return;
     this.#run(this.#confirm());

@@ -144,9 +144,7 @@ export class Check {
     }
   }
 
-  /**
-   * Two phases without faults. Returns whether each output was in a transaction with the offsets.
-   */
+  /** Two phases without faults. Returns whether each output was in the offsets' transaction. */
   async *#measureBaseline(): Steps<boolean> {
     const { outputs } = this.options;
     const isInForeground = this.#client === 'kafkajs' || this.#client === 'java';

@@ -122,9 +122,7 @@ function forget(dir: string): void {
   rmSync(dir, { recursive: true, force: true });
 }
 
-/**
- * Only the token is certain to differ between two brokers. Only its owner can read the directory.
- */
+/** Only the token always differs between two brokers. Only its owner can read the directory. */
 const nameOf = ({ env }: Broker): string => String(env.OTTLA_TOKEN);
 
 /** The process that judges may be reading the directory, and must not see half a report. */

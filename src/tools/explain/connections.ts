@@ -121,9 +121,7 @@ export class Connections {
     return byName.get(partitionName(wanted));
   }
 
-  /**
-   * `related` is `this.ofSameClient(own)`. `fetch-senders.ts` decides which may be fetching.
-   */
+  /** `related` is `this.ofSameClient(own)`. `fetch-senders.ts` decides which may be fetching. */
   readOf(
     related: readonly Trace[],
     wanted: TopicPartition,

@@ -130,9 +130,7 @@ async function describeLastDeparture(facts: Facts): Promise<Phrase> {
   return msg`${left}${late}.${await describeLastSent(facts)}`;
 }
 
-/**
- * A member whose handler has crashed often exits without leaving the group, as in Kafka Streams.
- */
+/** A member whose handler crashed often exits without leaving the group, as in Kafka Streams. */
 export async function crashedMember(facts: Facts): Promise<Finding | undefined> {
   const gone = disconnectedMember(facts);
   // With several members, the record may have gone to another one.

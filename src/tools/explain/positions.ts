@@ -22,9 +22,7 @@ const START_MS = 10_000;
 const positionOf = ({ read, committed }: PartitionFacts) => read?.offset ?? committed;
 const hasReceived = ({ read }: PartitionFacts) => read?.hasReceived === true;
 
-/**
- * The committed offset that the member started with: -1 if there was none. Null if it is unknown.
- */
+/** The committed offset that the member started with: -1 if there was none. Null if unknown. */
 export const offsetAtTakeover = ({ commit, member, committed }: PartitionFacts): Offset | null =>
   commit !== undefined && commit.memberId === member?.memberId
     ? commit.previousOffset

@@ -64,9 +64,7 @@ function describeHolder({ description }: Facts, { memberId }: ShareLock): Phrase
     : msg`the former member ${fmt.code(memberId)}`;
 }
 
-/**
- * The limit counts from the first record that is not finished, so one record can block all others.
- */
+/** The limit counts from the first unfinished record, so one record can block all others. */
 function fullWindow(facts: ShareFacts): Finding | undefined {
   const at = facts.all.find(
     ({ lag, locks }) => lag !== countLocked(locks) && locks.some(({ isBlocking }) => isBlocking),

@@ -36,9 +36,7 @@ const STATUSES: Readonly<Record<number, { isProblem: boolean; remedy: string }>>
   },
 };
 
-/**
- * Also for a group without members, because an application exits when a source topic is missing.
- */
+/** Also for a group without members, because an application exits if a source topic is missing. */
 export async function explainTopology(facts: Facts): Promise<Finding | undefined> {
   const { client, connections } = facts;
   const { group, state, topology } = facts.description;

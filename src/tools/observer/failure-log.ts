@@ -91,9 +91,7 @@ export class FailureLog {
     }
   }
 
-  /**
-   * A Produce response does not always say what is wrong with a batch, so its handler reports it.
-   */
+  /** A Produce response does not always say why a batch is invalid, so its handler reports it. */
   onInvalidBatch({ connectionId }: Session, code: number, reason: string): void {
     this.#invalid = { connectionId, code, reason };
   }
@@ -169,10 +167,7 @@ export class FailureLog {
     }
   }
 
-  /**
-   * Unauthenticated clients must not use memory, and a flood of errors must not delay other
-   * clients.
-   */
+  /** Unauthenticated clients must not use memory, and a flood of errors must not delay others. */
   #shouldRecord(session: Session, nowMs: number): boolean {
     if (session.listenerType !== 'broker' || session.local === undefined) return false;
     if (session.authenticator?.hasAuthenticated === false) return false;

@@ -28,10 +28,7 @@ const RAW = 0;
 const RUN = 1;
 const COMPRESSED = 2;
 
-/**
- * Reads all frames except skippable ones. Throws `CorruptRecordError` if a frame is invalid or
- * incomplete.
- */
+/** Reads all but skippable frames. Throws `CorruptRecordError` if one is invalid or incomplete. */
 export function readZstdFrames(bytes: Buffer, limitBytes = Infinity): ZstdFrame[] {
   const frames: ZstdFrame[] = [];
   let at = 0;

@@ -1,7 +1,4 @@
-/**
- * The order in which Kafka lists settings: that of a Java HashMap. Clients and their tests can
- * depend on it.
- */
+/** Kafka lists settings in the order of a Java HashMap. Clients and their tests can rely on it. */
 import { inHashMapOrder, javaHash, tableSize } from '../../../base/java-hash-map';
 
 /** The sizes of Kafka's hash tables. */

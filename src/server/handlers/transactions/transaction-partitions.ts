@@ -43,10 +43,7 @@ export async function transactionPartitions(
   }
 }
 
-/**
- * Clients add partitions of `__consumer_offsets` with AddOffsetsToTxn. Other internal topics are
- * forbidden.
- */
+/** Clients add `__consumer_offsets` with AddOffsetsToTxn. Other internal topics are forbidden. */
 function checkPartition(
   mode: AddPartitionsMode,
   { topic, partition }: TopicPartition,

@@ -1,6 +1,4 @@
-/**
- * The query `evidence`: rejections, writes and commits that can explain why a group gets nothing.
- */
+/** The query `evidence`: rejections, writes and commits that may show why a group gets nothing. */
 import { Errors } from '../../../protocol/errors';
 import type { Services } from '../../../server/services';
 import { shorten } from '../incident-log';

@@ -1,6 +1,4 @@
-/**
- * Runs the queries of `reports/inspection.ts`. A broker loads this file for the first query.
- */
+/** Runs the queries of `reports/inspection.ts`. A broker loads this file for the first query. */
 import { ApiError, Errors } from '../../../protocol/errors';
 import type { InspectionKind } from '../reports/inspection';
 import { clients, requests } from './clients';
