@@ -12,7 +12,7 @@
  * `load` says what may run at the same time:
  *
  * - `waits`: it mostly waits for timers and containers, so several of these run beside other work.
- * - `computes`: it mostly runs JVMs, compilers and test runners, so one runs on each core.
+ * - `computes`: it mostly runs JVMs, compilers and test runners, so only one or two run at a time.
  * - `timed`: it has time limits that a busy machine can break, so these suites run last. Use this
  *   for a new suite until you have seen it pass on a very busy machine.
  *
@@ -21,6 +21,8 @@
  */
 const ROWS = [
   ['image', 'all', 'waits', 900, 0],
+  ['librdkafka', 'all', 'waits', 400, 0],
+  ['share-librdkafka', 'all', 'waits', 200, 0],
   ['chaos', 'ci', 'waits', 300, 0],
   ['disks', 'ci', 'waits', 10, 0],
   ['reset', 'ci', 'waits', 100, 0],
@@ -29,7 +31,6 @@ const ROWS = [
   ['reset-random-cluster', 'all', 'waits', 100, 0],
   ['reset-streams', 'all', 'waits', 100, 0],
   ['false-passes', 'ci', 'waits', 100, 0],
-  ['guarantees', 'ci', 'waits', 400, 0],
   ['kcat', 'ci', 'waits', 10, 0],
   ['old-clients', 'ci', 'waits', 10, 0],
   ['registry-serializers', 'ci', 'waits', 10, 0],
@@ -65,9 +66,8 @@ const ROWS = [
   ['share-state', 'all', 'computes', 60, 0],
 
   ['kafkajs', 'all', 'timed', 300, 0],
-  ['librdkafka', 'all', 'timed', 400, 0],
+  ['guarantees', 'ci', 'timed', 400, 0],
   ['groups-librdkafka', 'all', 'timed', 400, 0],
-  ['share-librdkafka', 'all', 'timed', 200, 0],
   ['diagnoses', 'ci', 'timed', 200, 0],
   ['prometheus', 'ci', 'timed', 30, 0],
   ['differences', 'all', 'timed', 60, 0],

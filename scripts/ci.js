@@ -1,12 +1,13 @@
 /** The order of the steps of `.ci/run`. `--all` adds the long suites, searches and measurements. */
 const { spawnSync } = require('node:child_process');
-const { availableParallelism } = require('node:os');
 const { parseArgs } = require('node:util');
 const SCHEDULE = require('../compat-tests/schedule');
 const { Run, script, STEPS } = require('./steps');
 
 const { all } = parseArgs({ options: { all: { type: 'boolean' } } }).values;
 const ifAll = all ? ['--all'] : [];
+/** How many suites of each load run at the same time. The figures suit two cores. */
+const CONCURRENCY = all ? { waits: 3, computes: 2, timed: 2 } : { waits: 2, computes: 1, timed: 1 };
 
 const INSTALL = {
   name: "Debian's packages",
@@ -46,14 +47,11 @@ async function main() {
   // It runs alone, so that its duration is the one that a contributor sees.
   await run.inOrder([README]);
   const searches = run.inParallel(SEARCHES);
+  const runSuites = (load) => run.inParallel(suitesWith(load), CONCURRENCY[load]);
   // The suites share the cache directory, so it must be complete before the first one starts.
-  const prepared = run.inParallel([PREPARE]);
-  const waiting = prepared.then(() => run.inParallel(suitesWith('waits'), 3));
-  await run.inParallel([STEPS.slow, STEPS.browser], 1);
-  await prepared;
-  await run.inParallel(suitesWith('computes'), availableParallelism());
-  await waiting;
-  await run.inParallel(suitesWith('timed'), all ? 3 : 1);
+  await Promise.all([run.inOrder([STEPS.slow, STEPS.browser]), run.inParallel([PREPARE])]);
+  await Promise.all([runSuites('waits'), runSuites('computes')]);
+  await runSuites('timed');
   await searches;
   if (all) await run.inOrder([INSTRUCTIONS]);
   if (spawnSync('git', ['rev-parse', 'HEAD']).status === 0) await run.inOrder(TREE);

@@ -89,7 +89,7 @@ async function runKafka(dir: string, port: number): Promise<Server> {
   const file = `${dir}.properties`;
   writeFileSync(file, kafkaProperties(node) + SETTINGS.join('\n'));
   if (isNew) await formatKafka(file);
-  const server = startKafka(file, ['-Xmx512m', '-XX:TieredStopAtLevel=1', '-XX:+UseSerialGC']);
+  const server = startKafka(file);
   await untilOpen(port, server);
   return server;
 }

@@ -13,10 +13,7 @@ import { GROUP, LONG_TIMEOUT, type Outcome, type Result, type Target, TOPICS } f
 import type { Client } from './services';
 
 const NAME = 'guarantees';
-/**
- * The runs mostly wait for the timers of their clients. But their brokers all share this process,
- * and if it falls behind on a busy machine, librdkafka's KIP-848 consumers fail the tests.
- */
+/** The runs mostly wait for the timers of their clients, but all brokers share this process. */
 const CONCURRENCY = 20;
 /** Without `--runs`, each test runs in this many of its setups. */
 const SAMPLE_SIZE = 2;
@@ -28,7 +25,12 @@ const SETTINGS = {
   'transaction.state.log.num.partitions': 3,
   'share.coordinator.state.topic.num.partitions': 3,
 };
-const BROKER_OPTIONS = { topics: TOPICS, settings: SETTINGS };
+/**
+ * librdkafka uses the heartbeat interval as the timeout of a KIP-848 heartbeat. With many brokers
+ * in this process, a response can take longer than the default of 100 ms, and the member cannot
+ * join.
+ */
+const LIBRDKAFKA_SETTINGS = { ...SETTINGS, 'group.consumer.heartbeat.interval.ms': 1000 };
 const IMPLEMENTATIONS: Record<Client, readonly [Library, ServiceName]> = {
   kafkajs: ['kafkajs', 'billing'],
   librdkafka: ['confluent-kafka', 'billing'],
@@ -48,10 +50,12 @@ const isCorrect = ({ outcome }: Result) => CORRECT.includes(outcome);
 
 let lastCluster: Promise<unknown> = Promise.resolve();
 
-function start({ nodes }: Setup): Promise<Target> {
-  if (nodes === 1) return startBroker(BROKER_OPTIONS);
+function start(client: Client, { nodes }: Setup): Promise<Target> {
+  const settings = client === 'librdkafka' ? LIBRDKAFKA_SETTINGS : SETTINGS;
+  const options = { topics: TOPICS, settings };
+  if (nodes === 1) return startBroker(options);
   // Clusters that start at the same time can choose the same free port.
-  const cluster = lastCluster.then(() => startCluster(BROKER_OPTIONS));
+  const cluster = lastCluster.then(() => startCluster(options));
   lastCluster = cluster;
   return cluster;
 }
@@ -72,7 +76,7 @@ function settingsOf(client: Client, { protocol, intervals }: Setup): object {
 async function runOnce(test: Test, setup: Setup, hosts: HostPool, dir: string): Promise<Run> {
   const [library, serviceName] = IMPLEMENTATIONS[test.client];
   const host = await hosts.get(library);
-  const broker = await start(setup);
+  const broker = await start(test.client, setup);
   const service = host.run(serviceName, {
     servers: broker.bootstrapServers,
     group: GROUP,

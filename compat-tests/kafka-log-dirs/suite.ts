@@ -61,7 +61,7 @@ async function handOver(root: string, { quorum, signal, isLong }: Scenario, serv
   const history = async (...args: string[]): Promise<string> =>
     (await runOrThrow('java', java('History', args), { timeoutMs: TIMEOUT_MS })).stdout;
   const runKafka = async (): Promise<Server> => {
-    const server = startKafka(file, ['-Xmx512m', '-XX:TieredStopAtLevel=1']);
+    const server = startKafka(file);
     servers.push(server);
     await untilOpen(port, server);
     return server;

@@ -167,7 +167,7 @@ async function oneKafka(dir: string): Promise<Brokers> {
   await formatKafka(file);
   // After SIGKILL, Kafka would wait until the session of its previous process has timed out.
   return oneNode(port, 'SIGTERM', async () => {
-    const kafka = startKafka(file, ['-Xmx512m', '-XX:TieredStopAtLevel=1', '-XX:+UseSerialGC']);
+    const kafka = startKafka(file);
     await untilOpen(port, kafka);
     return kafka;
   });

@@ -18,6 +18,10 @@ const ARTIFACTS = [
   ['org.apache.logging.log4j', 'log4j-core', '2.24.3'],
   ['org.apache.logging.log4j', 'log4j-slf4j-impl', '2.24.3'],
 ] as const;
+/**
+ * The JVMs of tests exit too soon to gain from the optimizing compiler, which costs much CPU time.
+ */
+const QUICK_JVM = ['-XX:TieredStopAtLevel=1', '-XX:+UseSerialGC'];
 const home = cacheDir(`kafka-${VERSION}`);
 /** The directory with the jars of the broker and its tools. */
 export const kafkaJars = join(home, 'libs');
@@ -139,7 +143,7 @@ export async function compileWithKafka(source: string, dir: string): Promise<Jav
   const paths = ['-cp', libs, '-sourcepath', dirname(source), '-d', dir];
   await runOrThrow('javac', [...paths, source], { timeoutMs: 120_000 });
   return (className, args) => [
-    ...['-Xmx128m', '-XX:TieredStopAtLevel=1', '-XX:+UseSerialGC'],
+    ...['-Xmx128m', ...QUICK_JVM],
     ...['-cp', [dir, libs].join(delimiter), LOGGING_OPTION, className, ...args],
   ];
 }
@@ -148,8 +152,11 @@ export async function compileWithKafka(source: string, dir: string): Promise<Jav
 export type JavaClass = (className: string, args: readonly string[]) => string[];
 
 /** Starts a node of Apache Kafka with these properties. Its directory must be formatted. */
-export function startKafka(propertiesFile: string, heap: readonly string[] = ['-Xmx512m']): Server {
-  return new Server('java', javaArguments(heap, 'kafka.Kafka', [propertiesFile]));
+export function startKafka(
+  propertiesFile: string,
+  jvmOptions: readonly string[] = ['-Xmx512m', ...QUICK_JVM],
+): Server {
+  return new Server('java', javaArguments(jvmOptions, 'kafka.Kafka', [propertiesFile]));
 }
 
 /** Runs `use` while a new single node runs. `settings` are more lines for its properties. */
@@ -227,11 +234,10 @@ export function javaArguments(
   className: string,
   args: readonly string[],
 ): string[] {
-  const quick = ['-XX:TieredStopAtLevel=1', '-XX:+UseSerialGC'];
   const isServer = className === 'kafka.Kafka';
   return [
     ...heap,
-    ...(isServer ? [] : quick),
+    ...(isServer ? [] : QUICK_JVM),
     '-cp',
     `${join(home, 'libs', '*')}${delimiter}${classes}`,
     LOGGING_OPTION,
