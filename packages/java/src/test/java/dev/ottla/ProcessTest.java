@@ -63,7 +63,7 @@ class ProcessTest {
     @Test
     void aFailedStartShowsTheMessageOfTheBroker() {
         assertSays(IllegalStateException.class, Ottla.builder().setting("num.partitions", "many")::start,
-                "exit code", "num.partitions", "many");
+                "exited with code", "num.partitions", "many");
     }
 
     @Test
