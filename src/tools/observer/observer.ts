@@ -34,10 +34,11 @@ const concernsCommits = (api: string): boolean =>
 /** Pass this to `startNode`. */
 export const createObserver = (node: ObservedNode): ClientObserver => new Observer(node);
 
-/** The observer of a node, or of its services. The node must have got `createObserver`. */
+/** The observer of a node that was started with `createObserver`, or of its services. */
 export function observerOf({ observer }: { observer: ClientObserver | undefined }): Observer {
-  invariant(observer instanceof Observer, 'the node was started with createObserver');
-  return observer;
+  // `instanceof` would fail if a test runner has loaded this file again (`jest.resetModules()`).
+  invariant(observer !== undefined, 'the node was started with createObserver');
+  return observer as Observer;
 }
 
 export class Observer implements ClientObserver {
