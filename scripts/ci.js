@@ -52,8 +52,7 @@ async function main() {
   await Promise.all([run.inOrder([STEPS.slow, STEPS.browser]), run.inParallel([PREPARE])]);
   await Promise.all([runSuites('waits'), runSuites('computes')]);
   await runSuites('timed');
-  await searches;
-  if (all) await run.inOrder([INSTRUCTIONS]);
+  await Promise.all([searches, run.inParallel(all ? [INSTRUCTIONS] : [])]);
   if (spawnSync('git', ['rev-parse', 'HEAD']).status === 0) await run.inOrder(TREE);
   else run.total.skipped += TREE.length;
   process.exitCode = run.end();
