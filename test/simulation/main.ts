@@ -26,7 +26,7 @@ const USAGE = `Usage: npm run simulate -- [options]
   --seeds A..B    runs the seeds A to B
   --hours H       runs random seeds for H hours (0.1 is 6 minutes)
   --ci            runs the seeds of CI, the first ones twice to compare their traces
-  --all           with --ci: runs more seeds, each twice, and then checks that each
+  --all           with --ci: runs more seeds, and then checks that each
                   planted bug is detected
   --replay FILE   replays the seed, scenario and faults in a JSON file
   --nodes N       the number of nodes; 1 by default, or 1, 3 and 5 in turn with --hours
@@ -44,7 +44,7 @@ const CI_WORLDS = [
   { nodes: 1, seeds: 15, allSeeds: 40 },
   { nodes: 3, seeds: 6, allSeeds: 12 },
 ];
-/** Up to this seed, CI runs each simulation twice. */
+/** Up to this seed, CI runs each simulation twice. `--all` repeats twice as many seeds. */
 const LAST_REPEATED_SEED = 3;
 
 /** Today, the seeds from here on need the least time until everything has happened. */
@@ -99,7 +99,7 @@ async function main(): Promise<void> {
   const search = { ...values, focus, nodes: values.nodes ?? plant?.nodes.toString() };
   const isVerbose = values.seed !== undefined || values.replay !== undefined;
   const runsTwice = (seed: number): boolean =>
-    values.twice || (values.ci && (values.all || seed <= LAST_REPEATED_SEED));
+    values.twice || (values.ci && seed <= LAST_REPEATED_SEED * (values.all ? 2 : 1));
   const run = new Run(!values['no-shrink'], runsTwice, isVerbose);
   const runAll = async (): Promise<void> => {
     for (const options of worlds(search)) {

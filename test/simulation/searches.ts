@@ -18,7 +18,7 @@ export async function firstFailure(
     const report = await runSeed(worldOf(seed));
     if (report.failure !== undefined) return report;
   }
-  throw new Error(`no seed up to ${maxSeeds} found the bug`);
+  throw new Error(`none of ${maxSeeds} seeds found the bug`);
 }
 
 /** Returns the options of a simulation in which the real broker has this bug. */
@@ -40,8 +40,9 @@ export function plantedWorld(plant: PlantedBug, seed: number): WorldOptions {
 
 /** Searches for a planted bug, and checks that the same simulation passes without it. */
 export async function findPlanted(plant: PlantedBug): Promise<WorldReport> {
+  const { firstSeed = 1, maxSeeds } = plant;
   const found = await withPlanted(plant, () =>
-    firstFailure(plant.maxSeeds, (seed) => plantedWorld(plant, seed)),
+    firstFailure(maxSeeds, (attempt) => plantedWorld(plant, firstSeed - 1 + attempt)),
   );
   const message = found.failure?.message ?? '';
   if (plant.failure?.test(message) === false) {

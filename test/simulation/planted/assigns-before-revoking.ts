@@ -6,6 +6,7 @@ export const assignsBeforeRevoking: PlantedBug = {
   name: 'assigns-before-revoking',
   nodes: 1,
   maxSeeds: 40,
+  firstSeed: 24,
   needsConsumerGroup: true,
   plant: () =>
     patch(

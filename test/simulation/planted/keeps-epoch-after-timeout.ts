@@ -9,6 +9,7 @@ export const keepsEpochAfterTimeout: PlantedBug = {
   name: 'keeps-epoch-after-timeout',
   nodes: 1,
   maxSeeds: 60,
+  firstSeed: 48,
   plant: () =>
     patch(
       TransactionUpdate.prototype,

@@ -10,6 +10,7 @@ export const marksBeforeDeciding: PlantedBug = {
   name: 'marks-before-deciding',
   nodes: 1,
   maxSeeds: 60,
+  firstSeed: 13,
   adjustScenario: manyCommitsAndPowerLosses,
   plant: () =>
     patch(

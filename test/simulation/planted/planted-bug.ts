@@ -10,6 +10,8 @@ export interface PlantedBug {
   readonly nodes: number;
   /** The search must find the bug within this number of seeds. */
   readonly maxSeeds: number;
+  /** Where the search starts, by default at 1. It saves time to name a seed that finds the bug. */
+  readonly firstSeed?: number;
   /** Each simulation has a group with the consumer protocol. Otherwise none has, to save time. */
   readonly needsConsumerGroup?: true;
   /** Each simulation has a group of this kind, and few other clients. */

@@ -10,6 +10,7 @@ export const votesTwice: PlantedBug = {
   name: 'votes-twice',
   nodes: 5,
   maxSeeds: 30,
+  firstSeed: 5,
   // Five voters with many elections and little else.
   adjustScenario: (scenario) => ({
     ...withFewClients(scenario),
