@@ -14,7 +14,7 @@ import { formatWarmUp, warmUp } from '../warm-up';
 import { drawChart, type Measurement } from './chart';
 import { CURVES, type Curve, type PointLoad } from './curves';
 
-const CHARTS = join(__dirname, 'charts');
+const CHARTS = join(__dirname, '../../docs/charts');
 const SECONDS = 1;
 const WARM_UP_PERIOD_SECONDS = 3;
 
