@@ -1,4 +1,4 @@
-# Runs what takes too long for every change: the long suites and the benchmark.
+# Runs what takes too long for every change: the long suites and the instruction counts.
 name: nightly
 
 on:

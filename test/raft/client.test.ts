@@ -245,7 +245,7 @@ test('the node writes a snapshot after enough records, and deletes the log befor
   await world.outcome(client.close());
   const second = await start(world, disk, { settings });
   expect(second.listener.events[1]).toMatch(/^snapshot \d+-1: text-0-/);
-  expect(second.listener.texts).toEqual(listener.texts);
+  expect(second.listener.strings).toEqual(listener.strings);
 });
 
 test('a snapshot is postponed while the listener cannot provide its records', async () => {

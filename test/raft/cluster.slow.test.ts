@@ -50,7 +50,7 @@ describe('a quorum of three nodes', () => {
     const cluster = await QuorumCluster.start({ nodes: 3, voters: 3 });
     cluster.append('a', 'b');
     await cluster.world.advance(1000);
-    expect(cluster.texts).toEqual({ 1: 'a b', 2: 'a b', 3: 'a b' });
+    expect(cluster.strings).toEqual({ 1: 'a b', 2: 'a b', 3: 'a b' });
     const { leader } = cluster;
     for (const { client } of cluster.nodes.values()) {
       expect(client.leader.leaderId).toBe(leader.id);
@@ -69,7 +69,7 @@ describe('a quorum of three nodes', () => {
     cluster.append('b');
     await cluster.start(first);
     await cluster.world.advance(3000);
-    expect(cluster.texts).toEqual({ 1: 'a b', 2: 'a b', 3: 'a b' });
+    expect(cluster.strings).toEqual({ 1: 'a b', 2: 'a b', 3: 'a b' });
   });
 
   test('continues while one node is stopped, which catches up later', async () => {
@@ -80,8 +80,8 @@ describe('a quorum of three nodes', () => {
     await cluster.world.advance(3000);
     await cluster.start(follower);
     await cluster.world.advance(5000);
-    expect(new Set(Object.values(cluster.texts)).size).toBe(1);
-    expect(cluster.node(follower).listener.texts).toHaveLength(20);
+    expect(new Set(Object.values(cluster.strings)).size).toBe(1);
+    expect(cluster.node(follower).listener.strings).toHaveLength(20);
   });
 
   test('sends a snapshot to a node that is far behind', async () => {
@@ -89,10 +89,10 @@ describe('a quorum of three nodes', () => {
     const { listener } = await cluster.start(follower);
     await cluster.world.advance(5000);
     expect(listener.events.filter((line) => line.startsWith('snapshot'))).toHaveLength(1);
-    expect(listener.texts).toEqual(cluster.leader.listener.texts);
+    expect(listener.strings).toEqual(cluster.leader.listener.strings);
     cluster.append('last');
     await cluster.world.advance(1000);
-    expect(listener.texts.at(-1)).toBe('last');
+    expect(listener.strings.at(-1)).toBe('last');
   });
 
   test.each(['open', 'write', 'sync', 'rename'] as const)(
@@ -149,14 +149,14 @@ describe('a quorum of three nodes', () => {
     await cluster.world.advance(5000);
     cluster.append('b');
     await cluster.world.advance(1000);
-    expect(cluster.texts).toEqual({ 1: 'a b', 2: 'a b', 3: 'a b' });
+    expect(cluster.strings).toEqual({ 1: 'a b', 2: 'a b', 3: 'a b' });
   });
 
   test('has a broker as observer', async () => {
     const cluster = await QuorumCluster.start({ nodes: 4, voters: 3, brokers: [4] });
     cluster.append('a');
     await cluster.world.advance(1000);
-    expect(cluster.node(4).listener.texts).toEqual(['a']);
+    expect(cluster.node(4).listener.strings).toEqual(['a']);
     const status = cluster.leader.client.status();
     expect(status?.observers.map(({ key }) => key.id)).toEqual([4]);
     expect(status?.voters.every(({ endOffset }) => endOffset === status.highWatermark)).toBe(true);
@@ -168,7 +168,7 @@ describe('a dynamic quorum', () => {
     const cluster = await QuorumCluster.start({ nodes: 2, voters: 1, isDynamic: true });
     cluster.append('a');
     await cluster.world.advance(1000);
-    expect(cluster.node(2).listener.texts).toEqual(['a']);
+    expect(cluster.node(2).listener.strings).toEqual(['a']);
     const { key: voter, endpoints } = voterOf(2);
     const added = await cluster.world.outcome(
       cluster.node(1).client.request({
@@ -194,7 +194,7 @@ describe('a dynamic quorum', () => {
     expect(cluster.leader.id).toBe(2);
     cluster.append('b');
     await cluster.world.advance(2000);
-    expect(cluster.texts).toEqual({ 1: 'a b', 2: 'a b' });
+    expect(cluster.strings).toEqual({ 1: 'a b', 2: 'a b' });
   });
 
   test('is joined by controllers with auto-join', async () => {
@@ -258,7 +258,7 @@ describe('a node that cannot open files for a while', () => {
       cluster.append('end');
       await world.advance(3_000);
       const all = [...appended, 'end'].join(' ');
-      expect(cluster.texts).toEqual({ 1: all, 2: all, 3: all });
+      expect(cluster.strings).toEqual({ 1: all, 2: all, 3: all });
     },
   );
 
@@ -275,7 +275,7 @@ describe('a node that cannot open files for a while', () => {
     await cluster.start(former);
     await limit(cluster, [former], left);
     expectNoFailure(cluster);
-    expect(cluster.texts).toEqual({ 1: 'kept', 2: 'kept', 3: 'kept' });
+    expect(cluster.strings).toEqual({ 1: 'kept', 2: 'kept', 3: 'kept' });
   });
 
   test.each([0, 1, 3])('fetches a snapshot later (%d descriptors left)', async (left) => {
@@ -284,6 +284,6 @@ describe('a node that cannot open files for a while', () => {
     await limit(cluster, [follower], left);
     expectNoFailure(cluster);
     const { leader } = cluster;
-    expect(cluster.node(follower).listener.texts).toEqual(leader.listener.texts);
+    expect(cluster.node(follower).listener.strings).toEqual(leader.listener.strings);
   });
 });

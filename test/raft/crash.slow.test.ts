@@ -27,7 +27,7 @@ class CrashingVoter {
   readonly #simulation: Simulation;
   readonly machine: Machine;
   readonly #rng;
-  /** All texts in order. Those after the first `committed` may be lost in a crash. */
+  /** All strings in order. Those after the first `committed` may be lost in a crash. */
   appended: string[] = [];
   committed = 0;
   runs = 0;
@@ -69,12 +69,12 @@ class CrashingVoter {
         await platform.clock.sleep(10);
       }
       if (isOver()) return;
-      this.#check(listener.texts, listener.leader.epoch);
+      this.#check(listener.strings, listener.leader.epoch);
       for (let round = 0; round < rounds && !isOver(); round++) {
         this.#append(client, isOver);
         await platform.clock.sleep(this.below(3) === 0 ? 30 : 0);
         if (isOver()) return;
-        this.committed = Math.max(this.committed, listener.texts.length);
+        this.committed = Math.max(this.committed, listener.strings.length);
       }
       if (!isOver()) await client.close();
       this.operations = this.machine.disk?.operations ?? 0;
@@ -99,22 +99,22 @@ class CrashingVoter {
     });
   }
 
-  #check(texts: readonly string[], epoch: number): void {
-    expect(texts.length).toBeGreaterThanOrEqual(this.committed);
-    expect(texts).toEqual(this.appended.slice(0, texts.length));
+  #check(strings: readonly string[], epoch: number): void {
+    expect(strings.length).toBeGreaterThanOrEqual(this.committed);
+    expect(strings).toEqual(this.appended.slice(0, strings.length));
     expect(epoch).toBeGreaterThan(this.epochs.at(-1) ?? 0);
     this.epochs.push(epoch);
-    this.appended = [...texts];
-    this.committed = texts.length;
+    this.appended = [...strings];
+    this.committed = strings.length;
   }
 
   #append(client: RaftClient<string>, isOver: () => boolean): void {
     const count = 1 + this.below(2);
-    const texts = Array.from({ length: count }, (_, index) => {
+    const strings = Array.from({ length: count }, (_, index) => {
       return `text ${this.appended.length + index} of run ${this.runs} ${'.'.repeat(40)}`;
     });
-    this.appended.push(...texts);
-    if (!isOver()) client.append(client.leader.epoch, texts);
+    this.appended.push(...strings);
+    if (!isOver()) client.append(client.leader.epoch, strings);
   }
 
   async #start(run: (platform: Platform, isOver: () => boolean) => Promise<void>): Promise<void> {

@@ -154,10 +154,10 @@ export class QuorumCluster {
     client.append(client.leader.epoch, records);
   }
 
-  /** The texts that each running node has received, by node id. */
-  get texts(): Record<number, string> {
+  /** The strings that each running node has received, by node id. */
+  get strings(): Record<number, string> {
     return Object.fromEntries(
-      [...this.nodes].map(([id, { listener }]) => [id, listener.texts.join(' ')]),
+      [...this.nodes].map(([id, { listener }]) => [id, listener.strings.join(' ')]),
     );
   }
 

@@ -1,4 +1,4 @@
-/** A listener for a log whose records are texts. It records every call. */
+/** A listener for a log whose records are strings. It records every call. */
 import type {
   CommittedBatch,
   LeaderAndEpoch,
@@ -15,23 +15,23 @@ export const stringSerde: RecordSerde<string> = {
 export class StringListener implements RaftListener<string> {
   /** The calls, in order. */
   readonly events: string[] = [];
-  /** All texts so far, which are also the content of a snapshot. */
-  texts: string[] = [];
+  /** All strings so far, which are also the content of a snapshot. */
+  strings: string[] = [];
   leader: LeaderAndEpoch | undefined;
   failure: Error | undefined;
   canSnapshot = true;
 
   handleCommit(batches: readonly CommittedBatch<string>[]): void {
     for (const { baseOffset, lastOffset, epoch, records } of batches) {
-      this.texts.push(...records);
+      this.strings.push(...records);
       const what = records.length > 0 ? records.join(' ') : '(control)';
       this.events.push(`${baseOffset}-${lastOffset} of epoch ${epoch}: ${what}`);
     }
   }
 
   handleLoadSnapshot(snapshot: LoadedSnapshot<string>): void {
-    this.texts = [...snapshot.batches].flat();
-    this.events.push(`snapshot ${snapshot.endOffset}-${snapshot.epoch}: ${this.texts.join(' ')}`);
+    this.strings = [...snapshot.batches].flat();
+    this.events.push(`snapshot ${snapshot.endOffset}-${snapshot.epoch}: ${this.strings.join(' ')}`);
   }
 
   handleCaughtUp(): void {
@@ -49,7 +49,7 @@ export class StringListener implements RaftListener<string> {
   }
 
   snapshotRecords(): Iterable<readonly string[]> | undefined {
-    return this.canSnapshot ? [this.texts] : undefined;
+    return this.canSnapshot ? [this.strings] : undefined;
   }
 
   handleFailure(error: Error): void {

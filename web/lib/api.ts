@@ -101,10 +101,10 @@ async function* linesOf<T>({ body }: Response, abort?: AbortSignal): AsyncGenera
   for (;;) {
     const { done, value } = await overNetwork(reader.read(), abort);
     if (done) return;
-    const texts = value.split('\n');
-    texts[0] = rest + texts[0];
-    rest = texts.pop() ?? '';
-    const parsed = texts.filter((text) => text !== '').map((text) => JSON.parse(text));
+    const strings = value.split('\n');
+    strings[0] = rest + strings[0];
+    rest = strings.pop() ?? '';
+    const parsed = strings.filter((text) => text !== '').map((text) => JSON.parse(text));
     // The status is sent before the first line, so a later failure arrives as the last line.
     const failure = isFailure(parsed.at(-1)) ? (parsed.pop() as Failure) : undefined;
     if (parsed.length > 0) yield parsed;

@@ -69,9 +69,9 @@ export function bootstrapLevels({ metadataVersion, levels }: BootstrapFeatures) 
 }
 
 /** Parses the values of `--feature`. */
-export function parseFeatures(texts: readonly string[]): Map<string, number> {
+export function parseFeatures(strings: readonly string[]): Map<string, number> {
   const features = new Map<string, number>();
-  for (const text of texts) {
+  for (const text of strings) {
     const [, name, level] = /^\s*([^=]*?)\s*=\s*(-?\d+)\s*$/.exec(text) ?? [];
     if (!name || level === undefined) {
       throw new OperatorError(

@@ -168,11 +168,11 @@ export const nodeJaasConfig = (
 
 /** A value for `sasl.jaas.config`. */
 export function plainLoginModule(options: readonly (readonly [string, string])[]): string {
-  const texts = options.map(([key, value]) => {
+  const strings = options.map(([key, value]) => {
     const isWord = /^[A-Za-z]\w*$/.test(key);
     return `${isWord ? key : quote(key)}=${quote(value)}`;
   });
-  return `${[PLAIN_MODULE, 'required', ...texts].join(' ')};`;
+  return `${[PLAIN_MODULE, 'required', ...strings].join(' ')};`;
 }
 
 const quote = (text: string): string =>

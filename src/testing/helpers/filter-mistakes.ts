@@ -154,8 +154,8 @@ function* findValueMistake(
     if (type !== 'string') {
       return yield* findValueMistake(path, expected, yield* mapping(values, parsed), warn);
     }
-    const [texts, quoted] = [yield* mapping(values, String), JSON.stringify(expected)];
-    const isQuoted = texts.includes(quoted) && !texts.includes(String(expected));
+    const [strings, quoted] = [yield* mapping(values, String), JSON.stringify(expected)];
+    const isQuoted = strings.includes(quoted) && !strings.includes(String(expected));
     return isQuoted ? `a ${path} is ${quoted}, with the quotes` : undefined;
   }
   const arrays = values.filter(Array.isArray);

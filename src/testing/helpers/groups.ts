@@ -67,9 +67,9 @@ export class GroupReader {
 }
 
 async function countArchived(client: ClusterClient, groupId: string): Promise<number> {
-  const { answers } = await inspectAll(client, { kind: 'recordLocks', groupId });
-  return answers
-    .flatMap(({ answer }) => answer.archived)
+  const { reports } = await inspectAll(client, { kind: 'recordLocks', groupId });
+  return reports
+    .flatMap(({ report }) => report.archived)
     .reduce((sum, { count }) => sum + count, 0);
 }
 

@@ -300,15 +300,15 @@ function decoded(topic: string, read: ReadMessage, as: Decoding = 'buffer'): Mes
     return message;
   }
   const encoding = as === 'base64' ? 'base64' : 'utf8';
-  const texts = mapContents<Buffer, string>(message, (bytes) => bytes.toString(encoding));
-  if (as !== 'json') return { ...message, ...texts };
+  const strings = mapContents<Buffer, string>(message, (bytes) => bytes.toString(encoding));
+  if (as !== 'json') return { ...message, ...strings };
   // A key that cannot be decoded may have no schema at all.
   const keyJson = jsonIn(read, 'key');
-  const key = keyJson === undefined ? texts.key : fieldsOf(keyJson);
-  if (texts.value === null) return { ...message, ...texts, key };
+  const key = keyJson === undefined ? strings.key : fieldsOf(keyJson);
+  if (strings.value === null) return { ...message, ...strings, key };
   if (parts.value !== undefined) {
     if ('json' in parts.value)
-      return { ...message, ...texts, key, value: fieldsOf(parts.value.json) };
+      return { ...message, ...strings, key, value: fieldsOf(parts.value.json) };
     throw new OperatorError(
       `The ${describeDecodeFailure(topic, message, 'value', parts.value.problem)}.`,
     );
@@ -316,7 +316,12 @@ function decoded(topic: string, read: ReadMessage, as: Decoding = 'buffer'): Mes
   const value = readable(message.value as Buffer);
   try {
     // No JSON is empty, so a binary value fails too.
-    return { ...message, ...texts, key, value: JSON.parse(typeof value === 'string' ? value : '') };
+    return {
+      ...message,
+      ...strings,
+      key,
+      value: JSON.parse(typeof value === 'string' ? value : ''),
+    };
   } catch {
     const problem = `The value at ${positionOf(topic, message)} is not JSON: ${formatValue(value)}`;
     throw new OperatorError(`${problem}. Use { as: 'string' }, or { as: 'base64' } for bytes.`);

@@ -181,25 +181,25 @@ function comparePart(path: 'key' | 'value', message: ReadMessage, given: unknown
 
 /** A header with several values matches if one of them does. An array stands for all of them. */
 function compareHeaders(headers: Message['headers'], pattern: object, as?: Decoding): Difference[] {
-  const texts = (value: Content | Content[]): unknown =>
+  const strings = (value: Content | Content[]): unknown =>
     Array.isArray(value)
-      ? value.map(texts)
+      ? value.map(strings)
       : value && (as === 'base64' ? textOf(value, as) : readable(value));
   if (isMatcher(pattern)) {
-    const entries = Object.entries(headers).map(([name, value]) => [name, texts(value)]);
+    const entries = Object.entries(headers).map(([name, value]) => [name, strings(value)]);
     return compare('headers', Object.fromEntries(entries), pattern);
   }
   return Object.entries(pattern).flatMap(([name, expected]) => {
     const path = `headers.${name}`;
     const values = [Object.hasOwn(headers, name) ? headers[name] : undefined].flat();
     if (isMatcher(expected) && expected.getExpectedType?.() === 'array') {
-      return compare(path, texts(values), expected);
+      return compare(path, strings(values), expected);
     }
     if (!Array.isArray(expected)) {
       const all = values.map((value) => compareBytes(path, value, expected, as));
       return all.some(({ length }) => length === 0) ? [] : all.flat();
     }
-    if (values.length !== expected.length) return [{ path, expected, actual: texts(values) }];
+    if (values.length !== expected.length) return [{ path, expected, actual: strings(values) }];
     return values.flatMap((value, at) => compareBytes(`${path}[${at}]`, value, expected[at], as));
   });
 }

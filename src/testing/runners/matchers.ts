@@ -99,11 +99,11 @@ export function checkAllAwaited(state?: MatcherState, hasFailed = false): void {
   const forgotten = [...running].filter((call) => state === undefined || call.test === test);
   for (const call of forgotten) running.delete(call);
   if (forgotten.length === 0) return;
-  const texts = forgotten.map(({ text }) => text).join(' and ');
+  const strings = forgotten.map(({ text }) => text).join(' and ');
   const advice = hasFailed
     ? 'To see why it failed, give the test a longer timeout than the matcher.'
     : "Is an 'await' missing?";
-  throw new Error(`The test ended before ${texts}. ${advice}`);
+  throw new Error(`The test ended before ${strings}. ${advice}`);
 }
 
 /** `wait` rejects if the expectation fails. It has already taken `.not` into account. */

@@ -119,8 +119,8 @@ function nameOfCode<Name extends string>(table: Record<Name, number>, code: numb
 async function sorted({ platform }: ClusterClient, acls: Iterable<Acl>): Promise<Acl[]> {
   const byText = new Map<string, Acl>();
   await eachInTurns(platform.clock, acls, (acl) => byText.set(JSON.stringify(acl), acl));
-  const texts = await sortInTurns(platform.clock, [...byText.keys()], (one, other) =>
+  const strings = await sortInTurns(platform.clock, [...byText.keys()], (one, other) =>
     one.localeCompare(other, 'en'),
   );
-  return texts.map((text) => byText.get(text) as Acl);
+  return strings.map((text) => byText.get(text) as Acl);
 }

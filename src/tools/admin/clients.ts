@@ -47,10 +47,10 @@ const MAX_VALUES = 5;
 const BATCHES_FOR_HINT = 100;
 
 export async function listClients(client: ClusterClient): Promise<Clients> {
-  const { answers, failures } = await inspectAll(client, { kind: 'clients' });
-  const all = answers.map(({ answer }) => answer);
-  const connections = all.flatMap((answer) => answer.connections);
-  const requested = new Set([...answers, ...failures].map(({ nodeId }) => nodeId));
+  const { reports, failures } = await inspectAll(client, { kind: 'clients' });
+  const all = reports.map(({ report }) => report);
+  const connections = all.flatMap((report) => report.connections);
+  const requested = new Set([...reports, ...failures].map(({ nodeId }) => nodeId));
   const notRunning = (await fencedBrokers(client))
     .filter((nodeId) => !requested.has(nodeId))
     .map((nodeId) => ({ nodeId, message: `broker ${nodeId} is not running` }));
@@ -59,10 +59,10 @@ export async function listClients(client: ClusterClient): Promise<Clients> {
       groupBy(connections, ({ clientId }) => clientId),
       ([clientId, own]) => clientOf(clientId, own),
     ).sort((one, other) => (one.clientId < other.clientId ? -1 : 1)),
-    denials: merged(all.flatMap((answer) => answer.denials)),
-    rejections: merged(all.flatMap((answer) => answer.rejections)),
+    denials: merged(all.flatMap((report) => report.denials)),
+    rejections: merged(all.flatMap((report) => report.rejections)),
     sinceMs: all.length === 0 ? null : Math.max(...all.map(({ sinceMs }) => sinceMs)),
-    omittedConnections: all.reduce((sum, answer) => sum + answer.omittedConnections, 0),
+    omittedConnections: all.reduce((sum, report) => sum + report.omittedConnections, 0),
     failures: [...failures, ...notRunning],
   };
 }
@@ -82,15 +82,15 @@ export async function requestsOf(
   only?: { readonly nodeId: NodeId; readonly connectionId: number },
 ): Promise<ClientRequests> {
   const query = { kind: 'requests', clientId, connectionId: only?.connectionId } as const;
-  const { answers, failures } = await inspectAll(client, query);
+  const { reports, failures } = await inspectAll(client, query);
   const isClosed = ({ closedMs }: ConnectionSummary) => Number(closedMs !== null);
   return {
-    connections: answers
-      .flatMap(({ nodeId, answer }) => answer.connections.map((one) => ({ nodeId, ...one })))
+    connections: reports
+      .flatMap(({ nodeId, report }) => report.connections.map((one) => ({ nodeId, ...one })))
       .sort((one, other) => isClosed(one) - isClosed(other) || other.openedMs - one.openedMs),
-    requests: answers
+    requests: reports
       .filter(({ nodeId }) => only === undefined || nodeId === only.nodeId)
-      .flatMap(({ nodeId, answer }) => answer.requests.map((one) => ({ nodeId, ...one })))
+      .flatMap(({ nodeId, report }) => report.requests.map((one) => ({ nodeId, ...one })))
       .sort((one, other) => other.lastMs - one.lastMs || other.sequence - one.sequence),
     failures,
   };

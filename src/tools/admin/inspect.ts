@@ -22,8 +22,8 @@ export async function inspect<Kind extends InspectionKind>(
   try {
     const request = { includeClusterAuthorizedOperations: false, includeFencedBrokers: false };
     const response = await client.toBroker(nodeId, DescribeCluster, { ...request, inspection });
-    const answer = checked(response, `broker ${nodeId}`).inspection;
-    return answer === null ? undefined : JSON.parse(Buffer.from(answer).toString());
+    const report = checked(response, `broker ${nodeId}`).inspection;
+    return report === null ? undefined : JSON.parse(Buffer.from(report).toString());
   } catch (error) {
     // Kafka before 2.8 has no DescribeCluster.
     if (error instanceof ChannelError && error.failure === 'unsupported') return undefined;
@@ -34,7 +34,7 @@ export async function inspect<Kind extends InspectionKind>(
 
 export interface Inspected<Kind extends InspectionKind> {
   /** Brokers that are not ottla are in neither list. */
-  readonly answers: readonly { readonly nodeId: NodeId; readonly answer: QueryResult<Kind> }[];
+  readonly reports: readonly { readonly nodeId: NodeId; readonly report: QueryResult<Kind> }[];
   readonly failures: readonly { readonly nodeId: NodeId; readonly message: string }[];
 }
 
@@ -46,12 +46,12 @@ export async function inspectAll<Kind extends InspectionKind>(
   const { brokers } = await client.metadata([]);
   const nodeIds = brokers.map(({ nodeId }) => nodeId).sort((one, other) => one - other);
   const results = await Promise.all(nodeIds.map((id) => orError(() => inspect(client, id, query))));
-  const answers: Inspected<Kind>['answers'][number][] = [];
+  const reports: Inspected<Kind>['reports'][number][] = [];
   const failures: Inspected<Kind>['failures'][number][] = [];
   for (const [index, result] of results.entries()) {
     const nodeId = nodeIds[index] as NodeId;
     if (isRequestError(result)) failures.push({ nodeId, message: result.message });
-    else if (result !== undefined) answers.push({ nodeId, answer: result });
+    else if (result !== undefined) reports.push({ nodeId, report: result });
   }
-  return { answers, failures };
+  return { reports, failures };
 }

@@ -57,9 +57,9 @@ export function exactJsonOf(
     const encoding = parts.every((part) => part === null || isText(part)) ? undefined : 'base64';
     return `${start},${JSON.stringify({ ...contentIn(encoding), encoding }).slice(1)}`;
   }
-  const texts = contentIn();
-  const jsonOf = (part: 'key' | 'value') => decoded[part] ?? JSON.stringify(texts[part]);
-  const rest = JSON.stringify({ headers: texts.headers, base64: contentIn('base64') });
+  const strings = contentIn();
+  const jsonOf = (part: 'key' | 'value') => decoded[part] ?? JSON.stringify(strings[part]);
+  const rest = JSON.stringify({ headers: strings.headers, base64: contentIn('base64') });
   return `${start},"key":${jsonOf('key')},"value":${jsonOf('value')},${rest.slice(1)}`;
 }
 

@@ -54,19 +54,19 @@ export class Connections {
 
   static async query(client: ClusterClient, query: TracesQuery): Promise<Connections> {
     const clientIds = [...new Set(query.clientIds.map((id) => id.slice(0, MAX_TRACED_ID)))];
-    const { answers, failures } = await inspectAll(client, {
+    const { reports, failures } = await inspectAll(client, {
       ...query,
       kind: 'consumers',
       clientIds,
     });
-    const traces = answers
-      .flatMap(({ answer }) => answer.traces)
+    const traces = reports
+      .flatMap(({ report }) => report.traces)
       .filter((one) => one.memberId !== null || !TOOL_CLIENT_IDS.test(one.clientId))
       .sort((one, other) => +isOpen(other) - +isOpen(one) || one.ageMs - other.ageMs);
     let gap = failures[0]?.message.replace(/\.$/, '');
-    if (answers.length === 0) gap ??= 'only ottla reports what clients request and receive';
-    if (answers.some(({ answer }) => !answer.isComplete)) gap ??= TOO_MANY;
-    const nowMs = answers[0]?.answer.nowMs ?? client.platform.clock.wallMs();
+    if (reports.length === 0) gap ??= 'only ottla reports what clients request and receive';
+    if (reports.some(({ report }) => !report.isComplete)) gap ??= TOO_MANY;
+    const nowMs = reports[0]?.report.nowMs ?? client.platform.clock.wallMs();
     return new Connections(traces, nowMs, gap);
   }
 

@@ -89,9 +89,9 @@ export async function collectClientFacts(
 ): Promise<ClientFacts> {
   const some = clientIds.slice(0, MAX_CLIENT_IDS);
   const connections = await Connections.query(client, { ...query, clientIds: some });
-  const { answers } = await inspectAll(client, { ...query, kind: 'evidence' });
+  const { reports } = await inspectAll(client, { ...query, kind: 'evidence' });
   const joined = <Item extends { lastAgoMs: number }>(of: (all: Evidence) => readonly Item[]) =>
-    answers.flatMap(({ answer }) => of(answer)).sort((a, b) => a.lastAgoMs - b.lastAgoMs);
+    reports.flatMap(({ report }) => of(report)).sort((a, b) => a.lastAgoMs - b.lastAgoMs);
   const writes = new Map<string, Writes>();
   for (const [topic, all] of groupBy(
     joined(({ writes }) => writes),
@@ -103,8 +103,8 @@ export async function collectClientFacts(
     writes.set(topic, { ...latest, perSecond, isFetched: all.some(({ isFetched }) => isFetched) });
   }
   // An earlier coordinator still has its history.
-  const histories = answers
-    .flatMap(({ answer }) => answer.commits ?? [])
+  const histories = reports
+    .flatMap(({ report }) => report.commits ?? [])
     .sort((a, b) => (a.lastAgoMs ?? Infinity) - (b.lastAgoMs ?? Infinity));
   const [latest = null] = histories;
   // A share group commits nothing. It acknowledges its records to each of their leaders.
@@ -112,13 +112,13 @@ export async function collectClientFacts(
   return {
     client,
     connections: some.length < clientIds.length ? connections.asIncomplete() : connections,
-    sinceConnectionsMs: Math.max(0, (answers[0]?.answer.nowMs ?? 0) - connections.nowMs),
+    sinceConnectionsMs: Math.max(0, (reports[0]?.report.nowMs ?? 0) - connections.nowMs),
     failures: joined(({ failures }) => failures),
     departures: joined(({ departures }) => departures),
     rejections: joined(({ rejections }) => rejections),
     advertisedAddresses: joined(({ advertisedAddresses }) => advertisedAddresses),
-    activeOrigins: new Map(answers.map(({ nodeId, answer }) => [nodeId, answer.activeOrigins])),
-    autoCreated: answers.flatMap(({ answer }) => answer.autoCreated),
+    activeOrigins: new Map(reports.map(({ nodeId, report }) => [nodeId, report.activeOrigins])),
+    autoCreated: reports.flatMap(({ report }) => report.autoCreated),
     writes,
     commits,
   };

@@ -81,8 +81,8 @@ export const transaction = named('transaction');
 export const code = named('code');
 
 /** A tag for templates. A line break counts as a space, and a value can be another phrase. */
-export const msg = (texts: TemplateStringsArray, ...values: (Part | Phrase | number)[]): Phrase =>
-  texts.flatMap((lines, at) => {
+export const msg = (strings: TemplateStringsArray, ...values: (Part | Phrase | number)[]): Phrase =>
+  strings.flatMap((lines, at) => {
     const text = lines.replace(/\n */g, ' ');
     const value = values[at] ?? [];
     return [text, typeof value === 'number' ? String(value) : value].flat().filter(Boolean);

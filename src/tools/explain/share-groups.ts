@@ -40,8 +40,8 @@ export const CHECKS = [
 export async function collectShareFacts(facts: Facts): Promise<ShareFacts> {
   const { client, description } = facts;
   const { group } = description;
-  const { answers } = await inspectAll(client, { kind: 'recordLocks', groupId: group });
-  const locks = answers.flatMap(({ answer }) => answer.locks);
+  const { reports } = await inspectAll(client, { kind: 'recordLocks', groupId: group });
+  const locks = reports.flatMap(({ report }) => report.locks);
   const configs = await orError(() => describeConfigs(client, { type: 'group', name: group }));
   const settings = isRequestError(configs) ? [] : configs;
   return {
@@ -52,7 +52,7 @@ export async function collectShareFacts(facts: Facts): Promise<ShareFacts> {
         ({ topic, partition }) => partition === at.partition && topic === at.topic,
       ),
     })),
-    archived: answers.flatMap(({ answer }) => answer.archived),
+    archived: reports.flatMap(({ report }) => report.archived),
     settings: new Map(settings.map(({ name, value }) => [name, value])),
   };
 }

@@ -123,9 +123,9 @@ async function queryOffsets(
   scrape: Scrape,
 ): Promise<void> {
   const timestamp = field === 'start' ? EARLIEST : LATEST;
-  const answers = await offsetsOnLeader(client, leader, partitions, timestamp);
+  const results = await offsetsOnLeader(client, leader, partitions, timestamp);
   if (scrape.isOver) return;
-  for (const [one, { errorCode, offset }] of answers) {
+  for (const [one, { errorCode, offset }] of results) {
     if (errorCode === Errors.NONE) one[field] = offset;
   }
 }
@@ -141,10 +141,10 @@ async function queryAges(
     partition,
     offset,
   }));
-  const answer = await inspect(client, leader, { kind: 'recordAges', positions });
+  const result = await inspect(client, leader, { kind: 'recordAges', positions });
   if (scrape.isOver) return;
   for (const [at, [{ agesMs }, offset]] of requested.entries()) {
-    agesMs.set(offset, answer?.agesMs[at] ?? undefined);
+    agesMs.set(offset, result?.agesMs[at] ?? undefined);
   }
 }
 

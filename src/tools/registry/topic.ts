@@ -94,7 +94,7 @@ export async function findLeader(
   const request = { topics: [{ name: topic }], allowAutoTopicCreation: false };
   let missing = Math.min(confirmations, brokers.length);
   return new Promise((resolve, reject) => {
-    const answers = brokers.map(async ({ nodeId }) => {
+    const results = brokers.map(async ({ nodeId }) => {
       const other = leadershipIn(await client.toBroker(nodeId, Metadata, request), topic);
       if (other.topicId !== found.topicId || other.leaderEpoch > found.leaderEpoch) {
         throw new ApiError(Errors.FENCED_LEADER_EPOCH, 'a broker has outdated metadata');
@@ -102,8 +102,8 @@ export async function findLeader(
       if (--missing === 0) resolve(found);
     });
     // One failure decides nothing while other brokers may still confirm.
-    Promise.allSettled(answers)
-      .then(() => Promise.all(answers))
+    Promise.allSettled(results)
+      .then(() => Promise.all(results))
       .catch(reject);
   });
 }

@@ -23,8 +23,8 @@ export async function encodeWithSchemas<Message extends Pick<NewMessage, Part>>(
     const choice = choices[part];
     if (choice === undefined) continue;
     const given = [...all.entries()].filter(([, message]) => message[part] !== null);
-    const texts = given.map(([, message]) => String(message[part]));
-    const results = await codec.encode(choice, texts).catch((error: unknown) => {
+    const strings = given.map(([, message]) => String(message[part]));
+    const results = await codec.encode(choice, strings).catch((error: unknown) => {
       const schema = `the schema of ${choice.subject}`;
       if (error instanceof InvalidValueError) {
         const name = nameOf(given[error.index]?.[0] ?? 0, part);

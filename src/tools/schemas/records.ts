@@ -136,13 +136,13 @@ export class RecordCodec {
   }
 
   /**
-   * `texts` are JSON. The results start with the id of the schema. Rejects with an
+   * `strings` are JSON. The results start with the id of the schema. Rejects with an
    * InvalidValueError, a SchemaError, or an OperatorError if the registry does not send the schema.
    */
-  async encode(choice: SchemaChoice, texts: readonly string[]): Promise<Buffer[]> {
+  async encode(choice: SchemaChoice, strings: readonly string[]): Promise<Buffer[]> {
     const found = await this.client.version(choice.subject, choice.version ?? 'latest');
     const source = await this.client.sourceOf(found);
-    const payloads = await this.#work.encode(source, texts, choice.message);
+    const payloads = await this.#work.encode(source, strings, choice.message);
     return payloads.map((payload) => withSchemaId(found.id, payload));
   }
 

@@ -82,11 +82,11 @@ export class SchemaWorker {
     return this.#run('sample', source, message);
   }
 
-  /** `texts` are JSON. Also rejects with an InvalidValueError. */
-  async encode(source: SchemaSource, texts: readonly string[], message?: string) {
+  /** `strings` are JSON. Also rejects with an InvalidValueError. */
+  async encode(source: SchemaSource, strings: readonly string[], message?: string) {
     const results: Uint8Array[] = [];
-    while (results.length < texts.length) {
-      const job = nextJob(texts, results.length);
+    while (results.length < strings.length) {
+      const job = nextJob(strings, results.length);
       const { payloads, problem } = await this.#run('encode', source, job, message);
       results.push(...payloads);
       if (problem !== undefined) throw new InvalidValueError(results.length, problem);

@@ -215,7 +215,7 @@ describe('requests for another topic or another cluster', () => {
     expect(begun.topics[0]?.partitions[0]?.errorCode).toBe(Errors.UNKNOWN_SERVER_ERROR);
     cluster.append('still here');
     await cluster.world.advance(100);
-    expect(cluster.leader.listener.texts).toEqual(['still here']);
+    expect(cluster.leader.listener.strings).toEqual(['still here']);
   });
 });
 
@@ -246,7 +246,7 @@ test('no request can use up the epochs', async () => {
   expect(await errorsAt(2 ** 30 + 1000)).toEqual(refused);
   cluster.append('still here');
   await cluster.world.advance(1000);
-  expect(cluster.leader.listener.texts).toEqual(['still here']);
+  expect(cluster.leader.listener.strings).toEqual(['still here']);
 });
 
 test('every version of every quorum request gets a response', async () => {

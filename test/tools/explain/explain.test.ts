@@ -76,7 +76,7 @@ test('a broker drops a failed lookup once the topic exists, and survives an inva
   await client.metadata(['orders']);
   expect(await broker.explain()).toMatchObject([{ group: null, cause: 'missing-topic' }]);
   const wrong = { kind: 'consumers', group: {}, clientIds: 7, topics: [null] } as never;
-  expect(await inspectAll(client, wrong)).toMatchObject({ answers: [{}], failures: [] });
+  expect(await inspectAll(client, wrong)).toMatchObject({ reports: [{}], failures: [] });
   await broker.createTopics(['orders']);
   expect(await broker.explain()).toEqual([]);
   client.close();

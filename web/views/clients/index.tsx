@@ -210,8 +210,8 @@ export default function Clients() {
 
 function listsOf(list: ClientList | undefined, search: string, isOnlyErrors: boolean) {
   const wanted = search.toLowerCase();
-  const matches = (...texts: (string | null)[]) =>
-    texts.some((text) => text?.toLowerCase().includes(wanted));
+  const matches = (...strings: (string | null)[]) =>
+    strings.some((text) => text?.toLowerCase().includes(wanted));
   const { clients = [], denials = [], rejections = [] } = list ?? {};
   const rejected = rejections.filter((one) =>
     matches(one.clientId, one.host, one.user, one.reason),

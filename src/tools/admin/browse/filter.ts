@@ -98,15 +98,15 @@ export class Matcher {
 
   /** The start of a field as text, with commas between several values. Null if it has none. */
   textOf(record: BatchRecord, field: Field, maxLength: number): string | null {
-    const texts: string[] = [];
+    const strings: string[] = [];
     let length = 0;
     for (const { encoding, text } of this.#valuesOf(record, field)) {
       const start = encoding === 'json' ? compactJson(text, maxLength) : text.slice(0, maxLength);
-      texts.push(encoding === 'bytes' ? Buffer.from(start, 'latin1').toString('hex') : start);
+      strings.push(encoding === 'bytes' ? Buffer.from(start, 'latin1').toString('hex') : start);
       length += start.length + 1;
       if (length >= maxLength) break;
     }
-    return texts.length === 0 ? null : texts.join(', ').slice(0, maxLength);
+    return strings.length === 0 ? null : strings.join(', ').slice(0, maxLength);
   }
 
   /** Reads a part of the record, and marks what the search and the conditions find in it. */

@@ -102,9 +102,9 @@ export async function lookUp(
   found: (source: Source, offset: Offset, timestamp: bigint) => void,
 ): Promise<void> {
   const ask = async (leader: NodeId, led: readonly Source[]): Promise<void> => {
-    for (const [source, answer] of await offsetsOnLeader(client, leader, led, timestamp)) {
-      source.problem = answer.errorCode === Errors.NONE ? undefined : errorName(answer.errorCode);
-      if (source.problem === undefined) found(source, answer.offset, answer.timestamp);
+    for (const [source, result] of await offsetsOnLeader(client, leader, led, timestamp)) {
+      source.problem = result.errorCode === Errors.NONE ? undefined : errorName(result.errorCode);
+      if (source.problem === undefined) found(source, result.offset, result.timestamp);
     }
   };
   const isEnd = timestamp === LATEST || timestamp === EARLIEST;

@@ -38,7 +38,7 @@ type Voter = ReturnType<typeof voterHealth>[number];
 
 export type QuorumState =
   | { readonly state: 'active'; readonly leaderId: number; readonly epoch: number }
-  /** No active controller answers, or the cluster does not use KRaft. */
+  /** No active controller responds, or the cluster does not use KRaft. */
   | { readonly state: 'unresponsive' | 'absent' }
   | ({ readonly state: 'failed' } & Failure);
 

@@ -22,7 +22,7 @@ export const transactions = read('/cluster/transactions', async ({ client }, { q
   const filter = optional(query, 'filter', string) ?? '';
   const { brokers } = await client.metadata([]);
   const failures: (Failure & { nodeId: number })[] = [];
-  const answers = await Promise.all(
+  const results = await Promise.all(
     brokers.map(({ nodeId }) =>
       transactionsOn(client, nodeId, filter, MAX_LISTED).catch((error: unknown) => {
         failures.push({ nodeId, ...failureOf(error) });
@@ -32,7 +32,7 @@ export const transactions = read('/cluster/transactions', async ({ client }, { q
   );
   const isOpen = ({ state }: Transaction) => OPEN_STATES.includes(state);
   const rank = (one: Transaction) => (isOpen(one) ? one.startMs : Number.MAX_SAFE_INTEGER);
-  const listed = answers
+  const listed = results
     .flatMap(({ described }) => described)
     .sort((a, b) => rank(a) - rank(b) || (a.transactionalId < b.transactionalId ? -1 : 1))
     .slice(0, MAX_LISTED)
@@ -42,7 +42,7 @@ export const transactions = read('/cluster/transactions', async ({ client }, { q
       partitionCount: one.partitions.length,
       partitions: one.partitions.slice(0, MAX_PARTITIONS),
     }));
-  return { total: answers.reduce((sum, { total }) => sum + total, 0), listed, failures };
+  return { total: results.reduce((sum, { total }) => sum + total, 0), listed, failures };
 });
 
 /** `startMs` names the transaction that the user saw, so that a later one is left alone. */

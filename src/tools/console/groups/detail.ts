@@ -110,9 +110,9 @@ export const groupDetail = read('/groups/detail', async (context, { query }) => 
 async function locksOf(client: ClusterClient, { group, type }: GroupDescription) {
   const none = { locks: undefined, hasAllLocks: false } as const;
   if (type !== 'share') return none;
-  const { answers, failures } = await inspectAll(client, { kind: 'recordLocks', groupId: group });
-  if (answers.length === 0) return none;
-  const lists = answers.map(({ answer }) => answer.locks);
+  const { reports, failures } = await inspectAll(client, { kind: 'recordLocks', groupId: group });
+  if (reports.length === 0) return none;
+  const lists = reports.map(({ report }) => report.locks);
   return {
     locks: lists.flat().sort((lock, other) => lock.remainingMs - other.remainingMs),
     hasAllLocks: failures.length === 0 && lists.every(({ length }) => length < MAX_LOCKS),

@@ -169,11 +169,11 @@ let unsentLargeRecords = 0;
 function countIfLarge({ detail }: Row, signal: AbortSignal): void {
   if (detail === undefined || signal.aborted) return;
   const parts = [detail.key, detail.value, ...detail.headers.map(({ value }) => value)];
-  const texts = [
+  const strings = [
     ...parts.flatMap((part) => [part?.base64, part?.decoded]),
     ...detail.headers.map(({ key }) => key),
   ];
-  if (texts.reduce((sum, text = '') => sum + text.length, 0) < LARGE_RECORD_CHARACTERS) return;
+  if (strings.reduce((sum, text = '') => sum + text.length, 0) < LARGE_RECORD_CHARACTERS) return;
   if (unsentLargeRecords === MAX_LARGE_RECORDS) {
     throw new HttpError(429, 'The console is still sending other large records. Try again.');
   }

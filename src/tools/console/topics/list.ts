@@ -62,13 +62,13 @@ function* linesOf({ topics }: ClusterMetadata) {
 }
 
 async function trafficOf(client: ClusterClient) {
-  const { answers, failures } = await inspectAll(client, { kind: 'rates' });
-  if (answers.length === 0) return undefined;
+  const { reports, failures } = await inspectAll(client, { kind: 'rates' });
+  if (reports.length === 0) return undefined;
   const sums = new Map<string, Traffic>();
-  for (const { answer } of answers) {
+  for (const { report } of reports) {
     await eachInTurns(
       client.platform.clock,
-      answer.topics,
+      report.topics,
       ({ topic, messagesIn, bytesIn, bytesOut }) => {
         const sum = sums.get(topic) ?? NO_TRAFFIC;
         sums.set(topic, {
@@ -79,9 +79,9 @@ async function trafficOf(client: ClusterClient) {
       },
     );
   }
-  const isComplete = failures.length === 0 && !answers.some(({ answer }) => answer.isTruncated);
+  const isComplete = failures.length === 0 && !reports.some(({ report }) => report.isTruncated);
   return {
-    nodeIds: answers.map(({ nodeId }) => nodeId),
+    nodeIds: reports.map(({ nodeId }) => nodeId),
     of: (topic: string) => (isComplete ? (sums.get(topic) ?? NO_TRAFFIC) : null),
   };
 }

@@ -26,8 +26,8 @@ export const sourceLength = ({ text, references }: SchemaSource): number =>
   references.reduce((sum, reference) => sum + reference.text.length, text.length);
 
 /**
- * `stored` and `normalized` are the texts that Confluent's registry keeps. The others are values of
- * its parameter `format`. A format that does not have a form prints `stored`.
+ * `stored` and `normalized` are the strings that Confluent's registry keeps. The others are values
+ * of its parameter `format`. A format that does not have a form prints `stored`.
  */
 export type Form = 'stored' | 'normalized' | 'serialized' | 'resolved' | 'ignore_extensions';
 

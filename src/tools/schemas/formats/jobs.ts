@@ -171,12 +171,12 @@ export const JOBS = {
   },
 
   /** Stops at the first value that does not fit. */
-  encode(source: SchemaSource, texts: readonly string[], message: string | undefined) {
+  encode(source: SchemaSource, strings: readonly string[], message: string | undefined) {
     const schema = schemaOf(source);
     const payloads: Uint8Array[] = [];
     try {
       // A small Buffer is part of a pool, which would be copied with it.
-      for (const text of texts) {
+      for (const text of strings) {
         payloads.push(new Uint8Array(schema.encode(parseJson(text), message)));
       }
       return { payloads };

@@ -79,6 +79,6 @@ class JsonSchema implements Schema {
   }
 }
 
-/** Only checks that the texts are JSON. All methods but `decode` and `typeOf` check the rest. */
+/** Only checks that the strings are JSON. All methods but `decode` and `typeOf` check the rest. */
 export const parseJsonSchema = (source: SchemaSource): Schema =>
   new JsonSchema(new Documents(source));

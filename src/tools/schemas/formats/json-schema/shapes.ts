@@ -182,9 +182,9 @@ const values = new WeakMap<Shape, Set<string>>();
 export function valuesOf(shape: Shape): Set<string> {
   const json = written(shape.node, shape.kind) ?? null;
   const all = shape.kind === 'enum' && Array.isArray(json) ? json : [json];
-  const texts = values.get(shape) ?? new Set(all.map(comparedText));
-  values.set(shape, texts);
-  return texts;
+  const strings = values.get(shape) ?? new Set(all.map(comparedText));
+  values.set(shape, strings);
+  return strings;
 }
 
 const shapes = new WeakMap<Node, Shape>();

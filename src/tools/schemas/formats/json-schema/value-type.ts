@@ -18,9 +18,9 @@ const branches = (node: Node) => node.anyOf ?? node.oneOf;
 function formOf(part: Part, rowOf: (inner: Part) => number): Form {
   if (part === undefined) return { kind: 'any' };
   if ('only' in part) return formOfType(part.node, part.only, rowOf);
-  const texts = part.const === undefined ? [...(part.enum ?? [])] : [part.const];
-  if (texts.length > 0 && texts.every((text) => /^("|[a-z]|-?\d{1,15}$)/.test(text))) {
-    return { kind: 'enum', values: texts.map((text) => JSON.parse(text)) };
+  const strings = part.const === undefined ? [...(part.enum ?? [])] : [part.const];
+  if (strings.length > 0 && strings.every((text) => /^("|[a-z]|-?\d{1,15}$)/.test(text))) {
+    return { kind: 'enum', values: strings.map((text) => JSON.parse(text)) };
   }
   const own = [part.type ?? (part.properties ? 'object' : [])].flat();
   const parts: Part[] = [
