@@ -24,7 +24,7 @@ module.exports = ({ test, expect, beforeAll }) => {
     expect(broker).toHaveMessage('late', {}, { timeout: 60_000 });
   });
 
-  test('a test that times out fails with give the test more time', async () => {
+  test('a test that times out fails with give the test a longer timeout', async () => {
     await expect(broker).toHaveMessage('late', {}, { timeout: 60_000 });
   }, 50);
 
@@ -43,7 +43,7 @@ module.exports = ({ test, expect, beforeAll }) => {
       await own.stop();
     });
 
-    test('a forgotten wait fails with has not waited for waitForLag', () => {
+    test('a forgotten wait fails with did not wait for waitForLag', () => {
       globalThis[Symbol.for('ottla.broker')].waitForLag('billing', { timeout: 100 });
     });
   }
