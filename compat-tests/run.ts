@@ -116,7 +116,7 @@ const USAGE = `npm run compat -- [SUITE …] [--checkout DIR] [--only PATTERN] [
   --rounds      kafkajs and examples: runs the tests several times on the same brokers;
                 registry-avro: tries that many times as many seeds
   --runs        guarantees: runs each test N times, with all its setups in turn; 6 covers all
-  --seed        guarantees: chooses the setups that run; by default a random number
+  --seed        guarantees and moving-clusters: chooses the setups; by default a random number
   --set         a setting for the brokers that run as the command, for example
                 ottla.zero.copy.min.bytes=1
 

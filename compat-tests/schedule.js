@@ -22,7 +22,7 @@
 const ROWS = [
   ['image', 'all', 'waits', 900, 0],
   ['librdkafka', 'all', 'waits', 400, 0],
-  ['share-librdkafka', 'all', 'waits', 200, 0],
+  ['share-librdkafka', 'all', 'timed', 200, 0],
   ['chaos', 'ci', 'waits', 300, 0],
   ['disks', 'ci', 'waits', 10, 0],
   ['reset', 'ci', 'waits', 100, 0],

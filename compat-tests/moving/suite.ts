@@ -10,7 +10,7 @@ import { freePort } from '../support/free-port';
 import { LocalCluster } from '../support/local-cluster';
 import { temporaryDir } from '../support/ottla';
 import { Server } from '../support/process';
-import type { OwnBrokersSuite } from '../support/suite';
+import type { OwnBrokersSuite, SuiteOptions } from '../support/suite';
 import { Guide } from './guide';
 
 type Kind = 'Kafka' | 'ottla';
@@ -145,13 +145,23 @@ async function singleNode(move: Move): Promise<void> {
   match(server.output, /^ottla ready/m);
 }
 
-const caseOf = (name: string, steps: (move: Move) => Promise<void>) => ({
+/**
+ * Each takes many minutes of CPU time, and has a move in both directions. So the seed picks one.
+ */
+function eitherCluster(move: Move, { seed }: SuiteOptions): Promise<void> {
+  const isOttlaFirst = seed % 2 === 0;
+  const first = isOttlaFirst ? 'ottla' : 'Kafka';
+  process.stdout.write(`  ${first} formats the nodes, because of --seed ${seed}\n`);
+  return isOttlaFirst ? clusterOfOttla(move) : clusterOfKafka(move);
+}
+
+const caseOf = (name: string, steps: (move: Move, options: SuiteOptions) => Promise<void>) => ({
   name: `${name}, and nothing acknowledged is lost or duplicated`,
-  async run() {
+  async run(options: SuiteOptions) {
     const dir = temporaryDir();
     const move = new Move(dir.path);
     try {
-      await steps(move);
+      await steps(move, options);
       await move.check();
     } catch (error) {
       throw new Error(`${error}\n${move.logs}`, { cause: error });
@@ -173,9 +183,6 @@ export const suites: readonly OwnBrokersSuite[] = [
     name: 'moving-clusters',
     broker: 'own',
     missing: missingStreams,
-    cases: [
-      caseOf('three nodes of ottla move to Kafka and back, one by one', clusterOfOttla),
-      caseOf('three nodes of Kafka move to ottla and back, one by one', clusterOfKafka),
-    ],
+    cases: [caseOf('three nodes move to the other broker and back, one by one', eitherCluster)],
   },
 ];
