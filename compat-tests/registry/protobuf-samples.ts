@@ -207,11 +207,17 @@ export class Samples {
     const standard = place === 'extend' ? [] : [`json_name = "json ${name}"`];
     if (place === 'message' && this.#below(6) === 0) {
       const options = this.#inBrackets('Field', ...standard);
-      return `map<${this.#pick(KEYS)}, ${type}> ${name} = ${number} ${options};`;
+      // The normalized text sorts an enum by number, and protoc wants 0 first for the value of a
+      // map.
+      const value = !this.#isProto3 && ['Top', 'Kind'].includes(type) ? 'int32' : type;
+      return `map<${this.#pick(KEYS)}, ${value}> ${name} = ${number} ${options};`;
     }
     const third = this.#isProto3 ? '' : isScalar && place === 'message' ? 'required' : 'optional';
     const label = place === 'oneof' ? '' : this.#pick(['optional', 'repeated', third]);
-    if (!this.#isProto3 && depth < 2 && this.#below(10) === 0) {
+    const isGroup = !this.#isProto3 && depth < 2 && this.#below(10) === 0;
+    // The stored text prints `extend` last, so a group in it would change the order of the
+    // top-level messages. ottla rejects a record whose message index is ambiguous for that reason.
+    if (isGroup && place !== 'extend') {
       const start = `${label.replace('required', 'optional')} group G${this.#count++} = ${number}`;
       return `${start} ${this.#inBrackets('Field')} { ${this.#body(types, 2)} }`;
     }
