@@ -22,7 +22,7 @@ const ACCEPT = 1;
 /** So many ranges of record states exceed the `message.max.bytes` of the special node. */
 const SNAPSHOT_RANGES = 120;
 
-/** A group and its topic, which have the same name. A member has got all partitions. */
+/** A group and its topic, which have the same name. One member owns all partitions. */
 export class Queue {
   private constructor(
     readonly node: Node,

@@ -4,7 +4,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type * as Ottla from '../../src';
 import { InitProducerId } from '../../src/protocol/apis';
-import { formatKafka, startKafka, untilOpen } from '../support/apache-kafka';
+import { formatKafka, QUICK_JVM, startKafka, untilOpen } from '../support/apache-kafka';
 import { freePort, freePorts } from '../support/free-port';
 import { COMMAND, temporaryDir } from '../support/ottla';
 import { Server } from '../support/process';
@@ -43,7 +43,6 @@ const SECURITY = 'org.apache.kafka.common.security';
 const OAUTH = `${SECURITY}.oauthbearer.OAuthBearer`;
 const OAUTH_LOGIN = `${OAUTH}LoginModule required unsecuredLoginStringClaim_sub="broker";`;
 const OAUTH_VALIDATOR = `${OAUTH}ValidatorCallbackHandler`;
-const QUICK_JVM = ['-Xmx512m', '-XX:TieredStopAtLevel=1', '-XX:+UseSerialGC'];
 
 /** The package that users get. The runner builds it before a suite starts. */
 const ottla = (): typeof Ottla => require(join(COMMAND, '../..'));
@@ -150,7 +149,7 @@ export class Target {
     const strict = this.kind === 'strict' ? ['--strict'] : [];
     const server =
       this.kind === 'kafka'
-        ? startKafka(file, QUICK_JVM)
+        ? startKafka(file)
         : new Server(process.execPath, [COMMAND, 'start', file, ...strict]);
     this.#stops.push(() => server.stop('SIGKILL'));
     return { server, port };
@@ -208,7 +207,7 @@ export class Target {
 
   async #startKafka(file: string, port: number, clusterId?: string, java: string[] = []) {
     await formatKafka(file, clusterId);
-    const server = startKafka(file, [...QUICK_JVM, ...java]);
+    const server = startKafka(file, ['-Xmx512m', ...QUICK_JVM, ...java]);
     this.#stops.push(() => server.stop('SIGKILL'));
     await untilOpen(port, server);
     return server;

@@ -6,7 +6,7 @@ import { delimiter, join } from 'node:path';
 import { NEW_NODE } from '../embed/examples';
 import { missingNode, nodeProgram } from '../embed/node-versions';
 import { QUIET_ENV, ROOT } from '../embed/project';
-import { kafkaJars, missingJars, missingKafka } from '../support/apache-kafka';
+import { kafkaJars, missingJars, missingKafka, QUICK_JVM } from '../support/apache-kafka';
 import { cacheDir, installOnce } from '../support/cache';
 import { createCa, createCertificate, openssl } from '../support/certificates';
 import { confluentPython, missingConfluentKafka } from '../support/confluent-kafka';
@@ -44,7 +44,7 @@ export const cases: readonly ImageCase[] = [
       missingJars(cacheOf('java'), [['org.testcontainers', 'testcontainers-kafka', VERSIONS.java]]),
     async run(docker) {
       const jars = [join(cacheOf('java'), 'libs/*'), join(kafkaJars, '*')].join(delimiter);
-      const options = ['-XX:TieredStopAtLevel=1', '-XX:+UseSerialGC', '-cp', jars];
+      const options = [...QUICK_JVM, '-cp', jars];
       await runProgram(docker, 'java', [...options, join(PROGRAMS, 'Modules.java'), docker.image]);
     },
   },

@@ -7,7 +7,7 @@ import { delimiter, join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { cache, missingDownloads, NEW_NODE } from '../embed/examples';
 import { missingNode, nodeProgram } from '../embed/node-versions';
-import { missingJars } from '../support/apache-kafka';
+import { missingJars, QUICK_JVM } from '../support/apache-kafka';
 import { cacheDir, installOnce } from '../support/cache';
 import { confluentPython, missingConfluentKafka } from '../support/confluent-kafka';
 import { isInstalled, killOnExit, runOrThrow } from '../support/process';
@@ -87,7 +87,7 @@ function spawnHost(library: Library) {
     case 'confluent-kafka':
       return spawn(confluentPython, ['-B', join(__dirname, 'python', 'host.py')]);
     case 'Java': {
-      const options = ['-Xmx2g', '-XX:TieredStopAtLevel=1', '-XX:+UseSerialGC'];
+      const options = ['-Xmx2g', ...QUICK_JVM];
       return spawn('java', [...options, '-cp', [classesDir(), JARS].join(delimiter), 'Host']);
     }
   }

@@ -21,7 +21,7 @@ const ARTIFACTS = [
 /**
  * The JVMs of tests exit too soon to gain from the optimizing compiler, which costs much CPU time.
  */
-const QUICK_JVM = ['-XX:TieredStopAtLevel=1', '-XX:+UseSerialGC'];
+export const QUICK_JVM = ['-XX:TieredStopAtLevel=1', '-XX:+UseSerialGC'];
 const home = cacheDir(`kafka-${VERSION}`);
 /** The directory with the jars of the broker and its tools. */
 export const kafkaJars = join(home, 'libs');
