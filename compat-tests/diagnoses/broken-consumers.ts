@@ -1,5 +1,4 @@
 /** Scenarios from public questions in which a consumer does not read or process the records. */
-import { setTimeout } from 'node:timers/promises';
 import {
   JS,
   POISONED,
@@ -36,6 +35,7 @@ export const BROKEN_CONSUMERS: readonly Scenario[] = [
       await fixture.write(3, 'orders-eu');
     },
     expected: ['no-subscription', /no topic/],
+    isOnlySymptom: true,
   },
   {
     name: 'assign() names a partition that does not exist',
@@ -56,14 +56,16 @@ export const BROKEN_CONSUMERS: readonly Scenario[] = [
     library: PYTHON,
     isLong: true,
     run: withBacklog({ behavior: 'never polls' }),
-    expected: ['not-fetching', /poll/],
+    expected: ['backlog', /offset 0 .* is not fetching/],
+    isOnlySymptom: true,
   },
   {
     name: 'the consumer is paused and never resumed',
     library: JS,
     isLong: true,
     run: withBacklog({ behavior: 'pauses' }),
-    expected: ['not-fetching', /paused/],
+    expected: ['backlog', /offset 0 .* is not fetching/],
+    isOnlySymptom: true,
   },
 
   // Members
@@ -98,6 +100,7 @@ export const BROKEN_CONSUMERS: readonly Scenario[] = [
       await fixture.write();
     },
     expected: ['idle-members', /shop/],
+    isOnlySymptom: true,
   },
   {
     name: 'a member of another library has no assignor in common with the group',
@@ -144,7 +147,7 @@ export const BROKEN_CONSUMERS: readonly Scenario[] = [
       100,
     ),
     expected: ['poll-interval', /max\.poll\.interval\.ms/],
-    transientCauses: ['frequent-rebalances'],
+    transientCauses: ['no-members'],
   },
   {
     name: 'each batch takes longer than max.poll.interval.ms',
@@ -152,7 +155,7 @@ export const BROKEN_CONSUMERS: readonly Scenario[] = [
     isLong: true,
     run: withBacklog({ handlerMs: 50, settings: { 'max.poll.interval.ms': 3000 } }, 100),
     expected: ['poll-interval', /max\.poll\.interval\.ms/],
-    transientCauses: ['frequent-rebalances'],
+    transientCauses: ['no-members'],
   },
   {
     name: 'the handler takes longer than the session timeout',
@@ -160,21 +163,6 @@ export const BROKEN_CONSUMERS: readonly Scenario[] = [
     isLong: true,
     run: withBacklog({ handlerMs: 7500, settings: { sessionTimeout: 6000 } }, 100),
     expected: ['session-timeout', /session/],
-  },
-  {
-    name: 'the service creates a consumer for each request',
-    library: JS,
-    isLong: true,
-    async run(fixture) {
-      await fixture.write();
-      fixture.repeat(200, async () => {
-        const consumer = await fixture.consume({ start: 'default' }, 'started');
-        await setTimeout(300);
-        await consumer.stop();
-      });
-    },
-    expected: ['frequent-rebalances', /member left/],
-    transientCauses: ['starts-at-latest'],
   },
   {
     name: 'two KIP-848 members share a group.instance.id',
@@ -196,7 +184,7 @@ export const BROKEN_CONSUMERS: readonly Scenario[] = [
       100,
     ),
     expected: ['poll-interval', /max\.poll\.interval\.ms/],
-    transientCauses: ['frequent-rebalances'],
+    transientCauses: ['no-members'],
   },
   {
     name: 'a share consumer has the id of a consumer group',
@@ -264,7 +252,8 @@ export const BROKEN_CONSUMERS: readonly Scenario[] = [
     library: PYTHON,
     isLong: true,
     run: withBacklog({ settings: { 'auto.offset.reset': 'error' } }),
-    expected: ['not-fetching', /auto\.offset\.reset/],
+    expected: ['backlog', /auto\.offset\.reset/],
+    isOnlySymptom: true,
   },
   {
     name: 'the handler throws at one record',
@@ -286,14 +275,15 @@ export const BROKEN_CONSUMERS: readonly Scenario[] = [
       'poison',
       'order',
     ]),
-    expected: ['stuck', /offset 0/],
+    expected: ['backlog', /record at offset 0 .* last fetched \d+ s ago/],
+    isOnlySymptom: true,
   },
   {
     name: 'the handler hangs until the session expires',
     library: JS,
     isLong: true,
     run: withBacklog({ onPoison: 'hang', settings: { sessionTimeout: 6000 } }, ['poison', 'order']),
-    expected: ['session-timeout', /offset 0/],
+    expected: ['session-timeout', /still running/],
   },
   {
     name: 'the handler never returns, while the library fetches ahead',
@@ -303,16 +293,26 @@ export const BROKEN_CONSUMERS: readonly Scenario[] = [
       await withBacklog({ onPoison: 'hang' }, POISONED)(fixture);
       fixture.repeat(1000, () => fixture.write(1));
     },
-    expected: ['stuck', /offset [23]/],
+    expected: ['backlog', /record at offset [23] /],
+    isOnlySymptom: true,
   },
-  ...([JS, PYTHON] as const).map(
-    (library): Scenario => ({
-      name: 'records arrive faster than the handler processes them',
-      library,
-      run: withTraffic({ handlerMs: 100 }, 30),
-      expected: ['falling-behind', /\d records per second arrive.* commits [\d.]+ per second/],
-    }),
-  ),
+  {
+    name: 'records arrive faster than the handler processes them',
+    library: JS,
+    run: withTraffic({ handlerMs: 100 }, 30),
+    expected: ['backlog', /lag is up to \d{3} records/],
+    isOnlySymptom: true,
+  },
+  {
+    name: 'the only member leaves without committing',
+    library: PYTHON,
+    async run(fixture) {
+      await fixture.write();
+      const settings = { 'enable.auto.commit': false };
+      await (await fixture.consume({ settings }, 'received')).stop();
+    },
+    expected: ['no-members', /left without committing the record at offset 0/],
+  },
   {
     name: 'fetch.min.bytes is larger than the records',
     library: PYTHON,
@@ -325,5 +325,6 @@ export const BROKEN_CONSUMERS: readonly Scenario[] = [
       },
     }),
     expected: ['fetch-min-bytes', /fetch\.min\.bytes/],
+    isOnlySymptom: true,
   },
 ];

@@ -172,6 +172,7 @@ export const BROKEN_DELIVERY: readonly Scenario[] = [
       await fixture.send({ settings: { 'transactional.id': 'checkout' }, transaction: 'open' });
     },
     expected: ['open-transaction', /checkout/],
+    isOnlySymptom: true,
   },
   {
     name: 'the producer aborts each transaction',
@@ -191,7 +192,7 @@ export const BROKEN_DELIVERY: readonly Scenario[] = [
       const settings = { 'compression.type': 'snappy' };
       await fixture.send({ library: PYTHON, settings, size: 1000 });
     },
-    expected: ['stuck', /snappy/],
+    expected: ['no-members', /left without committing .*snappy/],
   },
   {
     name: 'the producer sends a timestamp in microseconds',

@@ -61,13 +61,14 @@ export class Fixture {
   }
 
   /** Like `consume`, but resolves when the group is stable with this many members. */
-  async join(options: ConsumerSpec = {}, members = 1): Promise<void> {
-    await this.consume(options);
+  async join(options: ConsumerSpec = {}, members = 1) {
+    const service = await this.consume(options);
     // `waitForGroup` would also wait for fetches, which a broken consumer does not send.
     await this.until(async () => {
       const [group] = await this.broker.groups(LONG_TIMEOUT);
       return group?.state === 'Stable' && group.members.length === members;
     });
+    return service;
   }
 
   /** Sends one record to `orders` with a real producer. */

@@ -9,6 +9,7 @@ import {
   PYTHON,
   type Scenario,
   setOffset,
+  TWO_PARTITIONS,
   WITH_ACLS,
   withBacklog,
   withTraffic,
@@ -35,6 +36,59 @@ export const HEALTHY: readonly Scenario[] = [
     library: PYTHON,
     isLong: true,
     run: withTraffic({ settings: { 'group.protocol': 'consumer' } }, 20),
+  },
+  {
+    name: 'healthy: a client that only produces joins without a subscription, as in NestJS',
+    library: JS,
+    run: (fixture) => fixture.join({ topics: [] }).then(() => fixture.send()),
+  },
+  ...([JS, PYTHON] as const).map(
+    (library): Scenario => ({
+      name: 'healthy: a scheduled job reads its backlog, commits and leaves',
+      library,
+      async run(fixture) {
+        await fixture.write(1);
+        for (let run = 0; run < 4; run++) {
+          await (await fixture.consume({}, 'received')).stop();
+          await fixture.write(1);
+        }
+      },
+    }),
+  ),
+  {
+    name: 'healthy: a second member is a standby',
+    library: PYTHON,
+    run: (fixture) => withTraffic({})(fixture).then(() => fixture.join({}, 2)),
+  },
+  {
+    name: 'healthy: the consumer commits every 30 s, as Kafka Streams does',
+    library: PYTHON,
+    run: withTraffic({ settings: { 'auto.commit.interval.ms': 30_000 } }),
+  },
+  {
+    name: 'healthy: the consumer pauses its own changelog',
+    library: JS,
+    broker: { topics: ['orders', { topic: 'state', settings: { 'cleanup.policy': 'compact' } }] },
+    async run(fixture) {
+      await fixture.broker.produce('state', [{ key: 'total', value: '1' }], LONG_TIMEOUT);
+      await withTraffic({ topics: ['state', 'orders'], behavior: 'pauses' })(fixture);
+    },
+  },
+  {
+    name: 'healthy: a rolling restart replaces the member three times',
+    library: PYTHON,
+    isLong: true,
+    broker: TWO_PARTITIONS,
+    async run(fixture) {
+      const options = { settings: { 'heartbeat.interval.ms': 200 } };
+      fixture.repeat(200, () => fixture.write(1));
+      let running = await fixture.join(options);
+      for (let restart = 0; restart < 3; restart++) {
+        const next = await fixture.join(options, 2);
+        await running.stop();
+        running = next;
+      }
+    },
   },
   {
     name: 'healthy: an admin client has set offsets for a group that has not started',
@@ -169,7 +223,7 @@ export const HEALTHY: readonly Scenario[] = [
     isLong: true,
     async run(fixture) {
       await withBacklog({})(fixture);
-      await fixture.broker.waitForLag('billing', LONG_TIMEOUT);
+      await fixture.broker.waitForIdle('billing', LONG_TIMEOUT);
       await (fixture.broker as RunningBroker).restart();
       fixture.repeat(1000, () => fixture.write(1));
     },
@@ -179,7 +233,7 @@ export const HEALTHY: readonly Scenario[] = [
     library: JS,
     async run(fixture) {
       await withBacklog({})(fixture);
-      await fixture.broker.waitForLag('billing', LONG_TIMEOUT);
+      await fixture.broker.waitForIdle('billing', LONG_TIMEOUT);
       await fixture.broker.reset();
     },
   },

@@ -25,6 +25,8 @@ export interface Scenario {
   run(fixture: Fixture): Promise<unknown>;
   /** The cause, and a pattern for its message. A healthy scenario has none. */
   readonly expected?: readonly [cause: Cause, message: RegExp];
+  /** A healthy setup can show the same symptom, so `expected` must not be called a problem. */
+  readonly isOnlySymptom?: true;
   /** No broker can tell it from a healthy scenario, so `explain` may only list facts. */
   readonly isUndetectable?: true;
   /** Other causes that apply temporarily. */

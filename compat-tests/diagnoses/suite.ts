@@ -14,10 +14,9 @@ import type { Scenario } from './scenario';
 
 const SCENARIOS = [...BROKEN_DELIVERY, ...BROKEN_CONSUMERS, ...HEALTHY];
 const POLL_INTERVAL_MS = 1000;
-/**
- * How long to poll after the setup. Without the right cause, polling continues until the maximum.
- */
-const WATCH_MS = { short: 12_000, long: 40_000 };
+/** How long a healthy scenario is polled after its setup. It covers a default commit interval. */
+const HEALTHY_WATCH_MS = 6000;
+/** A broken scenario is polled until it has the right cause, but at most this long. */
 const MAX_WATCH_MS = 60_000;
 /** The clients mostly wait, so this many scenarios run at the same time. */
 const BATCH_SIZE = 40;
@@ -35,23 +34,28 @@ const expectedVerdictOf = ({ isUndetectable }: Scenario) =>
   isUndetectable ? 'only facts' : 'right';
 
 function evaluate(scenario: Scenario, explanation: Explanation, isComplete: boolean): Result {
-  const { expected, transientCauses = [] } = scenario;
+  const { expected, isOnlySymptom = false, transientCauses = [] } = scenario;
   // Until its first client arrives, each scenario has no group.
-  const allowed = ['no-group', expected?.[0], ...(expected || !isComplete ? transientCauses : [])];
+  const allowed = [
+    'no-group',
+    isOnlySymptom ? undefined : expected?.[0],
+    ...(expected || !isComplete ? transientCauses : []),
+  ];
   const wrong = [explanation, ...explanation.others].find(
     ({ cause, isProblem, sentence }) =>
       (isProblem && !allowed.includes(cause)) || ALL_CLEAR.test(sentence),
   );
   if (wrong !== undefined) return { ...wrong, verdict: 'wrong' };
   const isRight = expected
-    ? explanation.isProblem &&
+    ? explanation.isProblem !== isOnlySymptom &&
       explanation.cause === expected[0] &&
       expected[1].test(explanation.sentence)
     : !explanation.isProblem;
   return { ...explanation, verdict: isRight ? 'right' : 'only facts' };
 }
 
-async function watch(scenario: Scenario, fixture: Fixture, watchMs: number): Promise<Result> {
+async function watch(scenario: Scenario, fixture: Fixture): Promise<Result> {
+  const watchMs = scenario.expected && !scenario.isUndetectable ? 0 : HEALTHY_WATCH_MS;
   let completedAt = Infinity;
   const running = scenario.run(fixture).then(() => {
     completedAt = Date.now();
@@ -70,10 +74,7 @@ async function watch(scenario: Scenario, fixture: Fixture, watchMs: number): Pro
   }
 }
 
-async function runBatch(
-  scenarios: readonly Scenario[],
-  watchMs: number,
-): Promise<[Scenario, Result][]> {
+async function runBatch(scenarios: readonly Scenario[]): Promise<[Scenario, Result][]> {
   const hosts = new HostPool();
   const brokers: Fixture['broker'][] = [];
   const run = async (scenario: Scenario): Promise<Result> => {
@@ -81,7 +82,7 @@ async function runBatch(
     const broker = await ('brokers' in options ? startCluster(options) : startBroker(options));
     brokers.push(broker);
     const fixture = new Fixture(broker, hosts, scenario.library);
-    return watch(scenario, fixture, watchMs).finally(() => fixture.finish());
+    return watch(scenario, fixture).finally(() => fixture.finish());
   };
   const failed = (error: unknown): Result => ({
     verdict: 'setup failed',
@@ -100,13 +101,10 @@ async function runBatch(
   }
 }
 
-async function runAll(
-  scenarios: readonly Scenario[],
-  watchMs: number,
-): Promise<Map<Scenario, Result>> {
+async function runAll(scenarios: readonly Scenario[]): Promise<Map<Scenario, Result>> {
   const results: [Scenario, Result][] = [];
   for (let at = 0; at < scenarios.length; at += BATCH_SIZE) {
-    results.push(...(await runBatch(scenarios.slice(at, at + BATCH_SIZE), watchMs)));
+    results.push(...(await runBatch(scenarios.slice(at, at + BATCH_SIZE))));
   }
   const rows = results.map(
     ([{ name, library }, { cause, verdict }]) => `| ${name} | ${library} | ${cause} | ${verdict} |`,
@@ -128,7 +126,7 @@ function suiteOf(
     name: nameOf(scenario),
     isLong: scenario.isLong === true,
     async run(options: SuiteOptions) {
-      results ??= runAll(selected(options), WATCH_MS[options.includesLong ? 'long' : 'short']);
+      results ??= runAll(selected(options));
       const { verdict, cause, sentence } = (await results).get(scenario) as Result;
       if (verdict !== expectedVerdictOf(scenario))
         throw new Error(`${verdict}: ${cause}: ${sentence}`);

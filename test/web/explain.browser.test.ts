@@ -1,3 +1,4 @@
+import { eventually } from '../support/eventually';
 import { type Fixture, oneBroker } from '../tools/explain/kafkajs-fixture';
 import {
   clipboardOf,
@@ -25,20 +26,27 @@ const BROKEN: Record<string, [(fixture: Fixture, groupId: string) => Promise<unk
   ],
   ledger: [
     async (fixture, groupId) => {
-      await fixture.openTransaction('payments');
-      await fixture.broker.advanceTime('1m');
+      await (await fixture.openTransaction('payments')).abort();
       await fixture.consume('payments', { groupId });
     },
-    /is blocked .* by the transaction checkout/,
+    /only aborted records/,
   ],
   mailer: [
     (fixture, groupId) => fixture.consume('orders', { groupId, fromBeginning: false }),
     /started at the latest offset/,
   ],
   shipping: [
-    (fixture, groupId) =>
-      Promise.all(['a', 'b'].map((clientId) => fixture.consume('orders', { groupId, clientId }))),
-    /2 members but only 1 partition, so b gets nothing/,
+    async (fixture, groupId) => {
+      let isReceived = false;
+      const eachMessage = async () => {
+        isReceived = true;
+      };
+      const options = { groupId, clientId: 'courier', autoCommit: false, eachMessage };
+      const consumer = await fixture.consume('orders', options);
+      await eventually(() => isReceived);
+      await consumer.disconnect();
+    },
+    /left without committing the record at offset 0/,
   ],
 };
 
@@ -62,11 +70,11 @@ describeInBrowser('why a consumer gets nothing', () => {
       await explanation.filter({ hasText: text }).waitFor();
     }
     await page.getByRole('row', { name: /mailer.*skipped records/ }).waitFor();
-    await notice.getByRole('link', { name: 'ledger' }).click();
+    await notice.getByRole('link', { name: 'audit' }).click();
     await notice.getByRole('button', { name: 'Show less' }).click();
     await explanation.getByRole('button', { name: 'Copy the command' }).click();
     expect(await clipboardOf(page)).toBe(
-      `ottla txns abort checkout -b ${fixture.broker.bootstrapServers}`,
+      `ottla acls allow User:bob read --group audit -b ${fixture.broker.bootstrapServers}`,
     );
     await expectAccessible(page);
     await screenshots(page, 'explanation');

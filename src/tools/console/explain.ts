@@ -28,7 +28,6 @@ const LABELS: Partial<Record<Explanation['cause'], string>> = {
   'missing-acl': 'missing ACL',
   'similar-topic': 'mistyped topic?',
   'starts-at-latest': 'skipped records',
-  'open-transaction': 'open transaction',
   'full-window': 'blocked by a record',
   'only-aborted': 'only aborted',
   throttled: 'throttled',
@@ -38,7 +37,6 @@ const LABELS: Partial<Record<Explanation['cause'], string>> = {
   'duplicate-instance-id': 'shared instance id',
   'poll-interval': 'polls too late',
   'moved-ahead': 'skipped records',
-  'falling-behind': 'falling behind',
   stuck: 'stuck at a record',
 };
 

@@ -10,9 +10,8 @@ import {
   unreachable,
 } from './client-errors';
 import { isOpen } from './connections';
-import { type Facts, firstWithMessages, processedUpTo } from './facts';
-import { disconnectedMember, sessionTimeout } from './members';
-import { describeRecord, sentTo } from './progress';
+import type { Facts } from './facts';
+import { describeAge, describeRecord, firstUncommittedFetch, recordAges } from './records';
 import * as fmt from './sentence';
 import { type Finding, msg, newFinding, type Phrase } from './sentence';
 
@@ -27,7 +26,7 @@ export function manualAssignment(facts: Facts): Finding | undefined {
   if (own === undefined) return undefined;
   const read = fmt.listOf(
     fetched,
-    (at) => msg`${fmt.partition(at)} at offset ${at.fetch?.offset ?? 0}`,
+    (at) => msg`${fmt.partition(at)} at offset ${at.fetch?.offset ?? 'unknown'}`,
   );
   const parts = msg`${describeEmpty(facts)}. The client ${fmt.client(own.clientId)} uses this group
     id without joining, as a consumer with ${fmt.code('assign()')} does. It fetches ${read}, and
@@ -108,7 +107,7 @@ export async function noMembers(facts: Facts): Promise<Finding> {
   const lastActivity =
     commits?.lastAgoMs != null && !commits.isByMember
       ? msg` Its offsets were set by the client ${fmt.client(commits.lastClientId)}.`
-      : await describeLastDeparture(facts);
+      : describeLastDeparture(facts);
   const unknown = connections.whyIncomplete
     ? ` (whether one was rejected is unknown: ${connections.whyIncomplete})`
     : '';
@@ -117,7 +116,7 @@ export async function noMembers(facts: Facts): Promise<Finding> {
   return newFinding(cause, !exists, parts);
 }
 
-async function describeLastDeparture(facts: Facts): Promise<Phrase> {
+function describeLastDeparture(facts: Facts): Phrase {
   const [last] = facts.departures;
   if (last === undefined) return [];
   const late =
@@ -125,30 +124,23 @@ async function describeLastDeparture(facts: Facts): Promise<Phrase> {
       ? msg`, but is still connected, which happens if it unsubscribes or does not poll within its
         ${fmt.code('max.poll.interval.ms')} of ${last.pollIntervalMs}`
       : '';
-  const left = msg` The client ${fmt.client(last.clientId)} left the
-    group${fmt.quoted(last.detail)}`;
-  return msg`${left}${late}.${await describeLastSent(facts)}`;
+  return msg` The client ${fmt.client(last.clientId)} left the group
+    ${fmt.ago(last.lastAgoMs)}${fmt.quoted(last.detail)}${late}.`;
 }
 
-/** A member whose handler crashed often exits without leaving the group, as in Kafka Streams. */
-export async function crashedMember(facts: Facts): Promise<Finding | undefined> {
-  const gone = disconnectedMember(facts);
-  // With several members, the record may have gone to another one.
-  const sent = gone && facts.description.members.length === 1 ? await describeLastSent(facts) : [];
-  const hint = sent.length > 0 ? ' If it has crashed, its log says why.' : '';
-  return gone && { ...gone, parts: msg`${gone.parts}${sent}${hint}` };
-}
-
-/** The handler of the last member may hang at a record, and block its heartbeats. */
-export async function lastMemberTimedOut(facts: Facts): Promise<Finding | undefined> {
-  const removed = await sessionTimeout(facts);
-  return removed && { ...removed, parts: msg`${removed.parts}${await describeLastSent(facts)}` };
-}
-
-async function describeLastSent(facts: Facts): Promise<Phrase> {
-  const sent = facts.all.filter((partition) => sentTo(facts, partition).length > 0);
-  const open = await firstWithMessages(facts, sent);
-  if (open === undefined) return [];
-  const record = await describeRecord(facts, open, processedUpTo(open));
-  return msg` It was sent ${record}, and has not committed it.`;
+/** Records that arrived after the last Fetch do not count: a scheduled job gets them next time. */
+export async function leftWithRecord(facts: Facts): Promise<Finding | undefined> {
+  const { commits, description } = facts;
+  const found = description.state === 'Dead' ? undefined : await firstUncommittedFetch(facts);
+  if (found === undefined) return undefined;
+  const { at, offset, trace, fetch } = found;
+  // A tool may have rewound the group to records that the member had committed.
+  if (commits?.lastAgoMs != null && !commits.isByMember && commits.lastAgoMs <= fetch.idleMs)
+    return undefined;
+  const ages = await recordAges(facts, [at], () => offset);
+  const parts = msg`${describeEmpty(facts)}, and the last one left without committing
+    ${await describeRecord(facts, at, offset)}: look in the log of the client
+    ${fmt.client(trace.clientId)}, which last fetched ${fmt.ago(fetch.idleMs)}.
+    ${describeAge(ages.get(at))}${describeLastDeparture(facts)}`;
+  return newFinding('no-members', true, parts);
 }

@@ -9,13 +9,7 @@ import { Errors } from '../../protocol/errors';
 import { type ClusterClient, isRequestError, orError } from '../admin/cluster-client';
 import { findGroup, type GroupDescription, listGroupsUnsorted } from '../admin/groups';
 import * as errors from './client-errors';
-import {
-  crashedMember,
-  lastMemberTimedOut,
-  manualAssignment,
-  missingPartition,
-  noMembers,
-} from './empty-groups';
+import { leftWithRecord, manualAssignment, missingPartition, noMembers } from './empty-groups';
 import { collectClientFacts, collectFacts, type Facts } from './facts';
 import * as members from './members';
 import { describeState, observations } from './observations';
@@ -96,8 +90,6 @@ const POSITION_CHECKS = chain(
   positions.waitsForBytes,
   progress.repeats,
   members.unassigned,
-  progress.fallingBehind,
-  progress.stalled,
   positions.onlyAborted,
 );
 
@@ -109,6 +101,13 @@ const checkPositions: Check = async (facts) => {
   return chain(...shareGroups().CHECKS)(await shareGroups().collectShareFacts(facts));
 };
 
+const checkBacklog: Check = (facts) =>
+  facts.description.type === 'share' ? shareGroups().shareBacklog(facts) : progress.backlog(facts);
+
+/** One names its record itself, and the other could delay the Fetch that reads its key. */
+const replacesBacklog = ({ cause, isProblem }: Finding): boolean =>
+  isProblem && (cause === 'no-members' || cause === 'injected-fault');
+
 /** These can all hold at once. The most important comes first. */
 const WITH_MEMBERS = [
   members.duplicateInstanceId,
@@ -118,15 +117,13 @@ const WITH_MEMBERS = [
     members.rejectedMember,
     members.fault,
     members.offlinePartition,
-    members.unreachableLeader,
     members.pollInterval,
     members.sessionTimeout,
     members.failedRequests,
-    crashedMember,
+    members.disconnectedMember,
     members.rebalance,
     members.noSubscription,
     checkPositions,
-    members.frequentRebalances,
   ),
   producers.notReplicated,
   chain(...producers.CHECKS),
@@ -136,12 +133,11 @@ const WITHOUT_MEMBERS = [
     errors.explainJoinFailures,
     members.duplicateInstanceId,
     members.pollInterval,
-    lastMemberTimedOut,
+    members.sessionTimeout,
     members.failedRequests,
     checkTopology,
     progress.repeats,
-    progress.leftAtCodec,
-    members.frequentRebalances,
+    leftWithRecord,
     missingPartition,
     noMembers,
   ),
@@ -191,19 +187,22 @@ export async function explainGroup(client: ClusterClient, group: string): Promis
     const finding = await check(facts);
     if (finding !== undefined) findings.push(finding);
   }
+  if (manual !== undefined && findings.length === 0) findings.push(manual);
+  const backlog = findings.some(replacesBacklog) ? undefined : await checkBacklog(facts);
+  if (backlog !== undefined) findings.push(backlog);
   const [first, ...others] = findings.sort((a, b) => rank(a) - rank(b));
   if (facts.error !== undefined && hasMembers && !first?.isProblem) throw facts.error;
-  const main = first ?? manual ?? (await describeState(facts));
+  const main = first ?? (await describeState(facts));
   return explanation(group, main, others, observations(facts).map(fmt.render));
 }
 
-/** Members without partitions can be intended, so every other problem is more important. */
+/** Members without partitions can be standbys, so every other finding is more important. */
 const rank = ({ isProblem, cause }: Finding): number =>
-  isProblem ? Number(cause === 'idle-members') : 2;
+  isProblem ? 0 : cause === 'idle-members' ? 2 : 1;
 
 /**
- * Explains the groups that have members or failing clients, and the failing clients without a
- * group. `unchecked` counts the groups beyond the first 50, and those for which `explainGroup` has
+ * Explains the groups that have consumers or a problem, and the failing clients without a group.
+ * `unchecked` counts the groups beyond the first 50, and those for which `explainGroup` has
  * rejected.
  */
 export async function explainAll(client: ClusterClient) {
@@ -211,14 +210,18 @@ export async function explainAll(client: ClusterClient) {
   const active = (await listGroupsUnsorted(client))
     .filter(({ protocol, state }) => EXPLAINED_PROTOCOLS.includes(protocol) && state !== 'Empty')
     .map(({ group }) => group);
-  const groups = [...new Set([...errors.groupsWithFailures(clients), ...active.sort()])];
-  const explanations: Explanation[] = [];
+  const wanted = new Set([...errors.groupsWithFailures(clients), ...active.sort()]);
+  const groups = [...new Set([...wanted, ...clients.usedGroups])];
+  const checked: Explanation[] = [];
   for (const group of groups.slice(0, MAX_GROUPS)) {
     await nextTurn(client.platform.clock);
     const explained = await orError(() => explainGroup(client, group));
-    if (!isRequestError(explained)) explanations.push(explained);
+    if (!isRequestError(explained)) checked.push(explained);
   }
-  const unchecked = groups.length - explanations.length;
+  const unchecked = groups.length - checked.length;
+  const hasEnded = ({ cause, isProblem }: Finding) =>
+    cause === 'no-group' || (cause === 'no-members' && !isProblem);
+  const explanations = checked.filter((main) => wanted.has(main.group ?? '') || !hasEnded(main));
   const withoutGroup = [
     ...(await errors.failuresWithoutGroup(clients)),
     ...producers.rejectedBatches(clients).filter(({ isProblem }) => isProblem),

@@ -10,6 +10,7 @@ import {
   orError,
   partitionName,
 } from '../admin/cluster-client';
+import { describeConfigs } from '../admin/configs';
 import { currentOffsets } from '../admin/group-offsets';
 import type { GroupDescription, Member } from '../admin/groups';
 import { inspect, inspectAll } from '../admin/inspect';
@@ -17,7 +18,6 @@ import * as partitions from '../admin/partitions';
 import { countMessages } from '../admin/unread-messages';
 import type { Trace } from '../observer/reports/consumer-traces';
 import type {
-  Commits,
   Evidence,
   EvidenceQuery,
   PartitionCommit,
@@ -29,6 +29,7 @@ import { Connections, isOpen, type Read } from './connections';
 const MAX_TOPICS = 200;
 const MAX_PARTITIONS = 1000;
 const MAX_CLIENT_IDS = 200;
+const MAX_CHANGELOGS = 20;
 const MEMBERS_PER_TURN = 20;
 /** How much is read to distinguish messages from markers and aborted records. */
 const MAX_READ_OFFSETS = 1000;
@@ -56,8 +57,10 @@ export interface Facts extends ClientFacts {
   readonly topics: readonly string[];
   readonly missingTopics: readonly string[];
   readonly states: readonly partitions.PartitionState[];
-  /** Whether the group has partitions that are not in `states`. */
+  /** Whether the group has partitions that are not in `states`, or whose offsets are unknown. */
   readonly isPartial: boolean;
+  /** Compacted topics that the group neither fetches nor commits. `all` leaves them out. */
+  readonly changelogs: readonly string[];
   /** Those of `states` that have a leader. There are none if a leader has failed with `error`. */
   readonly all: readonly PartitionFacts[];
   readonly error: Error | undefined;
@@ -79,7 +82,7 @@ export interface PartitionFacts extends partitions.PartitionState {
   /** The last stable offset, the high watermark, and where the leader's log ended before both. */
   readonly stable: Offset;
   readonly end: Offset;
-  readonly logEnd: Offset;
+  readonly logEnd: Offset | undefined;
 }
 
 export async function collectClientFacts(
@@ -98,17 +101,12 @@ export async function collectClientFacts(
     ({ topic }) => topic,
   )) {
     const latest = all[0] as Writes;
-    const sumAt = (at: number) => all.reduce((sum, { perSecond }) => sum + (perSecond[at] ?? 0), 0);
-    const perSecond = latest.perSecond.map((_, at) => sumAt(at));
-    writes.set(topic, { ...latest, perSecond, isFetched: all.some(({ isFetched }) => isFetched) });
+    writes.set(topic, { ...latest, isFetched: all.some(({ isFetched }) => isFetched) });
   }
-  // An earlier coordinator still has its history.
-  const histories = reports
+  // An earlier coordinator still has its history. One without any commit comes last.
+  const [commits = null] = reports
     .flatMap(({ report }) => report.commits ?? [])
     .sort((a, b) => (a.lastAgoMs ?? Infinity) - (b.lastAgoMs ?? Infinity));
-  const [latest = null] = histories;
-  // A share group commits nothing. It acknowledges its records to each of their leaders.
-  const commits = latest?.lastAgoMs === null ? { ...latest, steps: mergeSteps(histories) } : latest;
   return {
     client,
     connections: some.length < clientIds.length ? connections.asIncomplete() : connections,
@@ -119,22 +117,10 @@ export async function collectClientFacts(
     advertisedAddresses: joined(({ advertisedAddresses }) => advertisedAddresses),
     activeOrigins: new Map(reports.map(({ nodeId, report }) => [nodeId, report.activeOrigins])),
     autoCreated: reports.flatMap(({ report }) => report.autoCreated),
+    usedGroups: reports.flatMap(({ report }) => report.usedGroups),
     writes,
     commits,
   };
-}
-
-function mergeSteps(all: readonly Commits[]): Commits['steps'] {
-  const advances = all.flatMap(({ steps }) =>
-    steps.map(({ agoMs, total }, at) => ({ agoMs, by: total - (steps[at - 1]?.total ?? total) })),
-  );
-  let total = 0;
-  return advances
-    .sort((a, b) => b.agoMs - a.agoMs)
-    .map(({ agoMs, by }) => {
-      total += by;
-      return { agoMs, total };
-    });
 }
 
 /** The order matters on a busy cluster: each offset is read after those that it cannot be below. */
@@ -188,7 +174,8 @@ export async function collectFacts(
     if (isRequestError(found)) return [];
     const name = partitionName(partition);
     const { member, own, read } = owners.get(name) ?? {};
-    const { start = 0, end: stable = 0 } = found.stable.get(name) ?? {};
+    const [range, end] = [found.stable.get(name), found.ends.get(name)];
+    if (range === undefined || end === undefined) return [];
     const { offset: committed, lag = null } = offsets?.get(name) ?? {};
     return {
       ...partition,
@@ -201,12 +188,14 @@ export async function collectFacts(
       committed,
       lag,
       commit: history.get(name),
-      start,
-      stable,
-      end: found.ends.get(name) ?? 0,
-      logEnd: found.logEnds.get(name) ?? 0,
+      start: range.start,
+      stable: range.end,
+      end,
+      logEnd: found.logEnds.get(name),
     };
   };
+  const all = led.flatMap(factsOf);
+  const changelogs = await changelogsIn(clients, all);
   const coordinator = state === 'Dead' ? undefined : await client.coordinatorOf('group', group);
   return {
     ...clients,
@@ -218,12 +207,34 @@ export async function collectFacts(
     missingTopics: withError(Errors.UNKNOWN_TOPIC_OR_PARTITION, Errors.INVALID_TOPIC_EXCEPTION),
     states,
     isPartial:
+      all.length < led.length ||
       names.length > MAX_TOPICS ||
       existing.length > MAX_PARTITIONS ||
       withError(Errors.TOPIC_AUTHORIZATION_FAILED).length > 0,
-    all: led.flatMap(factsOf),
+    changelogs,
+    all: all.filter(({ topic }) => !changelogs.includes(topic)),
     error: isRequestError(found) ? found : undefined,
   };
+}
+
+/** Quix Streams and Faust subscribe to their changelogs, but read them only to restore state. */
+async function changelogsIn({ client, connections }: ClientFacts, all: readonly PartitionFacts[]) {
+  const fetched = connections.all.flatMap((trace) =>
+    trace.partitions.filter(({ fetch }) => fetch?.isInLatestFetch),
+  );
+  const committed = all.filter((at) => at.committed !== undefined);
+  const inputs = new Set([...fetched, ...committed].map(({ topic }) => topic));
+  if (inputs.size === 0 || connections.whyIncomplete !== undefined) return [];
+  const others = new Set(all.map(({ topic }) => topic).filter((topic) => !inputs.has(topic)));
+  const changelogs: string[] = [];
+  for (const topic of [...others].slice(0, MAX_CHANGELOGS)) {
+    const configs = await orError(() => describeConfigs(client, { type: 'topic', name: topic }));
+    const policy = isRequestError(configs)
+      ? undefined
+      : configs.find(({ name }) => name === 'cleanup.policy');
+    if (policy?.value?.includes('compact')) changelogs.push(topic);
+  }
+  return changelogs;
 }
 
 /** A classic group reports its subscriptions only while it is stable. */
@@ -256,7 +267,7 @@ async function topicsAndClientsOf(
 
 /** The first offset that the group has not finished, as far as the broker can tell. */
 export const processedUpTo = ({ start, committed, read }: PartitionFacts): Offset =>
-  Math.max(start, committed ?? read?.first ?? 0, read?.jump?.to ?? 0);
+  Math.max(start, committed ?? read?.first ?? start, read?.jump?.to ?? start);
 
 /** Whether a member that is known to fetch, or known not to, has records left to fetch. */
 export const isBehind = ({ read, committed, start, stable, end }: PartitionFacts): boolean =>

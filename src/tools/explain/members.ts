@@ -15,16 +15,13 @@ import {
 } from './client-errors';
 import { isOpen, isSameClient } from './connections';
 import { type Facts, firstWithMessages, isBehind, processedUpTo } from './facts';
+import { firstUncommittedFetch } from './records';
 import * as fmt from './sentence';
 import { type Finding, msg, newFinding, type Phrase } from './sentence';
 
-/** A healthy rebalance, and a healthy client that reconnects, take less than these times. */
-const SLOW_REBALANCE_MS = 10_000;
-const RECONNECT_MS = 2000;
-const HEARTBEAT_MS = 5000;
-/** A problem that has not recurred within this time is considered resolved. */
+/** A problem that has not recurred within these times is considered resolved. */
 const RECENT_MS = 60_000;
-const MANY_REBALANCES = 3;
+const RECENT_FENCING_MS = 10_000;
 const JOIN_APIS = /^(JoinGroup|SyncGroup|FindCoordinator|\w+GroupHeartbeat)$/;
 const FENCED: readonly number[] = [Errors.FENCED_INSTANCE_ID, Errors.UNRELEASED_INSTANCE_ID];
 
@@ -86,31 +83,30 @@ export async function rejectedMember(facts: Facts): Promise<Finding | undefined>
 }
 
 /** A member whose process exited without leaving the group keeps its partitions. */
-export function disconnectedMember(facts: Facts): Finding | undefined {
+export async function disconnectedMember(facts: Facts): Promise<Finding | undefined> {
   const { description, connections } = facts;
-  // In the newer protocols, a member that reconnects is recognized only at its next heartbeat.
-  const limitMs = description.type === 'classic' ? RECONNECT_MS : RECONNECT_MS + HEARTBEAT_MS;
+  if (connections.whyIncomplete !== undefined) return undefined;
   const isFetching = (member: Member) => facts.all.some((at) => at.member === member && at.read);
   // A client that looks up the coordinator is that member, unless it can be another one.
   const isReconnecting = (own: Trace) =>
     description.members.filter(({ clientId }) => clientId === own.clientId).length === 1 &&
     connections.ofSameClient(own).some((trace) => isOpen(trace) && trace.namedGroup === own.group);
-  const isGone = (member: Member) => {
+  for (const member of description.members) {
     const own = connections.of(member);
-    const isClosed = own !== undefined && (own.closedAgoMs ?? 0) >= limitMs;
-    return isClosed && !isFetching(member) && !isReconnecting(own);
-  };
-  const gone =
-    connections.whyIncomplete === undefined ? description.members.find(isGone) : undefined;
-  if (gone === undefined) return undefined;
-  const who = describeMember(facts, gone);
-  return newFinding(
-    'member-gone',
-    true,
-    msg`${who} disconnected without leaving the group, and keeps its partitions until its session
-      times out: close consumers before their process exits, or lower
-      ${fmt.code('session.timeout.ms')}.`,
-  );
+    if (own?.closedAgoMs == null || isFetching(member) || isReconnecting(own)) continue;
+    // It may be restarting. That does no harm unless it holds up other members or a record.
+    const isAwaited = facts.timeline?.waitingFor?.first.some(
+      ({ memberId }) => memberId === member.memberId,
+    );
+    const assigned = facts.all.filter((at) => at.member === member);
+    const isProblem = isAwaited || (await firstUncommittedFetch(facts, assigned)) !== undefined;
+    const parts = msg`${describeMember(facts, member)} disconnected ${fmt.ago(own.closedAgoMs)}
+      without leaving the group, and keeps its partitions until its session times out: check whether
+      it has crashed, close consumers before their process exits, or lower
+      ${fmt.code('session.timeout.ms')}.`;
+    return newFinding('member-gone', isProblem, parts);
+  }
+  return undefined;
 }
 
 /** A fault that affects the requests of the group, or fetches of its topics. */
@@ -144,7 +140,7 @@ export function duplicateInstanceId(facts: Facts): Finding | undefined {
       FENCED.includes(failure.code) &&
       failure.group === group &&
       // Two clients that restart after this error keep fencing each other.
-      (failure.count > 1 && failure.lastAgoMs < SLOW_REBALANCE_MS && failure.code === FENCED[0]
+      (failure.count > 1 && failure.lastAgoMs < RECENT_FENCING_MS && failure.code === FENCED[0]
         ? true
         : !failure.hasRecovered && !isReplaced(facts, failure)) &&
       (members.length === 0 || members.some(({ instanceId }) => instanceId === failure.instanceId)),
@@ -186,23 +182,6 @@ export function failedRequests(facts: Facts): Finding | undefined {
   return newFinding(isJoin ? 'cannot-join' : 'failed-requests', true, parts);
 }
 
-/** In a cluster, a member can reach its coordinator but not the leader of its partition. */
-export async function unreachableLeader(facts: Facts): Promise<Finding | undefined> {
-  const at = facts.all.find(({ own, read, areFetchesKnown, leader }) => {
-    const arrived = facts.activeOrigins
-      .get(leader)
-      ?.some((origin) => origin.endsWith(` ${own?.host}`));
-    return areFetchesKnown && !read && (own?.ageMs ?? 0) > SLOW_REBALANCE_MS && arrived === false;
-  });
-  if (at?.member === undefined) return undefined;
-  const { brokers } = await facts.client.metadata([]);
-  if (!brokers.some(({ nodeId }) => nodeId === at.leader)) return undefined;
-  const parts = msg`${describeMember(facts, at.member)} is assigned ${fmt.partition(at)}, but no
-    request from its host has ever reached the leader, broker ${at.leader}: check that it can reach
-    the address in ${fmt.code('advertised.listeners')} of that broker.`;
-  return newFinding('unreachable-address', true, parts);
-}
-
 /** Java reports why it leaves. Others leave after the interval and rejoin on one connection. */
 export async function pollInterval(facts: Facts): Promise<Finding | undefined> {
   const late = facts.departures.find((departure) => {
@@ -210,7 +189,10 @@ export async function pollInterval(facts: Facts): Promise<Finding | undefined> {
     const isLate = detail
       ? /poll timeout/.test(detail)
       : pollIntervalMs !== null && recurrences > 0;
-    const isCurrent = !hasRecovered || lastAgoMs < Math.max(RECENT_MS, 2 * (pollIntervalMs ?? 0));
+    const isCurrent =
+      !hasRecovered ||
+      lastAgoMs < RECENT_MS ||
+      (pollIntervalMs !== null && lastAgoMs < 2 * pollIntervalMs);
     return (
       isLate &&
       isCurrent &&
@@ -220,6 +202,8 @@ export async function pollInterval(facts: Facts): Promise<Finding | undefined> {
   });
   if (late === undefined || (late.hasRecovered && !(await firstWithMessages(facts))))
     return undefined;
+  // A scheduled job can also leave and rejoin on one connection, but it commits first.
+  if (late.detail === null && !(await firstUncommittedFetch(facts))) return undefined;
   const limit = late.pollIntervalMs === null ? '' : ` of ${late.pollIntervalMs}`;
   const how = late.count > 1 ? 'repeatedly' : 'once';
   return newFinding(
@@ -239,8 +223,9 @@ const recentRebalances = ({ timeline, connections }: Facts): Rebalance[] =>
 export async function sessionTimeout(facts: Facts): Promise<Finding | undefined> {
   const { connections, failures, commits, description } = facts;
   const all = recentRebalances(facts).filter(({ kind }) => kind === 'member_timed_out');
-  const { causedBy: member, startMs = 0, reason = '' } = all.at(-1) ?? {};
-  if (!member) return undefined;
+  const last = all.at(-1);
+  if (!last?.causedBy) return undefined;
+  const { causedBy: member, startMs, reason } = last;
   const agoMs = connections.nowMs + facts.sinceConnectionsMs - startMs;
   const own = connections.of(member);
   const isAlive =
@@ -249,7 +234,7 @@ export async function sessionTimeout(facts: Facts): Promise<Finding | undefined>
       ({ code, clientId, lastAgoMs }) =>
         code === Errors.UNKNOWN_MEMBER_ID && clientId === member.clientId && lastAgoMs <= agoMs,
     );
-  const hasProgressed = all.length === 1 && (commits?.steps.at(-1)?.agoMs ?? Infinity) < agoMs;
+  const hasProgressed = all.length === 1 && commits?.lastAgoMs != null && commits.lastAgoMs < agoMs;
   const isIdle = description.members.length > 0 && !(await firstWithMessages(facts));
   if (!isAlive || hasProgressed || isIdle) return undefined;
   const isSession = reason.includes('session');
@@ -264,47 +249,24 @@ export async function sessionTimeout(facts: Facts): Promise<Finding | undefined>
   );
 }
 
-export async function frequentRebalances(facts: Facts): Promise<Finding | undefined> {
-  const all = recentRebalances(facts);
-  // Members that only join, or only leave, are a deployment.
-  const count = (isJoin: boolean) =>
-    all.filter(({ kind }) => (kind === 'member_joined') === isJoin).length;
-  const changes = all.filter(({ kind }) => kind === 'member_changed').length;
-  const [first, last] = [all[0], all.at(-1)];
-  const isMany =
-    Math.min(count(true), count(false)) >= MANY_REBALANCES || changes >= 2 * MANY_REBALANCES;
-  if (!isMany || first === undefined || last === undefined) return undefined;
-  const gapMs = Math.max(SLOW_REBALANCE_MS, (3 * (last.startMs - first.startMs)) / all.length);
-  if (facts.connections.nowMs - last.startMs > gapMs) return undefined;
-  const { reason, causedBy } = all.filter(({ kind }) => kind !== 'member_joined').at(-1) ?? last;
-  const who = causedBy === null ? 'the broker' : msg`the client ${fmt.client(causedBy.clientId)}`;
-  // Its poll may have started before it joined, so the time at which it left proves nothing.
-  const hint = facts.departures.some(
-    ({ recurrences, detail }) => recurrences > 0 && detail === null,
-  )
-    ? msg` It leaves and rejoins, which is typical of a consumer that exceeds
-      ${fmt.code('max.poll.interval.ms')}.`
-    : '';
-  const parts = msg`${describeGroup(facts)} rebalances repeatedly, most recently because of
-    ${who}${fmt.quoted(reason)}: see its log for the reason.${hint}`;
-  return newFinding('frequent-rebalances', (await firstWithMessages(facts)) !== undefined, parts);
-}
-
 export function rebalance(facts: Facts): Finding | undefined {
   const { description, connections, timeline } = facts;
   const { state, lastRebalance } = description;
   if (state === 'Stable') return undefined;
-  const ms = lastRebalance === null ? 0 : connections.nowMs - lastRebalance.timestampMs;
-  const start = msg`${describeGroup(facts)} is rebalancing (${state})`;
+  const time =
+    lastRebalance === null
+      ? 'an unknown time'
+      : fmt.duration(connections.nowMs - lastRebalance.timestampMs);
+  const start = msg`${describeGroup(facts)} has been rebalancing for ${time} (${state})`;
   const { first: [awaited] = [], count = 0, step = 'rejoin' } = timeline?.waitingFor ?? {};
   if (awaited === undefined) {
     const remedy = 'if this persists, look for a member that does not poll';
-    return newFinding('rebalance', ms >= SLOW_REBALANCE_MS, msg`${start}: ${remedy}.`);
+    return newFinding('rebalance', false, msg`${start}: ${remedy}.`);
   }
   const who = msg`${memberName(awaited, description)}${count > 1 ? ` and ${count - 1} more` : ''}`;
   return newFinding(
     'rebalance',
-    ms >= SLOW_REBALANCE_MS,
+    false,
     msg`${start} and is waiting for ${who} ${STEPS[step]}: if this persists, check whether the
       member polls and whether its handler returns.`,
   );
@@ -334,12 +296,13 @@ export function noSubscription({ description, topics }: Facts): Finding | undefi
   const pattern = description.members.find((one) => one.subscribedPattern)?.subscribedPattern;
   return newFinding(
     'no-subscription',
-    true,
+    Boolean(pattern),
     pattern
       ? msg`The pattern ${fmt.code(pattern)} of the group ${group} matches no topic that its members
         may describe: correct the pattern, which must match the whole name, or create the topic.`
-      : msg`The members of the group ${group} subscribe to no topic: if they use a pattern, it
-        matched nothing when they joined, so correct it, or create the topic before they start.`,
+      : msg`The members of the group ${group} subscribe to no topic, which is normal for a client
+        that only produces. If they use a pattern, it matched nothing when they joined: correct it,
+        or create the topic before they start.`,
   );
 }
 
@@ -385,11 +348,12 @@ export function idleMembers({ description, states, isPartial }: Facts): Finding 
   const partitions = fmt.counted(states.length, 'partition');
   return newFinding(
     'idle-members',
-    true,
+    false,
     members.length > states.length
-      ? msg`${size} but only ${partitions}, so ${who}: add partitions to ${fmt.topicsOf(states)},
-        run fewer consumers, or give each its own group if all need every record.`
-      : msg`${size} and ${partitions}, but ${who} from the assignor ${fmt.code(assignor)}: choose
-        an assignor that balances across topics.`,
+      ? msg`${size} but only ${partitions}, so ${who}: unless that is meant as a standby, add
+        partitions to ${fmt.topicsOf(states)}, or give each consumer its own group if all need every
+        record.`
+      : msg`${size} and ${partitions}, but ${who} from the assignor ${fmt.code(assignor)}: unless
+        that is meant as a standby, choose an assignor that balances across topics.`,
   );
 }

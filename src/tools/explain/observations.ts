@@ -3,9 +3,9 @@ import { errorName } from '../../protocol/errors';
 import type { Member } from '../admin/groups';
 import { topicsWithPartitions } from '../admin/partitions';
 import { asHints, failuresWithoutGroup } from './client-errors';
-import { type Facts, firstWithMessages, type PartitionFacts } from './facts';
+import type { Facts, PartitionFacts } from './facts';
 import { describeGroup } from './members';
-import { commitVerb, ratesOf, totalLag } from './progress';
+import { lagOf } from './progress';
 import * as fmt from './sentence';
 import { ago, counted, type Finding, msg, newFinding, type Phrase } from './sentence';
 
@@ -50,22 +50,21 @@ function partitionLine(at: PartitionFacts): Phrase {
 export function observations(facts: Facts): Phrase[] {
   const { description, connections, commits, writes, timeline, topics } = facts;
   const { group, type, state, members } = description;
-  const [rebalance, rates] = [timeline?.rebalances.at(-1), ratesOf(facts)];
-  const behindFirst = [...facts.all].sort((a, b) => totalLag([b]) - totalLag([a]));
+  const rebalance = timeline?.rebalances.at(-1);
+  const behindFirst = [...facts.all].sort((a, b) => lagOf(b) - lagOf(a));
   const seen: (Phrase | false | null | undefined)[] = [
     state !== 'Dead' &&
       msg`The ${type} group ${fmt.group(group)} is ${state}, with
         ${counted(members.length, 'member')}.`,
     ...lines(members, 'member', memberLine),
-    rebalance &&
-      msg`It has rebalanced ${fmt.times(timeline?.total ?? 1)}, most recently
+    timeline &&
+      rebalance &&
+      msg`It has rebalanced ${fmt.times(timeline.total)}, most recently
         ${ago(connections.nowMs - rebalance.startMs)}${fmt.quoted(rebalance.reason)}.`,
     ...lines(behindFirst, 'partition', partitionLine),
     commits?.lastAgoMs != null &&
       msg`The last commit came ${ago(commits.lastAgoMs)} from the client
         ${fmt.client(commits.lastClientId)}${commits.isByMember ? '' : ' (not a member)'}.`,
-    rates &&
-      msg`${rates.written} records per second arrive, and it ${commitVerb(facts)} ${rates.read}.`,
     ...lines([...writes.values()], 'topic', ({ topic, lastAgoMs, lastClientId }) => {
       const other = topics.includes(topic) ? '' : ', which the group does not read,';
       return msg`The topic ${fmt.topic(topic)}${other} got its last record ${ago(lastAgoMs)} from
@@ -90,13 +89,20 @@ export function observations(facts: Facts): Phrase[] {
     connections.whyIncomplete !== undefined &&
       msg`Not checked: what clients do, because
       ${connections.whyIncomplete}.`,
+    ...lines(
+      facts.changelogs,
+      'topic',
+      (topic) =>
+        msg`Not checked: the compacted topic ${fmt.topic(topic)}, which the group neither fetches nor
+          commits.`,
+    ),
     facts.isPartial && msg`Not checked: some of its topics or partitions.`,
     facts.error && msg`Not checked: offsets${fmt.quoted(facts.error.message)}.`,
   ];
   return seen.filter((line): line is Phrase => Boolean(line));
 }
 
-/** The state of a group with members, if no check has found a cause. */
+/** The state of a group with members, if it has neither a finding nor a backlog. */
 export async function describeState(facts: Facts): Promise<Finding> {
   const { all, connections, description, writes } = facts;
   const state = (cause: fmt.Cause, seen: Phrase) => {
@@ -109,23 +115,6 @@ export async function describeState(facts: Facts): Promise<Finding> {
   if (facts.isPartial || all.length === 0) {
     return state('unknown', msg`has partitions that could not be checked: check their lag.`);
   }
-  const open = await firstWithMessages(
-    facts,
-    all.filter(({ lag }) => lag !== 0),
-  );
-  if (open !== undefined && open.committed === undefined && open.read === undefined) {
-    const seen = msg`has committed nothing in ${fmt.partition(open)}, which has records: check
-      ${fmt.code('auto.offset.reset')}, and whether it polls and commits.`;
-    return state('unknown', seen);
-  }
-  if (open !== undefined) {
-    const rates = ratesOf(facts);
-    const speed = rates
-      ? `. It ${commitVerb(facts)} ${rates.read} per second, and ${rates.written} arrive.`
-      : ', and no rate is known yet: check again to see whether that number falls.';
-    const unread = counted(totalLag(all), 'record');
-    return state('backlog', msg`has a lag of up to ${unread} in ${topics}${speed}`);
-  }
   const lastAgoMs = Math.min(
     ...facts.topics.map((name) => writes.get(name)?.lastAgoMs ?? Infinity),
   );
@@ -136,7 +125,7 @@ export async function describeState(facts: Facts): Promise<Finding> {
   const hints = msg`${went}${asHints(failed)}`;
   const check = 'check that the producer runs, flushes, and uses the same topic and broker';
   if (all.every(({ start, end }) => start === end)) {
-    const why = all.some(({ logEnd }) => logEnd > 0)
+    const why = all.some(({ logEnd, end }) => (logEnd ?? end) > 0)
       ? 'none can be read'
       : 'nothing has been produced yet';
     return state(

@@ -13,9 +13,6 @@ import { describeGroup, describeMember } from './members';
 import * as fmt from './sentence';
 import { type Finding, msg, newFinding, type Phrase } from './sentence';
 
-/** Healthy producers and consumers are often this slow. Only beyond that is it a problem. */
-const LONG_TRANSACTION_MS = 5000;
-const LONG_FETCH_MS = 1000;
 /** A first Fetch that comes later than this after a rebalance can be that of a new connection. */
 const START_MS = 10_000;
 
@@ -33,7 +30,7 @@ export function outOfRange(facts: Facts): Finding | undefined {
   for (const one of all) {
     const { read, start, end, logEnd } = one;
     const offset = read === undefined ? one.committed : read.outOfRangeOffset;
-    if (offset == null || (offset >= start && offset <= Math.max(end, logEnd))) continue;
+    if (offset == null || (offset >= start && offset <= Math.max(end, logEnd ?? end))) continue;
     const hasJumped = read !== undefined && read.offset !== offset;
     if (hasJumped && offset < start && read.first <= start) {
       const parts = msg`${describeGroup(facts)} missed offsets ${offset} to ${read.first - 1} of
@@ -96,18 +93,18 @@ export async function blockedByTransaction(facts: Facts, one: PartitionFacts, wh
   const held = await transactionAt(facts.client, one, one.stable);
   if (held === undefined) return undefined;
   const { transactionalId: id, producerId, startMs } = held;
-  const ms = startMs === undefined ? undefined : facts.connections.nowMs - startMs;
+  const time =
+    startMs === undefined ? 'an unknown time' : fmt.duration(facts.connections.nowMs - startMs);
   const which =
     id === undefined
       ? msg`an open transaction of the producer ${String(producerId)}`
-      : msg`the transaction ${fmt.transaction(id)}, which has been open for
-        ${fmt.duration(ms ?? 0)}`;
+      : msg`the transaction ${fmt.transaction(id)}, which has been open for ${time}`;
   const abort = id === undefined ? 'abort it' : msg`run ${fmt.command('txns', 'abort', id)}`;
   return newFinding(
     'open-transaction',
-    (ms ?? Infinity) >= LONG_TRANSACTION_MS,
-    msg`${who} is blocked in ${fmt.partition(one)} by ${which}: commit it in its producer, or
-      ${abort}.`,
+    false,
+    msg`${who} is blocked in ${fmt.partition(one)} by ${which}: if this persists, commit it in its
+      producer, or ${abort}.`,
   );
 }
 
@@ -145,26 +142,25 @@ function skippedRange({ connections, description }: Facts, at: PartitionFacts) {
   const { read, own, start } = at;
   const previousOffset = offsetAtTakeover(at);
   if (read === undefined || own === undefined || read.outOfRangeOffset !== null) return undefined;
-  if (read.jump !== null) {
-    const from = Math.max(read.jump.from, start, previousOffset ?? Infinity);
-    return { from, to: read.jump.to };
-  }
-  const sinceRebalanceMs = connections.nowMs - (description.lastRebalance?.timestampMs ?? 0);
+  if (previousOffset === null) return undefined;
+  const from = Math.max(start, previousOffset);
+  if (read.jump !== null) return { from: Math.max(from, read.jump.from), to: read.jump.to };
+  if (description.lastRebalance === null) return undefined;
+  const sinceRebalanceMs = connections.nowMs - description.lastRebalance.timestampMs;
   const hasReconnected =
     sinceRebalanceMs - read.firstAgoMs > START_MS ||
     connections.ofSameClient(own).some((trace) => {
       const { fetch } = connections.partitionOf(trace, at) ?? {};
       return fetch && fetch.first < read.first && (trace.closedAgoMs ?? 0) < own.ageMs;
     });
-  if (hasReconnected || read.hasRestarted || (previousOffset === null && !read.isAtLatest))
-    return undefined;
-  return { from: Math.max(start, previousOffset ?? 0), to: read.first };
+  return hasReconnected || read.hasRestarted ? undefined : { from, to: read.first };
 }
 
 export async function movedAhead(facts: Facts): Promise<Finding | undefined> {
   for (const at of facts.all.slice(0, MAX_READ_PARTITIONS)) {
-    const { from = 0, to = 0 } = skippedRange(facts, at) ?? {};
-    if (!at.member || !at.read || !(await hasMessages(facts, at, from, to))) continue;
+    const range = skippedRange(facts, at);
+    if (!at.member || !range || !(await hasMessages(facts, at, range.from, range.to))) continue;
+    const { from, to } = range;
     const isAtEnd = to >= at.stable;
     const parts = msg`${describeMember(facts, at.member)} moved its position
       ${isAtEnd ? 'to the end' : 'forward'} and skipped offsets ${from} to ${to - 1} of
@@ -176,17 +172,16 @@ export async function movedAhead(facts: Facts): Promise<Finding | undefined> {
 }
 
 export function waitsForBytes(facts: Facts): Finding | undefined {
-  const { all, writes } = facts;
-  for (const at of all) {
-    const { minBytes = 1, maxWaitMs = 0, forMs = 0 } = at.read?.connection.waitingFetch ?? {};
-    const waitedMs = Math.min(forMs, writes.get(at.topic)?.lastAgoMs ?? forMs);
-    if (minBytes <= 1 || Math.max(waitedMs, forMs - LONG_FETCH_MS) < LONG_FETCH_MS) continue;
+  for (const at of facts.all) {
+    const waiting = at.read?.connection.waitingFetch;
+    if (!waiting || waiting.minBytes <= 1) continue;
+    const { minBytes, maxWaitMs } = waiting;
     if (at.member === undefined || at.read?.idleMs !== 0 || !isBehind(at)) continue;
     const parts = msg`${describeMember(facts, at.member)} has records waiting in
       ${fmt.partition(at)}, but its Fetch lets the broker wait for up to ${maxWaitMs} ms, until
-      there are ${minBytes} bytes: lower ${fmt.code('fetch.min.bytes')} or
+      there are ${minBytes} bytes: if that is too long, lower ${fmt.code('fetch.min.bytes')} or
       ${fmt.code('fetch.max.wait.ms')}.`;
-    return newFinding('fetch-min-bytes', true, parts);
+    return newFinding('fetch-min-bytes', false, parts);
   }
   return undefined;
 }

@@ -12,8 +12,6 @@ import { offsetAtTakeover } from './positions';
 import * as fmt from './sentence';
 import { type Finding, msg, newFinding } from './sentence';
 
-/** Healthy followers have a record within this time. */
-const SLOW_REPLICATION_MS = 2000;
 /** A rejected batch is reported for this long, even if later batches were accepted. */
 const LOST_BATCH_MS = 60_000;
 const RECURRENCE_MS = 10_000;
@@ -28,8 +26,8 @@ const BAD_BATCHES: readonly number[] = [
 ];
 
 export async function notReplicated(facts: Facts): Promise<Finding | undefined> {
-  const at = facts.all.find(({ end, logEnd }) => end < logEnd);
-  if (at === undefined) return undefined;
+  const at = facts.all.find(({ end, logEnd }) => logEnd !== undefined && end < logEnd);
+  if (at?.logEnd === undefined) return undefined;
   const { topic, isr, replicas, end, logEnd, leader } = at;
   const hidden = msg`${describeGroup(facts)} cannot read the last
     ${fmt.counted(logEnd - end, 'record')} of ${fmt.partition(at)}`;
@@ -47,15 +45,10 @@ export async function notReplicated(facts: Facts): Promise<Finding | undefined> 
       (${fmt.listOf(missing, String)}), or lower that setting.`;
     return newFinding('under-min-isr', true, parts);
   }
-  const { lastAgoMs = 0, perSecond = [] } = facts.writes.get(topic) ?? {};
-  const recent = perSecond.slice(0, SLOW_REPLICATION_MS / 1000 + 1).reduce((a, b) => a + b, 0);
-  // A producer may keep writing. Each of its recent records can have a transaction marker.
-  const hasOlder = perSecond.length > 0 && logEnd - end > 2 * recent;
-  if (lastAgoMs < SLOW_REPLICATION_MS && !hasOlder) return undefined;
   const followers = isr.filter((id) => id !== leader);
-  const parts = msg`${hidden}, because not all in-sync replicas have them: check the followers
-    (${fmt.listOf(followers, String)}).`;
-  return newFinding('not-replicated', true, parts);
+  const parts = msg`${hidden}, because not all in-sync replicas have them: if this persists, check
+    the followers (${fmt.listOf(followers, String)}).`;
+  return newFinding('not-replicated', false, parts);
 }
 
 /** The records that the broker rejected and that no later success has made irrelevant. */
@@ -63,7 +56,8 @@ export function rejectedBatches(facts: ClientFacts, isWanted = (_: Failure) => t
   const findings = facts.failures.flatMap((failure) => {
     const { api, code, topic, clientId, lastAgoMs, hasRecovered, recurrences } = failure;
     if (topic === null || !errors.WRITE_APIS.includes(api) || !isWanted(failure)) return [];
-    const isFollowed = (facts.writes.get(topic)?.lastAgoMs ?? Infinity) < lastAgoMs;
+    const write = facts.writes.get(topic);
+    const isFollowed = write !== undefined && write.lastAgoMs < lastAgoMs;
     const isOver = hasRecovered || (!failure.isOpen && isFollowed);
     const isBad = BAD_BATCHES.includes(code);
     if (isOver ? !isBad || lastAgoMs > LOST_BATCH_MS : !isBad && !errors.isPersistent(failure))
@@ -117,13 +111,12 @@ async function similarTopic(facts: Facts): Promise<Finding | undefined> {
 function deletedRecords(facts: Facts): Finding | undefined {
   const { all, writes } = facts;
   if (!all.every(({ start, end, read }) => start === end && !read?.hasReceived)) return undefined;
-  const at = all.find(
-    (each) =>
-      writes.has(each.topic) &&
-      each.read &&
-      (offsetAtTakeover(each) ?? Infinity) < each.end &&
-      each.end > 0,
-  );
+  const at = all.find((each) => {
+    const offset = offsetAtTakeover(each);
+    return (
+      writes.has(each.topic) && each.read && offset !== null && offset < each.end && each.end > 0
+    );
+  });
   if (at === undefined) return undefined;
   const parts = msg`${describeGroup(facts)} found ${fmt.partition(at)} empty, because its records up
     to offset ${at.end - 1} were deleted before it read them: check ${fmt.code('retention.ms')}, the

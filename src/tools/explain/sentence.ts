@@ -2,9 +2,6 @@
 import type { TopicPartition } from '../../base/ids';
 import { shellCommand } from '../../base/shell-command';
 
-/** These only name the state of a group for which the facts prove no cause. */
-const STATES = ['self-assigned', 'empty-topic', 'all-consumed', 'backlog', 'unknown'] as const;
-
 /** docs/reference/diagnoses.md has the evidence for each. */
 export type Cause =
   | 'unreachable-address'
@@ -19,7 +16,6 @@ export type Cause =
   | 'injected-fault'
   | 'poll-interval'
   | 'session-timeout'
-  | 'frequent-rebalances'
   | 'rebalance'
   | 'member-gone'
   | 'different-subscriptions'
@@ -39,19 +35,18 @@ export type Cause =
   | 'starts-at-latest'
   | 'moved-ahead'
   | 'stuck'
-  | 'not-fetching'
   | 'fetch-min-bytes'
   | 'throttled'
-  | 'falling-behind'
   | 'full-window'
   | 'archived-records'
   | 'no-group'
   | 'no-members'
-  | 'not-committed'
-  | 'not-acknowledged'
-  | (typeof STATES)[number];
-
-export const isOnlyState = (cause: Cause): boolean => STATES.some((state) => state === cause);
+  // These only name the state of a group.
+  | 'self-assigned'
+  | 'empty-topic'
+  | 'all-consumed'
+  | 'backlog'
+  | 'unknown';
 
 /** `code` is a setting, or another name that gets no link. */
 export interface Named {
@@ -63,7 +58,7 @@ export type Phrase = readonly Part[];
 
 export interface Finding {
   readonly cause: Cause;
-  /** False if a healthy consumer can be in this state, for example during a short rebalance. */
+  /** False if a healthy consumer can be in this state, for example during a rebalance. */
   readonly isProblem: boolean;
   readonly parts: Phrase;
 }
@@ -123,16 +118,14 @@ export const topicsOf = (partitions: readonly TopicPartition[]): Phrase =>
 export const counted = (count: number, noun: string): string =>
   `${count} ${noun}${count === 1 ? '' : 's'}`;
 
-/** Coarse, so that the sentence stays the same while somebody reads it. */
 export function duration(ms: number): string {
+  if (ms < 1000) return 'less than 1 s';
   const minutes = Math.floor(ms / 60_000);
-  if (minutes < 1) return 'less than a minute';
-  return minutes < 120 ? counted(minutes, 'minute') : `${Math.floor(minutes / 60)} hours`;
+  if (minutes < 2) return `${Math.floor(ms / 1000)} s`;
+  return minutes < 120 ? `${minutes} minutes` : `${Math.floor(minutes / 60)} hours`;
 }
 
-/** For the facts, which may change while somebody reads them. */
-export const ago = (ms: number): string =>
-  `${ms < 120_000 ? `${Math.floor(ms / 1000)} s` : duration(ms)} ago`;
+export const ago = (ms: number): string => `${duration(ms)} ago`;
 
 export const times = (count: number): string => (count === 1 ? 'once' : `${count} times`);
 

@@ -3,10 +3,10 @@ import { isRequestError, orError } from '../admin/cluster-client';
 import { describeConfigs } from '../admin/configs';
 import { inspectAll } from '../admin/inspect';
 import { type ArchivedRecords, countLocked, type ShareLock } from '../observer/reports/inspection';
-import type { Facts, PartitionFacts } from './facts';
+import { type Facts, type PartitionFacts, processedUpTo } from './facts';
 import { describeGroup, memberName } from './members';
 import { blockedByTransaction, resetCommand } from './positions';
-import { fallingBehind, totalLag } from './progress';
+import { backlog, lagOf } from './progress';
 import * as fmt from './sentence';
 import { type Finding, msg, newFinding, type Phrase } from './sentence';
 
@@ -18,24 +18,13 @@ interface ShareFacts extends Facts {
   readonly settings: ReadonlyMap<string, string | null>;
 }
 
-/** A busy group often fills its window for a moment. */
-const LONG_LOCK_MS = 5000;
 /** The first member of a new group raises its epoch, and so does the first use of its topics. */
 const MAX_FIRST_EPOCH = 3;
 const WINDOW = 'share.partition.max.record.locks';
 const RESET = 'share.auto.offset.reset';
 
 /** In the order of their importance. */
-export const CHECKS = [
-  fullWindow,
-  openTransaction,
-  skipped,
-  unassigned,
-  fallingBehind,
-  archivedRecords,
-  notAcknowledged,
-  longHeldRecord,
-];
+export const CHECKS = [fullWindow, openTransaction, skipped, unassigned, archivedRecords];
 
 export async function collectShareFacts(facts: Facts): Promise<ShareFacts> {
   const { client, description } = facts;
@@ -73,7 +62,8 @@ function fullWindow(facts: ShareFacts): Finding | undefined {
   if (lock === undefined) return undefined;
   return newFinding(
     'full-window',
-    lock.heldMs >= LONG_LOCK_MS || lock.deliveryCount > 1,
+    // A busy group often fills its window, but not with a record that has failed before.
+    lock.deliveryCount > 1,
     msg`${describeGroup(facts)} gets no new records from ${fmt.partition(lock)}, because
       ${describeHolder(facts, lock)} has not acknowledged offset ${lock.firstOffset}, and the group
       is as far ahead of it as ${fmt.code(WINDOW)} allows: make the member accept, release or reject
@@ -83,7 +73,9 @@ function fullWindow(facts: ShareFacts): Finding | undefined {
 
 async function openTransaction(facts: ShareFacts): Promise<Finding | undefined> {
   if (facts.settings.get('share.isolation.level') !== 'read_committed') return undefined;
-  const one = facts.all.find(({ stable, end, lag }) => stable < end && (lag ?? 0) <= end - stable);
+  const one = facts.all.find(
+    ({ stable, end, lag }) => stable < end && lag !== null && lag <= end - stable,
+  );
   const who = msg`${describeGroup(facts)} reads with ${fmt.code('read_committed')} and`;
   return one && blockedByTransaction(facts, one, who);
 }
@@ -98,7 +90,7 @@ function skipped(facts: ShareFacts): Finding | undefined {
   if (one === undefined || hasReceived || all.some(({ lag }) => lag)) return undefined;
   if (settings.get(RESET) !== 'latest' || facts.archived.length > 0) return undefined;
   const [first] = facts.timeline?.rebalances ?? [];
-  const isNew = (first?.result?.epoch ?? Number.POSITIVE_INFINITY) <= MAX_FIRST_EPOCH;
+  const isNew = first?.result != null && first.result.epoch <= MAX_FIRST_EPOCH;
   if (!isNew || connections.whyIncomplete !== undefined) return undefined;
   return newFinding(
     'starts-at-latest',
@@ -121,12 +113,9 @@ function unassigned(facts: ShareFacts): Finding | undefined {
   );
 }
 
-const unfinished = ({ all }: ShareFacts) =>
-  all.filter(({ lag, start, end }) => (lag ?? end - start) > 0);
-
 function archivedRecords(facts: ShareFacts): Finding | undefined {
   const [failed] = facts.archived;
-  if (failed === undefined || unfinished(facts).length > 0) return undefined;
+  if (failed === undefined || facts.all.some((at) => lagOf(at) > 0)) return undefined;
   const count = facts.archived.reduce((sum, one) => sum + one.count, 0);
   return newFinding(
     'archived-records',
@@ -138,29 +127,14 @@ function archivedRecords(facts: ShareFacts): Finding | undefined {
   );
 }
 
-function notAcknowledged(facts: ShareFacts): Finding | undefined {
-  const open = unfinished(facts);
-  const lock = open[0]?.locks[0];
-  if (lock === undefined || open.some(({ lag, locks }) => lag !== countLocked(locks)))
-    return undefined;
-  return newFinding(
-    'not-acknowledged',
-    false,
-    msg`${describeGroup(facts)} has delivered all records of ${fmt.topicsOf(facts.all)}, and is
-      waiting for ${describeHolder(facts, lock)} to acknowledge offset ${lock.firstOffset} in
-      ${fmt.partition(lock)}: other members get it only if it is released or its lock expires.`,
-  );
-}
-
-function longHeldRecord(facts: ShareFacts): Finding | undefined {
-  const lock = facts.all.flatMap(({ locks }) => locks).find(({ heldMs }) => heldMs >= LONG_LOCK_MS);
-  if (lock === undefined) return undefined;
-  return newFinding(
-    'not-acknowledged',
-    false,
-    msg`${describeGroup(facts)} has a lag of up to ${totalLag(facts.all)} records, and
-      ${describeHolder(facts, lock)} is holding offset ${lock.firstOffset} in ${fmt.partition(lock)}
-      without acknowledging it: check whether it polls, and whether its handler is slow or never
-      returns.`,
-  );
+/** Members share their partitions, so the lock on a record says more than their fetches. */
+export async function shareBacklog(known: Facts): Promise<Finding | undefined> {
+  const facts = await collectShareFacts(known);
+  return backlog(facts, (at) => {
+    const locks = facts.all.find((each) => each === at)?.locks;
+    const lock = locks?.find(({ firstOffset }) => firstOffset <= processedUpTo(at));
+    if (lock === undefined) return msg`No member is known to hold it.`;
+    return msg`It has been held by ${describeHolder(facts, lock)} for ${fmt.duration(lock.heldMs)},
+      in delivery attempt ${lock.deliveryCount}.`;
+  });
 }

@@ -1,10 +1,9 @@
-/** Records when the offsets of each group advanced, by how much, and who committed them. */
+/** Records who committed the offsets of each group, and when. */
 import type { Offset } from '../../base/ids';
 import type { MetadataImage } from '../../metadata/image/image';
 import type { ResponseDraft } from '../../protocol/api';
 import type { OffsetFetch } from '../../protocol/apis/offset-fetch';
 import type { ObservedRequest } from '../../server/client-observer';
-import type { AcknowledgementBatch } from '../../share/acknowledgements';
 import { shorten } from './incident-log';
 import { groupsOf, type NamedTopic, type Names, topicName } from './request-names';
 
@@ -13,10 +12,6 @@ const MAX_GROUPS = 2000;
 const MAX_PARTITIONS = 100_000;
 const MAX_PER_GROUP = 5000;
 const MAX_GROUP_LENGTH = 1000;
-const MAX_STEPS = 30;
-const STEP_MS = 1000;
-/** The acknowledgements that finish a record (KIP-932). */
-const [ACCEPT, REJECT] = [1, 3];
 
 /** What OffsetCommit and TxnOffsetCommit have in common. */
 interface Commit {
@@ -27,18 +22,9 @@ interface Commit {
   })[];
 }
 
-/** What ShareFetch and ShareAcknowledge have in common. */
-interface Acknowledged {
-  readonly groupId: string | null;
-  readonly topics: readonly {
-    readonly partitions: readonly { acknowledgementBatches: readonly AcknowledgementBatch[] }[];
-  }[];
-}
-
 /** `Commits` and `PartitionCommit` explain the fields. Times are monotonic. */
 interface PartitionCommits {
   offset: Offset | null;
-  changedMs: number | null;
   memberId: string;
   previousOffset: Offset | null;
 }
@@ -47,7 +33,6 @@ class GroupCommits {
   lastMs: number | null = null;
   lastClientId = '';
   isByMember = false;
-  readonly steps: { atMs: number; total: number }[] = [];
   readonly topics = new Map<string, Map<number, PartitionCommits>>();
   size = 0;
 }
@@ -66,9 +51,6 @@ export class CommitHistory {
   onSuccess(request: ObservedRequest, response: unknown, nowMs: number): void {
     const { name } = request.handler.api;
     if (name === 'OffsetCommit' || name === 'TxnOffsetCommit') this.#onCommit(request, nowMs);
-    if (name === 'ShareFetch' || name === 'ShareAcknowledge') {
-      this.#onAcknowledged(request.body as Acknowledged, nowMs);
-    }
     if (name === 'OffsetFetch' && response !== undefined) {
       this.#onOffsetFetch(request, response as ResponseDraft<typeof OffsetFetch>);
     }
@@ -83,31 +65,14 @@ export class CommitHistory {
       for (const { partitionIndex, committedOffset } of topic.partitions) {
         const commits = this.#partitionOf(group, name, partitionIndex);
         if (commits === undefined) continue;
-        const [before, offset] = [commits.offset, Number(committedOffset)];
         if (commits.memberId !== memberId)
-          Object.assign(commits, { memberId, previousOffset: before });
-        if (offset === before) continue;
-        commits.offset = offset;
-        commits.changedMs = nowMs;
-        addStep(group, before === null || before < 0 ? 0 : Math.max(0, offset - before), nowMs);
+          Object.assign(commits, { memberId, previousOffset: commits.offset });
+        commits.offset = Number(committedOffset);
       }
     }
     group.lastMs = nowMs;
     group.lastClientId = shorten(session.clientId);
     group.isByMember = memberId !== '';
-  }
-
-  /** A share group has no commits, so its progress is the number of finished records. */
-  #onAcknowledged({ groupId, topics }: Acknowledged, nowMs: number): void {
-    let count = 0;
-    for (const { acknowledgementBatches } of topics.flatMap(({ partitions }) => partitions)) {
-      for (const { firstOffset, lastOffset, acknowledgeTypes: types } of acknowledgementBatches) {
-        // A batch has one type for all its offsets, or one for each.
-        const each = types.length === 1 ? Number(lastOffset - firstOffset) + 1 : 1;
-        count += each * types.filter((type) => type === ACCEPT || type === REJECT).length;
-      }
-    }
-    if (groupId !== null && count > 0) addStep(this.#groupOf(groupId), count, nowMs);
   }
 
   /** The response also reveals commits that this broker has not seen, and deleted offsets. */
@@ -122,7 +87,7 @@ export class CommitHistory {
         const commits = this.#partitionOf(group, name, partitionIndex);
         const offset = Number(committedOffset);
         if (commits === undefined || commits.offset === offset) continue;
-        Object.assign(commits, { offset, previousOffset: offset, changedMs: null });
+        Object.assign(commits, { offset, previousOffset: offset });
       }
     }
   }
@@ -153,20 +118,10 @@ export class CommitHistory {
     let commits = ofTopic?.get(index);
     if (commits !== undefined || group.size >= MAX_PER_GROUP) return commits;
     if (this.image().topicByName(topic) === undefined) return undefined;
-    commits = { offset: null, changedMs: null, memberId: '', previousOffset: null };
+    commits = { offset: null, memberId: '', previousOffset: null };
     group.topics.set(topic, (ofTopic ?? new Map()).set(index, commits));
     group.size += 1;
     this.#size += 1;
     return commits;
   }
-}
-
-function addStep({ steps }: GroupCommits, advance: number, atMs: number): void {
-  const last = steps.at(-1);
-  const total = (last?.total ?? 0) + advance;
-  // The first step stays as it is, because rates are measured from it.
-  if (last && steps.length > 1 && Math.floor(last.atMs / STEP_MS) === Math.floor(atMs / STEP_MS)) {
-    last.atMs = atMs;
-    last.total = total;
-  } else if (steps.push({ atMs, total }) > MAX_STEPS) steps.shift();
 }

@@ -47,7 +47,6 @@ class Membership {
   recentMembers: readonly string[] = [];
   /** The coordinator's latest error code for `groupId`. */
   errorCode: number = Errors.NONE;
-  heartbeatMs: number | null = null;
   hasCommitted = false;
   statuses: Trace['statuses'] = [];
 
@@ -104,8 +103,7 @@ class FetchState {
    * its `FetchPosition.generation` is the same.
    */
   generation = 0;
-  // These four describe the latest request.
-  requestedMs = 0;
+  // These three describe the latest request.
   minBytes = 0;
   maxWaitMs = 0;
   isReadCommitted = false;
@@ -115,10 +113,9 @@ class FetchState {
   /** Until a partition returns an error, one without records cannot change any state. */
   hasSeenError = false;
 
-  becomeWaiting(request: RequestOf<typeof Fetch>, nowMs: number): void {
+  becomeWaiting(request: RequestOf<typeof Fetch>): void {
     this.state = 'waiting';
     if (request.sessionEpoch <= 0) this.generation += 1;
-    this.requestedMs = nowMs;
     this.minBytes = request.minBytes;
     this.maxWaitMs = request.maxWaitMs;
     this.isReadCommitted = request.isolationLevel === 1;

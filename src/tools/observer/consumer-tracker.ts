@@ -81,9 +81,8 @@ export class ConsumerTracker {
       case 'ConsumerGroupHeartbeat': {
         const { groupId, memberId } = body as { groupId: string; memberId: string };
         const { membership } = this.#track(request);
-        const isRebalancing = name === 'JoinGroup' || name === 'SyncGroup';
-        membership.becomeMember(groupId, memberId, isRebalancing || name === 'Heartbeat');
-        if (!isRebalancing) membership.heartbeatMs = request.receivedAtMs;
+        const isClassic = name === 'JoinGroup' || name === 'SyncGroup' || name === 'Heartbeat';
+        membership.becomeMember(groupId, memberId, isClassic);
         break;
       }
       case 'LeaveGroup':
@@ -194,7 +193,7 @@ export class ConsumerTracker {
     const consumer = this.#track(request);
     const { fetches } = consumer;
     const nowMs = request.receivedAtMs;
-    fetches.becomeWaiting(body, nowMs);
+    fetches.becomeWaiting(body);
     for (const topic of body.forgottenTopicsData) {
       const known = consumer.topics.get(topicName(topic, image));
       for (const index of topic.partitions) known?.get(index)?.fetch?.removeFromSession(nowMs);
@@ -235,7 +234,7 @@ export class ConsumerTracker {
         const { fetch } = progress;
         progress.isDenied = errorCode === Errors.TOPIC_AUTHORIZATION_FAILED;
         fetch?.onResponse(errorCode);
-        if (records?.length) fetch?.onRecords(Number(highWatermark), nowMs);
+        if (records?.length) fetch?.onRecords(Number(highWatermark));
       }
     }
   }

@@ -13,7 +13,7 @@ import type { CommitHistory } from './commit-history';
 import { ConsumerTracker } from './consumer-tracker';
 import { clientNameOf, FailureLog } from './failure-log';
 import { type DeniedOperation, IncidentLog, type RejectedClient, shorten } from './incident-log';
-import { RecentWrites } from './recent-writes';
+import type { LastWrite } from './queries/query';
 import type { RequestLog } from './request-log';
 
 /** One request can name 50,000 resources. Recording every denial would delay other clients. */
@@ -25,11 +25,7 @@ const MAX_AUTO_CREATED_PER_REQUEST = 20;
 
 /** Runs for every response. Comparisons are cheaper than a lookup in a Set. */
 const concernsCommits = (api: string): boolean =>
-  api === 'OffsetCommit' ||
-  api === 'TxnOffsetCommit' ||
-  api === 'OffsetFetch' ||
-  api === 'ShareFetch' ||
-  api === 'ShareAcknowledge';
+  api === 'OffsetCommit' || api === 'TxnOffsetCommit' || api === 'OffsetFetch';
 
 /** Pass this to `startNode`. */
 export const createObserver = (node: ObservedNode): ClientObserver => new Observer(node);
@@ -50,7 +46,7 @@ export class Observer implements ClientObserver {
   readonly denials = new IncidentLog<DeniedOperation>();
   readonly rejections = new IncidentLog<RejectedClient>();
   /** By the name of the topic. */
-  readonly writes = new Map<string, RecentWrites>();
+  readonly writes = new Map<string, LastWrite>();
   /** The topics that were most recently auto-created. */
   readonly autoCreated = new BoundedMap<string, true>(MAX_AUTO_CREATED);
   /** Undefined until the first request that `concernsCommits`. */
@@ -134,15 +130,16 @@ export class Observer implements ClientObserver {
 
   /** Includes the records of the console and the test helpers, because consumers get them too. */
   onAppended({ session, receivedAtMs }: RequestContext, topic: string, batch: Buffer): void {
-    const count = recordCount(batch, 0);
-    this.#requestLog?.onAppended(session, count, hasProducerId(batch, 0));
+    this.#requestLog?.onAppended(session, recordCount(batch, 0), hasProducerId(batch, 0));
     let writes = this.writes.get(topic);
     if (writes === undefined) {
       if (this.node.metadata.image.topicByName(topic) === undefined) return;
-      writes = new RecentWrites();
+      writes = { lastMs: receivedAtMs, lastClientId: session.clientId };
       this.writes.set(topic, writes);
     }
-    writes.add(count, session.clientId, receivedAtMs);
+    // A request that has waited may have been overtaken by a later one.
+    writes.lastMs = Math.max(writes.lastMs, receivedAtMs);
+    writes.lastClientId = session.clientId;
     this.failures.onSuccess(session, 'Produce', topic);
   }
 

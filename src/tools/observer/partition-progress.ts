@@ -25,7 +25,7 @@ export class FetchPosition {
   lastFetchMs: number;
   /** The high watermark in the latest response with records. No later record was received. */
   receivedUpTo: Offset = 0;
-  repeated: Readonly<Record<'offset' | 'count' | 'atMs', number>> | null = null;
+  repeated: FetchTrace['repeated'] = null;
   outOfRangeOffset: Offset | null = null;
   /** The offset of the latest Fetch that returned records. */
   #lastServed: Offset = NONE;
@@ -63,13 +63,13 @@ export class FetchPosition {
     if (this.state === 'out-of-range') this.outOfRangeOffset = this.offset < 0 ? null : this.offset;
   }
 
-  onRecords(highWatermark: Offset, nowMs: number): void {
+  onRecords(highWatermark: Offset): void {
     const { offset } = this;
     this.hasReceived = true;
     this.receivedUpTo = highWatermark;
     if (offset <= this.#lastServed) {
       const count = this.repeated?.offset === offset ? this.repeated.count + 1 : 2;
-      this.repeated = { offset, count, atMs: nowMs };
+      this.repeated = { offset, count };
     }
     this.#lastServed = offset;
   }

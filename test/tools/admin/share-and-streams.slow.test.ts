@@ -83,9 +83,9 @@ describe('the explanation of a share group', () => {
     await consumer.fetch();
     await expectCause('starts-at-latest', true, 'ottla groups reset g --topic jobs --to earliest');
     await broker.produce('jobs', records(1));
-    await expectCause('backlog', false, 'has a lag of up to');
+    await expectCause('backlog', false, 'its lag is up to');
     const held = await consumer.fetch();
-    await expectCause('not-acknowledged', false, 'the member worker to acknowledge offset 3');
+    await expectCause('backlog', false, 'held by the member worker');
     await consumer.acknowledge(held, 'accept');
     await expectCause('all-consumed', false, 'is at the end');
     await broker.produce('jobs', records(1));
@@ -97,16 +97,15 @@ describe('the explanation of a share group', () => {
     );
   });
 
-  test('names the record that blocks the window, as a problem once it lasts', async () => {
+  test('names the record that blocks the window', async () => {
     await start();
     await tool.configure('g', { ...EARLIEST, 'share.partition.max.record.locks': '100' });
     for (const count of [100, 50]) await broker.produce('jobs', records(count));
     const { consumer, held } = await worker.borrow('g', 'jobs', 100);
     await consumer.acknowledge(held.slice(1), 'accept');
-    await broker.advanceTime(10_000);
-    await expectCause('full-window', true, 'the member worker has not acknowledged offset 0');
+    await expectCause('full-window', false, 'the member worker has not acknowledged offset 0');
     await consumer.acknowledge(held.slice(0, 1), 'reject');
-    await expectCause('backlog', false, 'has a lag of up to');
+    await expectCause('backlog', false, 'its lag is up to');
   });
 
   test('names the transaction that holds it back', async () => {
@@ -118,8 +117,7 @@ describe('the explanation of a share group', () => {
     try {
       await (await producer.transaction()).send({ topic: 'jobs', messages: [{ value: 'x' }] });
       await (await worker.borrow('g', 'jobs', 0)).consumer.fetch();
-      await broker.advanceTime(10_000);
-      await expectCause('open-transaction', true, 'by the transaction checkout');
+      await expectCause('open-transaction', false, 'by the transaction checkout');
     } finally {
       await producer.disconnect();
     }

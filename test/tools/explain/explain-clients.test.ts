@@ -7,8 +7,9 @@ import { OffsetFetch } from '../../../src/protocol/apis/offset-fetch';
 import { Connections, isOpen } from '../../../src/tools/explain/connections';
 import type { Facts } from '../../../src/tools/explain/facts';
 import { unassigned } from '../../../src/tools/explain/members';
+import { Observer } from '../../../src/tools/observer/observer';
 import { eventually } from '../../support/eventually';
-import { startFixture } from './raw-fixture';
+import { type RawClient, startFixture } from './raw-fixture';
 
 type Fixture = Awaited<ReturnType<typeof startFixture>>;
 
@@ -32,150 +33,142 @@ async function reader(fixture: Fixture) {
   return member;
 }
 
-test('a member that works through a large batch is stuck only if its heartbeats end', async () => {
+async function disconnect(fixture: Fixture, ...clients: RawClient[]) {
+  for (const { client } of clients) client.close();
+  // The broker sees the end of a connection before it responds on a new one.
+  await fixture.client('probe').client.metadata([]);
+}
+
+const timeoutOf = ({ broker }: Fixture) =>
+  broker.waitForMessages('orders', 99, { timeout: 0 }).catch(String);
+
+test('an uncommitted record is reported with its age and the last fetch, but not as a problem', async () => {
   await using fixture = await startFixture();
-  await fixture.produce(50);
-  const member = await reader(fixture);
+  await fixture.produce(3);
   fixture.advance(20_000);
-  await member.heartbeat();
-  await expectCause(fixture, 'not-committed', false, /was sent up to 50 records/);
-  fixture.advance(10_000);
-  await expectCause(fixture, 'stuck', true, /offset 0/);
+  await (await reader(fixture)).commitAt(1);
+  fixture.advance(90_000);
+  const sentence =
+    'The group billing has not committed the record at offset 1 in partition 0 of orders ' +
+    '(key k1), and its lag is up to 2 records. By its timestamp, the record has been waiting ' +
+    'for 110 s. The member shop last fetched 90 s ago, at offset 0.';
+  expect(await expectCause(fixture, 'backlog', false)).toMatchObject([{ sentence }]);
+  expect(await timeoutOf(fixture)).toContain(sentence);
 });
 
-test('the first commit of a member already gives its rate', async () => {
+test('the oldest of the uncommitted records is named', async () => {
+  await using fixture = await startFixture({ topics: ['orders', 'payments'] });
+  await fixture.produce(1);
+  await fixture.broker.produce('payments', [
+    { key: 'old', value: 'a', timestamp: Date.now() - 60_000 },
+  ]);
+  await fixture.client('shop').joinAlone({}, ['orders', 'payments']);
+  await expectCause(fixture, 'backlog', false, /key old.* is not fetching .*auto.offset.reset/);
+});
+
+test('the times are unknown if the broker does not report them', async () => {
   await using fixture = await startFixture();
-  await fixture.produce(10);
-  const member = await reader(fixture);
-  for (let second = 0; second < 10; second++) {
-    await fixture.produce(10);
-    fixture.advance(1000);
+  await fixture.produce(1);
+  await reader(fixture);
+  const asKafka = jest.spyOn(Observer.prototype, 'inspect').mockResolvedValue(null);
+  try {
+    await expectCause(fixture, 'backlog', false, /k0.* waiting is unknown.* fetched is unknown/);
+  } finally {
+    asKafka.mockRestore();
   }
-  await member.commitAt(10);
-  await expectCause(
-    fixture,
-    'falling-behind',
-    true,
-    /10 records per second .* commits 1 per second/,
-  );
 });
 
-test('a group that falls behind and has stopped committing is also reported with its record', async () => {
-  await using fixture = await startFixture();
-  await fixture.produce(10);
-  const member = await reader(fixture);
-  for (let second = 0; second < 15; second++) {
-    await fixture.produce(10);
-    fixture.advance(1000);
-    if (second === 4) await member.commitAt(3);
-  }
-  await expectCause(fixture, 'falling-behind', true, /stuck at .*key k3.* never returns/);
-});
-
-test('a share group is reported with both rates, and with the record that a member holds', async () => {
+test('a share group is reported with the record that a member holds', async () => {
   await using fixture = await startFixture({
     settings: { 'share.coordinator.state.topic.num.partitions': 1 },
   });
   const shop = fixture.client('shop');
   await shop.configure('billing', { 'share.auto.offset.reset': 'earliest' });
   await fixture.produce(1);
-  const { consumer, held } = await shop.borrow('billing', 'orders', 1);
-  await fixture.produce(1);
+  await shop.borrow('billing', 'orders', 1);
   fixture.advance(5000);
-  await expectCause(fixture, 'not-acknowledged', false, /shop is holding offset 0/);
-  for (let second = 0; second < 5; second++) {
-    await fixture.produce(10);
-    fixture.advance(1000);
-    await consumer.acknowledge(held.splice(0), 'accept');
-    held.push(...(await consumer.fetch(1)));
-  }
-  await expectCause(fixture, 'falling-behind', true, /10 records per second .* acknowledges 1 per/);
+  await expectCause(fixture, 'backlog', false, /not acknowledged .*key k0.* member shop for 5 s/);
 });
 
-test('a disconnected member is reported with the record that it was sent last', async () => {
+test('a timeout names the uncommitted record of a consumer with assign()', async () => {
+  await using fixture = await startFixture();
+  await fixture.produce(2);
+  const shop = fixture.client('shop');
+  await shop.fetchAt(0);
+  await shop.commitAt(1);
+  await expectCause(fixture, 'self-assigned', false);
+  expect(await timeoutOf(fixture)).toMatch(/key k1.* The client shop last fetched/);
+});
+
+test('a member that has disconnected with an uncommitted record is a problem', async () => {
   await using fixture = await startFixture();
   await fixture.produce(1);
-  (await reader(fixture)).client.close();
-  // The broker sees the end of a connection before it responds on a new one.
-  await fixture.client('probe').client.metadata([]);
-  fixture.advance(2000);
-  await expectCause(fixture, 'member-gone', true, /was sent .*key k0/);
-});
-
-test('a single burst does not make a group fall behind', async () => {
-  await using fixture = await startFixture();
-  await fixture.produce(10);
-  const member = await reader(fixture);
-  for (const count of [1, 1, 1, 300, 1]) {
-    await fixture.produce(count);
-    fixture.advance(1000);
-  }
-  await member.commitAt(40);
-  await expectCause(fixture, 'backlog', false);
-});
-
-test('a member that commits rarely is stuck only if it takes much longer than before', async () => {
-  await using fixture = await startFixture();
-  await fixture.produce(30);
-  const member = await reader(fixture);
-  const fetchAfter = async (ms: number) => {
-    fixture.advance(ms);
-    await member.fetchAt(30);
-  };
-  await fetchAfter(20_000);
-  await member.commitAt(20);
-  await fetchAfter(20_000);
-  await expectCause(fixture, 'not-committed', false);
-  await fetchAfter(20_000);
-  await expectCause(fixture, 'stuck', true, /stopped committing/);
-});
-
-test('a member that commits the offset of its last record is not stuck', async () => {
-  await using fixture = await startFixture();
-  await fixture.produce(3);
-  const member = await reader(fixture);
-  await member.commitAt(2);
-  fixture.advance(20_000);
-  await member.fetchAt(3);
-  await expectCause(fixture, 'not-committed', false, /instead of the next one/);
-});
-
-test('a member without an offset that never fetches gets a hint about auto.offset.reset', async () => {
-  await using fixture = await startFixture();
-  await fixture.produce(1);
-  await fixture.client('shop').joinAlone();
-  fixture.advance(10_000);
-  await expectCause(fixture, 'not-fetching', true, /reach broker 1.*auto.offset.reset/);
+  await disconnect(fixture, await reader(fixture));
+  await expectCause(fixture, 'member-gone', true);
+  expect(await timeoutOf(fixture)).toContain('(key k0)');
 });
 
 test.each([
-  ['snappy', 'stuck', true],
-  ['gzip', 'no-members', false],
-] as const)(
-  'a member that leaves at its first batch with %s: %s',
-  async (codec, cause, isProblem) => {
-    await using fixture = await startFixture({ settings: { 'compression.type': codec } });
-    await fixture.produce(1);
-    const member = await reader(fixture);
-    await member.leave();
-    member.client.close();
-    await eventually(() => expectCause(fixture, cause, isProblem, new RegExp(codec)));
-  },
-);
+  ['uncompressed', /left without committing the record at offset 1 .*key k1/],
+  ['snappy', /left without committing the record at offset 1 .*compressed with snappy/],
+])('a last member that leaves with an uncommitted record is a problem: %s', async (codec, text) => {
+  await using fixture = await startFixture({ settings: { 'compression.type': codec } });
+  await fixture.produce(2);
+  const member = await reader(fixture);
+  await member.commitAt(1);
+  await member.leave();
+  await disconnect(fixture, member);
+  await expectCause(fixture, 'no-members', true, text);
+  expect(await timeoutOf(fixture)).toMatch(text);
+});
 
-test('a group that rebalances repeatedly is reported even while it is empty', async () => {
+test('a scheduled job has no problem, with a backlog between its runs or after a rewind', async () => {
   await using fixture = await startFixture();
   await fixture.produce(1);
-  const member = fixture.client('shop');
-  for (let round = 0; round < 3; round++) {
-    await member.joinAlone();
-    await member.fetchCommittedOffset();
-    await member.leave();
+  for (let offset = 0; offset < 4; offset++) {
+    const job = fixture.client('shop');
+    await job.joinAlone();
+    await job.fetchAt(offset);
+    await expectCause(fixture, 'backlog', false);
+    await job.commitAt(offset + 1);
+    await job.leave();
+    await disconnect(fixture, job);
+    await fixture.produce(1);
+    await expectCause(fixture, 'no-members', false);
   }
-  await expectCause(fixture, 'frequent-rebalances', true, /leaves and rejoins/);
-  fixture.advance(11_000);
+  // Another consumer has the same client id, and reads the backlog.
+  fixture.advance(1);
+  const other = fixture.client('shop');
+  await other.fetchAt(0);
+  await disconnect(fixture, other);
+  expect(await fixture.broker.explain()).toEqual([]);
+  await fixture.client('tool').commit('billing', 'orders', 0);
   await expectCause(fixture, 'no-members', false);
 });
+
+test('a member without a subscription has no problem', async () => {
+  await using fixture = await startFixture();
+  await fixture.client('shop').joinAlone({}, []);
+  await expectCause(fixture, 'no-subscription', false);
+});
+
+test.each([
+  ['compact', 'all-consumed'],
+  ['delete', 'backlog'],
+] as const)(
+  'a paused topic without commits and with cleanup.policy=%s gives %s',
+  async (policy, cause) => {
+    const state = { topic: 'state', settings: { 'cleanup.policy': policy } };
+    await using fixture = await startFixture({ topics: ['orders', state] });
+    await fixture.produce(1);
+    await fixture.broker.produce('state', [{ key: 'total', value: '1' }]);
+    const member = fixture.client('shop');
+    await member.joinAlone({}, ['orders', 'state']);
+    await member.fetchAt(0);
+    await member.commitAt(1);
+    await expectCause(fixture, cause, false);
+  },
+);
 
 test('a consumer with assign() that starts at the latest offset is reported', async () => {
   await using fixture = await startFixture();
@@ -259,7 +252,7 @@ test('a member whose client still looks up the coordinator is not reported as go
   fixture.advance(5000);
   await expectCause(fixture, 'empty-topic', false);
   reconnecting.client.close();
-  await eventually(() => expectCause(fixture, 'member-gone', true));
+  await eventually(() => expectCause(fixture, 'member-gone', false));
 });
 
 test('a partition without a member is not blamed on old metadata if subscriptions differ', () => {

@@ -169,12 +169,11 @@ test('a member that has closed one connection is not gone while it fetches', asy
     client.client.close();
     // The broker sees the end of a connection before it responds on a new one.
     await fixture.client('probe').client.metadata([]);
-    fixture.advance(2000);
   };
   await disconnected(member);
   await expectCause(fixture, 'empty-topic', false);
   await disconnected(fetcher);
-  await eventually(() => expectCause(fixture, 'member-gone', true));
+  await eventually(() => expectCause(fixture, 'member-gone', false));
 });
 
 test('a Fetch that waits for more bytes than there are is named', async () => {
@@ -182,10 +181,9 @@ test('a Fetch that waits for more bytes than there are is named', async () => {
   const member = await reader(fixture);
   await fixture.produce(1);
   member.fetchAt(0, { minBytes: 50_000, maxWaitMs: 600_000 }).catch(() => 'the test has ended');
-  await eventually(() => {
-    fixture.advance(100);
-    return expectCause(fixture, 'fetch-min-bytes', true, /until there are 50000 bytes/);
-  });
+  await eventually(() =>
+    expectCause(fixture, 'fetch-min-bytes', false, /until there are 50000 bytes/),
+  );
 });
 
 test('an instance id is shared only if the member that had it is still there', async () => {
@@ -200,7 +198,7 @@ test('an instance id is shared only if the member that had it is still there', a
 test.each([
   ['says so', 'consumer poll timeout has expired.', 'poll-interval'],
   ['gives no reason', null, 'poll-interval'],
-  ['gives another reason', 'the consumer unsubscribed from all topics', 'not-fetching'],
+  ['gives another reason', 'the consumer unsubscribed from all topics', 'backlog'],
 ] as const)('a member that leaves late repeatedly, and %s', async (_, reason, cause) => {
   await using fixture = await startFixture();
   await fixture.produce(2);
@@ -211,30 +209,11 @@ test.each([
     await member.leave(reason);
   }
   await member.joinAlone({ rebalanceTimeoutMs: 5000 });
-  fixture.advance(10_000);
-  await expectCause(fixture, cause, true, /max.poll.interval.ms of 5000|does not fetch/);
   await member.fetchAt(0);
+  await expectCause(fixture, cause, cause !== 'backlog', /max.poll.interval.ms of 5000|key k0/);
   await member.commitAt(2);
   await expectCause(fixture, 'all-consumed', false);
 });
-
-test.each([
-  [10, 'falling-behind', true, /100 records per second arrive in orders, it commits 10 per second/],
-  [95, 'backlog', false, /It commits 95 per second, and 100 arrive/],
-] as const)(
-  'a group that reads %i of 100 records per second',
-  async (rate, cause, isProblem, text) => {
-    await using fixture = await startFixture();
-    const member = await reader(fixture);
-    for (let second = 1; second <= 5; second++) {
-      await fixture.produce(100);
-      await member.fetchAt(rate * (second - 1));
-      fixture.advance(1000);
-      await member.commitAt(rate * second);
-    }
-    await expectCause(fixture, cause, isProblem, text);
-  },
-);
 
 test('a member that stays at a record is named with it, until it commits past it', async () => {
   await using fixture = await startFixture();
@@ -242,25 +221,12 @@ test('a member that stays at a record is named with it, until it commits past it
   const member = await reader(fixture);
   await member.commitAt(1);
   const record = /the record at offset 1 in partition 0 of orders \(key k1\)/;
-  await expectCause(fixture, 'backlog', false);
-  fixture.advance(10_000);
-  await expectCause(fixture, 'stuck', true, record);
   await member.fetchAt(3);
-  await expectCause(fixture, 'not-committed', false, record);
+  await expectCause(fixture, 'backlog', false, record);
   for (let attempt = 0; attempt < 3; attempt++) await member.fetchAt(1);
   await expectCause(fixture, 'stuck', true, /\(key k1\) repeatedly/);
   await member.commitAt(3);
   await expectCause(fixture, 'all-consumed', false);
-});
-
-test('a record that has just arrived after a long pause does not make a member stuck', async () => {
-  await using fixture = await startFixture();
-  await fixture.produce(1);
-  const member = await reader(fixture);
-  await member.commitAt(1);
-  fixture.advance(50_000);
-  await fixture.produce(1);
-  await expectCause(fixture, 'backlog', false);
 });
 
 test('a member that seeks to the end is distinguished from one that an admin moved there', async () => {
@@ -331,12 +297,13 @@ test('records that are acknowledged below min.insync.replicas are named', async 
   for (const { client } of [shop, till]) client.close();
 });
 
-test('records that a follower lacks are named although the producer keeps writing', async () => {
+test('records that a follower lacks are a fact, unless the end of the log is unknown', async () => {
   const at = { topic: 'orders', partition: 0, leader: 1, isr: [1, 2], replicas: [1, 2], end: 0 };
-  const causeWith = async (logEnd: number) => {
-    const writes = new Map([['orders', { lastAgoMs: 10, perSecond: [1, 1, 1, 1, 1, 1, 1] }]]);
-    const facts = { description: { group: 'billing' }, all: [{ ...at, logEnd }], writes };
-    return (await notReplicated(facts as unknown as Facts))?.cause;
-  };
-  expect([await causeWith(3), await causeWith(7)]).toEqual([undefined, 'not-replicated']);
+  const findingWith = (logEnd: number | undefined) =>
+    notReplicated({
+      description: { group: 'billing' },
+      all: [{ ...at, logEnd }],
+    } as unknown as Facts);
+  expect(await findingWith(3)).toMatchObject({ cause: 'not-replicated', isProblem: false });
+  expect(await findingWith(undefined)).toBeUndefined();
 });

@@ -49,7 +49,7 @@ const SLOW_DOWN: AdminCommand<object> = {
   },
 };
 
-type Expected = readonly [Explanation['cause'], isProblem: boolean | undefined, sentence: RegExp];
+type Expected = readonly [Explanation['cause'], isProblem: boolean, sentence: RegExp];
 
 /** Waits until the consumers have reached that state. */
 async function explained(
@@ -62,22 +62,24 @@ async function explained(
     expect(found).toMatchObject({
       cause,
       sentence: expect.stringMatching(text),
-      ...(isProblem !== undefined && { isProblem }),
+      isProblem,
     });
     return found?.sentence;
   });
 }
 
+const withoutTimes = (text: unknown) => `${text}`.replace(/(less than )?\d+ s\b/g, 'some time');
+
 async function expectFromAll(fixture: Fixture, expected: Expected) {
   const { broker } = fixture;
-  const sentence = await explained(fixture, expected);
+  const sentence = withoutTimes(await explained(fixture, expected));
   const { body } = await callerOf(broker.consoleUrl).get('/groups/explanation', {
     group: 'billing',
   });
-  expect(body.sentence).toBe(sentence);
-  expect((await command(fixture)).split('\n')[0]).toBe(sentence);
+  expect(withoutTimes(body.sentence)).toBe(sentence);
+  expect(withoutTimes(await command(fixture)).split('\n')[0]).toBe(sentence);
   const error = await broker.waitForGroup('billing', { members: 9, timeout: 0 }).catch(String);
-  expect(`${error}`.split('\n')).toContain(sentence);
+  expect(withoutTimes(error).split('\n')).toContain(sentence);
   return body.parts as Phrase;
 }
 
@@ -132,7 +134,7 @@ const SCENARIOS: Record<string, [(fixture: Fixture) => Promise<unknown>, ...Expe
   'a pattern that matches nothing': [
     (fixture) => fixture.consume(/^order-.*/),
     'no-subscription',
-    true,
+    false,
     /subscribe to no topic/,
   ],
   'a start at the latest offset': [
@@ -146,7 +148,6 @@ const SCENARIOS: Record<string, [(fixture: Fixture) => Promise<unknown>, ...Expe
       await fixture.consume('orders', { fromBeginning: false });
       await fixture.broker.waitForGroup('billing', LONG_TIMEOUT);
       await fixture.produce('orders');
-      await fixture.broker.waitForLag('billing', { maxLag: 2, ...LONG_TIMEOUT });
     },
     'starts-at-latest',
     false,
@@ -171,7 +172,7 @@ const SCENARIOS: Record<string, [(fixture: Fixture) => Promise<unknown>, ...Expe
       await fixture.consume('orders');
     },
     'open-transaction',
-    true,
+    false,
     /partition 0 of orders by the transaction checkout, which has been open for 2 minutes/,
   ],
   'an open transaction that does not concern the consumer': [
@@ -254,7 +255,7 @@ const SCENARIOS: Record<string, [(fixture: Fixture) => Promise<unknown>, ...Expe
     (fixture) =>
       Promise.all(['a', 'b', 'c'].map((clientId) => fixture.consume('orders', { clientId }))),
     'idle-members',
-    true,
+    false,
     /has 3 members but only 1 partition, so b and c get nothing/,
   ],
   'a mistyped group': [
@@ -264,16 +265,20 @@ const SCENARIOS: Record<string, [(fixture: Fixture) => Promise<unknown>, ...Expe
     /but there is biling/,
   ],
   'a consumer that has stopped': [
-    async (fixture) => (await fixture.consume('orders')).disconnect(),
+    async (fixture) => {
+      const consumer = await fixture.consume('orders');
+      await fixture.broker.waitForIdle('billing', LONG_TIMEOUT);
+      await consumer.disconnect();
+    },
     'no-members',
     false,
     /has no members: start a consumer/,
   ],
   'a handler that never returns': [
     (fixture) => fixture.consume('orders', { eachMessage: () => fixture.never }),
-    'stuck',
-    undefined,
-    /member shop of billing has stopped fetching, and stays at the record at offset 0 in partition 0/,
+    'backlog',
+    false,
+    /not committed the record at offset 0 in partition 0 .* shop last fetched .* at offset 0/,
   ],
   'a rebalance that waits for a stuck member': [
     async (fixture) => {
@@ -289,14 +294,14 @@ const SCENARIOS: Record<string, [(fixture: Fixture) => Promise<unknown>, ...Expe
       void fixture.consume('orders');
     },
     'rebalance',
-    undefined,
+    false,
     /waiting for stuck to rejoin/,
   ],
   'a consumer that does not commit': [
     (fixture) => fixture.consume('orders', { autoCommit: false }),
-    'not-committed',
+    'backlog',
     false,
-    /has fetched the record at offset 0 in partition 0 of orders, but has not committed/,
+    /not committed the record at offset 0 in partition 0 .* shop last fetched .* at offset 2/,
   ],
   'a committed offset beyond the end': [
     async (fixture) => {
@@ -382,7 +387,7 @@ test('a consumer that resumes at the end, and one after a reset, are not blamed'
   await using fixture = await oneBroker();
   await fixture.produce('orders');
   const first = await fixture.consume('orders');
-  await fixture.broker.waitForLag('billing', 0, LONG_TIMEOUT);
+  await fixture.broker.waitForIdle('billing', LONG_TIMEOUT);
   await first.disconnect();
   await fixture.consume('orders', { fromBeginning: false, groupId: 'late' });
   await explained(fixture, ['starts-at-latest', true, /skipped/], 'late');
@@ -426,7 +431,7 @@ test('a user without access to client details is told so, and explaining creates
   await fixture.acl('read', 'topic', 'orders');
   await fixture.acl('describe', 'group', 'billing');
   expect(await command(fixture, {}, 'bob')).toMatch(
-    /has committed nothing .*Client details are unavailable, because .*needs Describe on the cluster/,
+    /last fetched is unknown, because .*needs Describe on the cluster/,
   );
 });
 

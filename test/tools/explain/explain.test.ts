@@ -8,8 +8,6 @@ import { ClusterClient } from '../../../src/tools/admin/cluster-client';
 import { inspectAll } from '../../../src/tools/admin/inspect';
 import { networkTransport } from '../../../src/tools/admin/transport';
 import { explainGroup } from '../../../src/tools/explain/explain';
-import type { Facts } from '../../../src/tools/explain/facts';
-import { stalled } from '../../../src/tools/explain/progress';
 import { command, group, listOf, msg, render } from '../../../src/tools/explain/sentence';
 import { eventually } from '../../support/eventually';
 
@@ -80,23 +78,4 @@ test('a broker drops a failed lookup once the topic exists, and survives an inva
   await broker.createTopics(['orders']);
   expect(await broker.explain()).toEqual([]);
   client.close();
-});
-
-test('the work to find a stalled partition is linear in the number of partitions', async () => {
-  let reads = 0;
-  const member = {};
-  // One member has a backlog in all partitions, and works on the first.
-  const all = Array.from({ length: 300 }, (_, partition) => ({
-    ...{ topic: 'orders', partition, member, own: { ageMs: 60_000 } },
-    ...{ start: 0, committed: 0, stable: 10, end: 10 },
-    commit: { changedAgoMs: partition === 0 ? 0 : 60_000 },
-    get lag() {
-      reads += 1;
-      return null;
-    },
-  }));
-  const connections = { nowMs: 60_000, partitionOf: () => undefined };
-  const facts = { all, connections, description: {}, writes: new Map() };
-  expect(await stalled(facts as unknown as Facts)).toBeUndefined();
-  expect(reads).toBeLessThan(20 * all.length);
 });

@@ -2,7 +2,6 @@
 import { type StartBrokerOptions, startBroker } from '../../../src';
 import { monotonicMs, wallMs } from '../../../src/base/times';
 import { Fetch } from '../../../src/protocol/apis/fetch';
-import { Heartbeat } from '../../../src/protocol/apis/heartbeat';
 import { JoinGroup } from '../../../src/protocol/apis/join-group';
 import { LeaveGroup } from '../../../src/protocol/apis/leave-group';
 import { ListOffsets } from '../../../src/protocol/apis/list-offsets';
@@ -26,8 +25,11 @@ export class RawClient extends GroupClient {
   #member = { memberId: '', generationId: -1 };
 
   /** As the only member. */
-  async joinAlone(fields: { groupInstanceId?: string; rebalanceTimeoutMs?: number } = {}) {
-    const metadata = encodeSubscription({ topics: [TOPIC] });
+  async joinAlone(
+    fields: { groupInstanceId?: string; rebalanceTimeoutMs?: number } = {},
+    topics = [TOPIC],
+  ) {
+    const metadata = encodeSubscription({ topics });
     const send = (memberId: string) =>
       this.client.toCoordinator('group', GROUP, JoinGroup, {
         groupId: GROUP,
@@ -43,7 +45,7 @@ export class RawClient extends GroupClient {
     const { memberId, generationId } = checked(joined, GROUP);
     this.#member = { memberId, generationId };
     const assignment = encodeAssignment({
-      assignedPartitions: [{ topic: TOPIC, partitions: [PARTITION] }],
+      assignedPartitions: topics.map((topic) => ({ topic, partitions: [PARTITION] })),
     });
     await this.client.toCoordinator('group', GROUP, SyncGroup, {
       groupId: GROUP,
@@ -58,10 +60,6 @@ export class RawClient extends GroupClient {
   async leave(reason: string | null = null) {
     const members = [{ memberId: this.#member.memberId, reason }];
     await this.client.toCoordinator('group', GROUP, LeaveGroup, { groupId: GROUP, members });
-  }
-
-  async heartbeat() {
-    await this.client.toCoordinator('group', GROUP, Heartbeat, { groupId: GROUP, ...this.#member });
   }
 
   async fetchCommittedOffset() {
@@ -144,7 +142,11 @@ export async function startFixture({ settings, ...options }: StartBrokerOptions 
     produce: (count: number) =>
       broker.produce(
         TOPIC,
-        Array.from({ length: count }, (_, at) => ({ key: `k${at}`, value: 'a' })),
+        Array.from({ length: count }, (_, at) => ({
+          key: `k${at}`,
+          value: 'a',
+          timestamp: startedAt + passedMs,
+        })),
       ),
     async [Symbol.asyncDispose]() {
       for (const spy of spies) spy.mockRestore();

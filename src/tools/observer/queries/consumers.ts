@@ -103,12 +103,8 @@ function traceOf(consumer: ConsumerConnection, services: Services): Omit<Trace, 
     isReadCommitted: fetches.isReadCommitted,
     isThrottled: throttledUntilMs !== null && nowMs < throttledUntilMs + THROTTLE_GRACE_MS,
     hasCommitted: membership.hasCommitted,
-    heartbeatAgoMs: ago(membership.heartbeatMs, nowMs),
     missingPartition: missing && missing.partition >= sizeOf(missing.topic) ? missing : null,
-    waitingFetch:
-      fetches.state === 'waiting'
-        ? { minBytes, maxWaitMs, forMs: nowMs - fetches.requestedMs }
-        : null,
+    waitingFetch: fetches.state === 'waiting' ? { minBytes, maxWaitMs } : null,
     hasAcquired: consumer.hasAcquired,
     statuses: membership.statuses,
     fault:
@@ -145,10 +141,11 @@ function fetchTraceOf(
     firstAgoMs: nowMs - position.firstFetchMs,
     hasRestarted,
     offset,
+    isInLatestFetch: isInSession,
     idleMs: isInSession && fetches.state === 'waiting' ? 0 : nowMs - fetchedMs,
     hasReceived,
     receivedUpTo,
-    repeated: repeated && { ...repeated, agoMs: nowMs - repeated.atMs },
+    repeated,
     jump,
     outOfRangeOffset: position.outOfRangeOffset,
   };

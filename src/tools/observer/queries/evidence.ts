@@ -75,13 +75,21 @@ export const evidence: QueryHandler<'evidence'> = (query, context) => {
         lastAgoMs: nowMs - writes.lastMs,
         lastClientId: shorten(writes.lastClientId),
         isFetched: !topics.has(topic) && fetchers.some((one) => one.topics.has(topic)),
-        perSecond: writes.perSecond(nowMs),
       }),
     ),
     autoCreated: [...topics].filter((topic) => observed.autoCreated.has(topic)),
+    usedGroups: query.group === null ? usedGroups(context).filter((id) => canSee('group', id)) : [],
     commits: group === null ? null : commitsOf(group, topics, context),
   };
 };
+
+function usedGroups({ observed }: QueryContext): string[] {
+  const groups = observed.consumers.all
+    .filter(({ isOpen, membership }) => isOpen || membership.memberId !== null)
+    .sort((one, other) => other.openedMs - one.openedMs)
+    .flatMap(({ membership }) => membership.groupId ?? []);
+  return [...new Set(groups)].slice(0, MAX_ENTRIES);
+}
 
 function recent<Entry extends Repeated>(entries: readonly Entry[], nowMs: number) {
   return entries
@@ -139,16 +147,14 @@ function commitsOf(
   const history = observed.commits?.of(group);
   if (history === undefined) return null;
   const nowMs = services.clock.monotonicMs();
-  const ago = (thenMs: number | null) => (thenMs === null ? null : nowMs - thenMs);
   return {
-    lastAgoMs: ago(history.lastMs),
+    lastAgoMs: history.lastMs === null ? null : nowMs - history.lastMs,
     lastClientId: history.lastClientId,
     isByMember: history.isByMember,
-    steps: history.steps.map(({ atMs, total }) => ({ agoMs: nowMs - atMs, total })),
     partitions: [...topics].flatMap((topic) =>
       Array.from(history.topics.get(topic) ?? [], ([partition, entry]) => {
-        const { memberId, previousOffset, changedMs } = entry;
-        return { topic, partition, memberId, previousOffset, changedAgoMs: ago(changedMs) };
+        const { memberId, previousOffset } = entry;
+        return { topic, partition, memberId, previousOffset };
       }),
     ),
   };

@@ -9,9 +9,14 @@ import type { CommitHistory } from '../commit-history';
 import type { ConsumerTracker } from '../consumer-tracker';
 import type { FailureLog } from '../failure-log';
 import type { DeniedOperation, IncidentLog, RejectedClient } from '../incident-log';
-import type { RecentWrites } from '../recent-writes';
 import type { InspectionKind, QueryResult } from '../reports/inspection';
 import type { RequestLog } from '../request-log';
+
+/** When a topic last got records (monotonic time), and from whom. */
+export interface LastWrite {
+  lastMs: number;
+  lastClientId: string;
+}
 
 /** The fields of a query, not yet validated. */
 export type Arguments = Readonly<Record<string, unknown>>;
@@ -25,7 +30,7 @@ export interface Observed {
   readonly addresses: AdvertisedAddressLog;
   readonly denials: IncidentLog<DeniedOperation>;
   readonly rejections: IncidentLog<RejectedClient>;
-  readonly writes: ReadonlyMap<string, RecentWrites>;
+  readonly writes: ReadonlyMap<string, LastWrite>;
   readonly autoCreated: ReadonlyMap<string, true>;
   enableRequestLog(): RequestLog;
 }

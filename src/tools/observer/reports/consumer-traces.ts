@@ -54,12 +54,10 @@ export interface Trace {
   readonly isReadCommitted: boolean;
   readonly isThrottled: boolean;
   readonly hasCommitted: boolean;
-  /** When it last sent a heartbeat. Null if it never has. */
-  readonly heartbeatAgoMs: number | null;
   /** It requested the committed offset of this partition, which its topic does not have. */
   readonly missingPartition: TopicPartition | null;
   /** The Fetch that the broker has not responded to yet. */
-  readonly waitingFetch: Readonly<Record<'minBytes' | 'maxWaitMs' | 'forMs', number>> | null;
+  readonly waitingFetch: Readonly<Record<'minBytes' | 'maxWaitMs', number>> | null;
   /** The last injected fault that affected it, unless that fault is over. */
   readonly fault: { readonly name: string; readonly api: string } | null;
   /** Whether a ShareFetch has given it records. */
@@ -93,6 +91,8 @@ export interface FetchTrace {
   readonly hasRestarted: boolean;
   /** The offset of its latest Fetch. */
   readonly offset: Offset;
+  /** False if the connection has gone on to fetch only other partitions. */
+  readonly isInLatestFetch: boolean;
   /** 0 while a Fetch waits for records. */
   readonly idleMs: number;
   /** Whether it has received any batch since `first`. */
@@ -100,7 +100,7 @@ export interface FetchTrace {
   /** It has received no record at or after this offset. */
   readonly receivedUpTo: Offset;
   /** The last offset from which it received records more than once. */
-  readonly repeated: Readonly<Record<'offset' | 'count' | 'agoMs', number>> | null;
+  readonly repeated: Readonly<Record<'offset' | 'count', number>> | null;
   /** Its latest Fetch beyond the records that it had received. `to` is the offset of that Fetch. */
   readonly jump: Readonly<Record<'from' | 'to', Offset>> | null;
   /** The last offset for which it got OFFSET_OUT_OF_RANGE. */

@@ -26,6 +26,8 @@ export interface Evidence {
   readonly writes: readonly Writes[];
   /** The topics of the query that were auto-created. */
   readonly autoCreated: readonly string[];
+  /** For a query without a group: those that former members or open connections have named. */
+  readonly usedGroups: readonly string[];
   /** Only the coordinator of the group has them. */
   readonly commits: Commits | null;
 }
@@ -91,8 +93,6 @@ export interface Writes {
   readonly lastClientId: string;
   /** Whether a connected consumer fetches it. Only set for the topics outside the query. */
   readonly isFetched: boolean;
-  /** The records of each second, starting with the current one. */
-  readonly perSecond: readonly number[];
 }
 
 export interface Commits {
@@ -100,14 +100,10 @@ export interface Commits {
   readonly lastClientId: string;
   /** False for a tool, or a consumer that uses `assign()`. */
   readonly isByMember: boolean;
-  /** The recent commits that moved the group forward, at most one for each second, oldest first. */
-  readonly steps: readonly { readonly agoMs: number; readonly total: number }[];
   readonly partitions: readonly PartitionCommit[];
 }
 
 export interface PartitionCommit extends TopicPartition {
-  /** When the offset last changed. Null if this broker has not seen that. */
-  readonly changedAgoMs: number | null;
   /** Who committed last. Empty for a client that is not a member. */
   readonly memberId: string;
   /** The offset before that member's first commit: -1 if there was none, null if it is unknown. */
