@@ -42,9 +42,6 @@ type MistakeSearch = Steps<string | undefined>;
 type Warn = (warning: string) => void;
 type Predicate = (message: Message<Decoding>) => unknown;
 
-/** The source of a function with `return`, or of an arrow function without braces. */
-const RETURNS_A_VALUE = /\breturn\b|^[^{]*=>\s*[^\s{]|^\([^)]*\)\s*=>\s*[^\s{]/;
-
 const TIMES = ['timestamp', 'local timestamp', 'date'] as const;
 
 /** Returns the reason if a message might match `where` but cannot be decoded. */
@@ -424,8 +421,7 @@ function* findPredicateMistake(
     }
   }
   // Undefined alone is not a mistake: `({ headers }) => headers.retry` returns it too.
-  if (!isSilent || RETURNS_A_VALUE.test(String(where))) return undefined;
-  return 'the function in where always returned undefined. Return true or false';
+  return undefined;
 }
 
 /** Whether the function reads something of the part that neither a Buffer nor a string has. */
