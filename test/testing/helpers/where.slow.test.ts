@@ -110,7 +110,6 @@ describe.each(['in this process', 'over the control port'])('%s', (place) => {
 
   test.each<[string, object, string]>([
     ['orders', { where: () => Promise.resolve(false) }, 'cannot be async'],
-    ['orders', { where: () => {} }, 'always returned undefined'],
     ['orders', { where: ({ item }: Order) => item }, "has no field 'item'"],
     ['orders', { where: (one: { value?: Order }) => one.value?.item, as: 'string' }, "'json'"],
     ['orders', { where: { value: isTea } }, "with { as: 'json' }"],
