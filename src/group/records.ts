@@ -151,6 +151,8 @@ export const GROUP_RECORDS = recordTable({
       subscribedTopicRegex: string.nullable(),
       rebalanceTimeoutMs: int32.default(-1),
       serverAssignor: string.nullable(),
+      // Kafka's schema has the default `null` instead of `"null"`, which its code generator ignores.
+      // So null must be written: without the tag, Kafka loads a classic member with no protocols.
       classicMemberMetadata: struct({
         sessionTimeoutMs: int32,
         supportedProtocols: array({
@@ -159,8 +161,7 @@ export const GROUP_RECORDS = recordTable({
         }),
       })
         .nullable()
-        .tag(0)
-        .default(null),
+        .tag(0),
     },
   },
   ConsumerGroupTargetAssignmentMetadata: {

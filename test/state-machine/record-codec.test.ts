@@ -1,4 +1,6 @@
 import fc from 'fast-check';
+import { newMember } from '../../src/group/consumer/member';
+import { memberRecord } from '../../src/group/consumer/record';
 import { GROUP_RECORDS } from '../../src/group/records';
 import type { AnyMessage } from '../../src/protocol/api';
 import { MalformedFrameError } from '../../src/protocol/errors';
@@ -30,6 +32,12 @@ test('a record has an id and a key, a version and a value', () => {
   expect(value?.toString('hex')).toBe(`0004${body}026d000000000000000a00`);
   const older = codec.encode({ ...COMMIT, version: 3 });
   expect(older.value?.toString('hex')).toBe(`0003${body}00016d000000000000000a`);
+});
+
+test('a member of the consumer protocol has an explicit null as its classic metadata, as in Kafka 4.4', () => {
+  const { value } = codec.encode(memberRecord('g', 'A', newMember('A')));
+  // One tagged field, with the tag 0, the length 1, and the marker of null.
+  expect(value?.subarray(-4).toString('hex')).toBe('01000100');
 });
 
 test('a record without a value is a tombstone', () => {
