@@ -306,6 +306,13 @@ export const PERMANENT_DIFFERENCES = {
     ottla: 'The next heartbeat retries it, and the setting applies.',
     reason: 'This depends on a failure inside Kafka, which no test can rely on.',
   },
+  'lost-heartbeat-response': {
+    kafka:
+      'After a KIP-848 heartbeat has timed out, a member of librdkafka can miss its assignment or ' +
+      'be fenced.',
+    ottla: 'The first heartbeat on a connection gets the assignment, also with the previous epoch.',
+    reason: 'This depends on a late response, which no test can rely on.',
+  },
   'streams-faults': {
     kafka:
       'A member of a streams group can miss its tasks after a lost response, keep the endpoint ' +

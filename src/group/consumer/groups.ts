@@ -23,7 +23,12 @@ import type { GroupTimer } from '../timers';
 import { assignorOf } from './assignment-input';
 import { describeGroup } from './description';
 import { ConsumerGroup } from './group';
-import { type ConsumerHeartbeatRequest, checkHeartbeat, heartbeat } from './heartbeat';
+import {
+  type ConsumerHeartbeatRequest,
+  checkHeartbeat,
+  type HeartbeatCaller,
+  heartbeat,
+} from './heartbeat';
 import { extendSession, removeMember, startRebalanceTimer } from './membership';
 import { groupTombstones } from './record';
 import { continueSearch } from './regex';
@@ -37,7 +42,7 @@ export class ConsumerGroups extends RevokingGroups<ConsumerGroupUpdate> implemen
   /** ConsumerGroupHeartbeat. A member that joins creates the group, or converts a classic one. */
   consumerHeartbeat(
     request: ConsumerHeartbeatRequest,
-    caller: Caller,
+    caller: HeartbeatCaller,
     ticket: Ticket,
     now: GroupNow,
   ): GroupDecision {

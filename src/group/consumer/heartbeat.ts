@@ -22,16 +22,24 @@ import type { ConsumerGroupUpdate } from './update';
 export type ConsumerHeartbeatRequest = RequestOf<typeof ConsumerGroupHeartbeat>;
 export type ConsumerHeartbeatResponse = ResponseDraft<typeof ConsumerGroupHeartbeat>;
 
+export interface HeartbeatCaller extends Caller {
+  /**
+   * The member may have lost a response with its previous connection. Java's client then sends all
+   * fields. librdkafka does not after a timeout, and it waits for only one heartbeat interval.
+   */
+  readonly isNewConnection?: boolean;
+}
+
 const UNCHANGED_TIMEOUT = -1;
 
 /** Throws an ApiError if the group rejects the member. */
 export function heartbeat(
   update: ConsumerGroupUpdate,
   request: ConsumerHeartbeatRequest,
-  caller: Caller,
+  caller: HeartbeatCaller,
 ): ConsumerHeartbeatResponse {
   if (request.memberEpoch < JOIN_EPOCH) return leave(update, request);
-  const before = senderOf(update, request);
+  const before = senderOf(update, request, caller);
   const member = withChanges(update, before, request, caller);
   const { memberId } = member;
   extendSession(update, member);
@@ -44,7 +52,7 @@ export function heartbeat(
   const hasChanged = isBehind && reconcile(update, member, request.topicPartitions);
 
   const { memberEpoch, assigned } = update.group.assignmentOf(memberId);
-  const needsAssignment = hasChanged || isFullRequest(request);
+  const needsAssignment = hasChanged || isFullRequest(request) || caller.isNewConnection;
   return {
     errorCode: Errors.NONE,
     memberId,
@@ -94,7 +102,11 @@ const isFullRequest = (request: ConsumerHeartbeatRequest): boolean =>
   (request.subscribedTopicNames !== null || request.subscribedTopicRegex !== null) &&
   request.topicPartitions !== null;
 
-function senderOf(update: ConsumerGroupUpdate, request: ConsumerHeartbeatRequest): Member {
+function senderOf(
+  update: ConsumerGroupUpdate,
+  request: ConsumerHeartbeatRequest,
+  { isNewConnection = false }: HeartbeatCaller,
+): Member {
   const { memberId, instanceId, memberEpoch, topicPartitions: owned } = request;
   if (memberEpoch === JOIN_EPOCH) {
     checkReleased(update, memberId, instanceId);
@@ -104,7 +116,9 @@ function senderOf(update: ConsumerGroupUpdate, request: ConsumerHeartbeatRequest
   const current = update.group.assignmentOf(memberId);
   const isLost = (topicId: Uuid, partition: number) =>
     epochOf(current.assigned, topicId, partition) === undefined;
-  checkEpoch(current, memberEpoch, () => owned !== null && !hasAny(owned, isLost));
+  // An omitted list is unchanged, and a member gets a new epoch only when it has nothing to revoke.
+  const ownsOnlyAssigned = () => (owned === null ? isNewConnection : !hasAny(owned, isLost));
+  checkEpoch(current, memberEpoch, ownsOnlyAssigned);
   return member;
 }
 

@@ -28,7 +28,7 @@ const join = (node: WholeNode) =>
   node.ask(ConsumerGroupHeartbeat, 1, {
     groupId,
     memberId: 'A',
-    rebalanceTimeoutMs: 1000,
+    rebalanceTimeoutMs: 30_000,
     subscribedTopicNames: ['t'],
     topicPartitions: [],
   });
@@ -62,6 +62,22 @@ test('a member commits and fetches offsets with its epoch, by topic name and by 
     expect(await fetch(memberEpoch + 1)).toMatchObject({ topics: [{ partitions: [offset] }] });
     expect(await fetch(memberEpoch)).toMatchObject({ errorCode: Errors.STALE_MEMBER_EPOCH });
   }
+});
+
+test.each([
+  ['gives it a new epoch', ['t', 'u'], 2],
+  ['revokes its partitions', ['u'], 0],
+])('a member that reconnects recovers from a lost response that %s', async (_, topics, count) => {
+  const node = await start();
+  await node.createTopic('u');
+  const member = { groupId, memberId: 'A', memberEpoch: (await join(node)).memberEpoch };
+  const heartbeat = (fields = {}) => node.ask(ConsumerGroupHeartbeat, 1, { ...member, ...fields });
+  const lost = await heartbeat({ subscribedTopicNames: topics });
+  expect(lost.assignment?.topicPartitions).toHaveLength(count);
+
+  node.reconnect();
+  expect(await heartbeat()).toEqual(lost);
+  expect(await heartbeat({ memberEpoch: lost.memberEpoch })).toEqual({ ...lost, assignment: null });
 });
 
 test('a group has its own settings, and shows its last rebalance only on request', async () => {

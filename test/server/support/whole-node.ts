@@ -19,7 +19,7 @@ export class WholeNode {
     readonly world: TestWorld,
     readonly machine: TestMachine,
     readonly node: KafkaNode,
-    readonly client: RawClient,
+    public client: RawClient,
   ) {}
 
   /** Starts from the files on `disk`, if there are any. */
@@ -35,6 +35,11 @@ export class WholeNode {
     const node = await startSingleNode(world, machine, settings);
     const client = new RawClient(world.machine('client').network, 'one', 9092);
     return new WholeNode(world, machine, node, client);
+  }
+
+  /** Sends further requests over a new connection. */
+  reconnect(): void {
+    this.client = new RawClient(this.world.machine('client').network, 'one', 9092);
   }
 
   async ask<A extends AnyApi>(

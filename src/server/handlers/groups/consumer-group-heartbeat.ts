@@ -10,8 +10,12 @@ import { ApiError, Errors, errorName } from '../../../protocol/errors';
 import type { RequestContext } from '../../context';
 import { serve } from '../../handler';
 import type { Services } from '../../services';
+import type { Session } from '../../session';
 import { callerOf } from './caller';
 import { consumerProtocolProblem } from './consumer-protocol';
+
+/** The connections from which a coordinator has received a heartbeat. */
+const knownConnections = new WeakSet<Session>();
 
 export const consumerGroupHeartbeat = serve({
   api: ConsumerGroupHeartbeat,
@@ -35,7 +39,12 @@ export const consumerGroupHeartbeat = serve({
     }
     const result = services.groups.handle<ConsumerHeartbeatResponse>(
       groupId,
-      (all, ticket, now) => all.consumer.consumerHeartbeat(request, callerOf(context), ticket, now),
+      (all, ticket, now) => {
+        const isNewConnection = !knownConnections.has(context.session);
+        knownConnections.add(context.session);
+        const caller = { ...callerOf(context), isNewConnection };
+        return all.consumer.consumerHeartbeat(request, caller, ticket, now);
+      },
       (code) => ConsumerGroupHeartbeat.errorResponse(request, code, context.apiVersion),
     );
     if (request.memberEpoch !== JOIN_EPOCH) return result;
