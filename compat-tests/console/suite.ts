@@ -1,9 +1,9 @@
 /** `ottla console -b` shows and changes a cluster of Apache Kafka. */
 import assert from 'node:assert/strict';
 import { Kafka, logLevel, Partitioners } from 'kafkajs';
-import { chromium } from 'playwright-core';
+import type * as Playwright from 'playwright-core';
 import { tokenIn } from '../../src/tools/console/link';
-import { findChromium } from '../../test/web/browser';
+import type * as Browser from '../../test/web/browser';
 import { missingKafka, withNewKafka } from '../support/apache-kafka';
 import { COMMAND } from '../support/ottla';
 import { runOrThrow, Server } from '../support/process';
@@ -28,6 +28,10 @@ const VIEWS: Readonly<Record<string, readonly string[]>> = {
   '#/cluster?tab=acls': ['User:alice'],
   '#/cluster?tab=quotas': ['producer_byte_rate'],
 };
+
+/** Every suite's process imports this file, and Playwright needs over a second to load. */
+const playwright = (): typeof Playwright => require('playwright-core');
+const findChromium = () => (require('../../test/web/browser') as typeof Browser).findChromium();
 
 export const suite: OwnBrokersSuite = {
   name: 'console',
@@ -111,7 +115,7 @@ async function fill(link: string, address: string): Promise<void> {
 }
 
 async function checkViews(link: string): Promise<void> {
-  const browser = await chromium.launch({ executablePath: String(findChromium()) });
+  const browser = await playwright().chromium.launch({ executablePath: String(findChromium()) });
   try {
     const page = await browser.newPage();
     page.setDefaultTimeout(120_000);

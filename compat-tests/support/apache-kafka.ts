@@ -141,7 +141,8 @@ export async function formatKafka(
 export async function compileWithKafka(source: string, dir: string): Promise<JavaClass> {
   const libs = [home, extra].map((path) => join(path, 'libs', '*')).join(delimiter);
   const paths = ['-cp', libs, '-sourcepath', dirname(source), '-d', dir];
-  await runOrThrow('javac', [...paths, source], { timeoutMs: 120_000 });
+  const options = [...QUICK_JVM.map((option) => `-J${option}`), '-proc:none'];
+  await runOrThrow('javac', [...options, ...paths, source], { timeoutMs: 120_000 });
   return (className, args) => [
     ...['-Xmx128m', ...QUICK_JVM],
     ...['-cp', [dir, libs].join(delimiter), LOGGING_OPTION, className, ...args],
