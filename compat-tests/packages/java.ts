@@ -52,6 +52,19 @@ const ownTests = (name: string, ...options: string[]): Case => ({
     }),
 });
 
+/** A test that passes, but gets a line of advice from the broker. */
+const ADVICE_TEST = `import dev.ottla.*;
+@OttlaTest(topics = {"orders:2", "invoices"})
+class AdviceTest {
+  @org.junit.jupiter.api.Test void passes(Ottla kafka) {
+    kafka.produce("orders", NewMessage.of(java.util.Map.of("orderId", 1)));
+    kafka.messages("orders", new Where().value(java.util.Map.of("order_id", 1)));
+  }
+}`;
+const ADVICE = /^ottla: No message of orders matches/m;
+const addAdviceTest = ({ dir }: Project): void =>
+  fs.writeFileSync(join(dir, 'src/test/java/AdviceTest.java'), ADVICE_TEST);
+
 const withDownload: Case = {
   name: 'the example for JUnit 6 downloads Node.js, and passes with Maven',
   run: () =>
@@ -60,8 +73,11 @@ const withDownload: Case = {
       const registry = await runOrThrow('npm', ['config', 'get', 'registry'], { cwd: ROOT });
       const OTTLA_CACHE = join(project.dir, 'cache');
       const env = { ...QUICK, OTTLA_CACHE, OTTLA_MIRROR: registry.stdout.trim() };
-      const { stdout } = await project.runOrThrow('mvn', [...BATCH, WITH_JAR, 'test'], { env });
-      match(stdout, passed('3'));
+      addAdviceTest(project);
+      const args = [...BATCH, WITH_JAR, 'test'];
+      const { stdout, stderr } = await project.runOrThrow('mvn', args, { env });
+      match(stdout, passed('4'));
+      match(stdout + stderr, ADVICE);
       match(fs.readdirSync(OTTLA_CACHE).sort().join(' '), /^node-[\w.-]+ ottla-[0-9a-f]{16}$/);
     }),
 };
@@ -120,7 +136,9 @@ const withGradle: Case = {
     inProject(EXAMPLE, async (project) => {
       await installJar(project);
       const args = ['--no-daemon', `-Pottla.version=${TEST_VERSION}`, 'test'];
-      await project.runOrThrow(GRADLE, args, { env: WITH_NODE });
+      addAdviceTest(project);
+      const { stdout, stderr } = await project.runOrThrow(GRADLE, args, { env: WITH_NODE });
+      match(stdout + stderr, ADVICE);
       const report = join(project.dir, 'build/test-results/test/TEST-shop.BillingTest.xml');
       match(fs.readFileSync(report, 'utf8'), /tests="3" skipped="0" failures="0" errors="0"/);
     }),

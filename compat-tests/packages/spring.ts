@@ -108,13 +108,13 @@ const withGradle: Case = {
 export const parts = [
   part(
     needs('mvn'),
-    withMaven('with Spring Boot 4', 20),
+    withMaven('with Spring Boot 4', 21),
     ...[
-      withMaven('with Spring Boot 3.5', 20, (project) => useOlderBoot(project, '3.5.16')),
-      withMaven('with Spring Boot 3.1', 20, (project) => useOlderBoot(project, '3.1.12')),
-      withMaven('with Spring Boot 2.7 and JUnit 4', 20, withJUnit4),
-      withMaven("without Kafka's server and Scala", 19, withoutServer),
-      withMaven('without spring-kafka-test', 11, withoutKafkaTest),
+      withMaven('with Spring Boot 3.5', 21, (project) => useOlderBoot(project, '3.5.16')),
+      withMaven('with Spring Boot 3.1', 21, (project) => useOlderBoot(project, '3.1.12')),
+      withMaven('with Spring Boot 2.7 and JUnit 4', 21, withJUnit4),
+      withMaven("without Kafka's server and Scala", 20, withoutServer),
+      withMaven('without spring-kafka-test', 12, withoutKafkaTest),
     ].map(long),
   ),
   part(missingGradle, withGradle),

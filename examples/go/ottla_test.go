@@ -77,10 +77,15 @@ func (b *Broker) Stop() error {
 	return b.process.Wait()
 }
 
-// Use empties the broker, and fails the test at its end if an injected fault never hit.
+// Use waits until the services are idle, and empties the broker. At the end of the test, it fails
+// if an injected fault never hit.
 func (b *Broker) Use(t *testing.T) {
 	t.Helper()
 	b.Call(t, "reset", Args{})
+	b.Call(t, "startTest", Args{})
+	if note := b.Call(t, "unfinishedWork", Args{}); string(bytes.TrimSpace(note)) != "null" {
+		t.Logf("%s", note) // Go shows it if the test fails.
+	}
 	t.Cleanup(func() {
 		defer b.Call(t, "removeFaults", Args{})
 		b.Call(t, "checkFaults", Args{})

@@ -53,15 +53,14 @@ def test_exactly_once_although_a_transaction_fails(kafka, shop):
 
     shop.start_accounting()
 
-    kafka.wait_for_lag("accounting")
-    assert len(kafka.wait_for_messages("ledger")) == 1
+    kafka.expect_messages("ledger", 1)
     assert len(kafka.messages("ledger", isolation="read_uncommitted")) == 2
 
 
 def test_outage_of_the_broker_does_not_stop_billing(kafka, shop):
     shop.start_billing()
     kafka.produce("orders", value={"id": 1, "cents": 100})
-    kafka.wait_for_lag("billing")
+    kafka.wait_for_idle()
 
     kafka.kill()
     kafka.restart()
@@ -102,8 +101,7 @@ def test_late_consumer_bills_orders_from_three_days_ago(kafka, shop):
 
     shop.start_billing()
 
-    kafka.wait_for_lag("billing")
-    [invoice] = kafka.messages("invoices")
+    [invoice] = kafka.expect_messages("invoices", 1)
     assert invoice.json()["id"] == 1
 
 
@@ -124,7 +122,7 @@ def test_lag_alert_fires_until_billing_has_caught_up(kafka, shop):
     assert shop.lag_alert(limit=2) == "3 orders are waiting"
 
     shop.start_billing()
-    kafka.wait_for_lag("billing")
+    kafka.wait_for_idle()
 
     assert shop.lag_alert(limit=2) is None
 

@@ -12,8 +12,12 @@ import java.lang.annotation.RetentionPolicy;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.common.serialization.StringDeserializer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Test;
@@ -67,10 +71,14 @@ class ContextsTest {
         }
 
         void test(Runnable body) throws Exception {
+            test(body, null);
+        }
+
+        void test(Runnable body, Throwable failure) throws Exception {
             var method = Object.class.getMethod("toString");
             manager.beforeTestMethod(this, method);
             body.run();
-            manager.afterTestMethod(this, method, null);
+            manager.afterTestMethod(this, method, failure);
         }
 
         void close() {
@@ -134,6 +142,32 @@ class ContextsTest {
         Run resets = new Run(Resets.class);
         resets.kafka.inject(new Fault().api("Produce").loseResponse());
         assertThatThrownBy(() -> resets.test(() -> {})).hasMessageContaining("Produce");
+    }
+
+    @EmbeddedOttla(topics = {"a", "b"}, resetBeforeEach = true, resetQuietPeriod = 20,
+            ignoreGroups = "${ignored:metrics}", ignoreTopics = "b")
+    static class Ignores extends Base {}
+
+    @Test
+    void aFailureSaysThatAnEarlierTestLeftWorkUnfinishedUnlessItIsIgnored() throws Exception {
+        Run run = new Run(Ignores.class);
+        assertThat(failureAfterUncommittedRecord(run, "audit", "a"))
+                .hasStackTraceContaining("An earlier test left work unfinished: group audit");
+        assertThat(failureAfterUncommittedRecord(run, "metrics", "a")).hasNoSuppressedExceptions();
+        assertThat(failureAfterUncommittedRecord(run, "mailer", "b")).hasNoSuppressedExceptions();
+    }
+
+    private static Throwable failureAfterUncommittedRecord(Run run, String group, String topic) throws Exception {
+        Map<String, Object> settings = Map.of("bootstrap.servers", run.kafka.bootstrapServers(), "group.id", group,
+                "enable.auto.commit", false, "auto.offset.reset", "earliest", "fetch.max.wait.ms", 10);
+        try (var consumer = new KafkaConsumer<>(settings, new StringDeserializer(), new StringDeserializer())) {
+            consumer.subscribe(List.of(topic));
+            run.test(() -> run.kafka.produce(topic, NewMessage.of("tea")));
+            assertThat(consumer.poll(Duration.ofMinutes(1))).hasSize(1);
+            var failure = new IllegalStateException();
+            run.test(() -> {}, failure);
+            return failure;
+        }
     }
 
     @EmbeddedOttla(brokerProperties = {"listeners=PLAINTEXT://localhost:${fixed}", "port=${fixed}", "log.dir=/no/such"})

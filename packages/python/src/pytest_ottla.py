@@ -6,7 +6,7 @@ import json
 import os
 from contextlib import ExitStack, contextmanager, suppress
 from dataclasses import astuple
-from typing import TYPE_CHECKING, Any, Iterator
+from typing import TYPE_CHECKING, Any, Generator, Iterator
 
 import pytest
 
@@ -20,11 +20,15 @@ _RUNNING = pytest.StashKey["Broker"]()
 _REDELIVERY = pytest.StashKey["Run"]()
 _LOG_START = pytest.StashKey[int]()
 _USES_KAFKA = pytest.StashKey[bool]()
+_UNFINISHED_WORK = pytest.StashKey["str | None"]()
 
 
 def pytest_addoption(parser: pytest.Parser) -> None:
     parser.addini("ottla_args", "options of the broker, as for `ottla exec`", "args")
     parser.addini("ottla_wait_timeout", "seconds after which the waits of the helpers fail")
+    parser.addini("ottla_ignore_groups", "groups that waits for idle ignore: audit,metrics-*")
+    parser.addini("ottla_ignore_topics", "topics that waits for idle ignore")
+    parser.addini("ottla_reset_quiet_period", "seconds without progress until a reset gives up")
     parser.addini("ottla_clean", "what `kafka` removes: topics (default), messages or nothing")
     parser.addini("ottla_early", "start the broker before conftest.py is imported", "bool", False)
     parser.addini("ottla_redeliver", "deliver each record twice: true, or the names of groups")
@@ -39,13 +43,15 @@ def _broker(config: pytest.Config, options: dict[str, Any]) -> Iterator[Broker]:
     from ottla._redelivery import Run
 
     # A broker of its own would judge each worker alone, and pytest would hide what it prints.
-    options = dict(options)
+    options = {**_idle_options(config), **options}
     _begin_run(config, Run.from_argument(options.pop("redeliver", False)))
     args = config.getini("ottla_args")
     of_exec = os.environ.get("OTTLA_EXEC_OPTIONS")
     timeout = config.getini("ottla_wait_timeout")
     if of_exec and not _needs_own_broker(config) and not options:
         broker = Broker.connect()
+        if timeout:
+            broker.wait_timeout = float(timeout)
         if _REDELIVERY in config.stash:
             config.stash[_REDELIVERY].add(broker)
     else:
@@ -54,19 +60,29 @@ def _broker(config: pytest.Config, options: dict[str, Any]) -> Iterator[Broker]:
         for port in ("--port", "--registry-port", "--http-port"):
             if of_exec and (port == "--port" or any(word.startswith(port) for word in inherited)):
                 inherited.append(f"{port}=0")
+        options.setdefault("wait_timeout", float(timeout) if timeout else None)
         broker = Broker.start(**{**options, "args": [*inherited, *args, *options.get("args", ())]})
     with broker, pytest.MonkeyPatch.context() as patch:
-        if timeout and "wait_timeout" not in options:
-            broker.wait_timeout = float(timeout)
         for name, value in broker.env.items():
             patch.setenv(name, value)
         config.stash[_RUNNING], config.stash[_LOG_START] = broker, 0
         yield broker
 
 
+def _idle_options(config: pytest.Config) -> dict[str, Any]:
+    options: dict[str, Any] = {}
+    for name in ("ignore_groups", "ignore_topics"):
+        if names := config.getini(f"ottla_{name}"):
+            options[name] = names.replace(",", " ").split()
+    if seconds := config.getini("ottla_reset_quiet_period"):
+        options["reset_quiet_period"] = float(seconds)
+    return options
+
+
 def _needs_own_broker(config: pytest.Config) -> bool:
     """If workers shared a broker, one would empty the topics of the other."""
-    return "PYTEST_XDIST_WORKER" in os.environ or bool(config.getini("ottla_args"))
+    has_options = bool(config.getini("ottla_args") or _idle_options(config))
+    return "PYTEST_XDIST_WORKER" in os.environ or has_options
 
 
 @pytest.hookimpl(tryfirst=True)
@@ -112,8 +128,8 @@ def pytest_testnodedown(node: Any) -> None:
     """Takes over what a worker of pytest-xdist has delivered twice. A crashed one has no output."""
     if "ottla" not in getattr(node, "workeroutput", {}):
         return
-    from ottla import Redelivery
     from ottla._redelivery import Run
+    from ottla._types import Redelivery
 
     groups, counts, problems = node.workeroutput.pop("ottla")
     _begin_run(node.config, Run(groups))
@@ -151,7 +167,7 @@ def kafka_session(pytestconfig: pytest.Config, ottla_options: dict[str, Any]) ->
     early = pytestconfig.stash.get(_EARLY, None)
     if early and not ottla_options:
         yield early
-        early.check_faults()
+        early._check_faults()
     elif pytestconfig.getini("ottla_early"):
         raise pytest.UsageError("ottla_early comes before ottla_options. Use ottla_args instead.")
     else:
@@ -177,12 +193,12 @@ def _ottla_clean(kafka_session: Broker, request: pytest.FixtureRequest) -> Itera
         raise pytest.UsageError(f"ottla_clean must be topics, messages or nothing, not {clean}.")
     if clean != "nothing":
         kafka_session.reset()
-    kafka_session.start_test()
+    kafka_session._start_test()
     request.node.stash[_USES_KAFKA] = True
     yield
     # A test that has failed or was skipped must not pass its unused faults on to the next one.
     with suppress(FailedError):
-        kafka_session.check_faults()
+        kafka_session._check_faults()
     kafka_session.remove_faults()
     # Fixtures with a wider scope run before the next `kafka`, and must find a clean broker too.
     if clean != "nothing":
@@ -207,17 +223,31 @@ def pytest_runtest_call(item: pytest.Item) -> None:
 
     try:
         if _USES_KAFKA in item.stash:
-            broker.check_faults()
+            broker._check_faults()
         broker.aio._check_awaits()
     except FailedError as error:
         raise pytest.fail.Exception(str(error), pytrace=False) from None
 
 
-@pytest.hookimpl(tryfirst=True)
-def pytest_runtest_makereport(item: pytest.Item, call: pytest.CallInfo[None]) -> None:
-    """pytest shows this section if the test has failed."""
+@pytest.hookimpl(hookwrapper=True)
+def pytest_runtest_makereport(
+    item: pytest.Item, call: pytest.CallInfo[None]
+) -> Generator[None, Any, None]:
+    """Adds the broker's log to a failure, and the note that an earlier test may have caused it."""
     stash = item.config.stash
     if _RUNNING in stash:
-        log = stash[_RUNNING].log()
+        log = stash[_RUNNING].log
         item.add_report_section(call.when, "log of ottla", log[stash[_LOG_START] :])
         stash[_LOG_START] = len(log)
+        # The reset in the teardown is about the work of this test, not of an earlier one.
+        uses_broker = "kafka_session" in getattr(item, "fixturenames", ())
+        if call.when != "teardown" and (uses_broker or _USES_KAFKA in item.stash):
+            item.stash[_UNFINISHED_WORK] = stash[_RUNNING]._unfinished_work
+    of_test_case = getattr(getattr(item, "instance", None), "_ottla_unfinished_work", None)
+    note = of_test_case or item.stash.get(_UNFINISHED_WORK, None)
+    report = (yield).get_result()
+    if report.failed and note and note not in report.longreprtext:
+        if hasattr(report.longrepr, "addsection"):
+            report.longrepr.addsection("ottla", note)
+        else:
+            report.longrepr = f"{report.longreprtext}\n{note}"

@@ -55,7 +55,7 @@ def service(kafka, group="billing"):
 def bills_once(kafka, group="billing"):
     with service(kafka, group):
         kafka.produce("orders", value="tea")
-        kafka.wait_for_lag(group)
+        kafka.wait_for_idle(group)
         assert len(kafka.messages(group)) == 1
 
 

@@ -4,6 +4,7 @@ import asyncio
 import enum
 import re
 from concurrent.futures import ThreadPoolExecutor
+from contextlib import closing
 from dataclasses import dataclass
 from datetime import date, datetime, timedelta, timezone
 from decimal import Decimal
@@ -11,7 +12,7 @@ from unittest import mock
 from uuid import UUID
 
 import pytest
-from confluent_kafka import Producer
+from confluent_kafka import Consumer, Producer
 
 from ottla import ArgumentError, FailedError, WaitTimeoutError
 
@@ -114,7 +115,7 @@ def test_json_names_a_message_that_is_not_json(kafka):
 
 def test_milliseconds_are_rejected_in_place_of_seconds(kafka):
     with pytest.raises(ArgumentError, match="Write timeout=5,"):
-        kafka.wait_for_lag("g", timeout=5000)
+        kafka.wait_for_idle("g", timeout=5000)
     with pytest.raises(ArgumentError, match="Write during=0.5,"):
         kafka.expect_messages("t", 0, during=500)
     with pytest.raises(ArgumentError, match="Write latency=0.2,"):
@@ -136,7 +137,7 @@ def test_a_function_selects_messages(kafka):
     assert [one.text for one in kafka.wait_for_messages("t", 2, where=is_large)] == ["2", "3"]
     assert len(kafka.expect_messages("t", 2, where=is_large, during=0)) == 2
     for count in (0, 1):
-        with pytest.raises(FailedError, match=f"2 messages of t match, not {count}"):
+        with pytest.raises(FailedError, match=rf"expect_messages\('t', {count}\): 2 messages"):
             kafka.expect_messages("t", count, where=is_large, during=0)
     with pytest.raises(WaitTimeoutError, match=r"(?s)2 of 3 messages.*value=b'1'"):
         kafka.wait_for_messages("t", 3, where=is_large, timeout=0)
@@ -182,19 +183,61 @@ async def is_async(message):
         lambda message: (False for _ in "a"),
         lambda message: message.json,
         lambda message: None,
-        lambda message: message.key == "a",
-        lambda message: message.key != "a",
-        lambda message: message.value == {"id": 1},
-        lambda message: message.headers["h"] in ("x", "y"),
-        lambda message: message.text == b"a",
-        lambda message: message.text != {"id": 1},
-        lambda message: message.key.decode() == 1,
     ],
 )
 def test_a_function_that_cannot_be_right_is_rejected(kafka, where):
     kafka.produce("t", key="a", value={"id": 1}, headers={"h": "x"})
     with pytest.raises(ArgumentError):
         kafka.expect_messages("t", 0, where=where, during=0)
+
+
+def test_a_function_can_compare_bytes_with_anything(kafka):
+    kafka.produce("t", key="a", value="tea")
+    assert len(kafka.messages("t", where=lambda message: message.key in ("a", 1, b"a"))) == 1
+
+
+@pytest.mark.parametrize("helper", ["wait_for_messages", "expect_messages"])
+@pytest.mark.parametrize("topic", ["t", "missing"])
+def test_a_timeout_with_a_function_names_the_call_of_the_test(kafka, helper, topic):
+    kafka.produce("t", [{"value": "a"}, {"value": "b"}])
+    with pytest.raises(WaitTimeoutError, match=rf"^{helper}\('{topic}', 2\) timed out after 0 s"):
+        getattr(kafka, helper)(topic, 2, where=lambda _: False, timeout=0)
+
+
+def test_an_assertion_with_a_function_waits_for_idle(kafka):
+    kafka.produce("t", value="a")
+    config = {"group.id": "audit", "enable.auto.commit": False, "auto.offset.reset": "earliest"}
+    nothing = {"where": lambda _: False, "during": 0}
+    with closing(Consumer({"bootstrap.servers": kafka.bootstrap_servers, **config})) as consumer:
+        consumer.subscribe(["t"])
+        assert consumer.poll(60).value() == b"a"
+        with pytest.raises(WaitTimeoutError, match=r"(?s)^expect_messages\('t', 0\).*ignore_gr"):
+            kafka.expect_messages("t", 0, timeout=0.05, **nothing)
+        with pytest.raises(WaitTimeoutError, match="nobody does not exist"):
+            kafka.expect_messages("t", 0, groups="nobody", timeout=0.05, **nothing)
+        kafka.expect_messages("t", 0, ignore_groups="audit", **nothing)
+        kafka.expect_messages("t", 0, ignore_topics=["t"], **nothing)
+
+
+@pytest.mark.parametrize(
+    "call, text",
+    [
+        (lambda kafka: kafka.wait_for_idle(ignore_groups=[1]), "wait_for_idle: ignore_groups must"),
+        (lambda kafka: kafka.messages("t", from_offsets={0: -1}), "messages: from_offsets must"),
+        (lambda kafka: kafka.wait_for_messages("t", 0), "expect_messages("),
+        (lambda kafka: kafka.inject(api="Produce"), "latency, lose_response"),
+        (lambda kafka: kafka.inject(latency=1, client_id=1), "inject: client_id must"),
+        (lambda kafka: kafka.requests(api="Fetch", group="g"), "the option client_id"),
+        (lambda kafka: kafka.move_coordinator(), "group and transactional_id"),
+        (
+            lambda kafka: kafka.expect_messages("t", 0, where=bool, during=0, groups=[]),
+            "expect_messages('t', 0): groups must",
+        ),
+    ],
+)
+def test_an_invalid_argument_is_named_as_in_python(kafka, call, text):
+    with pytest.raises(ArgumentError, match=re.escape(text)):
+        call(kafka)
 
 
 def test_a_wait_with_a_function_refuses_a_count_of_0(kafka):
@@ -216,12 +259,12 @@ def test_a_fault_ends_with_its_block(kafka):
 
 
 def test_an_unused_fault_fails_its_block_but_hides_no_other_error(kafka):
-    with pytest.raises(FailedError, match='"latency":200.*never hit'), kafka.inject(latency=0.2):
+    with pytest.raises(FailedError, match="latency=0.2.*never hit"), kafka.inject(latency=0.2):
         pass
     with pytest.raises(KeyError), kafka.inject(latency=0.2):
         raise KeyError
     with pytest.raises(FailedError):
-        kafka.check_faults()
+        kafka._check_faults()
 
 
 def test_threads_can_share_a_broker(kafka):
@@ -248,10 +291,9 @@ def test_the_loop_runs_during_many_waits(kafka):
         ("wait_for_messages", ["t"]),
         ("expect_messages", ["t", 0]),
         ("wait_for_group", ["g"]),
-        ("wait_for_lag", ["g"]),
+        ("wait_for_idle", ["g"]),
         ("restore", ["id"]),
         ("redeliver", ["g"]),
-        ("redeliveries", []),
         ("rebalance", ["g"]),
     ],
 )
@@ -266,10 +308,15 @@ def test_a_wait_that_would_block_the_loop_names_the_other_way(kafka, name, argum
 def test_a_missing_await_is_reported(kafka):
     kafka.aio.wait_for_messages("t").close()
     with pytest.raises(FailedError, match="aio.wait_for_messages.*'await' missing"):
-        kafka.check_faults()
+        kafka._check_faults()
 
 
 def test_each_helper_can_be_awaited(kafka):
-    others = {"start", "connect", "stop", "log", "get_bootstrap_server"}
+    others = {"start", "connect", "stop", "log"}
     helpers = {name for name in vars(type(kafka)) if not name.startswith("_")} - others
     assert helpers == {name for name in dir(kafka.aio) if not name.startswith("_")}
+
+
+def test_a_broker_has_at_most_29_methods(kafka):
+    methods = {name for name in dir(kafka) if name[0] != "_" and callable(getattr(kafka, name))}
+    assert len(methods - {"start", "connect"}) <= 29

@@ -100,7 +100,7 @@ def test_a_failure_is_short_has_the_log_and_spares_the_next_test(pytester):
     result = pytester.runpytest("-o", "ottla_wait_timeout=0.05")
     result.assert_outcomes(failed=5, passed=1)
     result.stdout.fnmatch_lines(
-        ["The fault*Produce*never hit*", "E*after 50 ms: 1 of 2*", "*log of ottla*", "*orderId*"]
+        ["The fault*Produce*never hit*", "E*after 0.05 s: 1 of 2*", "*log of ottla*", "*orderId*"]
     )
     result.stdout.no_fnmatch_line("*_broker.py*")
     result.stdout.no_fnmatch_line("FAILED*test_next*")
@@ -164,6 +164,73 @@ def test_the_base_class_cleans_and_checks_also_with_asyncio(pytester):
     result.stderr.fnmatch_lines(["FAIL: test_unused_fault*", "Ran 3 tests*", "FAILED (failures=1)"])
 
 
+NEVER_COMMITS = """
+    import pytest
+    from confluent_kafka import Consumer
+    from ottla import unittest
+
+    def audit(broker):
+        broker.create_topics(["orders"])
+        config = {"group.id": "audit", "enable.auto.commit": False}
+        consumer = Consumer({"bootstrap.servers": broker.bootstrap_servers, **config})
+        consumer.subscribe(["orders"])
+        broker.wait_for_group("audit")
+        return consumer
+
+    class Steps:
+        def test_1(self):
+            self.kafka.produce("orders", value="a")
+            raise KeyError("first")
+
+        def test_2(self):
+            raise KeyError("second")
+
+        def test_3(self):
+            raise KeyError("third")
+
+    @pytest.fixture(scope="module")
+    def service(kafka_session):
+        consumer = audit(kafka_session)
+        yield
+        consumer.close()
+
+    class TestWithFixtures(Steps):
+        @pytest.fixture(autouse=True)
+        def prepare(self, service, kafka):
+            self.kafka = kafka
+
+    class WithBaseClass(Steps, unittest.KafkaTestCase):
+        kafka_options = {"reset_quiet_period": 0.02}
+
+        @classmethod
+        def setUpClass(cls):
+            super().setUpClass()
+            cls.addClassCleanup(audit(cls.kafka_class).close)
+"""
+UNFINISHED = "An earlier test left work unfinished: group audit"
+
+
+@pytest.mark.parametrize("runner", ["pytest -k Fixtures -n 1", "pytest -k BaseClass", "unittest"])
+def test_only_the_failure_after_a_reset_that_gave_up_says_so(pytester, runner):
+    pytester.makeini("[pytest]\nottla_reset_quiet_period = 0.02")
+    pytester.makepyfile(NEVER_COMMITS)
+    result = pytester.run(sys.executable, "-m", *runner.split())
+    lines = result.outlines + result.errlines
+    expected = ["*KeyError: 'second'", f"{UNFINISHED}*reset_quiet_period*", "*KeyError: 'third'"]
+    pytest.LineMatcher(lines).fnmatch_lines(expected)
+    assert "".join(lines).count(UNFINISHED) == 1
+
+
+@pytest.mark.parametrize(
+    "setting", ["ignore_groups=other,au*", "ignore_topics=orders", "reset_quiet_period=0"]
+)
+def test_a_setting_keeps_the_reset_from_waiting_for_a_group(pytester, setting):
+    pytester.makepyfile(NEVER_COMMITS)
+    result = pytester.runpytest("-k", "Fixtures", "-o", f"ottla_{setting}")
+    result.assert_outcomes(failed=3)
+    result.stdout.no_fnmatch_line(f"*{UNFINISHED}*")
+
+
 OLD_CLIENT = """
     import socket, struct
 
@@ -190,7 +257,7 @@ OLD_CLIENT = """
 
 
 @pytest.mark.parametrize(
-    "runner", ["-m pytest", "-m pytest -n 1", "-m pytest -o ottla_early=true", ""]
+    "runner", ["-m pytest -W error", "-m pytest -n 1", "-m pytest -o ottla_early=true", ""]
 )
 def test_a_run_that_passes_shows_once_that_a_client_uses_a_removed_version(pytester, runner):
     result = pytester.run(sys.executable, *runner.split(), pytester.makepyfile(OLD_CLIENT))

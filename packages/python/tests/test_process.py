@@ -86,11 +86,12 @@ def test_connect_uses_the_variables_and_never_stops_the_broker(kafka, monkeypatc
 
 
 @posix
-def test_a_long_log_does_not_block_the_broker_and_is_shown_after_its_death():
+def test_a_long_log_does_not_block_the_broker_and_is_shown_after_its_death(monkeypatch):
+    monkeypatch.setattr(ottla._process, "_advice", [])
     with Broker.start() as kafka:
         kafka.inject(latency=1, client_id="x" * 300_000)
         kafka.remove_faults()
-        assert len(kafka.log()) > 300_000
+        assert len(kafka.log) > 300_000
         os.kill(kafka.pid, signal.SIGKILL)
         with pytest.raises(NotRunningError, match="(?s)exited with signal 9.*never hit"):
             kafka.groups()

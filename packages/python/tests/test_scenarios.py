@@ -15,6 +15,7 @@ from confluent_kafka import Consumer, Producer
 from ottla import ArgumentError, FailedError, Message, WaitTimeoutError
 
 SCENARIOS = json.loads((Path(__file__).parents[2] / "scenarios.json").read_text("utf-8"))
+DURATIONS = {"timeout", "during", "latency", "throttle", "duration", "quiet_period"}
 ERRORS = {"argument": ArgumentError, "failed": FailedError, "timeout": WaitTimeoutError}
 
 
@@ -54,7 +55,7 @@ class Runner:
 
     def call(self, name, given):
         arguments = {snake_case(key): value for key, value in given.items() if key != "as"}
-        for key in {"timeout", "during", "latency", "throttle", "duration"} & set(arguments):
+        for key in DURATIONS & set(arguments):
             arguments[key] /= 1000
         if "from" in arguments:
             arguments["from_offsets"] = {int(k): v for k, v in arguments.pop("from").items()}
@@ -67,6 +68,18 @@ class Runner:
             options = {"topic": topic} if isinstance(topic, str) else topic
             options = {snake_case(key): value for key, value in options.items()}
             self.kafka.create_topics([options.pop("topic")], **options)
+
+    def start_test(self):
+        self.kafka._start_test()
+
+    def check_faults(self):
+        self.kafka._check_faults()
+
+    def start_redelivery(self, groups):
+        self.kafka._call("startRedelivery", groups=groups)
+
+    def redeliveries(self):
+        return self.kafka._call("redeliveries")
 
     def fault_hits(self):
         return self.latest["inject"].hits()
@@ -89,15 +102,16 @@ class Runner:
         producer.flush(60)
         assert errors == [None]
 
-    def consumer(self, topic, group, output=None):
+    def consumer(self, topic, group, output=None, commits=True):
         def read():
             own = {"group.id": group, "auto.offset.reset": "earliest", "heartbeat.interval.ms": 100}
+            own["enable.auto.commit"] = False
             consumer = Consumer({**self.config, **own, "fetch.wait.max.ms": 50})
             producer = Producer(self.config)
             consumer.subscribe([topic])
             while not stopping.is_set():
                 message = consumer.poll(0.01)
-                if message is not None:
+                if message is not None and commits:
                     if output:
                         producer.produce(output, message.value())
                     consumer.commit(message)
@@ -120,7 +134,8 @@ def test_scenario(kafka, scenario):
                 with pytest.raises(ERRORS[step["fails"]]) as caught:
                     runner.call(name, given)
                 assert caught.type is ERRORS[step["fails"]]
-                assert step.get("says", "") in str(caught.value)
+                says = step.get("saysIn", {}).get("python", step.get("says", ""))
+                assert says in str(caught.value)
                 continue
             result = runner.call(name, given)
             if "returns" in step:

@@ -10,7 +10,7 @@ from ottla import Broker, Group, Message
 async def types(kafka: Broker) -> None:
     kafka.produce("orders", [{"key": "a", "value": {"id": 1}}])
     assert_type(await kafka.aio.wait_for_messages("a", where=lambda m: m.offset > 0), List[Message])
-    assert_type(await kafka.aio.wait_for_lag("billing", timeout=1), Group)
-    await kafka.aio.wait_for_lag("billing", 5000)  # type: ignore[call-arg]
+    assert_type(await kafka.aio.wait_for_group("billing", timeout=1), Group)
+    await kafka.aio.wait_for_group("billing", 5000)  # type: ignore[call-arg]
     await kafka.aio.produce("orders", vaule="a")  # type: ignore[call-arg]
     kafka.inject(client_id=1)  # type: ignore[arg-type]

@@ -8,6 +8,7 @@ import { METHODS, type MethodName, OPTIONS } from '../../../src/testing/control/
 import type { GuaranteeOptions, Hold } from '../../../src/testing/delivery/types';
 import { isObject } from '../../../src/testing/helpers/arguments';
 import { parseWithBigInts } from '../../../src/testing/helpers/exact-json';
+import { PLUMBING } from '../../../src/testing/plumbing';
 
 interface Step {
   readonly call: MethodName | 'checkGuarantee' | 'consumer' | 'send';
@@ -67,7 +68,9 @@ test.each(scenarios)('$name', async ({ steps }) => {
 test('the scenarios use every helper', () => {
   const used = scenarios.flatMap(({ steps }) => steps.map(({ call }) => call as string));
   if (used.includes('checkGuarantee')) used.push('startCheck', 'continueCheck');
-  expect(Object.keys(METHODS).filter((name) => !used.includes(name))).toEqual(['info']);
+  const unused = Object.keys(METHODS).filter((name) => !used.includes(name));
+  // The packages call these on their own, so their own tests cover them.
+  expect(unused.sort()).toEqual(['info', 'prepareAssertion', 'unfinishedWork']);
 });
 
 async function perform({ call, with: given = {} }: Step): Promise<unknown> {
@@ -79,6 +82,7 @@ async function perform({ call, with: given = {} }: Step): Promise<unknown> {
       consumer = kafka.consumer({ groupId: group, maxWaitTimeInMs: 100, heartbeatInterval: 100 });
       await consumer.subscribe({ topic, fromBeginning: true });
       return await consumer.run({
+        autoCommit: given.commits !== false,
         async eachMessage({ message: { value } }) {
           if (output) writes.push(producer.send({ topic: output, messages: [{ value }] }));
         },
@@ -97,16 +101,16 @@ async function perform({ call, with: given = {} }: Step): Promise<unknown> {
     case 'release':
       return await (given.drop ? hold.drop() : hold.release());
     case 'faultHits':
-      return await broker.faultHits((results.get('inject') as { id: number }).id);
+      return await broker[PLUMBING].faultHits((results.get('inject') as { id: number }).id);
     case 'restore':
       return await broker.restore(results.get('snapshot') as { id: string });
   }
-  const names: readonly string[] = METHODS[call].filter((name) => name !== 'lag');
+  const names: readonly string[] = METHODS[call];
   const options = Object.entries(fields).filter(([name]) => !names.includes(name));
   const values = names.map((name) =>
     name === OPTIONS ? Object.fromEntries(options) : fields[name],
   );
-  return await Reflect.apply(Reflect.get(broker, call), broker, values);
+  return await Reflect.apply(Reflect.get({ ...broker, ...broker[PLUMBING] }, call), broker, values);
 }
 
 const kindOf = ({ name }: Error) =>

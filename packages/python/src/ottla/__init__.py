@@ -13,7 +13,6 @@ from ._types import (
     NewMessage,
     PartitionLag,
     Position,
-    Redelivery,
     Request,
     SchemaVersion,
 )
@@ -37,7 +36,6 @@ __all__ = [
     "OttlaError",
     "PartitionLag",
     "Position",
-    "Redelivery",
     "Request",
     "SchemaVersion",
     "WaitTimeoutError",

@@ -14,7 +14,7 @@ from typing import Any, Callable, Mapping
 from uuid import UUID
 
 from ._errors import ArgumentError
-from ._types import Message, message
+from ._types import Message
 
 __tracebackhide__ = True
 _BYTES = (bytes, bytearray, memoryview)
@@ -98,46 +98,13 @@ def new_message(given: Any, path: str, with_schema: Mapping[str, object]) -> dic
     return fields
 
 
-class _Strict:
-    """`message.key == "a"` is never true, so a test that expects no message would always pass."""
-
-    _name: str
-    _confused_with: type
-    _advice: str
-
-    def __eq__(self, other: object) -> bool:
-        if isinstance(other, (self._confused_with, int, float, dict, list, UUID)):
-            problem = f"where compares the {self._name} {self!r:.100} with {other!r}."
-            raise ArgumentError(f"{problem} {self._advice}")
-        return super().__eq__(other)
-
-    def __ne__(self, other: object) -> bool:
-        return not self == other
-
-    def __hash__(self) -> int:
-        return super().__hash__()
-
-
-class _StrictText(_Strict, str):
-    _name, _confused_with = "text", bytes
-    _advice = "Use a str, message.value or message.json()."
-
-
-class _StrictBytes(_Strict, bytes):
-    _name, _confused_with = "bytes", str
-    _advice = "Use bytes, message.text or message.json()."
-
-    def decode(self, *args: Any, **options: Any) -> str:
-        return _StrictText(super().decode(*args, **options))
-
-
-def selector(where: Callable[[Message], object]) -> Callable[[dict[str, Any]], bool]:
+def selector(where: Callable[[Message], object]) -> Callable[[Message], bool]:
     kinds = inspect.iscoroutinefunction, inspect.isasyncgenfunction, inspect.isgeneratorfunction
     if any(is_kind(where) for is_kind in kinds):
         raise ArgumentError(_NOT_A_PREDICATE)
 
-    def matches(given: dict[str, Any]) -> bool:
-        result = where(message(given, _StrictBytes))
+    def matches(message: Message) -> bool:
+        result = where(message)
         if inspect.iscoroutine(result):
             result.close()
         is_late = inspect.isawaitable(result) or inspect.isgenerator(result) or callable(result)

@@ -10,11 +10,21 @@ import os
 import sys
 import threading
 from concurrent.futures import Future
-from contextlib import closing, suppress
+from contextlib import closing, contextmanager, suppress
 from contextvars import ContextVar
 from datetime import timedelta
 from http.client import HTTPConnection, HTTPException
-from typing import TYPE_CHECKING, Any, Callable, Coroutine, Iterable, Literal, Mapping, Union
+from typing import (
+    TYPE_CHECKING,
+    Any,
+    Callable,
+    Coroutine,
+    Iterable,
+    Iterator,
+    Literal,
+    Mapping,
+    Union,
+)
 from urllib.parse import urlsplit
 
 from ._arguments import milliseconds, new_message, selector, to_json, with_timestamp
@@ -29,7 +39,6 @@ from ._types import (
     Message,
     NewMessage,
     Position,
-    Redelivery,
     Request,
     RequestFilter,
     SchemaVersion,
@@ -38,6 +47,7 @@ from ._types import (
     message,
     result,
 )
+from ._wording import in_python
 
 if TYPE_CHECKING:
     from asyncio import AbstractEventLoop
@@ -54,8 +64,8 @@ _API_VERSION = 1
 _ERRORS = {400: ArgumentError, 409: FailedError, 413: ArgumentError, 504: WaitTimeoutError}
 # These continue as long as a service makes progress, for example with its second deliveries.
 _WITHOUT_TIMEOUT = (
-    *("messages", "waitForMessages", "expectMessages", "waitForLag", "checkFaults"),
-    *("redeliver", "redeliveries", "rebalance", "startCheck", "continueCheck"),
+    *("messages", "waitForMessages", "expectMessages", "waitForIdle", "prepareAssertion"),
+    *("checkFaults", "redeliver", "redeliveries", "rebalance", "startCheck", "continueCheck"),
 )
 # In the thread of a helper of `aio`, this is the loop that awaits it.
 _LOOP: ContextVar[AbstractEventLoop] = ContextVar("loop")
@@ -71,6 +81,7 @@ class Broker:
     def __init__(self, url: str, token: str, *, _process: Process | None = None) -> None:
         """Use `Broker.start()` or `Broker.connect()`."""
         self.control_url, self.control_token, self._process = url, token, _process
+        self._broker_timeout_ms = 0
         info = _process.ready if _process else self._call("info")
         if info.get("apiVersion") != _API_VERSION:
             versions = f"version {info.get('apiVersion')} of the control API, not {_API_VERSION}"
@@ -87,6 +98,9 @@ class Broker:
         self.wait_timeout: float | timedelta = timedelta(milliseconds=info["waitTimeout"])
         self.aio = AsyncHelpers(self)
         self._own_run: Run | None = None
+        self._broker_timeout_ms = info["waitTimeout"]
+        # If the last reset gave up waiting for idle, this is the note for tests that fail after it.
+        self._unfinished_work: str | None = None
 
     @classmethod
     def start(
@@ -105,6 +119,9 @@ class Broker:
         file: str | os.PathLike[str] | None = None,
         log_level: Literal["debug", "info", "warn", "error"] | None = None,
         wait_timeout: Seconds = None,
+        ignore_groups: Iterable[str] = (),
+        ignore_topics: Iterable[str] = (),
+        reset_quiet_period: Seconds = None,
         redeliver: bool | Iterable[str] = False,
         args: Iterable[str] = (),
     ) -> Broker:
@@ -113,6 +130,8 @@ class Broker:
         The options are those of `ottla exec --help`, and `args` takes any of them as arguments.
         `topics` are strings like "orders:6". `registry` can be the URL of another schema registry.
         `users` are names, which get passwords. `export` adds variable names to `env`.
+        `ignore_groups` and `ignore_topics` apply to every wait for idle, and `reset_quiet_period`
+        is the default `quiet_period` of `reset()`.
         `redeliver` gives all groups, or the named ones, each record twice. `stop()` then prints
         what was repeated, and raises FailedError if nothing was. If nobody stops the broker, Python
         prints that at its end, and fails with exit code 1.
@@ -126,6 +145,9 @@ class Broker:
             ("registry-url", registry if isinstance(registry, str) else None),
             ("file", file),
             ("log-level", log_level),
+            ("ignore-groups", ",".join(_listed(ignore_groups)) or None),
+            ("ignore-topics", ",".join(_listed(ignore_topics)) or None),
+            ("reset-quiet-period", milliseconds("reset_quiet_period", reset_quiet_period, 60)),
             *(("user", name) for name in _listed(users)),
             *(("export", name) for name in _listed(export)),
         ]
@@ -138,10 +160,9 @@ class Broker:
         if has_flag and "OTTLA_EXEC_REDELIVERY" not in os.environ:
             raise ArgumentError("Use redeliver=... or --ottla-redeliver instead of --redeliver.")
         own_run = Run.from_argument(redeliver)
-        process = Process(argv + [f"--{name}={one}" for name, one in values if one is not None])
+        argv += [f"--{name}={one}" for name, one in values if one is not None]
+        process = Process(argv, timeout)
         broker = cls(process.ready["controlUrl"], process.ready["controlToken"], _process=process)
-        if timeout is not None:
-            broker.wait_timeout = timedelta(milliseconds=timeout)
         broker._own_run = own_run
         for run in filter(None, (own_run, Run.current)):
             run.add(broker)
@@ -159,13 +180,13 @@ class Broker:
         return cls(url, token)
 
     def stop(self) -> None:
-        """Stops a broker that this process started. Then raises as `check_faults()` does."""
+        """Stops a broker that this process started. Raises FailedError if a fault never hit."""
         if self._process and self._process.is_owned:
             try:
                 if Run.current:
                     Run.current.collect(self)
                 with suppress(NotRunningError):  # A broker that has died has no faults.
-                    self.check_faults()
+                    self._check_faults()
                 if self._own_run:
                     self._own_run.finish()
             finally:
@@ -193,10 +214,7 @@ class Broker:
     def __repr__(self) -> str:
         return f"<ottla.Broker {self.bootstrap_servers}>"
 
-    def get_bootstrap_server(self) -> str:
-        """Returns `bootstrap_servers`, for tests that were written for Testcontainers."""
-        return self.bootstrap_servers
-
+    @property
     def log(self) -> str:
         """What the broker has logged, by default its warnings. It is empty after `connect()`."""
         return self._process.log() if self._process else ""
@@ -293,27 +311,7 @@ class Broker:
         read = self._reader(topic, where, isolation, from_offsets)
         if not callable(where) or count < 1:
             return read("waitForMessages", count=count, timeout=timeout)
-        # Tests often freeze or mock the module `time`. That does not affect a Timer.
-        limit, is_over = self._timeout(timeout), threading.Event()
-        timer = threading.Timer(limit / 1000, is_over.set)
-        timer.start()
-        try:
-            while True:
-                is_last = is_over.is_set()
-                found = read("waitForMessages", count=1, timeout=timeout)
-                if len(found) >= count:
-                    return found
-                if is_last:
-                    break
-                is_over.wait(0.02)
-        finally:
-            timer.cancel()
-        every = self.messages(topic, isolation=isolation, from_offsets=from_offsets)
-        lines = [f"{len(found)} of {count} messages match 'where'. The last of all {len(every)}:"]
-        lines += [f"  {one!r:.500}" for one in every[-3:]]
-        lines += [one.sentence for one in self.explain() if one.is_problem]
-        call = f"wait_for_messages({topic!r}, {count})"
-        raise WaitTimeoutError(f"{call} timed out after {limit} ms: " + "\n".join(lines))
+        return self._poll(f"wait_for_messages({topic!r}, {count})", read, count, timeout)
 
     def expect_messages(
         self,
@@ -322,28 +320,34 @@ class Broker:
         *,
         where: Where = None,
         during: float | timedelta = 0.5,
+        groups: Iterable[str] | None = None,
+        ignore_groups: Iterable[str] = (),
+        ignore_topics: Iterable[str] = (),
         isolation: Isolation = "read_committed",
         from_offsets: Mapping[int, int] | None = None,
         timeout: Seconds = None,
     ) -> list[Message]:
-        """Waits for exactly `count` matching messages, and fails if more arrive within `during`.
+        """Expects exactly `count` matching messages, which can be 0, once the service is idle.
 
-        `count` can be 0. No pause proves that a slow service sends nothing, so call
-        `wait_for_lag()` first. Then `during=0` is enough.
+        It watches for at least `during`. `groups`, `ignore_groups` and `ignore_topics` are as in
+        `wait_for_idle()`.
         """
         _must_not_block("expect_messages")
         pause = milliseconds("during", during, limit=60)
+        scope = _idle_scope(groups, ignore_groups, ignore_topics)
         read = self._reader(topic, where, isolation, from_offsets)
         if not callable(where) or count < 0:
-            return read("expectMessages", count=count, during=pause, timeout=timeout)
+            return read("expectMessages", count=count, during=pause, timeout=timeout, **scope)
+        call = f"expect_messages({topic!r}, {count})"
         if count > 0:
-            options: Any = {"isolation": isolation, "from_offsets": from_offsets}
-            self.wait_for_messages(topic, count, where=where, timeout=timeout, **options)
+            self._poll(call, read, count, timeout)
         threading.Event().wait(0.5 if pause is None else pause / 1000)
-        found = read("messages", timeout=timeout)
+        self._call("prepareAssertion", call=call, timeout=timeout, **scope)
+        with _timing_out_as(call):
+            found = read("messages", timeout=timeout)
         if len(found) != count:
             lines = "".join(f"\n  {one!r:.500}" for one in found[:10])
-            raise FailedError(f"{len(found)} messages of {topic} match, not {count}:{lines}")
+            raise FailedError(f"{call}: {len(found)} messages match 'where':{lines}")
         return found
 
     def groups(self, *, timeout: Seconds = None) -> list[Group]:
@@ -358,16 +362,24 @@ class Broker:
         found = self._call("waitForGroup", group=group, members=members, timeout=timeout)
         return result(Group, found)
 
-    def wait_for_lag(
-        self, group: str, *, max_lag: int = 0, allow_idle: bool = False, timeout: Seconds = None
-    ) -> Group:
-        """Waits until the group has committed all but `max_lag` messages of its topics.
+    def wait_for_idle(
+        self,
+        groups: Iterable[str] | None = None,
+        *,
+        ignore_groups: Iterable[str] = (),
+        ignore_topics: Iterable[str] = (),
+        allow_no_input: bool = False,
+        timeout: Seconds = None,
+    ) -> None:
+        """Waits until all running groups, or the named ones, have committed all their records.
 
-        It fails if the test's messages have not reached these topics, unless `allow_idle` is set.
+        Call it before you check an effect outside Kafka. `groups` is one name or several. Ignored
+        names can contain `*`. It fails if the test's messages have reached no topic of the groups,
+        unless `allow_no_input` is set.
         """
-        _must_not_block("wait_for_lag")
-        options = {"max_lag": max_lag, "allow_idle": allow_idle, "timeout": timeout}
-        return result(Group, self._call("waitForLag", group=group, **options))
+        _must_not_block("wait_for_idle")
+        scope = _idle_scope(groups, ignore_groups, ignore_topics)
+        self._call("waitForIdle", allow_no_input=allow_no_input, timeout=timeout, **scope)
 
     def explain(self, group: str | None = None, *, timeout: Seconds = None) -> list[Explanation]:
         """Explains why the consumers of a group, or of all groups, receive nothing."""
@@ -416,7 +428,7 @@ class Broker:
         )
         return Fault(self, fault["id"])
 
-    def check_faults(self) -> None:
+    def _check_faults(self) -> None:
         """Raises FailedError once for faults that never hit, and for a missing `await` of `aio`."""
         try:
             self._call("checkFaults")
@@ -480,19 +492,6 @@ class Broker:
         _must_not_block("redeliver")
         self._call("redeliver", group=group, **_fields(timeout=timeout))
 
-    def start_redelivery(self, groups: Iterable[str] | None = None) -> None:
-        """From now on, these groups, or all, get each record twice. A reset does not end this."""
-        self._call("startRedelivery", groups=None if groups is None else _listed(groups))
-
-    def redeliveries(self, *, timeout: Seconds = None) -> list[Redelivery]:
-        """The redelivery counts of each group since the broker started, sorted by group.
-
-        It first waits for pending redeliveries, by default for 45 seconds.
-        """
-        _must_not_block("redeliveries")
-        found = self._call("redeliveries", **_fields(timeout=timeout))
-        return [result(Redelivery, one) for one in found]
-
     def hold(
         self,
         *,
@@ -538,17 +537,24 @@ class Broker:
         return int(self._call("moveCoordinator", group=group, **options))
 
     def reset(
-        self, *, delete_topics: bool | Literal["new"] = False, delete_subjects: bool = False
+        self,
+        *,
+        delete_topics: bool | Literal["new"] = False,
+        delete_subjects: bool = False,
+        quiet_period: Seconds = None,
     ) -> None:
         """Empties all topics, and restores settings, nodes and the clock. Clients can keep running.
 
+        It first waits for idle, but gives up after `quiet_period` without a commit or a write.
         `delete_topics` keeps the initial topics and those that a consumer reads. With "new"
-        it also keeps those from before `start_test()`. `delete_subjects` empties the registry.
+        it also keeps those from before the test. `delete_subjects` empties the registry.
         """
-        self._call("reset", delete_topics=delete_topics, delete_subjects=delete_subjects)
+        deleted = {"delete_topics": delete_topics, "delete_subjects": delete_subjects}
+        self._call("reset", quiet_period=milliseconds("quiet_period", quiet_period, 60), **deleted)
+        note = self._call("unfinishedWork")
+        self._unfinished_work = note and in_python(note)
 
-    def start_test(self) -> None:
-        """Makes `wait_for_lag()` ignore what earlier tests produced."""
+    def _start_test(self) -> None:
         self._call("startTest")
 
     def snapshot(self) -> str:
@@ -593,10 +599,37 @@ class Broker:
         is_dict = isinstance(offsets, Mapping)
         fields["from"] = {str(k): v for k, v in offsets.items()} if offsets and is_dict else offsets
 
-        def read(method: str, **more: object) -> list[Message]:
-            return [message(one) for one in self._call(method, **fields, **more) if matches(one)]
+        def read(method: str, is_filtered: bool = True, **more: object) -> list[Message]:
+            every = map(message, self._call(method, **fields, **more))
+            return [one for one in every if not is_filtered or matches(one)]
 
         return read
+
+    def _poll(
+        self, call: str, read: Callable[..., list[Message]], count: int, timeout: Seconds
+    ) -> list[Message]:
+        """Waits for messages that match a function, which the broker cannot run."""
+        # Tests often freeze or mock the module `time`. That does not affect a Timer.
+        seconds, is_over = self._timeout(timeout) / 1000, threading.Event()
+        timer = threading.Timer(seconds, is_over.set)
+        timer.start()
+        try:
+            while True:
+                is_last = is_over.is_set()
+                with _timing_out_as(call):
+                    found = read("waitForMessages", count=count, timeout=timeout)
+                if len(found) >= count:
+                    return found
+                if is_last:
+                    break
+                is_over.wait(0.02)
+        finally:
+            timer.cancel()
+        every = read("messages", is_filtered=False)
+        lines = [f"{len(found)} of {count} messages match 'where'. The last of all {len(every)}:"]
+        lines += [f"  {one!r:.500}" for one in every[-3:]]
+        lines += [in_python(one.sentence) for one in self.explain() if one.is_problem]
+        raise WaitTimeoutError(f"{call} timed out after {seconds:g} s: " + "\n".join(lines))
 
     def _timeout(self, timeout: Seconds) -> int:
         return milliseconds("timeout", self.wait_timeout if timeout is None else timeout) or 0
@@ -606,7 +639,7 @@ class Broker:
             fields["timeout"] = self._timeout(fields["timeout"])
         body = to_json(_fields(**fields), "").encode()
         # The broker ends each wait itself. This limit is only for one that hangs.
-        limit = (fields.get("timeout", 0) + (fields.get("during") or 0)) / 1000 + 120
+        limit = fields.get("timeout", self._broker_timeout_ms) / 1000 + 120
         if method in _WITHOUT_TIMEOUT:
             limit = None
         url, headers = urlsplit(self.control_url), {"Authorization": f"Bearer {self.control_token}"}
@@ -621,7 +654,8 @@ class Broker:
             problem = f"Cannot reach ottla's control port at {self.control_url}: {error}"
             raise NotRunningError(exit_reason or problem) from None
         if response.status != 200:
-            raise _ERRORS.get(response.status, OttlaError)(payload.get("error", payload))
+            problem = in_python(str(payload.get("error", payload)))
+            raise _ERRORS.get(response.status, OttlaError)(problem)
         return payload
 
 
@@ -684,6 +718,26 @@ def _listed(items: Iterable[str]) -> list[str]:
     if isinstance(items, Mapping):
         raise ArgumentError(f"Pass a list of strings, not a dict with the keys {list(items)}.")
     return [items] if isinstance(items, str) else list(items)
+
+
+def _idle_scope(
+    groups: Iterable[str] | None, ignore_groups: Iterable[str], ignore_topics: Iterable[str]
+) -> dict[str, object]:
+    return {
+        "groups": None if groups is None else _listed(groups),
+        "ignore_groups": _listed(ignore_groups) or None,
+        "ignore_topics": _listed(ignore_topics) or None,
+    }
+
+
+@contextmanager
+def _timing_out_as(call: str) -> Iterator[None]:
+    """Makes the timeout of a request name the user's call, of which the request is one step."""
+    try:
+        yield
+    except WaitTimeoutError as error:
+        error.args = (call + str(error).partition(")")[2],)
+        raise
 
 
 def _fields(**given: object) -> dict[str, Any]:
@@ -764,23 +818,19 @@ class AsyncHelpers:
     expect_messages = _awaitable(Broker.expect_messages)
     groups = _awaitable(Broker.groups)
     wait_for_group = _awaitable(Broker.wait_for_group)
-    wait_for_lag = _awaitable(Broker.wait_for_lag)
+    wait_for_idle = _awaitable(Broker.wait_for_idle)
     explain = _awaitable(Broker.explain)
     requests = _awaitable(Broker.requests)
     inject = _awaitable(Broker.inject)
-    check_faults = _awaitable(Broker.check_faults)
     remove_faults = _awaitable(Broker.remove_faults)
     faults = _awaitable(Broker.faults)
     check_guarantee = _awaitable(Broker.check_guarantee)
     redeliver = _awaitable(Broker.redeliver)
-    start_redelivery = _awaitable(Broker.start_redelivery)
-    redeliveries = _awaitable(Broker.redeliveries)
     hold = _awaitable(Broker.hold)
     rebalance = _awaitable(Broker.rebalance)
     move_leader = _awaitable(Broker.move_leader)
     move_coordinator = _awaitable(Broker.move_coordinator)
     reset = _awaitable(Broker.reset)
-    start_test = _awaitable(Broker.start_test)
     snapshot = _awaitable(Broker.snapshot)
     restore = _awaitable(Broker.restore)
     advance_time = _awaitable(Broker.advance_time)

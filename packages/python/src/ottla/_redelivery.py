@@ -48,7 +48,7 @@ class Run:
         return run
 
     def add(self, broker: Broker) -> None:
-        broker.start_redelivery(self.groups or None)
+        broker._call("startRedelivery", groups=self.groups or None)
         self._brokers.append(broker)
 
     def collect(self, *brokers: Broker) -> None:

@@ -202,13 +202,13 @@ def result(kind: type[T], given: dict[str, Any]) -> T:
     return kind(**values)
 
 
-def message(given: dict[str, Any], kind: type[bytes] = bytes) -> Message:
+def message(given: dict[str, Any]) -> Message:
     def content(part: Any) -> Any:
         if isinstance(part, list):
             return [content(one) for one in part]
         if part is None:
             return None
-        return kind(part.encode() if isinstance(part, str) else _with_bytes(part))
+        return part.encode() if isinstance(part, str) else _with_bytes(part)
 
     headers = {name: content(value) for name, value in given["headers"].items()}
     position = given["partition"], given["offset"], given["timestamp"]

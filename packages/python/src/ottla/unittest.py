@@ -9,13 +9,13 @@ from typing import Any, ClassVar, Mapping
 from unittest import mock
 
 from ._broker import Broker
-from ._process import is_warning
+from ._process import is_advice
 from ._redelivery import Run
 
 
 def _print_log(broker: Broker) -> None:
-    """Leaves out the warnings, which `stop()` has already shown."""
-    sys.stderr.writelines(line for line in broker.log().splitlines(True) if not is_warning(line))
+    """Leaves out the advice, which is printed when Python exits."""
+    sys.stderr.writelines(line for line in broker.log.splitlines(True) if not is_advice(line))
 
 
 class KafkaTestCase(unittest.TestCase):
@@ -30,6 +30,7 @@ class KafkaTestCase(unittest.TestCase):
 
     kafka_options: ClassVar[Mapping[str, Any]] = {}
     kafka_class: ClassVar[Broker]
+    _ottla_unfinished_work: str | None = None
 
     @classmethod
     def setUpClass(cls) -> None:
@@ -48,12 +49,22 @@ class KafkaTestCase(unittest.TestCase):
         if Run.current and stop and "stopTestRun" not in vars(result):
             last = unittest.FunctionTestCase(Run.current.finish, description="OTTLA_REDELIVER")
             result.stopTestRun = lambda: (last.run(result), stop())
-        return super().run(result)
+        # pytest's result has no such lists. There, the plugin adds the note.
+        lists = [getattr(result, name, []) for name in ("failures", "errors")]
+        starts = [len(problems) for problems in lists]
+        outcome = super().run(result)
+        note = self._ottla_unfinished_work
+        for problems, start in zip(lists, starts):
+            for at, (test, text) in enumerate(problems[start:], start):
+                if note and note not in text:
+                    problems[at] = test, f"{text}{note}\n"
+        return outcome
 
     def setUp(self) -> None:
         self.kafka = self.kafka_class
         self.kafka.reset()
-        self.kafka.start_test()
+        self._ottla_unfinished_work = self.kafka._unfinished_work
+        self.kafka._start_test()
         self.addCleanup(self.kafka.reset, delete_topics="new")
-        self.addCleanup(self.kafka.check_faults)
+        self.addCleanup(self.kafka._check_faults)
         super().setUp()

@@ -3,7 +3,6 @@ package shop;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import dev.ottla.*;
-import java.time.Duration;
 import org.junit.jupiter.api.*;
 
 @OttlaTest(topics = {"orders:2", "invoices"})
@@ -16,7 +15,7 @@ class BillingTest {
     @BeforeAll
     static void start() {
         billing = new Billing(kafka.bootstrapServers());
-        kafka.withTimeout(Duration.ofSeconds(30)).waitForGroup("billing");
+        kafka.waitForGroup("billing");
     }
 
     @AfterAll
@@ -34,7 +33,6 @@ class BillingTest {
     @Test
     void aBrokenOrderGetsNoInvoice() {
         kafka.produce("orders", NewMessage.of("not JSON"));
-        kafka.waitForLag("billing");
         kafka.expectMessages("invoices", 0);
     }
 
@@ -42,7 +40,6 @@ class BillingTest {
     void aLostResponseCausesNoSecondInvoice() {
         kafka.inject(new Fault().api("Produce").topic("invoices").nth(1).loseResponse());
         kafka.produce("orders", NewMessage.of("alice", new Bill(1, 250)));
-        kafka.waitForLag("billing");
         kafka.expectMessages("invoices", 1);
     }
 }

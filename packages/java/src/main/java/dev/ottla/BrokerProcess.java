@@ -4,7 +4,10 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.concurrent.TimeUnit.SECONDS;
 
 import com.google.gson.JsonParser;
+import java.io.FileDescriptor;
+import java.io.FileOutputStream;
 import java.io.IOException;
+import java.io.PrintStream;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -21,6 +24,8 @@ import java.util.stream.Stream;
  * the hooks that stop its clients.
  */
 final class BrokerProcess {
+    /** Build tools capture System.err, and Gradle does not show it by default. They do show this stream. */
+    static final PrintStream UNCAPTURED_ERR = new PrintStream(new FileOutputStream(FileDescriptor.err), true);
     private static final int KEPT_LINES = 100;
     private static List<String> command;
 
@@ -92,7 +97,9 @@ final class BrokerProcess {
                 if (line.startsWith("{\"ready\":true") && readyLine.complete(line)) continue;
                 log.add(line);
                 if (log.size() > KEPT_LINES) log.remove();
-                System.err.println("[ottla] " + line);
+                // Such a line is advice for the author of the tests, even if they pass.
+                if (line.startsWith("ottla: ")) UNCAPTURED_ERR.println(line);
+                else System.err.println("[ottla] " + line);
             }
         } catch (IOException error) {
             log.add("The rest of the log cannot be read: " + error);

@@ -19,7 +19,7 @@ final class Control {
     /** How much longer than its own timeout a method may take before we give up on the broker. */
     private static final int GRACE_PERIOD_MS = 60_000;
     /** These continue as long as a service makes progress, for example with its second deliveries. */
-    private static final Set<String> WITHOUT_TIMEOUT = Set.of("messages", "waitForMessages", "expectMessages", "waitForLag",
+    private static final Set<String> WITHOUT_TIMEOUT = Set.of("messages", "waitForMessages", "expectMessages", "waitForIdle",
             "checkFaults", "redeliver", "redeliveries", "rebalance", "startCheck", "continueCheck");
 
     /** Null if another process started the broker. */
@@ -56,7 +56,7 @@ final class Control {
                 switch (status) {
                     case 400, 413 -> throw new IllegalArgumentException(error);
                     case 401 -> throw new IllegalArgumentException(url + " rejected the token.");
-                    case 409, 504 -> throw new AssertionError(error);
+                    case 409, 504 -> throw new AssertionError(Wording.inJava(method, error));
                     default -> throw new IllegalStateException(method + ": " + url + " returned HTTP " + status + ". " + error);
                 }
             }
@@ -69,7 +69,7 @@ final class Control {
     private HttpURLConnection post(String method, JsonObject arguments) throws IOException {
         byte[] body = arguments.toString().getBytes(UTF_8);
         var http = (HttpURLConnection) URI.create(url + "/" + method).toURL().openConnection(Proxy.NO_PROXY);
-        long waits = (info == null ? 0 : info.waitTimeout()) + millis(arguments, "timeout") + millis(arguments, "during");
+        long waits = (info == null ? 0 : info.waitTimeout()) + millis(arguments, "timeout");
         http.setConnectTimeout(GRACE_PERIOD_MS);
         http.setReadTimeout(WITHOUT_TIMEOUT.contains(method) ? 0 : (int) Math.min(waits + GRACE_PERIOD_MS, Integer.MAX_VALUE));
         http.setRequestProperty("Authorization", "Bearer " + token);

@@ -45,9 +45,7 @@ public final class Ottla implements AutoCloseable {
         private Builder() {}
 
         /** Topics that always exist, as {@code "orders"}, or {@code "orders:6"} for 6 partitions. */
-        public Builder topics(String... topics) {
-            return topics.length == 0 ? this : arguments("--topics", String.join(",", topics));
-        }
+        public Builder topics(String... topics) { return list("--topics", topics); }
 
         /** A setting of Kafka's brokers, such as {@code num.partitions}. */
         public Builder setting(String name, Object value) { return arguments("--set", name + "=" + value); }
@@ -63,6 +61,15 @@ public final class Ottla implements AutoCloseable {
 
         /** Whether the broker behaves as strictly, and rebalances as slowly, as Apache Kafka. */
         public Builder strict(boolean isOn) { return isOn ? arguments("--strict") : this; }
+
+        /** Groups that no wait for idle waits for, such as one that never commits. A name can contain {@code *}. */
+        public Builder ignoreGroups(String... groups) { return list("--ignore-groups", groups); }
+
+        /** The same for the records of these topics. */
+        public Builder ignoreTopics(String... topics) { return list("--ignore-topics", topics); }
+
+        /** The default quiet period of {@link Ottla#reset(Duration, Delete...)}. */
+        public Builder resetQuietPeriod(Duration period) { return arguments("--reset-quiet-period=" + period.toMillis()); }
 
         /**
          * Gives these groups, or without any all groups, each record twice. {@link Ottla#close()} then prints
@@ -92,6 +99,10 @@ public final class Ottla implements AutoCloseable {
         public Ottla start() {
             return RedeliveryRun.startAlone(this);
         }
+
+        private Builder list(String flag, String... names) {
+            return names.length == 0 ? this : arguments(flag, String.join(",", names));
+        }
     }
 
     /** The options for a new broker: {@code Ottla.builder().topics("orders").start()}. */
@@ -110,9 +121,9 @@ public final class Ottla implements AutoCloseable {
     }
 
     /**
-     * The same broker with another timeout: {@code kafka.withTimeout(ofSeconds(10)).waitForLag("billing")}.
-     * The default is 4 seconds, 20 for a strict broker, or the milliseconds in OTTLA_WAIT_TIMEOUT. It is 45
-     * seconds for {@link #redeliver}, {@link #redeliveries}, {@link #rebalance} and each step of {@link #checkGuarantee}.
+     * The same broker with another timeout: {@code kafka.withTimeout(ofSeconds(30)).waitForIdle()}.
+     * The default is 12 seconds, 20 for a strict broker, or the milliseconds in OTTLA_WAIT_TIMEOUT. It is 45
+     * seconds for {@link #redeliver}, {@link #rebalance} and each step of {@link #checkGuarantee}.
      */
     public Ottla withTimeout(Duration timeout) {
         return new Ottla(control, timeout);
@@ -194,15 +205,12 @@ public final class Ottla implements AutoCloseable {
         return read("waitForMessages", where, "topic", topic, "count", count);
     }
 
-    /**
-     * Waits for exactly {@code count} messages, and fails if more arrive within the next 500 ms. No
-     * wait can prove that a slow service sends nothing, so call {@link #waitForLag} before you expect 0.
-     */
+    /** Expects exactly {@code count} messages, which can be 0, once the service is idle. It watches for at least 500 ms. */
     public List<Message> expectMessages(String topic, int count) {
         return expectMessages(topic, count, new Where());
     }
 
-    /** The same for the messages that match. {@link Where#during} replaces the 500 ms. */
+    /** The same for the messages that match. {@code where} can also change the 500 ms, and which groups must be idle. */
     public List<Message> expectMessages(String topic, int count, Where where) {
         return read("expectMessages", where, "topic", topic, "count", count);
     }
@@ -222,14 +230,17 @@ public final class Ottla implements AutoCloseable {
         return one(Group.class, "waitForGroup", timed("group", group, "members", members));
     }
 
-    /** Waits until the group has processed and committed all messages of its topics. */
-    public Group waitForLag(String group) {
-        return waitForLag(group, new Lag());
+    /**
+     * Waits until these groups, or without any all running groups, have committed all their records. Call it before you
+     * check an effect outside Kafka. It fails if the test's messages have reached no topic of the groups.
+     */
+    public void waitForIdle(String... groups) {
+        waitForIdle(groups.length == 0 ? new Idle() : new Idle().groups(groups));
     }
 
     /** The same with options. */
-    public Group waitForLag(String group, Lag lag) {
-        return one(Group.class, "waitForLag", lag.addTo(timed("group", group)));
+    public void waitForIdle(Idle options) {
+        control.call("waitForIdle", options.addTo(timed()));
     }
 
     /** Explains why the consumers of a group receive nothing, as far as the broker has evidence. Null means all groups. */
@@ -242,28 +253,32 @@ public final class Ottla implements AutoCloseable {
         return list(Request.class, "requests", filter.fields);
     }
 
-    /** Makes requests of clients fail, and returns the id of the fault. */
-    public int inject(Fault fault) {
-        return control.call("inject", fault.fields).getAsJsonObject().get("id").getAsInt();
+    /** Makes requests of clients fail. */
+    public InjectedFault inject(Fault fault) {
+        return new InjectedFault(control.call("inject", fault.fields).getAsJsonObject().get("id").getAsInt());
     }
 
-    /** How many requests this fault has hit. */
-    public int faultHits(int id) { return one(Integer.class, "faultHits", Json.object("id", id)); }
+    /** What {@link Ottla#inject} returns. */
+    public final class InjectedFault {
+        private final int id;
+
+        private InjectedFault(int id) { this.id = id; }
+
+        /** Its id in {@link Ottla#faults()}. */
+        public int id() { return id; }
+
+        /** How many requests it has hit. */
+        public int hits() { return one(Integer.class, "faultHits", Json.object("id", id)); }
+
+        /** Ends the fault, and sends the responses that it delays. */
+        public void remove() { control.call("removeFaults", Json.object("id", id)); }
+    }
 
     /** The history of fault hits, oldest first. */
     public List<FaultEvent> faults() { return list(FaultEvent.class, "faults", Json.object()); }
 
-    /** Fails if a fault that is not optional has hit no request, and removes that fault. */
-    public void checkFaults() { control.call("checkFaults", Json.object()); }
-
-    /** The same for one fault. */
-    public void checkFault(int id) { control.call("checkFaults", Json.object("id", id)); }
-
     /** Removes all faults. */
     public void removeFaults() { control.call("removeFaults", Json.object()); }
-
-    /** Removes one fault. */
-    public void removeFault(int id) { control.call("removeFaults", Json.object("id", id)); }
 
     /**
      * Writes the input for {@link #checkGuarantee}.
@@ -308,14 +323,6 @@ public final class Ottla implements AutoCloseable {
      * redelivered. For transactions and share groups, call it before you produce the input.
      */
     public void redeliver(String group) { control.call("redeliver", timed("group", group)); }
-
-    /** From now on, these groups, or without any all groups, get each record twice. A reset does not end this. */
-    public void startRedelivery(String... groups) {
-        control.call("startRedelivery", Json.object("groups", groups.length == 0 ? null : groups));
-    }
-
-    /** Waits for pending redeliveries. Returns the redelivery counts of each group since the broker started. */
-    public List<Redelivery> redeliveries() { return list(Redelivery.class, "redeliveries", timed()); }
 
     /**
      * Makes matching requests of clients wait without any effect. Later requests of the same connection wait
@@ -379,21 +386,22 @@ public final class Ottla implements AutoCloseable {
     public enum Delete {
         /** The topics that are not in the broker's options, unless a running consumer reads them. */
         TOPICS,
-        /** Only those of them that were created since {@link Ottla#startTest()}. */
+        /** Only those of them that were created during this test. */
         NEW_TOPICS,
         /** The subjects of the schema registry. */
         SUBJECTS
     }
 
-    /** Empties all topics, and undoes faults, outages and changed settings. Clients can keep running. */
-    public void reset(Delete... delete) {
+    /** Waits for idle, empties all topics, and undoes faults, outages and changed settings. Clients can keep running. */
+    public void reset(Delete... delete) { reset(null, delete); }
+
+    /** The same, but it gives up waiting after {@code quietPeriod} without a commit or a write, instead of 1 second. */
+    public void reset(Duration quietPeriod, Delete... delete) {
         var parts = List.of(delete);
         Object topics = parts.contains(Delete.TOPICS) ? true : parts.contains(Delete.NEW_TOPICS) ? "new" : false;
-        control.call("reset", Json.object("deleteTopics", topics, "deleteSubjects", parts.contains(Delete.SUBJECTS)));
+        boolean subjects = parts.contains(Delete.SUBJECTS);
+        control.call("reset", Json.object("deleteTopics", topics, "deleteSubjects", subjects, "quietPeriod", quietPeriod));
     }
-
-    /** Keeps all data, but makes {@link #waitForLag} ignore what earlier tests produced. */
-    public void startTest() { control.call("startTest", Json.object()); }
 
     /** Saves the messages, offsets and topics for {@link #restore}. */
     public Snapshot snapshot() { return one(Snapshot.class, "snapshot", Json.object()); }
@@ -444,6 +452,19 @@ public final class Ottla implements AutoCloseable {
     }
 
     BrokerProcess process() { return control.process; }
+
+    void startTest() { control.call("startTest", Json.object()); }
+
+    void checkFaults() { control.call("checkFaults", Json.object()); }
+
+    /** Null unless the last reset gave up waiting for idle. */
+    String unfinishedWork() { return one(String.class, "unfinishedWork", Json.object()); }
+
+    void startRedelivery(String... groups) {
+        control.call("startRedelivery", Json.object("groups", groups.length == 0 ? null : groups));
+    }
+
+    List<Redelivery> redeliveries() { return list(Redelivery.class, "redeliveries", timed()); }
 
     private JsonObject timed(Object... namesAndValues) {
         var arguments = Json.object(namesAndValues);

@@ -7,6 +7,7 @@ import static org.junit.platform.commons.support.ReflectionSupport.findFields;
 import dev.ottla.Ottla.Delete;
 import java.lang.reflect.Field;
 import java.lang.reflect.Modifier;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Queue;
@@ -58,25 +59,14 @@ final class OttlaExtension
         var lease = lease(context);
         lease.lock.acquire();
         atEnd(context, lease.lock::release);
-        if (isShared && options(context).resetBeforeEach()) {
-            // The reset would silently remove a fault from @BeforeAll.
-            lease.broker.checkFaults();
-            lease.broker.reset();
-        } else if (isShared) {
-            lease.broker.startTest();
-        }
+        TestLifecycle.beforeTest(lease.broker, isShared && options(context).resetBeforeEach());
         fillInstances(context);
     }
 
     @Override
     public void afterEach(ExtensionContext context) {
         var lease = existingLease(context);
-        try {
-            if (lease != null) lease.broker.checkFaults();
-        } catch (AssertionError unused) {
-            // A test that was aborted by an assumption must stay aborted.
-            context.getExecutionException().orElseThrow(() -> unused).addSuppressed(unused);
-        }
+        if (lease != null) TestLifecycle.afterTest(lease.broker, context.getExecutionException().orElse(null));
     }
 
     @Override
@@ -103,6 +93,8 @@ final class OttlaExtension
     private static Key key(ExtensionContext context) {
         var options = options(context);
         var builder = Ottla.builder().topics(options.topics()).registry(options.registry()).strict(options.strict());
+        builder.ignoreGroups(options.ignoreGroups()).ignoreTopics(options.ignoreTopics());
+        if (options.resetQuietPeriod() != -1) builder.resetQuietPeriod(Duration.ofMillis(options.resetQuietPeriod()));
         if (options.nodes() != 1) builder.nodes(options.nodes());
         for (String setting : options.settings()) builder.arguments("--set", setting);
         return new Key(builder.arguments(options.arguments()).flags, options.redeliver(), List.of(options.redeliverGroups()));

@@ -35,6 +35,18 @@ public @interface OttlaTest {
     /** Whether the broker behaves as strictly, and rebalances as slowly, as Apache Kafka. */
     boolean strict() default false;
 
+    /** Groups that no wait for idle waits for, such as one that never commits. A name can contain {@code *}. */
+    String[] ignoreGroups() default {};
+
+    /** The same for the records of these topics. */
+    String[] ignoreTopics() default {};
+
+    /**
+     * The milliseconds without a commit or a write after which a reset gives up waiting for idle. With 0, it does not
+     * wait. -1 keeps the broker's default, 1000.
+     */
+    long resetQuietPeriod() default -1;
+
     /**
      * Gives all groups each record twice. The run then fails at its end if nothing was repeated. The system property
      * {@code ottla.redeliver} does the same for unchanged tests. It is {@code true}, or groups like {@code billing,mailer}.

@@ -4,8 +4,6 @@ import static java.util.concurrent.TimeUnit.SECONDS;
 import static java.util.stream.Collectors.joining;
 
 import dev.ottla.Results.Redelivery;
-import java.io.FileDescriptor;
-import java.io.FileOutputStream;
 import java.io.PrintStream;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -90,7 +88,7 @@ public final class RedeliveryRun {
     /** Tests often share a broker that nobody closes. Only `halt` can still change the exit code. */
     private void judgeAtExit(Ottla broker) {
         // Surefire no longer shows what goes to System.err.
-        var err = new PrintStream(new FileOutputStream(FileDescriptor.err), true);
+        var err = BrokerProcess.UNCAPTURED_ERR;
         Runnable judgment = () -> {
             leave(broker);
             judge(err);

@@ -54,7 +54,7 @@ public final class Results {
     public record GuaranteeReport(String summary, long durationMs) {}
 
     /** {@code repeated} records were redelivered to a group, {@code aborted} of them after an aborted transaction. */
-    public record Redelivery(String group, long repeated, long aborted) {}
+    record Redelivery(String group, long repeated, long aborted) {}
 
     /** A saved state of one broker. */
     public record Snapshot(String id) {}

@@ -10,7 +10,7 @@ import java.time.Instant;
  * records are compared with the JSON or with the fields of a schema, and the message may have more
  * fields. Null matches only null, also as a component of a record.
  */
-public final class Where extends Options<Where> {
+public final class Where extends IdleScope<Where> {
     /** Matches all committed messages. */
     public Where() { super(Where::new); }
 
@@ -38,6 +38,6 @@ public final class Where extends Options<Where> {
     /** Includes open and aborted transactions. */
     public Where readUncommitted() { return with("isolation", "read_uncommitted"); }
 
-    /** How long {@link Ottla#expectMessages} watches for further messages. Other helpers reject it. */
+    /** How long {@link Ottla#expectMessages} watches at least. Other helpers reject it. */
     public Where during(Duration duration) { return with("during", duration); }
 }

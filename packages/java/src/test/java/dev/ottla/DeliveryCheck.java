@@ -59,7 +59,7 @@ class DeliveryCheck {
     private static int invoicesForOneOrder(Ottla kafka) throws Exception {
         try (var billing = new Billing(kafka)) {
             kafka.produce("orders", NewMessage.of("tea"));
-            kafka.waitForLag("billing");
+            kafka.waitForIdle("billing");
             return kafka.messages("invoices").size();
         }
     }
@@ -120,7 +120,7 @@ class DeliveryCheck {
                 hold.waitForRequests(1);
                 hold.drop();
             }
-            kafka.waitForLag("billing");
+            kafka.waitForIdle("billing");
             try (var hold = kafka.hold(new HoldFilter().api("Produce").optional())) {
                 kafka.reset();
             }

@@ -3,8 +3,11 @@ package dev.ottla;
 import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.junit.jupiter.api.Assertions.*;
 
+import java.time.Duration;
 import java.util.*;
 import java.util.concurrent.*;
+import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.common.serialization.StringDeserializer;
 import org.junit.jupiter.api.*;
 import org.junit.platform.engine.discovery.DiscoverySelectors;
 import org.junit.platform.launcher.core.*;
@@ -26,9 +29,13 @@ class ExtensionTest {
                         "junit.jupiter.execution.parallel.config.strategy", "fixed",
                         "junit.jupiter.execution.parallel.config.fixed.parallelism", "4"))
                 .build(), listener);
-        var failures = listener.getSummary().getFailures().stream().map(each -> each.getException().toString()).toList();
+        var failures = listener.getSummary().getFailures().stream().map(each -> describe(each.getException())).toList();
         assertEquals(passing, listener.getSummary().getTestsSucceededCount(), failures.toString());
         return failures;
+    }
+
+    private static String describe(Throwable failure) {
+        return failure + (failure.getSuppressed().length == 0 ? "" : " " + List.of(failure.getSuppressed()));
     }
 
     private static void writesTheOnlyMessage(Ottla kafka) {
@@ -149,5 +156,53 @@ class ExtensionTest {
     @Test
     void aFaultThatNeverHitsFailsOnlyItsOwnTest() {
         assertLinesMatch(List.of("(?s)java.lang.AssertionError: .*Produce.*"), run(false, 1, UnusedFaults.class));
+    }
+
+    @OttlaTest(topics = "orders", resetQuietPeriod = 20)
+    static class NeverCommits {
+        static KafkaConsumer<String, String> audit;
+
+        @BeforeAll
+        static void start(Ottla kafka) {
+            Map<String, Object> settings = Map.of("bootstrap.servers", kafka.bootstrapServers(), "group.id", "audit",
+                    "enable.auto.commit", false, "auto.offset.reset", "earliest", "fetch.max.wait.ms", 10);
+            audit = new KafkaConsumer<>(settings, new StringDeserializer(), new StringDeserializer());
+            audit.subscribe(List.of("orders"));
+        }
+
+        @AfterAll
+        static void stop() {
+            audit.close();
+        }
+
+        @RepeatedTest(3)
+        void test(Ottla kafka, RepetitionInfo info) {
+            if (info.getCurrentRepetition() == 1) {
+                kafka.produce("orders", NewMessage.of("tea"));
+                assertEquals(1, audit.poll(Duration.ofMinutes(1)).count());
+            }
+            throw new IllegalStateException("failed");
+        }
+    }
+
+    @Test
+    void onlyTheFailureAfterAResetThatGaveUpSaysSo() {
+        var expected = List.of(".*failed", ".*failed .*An earlier test left work unfinished: group audit.*", ".*failed");
+        assertLinesMatch(expected, run(false, 0, NeverCommits.class));
+    }
+
+    @OttlaTest(topics = "orders", ignoreGroups = {"other", "au*"})
+    static class IgnoresGroup extends NeverCommits {}
+
+    @OttlaTest(topics = "orders", ignoreTopics = "orders")
+    static class IgnoresTopic extends NeverCommits {}
+
+    @OttlaTest(topics = "orders", resetQuietPeriod = 0)
+    static class DoesNotWait extends NeverCommits {}
+
+    @Test
+    void anAttributeKeepsTheResetFromWaitingForAGroup() {
+        var failures = run(false, 0, IgnoresGroup.class, IgnoresTopic.class, DoesNotWait.class);
+        assertLinesMatch(Collections.nCopies(9, ".*failed"), failures);
     }
 }

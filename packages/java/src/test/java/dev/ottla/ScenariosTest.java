@@ -27,14 +27,14 @@ class ScenariosTest {
             .registerTypeAdapter(Instant.class, (JsonSerializer<Instant>) (time, type, context) -> new JsonPrimitive(time.toEpochMilli()))
             .create();
 
-    record Step(String call, Map<String, Object> with, JsonElement returns, String fails, String says) {}
+    record Step(String call, Map<String, Object> with, JsonElement returns, String fails, String says, Map<String, String> saysIn) {}
 
     record Scenario(String name, List<Step> steps) {}
 
     Ottla broker;
     private final List<Future<?>> consumers = new ArrayList<>();
     private volatile boolean isOver;
-    private int fault;
+    private Ottla.InjectedFault fault;
     private Ottla.Hold hold;
     private Results.Snapshot snapshot;
 
@@ -61,7 +61,8 @@ class ScenariosTest {
             } else {
                 var type = step.fails.equals("argument") ? IllegalArgumentException.class : AssertionError.class;
                 String message = assertThrowsExactly(type, () -> call(step.call, with), step.toString()).getMessage();
-                if (step.says != null) assertTrue(message.contains(step.says), message);
+                String says = step.saysIn == null ? step.says : step.saysIn.getOrDefault("java", step.says);
+                if (says != null) assertTrue(message.contains(says), message);
             }
         }
     }
@@ -85,17 +86,15 @@ class ScenariosTest {
             case "waitForGroup":
                 String group = text(with, "group");
                 return with.isEmpty() ? kafka.waitForGroup(group) : kafka.waitForGroup(group, number(with.remove("members")));
-            case "waitForLag":
-                var lag = with.containsKey("maxLag") ? new Lag().max(number(with.remove("maxLag"))) : new Lag();
-                return kafka.waitForLag(text(with, "group"), set(lag, with));
             case "explain":
                 return kafka.explain(text(with, "group"));
             case "requests":
                 return kafka.requests(set(new Requests(), with));
             case "inject":
-                return Map.of("id", fault = kafka.inject(set(new Fault(), with)));
+                fault = kafka.inject(set(new Fault(), with));
+                return Map.of("id", fault.id());
             case "faultHits":
-                return kafka.faultHits(fault);
+                return fault.hits();
             case "faults":
                 return kafka.faults();
             case "waitForHeld":
@@ -130,9 +129,18 @@ class ScenariosTest {
                     else kafka.createTopics(List.of(topic(fields(topic))));
                 }
             }
-            case "reset" -> kafka.reset(Stream.of(Ottla.Delete.TOPICS, Ottla.Delete.SUBJECTS)
-                    .filter(what -> Boolean.TRUE.equals(with.remove(what == Ottla.Delete.TOPICS ? "deleteTopics" : "deleteSubjects")))
-                    .toArray(Ottla.Delete[]::new));
+            case "waitForIdle" -> {
+                if (with.isEmpty()) kafka.waitForIdle();
+                else if (with.keySet().equals(Set.of("groups"))) kafka.waitForIdle(texts(with, "groups"));
+                else kafka.waitForIdle(set(new Idle(), with));
+            }
+            case "reset" -> {
+                var delete = Stream.of(Ottla.Delete.TOPICS, Ottla.Delete.SUBJECTS)
+                        .filter(what -> Boolean.TRUE.equals(with.remove(what == Ottla.Delete.TOPICS ? "deleteTopics" : "deleteSubjects")))
+                        .toArray(Ottla.Delete[]::new);
+                if (with.isEmpty()) kafka.reset(delete);
+                else kafka.reset(millis(with.remove("quietPeriod")), delete);
+            }
             case "restore" -> kafka.restore(snapshot);
             case "advanceTime" -> kafka.advanceTime(millis(with.remove("duration")), Boolean.TRUE.equals(with.remove("sessions")));
             case "hold" -> hold = kafka.hold(set(new HoldFilter(), with));
@@ -142,7 +150,8 @@ class ScenariosTest {
             }
             case "redeliver" -> kafka.redeliver(text(with, "group"));
             case "startRedelivery" -> kafka.startRedelivery(texts(with, "groups"));
-            case "consumer" -> consume(text(with, "topic"), text(with, "group"), text(with, "output"));
+            case "consumer" -> consume(text(with, "topic"), text(with, "group"), text(with, "output"),
+                    !Boolean.FALSE.equals(with.remove("commits")));
             case "send" -> {
                 Map<String, Object> settings = Map.of("bootstrap.servers", kafka.bootstrapServers());
                 try (var producer = new KafkaProducer<>(settings, new StringSerializer(), new StringSerializer())) {
@@ -151,7 +160,7 @@ class ScenariosTest {
             }
             default -> {
                 try {
-                    if (node == null) Ottla.class.getMethod(method).invoke(kafka);
+                    if (node == null) Ottla.class.getDeclaredMethod(method).invoke(kafka);
                     else Ottla.class.getMethod(method, int.class).invoke(kafka, node);
                 } catch (InvocationTargetException wrapper) {
                     if (wrapper.getCause() instanceof Error error) throw error;
@@ -161,9 +170,9 @@ class ScenariosTest {
         }
     }
 
-    private void consume(String topic, String group, String output) {
+    private void consume(String topic, String group, String output, boolean commits) {
         Map<String, Object> settings = Map.of("bootstrap.servers", broker.bootstrapServers(), "group.id", group,
-                "auto.offset.reset", "earliest", "heartbeat.interval.ms", 100, "fetch.max.wait.ms", 50);
+                "auto.offset.reset", "earliest", "heartbeat.interval.ms", 100, "fetch.max.wait.ms", 50, "enable.auto.commit", false);
         consumers.add(CompletableFuture.runAsync(() -> {
             try (var consumer = new KafkaConsumer<>(settings, new StringDeserializer(), new StringDeserializer());
                     var producer = new KafkaProducer<>(settings, new StringSerializer(), new StringSerializer())) {
@@ -171,7 +180,7 @@ class ScenariosTest {
                 while (!isOver) {
                     var records = consumer.poll(Duration.ofMillis(50));
                     if (output != null) records.forEach(record -> producer.send(new ProducerRecord<>(output, record.value())));
-                    if (!records.isEmpty()) consumer.commitSync();
+                    if (commits && !records.isEmpty()) consumer.commitSync();
                 }
             }
         }, task -> new Thread(task).start()));
@@ -236,6 +245,7 @@ class ScenariosTest {
             var method = Stream.of(options.getClass().getMethods()).filter(each -> each.getName().equals(name)).findFirst().orElseThrow();
             Object[] arguments = Stream.of(method.getParameterTypes()).map(type -> switch (type.getSimpleName()) {
                 case "int" -> number(value);
+                case "String[]" -> ((List<?>) value).toArray(String[]::new);
                 case "Duration" -> millis(value);
                 case "Instant" -> Instant.ofEpochMilli((Long) value);
                 default -> content(value);

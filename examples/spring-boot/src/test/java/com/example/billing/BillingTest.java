@@ -1,13 +1,12 @@
 package com.example.billing;
 
-import static org.assertj.core.api.Assertions.assertThat;
-
 import dev.ottla.Fault;
 import dev.ottla.NewMessage;
 import dev.ottla.Ottla;
 import dev.ottla.Where;
 import dev.ottla.spring.EmbeddedOttla;
 import java.util.Map;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.boot.test.context.SpringBootTest;
@@ -16,6 +15,11 @@ import org.springframework.boot.test.context.SpringBootTest;
 @EmbeddedOttla(topics = {"orders", "invoices", "dead-letters"}, resetBeforeEach = true)
 class BillingTest {
     @Autowired Ottla kafka;
+
+    @BeforeAll
+    static void waitForTheListener(@Autowired Ottla kafka) {
+        kafka.waitForGroup("billing");
+    }
 
     @Test
     void anOrderGetsAnInvoice() {
@@ -26,8 +30,7 @@ class BillingTest {
     @Test
     void aBrokenOrderGetsNoInvoice() {
         kafka.produce("orders", NewMessage.of("bob", "not JSON"));
-        kafka.waitForLag("billing"); // until the group has processed everything
-        assertThat(kafka.messages("invoices")).isEmpty();
+        kafka.expectMessages("invoices", 0);
         kafka.waitForMessages("dead-letters", 1, new Where().key("bob"));
     }
 
@@ -35,7 +38,6 @@ class BillingTest {
     void aLostResponseCausesNoSecondInvoice() {
         kafka.inject(new Fault().api("Produce").topic("invoices").nth(1).loseResponse());
         kafka.produce("orders", NewMessage.of("carol", Map.of("cents", 100)));
-        kafka.waitForLag("billing");
-        assertThat(kafka.messages("invoices")).hasSize(1);
+        kafka.expectMessages("invoices", 1);
     }
 }

@@ -72,6 +72,18 @@ public @interface EmbeddedOttla {
     /** Turns off the defaults that make tests fast, and all else in which ottla is more lenient than Kafka. */
     boolean strict() default false;
 
+    /** Groups that no wait for idle waits for, such as one that never commits. A name can contain {@code *} and placeholders. */
+    String[] ignoreGroups() default {};
+
+    /** The same for the records of these topics. */
+    String[] ignoreTopics() default {};
+
+    /**
+     * The milliseconds without a commit or a write after which a reset gives up waiting for idle. With 0, it does not
+     * wait. -1 keeps the broker's default, 1000.
+     */
+    long resetQuietPeriod() default -1;
+
     /**
      * Gives all groups each record twice. The run then fails at its end if nothing was repeated. The system property
      * {@code ottla.redeliver} does the same for unchanged tests. It is {@code true}, or groups like {@code billing,mailer}.
@@ -81,7 +93,7 @@ public @interface EmbeddedOttla {
     /** The same for only these groups. The run fails if one of them has received nothing twice. */
     String[] redeliverGroups() default {};
 
-    /** Empties all topics before each test. Listeners keep running, and get what is written afterwards. */
+    /** Before each test, waits until the listeners are idle, and empties all topics. The listeners keep running. */
     boolean resetBeforeEach() default false;
 
     /** Has no effect, because all brokers stop together and keep no data. */

@@ -2,11 +2,13 @@ package dev.ottla.spring;
 
 import dev.ottla.Ottla;
 import dev.ottla.RedeliveryRun;
+import dev.ottla.TestLifecycle;
 import java.io.IOException;
 import java.io.StringReader;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
@@ -53,6 +55,8 @@ final class TestBroker {
     final Map<String, Object> properties = new HashMap<>();
     /** The fixed port if the broker could not take it because of another program, and otherwise 0. */
     int foreignPort;
+    private final String[] ignoredGroups;
+    private final String[] ignoredTopics;
     private final Map<String, String> systemProperties = new HashMap<>();
     private ThreadLocal<Object> kafkaCondition = new ThreadLocal<>();
 
@@ -68,6 +72,8 @@ final class TestBroker {
     TestBroker(EmbeddedOttla options, UnaryOperator<String> resolve, ResourceLoader files) {
         this.options = options;
         Arrays.stream(options.topics()).map(resolve).forEach(topics::add);
+        ignoredGroups = Arrays.stream(options.ignoreGroups()).map(resolve).toArray(String[]::new);
+        ignoredTopics = Arrays.stream(options.ignoreTopics()).map(resolve).toArray(String[]::new);
         try {
             ottla = start(settings(resolve, files));
         } catch (IOException cause) {
@@ -127,6 +133,8 @@ final class TestBroker {
 
     private Ottla start(Properties settings, int port) throws IOException {
         var builder = Ottla.builder().nodes(options.count()).registry(options.registry()).strict(options.strict());
+        builder.ignoreGroups(ignoredGroups).ignoreTopics(ignoredTopics);
+        if (options.resetQuietPeriod() != -1) builder.resetQuietPeriod(Duration.ofMillis(options.resetQuietPeriod()));
         topics.forEach(topic -> builder.topics(topic + ":" + options.partitions()));
         if (options.count() > 1 || !settings.containsKey("listeners")) builder.port(port);
         // As in Kafka, an unknown setting in a file causes only a warning.
@@ -160,17 +168,12 @@ final class TestBroker {
         if (!RUNNING.contains(this)) return;
         // Another context may have started its broker since this one was last used.
         System.getProperties().putAll(systemProperties);
-        if (options.resetBeforeEach()) {
-            // The reset would silently remove a fault that was injected before the test.
-            ottla.checkFaults();
-            ottla.reset();
-        } else {
-            ottla.startTest();
-        }
+        TestLifecycle.beforeTest(ottla, options.resetBeforeEach());
     }
 
-    void afterTest() {
-        if (RUNNING.contains(this)) ottla.checkFaults();
+    /** `failure` is null if the test has passed. */
+    void afterTest(Throwable failure) {
+        if (RUNNING.contains(this)) TestLifecycle.afterTest(ottla, failure);
     }
 
     void close() {

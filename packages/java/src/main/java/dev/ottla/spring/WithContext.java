@@ -38,7 +38,7 @@ final class WithContext implements ContextCustomizerFactory, TestExecutionListen
 
     @Override
     public void afterTestMethod(TestContext test) {
-        if (test.removeAttribute(BEAN) instanceof TestBroker broker) broker.afterTest();
+        if (test.removeAttribute(BEAN) instanceof TestBroker broker) broker.afterTest(test.getTestException());
     }
 
     @Override

@@ -33,7 +33,7 @@ final class WithoutContext
 
     @Override
     public void afterEach(ExtensionContext context) {
-        broker(context).ifPresent(TestBroker::afterTest);
+        broker(context).ifPresent(broker -> broker.afterTest(context.getExecutionException().orElse(null)));
     }
 
     @Override

@@ -1,0 +1,47 @@
+package dev.ottla;
+
+/**
+ * What the annotations do before and after each test. Call it yourself only for a broker that you got from
+ * {@link Ottla#builder()} or {@link Ottla#connect()}.
+ */
+public final class TestLifecycle {
+    private TestLifecycle() {}
+
+    /** Tells the broker that a test starts. With {@code reset}, it first resets the broker. */
+    public static void beforeTest(Ottla broker, boolean reset) {
+        if (reset) {
+            // The reset would silently remove a fault that was injected before the test.
+            broker.checkFaults();
+            broker.reset();
+        }
+        broker.startTest();
+    }
+
+    /**
+     * Fails a test that has injected a fault that never hit. If the last reset gave up waiting for idle, a failure gets
+     * a suppressed exception that says so.
+     *
+     * @param failure what the test has thrown, or null
+     */
+    public static void afterTest(Ottla broker, Throwable failure) {
+        if (failure != null) noteUnfinishedWork(broker, failure);
+        try {
+            broker.checkFaults();
+        } catch (AssertionError unused) {
+            if (failure == null) {
+                noteUnfinishedWork(broker, unused);
+                throw unused;
+            }
+            // A test that was aborted by an assumption must stay aborted.
+            failure.addSuppressed(unused);
+        }
+    }
+
+    private static void noteUnfinishedWork(Ottla broker, Throwable failure) {
+        String text = broker.unfinishedWork();
+        if (text == null || String.valueOf(failure.getMessage()).contains(text)) return;
+        var note = new AssertionError(text);
+        note.setStackTrace(new StackTraceElement[0]);
+        failure.addSuppressed(note);
+    }
+}

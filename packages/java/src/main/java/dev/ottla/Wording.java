@@ -1,0 +1,34 @@
+package dev.ottla;
+
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * The broker's messages use the names of Node.js. Java has the same ones, but its options are methods of other
+ * classes. The patterns need a space, which the name of a topic cannot have, and quoted keys and values stay as they are.
+ */
+final class Wording {
+    /** The broker truncates a long value, so a quotation also ends with its line. */
+    private static final String QUOTED = "(?<!\\w)(['\"`])(?:\\\\.|(?!\\1).)*+\\1?";
+    private static final String IDLE_OPTION = "the option (ignoreGroups|ignoreTopics|allowNoInput)\\b";
+    private static final String MEMBERS = "\\{ members: (\\d+) }(?=\\) timed out)";
+    private static final Pattern PARTS = Pattern.compile(String.join("|", QUOTED, IDLE_OPTION, MEMBERS));
+
+    private Wording() {}
+
+    /** {@code method} is the helper that has failed. */
+    static String inJava(String method, String message) {
+        String owner = switch (method) {
+            case "waitForIdle" -> "new Idle()";
+            case "expectMessages" -> "new Where()";
+            default -> null;
+        };
+        return PARTS.matcher(message).replaceAll(part -> {
+            String option = part.group(2);
+            String members = part.group(3);
+            if (members != null) return members;
+            if (option == null || owner == null) return Matcher.quoteReplacement(part.group());
+            return owner + "." + option + (option.equals("allowNoInput") ? "()" : "(...)");
+        });
+    }
+}
