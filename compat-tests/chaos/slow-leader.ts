@@ -2,6 +2,7 @@
 import { deepStrictEqual } from 'node:assert';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { CreatePartitions } from '../../src/protocol/apis/create-partitions';
+import { Metadata } from '../../src/protocol/apis/metadata';
 import type { LocalCluster } from '../support/local-cluster';
 import type { Server } from '../support/process';
 
@@ -15,6 +16,7 @@ const WATCHED_MS = 2 * LAG_TIME_MAX_MS;
 /** The slow node runs for 2 of every 12 ms. */
 const STOPPED_MS = 10;
 const RUNNING_MS = 2;
+const TIMEOUT_MS = 30_000;
 
 export const SLOW_LEADER_SETTINGS = { 'replica.lag.time.max.ms': `${LAG_TIME_MAX_MS}` };
 
@@ -24,27 +26,37 @@ export const SLOW_LEADER_SETTINGS = { 'replica.lag.time.max.ms': `${LAG_TIME_MAX
  */
 export async function addPartitionsWhileLeaderIsSlow(cluster: LocalCluster): Promise<void> {
   const controller = await cluster.activeController();
-  const slow = cluster.nodes.find(({ nodeId }) => nodeId !== controller)?.server;
+  const slow = cluster.nodes.find(({ nodeId }) => nodeId !== controller)?.nodeId;
   if (controller === undefined || slow === undefined) throw new Error('no controller is active');
   await cluster.createTopic(TOPIC, INITIAL_PARTITIONS);
   // After this, the followers' fetches are waiting at their leaders.
   await sleep(1_000);
-  const speedUp = slowDown(slow);
+  const speedUp = slowDown(cluster.server(slow));
   try {
-    await addPartitions(cluster, controller);
+    for (const count of PARTITION_COUNTS) {
+      await addPartitions(cluster, controller, count);
+      // The slow node is also a follower. With a backlog of new partitions, it would really lag.
+      await untilNodeHasPartitions(cluster, slow, count);
+    }
     deepStrictEqual(await collectHealthProblems(cluster, controller), []);
   } finally {
     speedUp();
   }
 }
 
-async function addPartitions(cluster: LocalCluster, nodeId: number): Promise<void> {
-  for (const count of PARTITION_COUNTS) {
-    const topic = { name: TOPIC, count, assignments: null };
-    const request = { topics: [topic], timeoutMs: 30_000, validateOnly: false };
-    const { results } = await cluster.request(CreatePartitions, 3, request, nodeId);
-    deepStrictEqual(results[0]?.errorCode, 0);
+async function addPartitions(cluster: LocalCluster, nodeId: number, count: number): Promise<void> {
+  const topic = { name: TOPIC, count, assignments: null };
+  const request = { topics: [topic], timeoutMs: TIMEOUT_MS, validateOnly: false };
+  const { results } = await cluster.request(CreatePartitions, 3, request, nodeId);
+  deepStrictEqual(results[0]?.errorCode, 0);
+}
+
+async function untilNodeHasPartitions(cluster: LocalCluster, nodeId: number, count: number) {
+  for (const untilMs = Date.now() + TIMEOUT_MS; Date.now() < untilMs; await sleep(50)) {
+    const { topics } = await cluster.request(Metadata, 12, { topics: null }, nodeId);
+    if (topics.find(({ name }) => name === TOPIC)?.partitions.length === count) return;
   }
+  throw new Error(`node ${nodeId} does not have ${count} partitions`);
 }
 
 async function collectHealthProblems(
