@@ -18,11 +18,6 @@ const NAME = 'false-passes';
 const UNTIL_COMMITTED_MS = 6_000;
 /** A helper always checks once more when it times out, so a short timeout hides no false pass. */
 const SHORT_TIMEOUT = { timeout: 50 };
-/**
- * On three nodes, the idle consumers of all services send about 800 fetches a second. The default
- * journal would then cover only 12 s, and `requests()` would correctly throw after that.
- */
-const SETTINGS = { 'ottla.request.journal.size': 500_000 };
 const ALL_TESTS = Object.keys(USER_TESTS) as UserTest[];
 
 const LIBRARIES: readonly Library[] = ['kafkajs', '@platformatic/kafka', 'confluent-kafka'];
@@ -54,7 +49,7 @@ class Verdicts {
   async expectFails(service: Invoicer, flaw: Flaw, when: string): Promise<void> {
     await flaw.trigger(service);
     const isHidden = flaw.name === 'hangs' && this.library === COMMITS_AHEAD;
-    const tests = flaw.mustFail.filter((name) => !isHidden || name !== 'waitForLag');
+    const tests = flaw.mustFail.filter((name) => !isHidden || name === 'waitForMessages');
     for (const pauseMs of [0, UNTIL_COMMITTED_MS]) {
       await setTimeout(pauseMs);
       for (const name of tests) {
@@ -120,7 +115,8 @@ async function runScenario(broker: Target, host: Host, verdicts: Verdicts): Prom
     if (flaw.name === 'starts-late') await Promise.all([broken.stop(), twin.stop()]);
   }
   // The orders follow at once: a running service must get them without any further call.
-  await broker.reset();
+  // The broken services never become idle, so the reset does not wait for them.
+  await broker.reset({ quietPeriod: 0 });
   await Promise.all([
     verdicts.expectPasses(healthy, ALL_TESTS, 'after reset()'),
     ...pairs.flatMap(({ broken, twin, flaw }) =>
@@ -135,8 +131,8 @@ async function runScenario(broker: Target, host: Host, verdicts: Verdicts): Prom
   // This comes last, because all services share the process. They stay members of their groups.
   await host.kill();
   await healthy.order();
-  await verdicts.expectFailure('waitForLag must fail for a killed service', () =>
-    USER_TESTS.waitForLag(healthy, SHORT_TIMEOUT),
+  await verdicts.expectFailure('waitForIdle must fail for a killed service', () =>
+    USER_TESTS.waitForIdle(healthy, SHORT_TIMEOUT),
   );
 }
 
@@ -146,7 +142,7 @@ async function run(
   startTarget: (typeof TARGETS)[keyof typeof TARGETS],
 ): Promise<Verdicts> {
   const startedAt = Date.now();
-  const broker = await startTarget({ topics: SERVICES.flatMap(topicsOf), settings: SETTINGS });
+  const broker = await startTarget({ topics: SERVICES.flatMap(topicsOf) });
   const host = await Host.start(library);
   const verdicts = new Verdicts(library);
   try {

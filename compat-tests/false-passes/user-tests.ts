@@ -12,7 +12,10 @@ interface Wait {
   readonly timeout: number;
 }
 
-/** A test whose helper does not wait first waits until the service has handled the orders. */
+/**
+ * The matchers name their group, because broken services share the broker. `messages()` and
+ * `requests()` never wait, so their tests first wait until the service has handled the orders.
+ */
 export const USER_TESTS = {
   waitForMessages: ({ broker, name }, wait) => broker.waitForMessages(`${name}.invoices`, 3, wait),
   'waitForMessages with where': ({ broker, name }, wait) =>
@@ -26,21 +29,17 @@ export const USER_TESTS = {
     expectNoInvoice(service, { value: expect.objectContaining({ card: expect.any(String) }) }),
   toHaveMessage: ({ broker, name }, wait) =>
     expectOf(broker).toHaveMessage(`${name}.invoices`, { value: { total: 6 } }, wait),
-  async 'not.toHaveMessage'(service) {
-    await service.untilHandled();
-    await expectOf(service.broker).not.toHaveMessage(`${service.name}.audit`);
-  },
-  async toHaveMessageCount(service, wait) {
-    await service.untilHandled();
-    await expectOf(service.broker).toHaveMessageCount(`${service.name}.invoices`, 3, {}, wait);
-  },
+  'not.toHaveMessage': ({ broker, name }, wait) =>
+    expectOf(broker).not.toHaveMessage(`${name}.audit`, {}, { ...wait, groups: [name] }),
+  toHaveMessageCount: ({ broker, name }, wait) =>
+    expectOf(broker).toHaveMessageCount(`${name}.invoices`, 3, {}, { ...wait, groups: [name] }),
   async requests(service) {
     const { broker, name } = service;
     await service.untilHandled();
     deepStrictEqual(await broker.requests({ api: 'Produce', topic: `${name}.audit` }), []);
   },
   waitForGroup: ({ broker, name }, wait) => broker.waitForGroup(name, wait),
-  waitForLag: ({ broker, name }, wait) => broker.waitForLag(name, 0, wait),
+  waitForIdle: ({ broker, name }, wait) => broker.waitForIdle(name, wait),
 } satisfies Record<string, (service: Invoicer, wait: Wait) => Promise<unknown>>;
 
 export type UserTest = keyof typeof USER_TESTS;
@@ -86,10 +85,10 @@ export const FLAWS: readonly Flaw[] = [
     'not.toHaveMessage',
     'requests',
   ),
-  handlerFlaw('hangs', 'waitForMessages', 'waitForLag'),
+  handlerFlaw('hangs', 'waitForMessages', 'waitForIdle', 'not.toHaveMessage'),
   {
     name: 'never-reads',
-    mustFail: ['waitForMessages', 'waitForLag'],
+    mustFail: ['waitForMessages', 'waitForIdle', 'not.toHaveMessage'],
     async trigger(service) {
       await service.stop();
       await service.injectBug('never-reads');
@@ -99,7 +98,7 @@ export const FLAWS: readonly Flaw[] = [
   },
   {
     name: 'stops',
-    mustFail: ['waitForMessages', 'waitForGroup', 'waitForLag'],
+    mustFail: ['waitForMessages', 'waitForGroup', 'waitForIdle', 'not.toHaveMessage'],
     async trigger(service) {
       await service.stop();
       await service.order();
@@ -107,7 +106,7 @@ export const FLAWS: readonly Flaw[] = [
   },
   {
     name: 'joins-another-group',
-    mustFail: ['waitForGroup', 'waitForLag'],
+    mustFail: ['waitForGroup', 'waitForIdle'],
     async trigger(service) {
       await service.stop();
       await service.start(`${service.name}-typo`);
@@ -118,7 +117,7 @@ export const FLAWS: readonly Flaw[] = [
   {
     // It skips the first orders. Then it commits an offset beyond them, so Kafka's lag is 0.
     name: 'starts-late',
-    mustFail: ['waitForLag'],
+    mustFail: ['waitForIdle', 'not.toHaveMessage'],
     async trigger(service) {
       await service.stop();
       await service.order();

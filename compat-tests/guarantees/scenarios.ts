@@ -1,6 +1,7 @@
 /** What a user's test does with a running service. Each scenario rejects if ottla is wrong. */
 import { deepStrictEqual } from 'node:assert/strict';
 import type { RunningBroker, RunningCluster } from '../../src';
+import { PLUMBING } from '../../src/testing/plumbing';
 import type { Service } from './services';
 
 export type Target = RunningBroker | RunningCluster;
@@ -86,18 +87,18 @@ async function expectInvoices(broker: Target, ...copies: number[]): Promise<void
 
 async function bill(broker: Target, round: number): Promise<void> {
   await order(broker, round);
-  await broker.waitForLag(GROUP, LONG_TIMEOUT);
+  await broker.waitForIdle(GROUP, LONG_TIMEOUT);
 }
 
 async function expectRepeated(broker: Target, rounds: number, areAborted: boolean): Promise<void> {
   const repeated = rounds * ORDERS;
   const expected = { group: GROUP, repeated, aborted: areAborted ? repeated : 0 };
-  deepStrictEqual(await broker.redeliveries(), [expected]);
+  deepStrictEqual(await broker[PLUMBING].redeliveries(), [expected]);
 }
 
 export async function deliverAllTwice(broker: Target, hasTransactions: boolean): Promise<void> {
   const copies = hasTransactions ? 1 : 2;
-  await broker.startRedelivery();
+  await broker[PLUMBING].startRedelivery();
   await bill(broker, 1);
   await expectInvoices(broker, copies);
   // A test that is unaware of the redelivery waits for one invoice of the last order.
@@ -105,7 +106,7 @@ export async function deliverAllTwice(broker: Target, hasTransactions: boolean):
   const where = { key: 'order-2-3' };
   const invoices = await broker.waitForMessages('invoices', 1, { where, ...LONG_TIMEOUT });
   deepStrictEqual(invoices.length, copies);
-  await broker.waitForLag(GROUP, LONG_TIMEOUT);
+  await broker.waitForIdle(GROUP, LONG_TIMEOUT);
   await expectInvoices(broker, copies, copies);
   await expectRepeated(broker, 2, hasTransactions);
 }
@@ -122,13 +123,13 @@ export async function redeliverAfterwards(broker: Target): Promise<void> {
 export async function redeliverInAdvance(broker: Target, hasTransactions: boolean): Promise<void> {
   await broker.redeliver(GROUP);
   await broker.produce('orders', [{ key: 'first', value: { id: 'first' } }], LONG_TIMEOUT);
-  await broker.waitForLag(GROUP, LONG_TIMEOUT);
+  await broker.waitForIdle(GROUP, LONG_TIMEOUT);
   deepStrictEqual(
     (await broker.messages('invoices', LONG_TIMEOUT)).length,
     hasTransactions ? 1 : 2,
   );
   const expected = { group: GROUP, repeated: 1, aborted: hasTransactions ? 1 : 0 };
-  deepStrictEqual(await broker.redeliveries(), [expected]);
+  deepStrictEqual(await broker[PLUMBING].redeliveries(), [expected]);
 }
 
 export async function holdWrites(broker: Target): Promise<void> {
@@ -137,7 +138,7 @@ export async function holdWrites(broker: Target): Promise<void> {
   await hold.waitForRequests(1, LONG_TIMEOUT);
   await expectInvoices(broker, 0);
   await hold.release();
-  await broker.waitForLag(GROUP, LONG_TIMEOUT);
+  await broker.waitForIdle(GROUP, LONG_TIMEOUT);
   await expectInvoices(broker, 1);
 }
 
@@ -155,7 +156,7 @@ export async function rebalanceBeforeCommit(broker: Target): Promise<void> {
   await hold.waitForRequests(1, LONG_TIMEOUT);
   await broker.rebalance(GROUP, { wait: false });
   await hold.release();
-  await broker.waitForLag(GROUP, LONG_TIMEOUT);
+  await broker.waitForIdle(GROUP, LONG_TIMEOUT);
   const invoices = await broker.messages('invoices', { where: { key: 'last' }, ...LONG_TIMEOUT });
   deepStrictEqual(invoices.length, 2);
 }

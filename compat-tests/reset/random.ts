@@ -65,7 +65,8 @@ async function check(
   const dir = temporaryDir();
   const path = join(dir.path, 'seen');
   writeFileSync(path, '');
-  const [target, host] = await Promise.all([start(), Host.start(library)]);
+  // Resets and restores must also be correct while the consumer has a backlog.
+  const [target, host] = await Promise.all([start({ resetQuietPeriod: 0 }), Host.start(library)]);
   // The topic is not in the option `topics`, so only its consumer keeps it from being deleted.
   await target.createTopics([{ topic: 't', partitions: 2 }]);
   const servers = target.bootstrapServers;
@@ -88,7 +89,7 @@ export const suites: OwnBrokersSuite[] = CLIENTS.flatMap(({ library, variants })
     broker: 'own',
     missing: () => missingLibrary(library),
     cases: variants.map((variant) => ({
-      name: `${library} (${variant.name}) has seen every record whenever waitForLag resolves`,
+      name: `${library} (${variant.name}) has seen every record whenever waitForIdle resolves`,
       isLong: variant.isLong === true,
       run: () => check(start, library, variant),
     })),

@@ -18,8 +18,8 @@ async function check(protocol: string): Promise<void> {
   /** Writes the word once more. The output topic must then contain exactly `counts`. */
   const count = async (...counts: string[]) => {
     await broker.produce('words', [{ key: 'a', value: 'a' }]);
-    await broker.waitForLag('counter', LONG_TIMEOUT);
-    const found = await broker.messages('counts', { as: 'string' });
+    const options = { ...LONG_TIMEOUT, as: 'string', during: 0 } as const;
+    const found = await broker.expectMessages('counts', counts.length, options);
     deepStrictEqual(
       found.map(({ value }) => value),
       counts,

@@ -63,7 +63,6 @@ async function check(
   host: Host,
   mode: Mode,
 ): Promise<string> {
-  const isMember = mode !== 'assign';
   const expectCopies = async (plain: string, atomic = plain) => {
     for (const [topic, values] of Object.entries({ plain, atomic })) {
       const options = { ...LONG_TIMEOUT, as: 'string' } as const;
@@ -78,16 +77,16 @@ async function check(
     );
   const exchange = async (values: string, earlier = '', added = '') => {
     await produce(values);
-    if (isMember) await target.waitForLag('g', LONG_TIMEOUT);
+    await target.waitForIdle('g', LONG_TIMEOUT);
     await expectCopies(earlier + values, added + earlier + values);
   };
   const durations: number[] = [];
-  const reset = async () => {
+  const reset = async (options?: { quietPeriod: number }) => {
     const startMs = performance.now();
-    await target.reset();
+    await target.reset(options);
     durations.push(performance.now() - startMs);
   };
-  if (isMember) await target.waitForGroup('g', LONG_TIMEOUT);
+  if (mode !== 'assign') await target.waitForGroup('g', LONG_TIMEOUT);
   await exchange('ab');
   const startupLines = host.output.length;
   for (const values of ['c', 'defg', 'hi']) {
@@ -97,7 +96,8 @@ async function check(
   for (const [value, added] of Object.entries({ 'commit-later': '+', 'abort-later': '' })) {
     await target.produce('in', [{ value }]);
     await target.waitForMessages('plain', 3, LONG_TIMEOUT);
-    await reset();
+    // The transaction is meant to stay open during the reset.
+    await reset({ quietPeriod: 0 });
     await exchange('lm', '', added);
   }
   // Clients log these even without a reset. Java logs each abort. kafkajs logs
