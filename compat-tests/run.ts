@@ -22,6 +22,7 @@ import { suite as embed } from './embed/suite';
 import { suite as falsePasses } from './false-passes/suite';
 import { suites as groups } from './groups/suite';
 import { suite as guarantees } from './guarantees/suite';
+import { suite as idle } from './idle/suite';
 import { suites as image } from './image/suite';
 import { suites as install } from './install/suite';
 import { suite as java } from './java/suite';
@@ -69,6 +70,7 @@ const SUITES: readonly AnySuite[] = [
   ...groups,
   guarantees,
   httpMocks,
+  idle,
   ...image,
   ...install,
   java,
@@ -114,6 +116,7 @@ const USAGE = `npm run compat -- [SUITE …] [--checkout DIR] [--only PATTERN] [
   --list        prints all suites and tests, and marks the long ones
   --only        runs only the tests (kafkajs: the files) that match this regular expression
   --rounds      kafkajs and examples: runs the tests several times on the same brokers;
+                idle: runs the tests of the shop several times;
                 registry-avro: tries that many times as many seeds
   --runs        guarantees: runs each test N times, with all its setups in turn; 6 covers all
   --seed        guarantees and moving-clusters: chooses the setups; by default a random number

@@ -23,7 +23,8 @@
 const ROWS = [
   ['image', 'all', 'waits', 983, 216],
   ['librdkafka', 'all', 'waits', 392, 182],
-  ['share-librdkafka', 'all', 'timed', 833, 101],
+  ['groups-librdkafka', 'all', 'waits', 1000, 86],
+  ['share-librdkafka', 'all', 'waits', 833, 101],
   ['chaos', 'ci', 'waits', 448],
   ['disks', 'ci', 'waits', 9, 6],
   ['reset', 'ci', 'waits', 120],
@@ -67,9 +68,9 @@ const ROWS = [
 
   ['kafkajs', 'all', 'timed', 239, 247],
   ['guarantees', 'ci', 'timed', 264, 218],
-  ['groups-librdkafka', 'all', 'timed', 1000, 86],
   ['false-passes', 'ci', 'timed', 127, 174],
   ['diagnoses', 'ci', 'timed', 149, 96],
+  ['idle', 'ci', 'timed', 45, 45],
   ['prometheus', 'ci', 'timed', 30, 20],
   ['differences', 'all', 'timed', 26, 17],
 

@@ -20,7 +20,7 @@ export const NEW_NODE = 24;
 const downloads = Object.entries(manifestIn(EXAMPLES).devDependencies).filter(
   ([name, version]) => manifestIn(ROOT).devDependencies[name] !== version,
 );
-const cacheFor = (packages: readonly unknown[]): string =>
+export const cacheFor = (packages: readonly unknown[]): string =>
   cacheDir(`examples-${createHash('sha256').update(packages.join()).digest('hex').slice(0, 8)}`);
 export const cache = cacheFor(downloads);
 
@@ -121,7 +121,7 @@ const runtime = (name: string, passed: RegExp, ...args: string[]): Case => ({
 
 /** It has its own packages, because NestJS must find KafkaJS, and ts-jest must find TypeScript. */
 const NESTJS = join(EXAMPLES, 'nestjs');
-const nestPackages = Object.entries(manifestIn(NESTJS).devDependencies);
+export const nestPackages = Object.entries(manifestIn(NESTJS).devDependencies);
 
 async function checkNestjs(dir: string): Promise<void> {
   const script = { script: 'test', args: ['--runInBand', '--testTimeout=60000'] };

@@ -5,18 +5,22 @@ import { EventEmitter } from 'node:events';
 import { readdirSync, readFileSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
 import { createInterface } from 'node:readline';
-import { cache, missingDownloads, NEW_NODE } from '../embed/examples';
+import { cache, cacheFor, missingDownloads, NEW_NODE, nestPackages } from '../embed/examples';
 import { missingNode, nodeProgram } from '../embed/node-versions';
 import { missingJars, QUICK_JVM } from '../support/apache-kafka';
 import { cacheDir, installOnce } from '../support/cache';
 import { confluentPython, missingConfluentKafka } from '../support/confluent-kafka';
 import { isInstalled, killOnExit, runOrThrow } from '../support/process';
+import { GO_HOST, missingGoHost, missingPythonFrameworks, PYTHON_FRAMEWORKS } from './install';
 
-export type Library = 'kafkajs' | '@platformatic/kafka' | 'confluent-kafka' | 'Java';
+export type Library =
+  | ('kafkajs' | '@platformatic/kafka' | 'confluent-kafka' | 'Java')
+  | ('NestJS' | 'Python frameworks' | 'kafka-go');
 
 export type ServiceName =
   | ('consumer' | 'producer' | 'topic-lister' | 'invoicer' | 'copier' | 'recorder')
-  | ('billing' | 'spring-billing' | 'streams-billing');
+  | ('billing' | 'spring-billing' | 'streams-billing')
+  | `slow-${'nestjs' | 'faststream' | 'quix' | 'librdkafka' | 'spring' | 'streams' | 'go'}`;
 
 /** The options of the shared client code. A library implements only those that its tests use. */
 export interface ConsumerOptions {
@@ -74,18 +78,30 @@ export async function missingLibrary(library: Library): Promise<string | undefin
   if (library === 'kafkajs') return undefined;
   if (library === 'confluent-kafka') return missingConfluentKafka();
   if (library === 'Java') return missingJava();
+  if (library === 'NestJS') return missingDownloads(nestPackages);
+  if (library === 'Python frameworks') return missingPythonFrameworks();
+  if (library === 'kafka-go') return missingGoHost();
   return (await missingNode(NEW_NODE)) ?? missingDownloads();
 }
 
 function spawnHost(library: Library) {
-  const nodeArgs = [join(__dirname, 'node', 'host.mjs'), library];
+  const nodeHost = join(__dirname, 'node', 'host.mjs');
+  const pythonArgs = ['-B', join(__dirname, 'python', 'host.py')];
   switch (library) {
     case 'kafkajs':
-      return spawn(process.execPath, nodeArgs, { cwd: __dirname });
+      return spawn(process.execPath, [nodeHost, library], { cwd: __dirname });
     case '@platformatic/kafka':
-      return spawn(nodeProgram(NEW_NODE), nodeArgs, { cwd: cache });
+      return spawn(nodeProgram(NEW_NODE), [nodeHost, library], { cwd: cache });
+    case 'NestJS':
+      return spawn(process.execPath, [nodeHost, 'kafkajs'], { cwd: cacheFor(nestPackages) });
     case 'confluent-kafka':
-      return spawn(confluentPython, ['-B', join(__dirname, 'python', 'host.py')]);
+      return spawn(confluentPython, pythonArgs);
+    case 'Python frameworks': {
+      const env = { ...process.env, PYTHONPATH: PYTHON_FRAMEWORKS };
+      return spawn(confluentPython, pythonArgs, { env });
+    }
+    case 'kafka-go':
+      return spawn(GO_HOST);
     case 'Java': {
       const options = ['-Xmx2g', ...QUICK_JVM];
       return spawn('java', [...options, '-cp', [classesDir(), JARS].join(delimiter), 'Host']);

@@ -13,7 +13,9 @@ public final class Host {
         "copier", Copier::run,
         "billing", PlainBilling::run,
         "spring-billing", SpringBilling::run,
-        "streams-billing", StreamsBilling::run);
+        "streams-billing", StreamsBilling::run,
+        "slow-spring", SlowSpring::run,
+        "slow-streams", SlowStreams::run);
 
     public static void main(String[] args) throws IOException {
         var input = new BufferedReader(new InputStreamReader(System.in));

@@ -45,7 +45,7 @@ public class StreamsBilling {
         if (own != null) own.close(Duration.ZERO);
     }
 
-    private static Properties settingsOf(Service service) {
+    static Properties settingsOf(Service service) {
         var settings = new Properties();
         settings.putAll(Map.of(
             "application.id", "billing",

@@ -21,7 +21,7 @@ class Service:
 
     def run(self, name):
         try:
-            importlib.import_module(name).run(self)
+            importlib.import_module(name.replace("-", "_")).run(self)
         except Exception as error:
             self.emit("failed", repr(error))
         self.emit("exited")

@@ -1,0 +1,79 @@
+// The host for Go, with the slow service for kafka-go. See ../README.md and idle/frameworks.ts.
+package main
+
+import (
+	"bufio"
+	"context"
+	"encoding/json"
+	"fmt"
+	"log"
+	"os"
+	"time"
+
+	"github.com/segmentio/kafka-go"
+)
+
+type request struct {
+	ID      int
+	Command string
+	Options struct{ Servers, Group string }
+}
+
+func main() {
+	stops := map[int]context.CancelFunc{}
+	fmt.Println("0 ready")
+	for lines := bufio.NewScanner(os.Stdin); lines.Scan(); {
+		var service request
+		if err := json.Unmarshal(lines.Bytes(), &service); err != nil {
+			log.Fatal(err)
+		}
+		switch service.Command {
+		case "run":
+			ctx, stop := context.WithCancel(context.Background())
+			stops[service.ID] = stop
+			go func() {
+				if err := run(ctx, service); ctx.Err() == nil {
+					fmt.Println(service.ID, "failed", err)
+				}
+				fmt.Println(service.ID, "exited")
+			}()
+		case "stop":
+			stops[service.ID]()
+		default:
+			log.Fatal("unsupported command: ", service.Command)
+		}
+	}
+}
+
+func run(ctx context.Context, service request) error {
+	reader := kafka.NewReader(kafka.ReaderConfig{
+		Brokers: []string{service.Options.Servers},
+		GroupID: service.Options.Group,
+		Topic:   "orders",
+	})
+	defer reader.Close()
+	writer := kafka.Writer{Addr: kafka.TCP(service.Options.Servers), Topic: "invoices"}
+	defer writer.Close()
+	fmt.Println(service.ID, "started")
+	for {
+		// ReadMessage would commit the order before it is handled.
+		message, err := reader.FetchMessage(ctx)
+		if err != nil {
+			return err
+		}
+		var order struct{ DelaysMs []int }
+		if err := json.Unmarshal(message.Value, &order); err != nil {
+			return err
+		}
+		for _, delayMs := range order.DelaysMs {
+			time.Sleep(time.Duration(delayMs) * time.Millisecond)
+			if err := writer.WriteMessages(ctx, kafka.Message{Value: message.Value}); err != nil {
+				return err
+			}
+		}
+		if err := reader.CommitMessages(ctx, message); err != nil {
+			// After a rebalance, the reader gets the order again.
+			fmt.Println(service.ID, "log", err)
+		}
+	}
+}

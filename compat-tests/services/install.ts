@@ -1,0 +1,41 @@
+/** Installs the frameworks that only long tests need. */
+import { createHash } from 'node:crypto';
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { cacheDir, installOnce } from '../support/cache';
+import { confluentPython, missingConfluentKafka } from '../support/confluent-kafka';
+import { isInstalled, runOrThrow } from '../support/process';
+
+const PYTHON_PACKAGES = ['faststream==0.7.8', 'aiokafka==0.15.0', 'quixstreams==3.28.1'];
+const GO_SOURCE = join(__dirname, 'go');
+const timeoutMs = 600_000;
+
+function dirFor(language: string, contents: readonly string[]): string {
+  const hash = createHash('sha256').update(contents.join()).digest('hex').slice(0, 8);
+  return cacheDir(`services-${language}-${hash}`);
+}
+
+const GO_DIR = dirFor(
+  'go',
+  ['main.go', 'go.sum'].map((name) => readFileSync(join(GO_SOURCE, name), 'utf8')),
+);
+export const GO_HOST = join(GO_DIR, 'host');
+/** A directory for PYTHONPATH, because Quix Streams needs its own version of confluent-kafka. */
+export const PYTHON_FRAMEWORKS = dirFor('python', PYTHON_PACKAGES);
+
+export const missingPythonFrameworks = async () =>
+  (await missingConfluentKafka()) ??
+  installOnce('FastStream and Quix Streams', PYTHON_FRAMEWORKS, async () => {
+    const install = ['-m', 'pip', 'install', '--quiet', '--target', PYTHON_FRAMEWORKS];
+    await runOrThrow(confluentPython, [...install, ...PYTHON_PACKAGES], { timeoutMs });
+  });
+
+export async function missingGoHost(): Promise<string | undefined> {
+  if (!(await isInstalled('go'))) return 'Go is not installed';
+  return installOnce('kafka-go', GO_DIR, async () => {
+    // Without optimizations and debug information, the compiler needs less time.
+    const quickly = ['-gcflags=all=-N -l -dwarf=false', '-ldflags=-s -w', '-buildvcs=false'];
+    const options = { cwd: GO_SOURCE, env: { CGO_ENABLED: '0' }, timeoutMs };
+    await runOrThrow('go', ['build', ...quickly, '-o', GO_HOST], options);
+  });
+}
