@@ -110,7 +110,8 @@ export const HEALTHY: readonly Scenario[] = [
     (library): Scenario => ({
       name: 'healthy: a slow handler works through a backlog',
       library,
-      run: withBacklog({ handlerMs: 500 }, 200),
+      run: (fixture) =>
+        fixture.write(200).then(() => fixture.consume({ handlerMs: 500 }, 'received')),
     }),
   ),
   {
@@ -196,7 +197,11 @@ export const HEALTHY: readonly Scenario[] = [
     name: 'healthy: the consumer commits the offset of its last record, not the next one',
     library: PYTHON,
     isLong: true,
-    run: withBacklog({ commitsOneLess: true, settings: { 'enable.auto.commit': false } }),
+    async run(fixture) {
+      await fixture.write();
+      const settings = { 'enable.auto.commit': false };
+      await fixture.consume({ commitsOneLess: true, settings }, 'received');
+    },
   },
   {
     name: 'healthy: a burst arrives, and the consumer catches up',

@@ -38,7 +38,7 @@ export const isSameClient = (one: ClientName, other: ClientName): boolean =>
   one.clientId === other.clientId && one.host === other.host && one.principal === other.principal;
 
 export class Connections {
-  readonly #byMemberId = new Map<string | null, Trace>();
+  readonly #byMemberId = new Map<string, Trace>();
   readonly #partitions = new Map<Trace, Map<string, PartitionTrace>>();
 
   private constructor(
@@ -49,7 +49,9 @@ export class Connections {
     /** Why connections may be missing. Undefined if all brokers returned complete reports. */
     readonly whyIncomplete: string | undefined,
   ) {
-    for (const one of [...all].reverse()) this.#byMemberId.set(one.memberId, one);
+    for (const one of [...all].reverse()) {
+      if (one.memberId !== null) this.#byMemberId.set(one.memberId, one);
+    }
   }
 
   static async query(client: ClusterClient, query: TracesQuery): Promise<Connections> {

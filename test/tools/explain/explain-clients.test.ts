@@ -66,6 +66,18 @@ test('the oldest of the uncommitted records is named', async () => {
   await expectCause(fixture, 'backlog', false, /key old.* is not fetching .*auto.offset.reset/);
 });
 
+test('the last fetch is known if a second connection looks up the offset and fetches', async () => {
+  await using fixture = await startFixture();
+  const [member, fetcher] = [fixture.client('shop'), fixture.client('shop')];
+  await member.joinAlone();
+  await member.fetchCommittedOffset();
+  fixture.advance(1);
+  await fetcher.listLatestOffset();
+  await fixture.produce(1);
+  await fetcher.fetchAt(0);
+  await expectCause(fixture, 'backlog', false, /last fetched less than 1 s ago/);
+});
+
 test('the times are unknown if the broker does not report them', async () => {
   await using fixture = await startFixture();
   await fixture.produce(1);
