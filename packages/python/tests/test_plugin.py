@@ -257,7 +257,8 @@ OLD_CLIENT = """
 
 
 @pytest.mark.parametrize(
-    "runner", ["-m pytest -W error", "-m pytest -n 1", "-m pytest -o ottla_early=true", ""]
+    "runner",
+    ["-m pytest -W error -p no:asyncio", "-m pytest -n 1", "-m pytest -o ottla_early=true", ""],
 )
 def test_a_run_that_passes_shows_once_that_a_client_uses_a_removed_version(pytester, runner):
     result = pytester.run(sys.executable, *runner.split(), pytester.makepyfile(OLD_CLIENT))
