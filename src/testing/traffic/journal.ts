@@ -34,6 +34,8 @@ export class Journal {
   #droppedWeight = 0;
   /** The APIs of the dropped entries for which `#dropped` had no room. */
   readonly #droppedApis = new Set<string>();
+  /** The latest idle request for each combination of names. All of them are in `#entries`. */
+  readonly #idle = new Map<string, JournalEntry>();
 
   add(entry: JournalEntry): void {
     this.#entries.push(entry);
@@ -46,6 +48,18 @@ export class Journal {
     if (this.#first * 4 < this.#entries.length) return;
     this.#entries = this.#entries.slice(this.#first);
     this.#first = 0;
+  }
+
+  /** An idle client repeats this request forever, so it replaces the previous one. */
+  markIdle(entry: JournalEntry): void {
+    // The entry may have been dropped or cleared while its request waited.
+    if (this.#entries.lastIndexOf(entry) < this.#first) return;
+    const key = keyOf(entry);
+    const previous = this.#idle.get(key);
+    this.#idle.set(key, entry);
+    if (previous === undefined) return;
+    this.#entries.splice(this.#entries.lastIndexOf(previous), 1);
+    this.#weight -= weightOf(previous);
   }
 
   find(filter: RequestFilter): JournalEntry[] {
@@ -63,16 +77,17 @@ export class Journal {
   }
 
   #recordDropped(entry: JournalEntry): void {
-    const { api, node, clientId, transactionalId, topics, groups } = entry;
-    if (this.#droppedApis.has(api)) return;
-    const key = JSON.stringify([api, node, clientId, transactionalId, topics, groups]);
-    if (this.#dropped.has(key)) return;
+    const { api } = entry;
+    const key = keyOf(entry);
+    if (this.#idle.get(key) === entry) this.#idle.delete(key);
+    if (this.#droppedApis.has(api) || this.#dropped.has(key)) return;
     this.#droppedWeight += weightOf(entry);
     if (this.#droppedWeight > MAX_DROPPED_WEIGHT) this.#droppedApis.add(api);
     else this.#dropped.set(key, entry);
   }
 
   clear(): void {
+    this.#idle.clear();
     this.#dropped.clear();
     this.#droppedWeight = 0;
     this.#droppedApis.clear();
@@ -81,6 +96,9 @@ export class Journal {
     this.#weight = 0;
   }
 }
+
+const keyOf = ({ api, node, clientId, transactionalId, topics, groups }: JournalEntry): string =>
+  JSON.stringify([api, node, clientId, transactionalId, [...topics].sort(), groups]);
 
 function weightOf({ clientId, transactionalId, topics, groups }: JournalEntry): number {
   let characters = clientId.length + (transactionalId?.length ?? 0);
