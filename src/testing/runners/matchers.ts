@@ -14,7 +14,7 @@ type JsonWhere<Value> = MessagePattern | ((message: Message<'json', Value>) => u
 type JsonOptions = MatcherOptions<'json'> & { readonly as: 'json' };
 
 export interface MatcherOptions<As extends Decoding = Decoding>
-  extends Omit<MessagesOptions<As>, 'where'> {
+  extends Omit<ExpectOptions<As>, 'where'> {
   /**
    * For how many milliseconds no further message may arrive, after `.not` or when the count is
    * reached. By default 500. After `.not`, a `timeout` without `during` has the same meaning.
@@ -59,6 +59,9 @@ type Broker = Pick<TestHelpers, 'expectMessages' | 'waitForMessages'>;
 type WhereAndOptions = [where?: Where<Decoding>, options?: MatcherOptions];
 type Result = { readonly pass: boolean; message(): string };
 
+/** How the errors of the helpers start. The user has called a matcher instead. */
+const HELPER_CALL = /^(expectMessages|waitForMessages)(\('.*?', \d+\))?/;
+
 /** The calls of matchers that have not finished. */
 const running = new Set<{ readonly text: string; readonly test: string | undefined }>();
 
@@ -69,7 +72,8 @@ export const matchers = {
     checkBroker(text, broker);
     const options = optionsOf(text, rest, this.isNot);
     if (this.isNot) return track(this, text, () => broker.expectMessages(topic, 0, options));
-    const { during: _, ...others } = options;
+    // One message is enough, so this neither watches nor waits for idle.
+    const { during, groups, ignoreGroups, ignoreTopics, ...others } = options;
     return track(this, text, () => broker.waitForMessages(topic, 1, others));
   },
 
@@ -114,7 +118,7 @@ async function track(
 ): Promise<Result> {
   const call = { text, test: state.currentConcurrentTestName?.() };
   running.add(call);
-  const [outcome] = await Promise.allSettled([failureMessageOf(wait())]);
+  const [outcome] = await Promise.allSettled([failureMessageOf(text, wait())]);
   // If the call is gone, its test has already failed. A second failure would hit the next test.
   const isAwaited = running.delete(call);
   if (isAwaited && outcome.status === 'rejected') throw outcome.reason;
@@ -142,14 +146,17 @@ function optionsOf(text: string, given: WhereAndOptions, isNot = false): ExpectO
 }
 
 /** Undefined if the wait succeeds. Rethrows errors that are not about the count. */
-async function failureMessageOf(wait: Promise<unknown>): Promise<string | undefined> {
+async function failureMessageOf(text: string, wait: Promise<unknown>): Promise<string | undefined> {
   try {
     await wait;
     return undefined;
   } catch (error) {
     const { name, message } = error as Error;
     if (name === 'WrongCountError') return message;
-    if (name !== 'TimeoutError') throw error;
-    return message.replace(/^\w+Messages\(.*?\) timed out/, 'Timed out');
+    if (name === 'TimeoutError')
+      return message.replace(HELPER_CALL, '').replace(/^ timed/, 'Timed');
+    if (!HELPER_CALL.test(message)) throw error;
+    // The old error also has the helper's name in its stack.
+    throw new (name === 'TypeError' ? TypeError : Error)(text + message.replace(HELPER_CALL, ''));
   }
 }

@@ -8,7 +8,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { summarize } from '../delivery/summary';
-import type { DeliveryHelpers, Redelivery } from '../delivery/types';
+import type { Redelivery } from '../delivery/types';
+import { PLUMBING, type WithPlumbing } from '../plumbing';
 
 /** It is plain JSON, so that other processes can join. */
 export interface RedeliveryRun {
@@ -17,7 +18,7 @@ export interface RedeliveryRun {
   readonly groups?: readonly string[];
 }
 
-interface Broker extends Pick<DeliveryHelpers, 'redeliveries' | 'startRedelivery'> {
+interface Broker extends WithPlumbing {
   readonly env: Readonly<Record<string, string>>;
 }
 
@@ -57,7 +58,8 @@ export function beginRun(option: boolean | readonly string[] = false): Redeliver
 }
 
 export async function joinRun(run: RedeliveryRun | undefined, broker: Broker): Promise<void> {
-  if (run !== undefined) await broker.startRedelivery(run.groups && { groups: run.groups });
+  if (run !== undefined)
+    await broker[PLUMBING].startRedelivery(run.groups && { groups: run.groups });
 }
 
 /** For a broker that may end after the tests. The run waits for its report, or fails without it. */
@@ -71,7 +73,7 @@ export function promiseReport(run: RedeliveryRun, broker: Broker): void {
 export async function report(run: RedeliveryRun | undefined, broker: Broker): Promise<void> {
   if (run === undefined) return;
   const name = nameOf(broker);
-  const redeliveries = await broker.redeliveries().catch((error: Error) => {
+  const redeliveries = await broker[PLUMBING].redeliveries().catch((error: Error) => {
     // It has a file of its own, so that no later report hides it.
     write(run, `${name}-problem`, { problem: error.message });
     return [];

@@ -6,6 +6,7 @@ import {
   type RunningBroker,
   startBroker,
 } from '../../index';
+import { PLUMBING } from '../plumbing';
 import { joinRun, type RedeliveryRun } from './redelivery-run';
 import { requireAwait, requireRedelivery } from './test-checks';
 
@@ -16,14 +17,26 @@ import { requireAwait, requireRedelivery } from './test-checks';
 export const RESET_TIMEOUT_MS = 120_000;
 
 /** The default timeout of tests while records come twice. Each wait can then take 45 s longer. */
-export const REDELIVERY_TIMEOUT_MS = 120_000;
+const REDELIVERY_TIMEOUT_MS = 120_000;
+
+/** A timer with a longer delay fires at once. */
+const MAX_TIMER_MS = 2 ** 31 - 1;
+
+/**
+ * The timeout of tests or hooks if the user has set none. An assertion waits for its messages and
+ * then for idle, and the test must outlast both to fail with our explanation.
+ */
+export function runnerTimeout(runnerDefault: number, waitTimeout: number, redelivers: boolean) {
+  const minimum = redelivers ? REDELIVERY_TIMEOUT_MS : runnerDefault;
+  return Math.min(Math.max(3 * waitTimeout, minimum), MAX_TIMER_MS);
+}
 
 /** A test that does not await one of these would pass whatever its result is. */
 const WAITS = [
   'waitForMessages',
   'expectMessages',
   'waitForGroup',
-  'waitForLag',
+  'waitForIdle',
   'checkGuarantee',
   'redeliver',
   'rebalance',
@@ -86,5 +99,20 @@ export const resetForFile = (broker: RemoteBroker, { registry = false }: RunnerO
 export async function prepareTest(broker: RemoteBroker, options: RunnerOptions = {}) {
   const { resetBeforeEach: reset } = options;
   if (reset) await broker.reset(reset === true ? {} : reset);
-  else if (!options.shared) await broker.startTest();
+  else if (!options.shared) await broker[PLUMBING].startTest();
 }
+
+/** What to add to the failure of a test if the last reset has given up waiting for idle. */
+export async function unfinishedWork(): Promise<string | undefined> {
+  try {
+    return (await currentBroker()?.[PLUMBING].unfinishedWork()) ?? undefined;
+  } catch (error) {
+    // The test has stopped the broker.
+    if ((error as Error).name === 'NoResponseError') return undefined;
+    throw error;
+  }
+}
+
+/** The errors of the helpers already contain that sentence. A test can throw any value. */
+export const mentions = (errors: readonly unknown[], sentence: string): boolean =>
+  errors.some((error) => String((error as Error | undefined)?.message).includes(sentence));

@@ -1,5 +1,6 @@
 /** Fails a test for the mistakes that show only at its end: an unused fault, a missing `await`. */
 import type { RemoteBroker } from '../../index';
+import { PLUMBING } from '../plumbing';
 
 /** Throws or rejects if the test has made a mistake. */
 type Check = () => unknown;
@@ -67,7 +68,7 @@ export function requireAwait<Result>(call: string, wait: Promise<Result>): Promi
  */
 export function requireRedelivery({
   redeliver,
-  redeliveries,
+  [PLUMBING]: { redeliveries },
 }: RemoteBroker): RemoteBroker['redeliver'] {
   return async (group, options) => {
     const count = async () => (await redeliveries()).find((one) => one.group === group)?.repeated;

@@ -9,8 +9,8 @@ const TESTS = `
   const withBroker = (name, run) => test(name, async () => void (await run(await starting)));
   withBroker('unused', (broker) => broker.inject({ latency: 100 }));
   withBroker('optional', (broker) => broker.inject({ latency: 100, optional: true }));
-  withBroker('forgetful', (broker) => void broker.waitForLag('g', { timeout: 100 }));
-  withBroker('awaited', (broker) => broker.waitForLag('g', { timeout: 0 }).catch(String));
+  withBroker('forgetful', (broker) => void broker.waitForIdle('g', { timeout: 100 }));
+  withBroker('awaited', (broker) => broker.waitForIdle('g', { timeout: 0 }).catch(String));
   withBroker('unused hold', (broker) => broker.hold({ api: 'Produce' }));
   withBroker('forgotten check', (broker) => void broker.checkGuarantee({
     group: 'g', outputs: ['t'], guarantee: 'at-least-once', timeout: 100, produce() {},

@@ -1,14 +1,10 @@
 /** Whole runs that deliver records twice: with `ottla exec`, with the presets, and with both. */
 
-import { mkdirSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
-import { run } from '../../../compat-tests/support/process';
-import { COMMAND, ENV, Sandbox } from '../../cli/command';
+import { COMMAND, type Sandbox } from '../../cli/command';
 import { ROOT } from '../../support/root';
+import { configureVitest, JEST, NODE, newProject, runIn, VITEST } from './project';
 
-const NODE = process.execPath;
-const JEST = [NODE, join(ROOT, 'node_modules/jest/bin/jest.js'), '--no-watchman'];
-const VITEST = [NODE, join(ROOT, 'node_modules/vitest/vitest.mjs'), 'run'];
 const ONE_RECORD = 'ottla: delivered 1 record twice: billing 1.';
 const NO_RECORD = expect.stringMatching(/^ottla: delivered no record twice/);
 
@@ -42,12 +38,7 @@ const withChild = (use: string) => `
 
 let place: Sandbox;
 beforeEach(() => {
-  place = new Sandbox();
-  mkdirSync(place.path('node_modules'));
-  symlinkSync(ROOT, place.path('node_modules/ottla'));
-  for (const name of ['kafkajs', 'vitest']) {
-    symlinkSync(join(ROOT, 'node_modules', name), place.path(`node_modules/${name}`));
-  }
+  place = newProject();
   place.write('service.cjs', SERVICE);
 });
 afterEach(() => place.end());
@@ -55,9 +46,9 @@ afterEach(() => place.end());
 const exec = (...options: string[]) => [NODE, COMMAND, 'exec', ...options, '--'];
 
 /** `lines` are those that judge the run. */
-async function outcome([program = '', ...args]: readonly string[]) {
-  const env = { ...ENV, NO_COLOR: '1', OTTLA_WAIT_TIMEOUT: '60000' };
-  const { exitCode, stdout, stderr } = await run(program, args, { cwd: place.dir, env });
+async function outcome(command: readonly string[]) {
+  const env = { OTTLA_WAIT_TIMEOUT: '30000' };
+  const { exitCode, stdout, stderr } = await runIn(place, command, env);
   const output = stdout + stderr;
   const lines = output.match(/ottla: (delivered|the) .*/g) ?? [];
   return { exitCode, lines, output };
@@ -120,7 +111,7 @@ test('a second delivery that does not come fails the run, whatever is reported l
   const script = `
     const { beginRun, endRun, report } = require(${JSON.stringify(join(ROOT, 'dist/testing/runners/redelivery-run'))});
     const run = beginRun(true);
-    const broker = (redeliveries) => ({ env: { OTTLA_TOKEN: 'same' }, redeliveries });
+    const broker = (redeliveries) => ({ env: { OTTLA_TOKEN: 'same' }, [Symbol.for('ottla.plumbing')]: { redeliveries } });
     report(run, broker(() => Promise.reject(new Error('the group is stuck.'))))
       .then(() => endRun(run, broker(async () => [{ group: 'g', repeated: 1, aborted: 0 }])));
   `;
@@ -182,13 +173,7 @@ describe('Jest', () => {
 
 describe('Vitest', () => {
   const configure = (redeliver: unknown, test: object) =>
-    place.write(
-      'vitest.config.mjs',
-      `import { ottla } from 'ottla/vitest/config';
-      // Vitest would transform the package, because it is only a link here.
-      const test = { ...${JSON.stringify(test)}, server: { deps: { external: [/dist/] } } };
-      export default { plugins: [ottla(${JSON.stringify({ redeliver })})], test };`,
-    );
+    configureVitest(place, { redeliver }, test);
   const write = (name: string, body: string) =>
     place.write(
       `${name}.test.mjs`,
@@ -244,13 +229,13 @@ describe('node:test', () => {
       const redeliverAfter = (name, prepare) => require('node:test').test(name, async () => {
         const broker = await starting;
         await withOrder(broker, async () => {
-          await broker.waitForLag('billing');
+          await broker.waitForIdle('billing');
           await prepare(broker);
           await broker.redeliver('billing');
         });
       });
       redeliverAfter('own record', () => {});
-      redeliverAfter('record of an earlier test', (broker) => broker.startTest());
+      redeliverAfter('record of an earlier test', (broker) => broker[Symbol.for('ottla.plumbing')].startTest());
     `;
     const { output } = await outcome([NODE, '--test-reporter=tap', '-e', script]);
     expect(output).toMatch(

@@ -1,7 +1,10 @@
 /** Starts the brokers from Jest's main process. The workers inherit its `process.env`. */
 import type { RunnerOptions, RunningBroker } from '../../../index';
 import { beginRun, type RedeliveryRun } from '../redelivery-run';
-import { REDELIVERY_TIMEOUT_MS, startTestBroker } from '../test-broker';
+import { runnerTimeout, startTestBroker } from '../test-broker';
+
+/** Jest's default for tests and hooks. */
+const JEST_TIMEOUT_MS = 5000;
 
 /** Jest's documented way to pass something to the global teardown is a global. */
 export interface SetupGlobals {
@@ -30,7 +33,8 @@ export default async function globalSetup(
   const brokers = await Promise.all(Array.from({ length }, (_, index) => start(index)));
   Object.assign(globalThis, { ottlaBrokers: brokers, ottlaRun: run } satisfies SetupGlobals);
   process.env.OTTLA_JEST_BROKERS = JSON.stringify(brokers.map(({ env }) => env));
-  const needsMoreTime = run !== undefined && (testTimeout ?? ofProject) === undefined;
-  if (needsMoreTime) process.env.OTTLA_JEST_TIMEOUT = String(REDELIVERY_TIMEOUT_MS);
+  const { waitTimeout } = brokers[0] as RunningBroker;
+  const timeout = runnerTimeout(JEST_TIMEOUT_MS, waitTimeout, run !== undefined);
+  process.env.OTTLA_JEST_TIMEOUT = (testTimeout ?? ofProject) === undefined ? String(timeout) : '';
   if (globals.ottla?.shared) Object.assign(process.env, brokers[0]?.env);
 }

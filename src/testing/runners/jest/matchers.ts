@@ -1,5 +1,6 @@
 /** `ottla/jest/matchers`: adds the matchers to Jest's `expect`. The preset loads this file. */
 import { type BrokerMatchers, checkAllAwaited, matchers } from '../matchers';
+import { runningTest } from './running-test';
 
 export type { BrokerMatchers, MatcherOptions } from '../matchers';
 
@@ -18,13 +19,6 @@ declare module 'expect' {
 const { afterAll, afterEach, expect } = require('@jest/globals');
 
 expect.extend(matchers);
-afterEach(() => checkAllAwaited(expect.getState(), hasFailed()));
+afterEach(() => checkAllAwaited(expect.getState(), runningTest().errors.length > 0));
 // Jest runs no `afterEach` for concurrent tests.
 afterAll(() => checkAllAwaited());
-
-/** Jest does not pass a test's result to hooks, but keeps that in a global. */
-function hasFailed(): boolean {
-  const symbols = Object.getOwnPropertySymbols(globalThis);
-  const key = symbols.find(({ description }) => description === 'JEST_STATE_SYMBOL');
-  return key !== undefined && Reflect.get(globalThis, key).currentlyRunningTest?.errors.length > 0;
-}

@@ -1,12 +1,21 @@
 /** `ottla/vitest/config`. It is separate, because a configuration must not import `vitest`. */
 import { fileURLToPath } from 'node:url';
 import type { RunnerOptions } from '../../../index.js';
+import { STRICT_WAIT_TIMEOUT_MS, WAIT_TIMEOUT_MS } from '../../wait-timeout.js';
 import { outerRun } from '../redelivery-run.js';
-import { REDELIVERY_TIMEOUT_MS } from '../test-broker.js';
+import { runnerTimeout } from '../test-broker.js';
+
+/** Vitest's defaults. */
+const TEST_TIMEOUT_MS = 5000;
+const HOOK_TIMEOUT_MS = 10_000;
 
 /** What the plugin reads of the user's configuration. */
 interface UserConfig {
-  readonly test?: { readonly testTimeout?: number; readonly hookTimeout?: number };
+  readonly test?: {
+    readonly testTimeout?: number;
+    readonly hookTimeout?: number;
+    readonly env?: NodeJS.ProcessEnv;
+  };
 }
 
 /**
@@ -21,10 +30,21 @@ export function ottla(options: RunnerOptions = {}): { name: string; config(user:
     setupFiles: [pathOf('setup-file.mjs')],
   };
   const config = ({ test: own = {} }: UserConfig) => {
-    const { testTimeout = REDELIVERY_TIMEOUT_MS, hookTimeout = REDELIVERY_TIMEOUT_MS } = own;
-    return { test: redelivers ? { ...test, testTimeout, hookTimeout } : test };
+    const waitTimeout = waitTimeoutOf(options, { ...process.env, ...own.env });
+    // Vitest applies its command line afterwards.
+    const {
+      testTimeout = runnerTimeout(TEST_TIMEOUT_MS, waitTimeout, redelivers),
+      hookTimeout = runnerTimeout(HOOK_TIMEOUT_MS, waitTimeout, redelivers),
+    } = own;
+    return { test: { ...test, testTimeout, hookTimeout } };
   };
   return { name: 'ottla', config };
+}
+
+/** The `waitTimeout` that the brokers will have. They reject an invalid one when they start. */
+function waitTimeoutOf({ waitTimeout, strict }: RunnerOptions, env: NodeJS.ProcessEnv): number {
+  const byDefault = strict ? STRICT_WAIT_TIMEOUT_MS : WAIT_TIMEOUT_MS;
+  return waitTimeout ?? Number(env.OTTLA_WAIT_TIMEOUT || byDefault);
 }
 
 const pathOf = (name: string): string => fileURLToPath(new URL(name, import.meta.url));

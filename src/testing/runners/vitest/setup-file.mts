@@ -4,11 +4,13 @@ import type { RemoteBroker } from '../../../index.js';
 import { report } from '../redelivery-run.js';
 import {
   connectTo,
+  mentions,
   prepareTest,
   RESET_TIMEOUT_MS,
   resetForFile,
   setCurrentBroker,
   startTestBroker,
+  unfinishedWork,
 } from '../test-broker.js';
 import { testChecks } from '../test-checks.js';
 import { addMatchers } from './matchers.mjs';
@@ -21,6 +23,12 @@ const shared = options.shared ? inject('ottla') : undefined;
 const broker = setCurrentBroker(await (shared ? connectTo(shared.env, options) : brokerOfWorker()));
 const checks = testChecks();
 
+beforeEach(({ task, onTestFailed }) => {
+  onTestFailed(async () => {
+    const sentence = await unfinishedWork();
+    if (sentence && !mentions(task.result?.errors ?? [], sentence)) throw new Error(sentence);
+  });
+});
 // We cannot tell which of several concurrent tests has made a call. So their file fails.
 beforeEach(async ({ task }) => {
   if (!task.concurrent) checks.beforeEach();
