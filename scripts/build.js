@@ -91,7 +91,12 @@ async function main() {
     // The integrations of test runners are not bundled, so they all load the same dist/index.js.
     filesOf({
       ...common,
-      entryPoints: ['src/testing/runners/**/*.ts', 'src/testing/delivery/summary.ts'],
+      entryPoints: [
+        'src/testing/runners/**/*.ts',
+        'src/testing/delivery/summary.ts',
+        'src/testing/plumbing.ts',
+        'src/testing/wait-timeout.ts',
+      ],
       outbase: 'src',
       format: 'cjs',
     }),

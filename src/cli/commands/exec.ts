@@ -7,6 +7,7 @@ import { errorMessage, systemErrorCode } from '../../base/system-error';
 import { clientProperties } from '../../broker/plan/client-access';
 import { workerFile } from '../../broker/worker-file';
 import { nodePlatform } from '../../platform/node';
+import { PLUMBING } from '../../testing/plumbing';
 import { endRun } from '../../testing/runners/redelivery-run';
 import { startForTests } from '../exec/broker';
 import { firstUser } from '../exec/variables';
@@ -60,7 +61,7 @@ export async function execCommand(args: readonly string[]): Promise<void> {
   process.exitCode = exitCode || crashCode;
   // The broker needs no shutdown: its data is in memory, and it does not keep the process alive.
   if (exitCode === 0) {
-    await broker.checkFaults().catch((error: unknown) => {
+    await broker[PLUMBING].checkFaults().catch((error: unknown) => {
       printError(`ottla: ${errorMessage(error)}`);
       process.exitCode ||= FAILED;
     });

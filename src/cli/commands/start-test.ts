@@ -9,6 +9,7 @@ import { workerFile } from '../../broker/worker-file';
 import { nodePlatform } from '../../platform/node';
 import type { ReadyLine } from '../../testing/control/api';
 import { infoOf } from '../../testing/control/methods';
+import { PLUMBING } from '../../testing/plumbing';
 import { endRun } from '../../testing/runners/redelivery-run';
 import { startForTests } from '../exec/broker';
 import { ExitError, FAILED, printError, printLine, reportFailure, USAGE } from '../shared/output';
@@ -91,7 +92,7 @@ async function end(running: Started | undefined): Promise<void> {
   if (running === undefined) process.exit(FAILED);
   const { broker, redelivery } = running;
   let exitCode = 0;
-  await broker.checkFaults().catch((error: unknown) => {
+  await broker[PLUMBING].checkFaults().catch((error: unknown) => {
     printError(`ottla: ${errorMessage(error)}`);
     exitCode = FAILED;
   });

@@ -9,6 +9,7 @@ import type { TestCluster } from '../cluster';
 import { check, integer } from '../helpers/arguments';
 import { isClusterFailure, isInvalidArgument } from '../helpers/failures';
 import { TimeoutError } from '../helpers/wait';
+import { PLUMBING } from '../plumbing';
 import { type Fields, fieldsOf, jsonOf } from './bodies';
 import { infoOf, METHODS, type MethodName, OPTIONS, STATUS } from './methods';
 
@@ -110,7 +111,8 @@ function call(cluster: TestCluster, broker: Fields, name: MethodName, fields: Fi
       return cluster.node(fields.node as number)[name]();
     }
   }
-  return (broker[name] as (...values: unknown[]) => unknown)(...values);
+  const owner = name in broker ? broker : (Reflect.get(broker, PLUMBING) as Fields);
+  return (owner[name] as (...values: unknown[]) => unknown)(...values);
 }
 
 function argumentsOf(name: MethodName, fields: Fields): unknown[] {

@@ -14,7 +14,7 @@ import {
   WAIT_OPTIONS,
 } from '../helpers/arguments';
 import type { GroupReader } from '../helpers/groups';
-import type { Group, TestHelpers, WaitOptions } from '../helpers/types';
+import type { Group, WaitOptions } from '../helpers/types';
 import { NotReadyError, pluralize, TimeoutError, waitFor } from '../helpers/wait';
 import { findGroup, removeMember } from '../state/coordinated-groups';
 import type { Faults } from '../traffic/faults';
@@ -37,7 +37,15 @@ const CHECK_OPTIONS = {
   ...WAIT_OPTIONS,
 };
 
-type Helpers = Pick<TestHelpers, 'waitForGroup'> & { readonly waitTimeout: number };
+interface Helpers {
+  readonly waitTimeout: number;
+  /** A timeout's error starts with `call`. */
+  waitForGroup(
+    id: string,
+    options: WaitOptions & { members?: number },
+    call: string,
+  ): Promise<Group>;
+}
 
 export class Delivery implements DeliveryCalls {
   readonly #redeliveries: Redeliveries;
@@ -132,7 +140,10 @@ export class Delivery implements DeliveryCalls {
       if (findGroup(this.cluster, groupId) !== undefined) return;
       printWarning(`ottla: ${method}() is still waiting, because there is no group ${groupId}.`);
     });
-    return await this.helpers.waitForGroup(groupId, { timeout }).finally(() => timer.cancel());
+    const call = `${method}('${groupId}')`;
+    return await this.helpers
+      .waitForGroup(groupId, { timeout }, call)
+      .finally(() => timer.cancel());
   }
 
   /** Runs at the end of a test, which proves nothing if `redeliver` redelivered nothing. */
@@ -148,15 +159,16 @@ export class Delivery implements DeliveryCalls {
   }
 
   async waitForHeld(id: number, count = 1, options: WaitOptions = {}) {
-    check('waitForHeld', 'count', count, integer(1));
-    checkFields('waitForHeld', 'options', options, WAIT_OPTIONS);
-    const { fault, held } = this.#hold('waitForHeld', id);
+    check('waitForRequests', 'count', count, integer(1));
+    checkFields('waitForRequests', 'options', options, WAIT_OPTIONS);
+    const { fault, held } = this.#hold('waitForRequests', id);
     const { timeout = this.helpers.waitTimeout } = options;
-    const call = `The wait for ${pluralize(count, 'request')} of ${JSON.stringify(fault)}`;
+    const call = `waitForRequests(${count})`;
     return await waitFor({ timeout, clock: this.cluster.platform.clock, call }, () => {
       if (held.length >= count) return held.map((entry) => ({ ...entry }));
       const reason = '. Only the first request of each connection can be held';
-      throw new NotReadyError(`it has held ${held.length}${held.length > 0 ? reason : ''}`);
+      const state = `the hold ${JSON.stringify(fault)} has held ${pluralize(held.length, 'request')}`;
+      throw new NotReadyError(held.length > 0 ? state + reason : state);
     });
   }
 
@@ -196,10 +208,14 @@ export class Delivery implements DeliveryCalls {
     if (options.wait === false) {
       return (await waitFor(wait, () => this.groups.describe(groupId)))[0] as Group;
     }
-    const back = this.helpers.waitForGroup(groupId, { members: running.length, timeout });
+    const back = this.helpers.waitForGroup(
+      groupId,
+      { members: running.length, timeout },
+      wait.call,
+    );
     return await back.catch((error: unknown) => {
       if (!(error instanceof TimeoutError && this.faults.isHolding)) throw error;
-      const advice = 'If a hold blocks a member, call rebalance() with { wait: false }.';
+      const advice = 'If a hold blocks a member, set the option wait to false.';
       throw new TimeoutError(`${error.message}\n${advice}`);
     });
   }
@@ -211,7 +227,7 @@ export class Delivery implements DeliveryCalls {
     }
     const both = options.outputs.find((topic) => options.deadLetters?.includes(topic));
     if (both !== undefined) {
-      throw new ArgumentError(`checkGuarantee: ${both} is in both outputs and deadLetters.`);
+      throw new ArgumentError(`checkGuarantee: ${both} is in the options outputs and deadLetters.`);
     }
     // The client of an earlier check may have exited without cancelling it.
     for (const [id, { options: other }] of this.#checks) {

@@ -82,7 +82,7 @@ export class Redeliveries implements RepeatContext {
       this.#warned.add(groupId);
       printWarning(
         `ottla: a test did not wait for the second delivery of ${groupId}, so its assertions may ` +
-          `have come too early. Call waitForLag('${groupId}') before them.`,
+          `have come too early. Call waitForIdle('${groupId}') before them.`,
       );
     }
     this.unawaited.clear();
@@ -155,7 +155,7 @@ export class Redeliveries implements RepeatContext {
         }
         printWarning(
           `ottla: ${groupId} has not committed its records within ${commitTimeout} ms, so the ` +
-            'test continues without their redelivery. If it is only slow, call waitForLag().',
+            'test continues without their redelivery. If it is only slow, call waitForIdle().',
         );
         return hasWaited;
       }

@@ -20,16 +20,6 @@ export interface DeliveryHelpers {
    */
   redeliver(group: string, options?: WaitOptions): Promise<void>;
   /**
-   * From now on, all groups, or also these groups, get each record twice. A reset does not end
-   * this. The broker's option `redeliver` calls it, and also fails the run if nothing was repeated.
-   */
-  startRedelivery(options?: { readonly groups?: readonly string[] }): Promise<void>;
-  /**
-   * The redelivery counts of each group since the broker started, sorted by group. It first waits
-   * for pending redeliveries, and rejects if one does not complete.
-   */
-  redeliveries(options?: WaitOptions): Promise<Redelivery[]>;
-  /**
    * Makes matching requests of clients wait, without any effect, until they are released. As in
    * Kafka, the later requests of the same connection wait behind them. A hold counts as a fault, so
    * a test fails if it never hits a request.
@@ -42,8 +32,18 @@ export interface DeliveryHelpers {
   rebalance(group: string, options?: RebalanceOptions): Promise<Group>;
 }
 
-/** What `checkGuarantee` and the handle of a hold call, here or over the control port. */
+/** What `checkGuarantee`, holds and presets call. `plumbing.ts` hides it from users. */
 export interface DeliveryCalls {
+  /**
+   * From now on, all groups, or also these groups, get each record twice. A reset does not end
+   * this. The broker's option `redeliver` calls it, and also fails the run if nothing was repeated.
+   */
+  startRedelivery(options?: { readonly groups?: readonly string[] }): Promise<void>;
+  /**
+   * The redelivery counts of each group since the broker started, sorted by group. It first waits
+   * for pending redeliveries, and rejects if one does not complete.
+   */
+  redeliveries(options?: WaitOptions): Promise<Redelivery[]>;
   startCheck(options: GuaranteeOptions): Promise<CheckStep>;
   continueCheck(id: number, options?: { readonly cancel?: boolean }): Promise<CheckStep>;
   waitForHeld(id: number, count?: number, options?: WaitOptions): Promise<JournalEntry[]>;

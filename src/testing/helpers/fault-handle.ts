@@ -1,6 +1,9 @@
 /** What `inject` and `hold` return. */
-import type { DeliveryCalls, Hold } from '../delivery/types';
+import type { Hold } from '../delivery/types';
+import type { Plumbing } from '../plumbing';
 import type { TestHelpers } from './types';
+
+type Helpers = Plumbing & Pick<TestHelpers, 'removeFaults'>;
 
 /** A preset sets the global, so that it finds the faults of a test on whichever broker they are. */
 const afterTest = (run: () => unknown): void =>
@@ -9,7 +12,7 @@ const afterTest = (run: () => unknown): void =>
 /** The promise has the methods too, so that they work with and without `await`. */
 export function faultHandle(
   injected: Promise<{ readonly id: number }>,
-  helpers: Pick<TestHelpers, 'removeFaults' | 'faultHits' | 'checkFaults'>,
+  helpers: Helpers,
 ): ReturnType<TestHelpers['inject']> {
   const remove = async (): Promise<void> => helpers.removeFaults((await handle).id);
   const hits = async (): Promise<number> => helpers.faultHits((await handle).id);
@@ -25,7 +28,7 @@ export function faultHandle(
 
 export async function holdHandle(
   held: Promise<{ readonly id: number }>,
-  helpers: Parameters<typeof faultHandle>[1] & Pick<DeliveryCalls, 'waitForHeld' | 'release'>,
+  helpers: Helpers,
 ): Promise<Hold> {
   const { id } = await faultHandle(held, helpers);
   // If the test fails before its release(), its clients could not even stop.
