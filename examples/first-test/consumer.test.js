@@ -10,7 +10,7 @@ test('a consumer receives an order', async () => {
   await consumer.run({ eachMessage: async ({ message }) => received.push(`${message.value}`) });
 
   await broker.produce('orders', [{ key: 'alice', value: 'tea' }]);
-  await broker.waitForLag('billing'); // until the group has processed everything
+  await broker.waitForIdle(); // until the consumer has processed everything
 
   await consumer.disconnect();
   await broker.stop();

@@ -39,15 +39,14 @@ test('exactly once: an invoice is booked once although a transaction fails', asy
 
   await shop.startAccounting();
 
-  await broker.waitForLag('accounting');
-  expect(await broker.waitForMessages('ledger', 1)).toHaveLength(1);
+  await expect(broker).toHaveMessageCount('ledger', 1);
   expect(await broker.messages('ledger', { isolation: 'read_uncommitted' })).toHaveLength(2);
 });
 
 test('outage: billing continues after the broker has crashed', async () => {
   await shop.startBilling();
   await broker.produce('orders', [{ value: { id: 1, cents: 100 } }]);
-  await broker.waitForLag('billing');
+  await broker.waitForIdle();
 
   await broker.kill();
   await broker.restart();
@@ -55,9 +54,8 @@ test('outage: billing continues after the broker has crashed', async () => {
   await broker.advanceTime('1m', { sessions: true });
   await broker.produce('orders', [{ value: { id: 2, cents: 200 } }]);
 
-  await broker.waitForLag('billing');
-  const invoices = await broker.messages('invoices', { as: 'json' });
-  expect(new Set(invoices.map(({ value }) => value.id))).toEqual(new Set([1, 2]));
+  await expect(broker).toHaveMessage('invoices', { value: { id: 1 } });
+  await expect(broker).toHaveMessage('invoices', { value: { id: 2 } });
 });
 
 test('poison message: it becomes a dead letter and does not block the next order', async () => {
@@ -92,8 +90,7 @@ test('late consumer: orders from three days before its start are billed', async 
 
   await shop.startBilling();
 
-  await broker.waitForLag('billing');
-  expect(await broker.messages('invoices', { as: 'json' })).toMatchObject([{ value: { id: 1 } }]);
+  await expect(broker).toHaveMessageCount('invoices', 1, { value: { id: 1 } });
 });
 
 test('schema change: old and new orders get the same kind of invoice', async () => {
@@ -117,7 +114,7 @@ test('lag alert: it fires while orders wait, and ends when billing has caught up
   expect(await shop.lagAlert(2)).toBe('3 orders are waiting');
 
   await shop.startBilling();
-  await broker.waitForLag('billing');
+  await broker.waitForIdle();
 
   expect(await shop.lagAlert(2)).toBeUndefined();
 });

@@ -6,11 +6,11 @@ const payments = new Payments();
 let stop;
 beforeAll(async () => {
   stop = await startBilling(payments);
-}, 30_000);
-afterAll(() => stop(), 30_000);
+});
+afterAll(() => stop());
 
 test('an order is charged once', async () => {
   await broker.produce('orders', [{ value: { id: 'a', cents: 250 } }]);
-  await broker.waitForLag('billing');
+  await broker.waitForIdle();
   expect(payments.charged).toEqual([250]);
 });

@@ -3,7 +3,7 @@ const { startBilling } = require('./billing');
 const { Payments } = require('./payments');
 
 let stop;
-afterAll(() => stop(), 30_000);
+afterAll(() => stop());
 
 test('billing loses no order', async () => {
   stop = await startBilling(new Payments());

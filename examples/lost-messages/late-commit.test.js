@@ -3,7 +3,7 @@ const { startBilling } = require('./billing');
 const { Payments } = require('./payments');
 
 let stop;
-afterAll(() => stop(), 30_000);
+afterAll(() => stop());
 
 test('an order is charged once, although its commit comes too late', async () => {
   const payments = new Payments();
@@ -13,7 +13,6 @@ test('an order is charged once, although its commit comes too late', async () =>
   await commit.waitForRequests();
   await broker.rebalance('billing', { wait: false });
   await commit.release();
-  await broker.waitForLag('billing', { timeout: 30_000 });
-  await broker.waitForMessages('invoices', 2);
+  await broker.waitForMessages('invoices', 2, { timeout: 30_000 });
   expect(payments.charged).toEqual([250]);
 }, 60_000);

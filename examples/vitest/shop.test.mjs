@@ -40,15 +40,14 @@ test('exactly once: an invoice is booked once although a transaction fails', asy
 
   await shop.startAccounting();
 
-  await broker.waitForLag('accounting');
-  expect(await broker.waitForMessages('ledger', 1)).toHaveLength(1);
+  await expect(broker).toHaveMessageCount('ledger', 1);
   expect(await broker.messages('ledger', { isolation: 'read_uncommitted' })).toHaveLength(2);
 });
 
 test('outage: billing continues after the broker has crashed', async ({ broker }) => {
   await shop.startBilling();
   await broker.produce('orders', [{ value: { id: 1, cents: 100 } }]);
-  await broker.waitForLag('billing');
+  await broker.waitForIdle();
 
   await broker.kill();
   await broker.restart();
@@ -94,8 +93,7 @@ test('late consumer: orders from three days before its start are billed', async 
 
   await shop.startBilling();
 
-  await broker.waitForLag('billing');
-  expect(await broker.messages('invoices', { as: 'json' })).toMatchObject([{ value: { id: 1 } }]);
+  await expect(broker).toHaveMessageCount('invoices', 1, { value: { id: 1 } });
 });
 
 test('schema change: old and new orders get the same kind of invoice', async ({ broker }) => {
@@ -121,7 +119,7 @@ test('lag alert: it fires while orders wait, and ends when billing has caught up
   expect(await shop.lagAlert(2)).toBe('3 orders are waiting');
 
   await shop.startBilling();
-  await broker.waitForLag('billing');
+  await broker.waitForIdle();
 
   expect(await shop.lagAlert(2)).toBeUndefined();
 });
