@@ -53,7 +53,7 @@ async function resetCosts(embedded: Embedded, repetitions: number): Promise<Cost
   await consumer.run({ eachMessage: async () => undefined });
   for (let round = 0; round <= repetitions; round++) {
     for (const topic of ['t', 'other']) await embedded.produce(topic, messages);
-    await embedded.waitForLag('g');
+    await embedded.waitForIdle('g');
     costs.push(await costOf(() => embedded.reset()));
   }
   await consumer.disconnect();

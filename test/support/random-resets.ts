@@ -42,11 +42,11 @@ export async function runRandomResets(
   async function wait(): Promise<void> {
     if (service.commit || !mustCatchUp) {
       // Even then, a wait that comes too early must not resolve.
-      if (await resolves(target.waitForLag('g', 0, { timeout: 0 }))) await expectAllSeen();
+      if (await resolves(target.waitForIdle('g', { timeout: 0 }))) await expectAllSeen();
       await eventually(() => fresh.every((value) => timesSeen(value) > 0));
       await service.commit?.();
     }
-    const waiting = target.waitForLag('g', 0, mustCatchUp ? LONG_TIMEOUT : { timeout: 100 });
+    const waiting = target.waitForIdle('g', mustCatchUp ? LONG_TIMEOUT : { timeout: 100 });
     if (mustCatchUp) await waiting;
     isProcessed = await resolves(waiting);
     if (isProcessed) await expectAllSeen();
@@ -58,7 +58,7 @@ export async function runRandomResets(
     const seen = new Set(service.seen());
     const messages = await target.messages('t', { as: 'string', ...LONG_TIMEOUT });
     const missing = messages.map(({ value }) => `${value}`).filter((value) => !seen.has(value));
-    deepStrictEqual(missing, [], `waitForLag resolved before the handler saw ${missing}`);
+    deepStrictEqual(missing, [], `waitForIdle resolved before the handler saw ${missing}`);
   }
 
   async function take(step: string): Promise<void> {
@@ -74,14 +74,14 @@ export async function runRandomResets(
       snapshots.push({ snapshot: await target.snapshot(), isProcessed });
     else {
       const saved = step === 'restore' ? snapshots[random(snapshots.length || 1)] : undefined;
-      await (saved ? target.restore(saved.snapshot) : target.reset());
+      await (saved ? target.restore(saved.snapshot) : target.reset({ quietPeriod: 0 }));
       fresh = [];
       mustCatchUp = isProcessed = saved?.isProcessed ?? true;
     }
   }
 
   const steps = Array.from({ length: stepCount }, () => STEPS[random(STEPS.length)] as string);
-  await target.waitForLag('g', 0, LONG_TIMEOUT);
+  await target.waitForGroup('g', LONG_TIMEOUT);
   try {
     for (const step of [...steps, 'produce', 'wait', 'reset', 'produce', 'wait']) {
       done.push(step);

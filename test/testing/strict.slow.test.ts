@@ -49,7 +49,7 @@ describe.each([
       await broker.waitForGroup('g', wait);
       await broker.reset();
       await broker.produce('t', [{ value: 'after' }]);
-      await broker.waitForLag('g', 0, wait);
+      await broker.waitForIdle('g', wait);
       expect(seen).toEqual(['after']);
     } finally {
       await consumer.disconnect();

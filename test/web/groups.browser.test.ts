@@ -169,7 +169,7 @@ describeInBrowser('the Groups view', () => {
     await screenshots(page, 'group-reset-latest');
     await page.getByRole('button', { name: 'Commit the new offsets' }).click();
     await page.getByText('Moved 3 partitions.').waitFor();
-    await broker.waitForLag('billing');
+    await broker.waitForIdle('billing');
   });
 
   test('resets offsets after a preview and deletes a group, with the keyboard only', async () => {

@@ -2,6 +2,7 @@ import { setImmediate } from 'node:timers/promises';
 import { type Admin, Kafka, logLevel } from 'kafkajs';
 import { connectBroker, startBroker } from '../../../src';
 import { deferred } from '../../../src/base/deferred';
+import { PLUMBING } from '../../../src/testing/plumbing';
 import { atEnd, LONG_TIMEOUT, oneBroker, type Target, threeBrokers } from '../state/support';
 import { atomic, awaitsSend, type Handler, order, startService, TOPICS, values } from './services';
 
@@ -9,9 +10,9 @@ jest.setTimeout(180_000);
 
 /** KafkaJS sends a heartbeat only if its interval has passed. */
 async function nextHeartbeat(broker: Target, heartbeat: () => Promise<void>): Promise<void> {
-  const count = async () => (await broker.requests({ api: 'Heartbeat' })).length;
-  const before = await count();
-  while ((await count()) === before) await heartbeat().then(() => setImmediate());
+  const latest = async () => (await broker.requests({ api: 'Heartbeat' })).at(-1)?.timestamp;
+  const before = await latest();
+  while ((await latest()) === before) await heartbeat().then(() => setImmediate());
 }
 
 async function adminOf({ brokers }: Target): Promise<Admin> {
@@ -29,58 +30,64 @@ const TARGETS = [
 describe.each(TARGETS)('redelivery on %s', (_, start) => {
   test('a wait returns the output of both deliveries', async () => {
     const broker = await start(TOPICS);
-    await broker.startRedelivery();
+    await broker[PLUMBING].startRedelivery();
     const { received } = await startService(broker, awaitsSend);
     await order(broker, 'a', 'b');
     const invoices = await broker.waitForMessages('invoices', 1, LONG_TIMEOUT);
     expect(values(invoices)).toEqual(['a', 'b', 'a', 'b']);
     await order(broker, 'c');
-    await broker.waitForLag('billing', LONG_TIMEOUT);
+    await broker.waitForIdle('billing', LONG_TIMEOUT);
     expect(received).toEqual(['a', 'b', 'a', 'b', 'c', 'c']);
-    expect(await broker.redeliveries()).toEqual([{ group: 'billing', repeated: 3, aborted: 0 }]);
+    expect(await broker[PLUMBING].redeliveries()).toEqual([
+      { group: 'billing', repeated: 3, aborted: 0 },
+    ]);
   });
 
   test('a service with transactions handles each record twice, and shows no duplicate', async () => {
     const broker = await start(TOPICS);
-    await broker.startRedelivery();
+    await broker[PLUMBING].startRedelivery();
     const { received } = await startService(broker, atomic, { autoCommit: false });
     await order(broker, 'a', 'b');
-    await broker.waitForLag('billing', LONG_TIMEOUT);
+    await broker.waitForIdle('billing', LONG_TIMEOUT);
     expect(received).toEqual(['a', 'a', 'b', 'b']);
     expect(values(await broker.messages('invoices', LONG_TIMEOUT))).toEqual(['a', 'b']);
-    expect(await broker.redeliveries()).toEqual([{ group: 'billing', repeated: 2, aborted: 2 }]);
+    expect(await broker[PLUMBING].redeliveries()).toEqual([
+      { group: 'billing', repeated: 2, aborted: 2 },
+    ]);
   });
 });
 
 test('only the chosen groups get records twice, also if they share a client id', async () => {
   const broker = await oneBroker(TOPICS);
-  await broker.startRedelivery({ groups: ['billing'] });
+  await broker[PLUMBING].startRedelivery({ groups: ['billing'] });
   const billing = await startService(broker, () => undefined);
   const other = await startService(broker, () => undefined, { groupId: 'other' });
   await order(broker, 'a');
-  await broker.waitForLag('billing', LONG_TIMEOUT);
-  await broker.waitForLag('other', LONG_TIMEOUT);
+  await broker.waitForIdle('billing', LONG_TIMEOUT);
+  await broker.waitForIdle('other', LONG_TIMEOUT);
   expect([billing.received, other.received]).toEqual([['a', 'a'], ['a']]);
 });
 
 test('each member of a group gets its records again', async () => {
   const broker = await oneBroker({ topics: ['orders:2'] });
-  await broker.startRedelivery();
+  await broker[PLUMBING].startRedelivery();
   const first = await startService(broker, () => undefined);
   const second = await startService(broker, () => undefined, { members: 2 });
   await broker.produce('orders', [
     { value: 'a', partition: 0 },
     { value: 'b', partition: 1 },
   ]);
-  await broker.waitForLag('billing', LONG_TIMEOUT);
+  await broker.waitForIdle('billing', LONG_TIMEOUT);
   const all = [...first.received, ...second.received];
   for (const value of 'ab') expect(all.filter((one) => one === value).length).toBeGreaterThan(1);
-  expect(await broker.redeliveries()).toEqual([{ group: 'billing', repeated: 2, aborted: 0 }]);
+  expect(await broker[PLUMBING].redeliveries()).toEqual([
+    { group: 'billing', repeated: 2, aborted: 0 },
+  ]);
 });
 
 test('a wait covers the groups that read the output of another group', async () => {
   const broker = await oneBroker(TOPICS);
-  await broker.startRedelivery();
+  await broker[PLUMBING].startRedelivery();
   await startService(broker, awaitsSend);
   await startService(broker, ({ send }) => send('audit'), { groupId: 'log', topics: ['invoices'] });
   await order(broker, 'a');
@@ -89,11 +96,11 @@ test('a wait covers the groups that read the output of another group', async () 
 
 test('a service that commits manually keeps running, and a reset keeps the redelivery', async () => {
   const broker = await oneBroker(TOPICS);
-  await broker.startRedelivery();
+  await broker[PLUMBING].startRedelivery();
   const { received } = await startService(broker, ({ commit }) => commit(), { autoCommit: false });
   for (const value of 'ab') {
     await order(broker, value);
-    await broker.waitForLag('billing', LONG_TIMEOUT);
+    await broker.waitForIdle('billing', LONG_TIMEOUT);
     await broker.reset();
   }
   expect(received).toEqual(['a', 'a', 'b', 'b']);
@@ -101,35 +108,37 @@ test('a service that commits manually keeps running, and a reset keeps the redel
 
 test('a slow service keeps its session until it has committed its last record', async () => {
   const broker = await oneBroker(TOPICS);
-  await broker.startRedelivery();
+  await broker[PLUMBING].startRedelivery();
   const slow: Handler = async ({ commit }, { heartbeat }) => {
     await nextHeartbeat(broker, heartbeat);
     await commit();
   };
   const { received } = await startService(broker, slow, { autoCommit: false });
   await order(broker, 'a', 'b');
-  await broker.waitForLag('billing', LONG_TIMEOUT);
+  await broker.waitForIdle('billing', LONG_TIMEOUT);
   expect(received).toEqual(['a', 'b', 'a', 'b']);
-  expect(await broker.redeliveries()).toEqual([{ group: 'billing', repeated: 2, aborted: 0 }]);
+  expect(await broker[PLUMBING].redeliveries()).toEqual([
+    { group: 'billing', repeated: 2, aborted: 0 },
+  ]);
 });
 
 test('a service that keeps its offsets elsewhere is not counted as redelivered', async () => {
   const broker = await oneBroker(TOPICS);
-  await broker.startRedelivery();
+  await broker[PLUMBING].startRedelivery();
   const { consumer, received } = await startService(broker, () => undefined);
   consumer.on(consumer.events.GROUP_JOIN, () =>
     consumer.seek({ topic: 'orders', partition: 0, offset: `${received.length}` }),
   );
   await order(broker, 'a');
-  await broker.waitForLag('billing', LONG_TIMEOUT);
-  expect([received, await broker.redeliveries()]).toEqual([['a'], []]);
+  await broker.waitForIdle('billing', LONG_TIMEOUT);
+  expect([received, await broker[PLUMBING].redeliveries()]).toEqual([['a'], []]);
 });
 
 test('waits ignore records that the service has deleted after its commit', async () => {
   const broker = await oneBroker(TOPICS);
   const admin = await adminOf(broker);
   await admin.fetchTopicOffsets('orders');
-  await broker.startRedelivery();
+  await broker[PLUMBING].startRedelivery();
   const deletes: Handler = async ({ commit }) => {
     await commit();
     const partitions = [{ partition: 0, offset: '1' }];
@@ -137,13 +146,13 @@ test('waits ignore records that the service has deleted after its commit', async
   };
   const { received } = await startService(broker, deletes, { autoCommit: false });
   await order(broker, 'a');
-  await broker.waitForLag('billing', LONG_TIMEOUT);
-  expect([received, await broker.redeliveries()]).toEqual([['a'], []]);
+  await broker.waitForIdle('billing', LONG_TIMEOUT);
+  expect([received, await broker[PLUMBING].redeliveries()]).toEqual([['a'], []]);
 });
 
 test('a wait outlasts a commit that comes before the second delivery is processed', async () => {
   const broker = await oneBroker(TOPICS);
-  await broker.startRedelivery();
+  await broker[PLUMBING].startRedelivery();
   const processed: string[] = [];
   const commitsAgain: Handler = async ({ commit }, { heartbeat }) => {
     const isFirst = processed.length === 0;
@@ -154,13 +163,13 @@ test('a wait outlasts a commit that comes before the second delivery is processe
   };
   await startService(broker, commitsAgain, { autoCommit: false });
   await order(broker, 'a');
-  await broker.waitForLag('billing', LONG_TIMEOUT);
+  await broker.waitForIdle('billing', LONG_TIMEOUT);
   expect(processed).toEqual(['a', 'a']);
 });
 
 test('a second delivery that is never committed fails the wait', async () => {
   const broker = await oneBroker(TOPICS);
-  await broker.startRedelivery();
+  await broker[PLUMBING].startRedelivery();
   let isRepeated!: () => void;
   const repeated = new Promise<void>((resolve) => (isRepeated = resolve));
   const { received } = await startService(
@@ -170,14 +179,14 @@ test('a second delivery that is never committed fails the wait', async () => {
   );
   await order(broker, 'a');
   await repeated;
-  await expect(broker.redeliveries({ timeout: 50 })).rejects.toThrow(
+  await expect(broker[PLUMBING].redeliveries({ timeout: 50 })).rejects.toThrow(
     'billing had to process orders-0 from offset 0 a second time, but has not committed that',
   );
 });
 
 test('a service that crashes during its redelivery fails the wait', async () => {
   const broker = await oneBroker(TOPICS);
-  await broker.startRedelivery();
+  await broker[PLUMBING].startRedelivery();
   const { received, stop } = await startService(
     broker,
     ({ commit }) => (received.length === 1 ? commit() : void stop()),
@@ -186,21 +195,21 @@ test('a service that crashes during its redelivery fails the wait', async () => 
   const hold = await broker.hold({ api: 'OffsetCommit', times: 1 });
   await order(broker, 'a');
   await hold.waitForRequests(1, LONG_TIMEOUT);
-  const wait = broker.redeliveries({ timeout: 3000 });
+  const wait = broker[PLUMBING].redeliveries({ timeout: 3000 });
   await expect(Promise.all([wait, hold.release()])).rejects.toThrow(
     'billing had to process orders-0 from offset 0 a second time, but has not committed that',
   );
 });
 
 const NEW_STARTS: [string, (broker: Target, admin: Admin) => Promise<unknown>][] = [
-  ['in the next test', (broker) => broker.startTest()],
+  ['in the next test', (broker) => broker[PLUMBING].startTest()],
   ['of a group that was deleted', (_, admin) => admin.deleteGroups(['billing'])],
 ];
 
 test.each(NEW_STARTS)('a new consumer %s gets no earlier record again', async (_, startAnew) => {
   const broker = await oneBroker(TOPICS);
   const admin = await adminOf(broker);
-  await broker.startRedelivery();
+  await broker[PLUMBING].startRedelivery();
   const stopped = deferred();
   const first = await startService(
     broker,
@@ -209,7 +218,7 @@ test.each(NEW_STARTS)('a new consumer %s gets no earlier record again', async (_
   );
   await order(broker, 'a');
   await stopped.promise;
-  await broker.waitForLag('billing', LONG_TIMEOUT);
+  await broker.waitForIdle('billing', LONG_TIMEOUT);
   await startAnew(broker, admin);
   const { received } = await startService(broker, awaitsSend);
   await order(broker, 'b');
@@ -221,15 +230,15 @@ test('a test is warned if records came twice after its last wait', async () => {
   const printed = jest.spyOn(process.stderr, 'write').mockReturnValue(true);
   atEnd(async () => printed.mockRestore());
   const broker = await oneBroker(TOPICS);
-  await broker.startRedelivery();
+  await broker[PLUMBING].startRedelivery();
   await startService(broker, awaitsSend);
   await order(broker, 'a');
-  await broker.waitForLag('billing', LONG_TIMEOUT);
-  await broker.startTest();
+  await broker.waitForIdle('billing', LONG_TIMEOUT);
+  await broker[PLUMBING].startTest();
   expect(printed).not.toHaveBeenCalled();
   await order(broker, 'b');
-  await broker.redeliveries();
-  await broker.startTest();
+  await broker[PLUMBING].redeliveries();
+  await broker[PLUMBING].startTest();
   expect(printed.mock.calls).toEqual([
     [expect.stringContaining('did not wait for the second delivery')],
   ]);
@@ -239,7 +248,7 @@ test('a test is warned if it ends before its second delivery', async () => {
   const printed = jest.spyOn(process.stderr, 'write').mockReturnValue(true);
   atEnd(async () => printed.mockRestore());
   const broker = await oneBroker(TOPICS);
-  await broker.startRedelivery();
+  await broker[PLUMBING].startRedelivery();
   const [committed, ended] = [deferred(), deferred()];
   const waits: Handler = ({ commit }) =>
     commit()
@@ -248,7 +257,7 @@ test('a test is warned if it ends before its second delivery', async () => {
   await startService(broker, waits, { autoCommit: false });
   await order(broker, 'a');
   await committed.promise;
-  await broker.startTest().finally(ended.resolve);
+  await broker[PLUMBING].startTest().finally(ended.resolve);
   expect(printed.mock.calls).toEqual([[expect.stringContaining('did not wait for the second')]]);
 });
 
@@ -256,7 +265,7 @@ test('the waits of another process wait for the second delivery', async () => {
   const local = await startBroker({ ...TOPICS, control: true });
   atEnd(() => local.stop());
   const remote = await connectBroker(local.controlUrl, { token: local.controlToken });
-  await remote.startRedelivery();
+  await remote[PLUMBING].startRedelivery();
   await startService(local, awaitsSend);
   await order(local, 'a');
   await expect(remote.expectMessages('invoices', 1, LONG_TIMEOUT)).rejects.toThrow('but found 2');
@@ -274,14 +283,14 @@ describe('redeliver(group)', () => {
     const broker = await oneBroker(TOPICS);
     const { received } = await startService(broker, awaitsSend);
     await order(broker, 'earlier');
-    await broker.waitForLag('billing', LONG_TIMEOUT);
-    await broker.startTest();
+    await broker.waitForIdle('billing', LONG_TIMEOUT);
+    await broker[PLUMBING].startTest();
     await order(broker, 'a');
-    await broker.waitForLag('billing', LONG_TIMEOUT);
+    await broker.waitForIdle('billing', LONG_TIMEOUT);
     await broker.redeliver('billing', LONG_TIMEOUT);
     expect(received).toEqual(['earlier', 'a', 'a']);
     await order(broker, 'b');
-    await broker.waitForLag('billing', LONG_TIMEOUT);
+    await broker.waitForIdle('billing', LONG_TIMEOUT);
     expect(received).toEqual(['earlier', 'a', 'a', 'b']);
   });
 
@@ -299,10 +308,12 @@ describe('redeliver(group)', () => {
     const broker = await oneBroker(TOPICS);
     const { received } = await startService(broker, atomic, { autoCommit: false });
     await broker.redeliver('billing', LONG_TIMEOUT);
-    await expect(broker.checkFaults()).rejects.toThrow('no record was redelivered to billing');
+    await expect(broker[PLUMBING].checkFaults()).rejects.toThrow(
+      'no record was redelivered to billing',
+    );
     await broker.redeliver('billing', LONG_TIMEOUT);
     await order(broker, 'a');
-    await broker.checkFaults();
+    await broker[PLUMBING].checkFaults();
     expect(received).toEqual(['a', 'a']);
   });
 
@@ -310,7 +321,7 @@ describe('redeliver(group)', () => {
     const broker = await oneBroker(TOPICS);
     const { received } = await startService(broker, atomic, { autoCommit: false });
     await order(broker, 'a');
-    await broker.waitForLag('billing', LONG_TIMEOUT);
+    await broker.waitForIdle('billing', LONG_TIMEOUT);
     await expect(broker.redeliver('billing', LONG_TIMEOUT)).rejects.toThrow('before you produce');
     expect(received).toEqual(['a']);
   });
@@ -331,7 +342,7 @@ describe.each(TARGETS)('hold and rebalance on %s', (_, start) => {
     expect(await broker.messages('invoices', LONG_TIMEOUT)).toEqual([]);
     await hold.release();
     await hold.release();
-    await broker.waitForLag('billing', LONG_TIMEOUT);
+    await broker.waitForIdle('billing', LONG_TIMEOUT);
     expect(values(await broker.messages('invoices', LONG_TIMEOUT))).toEqual(['a']);
   });
 
@@ -339,13 +350,13 @@ describe.each(TARGETS)('hold and rebalance on %s', (_, start) => {
     const broker = await start(TOPICS);
     const { received } = await startService(broker, awaitsSend);
     await order(broker, 'a');
-    await broker.waitForLag('billing', LONG_TIMEOUT);
+    await broker.waitForIdle('billing', LONG_TIMEOUT);
     const hold = await broker.hold({ api: 'OffsetCommit', group: 'billing' });
     await order(broker, 'b');
     await hold.waitForRequests(1, LONG_TIMEOUT);
     await broker.rebalance('billing', { wait: false });
     await hold.drop();
-    await broker.waitForLag('billing', LONG_TIMEOUT);
+    await broker.waitForIdle('billing', LONG_TIMEOUT);
     expect(received).toEqual(['a', 'b', 'b']);
   });
 
@@ -362,8 +373,8 @@ describe.each(TARGETS)('hold and rebalance on %s', (_, start) => {
 test('a hold that hits nothing fails its wait and the test', async () => {
   const broker = await oneBroker(TOPICS);
   const hold = await broker.hold({ api: 'Produce', topic: 'invoices' });
-  await expect(hold.waitForRequests(1, { timeout: 0 })).rejects.toThrow('it has held 0');
-  await expect(broker.checkFaults()).rejects.toThrow(/^The hold .* never hit a request/);
+  await expect(hold.waitForRequests(1, { timeout: 0 })).rejects.toThrow('has held 0 requests');
+  await expect(broker[PLUMBING].checkFaults()).rejects.toThrow(/^The hold .* never hit a request/);
   await expect(broker.hold({ api: 'Fetch', group: 'billing' })).rejects.toThrow('contain no group');
   await expect(broker.rebalance('billing', { timeout: 0 })).rejects.toThrow('no running member');
 });
@@ -376,8 +387,8 @@ test('while a hold blocks a member, the errors mention the hold', async () => {
   await order(broker, 'a');
   await hold.waitForRequests(1, LONG_TIMEOUT);
   const now = { timeout: 0 };
-  await expect(broker.waitForLag('billing', now)).rejects.toThrow(/A hold .* release\(\)/);
-  await expect(broker.rebalance('billing', now)).rejects.toThrow('{ wait: false }');
+  await expect(broker.waitForIdle('billing', now)).rejects.toThrow(/A hold .* release\(\)/);
+  await expect(broker.rebalance('billing', now)).rejects.toThrow('the option wait');
 });
 
 test('a rebalance right after the first join still knows what the group reads', async () => {

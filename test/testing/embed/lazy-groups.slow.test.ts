@@ -62,7 +62,7 @@ test('a broker loads no code for a group type before a client uses that type', a
     const transaction = await producer.transaction();
     await transaction.send({ topic: 't', messages: withValues('a') });
     await transaction.commit();
-    await broker.waitForLag('classic', 0, LONG_TIMEOUT);
+    await broker.waitForIdle('classic', LONG_TIMEOUT);
     const join = { memberId: 'A', memberEpoch: 0, rebalanceTimeoutMs: 1000 };
     const subscription = { subscribedTopicNames: ['t'], topicPartitions: [] };
     await ask(port, ConsumerGroupHeartbeat, { groupId: 'consumer', ...join, ...subscription });

@@ -41,7 +41,7 @@ describe('a process with an embedded broker', () => {
   test('stays alive during a wait, and exits despite a control port and a forgotten consumer', async () => {
     const body = `(async () => {
       const forgotten = await startBroker({ control: true });
-      await forgotten.waitForLag('g', 0, { timeout: 50 }).catch(({ name }) => console.log(name));
+      await forgotten.waitForIdle('g', { timeout: 50 }).catch(({ name }) => console.log(name));
       const { Kafka } = require(${JSON.stringify(require.resolve('kafkajs'))});
       const broker = await startBroker({ topics: ['t'] });
       const consumer = new Kafka({ brokers: broker.brokers, logLevel: 0 }).consumer({ groupId: 'g' });

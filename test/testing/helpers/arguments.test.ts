@@ -34,7 +34,7 @@ describe.each(['in this process', 'over the control port'])('%s', (place) => {
     ['waitForMessages', ['a', 1]],
     ['groups', []],
     ['waitForGroup', ['g']],
-    ['waitForLag', ['g', 0]],
+    ['waitForIdle', ['g']],
     ['moveLeader', ['a', 0]],
     ['moveCoordinator', []],
     ['requests', []],

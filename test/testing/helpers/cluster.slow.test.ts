@@ -36,14 +36,14 @@ test('clients follow a moved leader and moved coordinators', async () => {
   await send('a');
   const { values } = await consume(cluster, 'billing', topic);
   await cluster.waitForMessages(topic, 1, LONG_TIMEOUT);
-  await cluster.waitForLag('billing', 0, LONG_TIMEOUT);
+  await cluster.waitForIdle('billing', LONG_TIMEOUT);
   const moves = {
     Produce: await cluster.moveLeader(topic, 0, LONG_TIMEOUT),
     OffsetCommit: await cluster.moveCoordinator({ group: 'billing', ...LONG_TIMEOUT }),
   };
   await send('b');
   await cluster.waitForMessages(topic, 2, LONG_TIMEOUT);
-  await cluster.waitForLag('billing', 0, LONG_TIMEOUT);
+  await cluster.waitForIdle('billing', LONG_TIMEOUT);
   expect([...new Set(values)]).toEqual(['a', 'b']);
   const InitProducerId = await cluster.moveCoordinator({ transactionalId: 'pay', ...LONG_TIMEOUT });
   await (await producerOf(cluster, { transactionalId: 'pay' })).transaction();

@@ -103,7 +103,7 @@ test('no method counts a wrong argument or a stopped node as a bug', async () =>
   };
   const valid: Record<string, unknown> = {
     ...{ topic: 'a', topics: ['b'], messages: [{ value: 'a' }], count: 1, group: 'g' },
-    ...{ duration: 1, snapshot: await own.snapshot(), id: 1, subject: 's' },
+    ...{ duration: 1, snapshot: await own.snapshot(), id: 1, subject: 's', call: 'f()' },
   };
   const fieldsOf = (names: string[]) => Object.fromEntries(names.map((one) => [one, valid[one]]));
   for (const [name, names] of Object.entries<string[]>(METHODS)) {
@@ -115,7 +115,7 @@ test('no method counts a wrong argument or a stopped node as a bug', async () =>
   }
   for (const [name, names] of Object.entries<string[]>(METHODS)) {
     await own.kill();
-    const waits = /^(produce|messages|groups|wait|move)/.test(name);
+    const waits = /^(produce|messages|groups|wait|move|exp|prepare|rebalance|redeliver)/.test(name);
     const fields = { ...fieldsOf(names), ...(waits && { timeout: 0 }) };
     expect(await call(name, fields)).not.toMatch(/^500/);
   }
@@ -183,7 +183,7 @@ test.each([
 });
 
 test.each([
-  ['/wait_for_lag', '', 404, 'Did you mean /waitForLag?'],
+  ['/wait_for_idle', '', 404, 'Did you mean /waitForIdle?'],
   ['/checkGuarantee', { group: 'g' }, 404, 'Call /startCheck'],
   ['/constructor', '', 404, 'There is no'],
   ['/stop', '', 404, 'There is no'],

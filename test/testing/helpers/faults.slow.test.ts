@@ -80,7 +80,7 @@ test.each<Fault>([
   await broker.produce(topic, withValues('a'));
   const { id } = await broker.inject({ ...fault, times: 2 });
   const { values } = await consume(broker, topic, topic);
-  await broker.waitForLag(topic, 0, LONG_TIMEOUT);
+  await broker.waitForIdle(topic, LONG_TIMEOUT);
   expect(values).toEqual(['a']);
   expect((await broker.faults()).filter((event) => event.id === id)).toHaveLength(2);
 });
@@ -179,7 +179,7 @@ test('a move on a single broker gives each connected client one error, from whic
   const { values } = await consume(broker, 'moved', topic);
   const exchange = async (value: string) => {
     await producer.send({ topic, messages: [{ value }] });
-    await broker.waitForLag('moved', 0, LONG_TIMEOUT);
+    await broker.waitForIdle('moved', LONG_TIMEOUT);
   };
   const errorsOf = async (filter: object) =>
     (await broker.requests(filter)).filter(({ fault }) => fault).map(({ error }) => error);

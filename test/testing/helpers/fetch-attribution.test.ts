@@ -13,6 +13,7 @@ import {
   SyncGroup,
 } from '../../../src/protocol/apis';
 import { encodeAssignment, encodeSubscription } from '../../../src/protocol/consumer-protocol';
+import { groupOf } from '../../support/groups';
 import { channelTo, LONG_TIMEOUT, ONCE, withValues } from './support';
 
 let broker: RunningBroker;
@@ -77,8 +78,8 @@ async function member(name: string) {
         topics: [{ name: topic, partitions }],
       });
     },
-    passes: () => broker.waitForLag(groupId, ONCE),
-    fails: (text: string) => expect(broker.waitForLag(groupId, ONCE)).rejects.toThrow(text),
+    passes: () => broker.waitForIdle(groupId, ONCE),
+    fails: (text: string) => expect(broker.waitForIdle(groupId, ONCE)).rejects.toThrow(text),
   };
 }
 
@@ -126,7 +127,7 @@ describe('a healthy group passes', () => {
     await fetcher(second);
     await healthy.commit(2);
     await healthy.passes();
-    await late.fails('unread 2');
+    await late.fails(`has not committed ${topic}-0 at offset 0`);
   });
 
   test('if a consumer without a group fetches at the end before its member does', async () => {
@@ -137,12 +138,12 @@ describe('a healthy group passes', () => {
     await healthy.passes();
   });
 
-  test('with its allowed lag if a consumer without a group begins ahead of it', async () => {
+  test('with its real lag if a consumer without a group begins ahead of it', async () => {
     const { groupId } = await member('healthy');
     await fetcher(0);
     await produceOneMore();
     await fetcher(3);
-    await broker.waitForLag(groupId, { maxLag: 3, ...ONCE });
+    expect(await groupOf(broker, groupId)).toMatchObject({ unread: 3, skipped: 0 });
   });
 
   test('if its member keeps its position across a new connection and a rebalance', async () => {
@@ -166,7 +167,7 @@ describe('a healthy group passes', () => {
     const [healthy, paused] = [await member('healthy'), await member('paused')];
     await fetcher(0);
     await broker.waitForGroup(healthy.groupId, { timeout: 3_600_000 });
-    await paused.fails('unread 2');
+    await paused.fails(`has not committed ${topic}-0 at offset 0`);
   });
 });
 
@@ -219,7 +220,7 @@ describe('a group that began at the latest offset fails, also after a commit,', 
     const late = await start();
     await produceOneMore();
     await late.commit(3);
-    await late.fails('has skipped 2 messages');
+    await late.fails(`has skipped ${topic}-0 at offset 0`);
   });
 });
 
@@ -229,7 +230,7 @@ test('a member that jumps ahead has skipped records until it goes back', async (
   await produceOneMore();
   await fetch(3);
   await jumper.commit(3);
-  await jumper.fails('has skipped 1 message');
+  await jumper.fails(`has skipped ${topic}-0 at offset 2`);
   await fetch(2);
   await jumper.passes();
 });
@@ -239,7 +240,7 @@ test('requests() knows the topics of a fetch session, also after a reset', async
   const partitions = [{ partition: 1, fetchOffset: 0n, partitionMaxBytes: 10_000 }];
   const request = { maxWaitMs: 0, minBytes: 1, sessionEpoch: 0, topics: [{ topic, partitions }] };
   const { sessionId } = await channel.request(Fetch, 11, request);
-  await broker.reset();
+  await broker.reset({ quietPeriod: 0 });
   await channel.request(Fetch, 11, { ...request, sessionId, sessionEpoch: 1, topics: [] });
   expect(await broker.requests({ api: 'Fetch' })).toMatchObject([{ topics: [topic] }]);
 });

@@ -1,5 +1,7 @@
 import { CompressionTypes } from 'kafkajs';
 import { connectBroker, type RunningBroker, startBroker, type TestHelpers } from '../../../src';
+import { PLUMBING } from '../../../src/testing/plumbing';
+import { groupOf } from '../../support/groups';
 import { consume, LONG_TIMEOUT, ONCE, producerOf, valuesOf, withValues } from './support';
 
 let broker: RunningBroker;
@@ -22,7 +24,7 @@ beforeAll(async () => {
 afterAll(() => broker.stop());
 beforeEach(() => {
   topic = `t${++count}`;
-  return broker.startTest();
+  return broker[PLUMBING].startTest();
 });
 
 describe.each(['in this process', 'over the control port'])('%s, with TLS and ACLs', (where) => {
@@ -99,7 +101,7 @@ describe.each(['in this process', 'over the control port'])('%s, with TLS and AC
       name: 'TimeoutError',
       message: expect.stringContaining('has 1 member, state Stable'),
     });
-    await expect(helpers.waitForLag('biling', 0, ONCE)).rejects.toThrow(
+    await expect(helpers.waitForIdle('biling', ONCE)).rejects.toThrow(
       'group biling does not exist (groups: billing)',
     );
   });
@@ -130,8 +132,8 @@ describe.each(['in this process', 'over the control port'])('%s, with TLS and AC
     ['messages', ['a', { as: 'JSON' }], "the closest is 'json'"],
     ['waitForMessages', ['a'], 'count must be an integer'],
     ['waitForGroup', ['a', 2], 'options must be an object'],
-    ['waitForLag', ['a', 0, { timeoutMs: 1 }], "Did you mean 'timeout'?"],
-    ['waitForLag', ['a', 5000], 'Write { maxLag: 5000 } or { timeout: 5000 }'],
+    ['waitForIdle', ['a', { timeoutMs: 1 }], "Did you mean 'timeout'?"],
+    ['waitForIdle', ['a', 5000], 'options must be an object'],
     ['requests', [{ api: 'fetch' }], "the closest is 'Fetch'"],
     ['inject', [{ api: 'Fetch' }], 'exactly one of'],
     ['inject', [{ error: 'NOT_COORDINATOR' }], 'needs an api'],
@@ -169,7 +171,7 @@ test('a stable group has its assignment, and gets what is produced next', async 
   const { members } = await broker.waitForGroup(topic, { members: 2, ...LONG_TIMEOUT });
   expect(members.map(({ assignment }) => assignment[topic]).sort()).toEqual([[0], [1]]);
   await broker.produce(topic, withValues('a', 'b'));
-  await broker.waitForLag(topic, 0, LONG_TIMEOUT);
+  await broker.waitForIdle(topic, LONG_TIMEOUT);
   expect(both.map(({ values }) => values).sort()).toEqual([['a'], ['b']]);
   await Promise.all(both.map(({ consumer }) => consumer.disconnect()));
   expect(await broker.waitForGroup(topic, { members: 0, ...LONG_TIMEOUT })).toMatchObject({
@@ -181,13 +183,13 @@ describe('lag', () => {
   test('is unknown until the group fetches, even if another with its client id does', async () => {
     await broker.createTopics([topic]);
     await consume(broker, 'active', topic);
-    await broker.waitForLag('active', 0, LONG_TIMEOUT);
+    await groupOf(broker, 'active');
     const { consumer } = await consume(broker, topic, topic, { isPaused: true });
-    await expect(broker.waitForLag(topic, 0, { timeout: 150 })).rejects.toThrow(
-      `${topic}-0: not fetched yet`,
-    );
+    expect(await broker.waitForGroup(topic, { timeout: 300 })).toMatchObject({
+      partitions: [{ unread: null, unknownReason: expect.stringContaining('not fetched yet') }],
+    });
     consumer.resume([{ topic }]);
-    await broker.waitForLag(topic, 0, LONG_TIMEOUT);
+    expect(await groupOf(broker, topic)).toMatchObject({ unread: 0 });
   });
 
   test('counts from the first fetch, also for groups that start together', async () => {
@@ -198,12 +200,7 @@ describe('lag', () => {
         consume(broker, id, topic, { autoCommit: false, fromBeginning: id === 'early' }),
       ),
     );
-    const lags = () =>
-      Promise.all(
-        groups.map(
-          async (id) => (await broker.waitForLag(id, { maxLag: 99, ...LONG_TIMEOUT })).unread,
-        ),
-      );
+    const lags = () => Promise.all(groups.map(async (id) => (await groupOf(broker, id)).unread));
     expect(await lags()).toEqual([3, 0]);
     await broker.produce(topic, withValues('d'));
     expect(await lags()).toEqual([4, 1]);
@@ -219,9 +216,7 @@ describe('lag', () => {
     const { consumer } = await consume(broker, topic, topic, { autoCommit: false });
     for (const offset of [1, 2]) {
       await consumer.commitOffsets([{ topic, partition: 0, offset: String(offset) }]);
-      expect((await broker.waitForLag(topic, { maxLag: 9, ...LONG_TIMEOUT })).unread).toBe(
-        2 - offset,
-      );
+      expect((await groupOf(broker, topic)).unread).toBe(2 - offset);
     }
   });
 });

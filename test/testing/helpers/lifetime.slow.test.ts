@@ -27,7 +27,7 @@ test('an empty Fetch does not wait for an hour, and a clean stop prints nothing'
 test('stop() names the connected clients once, ends waits, and makes KafkaJS give up', async () => {
   const broker = await startBroker(OPTIONS);
   const { consumer } = await consume(broker, 'billing', 'orders');
-  await broker.waitForLag('billing', 0, LONG_TIMEOUT);
+  await broker.waitForIdle('billing', LONG_TIMEOUT);
   const crash = new Promise((resolve) => consumer.on('consumer.crash', resolve));
   const waiting = broker.waitForMessages('orders', 1, LONG_TIMEOUT).catch(String);
   await Promise.all([broker.stop(), broker.stop()]);

@@ -19,9 +19,9 @@ test('the option is the timeout of all waits and matchers, also in another proce
     const text = `after ${[11, 11, 12][index]} ms`;
     await expect(helpers.waitForMessages('a', 1)).rejects.toThrow(text);
     await expect(helpers.waitForGroup('a')).rejects.toThrow(text);
-    await expect(helpers.waitForLag('a')).rejects.toThrow(text);
+    await expect(helpers.waitForIdle('a')).rejects.toThrow(text);
     await expect(expect(helpers).toHaveMessage('a')).rejects.toThrow(text);
-    await expect(helpers.waitForLag('a', { timeout: 0 })).rejects.toThrow('after 0 ms');
+    await expect(helpers.waitForIdle('a', { timeout: 0 })).rejects.toThrow('after 0 ms');
   }
 });
 
@@ -29,9 +29,9 @@ test('the variable counts where the option is missing, and must be milliseconds'
   await using strict = await withBroker({ strict: true });
   expect((await strict.connect()).waitTimeout).toBe(20_000);
   process.env.OTTLA_WAIT_TIMEOUT = '13';
-  await expect((await strict.connect()).waitForLag('a')).rejects.toThrow('after 13 ms');
+  await expect((await strict.connect()).waitForIdle('a')).rejects.toThrow('after 13 ms');
   await using plain = await withBroker({});
-  await expect(plain.broker.waitForLag('a')).rejects.toThrow('after 13 ms');
+  await expect(plain.broker.waitForIdle('a')).rejects.toThrow('after 13 ms');
   await using own = await withBroker({ waitTimeout: 14 });
   expect(own.broker.waitTimeout).toBe(14);
   process.env.OTTLA_WAIT_TIMEOUT = '5s';

@@ -1,5 +1,6 @@
-import { connectBroker, type RunningBroker, startBroker, type TestHelpers } from '../../../src';
+import { connectBroker, type RunningBroker, startBroker, type RemoteBroker } from '../../../src';
 import { Metadata } from '../../../src/protocol/apis/metadata';
+import { PLUMBING } from '../../../src/testing/plumbing';
 import { channelTo } from './support';
 
 let broker: RunningBroker;
@@ -24,7 +25,7 @@ async function askForOrders(times: number): Promise<void> {
 }
 
 describe.each(['in this process', 'over the control port'])('%s', (place) => {
-  let helpers: TestHelpers;
+  let helpers: RemoteBroker;
   beforeEach(async () => {
     const { controlUrl, controlToken: token } = broker;
     helpers = place === 'in this process' ? broker : await connectBroker(controlUrl, { token });
@@ -38,7 +39,7 @@ describe.each(['in this process', 'over the control port'])('%s', (place) => {
     await broker.reset();
     expect(await (await fault).hits()).toBe(2);
     expect(printed).toEqual([]);
-    await expect(helpers.faultHits(7)).rejects.toThrow('there is no fault 7');
+    await expect(helpers[PLUMBING].faultHits(7)).rejects.toThrow('there is no fault 7');
   });
 
   test.each(['reset', 'stop'] as const)('%s() names each fault without a hit once', async (end) => {
@@ -61,11 +62,13 @@ describe.each(['in this process', 'over the control port'])('%s', (place) => {
     const used = await helpers.inject({ topic: 'orders', latency: 0 });
     await helpers.inject({ topic: 'rare', latency: 0, optional: true });
     await askForOrders(1);
-    await helpers.checkFaults(used.id);
-    await expect(helpers.checkFaults()).rejects.toThrow(/ordres.* never hit.*\n.*only 1 matched/);
-    await helpers.checkFaults();
+    await helpers[PLUMBING].checkFaults(used.id);
+    await expect(helpers[PLUMBING].checkFaults()).rejects.toThrow(
+      /ordres.* never hit.*\n.*only 1 matched/,
+    );
+    await helpers[PLUMBING].checkFaults();
     await askForOrders(1);
-    expect(await helpers.faultHits(id)).toBe(0);
+    expect(await helpers[PLUMBING].faultHits(id)).toBe(0);
   });
 
   test.each<[unknown]>([

@@ -17,7 +17,7 @@ test('waitForGroup waits for the first fetch of a member, even if the group has 
 
   next.consumer.resume([{ topic: 'orders' }]);
   await producing;
-  await broker.waitForLag('billing', 0, LONG_TIMEOUT);
+  await broker.waitForIdle('billing', LONG_TIMEOUT);
   expect(next.values).toEqual(['a']);
   await next.consumer.disconnect();
 }, 120_000);

@@ -5,6 +5,7 @@ import { ListTransactions } from '../../../src/protocol/apis/list-transactions';
 import { Metadata } from '../../../src/protocol/apis/metadata';
 import { parseDuration } from '../../../src/testing/state/advance-time';
 import { eventually } from '../../support/eventually';
+import { groupWhenIdle } from '../../support/groups';
 import { ask, connect } from '../embed/cluster-requests';
 import {
   atEnd,
@@ -125,7 +126,7 @@ test('live members, their offsets and connections survive, unless sessions end',
   atEnd(() => channel.close());
   await consumerOf(broker);
   await broker.produce('t', messages('a'));
-  const { members } = await broker.waitForLag('g', 0, LONG_TIMEOUT);
+  const { members } = await groupWhenIdle(broker, 'g');
   await broker.advanceTime('8d');
   await broker.advanceTime(1, { sessions: true });
   expect(await broker.groups()).toMatchObject([{ members, partitions: [{ committedOffset: 1 }] }]);
@@ -148,7 +149,7 @@ test('offsets expire seven days after the last member has left', async () => {
   const broker = await oneBroker();
   const { consumer } = await consumerOf(broker);
   await broker.produce('t', messages('a'));
-  await broker.waitForLag('g', 0, LONG_TIMEOUT);
+  await broker.waitForIdle('g', LONG_TIMEOUT);
   await broker.advanceTime('3d');
   await consumer.disconnect();
   await broker.advanceTime('6d');

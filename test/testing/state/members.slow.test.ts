@@ -1,4 +1,5 @@
 import { eventually } from '../../support/eventually';
+import { groupOf } from '../../support/groups';
 import { consumerOf, LONG_TIMEOUT, messages, oneBroker, TARGETS } from './support';
 
 const LATEST = { fromBeginning: false };
@@ -14,8 +15,8 @@ describe.each(TARGETS)('on %s, skipped records', (_name, start) => {
         const [group] = await target.groups(LONG_TIMEOUT);
         return group?.unread === 0 && group.partitions[0]?.committedOffset === committedOffset;
       });
-      await expect(target.waitForLag('g', 0, { timeout: 500 })).rejects.toThrow('timed out');
-      expect(await target.waitForLag('g', { maxLag: 2, ...LONG_TIMEOUT })).toMatchObject({
+      await expect(target.waitForIdle('g', { timeout: 500 })).rejects.toThrow('timed out');
+      expect(await groupOf(target, 'g')).toMatchObject({
         unread: 0,
         skipped: 2,
       });
@@ -26,17 +27,17 @@ describe.each(TARGETS)('on %s, skipped records', (_name, start) => {
     await target.restore(await target.snapshot());
     await expectSkipped(3);
     consumer.seek({ topic: 't', partition: 0, offset: '0' });
-    await target.waitForLag('g', 0, LONG_TIMEOUT);
+    await target.waitForIdle('g', LONG_TIMEOUT);
   });
 });
 
-test('waitForLag says why records were skipped, although another group has read them', async () => {
+test('waitForIdle says why records were skipped, although another group has read them', async () => {
   const broker = await oneBroker();
   await broker.produce('t', messages(...'ab'));
   await Promise.all([consumerOf(broker, LATEST), consumerOf(broker, { groupId: 'other' })]);
-  await broker.waitForLag('other', 0, LONG_TIMEOUT);
-  await broker.waitForLag('g', { maxLag: 2, ...LONG_TIMEOUT });
-  await expect(broker.waitForLag('g', 0, ONCE)).rejects.toThrow(
-    'has skipped 2 messages of t-0\nThe group g started at the latest offset, so it skipped',
+  await broker.waitForIdle('other', LONG_TIMEOUT);
+  await groupOf(broker, 'g');
+  await expect(broker.waitForIdle('g', ONCE)).rejects.toThrow(
+    /has skipped t-0 at offset 0\n.*The group g started at the latest offset, so it skipped/s,
   );
 });

@@ -22,9 +22,9 @@ test.each([
   { nodes: 1, members: 2, fromBeginning: true, autoCommit: false },
   { nodes: 1, members: 1, fromBeginning: false, autoCommit: false },
   { nodes: 3, members: 2, fromBeginning: false, autoCommit: true },
-])('the handlers have seen every record whenever waitForLag resolves: %j', async (variant) => {
+])('the handlers have seen every record whenever waitForIdle resolves: %j', async (variant) => {
   const start = variant.nodes === 1 ? oneBroker : threeBrokers;
-  const target = await start({ topics: [{ topic: 't', partitions: 3 }] });
+  const target = await start({ topics: [{ topic: 't', partitions: 3 }], resetQuietPeriod: 0 });
   const service = await serviceOf(
     target,
     variant.fromBeginning,

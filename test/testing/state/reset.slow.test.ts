@@ -14,6 +14,7 @@ import { DeleteRecords } from '../../../src/protocol/apis/delete-records';
 import { DescribeClientQuotas } from '../../../src/protocol/apis/describe-client-quotas';
 import { DescribeUserScramCredentials } from '../../../src/protocol/apis/describe-user-scram-credentials';
 import { Metadata } from '../../../src/protocol/apis/metadata';
+import { PLUMBING } from '../../../src/testing/plumbing';
 import { eventually } from '../../support/eventually';
 import { ask, connect, inSync } from '../embed/cluster-requests';
 import {
@@ -43,7 +44,7 @@ describe.each(TARGETS)('on %s', (_name, start) => {
     const { received } = await consumerOf(target);
     const exchange = async (...values: string[]) => {
       await producer.send(toT(...values));
-      await target.waitForLag('g', 0, LONG_TIMEOUT);
+      await target.waitForIdle('g', LONG_TIMEOUT);
       expect(received.splice(0).sort()).toEqual(values);
     };
     for (const round of ['ab', 'cdefgh', 'ij']) {
@@ -225,7 +226,7 @@ test('reset and restore roll back topics, settings, ACLs, quotas and users', asy
 test("deleteTopics: 'new' keeps the topics from before startTest, also after another reset", async () => {
   const broker = await oneBroker();
   await broker.produce('old', messages('a'));
-  await broker.startTest();
+  await broker[PLUMBING].startTest();
   await broker.produce('new', messages('b'));
   await broker.reset();
   await broker.reset({ deleteTopics: 'new' });

@@ -5,10 +5,13 @@ import {
   ConsumerGroupHeartbeat,
   Fetch,
   FindCoordinator,
+  JoinGroup,
   OffsetFetch,
+  SyncGroup,
 } from '../../../src/protocol/apis';
 import { RunningNodes } from '../../../src/testing/state/running-nodes';
 import { eventually } from '../../support/eventually';
+import { groupWhenIdle } from '../../support/groups';
 import { connect } from '../embed/cluster-requests';
 import {
   atEnd,
@@ -22,13 +25,14 @@ import {
   type Target,
   toT,
 } from './support';
+import { Errors } from '../../../src/protocol/errors';
 
 const LATEST = { fromBeginning: false };
 const ONCE = { timeout: 0 };
 
 async function exchange(target: Target, received: string[], values: string): Promise<void> {
   await target.produce('t', messages(...values), LONG_TIMEOUT);
-  expect(await target.waitForLag('g', LONG_TIMEOUT)).toMatchObject({ unread: 0, skipped: 0 });
+  expect(await groupWhenIdle(target, 'g')).toMatchObject({ unread: 0, skipped: 0 });
   expect(received.splice(0).sort()).toEqual([...values]);
 }
 
@@ -64,14 +68,14 @@ describe.each(TARGETS)('on %s', (_name, start) => {
     consumer.pause([{ topic: 't' }]);
     // The Fetch that is in progress may still bring the first record.
     await target.produce('t', messages('x'), LONG_TIMEOUT);
-    await target.reset();
+    await target.reset({ quietPeriod: 0 });
     await target.produce('t', messages(...'yz'), LONG_TIMEOUT);
-    await target.reset();
+    await target.reset({ quietPeriod: 0 });
     errors.length = 0;
     await target.produce('t', messages(...'bc'), LONG_TIMEOUT);
-    await expect(target.waitForLag('g', ONCE)).rejects.toThrow('unread 2');
+    await expect(target.waitForIdle('g', ONCE)).rejects.toThrow('group g has not committed t-0');
     consumer.resume([{ topic: 't' }]);
-    expect(await target.waitForLag('g', LONG_TIMEOUT)).toMatchObject({ skipped: 0 });
+    expect(await groupWhenIdle(target, 'g')).toMatchObject({ skipped: 0 });
     expect([received.filter((value) => value !== 'x'), errors]).toEqual([[...'bc'], []]);
   });
 
@@ -80,7 +84,7 @@ describe.each(TARGETS)('on %s', (_name, start) => {
     const producer = await producerOf(target, { transactionalId: 'x' });
     const first = await producer.transaction();
     await first.send(toT('old'));
-    await target.reset();
+    await target.reset({ quietPeriod: 0 });
     // The marker is the first thing that the new log sees of the producer.
     await first.commit();
     for (const end of ['commit', 'abort'] as const) {
@@ -88,7 +92,7 @@ describe.each(TARGETS)('on %s', (_name, start) => {
       await open.send(toT('old'));
       const topics = [{ topic: 't', partitions: [{ partition: 0, offset: '1' }] }];
       await open.sendOffsets({ consumerGroupId: 'g', topics });
-      await target.reset();
+      await target.reset({ quietPeriod: 0 });
       await target.produce('t', messages('plain'), LONG_TIMEOUT);
       expect(await contents(target)).toEqual(['0:plain']);
       await open.send(toT('more'));
@@ -122,15 +126,15 @@ test('a member that is stuck in its handler loses nothing, although it commits a
   await broker.produce('t', messages('a'));
   await eventually(() => stuck.received.splice(0).length === 1);
   await broker.produce('t', messages(...'xy'));
-  await broker.reset();
+  await broker.reset({ quietPeriod: 0 });
   stuck.consumer.pause([{ topic: 't' }]);
   blocked.resolve();
   await eventually(async () => (await broker.groups())[0]?.partitions[0]?.committedOffset === 1);
-  await broker.waitForLag('g', ONCE);
+  await broker.waitForIdle('g', ONCE);
   await stuck.consumer.disconnect();
   await broker.produce('t', messages('b'));
   const { received } = await consumerOf(broker, LATEST);
-  expect(await broker.waitForLag('g', LONG_TIMEOUT)).toMatchObject({ skipped: 0 });
+  expect(await groupWhenIdle(broker, 'g')).toMatchObject({ skipped: 0 });
   expect(received).toEqual(['b']);
 });
 
@@ -158,7 +162,7 @@ describe('a member of a KIP-848 group', () => {
     const broker = await oneBroker({ settings: { 'connections.max.idle.ms': 2 ** 30 } });
     await broker.produce('t', messages(...'xy'));
     const { channel, heartbeat, epoch } = await join(broker, 'm');
-    await broker.reset();
+    await broker.reset({ quietPeriod: 0 });
     await broker.produce('t', messages('a'));
     expect(await heartbeat(epoch)).toMatchObject({ errorCode: 0 });
     const topics = [{ name: 't', partitionIndexes: [0] }];
@@ -223,7 +227,7 @@ describe('a member of a KIP-848 group', () => {
       });
       return until.apply(this, values);
     });
-    await broker.reset();
+    await broker.reset({ quietPeriod: 0 });
     expect(await broker.groups()).toMatchObject([{ partitions: [{ committedOffset: 1 }] }]);
   });
 
@@ -241,6 +245,26 @@ describe('a member of a KIP-848 group', () => {
       expect(await memberIds(broker)).toEqual(['next']);
     },
   );
+});
+
+test('the first join after a reset does not use a coordinator that was killed since', async () => {
+  const broker = await oneBroker();
+  const join = async (protocolType: string) => {
+    const channel = await connect(broker.port);
+    atEnd(() => channel.close());
+    await channel.request(FindCoordinator, 0, { key: 'g' });
+    await broker.groups(LONG_TIMEOUT);
+    const protocols = [{ name: 'p', metadata: Buffer.alloc(0) }];
+    const request = { groupId: 'g', memberId: '', sessionTimeoutMs: 300_000, protocols };
+    return { channel, ...(await channel.request(JoinGroup, 0, { ...request, protocolType })) };
+  };
+  const { channel, memberId, generationId } = await join('first');
+  await channel.request(SyncGroup, 0, { groupId: 'g', memberId, generationId, assignments: [] });
+  await broker.reset();
+  await broker.kill();
+  await broker.restart();
+  // The group rejects another protocol type at once, because it still has its member.
+  expect((await join('second')).errorCode).toBe(Errors.INCONSISTENT_GROUP_PROTOCOL);
 });
 
 test('a member that an outage has disconnected reads each new record once', async () => {
@@ -283,7 +307,7 @@ test.each([false, true])(
 );
 
 test('a restore rolls back what a busy handler still writes', async () => {
-  const broker = await oneBroker({ topics: ['t', 'out'] });
+  const broker = await oneBroker({ topics: ['t', 'out'], resetQuietPeriod: 0 });
   const snapshot = await broker.snapshot();
   let restored: Promise<void> | undefined;
   const handler = async () => {

@@ -6,6 +6,7 @@ import { alterConfigs } from '../../../src/tools/admin/configs';
 import { setOffsets } from '../../../src/tools/admin/group-offsets';
 import { type Delivery, ShareConsumer } from '../../../src/tools/admin/share-consumer';
 import { eventually } from '../../support/eventually';
+import { groupWhenIdle } from '../../support/groups';
 import { adminOf } from '../../tools/metrics/admin';
 import {
   atEnd,
@@ -85,7 +86,7 @@ async function memberOf(target: Helpers, topics = ['t']) {
 const unread = async (target: Helpers) => (await target.groups(LONG_TIMEOUT))[0]?.unread;
 
 describe.each(ALL)('on %s', (_, start) => {
-  test('waitForLag waits for each record that is available, locked or released', async () => {
+  test('waitForIdle waits for each record that is available, locked or released', async () => {
     const target = await start();
     const { consumer, receive } = await memberOf(target);
     expect(await target.waitForGroup('g', LONG_TIMEOUT)).toMatchObject({
@@ -99,9 +100,9 @@ describe.each(ALL)('on %s', (_, start) => {
     await consumer.acknowledge([b], 'accept');
     await consumer.acknowledge([c], 'reject');
     await consumer.acknowledge([a], 'release');
-    await expect(target.waitForLag('g', 0, ONCE)).rejects.toThrow('unread 1 (t-0: 1)');
+    await expect(target.waitForIdle('g', ONCE)).rejects.toThrow('not acknowledged t-0 at offset 0');
     await consumer.acknowledge(await receive(), 'accept');
-    expect(await target.waitForLag('g', 0, LONG_TIMEOUT)).toMatchObject({ lag: 0, skipped: 0 });
+    expect(await groupWhenIdle(target, 'g')).toMatchObject({ lag: 0, skipped: 0 });
     await consumer.close();
     await target.waitForGroup('g', { members: 0, ...LONG_TIMEOUT });
   });
@@ -123,10 +124,10 @@ describe.each(ALL)('on %s', (_, start) => {
         if (ending === 'expire') await target.advanceTime('11m');
         else await consumer.acknowledge(deliveries, ending);
       }
-      expect(await target.waitForLag('g', 0, LONG_TIMEOUT)).toMatchObject({ archived });
+      expect(await groupWhenIdle(target, 'g')).toMatchObject({ archived });
     }
     await fetchDuring(target.reset());
-    expect(await target.waitForLag('g', 0, LONG_TIMEOUT)).toMatchObject({ archived: 0 });
+    expect(await groupWhenIdle(target, 'g')).toMatchObject({ archived: 0 });
   });
 
   test('after a reset, a member gets each new record once, and its old locks are gone', async () => {
@@ -135,7 +136,7 @@ describe.each(ALL)('on %s', (_, start) => {
     await target.produce('t', messages('done', 'locked'));
     const [done, locked] = (await receive()) as [Delivery, Delivery];
     await consumer.acknowledge([done], 'accept');
-    await target.reset();
+    await target.reset({ quietPeriod: 0 });
     await target.produce('t', messages('a', 'b'));
     // Its record is gone, but this must not fail.
     await consumer.acknowledge([locked], 'accept');
@@ -143,7 +144,7 @@ describe.each(ALL)('on %s', (_, start) => {
     const deliveries = await receive();
     expect(named(deliveries)).toEqual(['a#1', 'b#1']);
     await consumer.acknowledge(deliveries, 'accept');
-    await target.waitForLag('g', 0, LONG_TIMEOUT);
+    await target.waitForIdle('g', LONG_TIMEOUT);
 
     await consumer.close();
     await target.reset();
@@ -165,7 +166,7 @@ describe.each(ALL)('on %s', (_, start) => {
       while (deliveries.length < 2) deliveries.push(...(await receive()));
       expect(named(deliveries)).toEqual(['locked#1', 'released#2']);
       await consumer.acknowledge(deliveries, 'accept');
-      await target.waitForLag('g', 0, LONG_TIMEOUT);
+      await target.waitForIdle('g', LONG_TIMEOUT);
     }
     await consumer.close();
     await target.restore(snapshot);
@@ -174,7 +175,7 @@ describe.each(ALL)('on %s', (_, start) => {
     ]);
     const group = { group: 'g', type: 'share' } as const;
     await setOffsets(clientOf(target), group, [{ topic: 't', partition: 0, newOffset: 3 }]);
-    await target.waitForLag('g', 0, LONG_TIMEOUT);
+    await target.waitForIdle('g', LONG_TIMEOUT);
   });
 
   test('advanceTime lets a lock expire once, and keeps the member and its session', async () => {
@@ -209,28 +210,41 @@ describe.each(ALL)('on %s', (_, start) => {
     const deliveries = await receive();
     expect(named(deliveries)).toEqual(['a#1']);
     await consumer.acknowledge(deliveries, 'accept');
-    await target.waitForLag('g', 0, LONG_TIMEOUT);
+    await target.waitForIdle('g', LONG_TIMEOUT);
   });
 });
 
-describe('waitForLag does not pass', () => {
+test('the journal keeps each ShareFetch with records, but only the latest empty one', async () => {
+  const broker = await oneBroker({ settings });
+  const { fetch, receive } = await memberOf(broker);
+  const count = async () => (await broker.requests({ api: 'ShareFetch', topic: 't' })).length;
+  const before = await count();
+  for (const value of 'ab') {
+    await broker.produce('t', messages(value));
+    await receive();
+    await fetch();
+  }
+  expect(await count()).toBe(before + 2);
+});
+
+describe('waitForIdle does not pass', () => {
   test('if the group has started at the latest offset, after the records', async () => {
     const broker = await oneBroker({ settings });
     await broker.produce('t', messages('missed'));
     const { consumer, receive } = await memberOf(broker);
-    await expect(broker.waitForLag('g', 0, ONCE)).rejects.toThrow('has skipped 1 message');
+    await expect(broker.waitForIdle('g', ONCE)).rejects.toThrow('has skipped t-0 at offset 0');
     await broker.produce('t', messages('a'));
     await consumer.acknowledge(await receive(), 'accept');
     await consumer.close();
     await broker.restore(await broker.snapshot());
-    await expect(broker.waitForLag('g', 0, ONCE)).rejects.toThrow('has skipped 1 message');
+    await expect(broker.waitForIdle('g', ONCE)).rejects.toThrow('has skipped t-0 at offset 0');
   });
 
   test('if the topic of the group does not exist', async () => {
     const broker = await oneBroker({ settings });
     const client = clientOf(broker);
     await client.retry(() => new ShareConsumer(client, 'g', ['typo']).fetch());
-    await expect(broker.waitForLag('g', 0, ONCE)).rejects.toThrow('unread unknown');
+    await expect(broker.waitForIdle('g', ONCE)).rejects.toThrow('typo');
   });
 
   test.each([
@@ -253,7 +267,7 @@ test('a group that starts at the earliest offset has skipped nothing', async () 
   await broker.produce('t', messages('a'));
   const { consumer, early } = await memberOf(broker);
   await consumer.acknowledge(early, 'accept');
-  await broker.waitForLag('g', 0, LONG_TIMEOUT);
+  await broker.waitForIdle('g', LONG_TIMEOUT);
 });
 
 test('when advanceTime resolves, a record at its delivery limit has its dead letter', async () => {
@@ -271,7 +285,7 @@ test('when advanceTime resolves, a record at its delivery limit has its dead let
     await broker.advanceTime('10m');
   }
   expect(await contents(broker, 'dlq.t')).toHaveLength(1);
-  await broker.waitForLag('g', 0, ONCE);
+  await broker.waitForIdle('g', ONCE);
 });
 
 describe('an injected error', () => {

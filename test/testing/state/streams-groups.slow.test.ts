@@ -74,7 +74,7 @@ function applicationOf({ brokers }: Target) {
 }
 
 describe.each(TARGETS)('on %s', (_, start) => {
-  test('waitForLag waits for the commit, and reset and restore keep the application running', async () => {
+  test('waitForIdle waits for the commit, and reset and restore keep the application running', async () => {
     const target = await start();
     const { state, client } = applicationOf(target);
     expect(await target.waitForGroup('g', LONG_TIMEOUT)).toMatchObject({
@@ -82,22 +82,22 @@ describe.each(TARGETS)('on %s', (_, start) => {
       members: [{ assignment: { t: [0] } }],
     });
     await target.produce('t', messages('committed'));
-    await target.waitForLag('g', 0, LONG_TIMEOUT);
+    await target.waitForIdle('g', LONG_TIMEOUT);
     state.isCommitting = false;
     await target.produce('t', messages('open'));
     await eventually(() => state.received.length === 2);
-    await expect(target.waitForLag('g', 0, { timeout: 0 })).rejects.toThrow('unread 1');
+    await expect(target.waitForIdle('g', { timeout: 0 })).rejects.toThrow('not committed t-0 at offset 1');
     const snapshot = await target.snapshot();
     state.isCommitting = true;
 
     await target.reset();
     await target.produce('t', messages('new'));
-    await target.waitForLag('g', 0, LONG_TIMEOUT);
+    await target.waitForIdle('g', LONG_TIMEOUT);
     expect(
       JSON.stringify(await describeConfigs(client, { type: 'topic', name: CHANGELOG.name })),
     ).toMatch(/"cleanup.policy","value":"compact"/);
     await target.restore(snapshot);
-    await target.waitForLag('g', 0, LONG_TIMEOUT);
+    await target.waitForIdle('g', LONG_TIMEOUT);
     expect(state.received).toEqual(['committed', 'open', 'new', 'open']);
   });
 
@@ -112,7 +112,7 @@ describe.each(TARGETS)('on %s', (_, start) => {
     const fault = await target.inject({ ...filter, times: 1, error: 'COORDINATOR_NOT_AVAILABLE' });
     await eventually(async () => (await fault.hits()) === 1);
     await target.produce('t', messages('a'));
-    await target.waitForLag('g', 0, LONG_TIMEOUT);
+    await target.waitForIdle('g', LONG_TIMEOUT);
     expect(state.joins).toBe(joins);
 
     await target.advanceTime('30d', { sessions: true });

@@ -5,6 +5,7 @@ import type { AdminCommand } from '../../../src/cli/admin/command';
 import { CONSUME } from '../../../src/cli/admin/consume';
 import { GROUPS } from '../../../src/cli/admin/groups';
 import { runAdmin } from '../../../src/cli/admin/run';
+import { groupOf } from '../../support/groups';
 import { consume, LONG_TIMEOUT, producerOf, withValues } from '../../testing/helpers/support';
 
 const ROUNDS = 10;
@@ -53,10 +54,7 @@ describe.each(['a commit', 'a write with acks=1'])('right after %s', (kind) => {
   }
 
   test.each<[string, (name: string) => Promise<number | null>]>([
-    [
-      'waitForLag',
-      async (name) => (await cluster.waitForLag(name, { maxLag: 99, ...LONG_TIMEOUT })).unread,
-    ],
+    ['groups', async (name) => (await groupOf(cluster, name)).unread],
     ['messages', async (name) => (await cluster.messages(name, LONG_TIMEOUT)).length],
   ])('%s sees the message', async (helper, countIn) => {
     const name = `${helper}-${kind.length}`;
@@ -65,6 +63,12 @@ describe.each(['a commit', 'a write with acks=1'])('right after %s', (kind) => {
       await write();
       expect(await countIn(name)).toBe(written);
     }
+  });
+
+  test('waitForIdle sees the message', async () => {
+    const name = `idle-${kind.length}`;
+    await (await writerOf(name))();
+    await expect(cluster.waitForIdle(name, { timeout: 0 })).rejects.toThrow('timed out');
   });
 });
 
@@ -81,7 +85,7 @@ test('commands and helpers report the same lag for the same cluster', async () =
     return transaction;
   };
   const expectSame = async (figures: { lag: number; unread: number }) => {
-    const helper = await cluster.waitForLag(group, { maxLag: figures.unread, ...LONG_TIMEOUT });
+    const helper = await groupOf(cluster, group);
     const [command] = await run(GROUPS.describe, { group });
     expect(helper).toMatchObject(figures);
     expect(command).toMatchObject({

@@ -43,7 +43,7 @@ const CONTROLS = [
   'groups {"timeout":#}',
   'explain {"timeout":#}',
   'waitForGroup {"group":"g","members":#,"timeout":0}',
-  'waitForLag {"group":"g","maxLag":#,"timeout":0}',
+  'waitForIdle {"groups":[#],"ignoreTopics":#,"timeout":0}',
   'requests {"node":#}',
   'inject {"clientId":"nobody","optional":true,"latency":#}',
   'inject {"clientId":"nobody","optional":true,"api":"Produce","throttle":#}',

@@ -43,8 +43,8 @@ module.exports = ({ test, expect, beforeAll }) => {
       await own.stop();
     });
 
-    test('a forgotten wait fails with did not wait for waitForLag', () => {
-      globalThis[Symbol.for('ottla.broker')].waitForLag('billing', { timeout: 100 });
+    test('a forgotten wait fails with did not wait for waitForIdle', () => {
+      globalThis[Symbol.for('ottla.broker')].waitForIdle('billing', { timeout: 100 });
     });
   }
 

@@ -33,5 +33,7 @@ export const fault: Fault = { api: 'Produce', error: 'NOT_LEADER_OR_FOLLOWER' };
 export const wrongApi: Fault = { api: 'produce', latency: 100 };
 // @ts-expect-error there is no such error
 export const wrongError: Fault = { api: 'Produce', error: 'NOT_LEADER' };
-// @ts-expect-error the number could be a lag or a time
-export const wrongWait = (broker: RunningBroker) => broker.waitForLag('billing', 5000);
+// @ts-expect-error a timeout is an option
+export const wrongWait = (broker: RunningBroker) => broker.waitForIdle('billing', 5000);
+// @ts-expect-error only the presets call this
+export const hidden = (broker: RunningBroker) => broker.startTest();
