@@ -3,7 +3,14 @@ import { freePort } from '../support/free-port';
 import { temporaryDir } from '../support/ottla';
 import { startSecureCluster } from '../support/secure-cluster';
 import type { ClientTestsSuite } from '../support/suite';
-import { countsOf, missingTests, printResults, runTests, SETTINGS_FILE } from './build';
+import {
+  countsOf,
+  missingTests,
+  printResults,
+  runTests,
+  SETTINGS_FILE,
+  type TestResult,
+} from './build';
 
 const TESTS = [
   ...['0018', '0019', '0026', '0029', '0030', '0033', '0042', '0045', '0050', '0056', '0069'],
@@ -12,7 +19,7 @@ const TESTS = [
 ];
 /** The tests wait most of the time. */
 const AT_ONCE = 10;
-/** It gives some requests only 1.5 seconds, so it runs alone. */
+/** It gives some requests only 1.5 seconds, so it has a cluster of its own. */
 const ADMIN = '0081';
 
 const NAME = 'groups-librdkafka';
@@ -21,25 +28,32 @@ export const suite: ClientTestsSuite = {
   name: NAME,
   missing: missingTests,
   runTests: async ({ only = '' }) => {
-    const dir = temporaryDir();
-    const port = await freePort();
-    const cluster = await startSecureCluster(dir.path, {
-      settingsFile: SETTINGS_FILE,
-      ports: (id) => ({ PLAINTEXT: id === 0 ? port : 0, SSL: 0, SASL_PLAINTEXT: 0 }),
-      scramUsers: [],
-    });
-    try {
-      const wanted = TESTS.filter((test) => new RegExp(only).test(test));
-      const properties = { 'bootstrap.servers': `localhost:${port}` };
-      const env = { TEST_CONSUMER_GROUP_PROTOCOL: 'consumer' };
-      const run = (numbers: string[]) => runTests(numbers, properties, dir.path, env, AT_ONCE);
-      const others = await run(wanted.filter((test) => test !== ADMIN));
-      const admin = await run(wanted.filter((test) => test === ADMIN));
-      printResults(NAME, [...others, ...admin]);
-      return countsOf([...others, ...admin]);
-    } finally {
-      await cluster.stop();
-      dir.end();
-    }
+    const wanted = TESTS.filter((test) => new RegExp(only).test(test));
+    const groups = await Promise.all([
+      runOnNewCluster(wanted.filter((test) => test !== ADMIN)),
+      runOnNewCluster(wanted.filter((test) => test === ADMIN)),
+    ]);
+    const results = groups.flat();
+    printResults(NAME, results);
+    return countsOf(results);
   },
 };
+
+async function runOnNewCluster(tests: readonly string[]): Promise<TestResult[]> {
+  if (tests.length === 0) return [];
+  const dir = temporaryDir();
+  const port = await freePort();
+  const cluster = await startSecureCluster(dir.path, {
+    settingsFile: SETTINGS_FILE,
+    ports: (id) => ({ PLAINTEXT: id === 0 ? port : 0, SSL: 0, SASL_PLAINTEXT: 0 }),
+    scramUsers: [],
+  });
+  try {
+    const properties = { 'bootstrap.servers': `localhost:${port}` };
+    const env = { TEST_CONSUMER_GROUP_PROTOCOL: 'consumer' };
+    return await runTests(tests, properties, dir.path, env, AT_ONCE);
+  } finally {
+    await cluster.stop();
+    dir.end();
+  }
+}

@@ -1,6 +1,7 @@
 /** librdkafka's own tests of its share consumer (KIP-932). */
 import { join } from 'node:path';
 import { missingKafka, withNewKafka } from '../support/apache-kafka';
+import { LocalCluster } from '../support/local-cluster';
 import { startOttla, temporaryDir } from '../support/ottla';
 import type { ClientTestsSuite } from '../support/suite';
 import { countsOf, missingTests, printResults, runTests, type TestResult } from './build';
@@ -9,11 +10,13 @@ const TESTS = [
   ...['0170', '0171', '0172', '0173', '0174', '0175', '0176', '0177', '0178', '0179', '0180'],
   ...['0181', '0184', '0185'],
 ];
+/** It expects a separate batch from each of two partitions. Only two leaders guarantee that. */
+const WITH_TWO_LEADERS = '0179';
 /** The settings with which librdkafka's project runs its brokers. */
 const SETTINGS = ['num.partitions=4', 'group.share.min.record.lock.duration.ms=1000'];
 
 export const suites: readonly ClientTestsSuite[] = [
-  suiteOf('share-librdkafka', withOttla),
+  suiteOf('share-librdkafka', withOttla, withOttlaCluster),
   {
     ...suiteOf('share-librdkafka-kafka', (use) => withNewKafka(SETTINGS.join('\n'), use)),
     missing: async () => (await missingTests()) ?? missingKafka(),
@@ -22,24 +25,43 @@ export const suites: readonly ClientTestsSuite[] = [
 
 type WithBroker = (use: (server: string) => Promise<void>) => Promise<void>;
 
-function suiteOf(name: string, withBroker: WithBroker): ClientTestsSuite {
+function suiteOf(name: string, withBroker: WithBroker, withCluster = withBroker): ClientTestsSuite {
   return {
     name,
     missing: missingTests,
     runTests: async ({ only = '' }) => {
       const wanted = TESTS.filter((test) => new RegExp(only).test(test));
-      if (wanted.length === 0) return countsOf([]);
-      const dir = temporaryDir();
-      let results: TestResult[] = [];
-      await withBroker(async (server) => {
-        // The tests wait most of the time, so they all run at once.
-        const properties = { 'bootstrap.servers': server };
-        results = await runTests(wanted, properties, dir.path, {}, wanted.length);
-      }).finally(dir.end);
+      const onCluster = wanted.filter((test) => test === WITH_TWO_LEADERS);
+      const others = wanted.filter((test) => test !== WITH_TWO_LEADERS);
+      const groups = await Promise.all([runOn(withBroker, others), runOn(withCluster, onCluster)]);
+      const results = groups.flat();
       printResults(name, results, SETTINGS);
       return countsOf(results);
     },
   };
+}
+
+async function runOn(withBroker: WithBroker, tests: readonly string[]): Promise<TestResult[]> {
+  if (tests.length === 0) return [];
+  const dir = temporaryDir();
+  let results: TestResult[] = [];
+  await withBroker(async (server) => {
+    // The tests wait most of the time, so they all run at once.
+    results = await runTests(tests, { 'bootstrap.servers': server }, dir.path, {}, tests.length);
+  }).finally(dir.end);
+  return results;
+}
+
+async function withOttlaCluster(use: (server: string) => Promise<void>): Promise<void> {
+  const dir = temporaryDir();
+  const settings = Object.fromEntries(SETTINGS.map((setting) => setting.split('=')));
+  const cluster = await LocalCluster.start(dir.path, { nodes: 3, settings });
+  try {
+    await use(cluster.bootstrapServers);
+  } finally {
+    await cluster.stop();
+    dir.end();
+  }
 }
 
 async function withOttla(use: (server: string) => Promise<void>): Promise<void> {
