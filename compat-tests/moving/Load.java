@@ -8,6 +8,7 @@ import java.time.Duration;
 import java.util.*;
 import java.util.concurrent.*;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.*;
 import java.util.stream.*;
 import org.apache.kafka.clients.admin.*;
@@ -28,6 +29,8 @@ public class Load {
   /** The streams application counts the numbers by their remainder. */
   static final int REMAINDERS = 7;
   static final Duration POLL = Duration.ofMillis(100);
+  /** A higher rate saturates two cores, and then each restart of a JVM takes minutes. */
+  static final int WRITE_INTERVAL_MS = 100, TRANSACTION_MS = 500;
   static String servers;
   static volatile boolean isWriting = true;
 
@@ -87,7 +90,7 @@ public class Load {
           written.add(number);
           lastPlain.accumulateAndGet(number, Math::max);
         });
-        Thread.sleep(20);
+        Thread.sleep(WRITE_INTERVAL_MS);
       }
     }
   }
@@ -102,13 +105,14 @@ public class Load {
         boolean isCommitted = transaction(producer, () -> {
           for (long number : numbers) producer.send(new ProducerRecord<>(INPUT, number, number));
           producer.flush();
+          // The pause is inside the transaction, so that nearly every move interrupts one.
+          LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(TRANSACTION_MS));
           return commits;
         });
         if (isCommitted) {
           written.addAll(numbers);
           lastCommitted.set(Collections.max(numbers));
         }
-        Thread.sleep(100);
       }
     }
   }
