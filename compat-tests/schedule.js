@@ -23,7 +23,6 @@
 const ROWS = [
   ['image', 'all', 'waits', 983, 216],
   ['librdkafka', 'all', 'waits', 392, 182],
-  ['groups-librdkafka', 'all', 'waits', 1000, 86],
   ['share-librdkafka', 'all', 'waits', 833, 101],
   ['chaos', 'ci', 'waits', 448],
   ['disks', 'ci', 'waits', 9, 6],
@@ -68,6 +67,7 @@ const ROWS = [
 
   ['kafkajs', 'all', 'timed', 239, 247],
   ['guarantees', 'ci', 'timed', 264, 218],
+  ['groups-librdkafka', 'all', 'timed', 1000, 86],
   ['false-passes', 'ci', 'timed', 127, 174],
   ['diagnoses', 'ci', 'timed', 149, 96],
   ['idle', 'ci', 'timed', 45, 45],

@@ -17,13 +17,19 @@ const INSTALL = {
 /** `npm test` beside the broker of `npm start`. */
 const README = script('tests', 'printed', 'test:readme');
 const PREPARE = script('downloads and builds for suites', 'never', 'compat', '--prepare', ...ifAll);
-/** These never wait and have no timeouts, so it does not matter when they get CPU time. */
+/**
+ * The simulation has no timeouts, so it can wait for the CPU time that other steps leave. The
+ * fuzzer cannot, because it also starts real brokers.
+ */
 const SEARCHES = [
-  script('simulation', 'printed', 'simulate', '--ci', ...ifAll),
+  { ...script('simulation', 'printed', 'simulate', '--ci', ...ifAll), niceness: 19 },
   ...(all ? [STEPS.fuzzer] : []),
-].map((step) => ({ ...step, niceness: 19 }));
+];
 /** Fails if a request or a start needs 5 % more than bench/instruction-counts.json says. */
-const INSTRUCTIONS = script('instructions', 'printed', 'bench', '--instructions');
+const INSTRUCTIONS = {
+  ...script('instructions', 'printed', 'bench', '--instructions'),
+  niceness: 5,
+};
 /** The other steps must not change or leave files. */
 const TREE = [
   { name: 'tree', command: ['git', 'diff', '--exit-code', '--stat', 'HEAD'] },
@@ -51,8 +57,8 @@ async function main() {
   // The suites share the cache directory, so it must be complete before the first one starts.
   await Promise.all([run.inOrder([STEPS.slow, STEPS.browser]), run.inParallel([PREPARE])]);
   await Promise.all([runSuites('waits'), runSuites('computes')]);
-  await runSuites('timed');
-  await Promise.all([searches, run.inParallel(all ? [INSTRUCTIONS] : [])]);
+  // The longest timed suite mostly waits, which leaves one core for the instruction counts.
+  await Promise.all([runSuites('timed'), run.inParallel(all ? [INSTRUCTIONS] : []), searches]);
   if (spawnSync('git', ['rev-parse', 'HEAD']).status === 0) await run.inOrder(TREE);
   else run.total.skipped += TREE.length;
   process.exitCode = run.end();
