@@ -43,7 +43,7 @@ test.each([
   await write(topic, entries);
   await write(topic, entries);
   const count = (from = {}) => broker.messages(topic, { from }).then(({ length }) => length);
-  await expect(count()).rejects.toThrow(/more than 32 MiB of memory.*`from`/);
+  await expect(count()).rejects.toThrow(/more than 32 MiB of memory.*the option from/);
   expect(await count({ 0: entries.length })).toBe(entries.length);
 });
 
