@@ -284,7 +284,12 @@ const CASES: [string, Handler, Case, RegExp | string][] = [
   ],
   ['is inconclusive for an unknown group', awaitsSend, { group: 'x', timeout: 0 }, 'not exist'],
   ['rejects the input as an output', awaitsSend, { outputs: ['orders'] }, 'is not an output'],
-  ['rejects an output for dead letters', awaitsSend, { deadLetters: ['invoices'] }, 'outputs and deadLetters'],
+  [
+    'rejects an output for dead letters',
+    awaitsSend,
+    { deadLetters: ['invoices'] },
+    'outputs and deadLetters',
+  ],
   ['rejects an empty list of outputs', awaitsSend, { outputs: [] }, 'a non-empty array'],
   [
     'rethrows an error of produce',

@@ -26,7 +26,9 @@ test('empty fetches, heartbeats and unchanged commits do not fill the journal', 
     channel.request(OffsetCommit, 5, {
       ...member,
       generationIdOrMemberEpoch: 1,
-      topics: [{ name: 't', partitions: [{ partitionIndex: 0, committedOffset, committedMetadata: '' }] }],
+      topics: [
+        { name: 't', partitions: [{ partitionIndex: 0, committedOffset, committedMetadata: '' }] },
+      ],
     });
   await commit(2n);
   await commit(1n);

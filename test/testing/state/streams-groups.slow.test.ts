@@ -86,7 +86,9 @@ describe.each(TARGETS)('on %s', (_, start) => {
     state.isCommitting = false;
     await target.produce('t', messages('open'));
     await eventually(() => state.received.length === 2);
-    await expect(target.waitForIdle('g', { timeout: 0 })).rejects.toThrow('not committed t-0 at offset 1');
+    await expect(target.waitForIdle('g', { timeout: 0 })).rejects.toThrow(
+      'not committed t-0 at offset 1',
+    );
     const snapshot = await target.snapshot();
     state.isCommitting = true;
 

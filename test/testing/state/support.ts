@@ -19,7 +19,10 @@ import {
 import '../../support/patch-kafkajs';
 
 export type Target = RunningBroker | RunningCluster;
-type Options = Pick<StartClusterOptions, 'topics' | 'settings' | 'dataDir' | 'strict' | 'resetQuietPeriod'>;
+type Options = Pick<
+  StartClusterOptions,
+  'topics' | 'settings' | 'dataDir' | 'strict' | 'resetQuietPeriod'
+>;
 
 /** For waits on a busy machine. */
 export const LONG_TIMEOUT = { timeout: 120_000 };
