@@ -13,6 +13,7 @@
  *
  * - `waits`: it mostly waits for timers and containers, so several of these run beside other work.
  * - `computes`: it mostly runs JVMs, compilers and test runners, so only one or two run at a time.
+ * - `alone`: its clients keep both cores busy until it ends, so any delay also costs CPU time.
  * - `timed`: it has time limits that a busy machine can break, so these suites run last. Use this
  *   for a new suite until you have seen it pass on a very busy machine.
  *
@@ -57,13 +58,14 @@ const ROWS = [
   ['java', 'ci', 'computes', 127, 72],
   ['mixed', 'ci', 'computes', 37, 27],
   ['moving', 'all', 'computes', 36, 34],
-  ['moving-clusters', 'all', 'computes', 1177, 774],
   ['security', 'ci', 'computes', 14, 8],
   ['mixed-security', 'all', 'computes', 37, 24],
   ['compaction', 'all', 'computes', 63, 47],
   ['kafka-log-dirs', 'all', 'computes', 41, 34],
   ['kafka-log-dirs-and-back', 'all', 'computes', 135, 103],
   ['share-state', 'all', 'computes', 32, 29],
+
+  ['moving-clusters', 'all', 'alone', 1177, 774],
 
   ['kafkajs', 'all', 'timed', 239, 247],
   ['guarantees', 'ci', 'timed', 264, 218],

@@ -57,6 +57,7 @@ async function main() {
   // The suites share the cache directory, so it must be complete before the first one starts.
   await Promise.all([run.inOrder([STEPS.slow, STEPS.browser]), run.inParallel([PREPARE])]);
   await Promise.all([runSuites('waits'), runSuites('computes')]);
+  await run.inOrder(suitesWith('alone'));
   // The longest timed suite mostly waits, which leaves one core for the instruction counts.
   await Promise.all([runSuites('timed'), run.inParallel(all ? [INSTRUCTIONS] : []), searches]);
   if (spawnSync('git', ['rev-parse', 'HEAD']).status === 0) await run.inOrder(TREE);
