@@ -9,7 +9,6 @@ export type {
   Hold,
   HoldFilter,
   RebalanceOptions,
-  Redelivery,
 } from './testing/delivery/types';
 export {
   type RunnerOptions,
@@ -30,6 +29,7 @@ export type {
   FaultEvent,
   FaultHandle,
   Group,
+  IdleOptions,
   JournalEntry,
   KafkaErrorName,
   Message,
@@ -39,6 +39,7 @@ export type {
   ProduceOptions,
   SchemaOptions,
   TestHelpers,
+  WaitForIdleOptions,
 } from './testing/helpers/types';
 export type { AdvanceTimeOptions, ResetOptions, Snapshot } from './testing/state/types';
 export type { ClusterNode, TopicOptions } from './testing/types';

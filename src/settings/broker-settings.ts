@@ -1186,6 +1186,13 @@ const ROWS = [
   password('ottla.registry.url', null, 'low',
     'An external schema registry that the console and the test helpers use to decode records if ' +
     'this node has none: `http://user:password@host:8081`.', { valid: validHttpUrl }),
+  list('ottla.idle.ignore.groups', '', 'low',
+    'The groups for which the test helpers do not [wait](test-helpers.md#idle). `*` matches any ' +
+    'characters.'),
+  list('ottla.idle.ignore.topics', '', 'low', 'The topics for which the test helpers do not wait.'),
+  int('ottla.reset.quiet.period.ms', '1000', 'low',
+    'The test helper `reset()` stops waiting for a service after this time without a commit or a ' +
+    'write.', { valid: atLeast(0) }),
   int('ottla.request.journal.size', '0', 'low',
     'How many requests the test helper `requests()` keeps. It is 10000 in test brokers. In ' +
     '`ottla start` it needs `--control`.', { valid: atLeast(0) }),

@@ -24,6 +24,8 @@ export interface TestCluster {
   /** The same for all nodes, including those that are only controllers. */
   readonly runningQuorums: readonly TestableNode['quorum'][];
   readonly isStopped: boolean;
+  /** Whether a node is stopped, paused or disconnected from another node. */
+  readonly hasOutage: boolean;
   /** The link with the token. Undefined if the console is off. */
   readonly consoleUrl: string | undefined;
   /** Undefined without a schema registry. */

@@ -2,6 +2,7 @@
  * Adds the test helpers, the control port and `stop` to what `startBroker` and `startCluster`
  * return. Each part is loaded when it is first used.
  */
+import { invariant } from '../base/invariant';
 import { OperatorError } from '../base/operator-error';
 import { printWarning } from '../platform/host-process';
 import { keepProcessAlive } from '../platform/keep-alive';
@@ -13,22 +14,25 @@ import { faultHandle, holdHandle } from './helpers/fault-handle';
 import type { LocalHelpers } from './helpers/local-helpers';
 import { HELPER_METHODS } from './helpers/methods';
 import type { TestHelpers } from './helpers/types';
+import { hidePlumbing, type Unhidden, type WithPlumbing } from './plumbing';
 import type { StateHelpers } from './state/types';
+import { STRICT_WAIT_TIMEOUT_MS, WAIT_TIMEOUT_MS } from './wait-timeout';
 
 /** Brokers for tests keep a journal for the helper `requests()`. */
 export const JOURNAL_SIZE = ['ottla.request.journal.size', '10000'] as const;
 
-/** Less than the 5 s of Jest and Vitest, so that the test fails with our explanation. */
-const WAIT_TIMEOUT_MS = 4000;
-/** On a strict broker, a rebalance takes up to 10 s, and so does the failover after a crash. */
-const STRICT_WAIT_TIMEOUT_MS = 20_000;
-
 export interface HelperOptions {
   /**
    * The milliseconds after which waits and matchers fail, unless they have a `timeout`. By default
-   * the environment variable OTTLA_WAIT_TIMEOUT, or else 4000, or 20,000 with `strict`.
+   * the environment variable OTTLA_WAIT_TIMEOUT, or else 12,000, or 20,000 with `strict`.
    */
   readonly waitTimeout?: number;
+  /** Groups that no assertion, `waitForIdle()` or reset waits for. `*` matches any characters. */
+  readonly ignoreGroups?: readonly string[];
+  /** The same for topics. */
+  readonly ignoreTopics?: readonly string[];
+  /** The default `quietPeriod` of `reset()`, in milliseconds; 1000 by default. */
+  readonly resetQuietPeriod?: number;
   /** Opens the control port on 127.0.0.1, for `connectBroker()` and for other languages. */
   readonly control?: boolean;
   /**
@@ -45,7 +49,12 @@ export interface HelperOptions {
   readonly strict?: boolean;
 }
 
-export interface WithHelpers extends TestHelpers, StateHelpers, DeliveryHelpers, AsyncDisposable {
+export interface WithHelpers
+  extends TestHelpers,
+    StateHelpers,
+    DeliveryHelpers,
+    WithPlumbing,
+    AsyncDisposable {
   /**
    * The link to the web console, with its token; undefined without the option `console`. It stays
    * valid when nodes are killed or restarted.
@@ -80,11 +89,15 @@ export async function withHelpers<Broker extends { readonly bootstrapServers: st
   broker: Broker,
   controlAddress?: ControlAddress,
 ): Promise<Broker & WithHelpers> {
+  // A test may stop all nodes before it calls its first helper.
+  const first = cluster.running[0] ?? cluster.nodes[0]?.broker;
+  invariant(first !== undefined, 'the cluster has started');
+  const { settings } = first.services;
   let local: LocalHelpers | undefined;
   const load = (): LocalHelpers => {
     if (local !== undefined) return local;
     const loaded: typeof import('./helpers/local-helpers') = require('./helpers/local-helpers');
-    local = new loaded.LocalHelpers(cluster, seed, waitTimeout);
+    local = new loaded.LocalHelpers(cluster, seed, waitTimeout, settings);
     return local;
   };
   cluster.traffic.onReset = () => local?.onReset();
@@ -97,7 +110,7 @@ export async function withHelpers<Broker extends { readonly bootstrapServers: st
       });
   const forwarded = Object.fromEntries(
     Object.keys(HELPER_METHODS).map((name): [string, unknown] => [name, forward(name)]),
-  ) as Pick<WithHelpers & DeliveryCalls, keyof typeof HELPER_METHODS>;
+  ) as Pick<Unhidden<WithHelpers>, keyof typeof HELPER_METHODS>;
   const chosen = Array.isArray(options.redeliver) ? options.redeliver : undefined;
 
   let state: StateHelpers | undefined;
@@ -105,7 +118,7 @@ export async function withHelpers<Broker extends { readonly bootstrapServers: st
     const {
       ClusterState,
     }: typeof import('./state/cluster-state') = require('./state/cluster-state');
-    state ??= new ClusterState(cluster);
+    state ??= new ClusterState(cluster, load().idle);
     return state;
   };
 
@@ -127,8 +140,7 @@ export async function withHelpers<Broker extends { readonly bootstrapServers: st
     });
     return stopped;
   };
-  const isStrict = cluster.running.some(({ services }) => services.settings.get('ottla.strict'));
-  let waitTimeout = isStrict ? STRICT_WAIT_TIMEOUT_MS : WAIT_TIMEOUT_MS;
+  let waitTimeout = settings.get('ottla.strict') ? STRICT_WAIT_TIMEOUT_MS : WAIT_TIMEOUT_MS;
   try {
     waitTimeout = options.waitTimeout ?? timeoutFromEnv() ?? waitTimeout;
     if (options.redeliver) await load().delivery.startRedelivery(chosen && { groups: chosen });
@@ -142,7 +154,7 @@ export async function withHelpers<Broker extends { readonly bootstrapServers: st
   }
   isRedelivering = Boolean(options.redeliver);
   const { registryUrl } = cluster;
-  const added: WithHelpers & DeliveryCalls = {
+  const added: Unhidden<WithHelpers> = {
     ...forwarded,
     inject: (fault) => faultHandle(load().inject(fault), added),
     hold: (filter) => holdHandle(load().hold(filter), added),
@@ -169,10 +181,10 @@ export async function withHelpers<Broker extends { readonly bootstrapServers: st
     stop,
     [Symbol.asyncDispose]: stop,
   };
-  return Object.assign(broker, added);
+  return Object.assign(broker, hidePlumbing<WithHelpers>(added));
 }
 
-async function reportRedeliveries(helpers: DeliveryHelpers, chosen: string[] | undefined) {
+async function reportRedeliveries(helpers: DeliveryCalls, chosen: string[] | undefined) {
   const { summarize }: typeof import('./delivery/summary') = require('./delivery/summary');
   const { line, isFailure } = summarize(await helpers.redeliveries(), chosen);
   if (isFailure) throw new OperatorError(line);

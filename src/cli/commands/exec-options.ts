@@ -24,6 +24,16 @@ export const EXEC_OPTIONS = {
   registry: { type: 'boolean', describe: 'also run a schema registry: SCHEMA_REGISTRY_URL' },
   'registry-port': { type: 'string', describe: 'run the schema registry on this port' },
   'registry-url': { type: 'string', describe: 'let the helpers use this schema registry instead' },
+  'ignore-groups': {
+    type: 'string',
+    multiple: true,
+    describe: 'groups that the helpers do not wait for: audit,probe-*',
+  },
+  'ignore-topics': { type: 'string', multiple: true, describe: 'the same for topics' },
+  'reset-quiet-period': {
+    type: 'string',
+    describe: 'milliseconds without progress after which a reset stops waiting (1000)',
+  },
   redeliver: { type: 'boolean', describe: 'deliver each record twice to every group' },
   'redeliver-groups': {
     type: 'string',

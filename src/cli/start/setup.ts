@@ -27,6 +27,11 @@ import { parseInteger, settingsOf } from '../shared/values';
 
 /** The path of the data on the disk in memory. */
 export const MEMORY_DIR = '/ottla';
+const IDLE_FLAGS = [
+  ['ignore-groups', 'ottla.idle.ignore.groups'],
+  ['ignore-topics', 'ottla.idle.ignore.topics'],
+  ['reset-quiet-period', 'ottla.reset.quiet.period.ms'],
+] as const;
 export const DEFAULT_DIR = 'ottla-data';
 const MAX_NODE_ID = 2 ** 31 - 1;
 
@@ -159,6 +164,9 @@ export function flagProperties(options: StartOptions): Properties {
     properties.set('node.id', String(parseInteger('--node-id', nodeId, MAX_NODE_ID)));
   }
   if (strict === true) properties.set('ottla.strict', 'true');
+  for (const [flag, setting] of IDLE_FLAGS) {
+    if (options[flag] !== undefined) properties.set(setting, String(options[flag]));
+  }
   if (durable === true) properties.set('log.flush.interval.messages', '1');
   if (memory === true) properties.set('log.dirs', MEMORY_DIR);
   if (data !== undefined) properties.set('log.dirs', resolve(data));

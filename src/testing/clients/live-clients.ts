@@ -1,7 +1,8 @@
 /**
- * Adjusts the requests of clients that keep running across a reset, and tracks which transactional
- * producers are running. docs/decisions/reset-and-time.md has the reasons.
+ * Adjusts the requests of clients that keep running across a reset, and tracks which clients are
+ * running and writing. docs/decisions/reset-and-time.md has the reasons.
  */
+import { types } from 'node:util';
 import { BoundedMap } from '../../base/bounded-map';
 import { deferred } from '../../base/deferred';
 import type { Offset } from '../../base/ids';
@@ -9,6 +10,7 @@ import { whenReady } from '../../base/when-ready';
 import type { Clock, LogId } from '../../platform/platform';
 import { Errors } from '../../protocol/errors';
 import type { MemberIds } from '../../tools/observer/consumer-connection';
+import type { Names } from '../../tools/observer/request-names';
 import { partitionKey } from '../state/broker-time';
 import type { ClientConnection } from '../traffic/client-connection';
 import type { ClientRequest, Stage, Traffic } from '../traffic/traffic';
@@ -66,7 +68,14 @@ export class LiveClients implements Stage {
         this.#shareFetches.add(response);
         return response.finally(() => this.#shareFetches.delete(response));
       }
+      case 'Produce':
+        return this.#onProduce(call, next());
+      case 'OffsetFetch':
+      case 'OffsetCommit':
+        call.connection.onOffsetRequest(call.request.body as Names, call.services.image());
+        break;
       case 'JoinGroup':
+      case 'LeaveGroup':
       case 'SyncGroup':
       case 'Heartbeat':
       case 'ConsumerGroupHeartbeat':
@@ -84,10 +93,18 @@ export class LiveClients implements Stage {
   readonly #removedUpTo = (log: LogId): Offset =>
     this.removedUpTo.size === 0 ? 0 : (this.removedUpTo.get(partitionKey(log)) ?? 0);
 
+  #onProduce({ entry }: ClientRequest, result: unknown): unknown {
+    if (!types.isPromise(result)) return result;
+    this.traffic.pendingWrites.add(entry);
+    return result.finally(() => this.traffic.pendingWrites.delete(entry));
+  }
+
   #onMember(call: ClientRequest, next: () => unknown): unknown {
     const { request, services, entry } = call;
     const body = request.body as MemberIds & { readonly memberEpoch?: number };
     const { groupId, memberEpoch } = body;
+    const { session } = request;
+    this.traffic.lastMemberRequests.set(groupId, { timestamp: entry.timestamp, session });
     if (entry.api === 'JoinGroup' || memberEpoch === 0) this.onJoin?.(groupId);
     const result = next();
     return whenReady(result as { errorCode?: number }, (response) => {

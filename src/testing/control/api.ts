@@ -20,14 +20,20 @@ export interface ControlApi {
   messages(body: MessagesRequest): Message[];
   /** Waits for at least `count` matching messages, and returns all of them. */
   waitForMessages(body: MessagesRequest & { count: number }): Message[];
-  /** Waits for exactly `count` matching messages, which can be 0, and fails if more arrive. */
-  expectMessages(body: MessagesRequest & { count: number } & During): Message[];
+  /** Waits for exactly `count` matching messages, also 0, and fails if more arrive until idle. */
+  expectMessages(
+    body: MessagesRequest & { count: number } & During & Helpers.IdleOptions,
+  ): Message[];
   /** All groups with their members and lag. */
   groups(body: Helpers.WaitOptions): Helpers.Group[];
   /** Waits until the group is stable and has exactly `members` members; by default at least one. */
   waitForGroup(body: { group: string; members?: number } & Helpers.WaitOptions): Helpers.Group;
-  /** Waits until the group has processed and committed all messages. `lag` can only be 0. */
-  waitForLag(body: { group: string; lag?: 0 } & Helpers.LagOptions): Helpers.Group;
+  /** Waits until the running groups have committed all records, and no write is in flight. */
+  waitForIdle(body: Helpers.WaitForIdleOptions): void;
+  /** The wait for idle of `expectMessages`, for a client that filters messages itself. */
+  prepareAssertion(body: { call: string } & Helpers.IdleOptions): void;
+  /** A sentence for the failures of this test if the reset before it gave up waiting, or null. */
+  unfinishedWork(): string | null;
   /** Explains why the consumers of a group, or of all groups, receive nothing. */
   explain(body: { group?: string } & Helpers.WaitOptions): Helpers.Explanation[];
   /** The requests of clients, oldest first. */
@@ -38,7 +44,7 @@ export interface ControlApi {
   faultHits(body: { id: number }): number;
   /** Fails if this fault, or any fault, has hit no request and is not optional. */
   checkFaults(body: { id?: number }): void;
-  /** Marks the start of a test, for `waitForLag` and for `reset` with `"deleteTopics": "new"`. */
+  /** Marks the start of a test, for `waitForIdle` and for `reset` with `"deleteTopics": "new"`. */
   startTest(): void;
   /** Removes this fault, or all faults. */
   removeFaults(body: { id?: number }): void;

@@ -6,7 +6,7 @@ import { keepProcessAlive } from '../../platform/keep-alive';
 import { postLocally } from '../../platform/local-post';
 import { nodeClock } from '../../platform/node-clock';
 import { checkGuarantee } from '../delivery/check-steps';
-import type { DeliveryCalls, DeliveryHelpers } from '../delivery/types';
+import type { DeliveryHelpers } from '../delivery/types';
 import {
   check,
   checkFields,
@@ -20,7 +20,7 @@ import {
 import type { ReadMessage } from '../helpers/decoded';
 import { JsonText, stringifyExactly } from '../helpers/exact-json';
 import { faultHandle, holdHandle } from '../helpers/fault-handle';
-import { checkFilter, lagOptions } from '../helpers/filters';
+import { checkFilter, waitForIdleOptions } from '../helpers/filters';
 import {
   checkMessagesOptions,
   encodeMessages,
@@ -35,12 +35,13 @@ import {
 } from '../helpers/messages';
 import type { ExpectOptions, MessagesOptions, TestHelpers } from '../helpers/types';
 import { NotReadyError, TimeoutError } from '../helpers/wait';
+import { hidePlumbing, type Unhidden, type WithPlumbing } from '../plumbing';
 import type { StateHelpers } from '../state/types';
 import type { ClientSecurity, TopicOptions } from '../types';
 import { API_VERSION, METHODS, type MethodName, OPTIONS, STATUS } from './methods';
 
 /** A broker or cluster in another process. */
-export interface RemoteBroker extends TestHelpers, StateHelpers, DeliveryHelpers {
+export interface RemoteBroker extends TestHelpers, StateHelpers, DeliveryHelpers, WithPlumbing {
   /** `host:port` of each broker: the `brokers` option of KafkaJS. */
   readonly brokers: string[];
   /** The same as one string: the `bootstrap.servers` option of other clients. */
@@ -81,6 +82,11 @@ class NoResponseError extends Error {
 
 /** The methods that have a `timeout`. */
 const WAITS = /^(produce|messages|groups|explain|wait|move)/;
+/** The calls of users whose arguments are sent to a method with another name. */
+const CALLED_AS: Partial<Record<MethodName, string>> = {
+  waitForHeld: 'waitForRequests',
+  startCheck: 'checkGuarantee',
+};
 const URL_RULE = rule(
   'the controlUrl of startBroker({ control: true }) or OTTLA_URL, like http://127.0.0.1:4000',
   (value) => typeof value === 'string' && value.startsWith('http://'),
@@ -110,7 +116,7 @@ export async function connect(
   };
   const names = Object.keys(METHODS).filter((name) => name !== 'info') as MethodName[];
   const methods = names.map((name) => [name, (...values: unknown[]) => call(name, ...values)]);
-  const plain: RemoteBroker & DeliveryCalls = {
+  const plain: Unhidden<RemoteBroker> = {
     ...info,
     waitTimeout,
     ...Object.fromEntries(methods),
@@ -144,7 +150,11 @@ export async function connect(
     read: (topic, options) =>
       read(topic, { ...options, timeout: 0 }).catch((error: unknown) => {
         const isTemporary = error instanceof RemoteError || error instanceof TimeoutError;
-        throw isTemporary ? new NotReadyError(error.message) : error;
+        if (!isTemporary) throw error;
+        // The wait that the user has called adds its own name and timeout.
+        throw new NotReadyError(
+          error.message.replace(/^messages\(.*?\) timed out after 0 ms: /, ''),
+        );
       }),
   };
   const readers = {
@@ -154,7 +164,7 @@ export async function connect(
     expectMessages: (topic: string, count: number, options?: ExpectOptions) =>
       keepProcessAlive(() => expectMessages(source, topic, count, options)),
   } as Pick<TestHelpers, 'messages' | 'waitForMessages' | 'expectMessages'>;
-  return {
+  return hidePlumbing<RemoteBroker>({
     ...plain,
     ...readers,
     async produce(topic, messages, options = {}) {
@@ -170,23 +180,23 @@ export async function connect(
     },
     registerSchema: async (subject, schema, options) =>
       await plain.registerSchema(subject, schemaText(schema), options),
-    waitForLag: async (group: string, ...rest: unknown[]) =>
-      await call('waitForLag', group, 0, lagOptions(rest)),
+    waitForIdle: async (...args: unknown[]) => await call('waitForIdle', waitForIdleOptions(args)),
     inject: (fault) => faultHandle(plain.inject(fault), plain),
     hold: (filter) => holdHandle(plain.hold(filter), plain),
     checkGuarantee: (options) => checkGuarantee(plain, options),
-  };
+  });
 }
 
 function fieldsOf(name: MethodName, values: readonly unknown[]) {
+  const method = CALLED_AS[name] ?? name;
   const fields: Record<string, unknown> = {};
   for (const [index, field] of METHODS[name].entries()) {
     const value = values[index];
     if (field === OPTIONS && value !== undefined) {
-      check(name, 'options', value, OBJECT);
+      check(method, 'options', value, OBJECT);
       // In the body, such an option would replace the argument with the same name.
       const twice = Object.keys(value as object).find((option) => Object.hasOwn(fields, option));
-      if (twice !== undefined) throw new TypeError(`${name}: '${twice}' is unknown in options.`);
+      if (twice !== undefined) throw new TypeError(`${method}: '${twice}' is unknown in options.`);
     }
     Object.assign(fields, field === OPTIONS ? value : { [field]: value });
   }
@@ -196,7 +206,8 @@ function fieldsOf(name: MethodName, values: readonly unknown[]) {
 }
 
 async function send(url: string, token: string, name: MethodName, fields: object) {
-  const json = name === 'produce' ? stringifyExactly(fields) : toJson(name, fields);
+  const json =
+    name === 'produce' ? stringifyExactly(fields) : toJson(CALLED_AS[name] ?? name, fields);
   const { status, body } = await postLocally(`${url}/${name}`, token, json)
     .then(({ status, text }) => ({ status, body: JSON.parse(text) }))
     .catch((cause: unknown) => {

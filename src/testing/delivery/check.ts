@@ -138,7 +138,7 @@ export class Check {
       throw this.#inconclusive(
         this.#isCommitted
           ? `${formatList(outputs)} received messages without any input. If another client ` +
-              "writes them, set clientId to the client id of the service's producer"
+              "writes them, set the option clientId to that of the service's producer"
           : `it has not committed its earlier input: ${groupSummary(this.#group)}`,
       );
     }

@@ -34,6 +34,7 @@ export class EmbeddedCluster implements TestCluster {
   readonly time: BrokerTime;
   readonly clients: LiveClients;
   controls: TestCluster['controls'];
+  readonly #networkPartitions = new NetworkPartitions();
   #initial: SavedMetadata | undefined;
   #clusterId = '';
   #consoleToken: string | undefined;
@@ -48,7 +49,7 @@ export class EmbeddedCluster implements TestCluster {
   ) {
     const { promise, reject: failed } = deferred<never>();
     this.failed = promise;
-    const networkPartitions = new NetworkPartitions();
+    const networkPartitions = this.#networkPartitions;
     const shutdowns = new ControlledShutdowns(() => this.#hasMajority);
     const nodeIds = setups.map(({ plan }) => Number(idOf(plan)));
     this.time = new BrokerTime(platform.clock);
@@ -146,6 +147,10 @@ export class EmbeddedCluster implements TestCluster {
 
   get isStopped(): boolean {
     return this.#stopping !== undefined;
+  }
+
+  get hasOutage(): boolean {
+    return !this.#networkPartitions.isEmpty || this.nodes.some(({ state }) => state !== 'running');
   }
 
   node(nodeId: number): EmbeddedNode {

@@ -16,6 +16,10 @@ export class NetworkPartitions {
   readonly #cuts = new Set<string>();
   readonly #listeners = new Set<() => void>();
 
+  get isEmpty(): boolean {
+    return this.#cuts.size === 0;
+  }
+
   addPort(node: NodeId, port: number): void {
     this.#nodesByPort.set(port, node);
   }

@@ -1,7 +1,17 @@
 /** What `startBroker` and `startCluster` have in common: options, and fields of their results. */
 import { workerFile } from '../../broker/worker-file';
 import { nodePlatform } from '../../platform/node';
-import { BOOLEAN, integer, isObject, NAME, NAMES, oneOf, rule } from '../helpers/arguments';
+import {
+  BOOLEAN,
+  IDLE_OPTIONS,
+  integer,
+  isObject,
+  MILLISECONDS,
+  NAME,
+  NAMES,
+  oneOf,
+  rule,
+} from '../helpers/arguments';
 import type { ClientSecurity, TopicOptions } from '../types';
 import type { HelperOptions, WithHelpers } from '../with-helpers';
 import type { SecurityOptions } from './client-security';
@@ -52,7 +62,10 @@ export const SHARED_OPTIONS = {
     (value) => typeof value === 'boolean' || NAMES(value) === undefined,
   ),
   seed: integer(0),
-  waitTimeout: integer(0, ' (milliseconds)'),
+  waitTimeout: MILLISECONDS,
+  ignoreGroups: IDLE_OPTIONS.ignoreGroups,
+  ignoreTopics: IDLE_OPTIONS.ignoreTopics,
+  resetQuietPeriod: MILLISECONDS,
   logLevel: oneOf(['debug', 'info', 'warn', 'error', 'silent']),
   onLog: rule('a function', (value) => typeof value === 'function'),
 };

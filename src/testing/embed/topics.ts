@@ -19,6 +19,7 @@ import {
 } from '../helpers/arguments';
 import { isClusterFailure } from '../helpers/failures';
 import type { TopicOptions } from '../types';
+import type { HelperOptions } from '../with-helpers';
 
 type Topics = readonly (string | TopicOptions)[];
 export type RegistryOption = boolean | { readonly port: number } | { readonly url: string };
@@ -92,18 +93,21 @@ export async function createTopics(node: KafkaNode, topics: Topics): Promise<voi
  */
 export function brokerSettings(
   sources: SecretSources,
-  options: Pick<TopicOptions, 'settings'> & {
-    readonly strict?: boolean;
-    readonly console?: boolean;
-    readonly registry?: RegistryOption;
-    readonly host?: string;
-  },
+  options: Pick<TopicOptions, 'settings'> &
+    HelperOptions & {
+      readonly console?: boolean;
+      readonly registry?: RegistryOption;
+      readonly host?: string;
+    },
 ): Properties {
-  const { strict } = options;
+  const { strict, ignoreGroups, ignoreTopics, resetQuietPeriod } = options;
   const settings = {
     ...(options.registry && options.host !== undefined && { [REGISTRY_HOST]: options.host }),
     ...options.settings,
     ...(strict !== undefined && { 'ottla.strict': strict }),
+    ...(ignoreGroups && { 'ottla.idle.ignore.groups': ignoreGroups.join() }),
+    ...(ignoreTopics && { 'ottla.idle.ignore.topics': ignoreTopics.join() }),
+    ...(resetQuietPeriod !== undefined && { 'ottla.reset.quiet.period.ms': resetQuietPeriod }),
     ...(options.console !== undefined && { 'ottla.console.enable': options.console }),
     ...registrySettings(options.registry),
   };

@@ -51,6 +51,16 @@ export const NAMES = rule(
 export const BOOLEAN = rule('true or false', (value) => typeof value === 'boolean');
 export const MILLISECONDS = integer(0, ' (milliseconds)');
 export const WAIT_OPTIONS = { timeout: MILLISECONDS };
+const PATTERNS = rule(
+  "an array like ['audit', 'probe-*']",
+  (value) => Array.isArray(value) && value.every((name) => !NAME(name)),
+);
+export const IDLE_OPTIONS = {
+  groups: NAMES,
+  ignoreGroups: PATTERNS,
+  ignoreTopics: PATTERNS,
+  ...WAIT_OPTIONS,
+};
 
 /** The environment variable OTTLA_WAIT_TIMEOUT, if it is set. */
 export function timeoutFromEnv(): number | undefined {

@@ -1,5 +1,4 @@
-/** Checks filters, faults and lags, for a broker in this process or in another. */
-import { ArgumentError } from '../../base/argument-error';
+/** Checks filters, faults and waits, for a broker in this process or in another. */
 import { APIS } from '../../protocol/apis';
 import { Errors } from '../../protocol/errors';
 import {
@@ -7,14 +6,16 @@ import {
   check,
   checkFields,
   DEFINED,
+  IDLE_OPTIONS,
   integer,
+  isObject,
   MILLISECONDS,
   NAME,
+  NAMES,
   oneOf,
   rule,
-  WAIT_OPTIONS,
 } from './arguments';
-import type { Fault, LagOptions, RequestFilter } from './types';
+import type { Fault, RequestFilter, WaitForIdleOptions } from './types';
 
 const TRUE = rule('true', (value) => value === true);
 const FILTER = {
@@ -28,7 +29,6 @@ const FILTER = {
   clientId: rule('a string', (value) => typeof value === 'string'),
   node: integer(0),
 };
-const LAG_OPTIONS = { maxLag: integer(0), allowIdle: BOOLEAN, ...WAIT_OPTIONS };
 const FAULT = {
   ...FILTER,
   nth: integer(1),
@@ -65,15 +65,16 @@ export function checkFilter(method: keyof typeof RULES, filter: RequestFilter): 
   }
 }
 
-/** The options in the arguments of `waitForLag` after the group. They may follow a 0. */
-export function lagOptions([first, second = {}]: readonly unknown[]): LagOptions {
-  if (typeof first === 'number' && first !== 0) {
-    throw new ArgumentError(
-      `waitForLag: ${first} could be a lag or a time. ` +
-        `Write { maxLag: ${first} } or { timeout: ${first} }.`,
-    );
-  }
-  const options = first === 0 || first === undefined ? second : first;
-  checkFields('waitForLag', 'options', options, LAG_OPTIONS);
-  return options as LagOptions;
+const GROUPS = rule(
+  "a name or an array of names, like ['billing']",
+  (value) => NAMES([value].flat()) === undefined,
+);
+
+/** The arguments of `waitForIdle` as one object. The groups may come before the options. */
+export function waitForIdleOptions(args: readonly unknown[]): WaitForIdleOptions {
+  const hasGroups = args.length > 1 || (args.length === 1 && !isObject(args[0]));
+  const [groups, options = {}] = hasGroups ? args : [undefined, ...args];
+  if (hasGroups) check('waitForIdle', 'groups', groups, GROUPS);
+  checkFields('waitForIdle', 'options', options, { ...IDLE_OPTIONS, allowNoInput: BOOLEAN });
+  return { ...(options as object), ...(hasGroups && { groups: [groups].flat() as string[] }) };
 }

@@ -1,5 +1,6 @@
 /** Describes groups for the helpers: their members, their lag, and what they have not read. */
 import { OFFSETS_TOPIC } from '../../base/ids';
+import type { MetadataImage } from '../../metadata/image/image';
 import { ApiError, Errors } from '../../protocol/errors';
 import { byTopic, type ClusterClient } from '../../tools/admin/cluster-client';
 import { offsetsOfGroup } from '../../tools/admin/group-offsets';
@@ -16,6 +17,12 @@ import type { Group, GroupMember } from './types';
 function noneIfDisabled(error: unknown): Group[] {
   if (error instanceof ApiError && error.code === Errors.UNSUPPORTED_VERSION) return [];
   throw error;
+}
+
+/** Whether the group has to finish the records of open and aborted transactions too. */
+export function readsAborted(image: MetadataImage, groupId: string, type: string | undefined) {
+  const isolation = image.configOf({ type: 'group', name: groupId }).get('share.isolation.level');
+  return type === 'share' && isolation !== 'read_committed';
 }
 
 /** Throws NotReadyError while a coordinator or a leader is not available. */
@@ -49,11 +56,9 @@ export class GroupReader {
     const offsets = await offsetsOfGroup(client, group);
     // A transaction may just have committed these offsets. Its messages must be visible too.
     await waitForMarkers(this.nodes, client);
-    const settings = this.nodes.image.configOf({ type: 'group', name: groupId });
-    const isolation = settings.get('share.isolation.level') ?? 'read_uncommitted';
-    const readsAborted = group.type === 'share' && isolation === 'read_uncommitted';
     const starts = this.reads.of(groupId, this.nodes.image);
-    const progress = await unreadOf(client, { ...group, readsAborted }, offsets, starts);
+    const reader = { ...group, readsAborted: readsAborted(this.nodes.image, groupId, group.type) };
+    const progress = await unreadOf(client, reader, offsets, starts);
     const partitions = progress.partitions.map(({ committed, end, ...rest }) => ({
       ...rest,
       committedOffset: committed,

@@ -5,33 +5,43 @@ import { isTypo } from '../../base/closest';
 import { OperatorError } from '../../base/operator-error';
 import { inTurns } from '../../base/steps';
 import { withResponseTimeout } from '../../client/channel';
-import { printWarning } from '../../platform/host-process';
 import type { Clock } from '../../platform/platform';
 import { APIS } from '../../protocol/apis';
 import { Errors } from '../../protocol/errors';
 import { coordinatorTopic } from '../../server/handlers/topics/auto-topic-creation';
+import type { Services } from '../../server/services';
 import { partitionName } from '../../tools/admin/cluster-client';
 import { explainAll, explainGroup, linesOf, withoutParts } from '../../tools/explain/explain';
 import { NAME_FIELDS } from '../../tools/observer/request-names';
 import type { TestCluster } from '../cluster';
 import type { Delivery } from '../delivery/delivery';
 import type { HoldFilter } from '../delivery/types';
+import { IdleWaits } from '../idle/idle-waits';
 import { RunningNodes } from '../state/running-nodes';
 import { EFFECTS, Faults } from '../traffic/faults';
-import { check, checkFields, int32, integer, NAME, rule, WAIT_OPTIONS } from './arguments';
-import { checkFilter, lagOptions } from './filters';
+import {
+  check,
+  checkFields,
+  IDLE_OPTIONS,
+  int32,
+  integer,
+  NAME,
+  rule,
+  WAIT_OPTIONS,
+} from './arguments';
+import { checkFilter, waitForIdleOptions } from './filters';
 import { GroupReader } from './groups';
 import {
   checkMessagesOptions,
   encodeMessages,
   expectMessages,
-  faultSummary,
   type MessageSource,
   noneIfUnavailable,
   type ReadOptions,
   readOptions,
   schemaChoices,
   selectMessages,
+  testContext,
   waitForMessages,
 } from './messages';
 import { GROUP_APIS, LEADER_APIS, moveLeader, TRANSACTION_APIS } from './move-leader';
@@ -42,6 +52,7 @@ import type {
   ExpectOptions,
   Fault,
   Group,
+  IdleOptions,
   MessagesOptions,
   MoveOptions,
   NewMessage,
@@ -61,6 +72,7 @@ const NO_REGISTRY =
 
 export class LocalHelpers implements MessageSource {
   readonly clock: Clock;
+  readonly idle: IdleWaits;
   readonly #nodes: Nodes;
   readonly #groups: GroupReader;
   readonly #faults: Faults;
@@ -68,19 +80,24 @@ export class LocalHelpers implements MessageSource {
   #delivery: Delivery | undefined;
   /** The number of keyless messages by topic, for round-robin partitioning. */
   readonly #keylessCounts = new Map<string, number>();
-  /** The topics to which `produce` has written during this test. */
-  readonly #produced = new Set<string>();
-  readonly #runningWrites = new Set<unknown>();
 
   constructor(
     private readonly cluster: TestCluster,
     seed: number,
     readonly waitTimeout: number,
+    settings: Services['settings'],
   ) {
     this.clock = cluster.platform.clock;
     this.#nodes = new Nodes(cluster);
     this.#groups = new GroupReader(this.#nodes, cluster.traffic.reads);
     this.#faults = new Faults(cluster.traffic, seed);
+    this.idle = new IdleWaits(cluster, settings, {
+      waitTimeout,
+      isServiceBlocked: () =>
+        cluster.hasOutage || this.#faults.isHolding || this.#faults.isFailingAll,
+      afterRepeats: (read) => this.#afterRepeats(read),
+      diagnose: (groupIds) => this.#diagnose(groupIds),
+    });
     const send = cluster.registry();
     if (send === undefined) return;
     const loaded: typeof import('./schemas') = require('./schemas');
@@ -108,7 +125,6 @@ export class LocalHelpers implements MessageSource {
     this.#delivery?.onReset();
     this.#faults.reset();
     this.#keylessCounts.clear();
-    this.#produced.clear();
     this.#schemas?.codec.forget();
   }
 
@@ -118,10 +134,10 @@ export class LocalHelpers implements MessageSource {
   }
 
   async startTest() {
-    this.#produced.clear();
+    this.idle.onTestActivity();
     this.#delivery?.onNextTest();
     const { traffic, running } = this.cluster;
-    traffic.writtenTopics.clear();
+    traffic.onNextTest();
     // During an outage, we cannot tell which topics exist.
     if (running.length === 0) return;
     traffic.topicsBeforeTest = new Set(Array.from(this.#nodes.image.topics(), ({ name }) => name));
@@ -144,9 +160,11 @@ export class LocalHelpers implements MessageSource {
     const write = hasSchema
       ? this.#schemasFor('produce').encode(choices, given, wait.timeout).then(send)
       : send(given);
-    if (messages.length > 0) this.#produced.add(topic);
-    this.#runningWrites.add(write);
-    return await write.finally(() => this.#runningWrites.delete(write));
+    const { producedTopics, pendingWrites } = this.cluster.traffic;
+    const pending = { topics: [topic] };
+    if (messages.length > 0) producedTopics.add(topic);
+    pendingWrites.add(pending);
+    return await write.finally(() => pendingWrites.delete(pending));
   }
 
   async registerSchema(subject: string, schema: string | object, options: SchemaOptions = {}) {
@@ -154,6 +172,7 @@ export class LocalHelpers implements MessageSource {
   }
 
   read(topic: string, options: ReadOptions) {
+    this.idle.onTestActivity();
     const codec = this.#schemas?.codec ?? NO_REGISTRY;
     return this.#afterRepeats(() => readMessages(this.#nodes, codec, topic, options));
   }
@@ -181,12 +200,16 @@ export class LocalHelpers implements MessageSource {
     return await waitFor(this.#wait('groups()', options), () => this.#groups.describe());
   }
 
-  async waitForGroup(groupId: string, options: WaitOptions & { members?: number } = {}) {
+  async waitForGroup(
+    groupId: string,
+    options: WaitOptions & { members?: number } = {},
+    call?: string,
+  ) {
     check('waitForGroup', 'group', groupId, NAME);
     checkFields('waitForGroup', 'options', options, { members: integer(0), ...WAIT_OPTIONS });
     const { members } = options;
     const wanted = members === undefined ? '' : `, { members: ${members} }`;
-    const wait = this.#wait(`waitForGroup('${groupId}'${wanted})`, options);
+    const wait = this.#wait(call ?? `waitForGroup('${groupId}'${wanted})`, options);
     // A paused consumer never fetches. So the first fetches get only a part of the time.
     const firstFetchMs = wait.timeout / 2;
     let stableSinceMs: number | undefined;
@@ -207,29 +230,21 @@ export class LocalHelpers implements MessageSource {
     });
   }
 
-  async waitForLag(groupId: string, ...rest: unknown[]) {
-    check('waitForLag', 'group', groupId, NAME);
-    const options = lagOptions(rest);
-    const { maxLag = 0 } = options;
-    const allowed = maxLag === 0 ? '' : `, { maxLag: ${maxLag} }`;
-    const wait = this.#wait(`waitForLag('${groupId}'${allowed})`, options);
-    const earlier = [...this.#runningWrites];
-    const writes = () => ({
-      own: [...this.#produced],
-      ofClients: [...this.cluster.traffic.writtenTopics],
-      isWriting: earlier.some((write) => this.#runningWrites.has(write)),
-    });
-    let latest = writes();
-    const describe = () => this.#afterRepeats(() => this.#groups.describe(groupId));
-    return await this.#waitForGroup(groupId, { ...wait, describe }, (group) => {
-      // A write that happened while the group was described may be missing from its offsets.
-      const { own, ofClients, isWriting } = latest;
-      latest = writes();
-      if (isWriting) throw new NotReadyError('a produce() call is still in progress');
-      if (group.unread === null || group.unread + group.skipped > maxLag) return false;
-      if (options.allowIdle !== true) checkReceivedInput(group, own, ofClients);
-      return true;
-    });
+  async waitForIdle(...args: unknown[]) {
+    const options = waitForIdleOptions(args);
+    const names = options.groups?.map((name) => `'${name}'`) ?? [];
+    const call = `waitForIdle(${names.length > 1 ? `[${names.join(', ')}]` : names})`;
+    await this.idle.waitForIdle(this.#wait(call, options));
+  }
+
+  async prepareAssertion(call: string, options: IdleOptions = {}) {
+    check('prepareAssertion', 'call', call, NAME);
+    checkFields(call, 'options', options, IDLE_OPTIONS);
+    await this.idle.beforeAssertion(this.#wait(call, options));
+  }
+
+  async unfinishedWork() {
+    return this.idle.unfinishedWork;
   }
 
   async explain(groupId?: string, options: WaitOptions = {}) {
@@ -300,10 +315,10 @@ export class LocalHelpers implements MessageSource {
     checkFilter('inject', fault);
     checkCanMatch('inject', fault);
     if (EFFECTS.filter((name) => fault[name] !== undefined).length !== 1) {
-      throw new ArgumentError(`inject: a fault needs exactly one of ${EFFECTS.join(', ')}.`);
+      throw new ArgumentError(`inject: pass exactly one of the options ${EFFECTS.join(', ')}.`);
     }
     if (fault.error !== undefined && fault.api === undefined) {
-      throw new ArgumentError("inject: an error needs an api, for example { api: 'Produce' }.");
+      throw new ArgumentError("inject: an error needs an api, for example 'Produce'.");
     }
     // Throws if there is no such node.
     if (fault.node !== undefined) this.cluster.node(fault.node);
@@ -315,7 +330,7 @@ export class LocalHelpers implements MessageSource {
       return { id };
     }
     const { api = 'Metadata' } = fault;
-    check('inject', 'the api of staleMetadata', api, METADATA);
+    check('inject', 'the api of the option staleMetadata', api, METADATA);
     return { id: this.#faults.add({ ...fault, api }, { staleImage: this.#nodes.image }) };
   }
 
@@ -328,7 +343,7 @@ export class LocalHelpers implements MessageSource {
   async faultHits(id: number) {
     check('faultHits', 'id', id, integer(1));
     const hits = this.#faults.hits(id);
-    if (hits === undefined) throw new ArgumentError(`faultHits: there is no fault ${id}.`);
+    if (hits === undefined) throw new ArgumentError(`hits: there is no fault ${id}.`);
     return hits;
   }
 
@@ -364,7 +379,9 @@ export class LocalHelpers implements MessageSource {
     const { group, transactionalId } = options;
     const key = group ?? transactionalId;
     if (key === undefined || (group !== undefined && transactionalId !== undefined)) {
-      throw new ArgumentError('moveCoordinator: pass either a group or a transactionalId.');
+      throw new ArgumentError(
+        'moveCoordinator: pass one of the options group and transactionalId.',
+      );
     }
     const wait = this.#wait(`moveCoordinator('${key}')`, options);
     const { topic, partition } = await waitFor(wait, async () => {
@@ -415,20 +432,19 @@ export class LocalHelpers implements MessageSource {
     return to;
   }
 
-  #waitForGroup(
-    groupId: string,
-    wait: Wait & { readonly describe?: () => Promise<Group[]> },
-    isDone: (group: Group, isLast: boolean) => boolean,
-  ) {
-    const { describe = () => this.#groups.describe(groupId) } = wait;
-    const explain = async () => [
-      ...(await this.explain(groupId, { timeout: 0 }).catch(noneIfUnavailable))
-        .flatMap((main) => linesOf(main))
-        .map((line) => `\n${line}`),
-      ...(await faultSummary(this)),
-    ];
-    return waitFor({ ...wait, explain }, async (isLast) => {
-      const [group] = await describe();
+  /** What a timeout adds about these groups. */
+  async #diagnose(groupIds: readonly string[]): Promise<string[]> {
+    const lines: string[] = [];
+    for (const groupId of groupIds) {
+      const explanations = await this.explain(groupId, { timeout: 0 }).catch(noneIfUnavailable);
+      lines.push(...explanations.flatMap((main) => linesOf(main)));
+    }
+    return [...lines.map((line) => `\n${line}`), ...(await testContext(this))];
+  }
+
+  #waitForGroup(groupId: string, wait: Wait, isDone: (group: Group, isLast: boolean) => boolean) {
+    return waitFor({ ...wait, explain: () => this.#diagnose([groupId]) }, async (isLast) => {
+      const [group] = await this.#groups.describe(groupId);
       if (group !== undefined && isDone(group, isLast)) return group;
       if (group !== undefined) throw new NotReadyError(groupSummary(group));
       const others = isLast ? await this.#groups.describe() : [];
@@ -438,40 +454,10 @@ export class LocalHelpers implements MessageSource {
   }
 
   #wait<Options extends WaitOptions>(call: string, options: Options): Wait & Options {
+    this.idle.onTestActivity();
     const { timeout = this.waitTimeout } = options;
     return { ...options, timeout, clock: this.clock, call };
   }
-}
-
-/**
- * A group that received nothing has no lag, so the wait would prove nothing. This throws
- * NotReadyError, because a service may still pass the test's messages on to the group. `own` are
- * the topics of `produce`.
- */
-function checkReceivedInput(
-  { groupId, partitions }: Group,
-  own: string[],
-  ofClients: string[],
-): void {
-  const topics = [...new Set(partitions.map(({ topic }) => topic))];
-  const isSimilar = (name: string) =>
-    !topics.includes(name) && topics.some((topic) => isTypo(name, topic));
-  if (topics.some((topic) => own.includes(topic) || ofClients.includes(topic))) {
-    // The group had input, so a similar name only gets a warning.
-    for (const name of own.filter(isSimilar)) {
-      printWarning(`ottla: the test has produced to ${name}, but ${groupId} reads ${topics}.`);
-    }
-    return;
-  }
-  // A client may be a service that writes without any input.
-  const stray = [...own, ...ofClients.filter(isSimilar)];
-  if (stray.length === 0) return;
-  throw new NotReadyError(
-    `the test has produced to ${formatList(stray)}, but nothing was written to ` +
-      `${formatList(topics)}. ` +
-      'If the group should read such a topic, check its name, and create it before the consumer ' +
-      'starts. Otherwise set the allowIdle option, or call startTest() between tests',
-  );
 }
 
 /** A filter that can never match would let a test pass without testing anything. */
@@ -481,7 +467,7 @@ function checkCanMatch(method: string, filter: RequestFilter): void {
     if (api === undefined || filter[name] === undefined) continue;
     if (NAME_FIELDS[name].some((field) => field in api.request.shape)) continue;
     throw new ArgumentError(
-      `${method}: ${api.name} requests contain no ${name}. Use clientId instead.`,
+      `${method}: ${api.name} requests contain no ${name}. Use the option clientId instead.`,
     );
   }
 }

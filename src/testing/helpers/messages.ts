@@ -8,12 +8,13 @@ import { flatMapping, inTurns, mapping, type Steps } from '../../base/steps';
 import { printWarning } from '../../platform/host-process';
 import type { Clock } from '../../platform/platform';
 import type { Header } from '../../tools/admin/messages';
-import { isOnlyState } from '../../tools/explain/sentence';
+import { summarize } from '../../tools/explain/summary';
 import { PARTS, type Part } from '../../tools/schemas/frame';
 import { jsonIn, type SchemaChoices } from '../../tools/schemas/messages';
 import {
   check,
   checkFields,
+  IDLE_OPTIONS,
   integer,
   isObject,
   MILLISECONDS,
@@ -29,6 +30,7 @@ import { findFilterMistake, findUndecodable, isBinary } from './filter-mistakes'
 import type {
   Decoding,
   ExpectOptions,
+  HelperCalls,
   Message,
   MessagesOptions,
   NewMessage,
@@ -386,7 +388,9 @@ function lineOf(topic: string, message: Message<Decoding> & Pick<ReadMessage, 'd
 
 export type ReadOptions = Pick<MessagesOptions, 'isolation' | 'from'>;
 
-export interface MessageSource extends Pick<TestHelpers, 'groups' | 'explain' | 'faults'> {
+export interface MessageSource
+  extends Pick<TestHelpers, 'groups' | 'explain' | 'faults'>,
+    Pick<HelperCalls, 'prepareAssertion' | 'unfinishedWork'> {
   messages(topic: string, options: MessagesOptions): Promise<Message<Decoding>[]>;
   readonly clock: Clock;
   readonly waitTimeout: number;
@@ -400,11 +404,12 @@ export async function waitForMessages(
   count: number,
   options: MessagesOptions = {},
   method = 'waitForMessages',
+  explainsTimeout = true,
 ): Promise<Message<Decoding>[]> {
   if (count === 0) {
     throw new ArgumentError(
       'waitForMessages: a count of 0 is always reached. ' +
-        'To show that nothing was sent, call waitForLag() and then expectMessages().',
+        'To show that nothing was sent, call expectMessages().',
     );
   }
   check(method, 'count', count, integer(1));
@@ -435,18 +440,15 @@ export async function waitForMessages(
       hidden.length > 0 ? `${hidden.length} more in or behind an open or aborted transaction` : '',
       (await run(findUndecodable(topic, others, options))) ?? mistake,
       ...warnings,
-      ...explanations
-        .filter(({ cause }) => !isOnlyState(cause))
-        .sort((one, other) => +other.isProblem - +one.isProblem)
-        .slice(0, SHOWN_EXPLANATIONS)
-        .flatMap((main) => [main, ...main.others].map(({ sentence }) => `\n${sentence}`)),
-      ...(await faultSummary(source)),
+      ...summarize(explanations, SHOWN_EXPLANATIONS).map((sentence) => `\n${sentence}`),
+      ...(await testContext(source)),
       others.length > 0 ? await run(closestMessages(topic, others, options)) : '',
     ].filter((fact) => fact !== '');
   };
   const call = `${method}('${topic}', ${count})`;
   const { timeout = source.waitTimeout } = options;
-  return await waitFor({ timeout, clock: source.clock, call, explain }, async () => {
+  const wait = { timeout, clock: source.clock, call, ...(explainsTimeout && { explain }) };
+  return await waitFor(wait, async () => {
     const { added, hasRestarted } = await reader.readNew(isolation).catch((error: unknown) => {
       throw error instanceof NotReadyError
         ? new NotReadyError(`${progress()}; ${error.message}`)
@@ -480,19 +482,45 @@ export async function expectMessages(
 ): Promise<Message<Decoding>[]> {
   const method = 'expectMessages';
   check(method, 'count', count, integer(0));
-  checkFields(method, 'options', given, { ...OPTIONS, during: DURING });
-  const { during = DURING_MS, ...options } = given;
+  checkFields(method, 'options', given, { ...OPTIONS, ...IDLE_OPTIONS, during: DURING });
+  const { during = DURING_MS, groups, ignoreGroups, ignoreTopics, ...options } = given;
+  const { timeout = source.waitTimeout } = options;
+  const call = `${method}('${topic}', ${count})`;
+  /** Returns the messages if there are too many within this time. */
+  const watch = (watchMs: number) =>
+    waitForMessages(
+      source,
+      topic,
+      count + 1,
+      { ...options, timeout: watchMs },
+      method,
+      false,
+    ).catch((error: unknown) =>
+      error instanceof TimeoutError ? undefined : Promise.reject(error),
+    );
+
   if (count > 0) await waitForMessages(source, topic, count, options, method);
-  const watching = { ...options, timeout: during };
-  const tooMany = await waitForMessages(source, topic, count + 1, watching, method).catch(
-    (error: unknown) => (error instanceof TimeoutError ? undefined : Promise.reject(error)),
-  );
-  // The wait also times out if the topic is mistyped or the broker is down. This read rejects then.
-  const found = tooMany ?? (await source.messages(topic, options));
+  let tooMany = await watch(during);
+  try {
+    const idleOptions = { groups, ignoreGroups, ignoreTopics, timeout };
+    if (tooMany === undefined) await source.prepareAssertion(call, idleOptions);
+  } catch (error) {
+    // An unexpected message says more than a group that is still busy.
+    if (error instanceof TimeoutError) tooMany = await watch(0);
+    if (tooMany === undefined) throw error;
+  }
+  // `watch` also finds nothing if the topic is mistyped or the broker is down. This rejects then.
+  const found =
+    tooMany ??
+    (await source.messages(topic, options).catch((error: unknown) => {
+      if (!(error instanceof TimeoutError)) throw error;
+      throw new TimeoutError(error.message.replace(`messages('${topic}')`, () => call));
+    }));
   if (found.length === count) return found;
-  const lines = found.slice(0, SHOWN_MESSAGES).map((message) => lineOf(topic, message));
   const title = `Expected ${count} matching messages, but found ${found.length}:`;
-  throw new WrongCountError([title, ...lines].join('\n'));
+  const lines = found.slice(0, SHOWN_MESSAGES).map((message) => lineOf(topic, message));
+  const unfinished = await source.unfinishedWork();
+  throw new WrongCountError([title, ...lines, ...(unfinished ? [unfinished] : [])].join('\n'));
 }
 
 /** Reads what was added to a topic since the last time. */
@@ -568,8 +596,12 @@ export function noneIfUnavailable(error: unknown): never[] {
   throw error;
 }
 
-/** For timeout errors. */
-export async function faultSummary(source: Pick<TestHelpers, 'faults'>): Promise<string[]> {
+/** For timeout errors: the faults of this test, and what an earlier one has left unfinished. */
+export async function testContext(source: MessageSource): Promise<string[]> {
   const events = (await source.faults()).map(({ description }) => description);
-  return events.length === 0 ? [] : [`injected faults:\n  ${formatList(events, '\n  ')}`];
+  const unfinished = await source.unfinishedWork();
+  return [
+    ...(events.length > 0 ? [`injected faults:\n  ${formatList(events, '\n  ')}`] : []),
+    ...(unfinished ? [`\n${unfinished}`] : []),
+  ];
 }

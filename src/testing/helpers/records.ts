@@ -45,7 +45,7 @@ function memoryBudget(topic: string) {
       if (totalBytes + bytes > maxBytes) {
         throw new OperatorError(
           `Reading ${topic} needs more than ${Math.floor(maxBytes / 2 ** 20)} MiB of memory. ` +
-            'Read fewer messages with the option `from`, or give the broker more memory.',
+            'Read fewer messages with the option from, or give the broker more memory.',
         );
       }
       ownBytes += bytes;

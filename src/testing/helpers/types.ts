@@ -54,7 +54,8 @@ export interface TestHelpers {
   ): Promise<Message<'json', Value>[]>;
   /**
    * Waits for exactly `count` matching messages, which can be 0, and returns them. Rejects if more
-   * exist or arrive within `during`, or if the topic does not exist.
+   * arrive before `during` has passed and the services are idle (see `waitForIdle`), if they do not
+   * become idle, or if the topic does not exist.
    */
   expectMessages<As extends Decoding = 'buffer'>(
     topic: string,
@@ -68,10 +69,18 @@ export interface TestHelpers {
     group: string,
     options?: WaitOptions & { readonly members?: number },
   ): Promise<Group>;
-  /** Waits until the group has processed and committed all messages of its topics. */
-  waitForLag(group: string, options?: LagOptions): Promise<Group>;
-  /** Only 0 is positional. Any other number could be mistaken for a timeout, so use `maxLag`. */
-  waitForLag(group: string, lag: 0, options?: Omit<LagOptions, 'maxLag'>): Promise<Group>;
+  /**
+   * Waits until every running group has committed all records of its topics, and no transaction or
+   * write is in flight. Call it before you check an effect outside Kafka, such as a database row.
+   * Rejects with a TimeoutError that names the group and the record, or if the test has produced
+   * only to topics that no such group reads.
+   */
+  waitForIdle(options?: WaitForIdleOptions): Promise<void>;
+  /** The same for exactly these groups. It also waits for one that is not running yet. */
+  waitForIdle(
+    groups: string | readonly string[],
+    options?: Omit<WaitForIdleOptions, 'groups'>,
+  ): Promise<void>;
   /**
    * Explains why the consumers of a group receive nothing, as far as the broker has evidence.
    * Without a group, it covers up to 50 groups that have members, and rejected clients.
@@ -79,20 +88,12 @@ export interface TestHelpers {
   explain(group?: string, options?: WaitOptions): Promise<Explanation[]>;
   /**
    * The requests of clients, oldest first. Rejects if one that matches is no longer among the
-   * latest `ottla.request.journal.size` requests.
+   * latest `ottla.request.journal.size` requests. Of the empty fetches, heartbeats and unchanged
+   * commits that an idle client repeats, it has only the latest.
    */
   requests(filter?: RequestFilter): Promise<JournalEntry[]>;
   /** Makes matching requests of clients fail, until the fault is removed or used up. */
   inject(fault: Fault): Promise<FaultHandle> & Omit<FaultHandle, 'id'>;
-  /** The same as `hits()` of the handle with this id. */
-  faultHits(id: number): Promise<number>;
-  /**
-   * Rejects if the fault with this id, or any fault, has hit no request and is not optional. It
-   * reports a fault once, and removes it. The presets and `ottla exec` call this for you.
-   */
-  checkFaults(id?: number): Promise<void>;
-  /** Makes `waitForLag` ignore what earlier tests produced. `reset()` does that too. */
-  startTest(): Promise<void>;
   /** Removes the fault with this id, or all faults. */
   removeFaults(id?: number): Promise<void>;
   /** The history of fault hits, oldest first: `console.table(await broker.faults())`. */
@@ -106,6 +107,23 @@ export interface TestHelpers {
   moveCoordinator(
     of: ({ readonly group: string } | { readonly transactionalId: string }) & MoveOptions,
   ): Promise<number>;
+}
+
+/** What handles, presets and commands call. `plumbing.ts` hides it from users. */
+export interface HelperCalls {
+  /** The same as `hits()` of the handle with this id. */
+  faultHits(id: number): Promise<number>;
+  /**
+   * Rejects if the fault with this id, or any fault, has hit no request and is not optional. It
+   * reports a fault once, and removes it.
+   */
+  checkFaults(id?: number): Promise<void>;
+  /** Makes `waitForIdle` ignore what earlier tests produced. `reset()` does that too. */
+  startTest(): Promise<void>;
+  /** The wait for idle of `expectMessages`. Its errors start with `call`. */
+  prepareAssertion(call: string, options?: IdleOptions): Promise<void>;
+  /** A sentence for the failures of this test if the reset before it gave up waiting, or null. */
+  unfinishedWork(): Promise<string | null>;
 }
 
 export interface WaitOptions {
@@ -142,11 +160,18 @@ export interface SchemaOptions {
   readonly references?: readonly { name: string; subject: string; version?: number }[];
 }
 
-export interface LagOptions extends WaitOptions {
-  /** How many messages may be unread or skipped; 0 by default. */
-  readonly maxLag?: number;
-  /** Lets the wait succeed even if the test's messages never reached the group's topics. */
-  readonly allowIdle?: boolean;
+export interface IdleOptions extends WaitOptions {
+  /** Waits for exactly these groups, even if they are not running. By default all running ones. */
+  readonly groups?: readonly string[] | undefined;
+  /** Groups not to wait for, besides those of the broker's option. `*` matches any characters. */
+  readonly ignoreGroups?: readonly string[] | undefined;
+  /** The same for topics. */
+  readonly ignoreTopics?: readonly string[] | undefined;
+}
+
+export interface WaitForIdleOptions extends IdleOptions {
+  /** Lets the wait succeed even if the test's messages never reached the topics of the groups. */
+  readonly allowNoInput?: boolean;
 }
 
 export interface MoveOptions extends WaitOptions {
@@ -216,8 +241,10 @@ export interface MessagesOptions<As extends Decoding = Decoding, Value = AnyJson
   readonly from?: Readonly<Record<number, number>>;
 }
 
-export interface ExpectOptions<As extends Decoding = Decoding> extends MessagesOptions<As> {
-  /** For how many milliseconds no further message may arrive: 0, or at least 10. By default 500. */
+export interface ExpectOptions<As extends Decoding = Decoding>
+  extends MessagesOptions<As>,
+    IdleOptions {
+  /** How many milliseconds to watch even if all is idle: 0, or at least 10. By default 500. */
   readonly during?: number;
 }
 
@@ -234,7 +261,7 @@ export interface Group {
    */
   readonly lag: number | null;
   /**
-   * What `waitForLag` waits for: the sum for all `partitions`.
+   * The messages that it still has to process: the sum for all `partitions`.
    * Null if one of them is unknown, if there are none, or during a rebalance.
    */
   readonly unread: number | null;

@@ -15,7 +15,7 @@ export interface Wait {
   readonly timeout: number;
   /** The real clock. */
   readonly clock: Clock;
-  /** For example `waitForLag('billing')`. */
+  /** For example `waitForIdle('billing')`. */
   readonly call: string;
   /** More details for the error. */
   readonly explain?: () => Promise<readonly string[]>;

@@ -9,7 +9,8 @@ import { nextTurn } from '../../base/next-turn';
 import { OperatorError } from '../../base/operator-error';
 import { keepProcessAlive } from '../../platform/keep-alive';
 import type { TestCluster } from '../cluster';
-import { BOOLEAN, checkFields, rule } from '../helpers/arguments';
+import { BOOLEAN, checkFields, MILLISECONDS, rule } from '../helpers/arguments';
+import type { IdleWaits } from '../idle/idle-waits';
 import { advanceTime, parseDuration } from './advance-time';
 import { groupsOf, removeReconnectingOnJoin } from './coordinated-groups';
 import { ForcedRejoin } from './forced-rejoin';
@@ -27,6 +28,7 @@ const MAX_FETCH_WAIT_MS = 600;
 const RESET_OPTIONS = {
   deleteTopics: rule("true, false or 'new'", (value) => value === 'new' || !BOOLEAN(value)),
   deleteSubjects: BOOLEAN,
+  quietPeriod: MILLISECONDS,
 };
 
 interface SavedState {
@@ -42,7 +44,10 @@ export class ClusterState implements StateHelpers {
   readonly #snapshots = new Map<string, SavedState>();
   #previous: Promise<unknown> = Promise.resolve();
 
-  constructor(private readonly cluster: TestCluster) {
+  constructor(
+    private readonly cluster: TestCluster,
+    private readonly idle: Pick<IdleWaits, 'beforeReset'>,
+  ) {
     this.#nodes = new RunningNodes(() => cluster.running, cluster.platform.clock);
     this.#parts = createParts(this.#nodes, cluster);
   }
@@ -59,7 +64,7 @@ export class ClusterState implements StateHelpers {
     const keepsTopic: KeepsTopic = (name) =>
       deleteTopics === 'new' ? traffic.topicsBeforeTest.has(name) : !deleteTopics;
     await this.#inOrder(async () => {
-      await this.#restore(undefined, keepsTopic);
+      await this.#restore(undefined, keepsTopic, options.quietPeriod);
       // An unused registry has no topic, and has not loaded its code.
       const isUsed = this.#nodes.image.topicByName(SCHEMAS_TOPIC) !== undefined;
       if (options.deleteSubjects && isUsed) await ownRegistry?.deleteSubjects();
@@ -93,15 +98,21 @@ export class ClusterState implements StateHelpers {
   }
 
   /** Without a snapshot, this is a reset. */
-  async #restore(snapshot: SavedState | undefined, keepsTopic: KeepsTopic): Promise<void> {
+  async #restore(
+    snapshot: SavedState | undefined,
+    keepsTopic: KeepsTopic,
+    quietPeriodMs?: number,
+  ): Promise<void> {
     const { clients, traffic, platform } = this.cluster;
     await this.#waitForPendingCloses();
     clients.returning = traffic.consumers.topicsOfReconnecting;
     // All replicas get their new logs in the same turn, so every node must take part.
     await this.cluster.repair();
-    // This removes the injected faults, which could keep the members of groups from rejoining.
-    traffic.reset();
+    // This removes the faults and holds, which could keep a service from finishing or rejoining.
+    traffic.onReset?.();
     await this.#nodes.until(() => fencedNode(this.#nodes) ?? this.#blocker());
+    await this.idle.beforeReset(quietPeriodMs);
+    traffic.reset();
     const running = groupsOf(this.#nodes, this.cluster).filter((group) => group.running.length > 0);
     removeReconnectingOnJoin(running, this.cluster);
     // Kafka Streams must drop its stores. The broker itself has the positions of a share group.

@@ -1,6 +1,7 @@
 /** The groups as their coordinators know them, and which of their members are running. */
 
 import type { ClassicGroup } from '../../group/classic/group';
+import type { ConsumerGroup } from '../../group/consumer/group';
 import type { Group } from '../../group/group';
 import type { StreamsGroup } from '../../group/streams/group';
 import { sessionTimer } from '../../group/timers';
@@ -50,13 +51,16 @@ export const topicsInUse = (nodes: RunningNodes, cluster: TestCluster): Set<stri
  */
 export function removeReconnectingOnJoin(
   groups: readonly CoordinatedGroup[],
-  { clients, traffic }: TestCluster,
+  cluster: TestCluster,
 ): void {
+  const { clients, traffic } = cluster;
   const byId = new Map(groups.map((group) => [group.groupId, group]));
   clients.onJoin = (groupId) => {
     const group = byId.get(groupId);
     if (group === undefined) return;
     byId.delete(groupId);
+    // The next test may have killed the node. Its coordinator cannot write any more.
+    if (findGroup(cluster, groupId)?.coordinator.runner !== group.coordinator.runner) return;
     const { connected, reconnecting } = traffic.consumers.members;
     for (const memberId of group.running) {
       const key = memberKey({ groupId, memberId });
@@ -76,6 +80,10 @@ export class CoordinatedGroup {
   readonly subscribed: string[] = [];
   /** The same, with the changelogs of a streams group. */
   readonly topics: readonly string[];
+  /** The regular expressions that its members subscribe to (KIP-848). */
+  readonly patterns: readonly string[];
+  /** Whether a running member has got its id, but has not joined with it yet. */
+  readonly hasPendingMember: boolean;
   readonly isKafkaStreams: boolean;
   readonly isKafkaJs: boolean;
 
@@ -107,6 +115,18 @@ export class CoordinatedGroup {
     this.isKafkaStreams =
       isStreams || members.some(({ protocols }) => protocols[0]?.name === STREAMS_ASSIGNOR);
     this.isKafkaJs = classic?.protocolName === KAFKAJS_ASSIGNOR;
+    this.patterns = this.type === 'consumer' ? (withEpochs as ConsumerGroup).regexes.keys() : [];
+    this.hasPendingMember = this.running.some((id) => classic?.pendingMembers.has(id));
+  }
+
+  get committedTopics(): string[] {
+    const { offsets } = this.coordinator.decider.state;
+    return Array.from(offsets.ofGroup(this.groupId), ([topic]) => topic);
+  }
+
+  /** An offset in an open transaction does not count. */
+  committedOffset(topic: string, partition: number): bigint | undefined {
+    return this.coordinator.decider.state.offsets.get(this.groupId, topic, partition)?.offset;
   }
 }
 

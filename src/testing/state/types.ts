@@ -7,6 +7,8 @@ export interface StateHelpers {
    * Restores settings, ACLs, quotas, users, faults and the clock. Restarts and resumes nodes.
    * Running clients continue, and get every record that is written afterwards. The offsets of the
    * topics that they read continue. All other topics start at offset 0 again.
+   *
+   * It first waits until the running groups are idle, but does not fail if they stay busy.
    */
   reset(options?: ResetOptions): Promise<void>;
   /**
@@ -31,7 +33,7 @@ export interface StateHelpers {
 export interface ResetOptions {
   /**
    * Deletes the topics that are not in the option `topics`, unless a running client reads them.
-   * With `'new'`, the topics that existed at the last `startTest()` stay too.
+   * With `'new'`, those stay too that existed when a preset last began a test without a reset.
    */
   readonly deleteTopics?: boolean | 'new' | undefined;
   /**
@@ -39,6 +41,11 @@ export interface ResetOptions {
    * start at 1 again. Ids stay readable. Without it, the registry stays as it is.
    */
   readonly deleteSubjects?: boolean | undefined;
+  /**
+   * The wait for idle gives up after this many milliseconds without a commit or a write, and 0 skips
+   * it. By default the broker's `resetQuietPeriod`, which is 1000.
+   */
+  readonly quietPeriod?: number | undefined;
 }
 
 /** Can be passed as JSON. Only the broker or cluster that created it can restore it. */

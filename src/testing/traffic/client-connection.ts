@@ -1,4 +1,5 @@
 /** The connection of a client. The observer tracks what it has done as a `consumer`. */
+import { BoundedMap } from '../../base/bounded-map';
 import type { Uuid } from '../../base/ids';
 import type { MetadataImage } from '../../metadata/image/image';
 import type { RequestOf } from '../../protocol/api';
@@ -6,6 +7,13 @@ import type { ShareFetch } from '../../protocol/apis/share-fetch';
 import type { Session } from '../../server/session';
 import type { ConsumerConnection } from '../../tools/observer/consumer-connection';
 import type { ConsumerTracker } from '../../tools/observer/consumer-tracker';
+import {
+  groupsOf,
+  type NamedTopic,
+  type Names,
+  topicName,
+  topicsOf,
+} from '../../tools/observer/request-names';
 import { partitionKey } from '../state/broker-time';
 
 interface SharePartition {
@@ -13,7 +21,18 @@ interface SharePartition {
   readonly partition: number;
 }
 
+/** The topics of an OffsetFetch or an OffsetCommit. */
+type OffsetTopic = NamedTopic & {
+  readonly partitionIndexes?: readonly number[];
+  readonly partitions?: readonly { readonly partitionIndex: number }[];
+};
+
+/** A consumer has one group, but some clients share a connection among their consumers. */
+const MAX_GROUPS = 20;
+
 export class ClientConnection {
+  /** By group id, the partitions whose offsets it has read or committed without being a member. */
+  readonly usedOffsets = new BoundedMap<string, Set<string>>(MAX_GROUPS);
   /** An outage or an injected fault dropped the connection. The client did not close it. */
   wasDropped = false;
   /** A fault has removed partitions from the broker's copy of the share session. */
@@ -30,6 +49,22 @@ export class ClientConnection {
 
   get consumer(): ConsumerConnection | undefined {
     return this.traces.of(this.session);
+  }
+
+  /** Call it for each OffsetFetch and OffsetCommit. */
+  onOffsetRequest(request: Names, image: MetadataImage): void {
+    const [groupId] = groupsOf(request);
+    if (groupId === undefined || this.consumer?.membership.state !== 'non-member') return;
+    const used = this.usedOffsets.get(groupId) ?? new Set<string>();
+    this.usedOffsets.set(groupId, used);
+    for (const named of topicsOf(request) as readonly OffsetTopic[]) {
+      const topic = topicName(named, image);
+      const count = image.topicByName(topic)?.partitions.length ?? 0;
+      const indexes = named.partitionIndexes ?? named.partitions?.map((one) => one.partitionIndex);
+      for (const partition of indexes ?? []) {
+        if (partition >= 0 && partition < count) used.add(`${topic}-${partition}`);
+      }
+    }
   }
 
   /** Also re-adds to the request the partitions that a fault removed from the session. */

@@ -31,6 +31,7 @@ export const EFFECTS = [
   'truncateResponse',
   'hold',
 ] as const satisfies readonly (keyof FaultEffects)[];
+const FAILING_EFFECTS = ['error', 'loseResponse', 'resetConnection', 'truncateResponse'];
 
 /** What a fault needs besides the fields that a test gives. */
 interface FaultContext {
@@ -106,6 +107,17 @@ export class Faults implements Stage {
   /** Whether a hold has hit a request, and has not ended. */
   get isHolding(): boolean {
     return this.#faults.some(({ held, isOver }) => held.length > 0 && !isOver);
+  }
+
+  /** Whether a fault has failed a request, and will fail each retry too. */
+  get isFailingAll(): boolean {
+    return this.#faults.some(
+      ({ effect, hitCount, fault: { nth, times, probability = 1 } }) =>
+        FAILING_EFFECTS.includes(effect) &&
+        hitCount > 0 &&
+        (times ?? nth) === undefined &&
+        probability === 1,
+    );
   }
 
   /** How many requests the fault has hit. Undefined if there is no such fault. */

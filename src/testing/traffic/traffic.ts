@@ -3,6 +3,7 @@
  * read, and for injected faults. All nodes of a cluster share one `Traffic`, across restarts.
  */
 import { types } from 'node:util';
+import { BoundedMap } from '../../base/bounded-map';
 import type { RequestOf } from '../../protocol/api';
 import type { Fetch } from '../../protocol/apis/fetch';
 import type { ShareFetch } from '../../protocol/apis/share-fetch';
@@ -18,10 +19,12 @@ import { observerOf } from '../../tools/observer/observer';
 import { topicName } from '../../tools/observer/request-names';
 import { ActiveConsumers } from './active-consumers';
 import { ClientConnection } from './client-connection';
+import { IdleRequests } from './idle-requests';
 import { Journal, newEntry, type OpenEntry } from './journal';
 
 /** The client ids with which brokers connect to each other, on the listener of clients. */
 const BROKER_CLIENT_ID = /^broker-\d+-(fetcher|transaction|share)-/;
+const MAX_GROUPS = 10_000;
 
 /** A request of a client, before its handler has run. */
 export interface ClientRequest {
@@ -51,6 +54,17 @@ export class Traffic implements RequestInterceptor {
   readonly consumers: ActiveConsumers;
   /** The topics to which clients have sent records in this test. A failed write may have some. */
   readonly writtenTopics = new Set<string>();
+  /** The topics to which `produce()` has written in this test. */
+  readonly producedTopics = new Set<string>();
+  /** The calls of `produce()` and the Produce requests that have not finished. */
+  readonly pendingWrites = new Set<{
+    readonly topics: readonly string[];
+    readonly node?: number;
+  }>();
+  /** By group id, the latest request of a member in this test. The time is that of the brokers. */
+  readonly lastMemberRequests = new BoundedMap<string, { timestamp: number; session: Session }>(
+    MAX_GROUPS,
+  );
   /** The topics that existed at the last `startTest()`. A reset does not change this. */
   topicsBeforeTest: ReadonlySet<string> = new Set();
   /** By `partitionName`, where the partitions ended at the last `startTest()`. */
@@ -58,6 +72,7 @@ export class Traffic implements RequestInterceptor {
   /** For the console. */
   currentFaults: () => readonly object[] = () => [];
   onReset: (() => void) | undefined;
+  readonly #idleRequests = new IdleRequests();
   /** Replaced on each change, because requests in flight still use the old list. */
   #stages: readonly Stage[] = [
     { type: 'handler', handle: ({ request, services }) => this.reads.handle(request, services) },
@@ -99,16 +114,26 @@ export class Traffic implements RequestInterceptor {
     );
   }
 
+  onNextTest(): void {
+    this.writtenTopics.clear();
+    this.producedTopics.clear();
+    this.lastMemberRequests.clear();
+  }
+
   /** Clears the journal and the faults. */
   reset(): void {
     this.onReset?.();
-    this.writtenTopics.clear();
+    this.onNextTest();
     this.endsBeforeTest = new Map();
     this.journal.clear();
+    this.#idleRequests.reset();
   }
 
   /** A killed node does not report that its connections are closed. */
   onNodeEnded(nodeId: number): void {
+    for (const write of this.pendingWrites) {
+      if (write.node === nodeId) this.pendingWrites.delete(write);
+    }
     for (const connection of this.connections.values()) {
       if (connection.nodeId !== nodeId) continue;
       connection.traces.onClosed(connection.session);
@@ -170,6 +195,9 @@ export class Traffic implements RequestInterceptor {
   #onResponse({ request, entry }: ClientRequest, result: unknown): unknown {
     const error = findErrors(request.handler.api, request.apiVersion, result);
     if (error !== undefined) entry.error = errorName(error.code);
+    else if (entry.fault === null && this.#idleRequests.isIdle(request, result)) {
+      this.journal.markIdle(entry);
+    }
     return result;
   }
 }

@@ -9,7 +9,7 @@ import { compilePattern } from '../../protocol/patterns';
 import { type ClusterClient, partitionName } from './cluster-client';
 import type { GroupOffset } from './group-offsets';
 import { ProgressReader } from './group-progress';
-import { type GroupDescription, type Member, SETTLED_STATES, subscriptionOf } from './groups';
+import { type GroupDescription, SETTLED_STATES, subscriptionOf } from './groups';
 import { lagOfAll, type Range, unreadIn, unreadRange } from './lag';
 import { pendingOffsets } from './offsets';
 import { byPartition, type LeaderPartitionState, logEndOffsets } from './partitions';
@@ -51,7 +51,8 @@ export async function unreadOf(
   starts: readonly ReadStart[],
 ) {
   const startsByName = new Map(starts.map((start) => [partitionName(start), start]));
-  const subscribed = [...subscriptionOf(group), ...(await matchingTopics(client, group.members))];
+  const patterns = [...new Set(group.members.flatMap((member) => member.subscribedPattern ?? []))];
+  const subscribed = [...subscriptionOf(group), ...(await matchingTopics(client, patterns))];
   const known = [...offsets.values(), ...starts].map(({ topic }) => topic);
   const wanted = new Set(subscribed.length > 0 ? subscribed : known);
   const reader = new ProgressReader(client);
@@ -116,8 +117,7 @@ export async function unreadOf(
 }
 
 /** A topic that was created after the last rebalance is subscribed, but not assigned yet. */
-async function matchingTopics(client: ClusterClient, members: readonly Member[]) {
-  const patterns = [...new Set(members.flatMap((member) => member.subscribedPattern ?? []))];
+export async function matchingTopics(client: ClusterClient, patterns: readonly string[]) {
   const existing = patterns.length > 0 ? await listTopics(client) : [];
   const names = existing.map(({ topic }) => topic);
   const { clock } = client.platform;

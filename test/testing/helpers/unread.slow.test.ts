@@ -1,4 +1,4 @@
-/** `waitForLag` must not resolve while a message is left. These members never process one. */
+/** `waitForIdle` must not resolve while a message is left. These members never process one. */
 import { type RunningBroker, startBroker } from '../../../src';
 import { clientOf } from '../../../src/cli/shared/connect';
 import {
@@ -8,6 +8,7 @@ import {
   SyncGroup,
 } from '../../../src/protocol/apis';
 import { encodeAssignment, encodeSubscription } from '../../../src/protocol/consumer-protocol';
+import { PLUMBING } from '../../../src/testing/plumbing';
 import type { ClusterClient } from '../../../src/tools/admin/cluster-client';
 import { commitOffsets } from '../../../src/tools/admin/offsets';
 import { addPartitions } from '../../../src/tools/admin/topics';
@@ -30,7 +31,7 @@ afterAll(() => {
   return broker.stop();
 });
 beforeEach(async () => {
-  await broker.startTest();
+  await broker[PLUMBING].startTest();
   name = `t${++count}`;
   later = `${name}-later`;
   await broker.createTopics([name]);
@@ -40,7 +41,10 @@ beforeEach(async () => {
 const commit = (newOffset: number, topic = name) =>
   client.retry(() => commitOffsets(client, name, [{ topic, partition: 0, newOffset }]));
 
-const expectWait = (text: string) => expect(broker.waitForLag(name, 0, ONCE)).rejects.toThrow(text);
+const group = async () =>
+  (await broker.groups(LONG_TIMEOUT)).find(({ groupId }) => groupId === name);
+
+const expectWait = (text: string) => expect(broker.waitForIdle(name, ONCE)).rejects.toThrow(text);
 
 /** Resolves with a function that ends the rebalance, and gives the member the first topic. */
 async function joinClassic(metadata: Buffer) {
@@ -89,48 +93,49 @@ test.each<[string, () => Promise<unknown>]>([
 ])('counts a topic that is created after the assignment of %s', async (_who, join) => {
   await join();
   await broker.produce(`other-${later}`, withValues('a'));
-  const { partitions } =
-    (await broker.groups(LONG_TIMEOUT)).find(({ groupId }) => groupId === name) ?? {};
-  expect(partitions).toMatchObject([{ topic: name, unread: 0 }]);
+  expect((await group())?.partitions).toMatchObject([{ topic: name, unread: 0 }]);
   await broker.produce(later, withValues('a'));
-  await expectWait(`${later}-0: not assigned yet`);
+  await expectWait(`has not committed ${later}-0 at offset 0`);
 });
 
 test('counts a partition that is added after the assignment', async () => {
   await subscribeClassic([name]);
-  await broker.waitForLag(name, 0, LONG_TIMEOUT);
+  await broker.waitForIdle(name, LONG_TIMEOUT);
   await addPartitions(client, name, 2);
-  await expectWait(`${name}-1: not assigned yet`);
+  await broker.produce(name, [{ value: 'a', partition: 1 }], LONG_TIMEOUT);
+  await expectWait(`has not committed ${name}-1 at offset 0`);
 });
 
-test('the unread count is unknown during a rebalance', async () => {
-  const sync = await joinClassic(encodeSubscription({ topics: [name] }));
-  await expectWait('state CompletingRebalance, unread unknown');
-  await sync();
-  await broker.waitForLag(name, 0, LONG_TIMEOUT);
+test('during a rebalance, the unread count is unknown and the subscription counts', async () => {
+  await joinClassic(encodeSubscription({ topics: [later] }));
+  expect(await group()).toMatchObject({ state: 'CompletingRebalance', unread: null });
+  await broker.produce(later, withValues('a'));
+  await expectWait(`has not committed ${later}-0 at offset 0`);
 });
 
 test('a topic that only earlier members have read has a lag, but nobody waits for it', async () => {
   await broker.produce(later, withValues('a', 'b'));
   await commit(1, later);
-  await expectWait(`${later}-0: 1`);
+  await expectWait(`${later}-0 at offset 1`);
   await subscribeClassic([name]);
-  expect(await broker.waitForLag(name, 0, LONG_TIMEOUT)).toMatchObject({ lag: 1, unread: 0 });
+  await broker.waitForIdle(name, { allowNoInput: true, ...ONCE });
+  expect(await group()).toMatchObject({ lag: 1, unread: 0 });
 });
 
 test('an offset beyond the end does not count as progress', async () => {
   await commit(5);
   await broker.produce(name, withValues('a'));
-  await expectWait('the offset 5 is beyond the end');
+  await expectWait(`${name}-0 at offset 0`);
 });
 
 test('an offset in an open transaction is waited for', async () => {
+  await broker.produce(name, withValues('a'));
   const transaction = await (await producerOf(broker, { transactionalId: name })).transaction();
-  const topics = [{ topic: name, partitions: [{ partition: 0, offset: '0' }] }];
+  const topics = [{ topic: name, partitions: [{ partition: 0, offset: '1' }] }];
   await transaction.sendOffsets({ consumerGroupId: name, topics });
-  await expectWait('its offset is in an open transaction');
+  await expectWait(`${name}-0 at offset 0`);
   await transaction.commit();
-  await broker.waitForLag(name, 0, LONG_TIMEOUT);
+  await broker.waitForIdle(name, LONG_TIMEOUT);
 });
 
 test('messages behind an open transaction count, but not those in it', async () => {
@@ -140,15 +145,15 @@ test('messages behind an open transaction count, but not those in it', async () 
     return transaction;
   };
   const open = await begin(name);
-  expect(await broker.waitForLag(name, 0, LONG_TIMEOUT)).toMatchObject({ lag: 2, unread: 0 });
+  expect(await group()).toMatchObject({ lag: 2, unread: 0 });
   await broker.produce(name, withValues('c'));
   await (await begin(later)).commit();
-  expect(await broker.waitForLag(name, { maxLag: 9, ...LONG_TIMEOUT })).toMatchObject({
+  expect(await group()).toMatchObject({
     lag: 6,
     unread: 3,
   });
   await open.abort();
-  expect(await broker.waitForLag(name, { maxLag: 9, ...LONG_TIMEOUT })).toMatchObject({
+  expect(await group()).toMatchObject({
     lag: 7,
     unread: 3,
   });
@@ -159,7 +164,7 @@ test('a transaction that is larger than one read counts with all its messages', 
   const messages = withValues('x'.repeat(200_000));
   for (let sent = 0; sent < 3; sent++) await transaction.send({ topic: name, messages });
   await transaction.commit();
-  expect(await broker.waitForLag(name, { maxLag: 9, ...LONG_TIMEOUT })).toMatchObject({
+  expect(await group()).toMatchObject({
     lag: 4,
     unread: 3,
   });
@@ -176,7 +181,7 @@ test('no quota applies to the helpers', async () => {
   await client.toController(AlterClientQuotas, { entries: [{ entity, ops }], validateOnly: false });
   await broker.produce(name, withValues('a'.repeat(1000)));
   expect(await broker.messages(name, LONG_TIMEOUT)).toHaveLength(1);
-  expect(await broker.waitForLag(name, { maxLag: 1, ...LONG_TIMEOUT })).toMatchObject({
+  expect(await group()).toMatchObject({
     unread: 1,
   });
 });

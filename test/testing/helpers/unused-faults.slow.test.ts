@@ -1,4 +1,4 @@
-import { connectBroker, type RunningBroker, startBroker, type RemoteBroker } from '../../../src';
+import { connectBroker, type RemoteBroker, type RunningBroker, startBroker } from '../../../src';
 import { Metadata } from '../../../src/protocol/apis/metadata';
 import { PLUMBING } from '../../../src/testing/plumbing';
 import { channelTo } from './support';

@@ -1,6 +1,7 @@
 /** Tests with a mistake must fail. Correct tests that look similar must pass. */
 import { connectBroker, type RunningBroker, startBroker, type TestHelpers } from '../../../src';
 import '../../../src/testing/runners/jest/matchers';
+import { PLUMBING } from '../../../src/testing/plumbing';
 import { consume, LONG_TIMEOUT, ONCE, producerOf, withValues } from './support';
 
 const NOW = { during: 0 };
@@ -109,28 +110,29 @@ describe.each(['in this process', 'over the control port'])('%s', (place) => {
     });
   });
 
-  describe('waitForLag', () => {
+  describe('waitForIdle', () => {
     beforeEach(async () => {
       await broker.reset();
       await consume(broker, 'billing', 'orders');
       await broker.waitForGroup('billing', LONG_TIMEOUT);
     });
     const expectFailure = (text: string) =>
-      expect(helpers.waitForLag('billing', ONCE)).rejects.toThrow(text);
+      expect(helpers.waitForIdle('billing', ONCE)).rejects.toThrow(text);
     const send = async (topic: string) =>
       (await producerOf(broker)).send({ topic, messages: withValues('a') });
 
     test('fails if the test has produced only to other topics, unless that is allowed', async () => {
       await helpers.produce('payments', withValues('a'));
       await expectFailure('has produced to payments, but nothing was written to orders');
-      await helpers.waitForLag('billing', { allowIdle: true, ...LONG_TIMEOUT });
+      await helpers.waitForIdle('billing', { allowNoInput: true, ...LONG_TIMEOUT });
     });
 
     test('waits for the service that stands between the test and the group', async () => {
       await helpers.produce('payments', withValues('a'));
-      const waiting = helpers.waitForLag('billing', LONG_TIMEOUT);
+      const waiting = helpers.waitForIdle('billing', LONG_TIMEOUT);
       await send('orders');
-      expect((await waiting).partitions).toMatchObject([{ lag: 0 }]);
+      await waiting;
+      expect(await helpers.groups()).toMatchObject([{ lag: 0 }]);
     });
 
     test('counts a write whose response is lost', async () => {
@@ -138,20 +140,20 @@ describe.each(['in this process', 'over the control port'])('%s', (place) => {
       await helpers.inject({ api: 'Produce', loseResponse: true });
       const producer = await producerOf(broker, { retry: { retries: 0 } });
       await expect(producer.send({ topic: 'orders', messages: withValues('a') })).rejects.toThrow();
-      await helpers.waitForLag('billing', LONG_TIMEOUT);
+      await helpers.waitForIdle('billing', LONG_TIMEOUT);
     });
 
     test('waits for a call of produce() that nobody awaits', async () => {
       void broker.produce('orders', withValues('a'));
-      await expect(broker.waitForLag('billing', ONCE)).rejects.toThrow('still in progress');
+      await expect(broker.waitForIdle('billing', ONCE)).rejects.toThrow('still in progress');
     });
 
     test('does not count what an earlier test has produced', async () => {
       await helpers.produce('orders', withValues('a'));
       await helpers.produce('payments', withValues('a'));
-      await helpers.waitForLag('billing', LONG_TIMEOUT);
-      await helpers.startTest();
-      await helpers.waitForLag('billing', LONG_TIMEOUT);
+      await helpers.waitForIdle('billing', LONG_TIMEOUT);
+      await helpers[PLUMBING].startTest();
+      await helpers.waitForIdle('billing', LONG_TIMEOUT);
       await helpers.produce('payments', withValues('a'));
       await expectFailure('nothing was written to orders');
     });
@@ -159,17 +161,17 @@ describe.each(['in this process', 'over the control port'])('%s', (place) => {
     test('only warns of a similar name if the group had work', async () => {
       await helpers.produce('orders', withValues('a'));
       await helpers.produce('order', withValues('a'));
-      const warnings = await warningsOf(helpers.waitForLag('billing', LONG_TIMEOUT));
+      const warnings = await warningsOf(helpers.waitForIdle('billing', LONG_TIMEOUT));
       expect(warnings).toContain('order, but billing reads orders');
     });
 
     test("fails if the test's own client mistypes the topic, but not for other writes", async () => {
       await send('invoices');
-      await helpers.waitForLag('billing', LONG_TIMEOUT);
+      await helpers.waitForIdle('billing', LONG_TIMEOUT);
       await send('order');
       await expectFailure('has produced to order,');
       await send('orders');
-      await helpers.waitForLag('billing', LONG_TIMEOUT);
+      await helpers.waitForIdle('billing', LONG_TIMEOUT);
     });
 
     test('requests() does not return nothing for a mistyped group or client', async () => {

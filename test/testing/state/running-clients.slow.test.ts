@@ -9,6 +9,7 @@ import {
   OffsetFetch,
   SyncGroup,
 } from '../../../src/protocol/apis';
+import { Errors } from '../../../src/protocol/errors';
 import { RunningNodes } from '../../../src/testing/state/running-nodes';
 import { eventually } from '../../support/eventually';
 import { groupWhenIdle } from '../../support/groups';
@@ -25,7 +26,6 @@ import {
   type Target,
   toT,
 } from './support';
-import { Errors } from '../../../src/protocol/errors';
 
 const LATEST = { fromBeginning: false };
 const ONCE = { timeout: 0 };

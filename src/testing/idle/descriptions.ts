@@ -1,0 +1,67 @@
+/** What the errors and warnings of the waits for idle say about pending work. */
+import { partitionName } from '../../tools/admin/cluster-client';
+import { formatList } from '../helpers/wait';
+import { REJOIN_TIMEOUT_MS } from './inputs';
+import type { PendingWork, WatchedGroup } from './pending-work';
+
+/** For example `group billing has not committed orders-0 at offset 4`. */
+export const describeWork = (work: readonly PendingWork[]): string =>
+  formatList([...new Set(work.map(describeOne))], '; ');
+
+function describeOne(work: PendingWork): string {
+  if (work.kind === 'write') return `a write to ${work.topic} is still in progress`;
+  if (work.kind === 'transaction') {
+    return `the transaction of ${work.transactionalId} in ${work.topic} is still open`;
+  }
+  const { groupId, isConnected, state } = work.group;
+  if (work.kind === 'join') return `a member is still joining group ${groupId}`;
+  const record = `${partitionName(work)} at offset ${work.from}`;
+  if (work.kind === 'skipped') return `group ${groupId} has skipped ${record}`;
+  const verb = state?.type === 'share' ? 'acknowledged' : 'committed';
+  return `group ${groupId} has ${isConnected ? '' : 'no running member, and has '}not ${verb} ${record}`;
+}
+
+/** Sentences that say what the user can do about it. `isNamed`: the user has named the groups. */
+export function remediesFor(work: readonly PendingWork[], isNamed: boolean): string[] {
+  const remedies = work.flatMap((one) => {
+    if (one.kind === 'skipped') return 'Call waitForGroup() before you produce.';
+    return one.kind === 'uncommitted' ? (commitAdvice(one.group) ?? []) : [];
+  });
+  const groups = work.flatMap((one) => ('group' in one && !isNamed ? one.group.groupId : []));
+  const topics = work.flatMap((one) => ('topic' in one ? one.topic : []));
+  const options = [
+    ...(groups.length > 0 ? [`${quoted(groups)} to the option ignoreGroups`] : []),
+    ...(topics.length > 0 ? [`${quoted(topics)} to the option ignoreTopics`] : []),
+  ];
+  if (options.length > 0) {
+    remedies.push(`If the test should not wait for that, add ${options.join(', or ')}.`);
+  }
+  return [...new Set(remedies)];
+}
+
+const quoted = (names: readonly string[]) =>
+  formatList([...new Set(names)].map((name) => `'${name}'`));
+
+/** Undefined for groups that have no commit interval, or none by default. */
+function commitAdvice({ state, isConnected }: WatchedGroup): string | undefined {
+  if (!isConnected || state?.type === 'share' || state?.isKafkaJs) return undefined;
+  return state?.isKafkaStreams
+    ? 'Kafka Streams commits every 30 s by default: set commit.interval.ms=100 in tests.'
+    : 'If it commits on a timer, set auto.commit.interval.ms=100 in tests, or the commit interval ' +
+        'of your framework.';
+}
+
+/** The line to print when a record has been uncommitted for a second, if there is any advice. */
+export function slowWaitWarning(work: PendingWork & { readonly group: WatchedGroup }) {
+  const { groupId, isConnected } = work.group;
+  if (!isConnected) {
+    return (
+      `ottla: ${describeOne(work)}. It has ${REJOIN_TIMEOUT_MS / 1000} s to rejoin. If it was ` +
+      `stopped on purpose, add '${groupId}' to the option ignoreGroups.`
+    );
+  }
+  const advice = commitAdvice(work.group);
+  return (
+    advice && `ottla: waiting for the commits of ${groupId} took more than a second. ${advice}`
+  );
+}

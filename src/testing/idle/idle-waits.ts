@@ -1,0 +1,230 @@
+/** The three waits for idle: that of `waitForIdle()`, of an assertion, and of a reset. */
+import { BoundedMap } from '../../base/bounded-map';
+import { isTypo } from '../../base/closest';
+import { printWarning } from '../../platform/host-process';
+import type { Services } from '../../server/services';
+import type { TestCluster } from '../cluster';
+import type { IdleOptions, WaitForIdleOptions } from '../helpers/types';
+import { formatList, NotReadyError, type Wait, waitFor } from '../helpers/wait';
+import { RunningNodes } from '../state/running-nodes';
+import type { Traffic } from '../traffic/traffic';
+import { describeWork, remediesFor, slowWaitWarning } from './descriptions';
+import { findPendingWork, type PendingWork, type Scope, type WatchedGroup } from './pending-work';
+
+/**
+ * A round ends when the work that was pending at its start is done, so each round takes a record
+ * through one more stage. With steady traffic from elsewhere, there would always be another round.
+ */
+const MAX_ROUNDS = 20;
+const SLOW_WAIT_MS = 1000;
+const MAX_EXPLAINED_GROUPS = 3;
+const MAX_WARNED_GROUPS = 1000;
+
+interface Helpers {
+  readonly waitTimeout: number;
+  /** Whether a hold, a fault or an outage of the test can keep a service from finishing. */
+  isServiceBlocked(): boolean;
+  /** Runs `read` when no redelivery is pending. */
+  afterRepeats<T>(read: () => Promise<T>): Promise<T>;
+  /** Details for a timeout that concerns these groups. */
+  diagnose(groupIds: readonly string[]): Promise<string[]>;
+}
+
+export class IdleWaits {
+  /** Why the reset before this test stopped waiting, as a sentence. */
+  unfinishedWork: string | null = null;
+  /** Some test runners reset twice between two tests, and `unfinishedWork` must survive that. */
+  #hasTestRun = false;
+  readonly #warned = new BoundedMap<string, true>(MAX_WARNED_GROUPS);
+
+  constructor(
+    private readonly cluster: TestCluster,
+    private readonly settings: Services['settings'],
+    private readonly helpers: Helpers,
+  ) {}
+
+  onTestActivity(): void {
+    this.#hasTestRun = true;
+  }
+
+  async waitForIdle(wait: Wait & WaitForIdleOptions): Promise<void> {
+    const progress = this.#track(wait);
+    await waitFor(this.#withDiagnosis(wait, progress), async () => {
+      await this.helpers.afterRepeats(() => progress.update());
+      progress.checkDone();
+      if (wait.allowNoInput !== true) checkReceivedInput(progress);
+    });
+  }
+
+  async beforeAssertion(wait: Wait & IdleOptions): Promise<void> {
+    const progress = this.#track(wait);
+    await waitFor(this.#withDiagnosis(wait, progress), async () => {
+      if (this.helpers.isServiceBlocked()) return;
+      await this.helpers.afterRepeats(() => progress.update());
+      progress.checkDone();
+    });
+  }
+
+  /** Does not reject if the service stays busy, but sets `unfinishedWork`. */
+  async beforeReset(
+    quietPeriodMs = this.settings.get('ottla.reset.quiet.period.ms'),
+  ): Promise<void> {
+    if (this.#hasTestRun) this.unfinishedWork = null;
+    this.#hasTestRun = false;
+    if (quietPeriodMs === 0) return;
+    const { clock } = this.cluster.platform;
+    const progress = this.#track({}, { isReset: true });
+    let [activity, activityMs] = ['', clock.monotonicMs()];
+    await waitFor({ call: 'reset()', clock, timeout: this.helpers.waitTimeout }, async (isLast) => {
+      const nowMs = clock.monotonicMs();
+      try {
+        await progress.update();
+        if (progress.groups.length > 0) progress.checkDone();
+      } catch (error) {
+        if (!(error instanceof NotReadyError)) throw error;
+        const latest = this.#commitsAndWrites(progress);
+        if (latest !== activity) [activity, activityMs] = [latest, clock.monotonicMs()];
+        if (!isLast && nowMs - activityMs < quietPeriodMs) throw error;
+        this.unfinishedWork =
+          `An earlier test left work unfinished: ${error.message}. Its output may have reached ` +
+          'this test. Call waitForIdle() at the end of that test, or raise the option ' +
+          'resetQuietPeriod.';
+      }
+    });
+  }
+
+  /** A string that changes with each commit that makes progress, and with each write. */
+  #commitsAndWrites({ work, scope }: Progress): string {
+    const { running, platform } = this.cluster;
+    const ends = new RunningNodes(() => running, platform.clock).usedTopicLogs
+      .filter(({ topic }) => !scope.ignoresTopic(topic))
+      .map(({ endOffset }) => endOffset);
+    const positions = work.flatMap((one) => ('from' in one ? one.from : []));
+    return `${positions} ${ends}`;
+  }
+
+  #track({ groups, ignoreGroups = [], ignoreTopics = [] }: IdleOptions, { isReset = false } = {}) {
+    const scope = {
+      groups,
+      isReset,
+      ignoresGroup: matcherOf([...this.settings.get('ottla.idle.ignore.groups'), ...ignoreGroups]),
+      ignoresTopic: matcherOf([...this.settings.get('ottla.idle.ignore.topics'), ...ignoreTopics]),
+    };
+    return new Progress(this.cluster, scope, (work) => {
+      // The time limit for a rejoin does not apply to a named group, or in a reset.
+      if (!work.group.isConnected && (groups !== undefined || isReset)) return;
+      const key = `${work.group.isConnected} ${work.group.groupId}`;
+      const warning = slowWaitWarning(work);
+      if (warning === undefined || this.#warned.has(key)) return;
+      this.#warned.set(key, true);
+      printWarning(warning);
+    });
+  }
+
+  #withDiagnosis(wait: Wait & IdleOptions, progress: Progress): Wait {
+    const explain = async () => {
+      const { work, rounds } = progress;
+      const busy = work.flatMap((one) => ('group' in one ? one.group.groupId : []));
+      const groupIds = new Set(busy.length > 0 ? busy : wait.groups);
+      const sentences = [
+        ...(work.length > 0 && rounds > 0 ? ['New records arrived during the wait.'] : []),
+        ...remediesFor(work, wait.groups !== undefined),
+      ];
+      return [
+        ...sentences.map((sentence) => `\n${sentence}`),
+        ...(await this.helpers.diagnose([...groupIds].slice(0, MAX_EXPLAINED_GROUPS))),
+      ];
+    };
+    return { ...wait, explain };
+  }
+}
+
+/** The state of one wait. */
+class Progress {
+  groups: readonly WatchedGroup[] = [];
+  /** What was pending at the start of this round, and still is. */
+  work: readonly PendingWork[] = [];
+  /** The number of rounds that have ended. */
+  rounds = 0;
+  /** As of the start of the latest update, which may have missed later writes. */
+  written: Pick<Traffic, 'producedTopics' | 'writtenTopics'>;
+  #roundStartMs = 0;
+
+  constructor(
+    private readonly cluster: TestCluster,
+    readonly scope: Scope,
+    private readonly onSlow: (work: PendingWork & { readonly group: WatchedGroup }) => void,
+  ) {
+    this.written = cluster.traffic;
+  }
+
+  async update(): Promise<void> {
+    const { traffic, platform } = this.cluster;
+    this.written = {
+      producedTopics: new Set(traffic.producedTopics),
+      writtenTopics: new Set(traffic.writtenTopics),
+    };
+    const { groups, work } = await findPendingWork(this.cluster, this.scope);
+    this.groups = groups;
+    const before = new Map(this.work.map((one) => [one.id, one]));
+    this.work = work.flatMap((one) => remainderOf(before.get(one.id), one) ?? []);
+    const nowMs = platform.clock.monotonicMs();
+    if (this.work.length === 0) {
+      if (before.size > 0) this.rounds += 1;
+      this.work = this.rounds < MAX_ROUNDS ? work : [];
+      this.#roundStartMs = nowMs;
+    }
+    if (nowMs - this.#roundStartMs < SLOW_WAIT_MS) return;
+    for (const one of this.work) if (one.kind === 'uncommitted') this.onSlow(one);
+  }
+
+  checkDone(): void {
+    if (this.work.length > 0) throw new NotReadyError(describeWork(this.work));
+  }
+}
+
+/** The part of `now` that was already pending `before`. */
+function remainderOf(before: PendingWork | undefined, now: PendingWork): PendingWork | undefined {
+  if (before?.kind !== 'uncommitted' || now.kind !== 'uncommitted') return before && now;
+  return now.from < before.to ? { ...now, to: before.to } : undefined;
+}
+
+/** In a pattern, `*` stands for any characters. */
+function matcherOf(patterns: readonly string[]): (name: string) => boolean {
+  const expressions = patterns.map((pattern) => {
+    const escaped = pattern.replace(/[\\^$.+?()[\]{}|]/g, '\\$&');
+    return new RegExp(`^${escaped.replace(/\*+/g, '.*')}$`, 's');
+  });
+  return (name) => expressions.some((expression) => expression.test(name));
+}
+
+/**
+ * Groups that received nothing are idle, so the wait would prove nothing. This throws
+ * NotReadyError, because a service may still join, or pass the test's messages on to the groups.
+ */
+function checkReceivedInput({ groups, scope, written }: Progress): void {
+  const topics = [...new Set(groups.flatMap((group) => group.topics))];
+  const produced = [...written.producedTopics].filter((name) => !scope.ignoresTopic(name));
+  const isSimilar = (name: string) =>
+    !topics.includes(name) && topics.some((topic) => isTypo(name, topic));
+  const readers = formatList(groups.map(({ groupId }) => groupId));
+  if (topics.some((name) => written.producedTopics.has(name) || written.writtenTopics.has(name))) {
+    // There was input, so a similar name only gets a warning.
+    for (const name of produced.filter(isSimilar)) {
+      printWarning(`ottla: the test has produced to ${name}, but ${readers} reads ${topics}.`);
+    }
+    return;
+  }
+  // A client may be a service that writes without any input.
+  const stray = [...produced, ...[...written.writtenTopics].filter(isSimilar)];
+  if (stray.length === 0) return;
+  const problem =
+    topics.length === 0
+      ? 'no running group reads it'
+      : `nothing was written to ${formatList(topics)}`;
+  throw new NotReadyError(
+    `the test has produced to ${formatList(stray)}, but ${problem}. If a group should read such ` +
+      'a topic, check its name, and create it before the consumer starts. Otherwise set the ' +
+      'option allowNoInput',
+  );
+}

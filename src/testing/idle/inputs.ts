@@ -1,0 +1,69 @@
+/** Which groups a wait for idle covers, and which partitions each of them has to read. */
+import type { Offset, TopicPartition } from '../../base/ids';
+import type { MetadataImage } from '../../metadata/image/image';
+import { partitionName } from '../../tools/admin/cluster-client';
+import type { CoordinatedGroup } from '../state/coordinated-groups';
+import type { Traffic } from '../traffic/traffic';
+
+/**
+ * A client that has disconnected looks the same whether it has exited or is about to rejoin. Some
+ * back off for 5 s before they rejoin, such as kafka-go.
+ */
+export const REJOIN_TIMEOUT_MS = 7000;
+
+export interface InputPartition extends TopicPartition {
+  /** Where the group began to read, if it has. This offset counts until the group commits one. */
+  readonly firstFetchOffset: Offset | undefined;
+}
+
+/**
+ * By group id, the partitions of the connected consumers that use `assign()`. Such a consumer never
+ * joins. It reads or commits the group's offsets, and fetches with the same client id.
+ */
+export function manualAssignments({ connections, reads }: Traffic): Map<string, InputPartition[]> {
+  const assignments = new Map<string, InputPartition[]>();
+  for (const { clientId, usedOffsets } of connections.values()) {
+    for (const [groupId, used] of usedOffsets) {
+      for (const other of connections.values()) {
+        if (other.clientId !== clientId || other.consumer === undefined) continue;
+        const fetched = [...other.consumer.topics].flatMap(([topic, partitions]) =>
+          [...partitions]
+            .filter(([, progress]) => progress.fetch && reads.groupsOf(progress).length === 0)
+            .map(([partition, { fetch }]) => ({
+              topic,
+              partition,
+              firstFetchOffset: fetch?.first,
+            })),
+        );
+        // Its other partitions count too, because it has no offset for one that was empty so far.
+        if (fetched.some((id) => used.has(partitionName(id)))) {
+          assignments.set(groupId, [...(assignments.get(groupId) ?? []), ...fetched]);
+        }
+      }
+    }
+  }
+  return assignments;
+}
+
+/** The topics of the running members, or else those that the group has read before. */
+export function topicsOf(group: CoordinatedGroup, { reads }: Traffic, image: MetadataImage) {
+  if (group.running.length > 0) return group.subscribed;
+  return [...group.committedTopics, ...reads.of(group.groupId, image).map(({ topic }) => topic)];
+}
+
+/** All partitions of the topics, also those that the group has not noticed yet. */
+export function partitionsOf(
+  groupId: string,
+  topics: readonly string[],
+  { reads }: Traffic,
+  image: MetadataImage,
+): InputPartition[] {
+  const starts = new Map(reads.of(groupId, image).map((one) => [partitionName(one), one.offset]));
+  return [...new Set(topics)].flatMap((topic) =>
+    Array.from({ length: image.topicByName(topic)?.partitions.length ?? 0 }, (_, partition) => ({
+      topic,
+      partition,
+      firstFetchOffset: starts.get(partitionName({ topic, partition })),
+    })),
+  );
+}
