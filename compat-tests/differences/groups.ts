@@ -162,6 +162,18 @@ export const GROUP_CLAIMS: readonly Claim[] = [
     ottla: false,
   },
   {
+    row: 'lost-heartbeat-response',
+    claim: 'a heartbeat on a new connection does not get an unchanged assignment again',
+    async observe(target, name) {
+      const member = new Consumer(await target.node(), name);
+      await member.node.createTopic(name);
+      await member.untilAssigned();
+      return member.assignedIn(await member.heartbeat());
+    },
+    kafka: 0,
+    ottla: 1,
+  },
+  {
     row: 'large-assignments',
     claim: 'SyncGroup fails with an assignment of 1.5 MB',
     async observe(target, groupId) {

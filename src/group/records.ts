@@ -151,7 +151,7 @@ export const GROUP_RECORDS = recordTable({
       subscribedTopicRegex: string.nullable(),
       rebalanceTimeoutMs: int32.default(-1),
       serverAssignor: string.nullable(),
-      // Kafka's schema has the default `null` instead of `"null"`, which its code generator ignores.
+      // Kafka's schema has the default `null` instead of `"null"`, which its generator ignores.
       // So null must be written: without the tag, Kafka loads a classic member with no protocols.
       classicMemberMetadata: struct({
         sessionTimeoutMs: int32,

@@ -308,8 +308,8 @@ export const PERMANENT_DIFFERENCES = {
   },
   'lost-heartbeat-response': {
     kafka:
-      'After a KIP-848 heartbeat has timed out, a member of librdkafka can miss its assignment or ' +
-      'be fenced.',
+      'After a KIP-848 heartbeat has timed out, a member of librdkafka can miss its assignment ' +
+      'or be fenced.',
     ottla: 'The first heartbeat on a connection gets the assignment, also with the previous epoch.',
     reason: 'This depends on a late response, which no test can rely on.',
   },

@@ -104,7 +104,7 @@ export class LiveClients implements Stage {
     const body = request.body as MemberIds & { readonly memberEpoch?: number };
     const { groupId, memberEpoch } = body;
     const { session } = request;
-    this.traffic.lastMemberRequests.set(groupId, { timestamp: entry.timestamp, session });
+    this.traffic.lastMemberRequests.set(groupId, { timeMs: this.clock.monotonicMs(), session });
     if (entry.api === 'JoinGroup' || memberEpoch === 0) this.onJoin?.(groupId);
     const result = next();
     return whenReady(result as { errorCode?: number }, (response) => {

@@ -18,18 +18,16 @@ import {
   toJson,
 } from '../helpers/arguments';
 import type { ReadMessage } from '../helpers/decoded';
+import { encodeMessages, schemaChoices, schemaText } from '../helpers/encoding';
 import { JsonText, stringifyExactly } from '../helpers/exact-json';
 import { faultHandle, holdHandle } from '../helpers/fault-handle';
 import { checkFilter, waitForIdleOptions } from '../helpers/filters';
 import {
   checkMessagesOptions,
-  encodeMessages,
   expectMessages,
   type MessageSource,
   mapContents,
   readOptions,
-  schemaChoices,
-  schemaText,
   selectMessages,
   waitForMessages,
 } from '../helpers/messages';

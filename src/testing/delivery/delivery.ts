@@ -167,7 +167,8 @@ export class Delivery implements DeliveryCalls {
     return await waitFor({ timeout, clock: this.cluster.platform.clock, call }, () => {
       if (held.length >= count) return held.map((entry) => ({ ...entry }));
       const reason = '. Only the first request of each connection can be held';
-      const state = `the hold ${JSON.stringify(fault)} has held ${pluralize(held.length, 'request')}`;
+      const requests = pluralize(held.length, 'request');
+      const state = `the hold ${JSON.stringify(fault)} has held ${requests}`;
       throw new NotReadyError(held.length > 0 ? state + reason : state);
     });
   }

@@ -420,7 +420,6 @@ function* findPredicateMistake(
       return wouldMatch(other, as ? undefined : 'buffer');
     }
   }
-  // Undefined alone is not a mistake: `({ headers }) => headers.retry` returns it too.
   return undefined;
 }
 

@@ -29,17 +29,16 @@ import {
   rule,
   WAIT_OPTIONS,
 } from './arguments';
+import { encodeMessages, schemaChoices } from './encoding';
 import { checkFilter, waitForIdleOptions } from './filters';
 import { GroupReader } from './groups';
 import {
   checkMessagesOptions,
-  encodeMessages,
   expectMessages,
   type MessageSource,
   noneIfUnavailable,
   type ReadOptions,
   readOptions,
-  schemaChoices,
   selectMessages,
   testContext,
   waitForMessages,
@@ -134,7 +133,7 @@ export class LocalHelpers implements MessageSource {
   }
 
   async startTest() {
-    this.idle.onTestActivity();
+    this.idle.onTestStart();
     this.#delivery?.onNextTest();
     const { traffic, running } = this.cluster;
     traffic.onNextTest();

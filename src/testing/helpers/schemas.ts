@@ -13,7 +13,8 @@ import { SCHEMA_TYPES } from '../../tools/schemas/formats/format';
 import type { SchemaChoices } from '../../tools/schemas/messages';
 import { RecordCodec } from '../../tools/schemas/records';
 import { check, checkFields, integer, NAME, oneOf, rule } from './arguments';
-import { type EncodedMessage, schemaText } from './messages';
+import { schemaText } from './encoding';
+import type { EncodedMessage } from './messages';
 import type { SchemaOptions } from './types';
 
 /** A short timeout is meant for missing messages, not for the registry. */

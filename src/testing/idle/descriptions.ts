@@ -18,7 +18,8 @@ function describeOne(work: PendingWork): string {
   const record = `${partitionName(work)} at offset ${work.from}`;
   if (work.kind === 'skipped') return `group ${groupId} has skipped ${record}`;
   const verb = state?.type === 'share' ? 'acknowledged' : 'committed';
-  return `group ${groupId} has ${isConnected ? '' : 'no running member, and has '}not ${verb} ${record}`;
+  const absence = isConnected ? '' : 'has no running member, and ';
+  return `group ${groupId} ${absence}has not ${verb} ${record}`;
 }
 
 /** Sentences that say what the user can do about it. `isNamed`: the user has named the groups. */
@@ -47,8 +48,9 @@ function commitAdvice({ state, isConnected }: WatchedGroup): string | undefined 
   if (!isConnected || state?.type === 'share' || state?.isKafkaJs) return undefined;
   return state?.isKafkaStreams
     ? 'Kafka Streams commits every 30 s by default: set commit.interval.ms=100 in tests.'
-    : 'If it commits on a timer, set auto.commit.interval.ms=100 in tests, or the commit interval ' +
-        'of your framework.';
+    : 'If it commits on a timer, set auto.commit.interval.ms=100 in tests, or the commit ' +
+        'interval of your framework. It must commit only what it has handled, so with librdkafka ' +
+        'also set enable.auto.offset.store=false and store each offset after your handler.';
 }
 
 /** The line to print when a record has been uncommitted for a second, if there is any advice. */

@@ -43,6 +43,12 @@ export class IdleWaits {
     private readonly helpers: Helpers,
   ) {}
 
+  onTestStart(): void {
+    if (this.#hasTestRun) this.unfinishedWork = null;
+    this.#hasTestRun = true;
+  }
+
+  /** Without a preset, a call of a helper is the only sign that a test has run. */
   onTestActivity(): void {
     this.#hasTestRun = true;
   }
@@ -51,9 +57,13 @@ export class IdleWaits {
     const progress = this.#track(wait);
     await waitFor(this.#withDiagnosis(wait, progress), async () => {
       await this.helpers.afterRepeats(() => progress.update());
+      const problem = wait.allowNoInput ? undefined : describeMissingInput(progress);
+      // A service may still join or pass the test's messages on, and then needs all rounds.
+      if (problem !== undefined) progress.rounds = 0;
       progress.checkDone();
-      if (wait.allowNoInput !== true) checkReceivedInput(progress);
+      if (problem !== undefined) throw new NotReadyError(problem);
     });
+    if (!wait.allowNoInput) warnAboutSimilarTopics(progress);
   }
 
   async beforeAssertion(wait: Wait & IdleOptions): Promise<void> {
@@ -198,33 +208,39 @@ function matcherOf(patterns: readonly string[]): (name: string) => boolean {
   return (name) => expressions.some((expression) => expression.test(name));
 }
 
-/**
- * Groups that received nothing are idle, so the wait would prove nothing. This throws
- * NotReadyError, because a service may still join, or pass the test's messages on to the groups.
- */
-function checkReceivedInput({ groups, scope, written }: Progress): void {
-  const topics = [...new Set(groups.flatMap((group) => group.topics))];
-  const produced = [...written.producedTopics].filter((name) => !scope.ignoresTopic(name));
-  const isSimilar = (name: string) =>
-    !topics.includes(name) && topics.some((topic) => isTypo(name, topic));
-  const readers = formatList(groups.map(({ groupId }) => groupId));
-  if (topics.some((name) => written.producedTopics.has(name) || written.writtenTopics.has(name))) {
-    // There was input, so a similar name only gets a warning.
-    for (const name of produced.filter(isSimilar)) {
-      printWarning(`ottla: the test has produced to ${name}, but ${readers} reads ${topics}.`);
-    }
-    return;
-  }
+const topicsReadBy = (groups: readonly WatchedGroup[]) => [
+  ...new Set(groups.flatMap(({ topics }) => topics)),
+];
+
+const looksMistyped = (name: string, topics: readonly string[]) =>
+  !topics.includes(name) && topics.some((topic) => isTypo(name, topic));
+
+/** Groups that received nothing are idle, so the wait would prove nothing. */
+function describeMissingInput({ groups, scope, written }: Progress): string | undefined {
+  const { producedTopics, writtenTopics } = written;
+  const topics = topicsReadBy(groups);
+  if (topics.some((name) => producedTopics.has(name) || writtenTopics.has(name))) return undefined;
   // A client may be a service that writes without any input.
-  const stray = [...produced, ...[...written.writtenTopics].filter(isSimilar)];
-  if (stray.length === 0) return;
+  const mistyped = [...writtenTopics].filter((name) => looksMistyped(name, topics));
+  const unread = [...producedTopics, ...mistyped].filter((name) => !scope.ignoresTopic(name));
+  if (unread.length === 0) return undefined;
   const problem =
     topics.length === 0
       ? 'no running group reads it'
       : `nothing was written to ${formatList(topics)}`;
-  throw new NotReadyError(
-    `the test has produced to ${formatList(stray)}, but ${problem}. If a group should read such ` +
-      'a topic, check its name, and create it before the consumer starts. Otherwise set the ' +
-      'option allowNoInput',
+  return (
+    `the test has produced to ${formatList(unread)}, but ${problem}. If a group should read such ` +
+    'a topic, check its name, and create it before the consumer starts. Otherwise set the ' +
+    'option allowNoInput'
   );
+}
+
+/** The groups had other input, so a similar name may well be intended. */
+function warnAboutSimilarTopics({ groups, scope, written }: Progress): void {
+  const topics = topicsReadBy(groups);
+  const readers = `${formatList(groups.map(({ groupId }) => groupId))} reads ${formatList(topics)}`;
+  for (const name of written.producedTopics) {
+    if (scope.ignoresTopic(name) || !looksMistyped(name, topics)) continue;
+    printWarning(`ottla: the test has produced to ${name}, but ${readers}.`);
+  }
 }

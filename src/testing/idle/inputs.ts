@@ -1,4 +1,4 @@
-/** Which groups a wait for idle covers, and which partitions each of them has to read. */
+/** Which partitions a group has to read before it is idle. */
 import type { Offset, TopicPartition } from '../../base/ids';
 import type { MetadataImage } from '../../metadata/image/image';
 import { partitionName } from '../../tools/admin/cluster-client';

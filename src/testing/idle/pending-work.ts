@@ -56,14 +56,14 @@ export interface PendingRecords extends LogRange {
 }
 
 /** `id` stays the same for as long as the work is pending. */
-export type PendingWork = { readonly id: unknown } & (
+export type PendingWork = { readonly id: string | object } & (
   | PendingRecords
   | { readonly kind: 'join'; readonly group: WatchedGroup }
   | { readonly kind: 'transaction'; readonly transactionalId: string; readonly topic: string }
   | { readonly kind: 'write'; readonly topic: string }
 );
 
-/** Throws NotReadyError if a leader or a coordinator is unavailable, or a named group is missing. */
+/** Throws NotReadyError if a leader, a coordinator or a named group is unavailable. */
 export function findPendingWork(cluster: TestCluster, scope: Scope) {
   const nodes = new Nodes(cluster);
   return nodes.attempt(async (client) => {
@@ -106,7 +106,7 @@ async function watchedGroups(
   coordinators: RunningNodes,
   scope: Scope,
 ): Promise<WatchedGroup[]> {
-  const { traffic, time } = cluster;
+  const { traffic, platform } = cluster;
   const states = new Map(groupsOf(coordinators, cluster).map((state) => [state.groupId, state]));
   const manual = manualAssignments(traffic);
   const existing = [...new Set([...states.keys(), ...manual.keys()])].sort();
@@ -124,13 +124,17 @@ async function watchedGroups(
     const last = traffic.lastMemberRequests.get(groupId);
     const mayRejoin =
       last !== undefined &&
-      time.clock.wallMs() - last.timestamp < REJOIN_TIMEOUT_MS &&
+      platform.clock.monotonicMs() - last.timeMs < REJOIN_TIMEOUT_MS &&
       (!scope.isReset || traffic.connections.has(last.session));
     if (scope.groups === undefined && !isConnected && !mayRejoin) continue;
     const topics = manualAssignment?.map(({ topic }) => topic) ?? [
       ...(state ? topicsOf(state, traffic, coordinators.image) : []),
       ...(await matchingTopics(client, state?.patterns ?? [])),
     ];
+    if (scope.groups !== undefined && !topics.some((one) => coordinators.image.topicByName(one))) {
+      const names = formatList(topics) || 'none';
+      throw new NotReadyError(`group ${groupId} reads no topic that exists (its topics: ${names})`);
+    }
     const shareOffsets =
       state?.type === 'share'
         ? await offsetsOfGroup(client, { group: groupId, type: 'share' })
@@ -140,7 +144,7 @@ async function watchedGroups(
   return groups;
 }
 
-/** The first JoinGroup of a member only gets it an id, so its topics are not known yet (KIP-394). */
+/** A member's first JoinGroup only gets it an id, so its topics are not known yet (KIP-394). */
 const isJoining = ({ state }: WatchedGroup): boolean => state?.hasPendingMember === true;
 
 /** The ranges may hold nothing but transaction markers and aborted records. */
@@ -184,19 +188,20 @@ function unfinishedRanges(cluster: TestCluster, nodes: Nodes, group: WatchedGrou
   return ranges;
 }
 
-/** A stateful service may subscribe to its own changelog, but fetch it only to restore its state. */
+/** A stateful service may subscribe to its changelog, but fetch it only to restore its state. */
 function isChangelog(
   { traffic }: TestCluster,
   { groupId }: WatchedGroup,
-  { topic, settings, startOffset }: Log,
+  { topic, partition, settings, startOffset }: Log,
   committed: Offset | undefined,
 ): boolean {
   // A reset commits the start offset on behalf of each running group.
   const hasCommitted = committed !== undefined && committed > startOffset;
   if (!settings.isCompacting || hasCommitted || traffic.producedTopics.has(topic)) return false;
-  const fetched = traffic.reads.fetchedTopics(groupId);
-  // A member that fetches nothing at all may not have started yet.
-  return fetched.size > 0 && !fetched.has(topic);
+  const fetched = traffic.reads.fetchedPartitions(groupId);
+  const isFetched = fetched.some((one) => one.topic === topic && one.partition === partition);
+  // A member that fetches no other topic may not have started yet.
+  return !isFetched && fetched.some((one) => one.topic !== topic);
 }
 
 /** Keeps the ranges that have a record for their group. */

@@ -99,7 +99,7 @@ export const resetForFile = (broker: RemoteBroker, { registry = false }: RunnerO
 export async function prepareTest(broker: RemoteBroker, options: RunnerOptions = {}) {
   const { resetBeforeEach: reset } = options;
   if (reset) await broker.reset(reset === true ? {} : reset);
-  else if (!options.shared) await broker[PLUMBING].startTest();
+  if (!options.shared) await broker[PLUMBING].startTest();
 }
 
 /** What to add to the failure of a test if the last reset has given up waiting for idle. */

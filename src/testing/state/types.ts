@@ -42,8 +42,8 @@ export interface ResetOptions {
    */
   readonly deleteSubjects?: boolean | undefined;
   /**
-   * The wait for idle gives up after this many milliseconds without a commit or a write, and 0 skips
-   * it. By default the broker's `resetQuietPeriod`, which is 1000.
+   * The wait for idle gives up after this many milliseconds without a commit or a write, and 0
+   * skips it. By default the broker's `resetQuietPeriod`, which is 1000.
    */
   readonly quietPeriod?: number | undefined;
 }

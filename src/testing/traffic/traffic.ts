@@ -61,8 +61,8 @@ export class Traffic implements RequestInterceptor {
     readonly topics: readonly string[];
     readonly node?: number;
   }>();
-  /** By group id, the latest request of a member in this test. The time is that of the brokers. */
-  readonly lastMemberRequests = new BoundedMap<string, { timestamp: number; session: Session }>(
+  /** By group id, the latest request of a member. `advanceTime` does not affect its time. */
+  readonly lastMemberRequests = new BoundedMap<string, { timeMs: number; session: Session }>(
     MAX_GROUPS,
   );
   /** The topics that existed at the last `startTest()`. A reset does not change this. */
@@ -117,7 +117,11 @@ export class Traffic implements RequestInterceptor {
   onNextTest(): void {
     this.writtenTopics.clear();
     this.producedTopics.clear();
-    this.lastMemberRequests.clear();
+    // Many tests have their own consumers. The next test must not wait for those to come back.
+    for (const [groupId, { session }] of this.lastMemberRequests) {
+      const state = this.connections.get(session)?.consumer?.membership.state;
+      if (state !== 'member' && state !== 'classic-member') this.lastMemberRequests.delete(groupId);
+    }
   }
 
   /** Clears the journal and the faults. */

@@ -222,7 +222,8 @@ async function changelogsIn({ client, connections }: ClientFacts, all: readonly 
   const fetched = connections.all.flatMap((trace) =>
     trace.partitions.filter(({ fetch }) => fetch?.isInLatestFetch),
   );
-  const committed = all.filter((at) => at.committed !== undefined);
+  // A reset of a test broker commits the start offset on behalf of each running group.
+  const committed = all.filter((at) => at.committed !== undefined && at.committed > at.start);
   const inputs = new Set([...fetched, ...committed].map(({ topic }) => topic));
   if (inputs.size === 0 || connections.whyIncomplete !== undefined) return [];
   const others = new Set(all.map(({ topic }) => topic).filter((topic) => !inputs.has(topic)));

@@ -93,8 +93,8 @@ export function observations(facts: Facts): Phrase[] {
       facts.changelogs,
       'topic',
       (topic) =>
-        msg`Not checked: the compacted topic ${fmt.topic(topic)}, which the group neither fetches nor
-          commits.`,
+        msg`Not checked: the compacted topic ${fmt.topic(topic)}, which the group neither fetches
+          nor commits.`,
     ),
     facts.isPartial && msg`Not checked: some of its topics or partitions.`,
     facts.error && msg`Not checked: offsets${fmt.quoted(facts.error.message)}.`,

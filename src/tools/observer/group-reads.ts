@@ -141,14 +141,13 @@ export class GroupReads {
     });
   }
 
-  /** The topics in the latest fetches of the members, and those that former members have read. */
-  fetchedTopics(groupId: string): Set<string> {
+  /** The partitions in the latest fetches of the members, and those that former members read. */
+  fetchedPartitions(groupId: string): PartitionId[] {
     const isInLatestFetch = ({ consumer, progress }: Fetcher) =>
       progress.fetch?.generation === consumer.fetches.generation;
-    const fetched = this.#entriesOf(groupId).filter(({ ownership, start }) =>
+    return this.#entriesOf(groupId).filter(({ ownership, start }) =>
       ownership ? [...ownership.fetchers].some(isInLatestFetch) : start !== undefined,
     );
-    return new Set(fetched.map(({ topic }) => topic));
   }
 
   /** One item for each partition of a member. `isFetched`: an open connection may fetch it. */

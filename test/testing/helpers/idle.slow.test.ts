@@ -20,6 +20,7 @@ import {
   SyncGroup,
 } from '../../../src/protocol/apis';
 import { encodeAssignment, encodeSubscription } from '../../../src/protocol/consumer-protocol';
+import { PLUMBING } from '../../../src/testing/plumbing';
 import '../../../src/testing/runners/jest/matchers';
 import { eventually } from '../../support/eventually';
 import { channelTo, consume, LONG_TIMEOUT, ONCE, producerOf, withValues } from './support';
@@ -32,7 +33,7 @@ let broker: RunningBroker;
 let printed: jest.SpyInstance;
 
 async function start(options: StartBrokerOptions = {}) {
-  const compacted = { topic: 'state', settings: { 'cleanup.policy': 'compact' } };
+  const compacted = { topic: 'state', partitions: 2, settings: { 'cleanup.policy': 'compact' } };
   broker = await startBroker({
     topics: ['orders:2', 'invoices', 'emails', 'ticks', compacted],
     settings: { 'offsets.topic.num.partitions': 1, 'transaction.state.log.num.partitions': 1 },
@@ -80,7 +81,7 @@ async function consumerOf(groupId: string) {
         protocols: [{ name: 'range', metadata: encodeSubscription({ topics }) }],
       });
       member = { memberId, generationId };
-      const assignedPartitions = topics.map((topic) => ({ topic, partitions: [0] }));
+      const assignedPartitions = topics.map((topic) => ({ topic, partitions: [0, 1] }));
       const assignments = [{ memberId, assignment: encodeAssignment({ assignedPartitions }) }];
       await channel.request(SyncGroup, 2, { groupId, ...member, assignments });
       return this;
@@ -207,10 +208,18 @@ describe('the definition of idle', () => {
     await (await memberOf('billing', 'orders')).leave();
     await write('orders');
     await expectBusy('group billing has no running member, and has not committed orders-0');
-    await broker.advanceTime('7s');
-    await expectIdle();
+    await broker.waitForIdle({ allowNoInput: true });
     await memberOf('billing', 'orders');
     await expectBusy(UNCOMMITTED);
+  });
+
+  test('a member whose session has expired through advanceTime() still counts', async () => {
+    const billing = await memberOf('billing', 'orders');
+    await billing.commit('orders', 0);
+    await broker.reset();
+    await broker.advanceTime('1h', { sessions: true });
+    await write('orders');
+    await expectBusy('has not committed orders-0');
   });
 
   test('an open transaction counts until it ends, and its marker needs no commit', async () => {
@@ -241,10 +250,17 @@ describe('the definition of idle', () => {
     await expectIdle();
   });
 
+  test('a changelog does not count although the group still fetches its empty partition', async () => {
+    await (await memberOf('billing', 'orders', 'state')).fetch(['orders', 'state'], 0n, [1]);
+    await writeAsClient('state');
+    await expectIdle();
+  });
+
   type Member = Awaited<ReturnType<typeof memberOf>>;
   test.each<[string, string, (member: Member) => Promise<unknown>]>([
     ['it is not compacted', 'ticks', (member) => member.fetch(['orders'])],
     ['the group fetches it', 'state', (member) => member.fetch(['orders', 'state'])],
+    ['the group fetches no other topic', 'state', (member) => member.fetch(['state'], 0n, [1])],
     ['the group has not fetched yet', 'state', async () => undefined],
     [
       'the group has committed in it',
@@ -393,6 +409,16 @@ describe('reset()', () => {
     await expect(broker.expectMessages('invoices', 0, NOW)).rejects.toThrow(sentence);
     await broker.reset();
     expect(await nextFailure()).not.toContain('An earlier test');
+  });
+
+  test('the note about unfinished work ends with the start of a second test', async () => {
+    await memberOf('billing', 'orders');
+    await write('orders');
+    await broker.reset({ quietPeriod: 1 });
+    await broker[PLUMBING].startTest();
+    expect(await broker[PLUMBING].unfinishedWork()).toContain(UNCOMMITTED);
+    await broker[PLUMBING].startTest();
+    expect(await broker[PLUMBING].unfinishedWork()).toBeNull();
   });
 
   test('gives up at the timeout of waits, however long the quiet period is', async () => {

@@ -1,5 +1,5 @@
 /** Tests with a mistake must fail. Correct tests that look similar must pass. */
-import { connectBroker, type RunningBroker, startBroker, type TestHelpers } from '../../../src';
+import { connectBroker, type RemoteBroker, type RunningBroker, startBroker } from '../../../src';
 import '../../../src/testing/runners/jest/matchers';
 import { PLUMBING } from '../../../src/testing/plumbing';
 import { consume, LONG_TIMEOUT, ONCE, producerOf, withValues } from './support';
@@ -26,7 +26,7 @@ async function warningsOf(promise: Promise<unknown>): Promise<string> {
 }
 
 describe.each(['in this process', 'over the control port'])('%s', (place) => {
-  let helpers: TestHelpers;
+  let helpers: RemoteBroker;
   beforeAll(async () => {
     const { controlUrl, controlToken: token } = broker;
     helpers = place === 'in this process' ? broker : await connectBroker(controlUrl, { token });

@@ -549,6 +549,7 @@ class Broker:
         `delete_topics` keeps the initial topics and those that a consumer reads. With "new"
         it also keeps those from before the test. `delete_subjects` empties the registry.
         """
+        _must_not_block("reset")
         deleted = {"delete_topics": delete_topics, "delete_subjects": delete_subjects}
         self._call("reset", quiet_period=milliseconds("quiet_period", quiet_period, 60), **deleted)
         note = self._call("unfinishedWork")
