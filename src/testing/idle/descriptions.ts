@@ -35,7 +35,10 @@ export function remediesFor(work: readonly PendingWork[], isNamed: boolean): str
     ...(topics.length > 0 ? [`${quoted(topics)} to the option ignoreTopics`] : []),
   ];
   if (options.length > 0) {
-    remedies.push(`If the test should not wait for that, add ${options.join(', or ')}.`);
+    remedies.push(
+      'If this is your service, look for an error in its log. If the test should not wait for ' +
+        `it, as for a client that is paused or left open, add ${options.join(', or ')}.`,
+    );
   }
   return [...new Set(remedies)];
 }

@@ -63,6 +63,7 @@ export class IdleWaits {
       progress.checkDone();
       if (problem !== undefined) throw new NotReadyError(problem);
     });
+    this.#warnIfStillBusy(progress);
     if (!wait.allowNoInput) warnAboutSimilarTopics(progress);
   }
 
@@ -73,6 +74,7 @@ export class IdleWaits {
       await this.helpers.afterRepeats(() => progress.update());
       progress.checkDone();
     });
+    this.#warnIfStillBusy(progress);
   }
 
   /** Does not reject if the service stays busy, but sets `unfinishedWork`. */
@@ -99,6 +101,11 @@ export class IdleWaits {
           `An earlier test left work unfinished: ${error.message}. Its output may have reached ` +
           'this test. Call waitForIdle() at the end of that test, or raise the option ' +
           'resetQuietPeriod.';
+        // Late output can also make a wrong test pass, and then no failure would say so.
+        this.#warnOnce(
+          'reset',
+          `ottla: a reset gave up waiting, so output may reach later tests: ${error.message}.`,
+        );
       }
     });
   }
@@ -123,21 +130,35 @@ export class IdleWaits {
     return new Progress(this.cluster, scope, (work) => {
       // The time limit for a rejoin does not apply to a named group, or in a reset.
       if (!work.group.isConnected && (groups !== undefined || isReset)) return;
-      const key = `${work.group.isConnected} ${work.group.groupId}`;
       const warning = slowWaitWarning(work);
-      if (warning === undefined || this.#warned.has(key)) return;
-      this.#warned.set(key, true);
-      printWarning(warning);
+      if (warning) this.#warnOnce(`${work.group.isConnected} ${work.group.groupId}`, warning);
     });
+  }
+
+  #warnOnce(key: string, warning: string): void {
+    if (this.#warned.has(key)) return;
+    this.#warned.set(key, true);
+    printWarning(warning);
+  }
+
+  #warnIfStillBusy({ rounds }: Progress): void {
+    if (rounds < MAX_ROUNDS) return;
+    this.#warnOnce(
+      'rounds',
+      'ottla: records kept arriving, so a wait for idle ended after the groups had caught up ' +
+        `${MAX_ROUNDS} times. Add the topics of periodic producers to the option ignoreTopics.`,
+    );
   }
 
   #withDiagnosis(wait: Wait & IdleOptions, progress: Progress): Wait {
     const explain = async () => {
-      const { work, rounds } = progress;
+      const { work, rounds, groups } = progress;
+      // One round for each stage of a pipeline is normal.
+      const hasTraffic = work.length > 0 && rounds > 0 && rounds >= groups.length;
       const busy = work.flatMap((one) => ('group' in one ? one.group.groupId : []));
       const groupIds = new Set(busy.length > 0 ? busy : wait.groups);
       const sentences = [
-        ...(work.length > 0 && rounds > 0 ? ['New records arrived during the wait.'] : []),
+        ...(hasTraffic ? ['New records arrived during the wait.'] : []),
         ...remediesFor(work, wait.groups !== undefined),
       ];
       return [
@@ -174,7 +195,7 @@ class Progress {
       producedTopics: new Set(traffic.producedTopics),
       writtenTopics: new Set(traffic.writtenTopics),
     };
-    const { groups, work } = await findPendingWork(this.cluster, this.scope);
+    const { groups, work } = await findPendingWork(this.cluster, this.scope, this.groups);
     this.groups = groups;
     const before = new Map(this.work.map((one) => [one.id, one]));
     this.work = work.flatMap((one) => remainderOf(before.get(one.id), one) ?? []);
@@ -209,7 +230,7 @@ function matcherOf(patterns: readonly string[]): (name: string) => boolean {
 }
 
 const topicsReadBy = (groups: readonly WatchedGroup[]) => [
-  ...new Set(groups.flatMap(({ topics }) => topics)),
+  ...new Set(groups.flatMap(({ topics, hasStopped }) => (hasStopped ? [] : topics))),
 ];
 
 const looksMistyped = (name: string, topics: readonly string[]) =>

@@ -22,6 +22,11 @@ export interface InputPartition extends TopicPartition {
  */
 export function manualAssignments({ connections, reads }: Traffic): Map<string, InputPartition[]> {
   const assignments = new Map<string, InputPartition[]>();
+  const usedByAny = new Set(
+    [...connections.values()].flatMap(({ usedOffsets }) =>
+      [...usedOffsets.values()].flatMap((used) => [...used]),
+    ),
+  );
   for (const { clientId, usedOffsets } of connections.values()) {
     for (const [groupId, used] of usedOffsets) {
       for (const other of connections.values()) {
@@ -35,10 +40,13 @@ export function manualAssignments({ connections, reads }: Traffic): Map<string, 
               firstFetchOffset: fetch?.first,
             })),
         );
-        // Its other partitions count too, because it has no offset for one that was empty so far.
-        if (fetched.some((id) => used.has(partitionName(id)))) {
-          assignments.set(groupId, [...(assignments.get(groupId) ?? []), ...fetched]);
-        }
+        if (!fetched.some((id) => used.has(partitionName(id)))) continue;
+        // It has no offset for a partition that was empty so far. But a partition with offsets of
+        // another group is probably that group's, which has the same client id.
+        const own = fetched.filter(
+          (id) => used.has(partitionName(id)) || !usedByAny.has(partitionName(id)),
+        );
+        assignments.set(groupId, [...(assignments.get(groupId) ?? []), ...own]);
       }
     }
   }

@@ -41,6 +41,8 @@ export interface WatchedGroup {
   /** A group that only uses `assign()` does not exist until its first commit. */
   readonly state: CoordinatedGroup | undefined;
   readonly isConnected: boolean;
+  /** Its time to rejoin has ended during the wait. It only has to commit what it has received. */
+  readonly hasStopped: boolean;
   /** They need not exist. */
   readonly topics: readonly string[];
   /** Undefined unless it uses `assign()`. */
@@ -63,12 +65,19 @@ export type PendingWork = { readonly id: string | object } & (
   | { readonly kind: 'write'; readonly topic: string }
 );
 
-/** Throws NotReadyError if a leader, a coordinator or a named group is unavailable. */
-export function findPendingWork(cluster: TestCluster, scope: Scope) {
+/**
+ * `previous` has the groups of the same wait's last call. Throws NotReadyError if a leader, a
+ * coordinator or a named group is unavailable.
+ */
+export function findPendingWork(
+  cluster: TestCluster,
+  scope: Scope,
+  previous: readonly WatchedGroup[],
+) {
   const nodes = new Nodes(cluster);
   return nodes.attempt(async (client) => {
     const coordinators = currentCoordinators(cluster, nodes);
-    const groups = await watchedGroups(cluster, client, coordinators, scope);
+    const groups = await watchedGroups(cluster, client, coordinators, scope, previous);
     // There must be no `await` between these lines. Otherwise a record could move from a stage that
     // has not been checked yet to one that has.
     const ranges = groups.flatMap((group) => unfinishedRanges(cluster, nodes, group, scope));
@@ -105,6 +114,7 @@ async function watchedGroups(
   client: ClusterClient,
   coordinators: RunningNodes,
   scope: Scope,
+  previous: readonly WatchedGroup[],
 ): Promise<WatchedGroup[]> {
   const { traffic, platform } = cluster;
   const states = new Map(groupsOf(coordinators, cluster).map((state) => [state.groupId, state]));
@@ -126,7 +136,8 @@ async function watchedGroups(
       last !== undefined &&
       platform.clock.monotonicMs() - last.timeMs < REJOIN_TIMEOUT_MS &&
       (!scope.isReset || traffic.connections.has(last.session));
-    if (scope.groups === undefined && !isConnected && !mayRejoin) continue;
+    const hasStopped = scope.groups === undefined && !isConnected && !mayRejoin;
+    if (hasStopped && (scope.isReset || !previous.some((one) => one.groupId === groupId))) continue;
     const topics = manualAssignment?.map(({ topic }) => topic) ?? [
       ...(state ? topicsOf(state, traffic, coordinators.image) : []),
       ...(await matchingTopics(client, state?.patterns ?? [])),
@@ -139,7 +150,15 @@ async function watchedGroups(
       state?.type === 'share'
         ? await offsetsOfGroup(client, { group: groupId, type: 'share' })
         : undefined;
-    groups.push({ groupId, state, isConnected, topics, manualAssignment, shareOffsets });
+    groups.push({
+      groupId,
+      state,
+      isConnected,
+      hasStopped,
+      topics,
+      manualAssignment,
+      shareOffsets,
+    });
   }
   return groups;
 }
@@ -153,9 +172,7 @@ function unfinishedRanges(cluster: TestCluster, nodes: Nodes, group: WatchedGrou
   const { image } = nodes;
   const { groupId, state, shareOffsets } = group;
   const inputs = group.manualAssignment ?? partitionsOf(groupId, group.topics, traffic, image);
-  const skipped = new Map(
-    traffic.reads.of(groupId, image).map((one) => [partitionName(one), one.skipped]),
-  );
+  const reads = new Map(traffic.reads.of(groupId, image).map((one) => [partitionName(one), one]));
   const ranges: PendingRecords[] = [];
   for (const { topic, partition, firstFetchOffset } of inputs) {
     if (scope.ignoresTopic(topic) || !image.topicByName(topic)?.partitions.get(partition)) continue;
@@ -175,13 +192,14 @@ function unfinishedRanges(cluster: TestCluster, nodes: Nodes, group: WatchedGrou
     // A commit beyond the end says nothing about the records that are there.
     const isValid = committed !== undefined && committed <= logEnd;
     const position = isValid ? committed : (firstFetchOffset ?? startOffset);
-    add('uncommitted', position, logEnd);
+    const { skipped = [], receivedUpTo = 0 } = reads.get(name) ?? {};
+    add('uncommitted', position, group.hasStopped ? Math.min(receivedUpTo, logEnd) : logEnd);
     // A consumer that only watches an output may well begin at its end. A service must not miss the
     // input of the test.
     const isInput = scope.groups !== undefined || traffic.producedTopics.has(topic);
-    if (!isInput || scope.isReset) continue;
+    if (!isInput || scope.isReset || group.hasStopped) continue;
     const firstOfTest = traffic.endsBeforeTest.get(name) ?? 0;
-    for (const { from, to } of skipped.get(name) ?? []) {
+    for (const { from, to } of skipped) {
       add('skipped', Math.max(from, firstOfTest), Math.min(to, position));
     }
   }

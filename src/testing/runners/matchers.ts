@@ -13,7 +13,14 @@ type Where<As extends Decoding> = MessagePattern | ((message: Message<As>) => un
 type JsonWhere<Value> = MessagePattern | ((message: Message<'json', Value>) => unknown);
 type JsonOptions = MatcherOptions<'json'> & { readonly as: 'json' };
 
-export type MatcherOptions<As extends Decoding = Decoding> = Omit<ExpectOptions<As>, 'where'>;
+export interface MatcherOptions<As extends Decoding = Decoding>
+  extends Omit<ExpectOptions<As>, 'where'> {
+  /**
+   * For how many milliseconds no further message may arrive, after `.not` or when the count is
+   * reached. By default 500. After `.not`, a `timeout` without `during` has the same meaning.
+   */
+  readonly during?: number;
+}
 
 /** For `expect(broker)`. Always await them. `where` is the option of `messages()`. */
 export interface BrokerMatchers {
@@ -63,7 +70,7 @@ export const matchers = {
   toHaveMessage(this: MatcherState, broker: unknown, topic: string, ...rest: WhereAndOptions) {
     const text = `expect(broker).${this.isNot ? 'not.' : ''}toHaveMessage(${inspect(topic)})`;
     checkBroker(text, broker);
-    const options = optionsOf(text, rest);
+    const options = optionsOf(text, rest, this.isNot);
     if (this.isNot) return track(this, text, () => broker.expectMessages(topic, 0, options));
     // One message is enough, so this neither watches nor waits for idle.
     const { during, groups, ignoreGroups, ignoreTopics, ...others } = options;
@@ -125,7 +132,7 @@ function checkBroker(text: string, broker: unknown): asserts broker is Broker {
   throw new TypeError(`${text}: expect() needs a broker, not ${inspect(broker, { depth: 0 })}.`);
 }
 
-function optionsOf(text: string, given: WhereAndOptions): ExpectOptions {
+function optionsOf(text: string, given: WhereAndOptions, isNot = false): ExpectOptions {
   const [where = {}, options = {}] = given;
   // A variable that is undefined by mistake would match every message.
   if (given.length > 0 && given[0] === undefined) {
@@ -134,7 +141,8 @@ function optionsOf(text: string, given: WhereAndOptions): ExpectOptions {
   if (typeof options !== 'object' || options === null || 'where' in options) {
     throw new TypeError(`${text}: pass the fields first, and then options like { timeout: 1000 }.`);
   }
-  return { ...options, where };
+  const { during = isNot ? options.timeout : undefined } = options;
+  return { ...options, where, ...(during !== undefined && { during }) };
 }
 
 /** Undefined if the wait succeeds. Rethrows errors that are not about the count. */

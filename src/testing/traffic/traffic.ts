@@ -119,8 +119,9 @@ export class Traffic implements RequestInterceptor {
     this.producedTopics.clear();
     // Many tests have their own consumers. The next test must not wait for those to come back.
     for (const [groupId, { session }] of this.lastMemberRequests) {
-      const state = this.connections.get(session)?.consumer?.membership.state;
-      if (state !== 'member' && state !== 'classic-member') this.lastMemberRequests.delete(groupId);
+      const memberId = this.connections.get(session)?.consumer?.membership.memberId;
+      const isMember = memberId && this.coordinators.mayHaveMember(groupId, memberId);
+      if (!isMember) this.lastMemberRequests.delete(groupId);
     }
   }
 

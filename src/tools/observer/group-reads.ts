@@ -1,7 +1,7 @@
 /**
  * What the groups of an embedded cluster have read and skipped, for the test helpers. It joins the
  * assignments that coordinators hand out with the fetches that the leaders track
- * (`consumer-traces.ts`). All nodes share it, so it outlives their restarts.
+ * (`consumer-tracker.ts`). All nodes share it, so it outlives their restarts.
  */
 import { BoundedMap } from '../../base/bounded-map';
 import type { Offset, Uuid } from '../../base/ids';
@@ -74,6 +74,8 @@ interface Entry extends PartitionId {
   start: Offset | undefined;
   /** The offsets that no connection of the group can have received. */
   skipped: Ranges;
+  /** The state of the latest fetcher. It outlives the member. */
+  lastFetch?: { readonly receivedUpTo: Offset } | undefined;
 }
 
 class Group {
@@ -107,7 +109,7 @@ export class GroupReads {
     });
   }
 
-  /** Where the group started reading each partition, and what it has skipped. */
+  /** Where the group started reading each partition, and what it has skipped and received. */
   of(groupId: string, image: MetadataImage) {
     const entries = this.#entriesOf(groupId).filter(({ topicId }) =>
       image.topicById(topicId ?? ''),
@@ -117,9 +119,9 @@ export class GroupReads {
       ({ topic, partition, start }) =>
         (start ?? this.coordinators.committedOffset(groupId, topic, partition)) !== undefined,
     );
-    return entries.map(({ topic, partition, ownership, start, skipped }) => {
+    return entries.map(({ topic, partition, ownership, start, skipped, lastFetch }) => {
       const offset = start ?? (isRunning && ownership !== undefined ? 0 : undefined);
-      return { topic, partition, offset, skipped };
+      return { topic, partition, offset, skipped, receivedUpTo: lastFetch?.receivedUpTo ?? 0 };
     });
   }
 
@@ -221,6 +223,13 @@ export class GroupReads {
     // If the group has rewound, it now reads what it had skipped.
     if (entry.skipped.length > 0) entry.skipped = below(entry.skipped, offset);
     if (ownership === undefined) return;
+    const { fetch } = fetcher.progress;
+    if (
+      entry.lastFetch !== fetch &&
+      this.coordinators.mayHaveMember(entry.groupId, ownership.memberId)
+    ) {
+      entry.lastFetch = fetch;
+    }
     // An additional connection may belong to another consumer, so its first offset proves nothing.
     const isConclusive = ownership.fetchers.size === 0 || ownership.fetchers.has(fetcher);
     let received = ownership.receivedUpTo;
@@ -284,6 +293,7 @@ export class GroupReads {
         this.#assign(groupId, { memberId, consumer }, topics, isRejoin, services.image());
       }
     };
+    if (request.handler.api.name === 'LeaveGroup' || body.memberEpoch < 0) this.#onLeave(groupId);
     switch (request.handler.api.name) {
       case 'JoinGroup': {
         const group = this.#group(groupId);
@@ -334,6 +344,13 @@ export class GroupReads {
         for (const result of (response as ResponseDraft<typeof DeleteGroups>).results) {
           if (!result.errorCode) this.#groups.delete(result.groupId);
         }
+    }
+  }
+
+  /** A Fetch of the member may still be waiting, but nobody will handle its records. */
+  #onLeave(groupId: string): void {
+    for (const entry of this.#entriesOf(groupId)) {
+      entry.lastFetch &&= { receivedUpTo: entry.lastFetch.receivedUpTo };
     }
   }
 

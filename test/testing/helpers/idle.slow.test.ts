@@ -20,6 +20,7 @@ import {
   SyncGroup,
 } from '../../../src/protocol/apis';
 import { encodeAssignment, encodeSubscription } from '../../../src/protocol/consumer-protocol';
+import { REJOIN_TIMEOUT_MS } from '../../../src/testing/idle/inputs';
 import { PLUMBING } from '../../../src/testing/plumbing';
 import '../../../src/testing/runners/jest/matchers';
 import { eventually } from '../../support/eventually';
@@ -113,9 +114,9 @@ async function consumerOf(groupId: string) {
           },
         ],
       }),
-    async leave() {
+    async leave({ staysConnected = false } = {}) {
       await channel.request(LeaveGroup, 1, { groupId, memberId: member.memberId });
-      channel.close();
+      if (!staysConnected) channel.close();
     },
   };
 }
@@ -164,6 +165,7 @@ describe('the definition of idle', () => {
     await Promise.all([write('ticks'), write('orders')]);
     await broker.waitForIdle();
     expect(await broker.messages('invoices')).toHaveLength(1);
+    expect(warnings()).toContainEqual(expect.stringContaining('records kept arriving'));
   });
 
   test('steady traffic does not hide a group that never commits', async () => {
@@ -211,6 +213,29 @@ describe('the definition of idle', () => {
     await broker.waitForIdle({ allowNoInput: true });
     await memberOf('billing', 'orders');
     await expectBusy(UNCOMMITTED);
+  });
+
+  test('a group that stops must still commit what it has received, but nothing later', async () => {
+    const billing = await memberOf('billing', 'orders');
+    await write('orders');
+    await billing.fetch(['orders']);
+    const probe = await memberOf('probe', 'invoices');
+    await probe.fetch(['invoices']);
+    await Promise.all([billing.leave(), probe.leave({ staysConnected: true })]);
+    await write('invoices');
+    await probe.fetch(['invoices']);
+    const error = await broker.waitForIdle({ timeout: REJOIN_TIMEOUT_MS + 100 }).catch(String);
+    expect(error).toContain('group billing has no running member, and has not committed orders-0');
+    expect(error).not.toContain('probe');
+  });
+
+  test('groups with assign() and the same client id do not get the partitions of each other', async () => {
+    const [billing, mailer] = [await consumerOf('billing'), await consumerOf('mailer')];
+    await Promise.all([billing.commit('orders', 0), mailer.commit('orders', 0)]);
+    await Promise.all([billing.fetch(['orders']), mailer.fetch(['orders', 'invoices'])]);
+    await write('invoices');
+    await mailer.commit('invoices', 1);
+    await expectIdle();
   });
 
   test('a member whose session has expired through advanceTime() still counts', async () => {
@@ -403,6 +428,7 @@ describe('reset()', () => {
     await write('orders');
     await broker.reset({ quietPeriod: 1 });
     await broker.reset();
+    expect(warnings()).toContainEqual(expect.stringContaining('a reset gave up waiting'));
     const sentence = `An earlier test left work unfinished: ${UNCOMMITTED}.`;
     expect(await nextFailure()).toContain(sentence);
     await write('invoices');

@@ -17,7 +17,7 @@ test.each(Object.keys(METHODS) as MethodName[])(
     const { properties = {}, required = [] } =
       described.components.schemas[body?.$ref?.split('/').at(-1)] ?? body ?? {};
     const names = { topic: 't', group: 'g', subject: 's', schema: '"int"' };
-    const needed = { ...names, count: 1, duration: 1, id: 1 };
+    const needed = { ...names, call: 'c', count: 1, duration: 1, id: 1 };
     const given = Object.entries(needed).filter(([field]) => required.includes(field));
     const response = await fetch(`${broker.controlUrl}/${name}`, {
       method: 'POST',
