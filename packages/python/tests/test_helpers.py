@@ -312,11 +312,11 @@ def test_a_missing_await_is_reported(kafka):
 
 
 def test_each_helper_can_be_awaited(kafka):
-    others = {"start", "connect", "stop", "log"}
+    others = {"start", "connect", "stop", "log", "get_bootstrap_server"}
     helpers = {name for name in vars(type(kafka)) if not name.startswith("_")} - others
     assert helpers == {name for name in dir(kafka.aio) if not name.startswith("_")}
 
 
-def test_a_broker_has_at_most_29_methods(kafka):
+def test_a_broker_has_at_most_29_methods_besides_the_getter_of_testcontainers(kafka):
     methods = {name for name in dir(kafka) if name[0] != "_" and callable(getattr(kafka, name))}
-    assert len(methods - {"start", "connect"}) <= 29
+    assert len(methods - {"start", "connect", "get_bootstrap_server"}) <= 29

@@ -214,6 +214,10 @@ class Broker:
     def __repr__(self) -> str:
         return f"<ottla.Broker {self.bootstrap_servers}>"
 
+    def get_bootstrap_server(self) -> str:
+        """Returns `bootstrap_servers`, for tests that were written for Testcontainers."""
+        return self.bootstrap_servers
+
     @property
     def log(self) -> str:
         """What the broker has logged, by default its warnings. It is empty after `connect()`."""
