@@ -42,7 +42,7 @@ describeInBrowser('the Groups view', () => {
     const page = await openPage(broker.consoleUrl, '#/groups?group=workers');
     await rowOf(page, 'Partitions', /orders.*1.*20.*20.*480.*500/).waitFor();
     await page
-      .getByText(/to acknowledge offset 480/)
+      .getByText(/record at offset 480.*held by.*worker-1/)
       .first()
       .waitFor();
     await screenshots(page, 'group-share');
