@@ -244,7 +244,7 @@ export interface MessagesOptions<As extends Decoding = Decoding, Value = AnyJson
 export interface ExpectOptions<As extends Decoding = Decoding>
   extends MessagesOptions<As>,
     IdleOptions {
-  /** How many milliseconds to watch even if all is idle: 0, or at least 10. By default 500. */
+  /** How many milliseconds to watch an idle service: 0, or at least 10 (default 500). */
   readonly during?: number;
 }
 

@@ -12,8 +12,8 @@ import type { Traffic } from '../traffic/traffic';
 export const REJOIN_TIMEOUT_MS = 7000;
 
 export interface InputPartition extends TopicPartition {
-  /** Where the group began to read, if it has. This offset counts until the group commits one. */
-  readonly firstFetchOffset: Offset | undefined;
+  /** Where a consumer with `assign()` began to read. For members, `GroupReads` knows that. */
+  readonly firstFetchOffset?: Offset | undefined;
 }
 
 /**
@@ -60,18 +60,11 @@ export function topicsOf(group: CoordinatedGroup, { reads }: Traffic, image: Met
 }
 
 /** All partitions of the topics, also those that the group has not noticed yet. */
-export function partitionsOf(
-  groupId: string,
-  topics: readonly string[],
-  { reads }: Traffic,
-  image: MetadataImage,
-): InputPartition[] {
-  const starts = new Map(reads.of(groupId, image).map((one) => [partitionName(one), one.offset]));
+export function partitionsOf(topics: readonly string[], image: MetadataImage): InputPartition[] {
   return [...new Set(topics)].flatMap((topic) =>
     Array.from({ length: image.topicByName(topic)?.partitions.length ?? 0 }, (_, partition) => ({
       topic,
       partition,
-      firstFetchOffset: starts.get(partitionName({ topic, partition })),
     })),
   );
 }

@@ -171,7 +171,7 @@ function unfinishedRanges(cluster: TestCluster, nodes: Nodes, group: WatchedGrou
   const { traffic } = cluster;
   const { image } = nodes;
   const { groupId, state, shareOffsets } = group;
-  const inputs = group.manualAssignment ?? partitionsOf(groupId, group.topics, traffic, image);
+  const inputs = group.manualAssignment ?? partitionsOf(group.topics, image);
   const reads = new Map(traffic.reads.of(groupId, image).map((one) => [partitionName(one), one]));
   const ranges: PendingRecords[] = [];
   for (const { topic, partition, firstFetchOffset } of inputs) {
@@ -191,8 +191,8 @@ function unfinishedRanges(cluster: TestCluster, nodes: Nodes, group: WatchedGrou
     };
     // A commit beyond the end says nothing about the records that are there.
     const isValid = committed !== undefined && committed <= logEnd;
-    const position = isValid ? committed : (firstFetchOffset ?? startOffset);
-    const { skipped = [], receivedUpTo = 0 } = reads.get(name) ?? {};
+    const { offset: firstRead, skipped = [], receivedUpTo = 0 } = reads.get(name) ?? {};
+    const position = isValid ? committed : (firstFetchOffset ?? firstRead ?? startOffset);
     add('uncommitted', position, group.hasStopped ? Math.min(receivedUpTo, logEnd) : logEnd);
     // A consumer that only watches an output may well begin at its end. A service must not miss the
     // input of the test.

@@ -82,7 +82,7 @@ export class CoordinatedGroup {
   readonly topics: readonly string[];
   /** The regular expressions that its members subscribe to (KIP-848). */
   readonly patterns: readonly string[];
-  /** Whether a running member has got its id, but has not joined with it yet. */
+  /** Whether a running member has received its id, but has not joined with it yet. */
   readonly hasPendingMember: boolean;
   readonly isKafkaStreams: boolean;
   readonly isKafkaJs: boolean;

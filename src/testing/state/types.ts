@@ -33,7 +33,7 @@ export interface StateHelpers {
 export interface ResetOptions {
   /**
    * Deletes the topics that are not in the option `topics`, unless a running client reads them.
-   * With `'new'`, those stay too that existed when a preset last began a test without a reset.
+   * With `'new'`, those stay too that existed when a preset last began a test.
    */
   readonly deleteTopics?: boolean | 'new' | undefined;
   /**
