@@ -10,7 +10,7 @@ import { type ClusterClient, isRequestError, orError } from '../admin/cluster-cl
 import { findGroup, type GroupDescription, listGroupsUnsorted } from '../admin/groups';
 import * as errors from './client-errors';
 import { leftWithRecord, manualAssignment, missingPartition, noMembers } from './empty-groups';
-import { collectClientFacts, collectFacts, type Facts } from './facts';
+import { collectClientFacts, collectFacts, type Facts, isOutdated } from './facts';
 import * as members from './members';
 import { describeState, observations } from './observations';
 import * as positions from './positions';
@@ -53,6 +53,8 @@ export const linesOf = (main: PlainExplanation, hasFacts = !main.isProblem): str
 /** How many groups, and how many clients without one, `explainAll` checks. */
 const MAX_GROUPS = 50;
 const MAX_CLIENTS = 5;
+/** A group whose members change all the time still needs an explanation. */
+const MAX_RETRIES = 3;
 
 /** The members of other protocols, such as Connect, have assignments that only they can read. */
 const EXPLAINED_PROTOCOLS = [CONSUMER_PROTOCOL_TYPE, 'share', 'streams'];
@@ -163,7 +165,14 @@ const MANUAL_ASSIGNMENT: Check[] = [
  * ChannelError or an ApiError if a broker does not respond, or rejects the request to describe the
  * group.
  */
-export async function explainGroup(client: ClusterClient, group: string): Promise<Explanation> {
+export const explainGroup = (client: ClusterClient, group: string): Promise<Explanation> =>
+  explainWithRetries(client, group, MAX_RETRIES);
+
+async function explainWithRetries(
+  client: ClusterClient,
+  group: string,
+  retries: number,
+): Promise<Explanation> {
   const description = (await orError(() => findGroup(client, group))) ?? missingGroup(group);
   if (isRequestError(description)) {
     const isOffline =
@@ -191,6 +200,9 @@ export async function explainGroup(client: ClusterClient, group: string): Promis
   const backlog = findings.some(replacesBacklog) ? undefined : await checkBacklog(facts);
   if (backlog !== undefined) findings.push(backlog);
   const [first, ...others] = findings.sort((a, b) => rank(a) - rank(b));
+  if (first?.isProblem && retries > 0 && (await orError(() => isOutdated(facts))) === true) {
+    return explainWithRetries(client, group, retries - 1);
+  }
   if (facts.error !== undefined && hasMembers && !first?.isProblem) throw facts.error;
   const main = first ?? (await describeState(facts));
   return explanation(group, main, others, observations(facts).map(fmt.render));

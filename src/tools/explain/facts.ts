@@ -12,7 +12,7 @@ import {
 } from '../admin/cluster-client';
 import { describeConfigs } from '../admin/configs';
 import { currentOffsets } from '../admin/group-offsets';
-import type { GroupDescription, Member } from '../admin/groups';
+import { findGroup, type GroupDescription, type Member } from '../admin/groups';
 import { inspect, inspectAll } from '../admin/inspect';
 import * as partitions from '../admin/partitions';
 import { countMessages } from '../admin/unread-messages';
@@ -215,6 +215,21 @@ export async function collectFacts(
     all: all.filter(({ topic }) => !changelogs.includes(topic)),
     error: isRequestError(found) ? found : undefined,
   };
+}
+
+/**
+ * Whether a member has joined or left since the group was described. The facts come from several
+ * requests, so they can then contradict each other: a clean exit looks like a crash, for example.
+ */
+export async function isOutdated({ client, description, all }: Facts): Promise<boolean> {
+  const current = await findGroup(client, description.group);
+  if (current === undefined) return description.state !== 'Dead';
+  const idsOf = ({ members }: GroupDescription) => `${members.map((one) => one.memberId).sort()}`;
+  if (idsOf(current) !== idsOf(description)) return true;
+  if (current.members.length > 0) return false;
+  // A member may have joined, committed and left again.
+  const offsets = await currentOffsets(client, current);
+  return all.some((at) => at.committed !== offsets.get(partitionName(at))?.offset);
 }
 
 /** Quix Streams and Faust subscribe to their changelogs, but read them only to restore state. */

@@ -4,7 +4,9 @@ import { CreatePartitions } from '../../../src/protocol/apis/create-partitions';
 import { FindCoordinator } from '../../../src/protocol/apis/find-coordinator';
 import { JoinGroup } from '../../../src/protocol/apis/join-group';
 import { OffsetFetch } from '../../../src/protocol/apis/offset-fetch';
+import type { ClusterClient } from '../../../src/tools/admin/cluster-client';
 import { Connections, isOpen } from '../../../src/tools/explain/connections';
+import { explainGroup } from '../../../src/tools/explain/explain';
 import type { Facts } from '../../../src/tools/explain/facts';
 import { unassigned } from '../../../src/tools/explain/members';
 import { Observer } from '../../../src/tools/observer/observer';
@@ -133,6 +135,52 @@ test.each([
   await expectCause(fixture, 'no-members', true, text);
   expect(await timeoutOf(fixture)).toMatch(text);
 });
+
+test.each([
+  ['starts', 0, 1],
+  ['starts and finishes', 0, 2],
+  ['finishes', 1, 2],
+])('a job that %s between any two requests of explain has no problem', async (_, from, to) => {
+  await using fixture = await startFixture();
+  await fixture.client('tool').commit('billing', 'orders', 0);
+  for (let run = 0, hasInterrupted = true; hasInterrupted; run++) {
+    fixture.advance(60_000);
+    await fixture.produce(1);
+    const job = fixture.client('shop');
+    const start = () => job.joinAlone().then(() => job.fetchAt(run));
+    const finish = async () => {
+      await job.commitAt(run + 1);
+      await job.leave();
+      await disconnect(fixture, job);
+    };
+    const runSteps = async (first: number, end?: number) => {
+      for (const step of [start, finish].slice(first, end)) await step();
+    };
+    await runSteps(0, from);
+    hasInterrupted = false;
+    const { client } = fixture.client('ottla-cli');
+    beforeRequest(client, run, async () => {
+      hasInterrupted = true;
+      await runSteps(from, to);
+    });
+    const { isProblem, sentence } = await explainGroup(client, 'billing');
+    expect(isProblem ? `before request ${run}: ${sentence}` : undefined).toBeUndefined();
+    expect(hasInterrupted || run > 0).toBe(true);
+    if (hasInterrupted) await runSteps(to);
+  }
+});
+
+/** Runs `action` before the request with this index. */
+function beforeRequest(client: ClusterClient, index: number, action: () => Promise<void>): void {
+  // biome-ignore lint/complexity/useLiteralKeys: the field is private
+  const transport = client['transport'];
+  const connect = transport.connect.bind(transport);
+  let count = 0;
+  transport.connect = async (node) => {
+    if (count++ === index) await action();
+    return connect(node);
+  };
+}
 
 test('a scheduled job has no problem, with a backlog between its runs or after a rewind', async () => {
   await using fixture = await startFixture();
