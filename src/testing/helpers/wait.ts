@@ -3,6 +3,9 @@ import type { Clock } from '../../platform/platform';
 import type { Group } from './types';
 
 const MAX_LISTED = 5;
+const MAX_POLL_INTERVAL_MS = 100;
+/** A wait polls less often as it gets longer, which delays its end by at most this fraction. */
+const BACKOFF = 0.05;
 
 /** A later attempt may succeed. The message describes the current state, in lower case. */
 export class NotReadyError extends Error {}
@@ -42,8 +45,10 @@ export async function waitFor<T>(
       if (!(error instanceof NotReadyError)) throw error;
       if (isLast) throw timedOut(wait, [error.message, ...((await explain?.()) ?? [])]);
     }
-    // Sleep as long as the attempt took, so that the clients in this process can also work.
-    await clock.sleep(Math.min(clock.monotonicMs() - attemptMs + 1, 100));
+    // Sleep at least as long as the attempt took, so that clients in this process can also work.
+    const nowMs = clock.monotonicMs();
+    const intervalMs = Math.max(nowMs - attemptMs + 1, BACKOFF * (nowMs - startMs));
+    await clock.sleep(Math.min(intervalMs, MAX_POLL_INTERVAL_MS));
   }
 }
 
