@@ -38,8 +38,7 @@ const TOGGLES = [
   'node::MakeCallback(*',
   'v8::internal::Runtime_CompileOptimized*',
 ];
-/** Otherwise the cleaner would compact the commits while they are counted. */
-const NO_COMPACTION = ['--set', 'log.cleaner.backoff.ms=86400000'];
+const FREEZE_CLOCK = ['--require', join(__dirname, 'freeze-clock.js')];
 const WARM_UP_REQUESTS = 12_000;
 /** The lowest round counts, because V8 collects garbage or discards code in some of them. */
 const ROUNDS = 6;
@@ -94,8 +93,8 @@ class Counter {
   async requests(suffix: string, ...options: readonly string[]): Promise<Counts> {
     // The warm-up would take much longer while callgrind counts.
     const tool = ['--instr-atstart=no', ...TOGGLES.map((name) => `--toggle-collect=${name}`)];
-    const start = this.#start([...NO_COMPACTION, ...options]);
-    const server = this.#run([EARLY_OPTIMIZATION, ...LARGE_YOUNG_GENERATION, ...start], ...tool);
+    const flags = [EARLY_OPTIMIZATION, ...LARGE_YOUNG_GENERATION, ...FREEZE_CLOCK];
+    const server = this.#run([...flags, ...this.#start(options)], ...tool);
     const tell = (...words: readonly string[]) =>
       runOrThrow('vgdb', [`--pid=${server.pid}`, ...words], { timeoutMs: TIMEOUT_MS });
     try {
@@ -103,7 +102,10 @@ class Counter {
       const socket = connect({ port, host: '127.0.0.1', noDelay: true });
       const counts: Record<string, number> = {};
       let dumps = 0;
-      for (const request of await prepareSmallRequests(port)) {
+      const requests = await prepareSmallRequests(port);
+      server.signal('SIGUSR2');
+      await server.until(/the clock is frozen/, TIMEOUT_MS);
+      for (const request of requests) {
         await send(socket, request, WARM_UP_REQUESTS);
         await tell('instrumentation', 'on');
         let lowest = Number.POSITIVE_INFINITY;
