@@ -29,8 +29,11 @@ export const USER_TESTS = {
     expectNoInvoice(service, { value: expect.objectContaining({ card: expect.any(String) }) }),
   toHaveMessage: ({ broker, name }, wait) =>
     expectOf(broker).toHaveMessage(`${name}.invoices`, { value: { total: 6 } }, wait),
-  'not.toHaveMessage': ({ broker, name }, wait) =>
-    expectOf(broker).not.toHaveMessage(`${name}.audit`, {}, { ...wait, groups: [name] }),
+  'not.toHaveMessage': ({ broker, name }, wait) => {
+    // Without `during`, a passing test would watch for its whole timeout.
+    const options = { ...wait, during: Math.min(wait.timeout, 500), groups: [name] };
+    return expectOf(broker).not.toHaveMessage(`${name}.audit`, {}, options);
+  },
   toHaveMessageCount: ({ broker, name }, wait) =>
     expectOf(broker).toHaveMessageCount(`${name}.invoices`, 3, {}, { ...wait, groups: [name] }),
   async requests(service) {
