@@ -87,7 +87,8 @@ export const KAFKA: TargetKind = {
     await formatKafka(file);
     return async () => {
       const server = startKafka(file, KAFKA_JVM_OPTIONS);
-      await untilOpen(port, server);
+      // The time until here is Kafka's startup time, so this polls every 5 ms.
+      await untilOpen(port, server, 5);
       return target('kafka', port, [server.pid], [logs], async () => {
         await server.stop();
         dir.end();

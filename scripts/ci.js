@@ -18,10 +18,11 @@ const INSTALL = {
 const README = script('tests', 'printed', 'test:readme');
 const PREPARE = script('downloads and builds for suites', 'never', 'compat', '--prepare', ...ifAll);
 /**
- * The simulation has no timeouts, so it can wait for the CPU time that other steps leave. The
- * fuzzer cannot, because it also starts real brokers.
+ * Lint and the simulation have no timeouts, so they can wait for the CPU time that other steps
+ * leave. The fuzzer cannot, because it also starts real brokers.
  */
-const SEARCHES = [
+const BACKGROUND = [
+  { ...STEPS.lint, niceness: 19 },
   { ...script('simulation', 'printed', 'simulate', '--ci', ...ifAll), niceness: 19 },
   ...(all ? [STEPS.fuzzer] : []),
 ];
@@ -49,17 +50,17 @@ function suitesWith(load) {
 
 async function main() {
   const run = new Run();
-  await run.inParallel([STEPS.lint, STEPS.layers, STEPS.package, INSTALL]);
+  await run.inParallel([STEPS.layers, STEPS.package, INSTALL]);
   // It runs alone, so that its duration is the one that a contributor sees.
   await run.inOrder([README]);
-  const searches = run.inParallel(SEARCHES);
+  const background = run.inParallel(BACKGROUND);
   const runSuites = (load) => run.inParallel(suitesWith(load), CONCURRENCY[load]);
   // The suites share the cache directory, so it must be complete before the first one starts.
   await Promise.all([run.inOrder([STEPS.slow, STEPS.browser]), run.inParallel([PREPARE])]);
   await Promise.all([runSuites('waits'), runSuites('computes')]);
   await run.inOrder(suitesWith('alone'));
   // The longest timed suite mostly waits, which leaves one core for the instruction counts.
-  await Promise.all([runSuites('timed'), run.inParallel(all ? [INSTRUCTIONS] : []), searches]);
+  await Promise.all([runSuites('timed'), run.inParallel(all ? [INSTRUCTIONS] : []), background]);
   if (spawnSync('git', ['rev-parse', 'HEAD']).status === 0) await run.inOrder(TREE);
   else run.total.skipped += TREE.length;
   process.exitCode = run.end();

@@ -4,7 +4,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type * as Ottla from '../../src';
 import { InitProducerId } from '../../src/protocol/apis';
-import { formatKafka, QUICK_JVM, startKafka, untilOpen } from '../support/apache-kafka';
+import { BROKER_JVM, formatKafka, startKafka, untilOpen } from '../support/apache-kafka';
 import { freePort, freePorts } from '../support/free-port';
 import { COMMAND, temporaryDir } from '../support/ottla';
 import { Server } from '../support/process';
@@ -207,7 +207,7 @@ export class Target {
 
   async #startKafka(file: string, port: number, clusterId?: string, java: string[] = []) {
     await formatKafka(file, clusterId);
-    const server = startKafka(file, ['-Xmx512m', ...QUICK_JVM, ...java]);
+    const server = startKafka(file, [...BROKER_JVM, ...java]);
     this.#stops.push(() => server.stop('SIGKILL'));
     await untilOpen(port, server);
     return server;

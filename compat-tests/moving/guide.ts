@@ -2,7 +2,7 @@
 import { ok } from 'node:assert';
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { delimiter, join, resolve } from 'node:path';
-import { javaArguments, QUICK_JVM } from '../support/apache-kafka';
+import { BROKER_JVM, javaArguments } from '../support/apache-kafka';
 import { COMMAND, watched } from '../support/ottla';
 import { runOrThrow, Server } from '../support/process';
 
@@ -51,7 +51,7 @@ export class Guide {
     };
     write('ottla', [process.execPath, COMMAND]);
     for (const [name, className] of Object.entries(SCRIPTS)) {
-      const options = ['-Xmx512m', ...QUICK_JVM];
+      const options = className === 'kafka.Kafka' ? BROKER_JVM : [];
       write(name, ['java', ...javaArguments(options, className, [])]);
     }
     this.#path = [bin, process.env.PATH].join(delimiter);

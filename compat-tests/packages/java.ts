@@ -2,6 +2,7 @@
 import { equal, match } from 'node:assert';
 import * as fs from 'node:fs';
 import { join } from 'node:path';
+import { QUICK_JVM } from '../support/apache-kafka';
 import { runOrThrow } from '../support/process';
 import { long } from '../support/suite';
 import {
@@ -22,10 +23,8 @@ const EXAMPLE = 'examples/junit';
 const TEST_VERSION = `${VERSION}-compat`;
 const WITH_JAR = `-Dottla.version=${TEST_VERSION}`;
 export const BATCH = ['-B', '-ntp'];
-/**
- * The JVMs end too soon to gain from the second compiler. The long timeout is for busy machines.
- */
-const QUICK = { JAVA_TOOL_OPTIONS: '-XX:TieredStopAtLevel=1', OTTLA_WAIT_TIMEOUT: '60000' };
+/** The long timeout is for busy machines. */
+const QUICK = { JAVA_TOOL_OPTIONS: QUICK_JVM.join(' '), OTTLA_WAIT_TIMEOUT: '60000' };
 export const WITH_NODE = { ...QUICK, OTTLA_NODE: process.execPath };
 export const passed = (count: string): RegExp =>
   new RegExp(`Tests run: ${count}, Failures: 0, Errors: 0, Skipped: 0$`, 'm');

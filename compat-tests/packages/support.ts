@@ -6,6 +6,7 @@ import { basename, delimiter, join } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
 import { systemErrorCode } from '../../src/base/system-error';
 import { ROOT } from '../embed/project';
+import { QUICK_JVM } from '../support/apache-kafka';
 import { cacheDir, installFromCondaForge } from '../support/cache';
 import { type Finished, isInstalled, type RunOptions, run, runOrThrow } from '../support/process';
 import type { OwnBrokersSuite } from '../support/suite';
@@ -34,7 +35,11 @@ const builds = new Map<Target, Promise<unknown>>();
  */
 export async function built(target: Target): Promise<string> {
   if (!builds.has(target)) {
-    const options = { cwd: ROOT, timeoutMs: 900_000 };
+    const options = {
+      cwd: ROOT,
+      env: { JAVA_TOOL_OPTIONS: QUICK_JVM.join(' ') },
+      timeoutMs: 900_000,
+    };
     builds.set(target, runOrThrow(process.execPath, ['scripts/package.js', target], options));
   }
   await builds.get(target);
@@ -102,7 +107,7 @@ function variablesWithoutNode(): Variables {
   const dirs = new Set(process.env.PATH?.split(delimiter));
   pathWithoutNode ??= [...dirs].map(withoutHiddenPrograms).join(delimiter);
   const hints = Object.keys(process.env).filter((name) =>
-    /^(NODE|NODE_OPTIONS|NODE_PATH|npm_node_execpath|OTTLA(_.*)?|KAFKA_.*)$/.test(name),
+    /^(NODE(_.*)?|npm_node_execpath|OTTLA(_.*)?|KAFKA_.*)$/.test(name),
   );
   return { ...Object.fromEntries(hints.map((name) => [name, undefined])), PATH: pathWithoutNode };
 }

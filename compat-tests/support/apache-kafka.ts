@@ -31,6 +31,20 @@ const STEPS_SOURCE = resolve(__dirname, '../java/TransactionSteps.java');
 /** Its compiled classes. The name changes with the source, so that the cache is never outdated. */
 const classes = join(home, `classes-${hash('sha1', readFileSync(STEPS_SOURCE)).slice(0, 8)}`);
 
+type JvmKind = 'broker' | 'client';
+const archiveOf = (kind: JvmKind): string => join(home, `${kind}.jsa`);
+
+/**
+ * Options for a JVM whose class path starts with Kafka's jars. Class data sharing (JEP 350) halves
+ * the CPU time of its start. The JVM ignores an archive that is missing or from another JDK.
+ */
+const quickKafkaJvm = (kind: JvmKind): string[] => [
+  ...QUICK_JVM,
+  `-XX:SharedArchiveFile=${archiveOf(kind)}`,
+  '-Xlog:cds*=off',
+];
+export const BROKER_JVM = ['-Xmx512m', ...quickKafkaJvm('broker')];
+
 /**
  * Returns why Apache Kafka is not available here. Returns undefined when its jars are downloaded.
  */
@@ -40,11 +54,35 @@ export async function missingKafka(): Promise<string | undefined> {
   }
   const reason = await missingJars(home, ARTIFACTS);
   // Suites run in parallel after `--prepare`, and must then only read the cache.
-  if (reason !== undefined || existsSync(join(classes, 'complete'))) return reason;
-  writeFileSync(join(home, 'log4j2.xml'), LOGGING);
-  await compileWithKafka(STEPS_SOURCE, classes);
-  writeFileSync(join(classes, 'complete'), '');
+  if (reason !== undefined) return reason;
+  if (!existsSync(join(classes, 'complete'))) {
+    writeFileSync(join(home, 'log4j2.xml'), LOGGING);
+    await compileWithKafka(STEPS_SOURCE, classes);
+    writeFileSync(join(classes, 'complete'), '');
+  }
+  if (!existsSync(archiveOf('broker'))) await createArchives();
   return undefined;
+}
+
+/** Runs a broker and a tool once. Each JVM saves the classes that it has loaded when it exits. */
+async function createArchives(): Promise<void> {
+  const dir = temporaryDir();
+  // An archive is valid for every class path that starts with this one.
+  const saving = (kind: JvmKind, ...args: string[]) => [
+    ...[...QUICK_JVM, `-XX:ArchiveClassesAtExit=${archiveOf(kind)}`],
+    ...['-cp', join(kafkaJars, '*'), LOGGING_OPTION, ...args],
+  ];
+  const { file, port } = await formatNewKafka(dir.path, '');
+  const server = new Server('java', saving('broker', 'kafka.Kafka', file));
+  try {
+    await untilOpen(port, server);
+    const create = ['--bootstrap-server', `localhost:${port}`, '--create', '--topic', 'orders'];
+    await runOrThrow('java', saving('client', 'org.apache.kafka.tools.TopicCommand', ...create));
+  } finally {
+    await server.stop();
+    stopKafkaTools();
+    dir.end();
+  }
 }
 
 /** The same for Kafka Streams. RocksDB makes it a large download. */
@@ -144,8 +182,8 @@ export async function compileWithKafka(source: string, dir: string): Promise<Jav
   const options = [...QUICK_JVM.map((option) => `-J${option}`), '-proc:none'];
   await runOrThrow('javac', [...options, ...paths, source], { timeoutMs: 120_000 });
   return (className, args) => [
-    ...['-Xmx128m', ...QUICK_JVM],
-    ...['-cp', [dir, libs].join(delimiter), LOGGING_OPTION, className, ...args],
+    ...['-Xmx128m', ...quickKafkaJvm('client')],
+    ...['-cp', [libs, dir].join(delimiter), LOGGING_OPTION, className, ...args],
   ];
 }
 
@@ -155,7 +193,7 @@ export type JavaClass = (className: string, args: readonly string[]) => string[]
 /** Starts a node of Apache Kafka with these properties. Its directory must be formatted. */
 export function startKafka(
   propertiesFile: string,
-  jvmOptions: readonly string[] = ['-Xmx512m', ...QUICK_JVM],
+  jvmOptions: readonly string[] = BROKER_JVM,
 ): Server {
   return new Server('java', javaArguments(jvmOptions, 'kafka.Kafka', [propertiesFile]));
 }
@@ -166,11 +204,7 @@ export async function withNewKafka(
   use: (address: string) => Promise<void>,
 ): Promise<void> {
   const dir = temporaryDir();
-  const file = join(dir.path, 'server.properties');
-  const [port, controllerPort] = [await freePort(), await freePort()];
-  const node = { dir: join(dir.path, 'data'), port, controllerPort, hasStaticVoters: true };
-  writeFileSync(file, kafkaProperties(node) + settings);
-  await formatKafka(file);
+  const { file, port } = await formatNewKafka(dir.path, settings);
   const server = startKafka(file);
   try {
     await untilOpen(port, server);
@@ -181,8 +215,17 @@ export async function withNewKafka(
   }
 }
 
+async function formatNewKafka(dir: string, settings: string) {
+  const file = join(dir, 'server.properties');
+  const [port, controllerPort] = [await freePort(), await freePort()];
+  const node = { dir: join(dir, 'data'), port, controllerPort, hasStaticVoters: true };
+  writeFileSync(file, kafkaProperties(node) + settings);
+  await formatKafka(file);
+  return { file, port };
+}
+
 /** Resolves when the port accepts connections. Rejects if the server ends before that. */
-export async function untilOpen(port: number, server: Server): Promise<void> {
+export async function untilOpen(port: number, server: Server, intervalMs = 100): Promise<void> {
   for (;;) {
     const isOpen = await new Promise<boolean>((resolve) => {
       const socket = connect(port, '127.0.0.1');
@@ -194,7 +237,7 @@ export async function untilOpen(port: number, server: Server): Promise<void> {
     });
     if (isOpen) return;
     if (server.exitCode !== null) throw new Error(`the server ended:\n${server.output}`);
-    await new Promise((resolve) => setTimeout(resolve, 5));
+    await new Promise((resolve) => setTimeout(resolve, intervalMs));
   }
 }
 
@@ -238,7 +281,7 @@ export function javaArguments(
   const isServer = className === 'kafka.Kafka';
   return [
     ...heap,
-    ...(isServer ? [] : QUICK_JVM),
+    ...(isServer ? [] : quickKafkaJvm('client')),
     '-cp',
     `${join(home, 'libs', '*')}${delimiter}${classes}`,
     LOGGING_OPTION,

@@ -5,6 +5,7 @@
  * that. A `Script` belongs to no context, so here a worker compiles each module only once.
  */
 const inspector = require('node:inspector');
+const v8 = require('node:v8');
 const vm = require('node:vm');
 const { TestEnvironment } = require('jest-environment-node');
 const { testTimeout } = require('../../jest.config');
@@ -13,6 +14,10 @@ const { killWhenBlocked } = require('./watchdog');
 
 // A breakpoint blocks the thread too.
 if (inspector.url() === undefined) killWhenBlocked(testTimeout);
+
+// Optimized code is lost at the end of each test file, so it pays only for very hot functions. This
+// is about 20 times the default. Later versions of Node.js do not have the flag.
+if (process.version.startsWith('v20.')) v8.setFlagsFromString('--interrupt-budget=1500000');
 
 const { compileFunction } = vm;
 const compiled = new Map();
