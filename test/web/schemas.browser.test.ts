@@ -98,8 +98,11 @@ describeInBrowser('the console with a schema registry', () => {
     await page.evaluate('location.hash = "#/messages?topic=events&pane=produce"');
     await field(page, 'Format of the value').selectOption('schema');
     await field(page, 'Message of the value').selectOption('shop.Shipped');
+    // `fill` selects the text and then types. A sample that arrives in between would stay.
+    await eventually(async () => (await field(page, 'Value').inputValue()).includes('parcel'));
     await field(page, 'Value').fill('{"parcel":5}');
     await submit();
+    await page.getByText('Wrote offset 0 of events').waitFor();
     await rowOf(page, '{"parcel":5}').getByText('parcel').click();
     await button(page, 'Produce again').click();
     await field(page, 'Message of the value').waitFor();
