@@ -110,7 +110,7 @@ export async function runTests(
     },
   });
   // The table often lacks the reason of a failure.
-  for (const [failure] of finished.stderr.matchAll(/### Test .*\n.*\n/gm)) {
+  for (const [failure] of finished.stderr.matchAll(/### Test .*\n.*\n|\|FATAL\|.*\n/gm)) {
     process.stdout.write(failure);
   }
   return resultsOf(numbers, finished);

@@ -12,6 +12,11 @@ import {
   type TestResult,
 } from './build';
 
+/**
+ * On a busy machine, `0045_subscribe_many_updates` can fail because of a race in librdkafka: if it
+ * unsubscribes while it revokes partitions, it leaves the group but stays in the state `steady`,
+ * and never rejoins. `TEST_DEBUG=cgrp` shows that.
+ */
 const TESTS = [
   ...['0018', '0019', '0026', '0029', '0030', '0033', '0042', '0045', '0050', '0056', '0069'],
   ...['0081', '0083', '0089', '0091', '0093', '0099', '0102', '0103', '0109', '0112', '0113'],
