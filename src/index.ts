@@ -9,6 +9,7 @@ export type {
   Hold,
   HoldFilter,
   RebalanceOptions,
+  Sink,
 } from './testing/delivery/types';
 export {
   type RunnerOptions,

@@ -68,10 +68,10 @@ export interface ControlApi {
   startRedelivery(body: { groups?: string[] }): void;
   /** The redelivery counts of each group. It first waits for pending redeliveries. */
   redeliveries(body: Helpers.WaitOptions): Delivery.Redelivery[];
-  /** Starts a check of a service's guarantee, and returns when it needs input. */
-  startCheck(body: Delivery.GuaranteeOptions): Delivery.CheckStep;
-  /** Call it after producing the input. Fails with the verdict unless the guarantee has held. */
-  continueCheck(body: { id: number; cancel?: boolean }): Delivery.CheckStep;
+  /** Starts a check of a service's guarantee, and returns when it needs an action of the client. */
+  startCheck(body: Delivery.CheckRequest): Delivery.CheckStep;
+  /** Call it after the action. Fails with the verdict unless the guarantee has held. */
+  continueCheck(body: { id: number } & Delivery.CheckReply): Delivery.CheckStep;
   /** Empties all topics, and restores the settings, faults, nodes and clock. Clients continue. */
   reset(body: ResetOptions): void;
   /** Saves topics, records, committed offsets, settings and the clock. */

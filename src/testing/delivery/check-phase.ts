@@ -1,6 +1,6 @@
 /** One phase of a check: records the service's writes and commits, and injects the faults. */
 import { deferred } from '../../base/deferred';
-import type { Offset, TopicPartition } from '../../base/ids';
+import type { Offset } from '../../base/ids';
 import type { Clock } from '../../platform/platform';
 import type { RequestOf, ResponseDraft } from '../../protocol/api';
 import type { EndTxn } from '../../protocol/apis/end-txn';
@@ -11,13 +11,13 @@ import { BATCH_OVERHEAD, recordCount } from '../../protocol/records/batch';
 import { CloseConnection } from '../../server/close-connection';
 import { partitionName } from '../../tools/admin/cluster-client';
 import { topicName } from '../../tools/observer/request-names';
-import type { PartitionLag } from '../helpers/types';
 import { formatList, pluralize } from '../helpers/wait';
 import { copyBuffers, failedResponse } from '../traffic/faulty-responses';
 import type { ClientRequest, Stage } from '../traffic/traffic';
 import { hasSucceeded, isJoin, offsetsOf, type Position } from './commits';
-import { FailingWrite } from './failing-write';
-import type { GuaranteeOptions } from './types';
+import { attemptOf, FailingWrite } from './failing-write';
+import type { Offsets } from './input-topics';
+import type { CheckSettings } from './types';
 
 /** A phase holds a transaction up to three times. KafkaJS loses its session after 30 s of that. */
 const MAX_TRANSACTION_HOLD_MS = 7000;
@@ -37,24 +37,31 @@ export interface Write {
   isAtomic: boolean;
 }
 
-/** A commit that advanced the group's offsets, and the writes as they were when it arrived. */
+/** An accepted commit that advanced the group's offsets. */
 export interface Commit {
   readonly positions: readonly Position[];
+  /** The highest offsets that the group has committed, including this commit. */
+  readonly offsets: Offsets;
+  /** The writes as they were when the commit arrived. */
   readonly writes: readonly Write[];
   readonly atMs: number;
 }
 
-/** The faults for the writes to one topic. Records are numbered from 1. */
-export interface FaultPlan {
+/** The fault for the writes to one topic. Records are numbered from 1. */
+interface TopicFault {
   readonly topic: string;
-  readonly holdMs: number;
   /** The requests with these records are held. */
   readonly hold?: readonly number[];
-  /** The request with this record fails, and so do the next ones for its partition. */
+  /** The request with this record fails. */
   readonly fail?: number;
-  /** The first dead letter fails in the same way. */
-  readonly failsDeadLetter?: boolean;
-  readonly isKafkaJs?: boolean;
+  /** All later requests fail too. */
+  readonly isOutage?: boolean;
+}
+
+interface PhaseOptions extends CheckSettings {
+  readonly inputTopics: readonly string[];
+  readonly holdMs: number;
+  readonly isKafkaJs: boolean;
 }
 
 export class CheckPhase implements Stage {
@@ -62,13 +69,18 @@ export class CheckPhase implements Stage {
   /** The writes to all topics, because a service may keep a message elsewhere. */
   readonly writes: Write[] = [];
   readonly commits: Commit[] = [];
+  /** The numbers of the inputs that the test has produced in this phase. */
+  readonly inputs: number[] = [];
+  /** By topic. */
+  readonly failing = new Map<string, FailingWrite>();
+  /** The highest offsets that the group has committed. A parallel handler can also go back. */
+  readonly committed: Map<string, Offset>;
   readonly startMs: number;
-  /** How many inputs the test has produced in this phase. */
-  inputs = 0;
+  fault: TopicFault | undefined;
+  /** A service must also wait for its dead letters, and handle their errors. */
+  deadLetterFault: 'hold' | 'fail' | undefined;
   /** When the service last wrote to an output, joined its group, or committed something new. */
   activeMs: number;
-  /** The total time for which requests were held. */
-  heldMs = 0;
   /** The group has fetched with isolation.level=read_uncommitted. */
   readsUncommitted = false;
   hasRejectedOffsets = false;
@@ -76,40 +88,45 @@ export class CheckPhase implements Stage {
   readonly #ended = deferred();
   /** The offsets in the open transaction of each transactional id. */
   readonly #offsets = new Map<string, Position[]>();
-  /** By topic. */
-  readonly #failing = new Map<string, FailingWrite>();
   #hasHeldEnd = false;
-  /** The offsets of the group so far, by `partitionName`. */
-  readonly #committed = new Map<string, Offset>();
+  /** The number of records that the service has sent to the topic of the fault. */
+  #sent = 0;
 
+  /** A phase starts when the group has read everything up to `startOffsets`. */
   constructor(
-    private readonly options: GuaranteeOptions,
+    private readonly options: PhaseOptions,
     private readonly clock: Clock,
-    private readonly partitions: readonly PartitionLag[],
-    private plan?: FaultPlan,
+    readonly startOffsets: Offsets,
   ) {
     this.startMs = this.activeMs = clock.monotonicMs();
-    // A phase starts when the group has nothing to read.
-    for (const one of partitions) this.#committed.set(partitionName(one), one.endOffset);
+    this.committed = new Map(startOffsets);
   }
 
-  /** A partition of the group as it was when the phase began. */
-  startOf(id: TopicPartition): PartitionLag | undefined {
-    return this.partitions.find((one) => partitionName(one) === partitionName(id));
-  }
-
-  get hasFailedWrite(): boolean {
-    return this.#failing.size > 0;
+  get nowMs(): number {
+    return this.clock.monotonicMs();
   }
 
   /** The time between the last two attempts of a write that is still failing. */
   get backoffMs(): number {
-    return Math.max(0, ...[...this.#failing.values()].map(({ pauseMs }) => pauseMs));
+    return Math.max(0, ...[...this.failing.values()].map(({ backoffMs }) => backoffMs));
+  }
+
+  isQuiet(durationMs: number): boolean {
+    const isSending = this.writes.some(({ state }) => state === 'sent');
+    return !isSending && this.nowMs - this.activeMs >= durationMs;
+  }
+
+  /** The topics that the user has not named, and that have got one of these writes. */
+  otherTopics({ writes }: Pick<Commit, 'writes'>): string[] {
+    const { outputs, deadLetters, inputTopics } = this.options;
+    const known = [...outputs, ...deadLetters, ...inputTopics];
+    const topics = writes.filter(({ state }) => state === 'done').map(({ topic }) => topic);
+    return [...new Set(topics)].filter((topic) => !known.includes(topic));
   }
 
   /** Releases held requests and stops injecting faults. */
   end(): void {
-    this.plan = undefined;
+    this.fault = this.deadLetterFault = undefined;
     this.#ended.resolve();
   }
 
@@ -142,28 +159,31 @@ export class CheckPhase implements Stage {
       this.log(`${this.options.group} rejoined its group`);
       this.activeMs = this.clock.monotonicMs();
       // The service has seen the errors. Let it recover, so that the next output can be tested.
-      for (const failing of this.#failing.values()) failing.end();
+      for (const failing of this.failing.values()) failing.end();
     }
     return next();
   }
 
   async #onProduce(call: ClientRequest, next: () => unknown): Promise<unknown> {
-    const { group, outputs, deadLetters = [], clientId = call.entry.clientId } = this.options;
-    const { plan } = this;
+    const { group, outputs, deadLetters, clientId = call.entry.clientId } = this.options;
+    const { fault } = this;
     const isOutput = ({ topic }: Write) => outputs.includes(topic) || deadLetters.includes(topic);
-    const all = writesOf(call).filter((one) => !isOutput(one) || clientId === call.entry.clientId);
-    const ofPlan = (writes: readonly Write[]) => writes.filter((one) => one.topic === plan?.topic);
-    const before = sum(ofPlan(this.writes));
-    const hasRecord = (nth: number) => before < nth && nth <= before + sum(ofPlan(all));
+    const batches = batchesOf(call).filter(
+      ({ write }) => !isOutput(write) || clientId === call.entry.clientId,
+    );
+    const all = batches.map(({ write }) => write);
+    const before = this.#sent;
+    this.#sent += sum(all.filter(({ topic }) => topic === fault?.topic));
+    const hasRecord = (nth: number) => before < nth && nth <= this.#sent;
     this.writes.push(...all);
 
-    const deadLetter = all.find(({ topic }) => deadLetters.includes(topic));
-    if (plan?.fail !== undefined && hasRecord(plan.fail))
-      this.#startToFail(ofPlan(all).at(-1), plan);
-    if (plan?.failsDeadLetter) this.#startToFail(deadLetter, plan);
-    const { error, topic } = (plan && this.#nextError(all)) ?? {};
-    // A service must also wait for a dead letter.
-    const isHeld = plan !== undefined && !error && (deadLetter || plan.hold?.some(hasRecord));
+    const { error, topic } = this.#nextError(batches) ?? {};
+    const holdsDeadLetter =
+      !error &&
+      this.deadLetterFault === 'hold' &&
+      all.some(({ topic }) => deadLetters.includes(topic));
+    if (holdsDeadLetter) this.deadLetterFault = undefined;
+    const isHeld = holdsDeadLetter || fault?.hold?.some(hasRecord);
     const writes = all.filter(isOutput);
     if (writes.length > 0) {
       this.activeMs = this.clock.monotonicMs();
@@ -172,7 +192,7 @@ export class CheckPhase implements Stage {
       this.log(`${group} sent ${pluralize(sum(writes), 'message')} to ${topics}${outcome}`);
     }
     try {
-      if (isHeld) await this.#hold(call, plan);
+      if (isHeld) await this.#hold(call);
       const response = await (error ? failedResponse(call, next, error, topic) : next());
       for (const write of all) {
         if (isAcknowledged(call, response, write))
@@ -188,30 +208,31 @@ export class CheckPhase implements Stage {
     }
   }
 
-  #startToFail(write: Write | undefined, { isKafkaJs = false }: FaultPlan): void {
-    if (write === undefined || this.#failing.has(write.topic)) return;
-    this.#failing.set(write.topic, new FailingWrite(write.partition, isKafkaJs));
-  }
-
-  #nextError(writes: readonly Write[]): { error: number; topic: string } | undefined {
-    for (const { topic, partition } of writes) {
-      const failing = this.#failing.get(topic);
-      const error = failing?.partition === partition && failing.nextError(this.clock.monotonicMs());
+  #nextError(batches: readonly Batch[]): { error: number; topic: string } | undefined {
+    const { fault, options } = this;
+    for (const { write, records } of batches) {
+      const { topic, partition } = write;
+      const isOutput = topic === fault?.topic && this.#sent >= (fault.fail ?? Infinity);
+      const isDeadLetter = this.deadLetterFault === 'fail' && options.deadLetters.includes(topic);
+      if (!isOutput && !isDeadLetter) continue;
+      const failing =
+        this.failing.get(topic) ?? new FailingWrite(options.isKafkaJs, isOutput && fault.isOutage);
+      this.failing.set(topic, failing);
+      const error = failing.nextError(attemptOf(partition, records), this.nowMs);
       if (error) return { error, topic };
     }
     return undefined;
   }
 
-  async #hold({ request, traffic, entry }: ClientRequest, { holdMs }: FaultPlan): Promise<void> {
+  async #hold({ request, traffic, entry }: ClientRequest): Promise<void> {
+    const { holdMs } = this.options;
     copyBuffers(request.body);
     const { promise: over, resolve } = deferred();
-    const startMs = this.clock.monotonicMs();
     const limitMs = entry.transactionalId === null ? holdMs : MAX_TRANSACTION_HOLD_MS;
     const timer = this.clock.setTimer(Math.min(holdMs, limitMs), resolve);
     await Promise.race([over, this.#ended.promise]);
     timer.cancel();
     this.activeMs = this.clock.monotonicMs();
-    this.heldMs += this.activeMs - startMs;
     if (!traffic.connections.has(request.session))
       throw new CloseConnection('its client disconnected');
     this.log('ottla released the request');
@@ -234,18 +255,18 @@ export class CheckPhase implements Stage {
 
   async #onEndTxn(call: ClientRequest, next: () => unknown): Promise<unknown> {
     const { transactionalId: id, committed } = call.request.body as RequestOf<typeof EndTxn>;
-    const { plan, options } = this;
+    const { fault, options } = this;
     const positions = this.#offsets.get(id) ?? [];
     const hasOffsets = positions.length > 0;
     const own = this.#openWrites(id);
     if (hasOffsets || own.some(({ topic }) => options.outputs.includes(topic))) {
       // Without the offsets, the service could commit those before this request has taken effect.
-      const isHeld = plan?.hold !== undefined && committed && !hasOffsets && !this.#hasHeldEnd;
+      const isHeld = fault?.hold !== undefined && committed && !hasOffsets && !this.#hasHeldEnd;
       const kind = `a transaction ${hasOffsets ? 'with' : 'without'} its offsets`;
       const what = committed ? `asked to commit ${kind}` : 'aborted a transaction';
       this.log(`${options.group} ${what}${isHeld ? HELD : ''}`);
       this.#hasHeldEnd ||= isHeld;
-      if (isHeld) await this.#hold(call, plan);
+      if (isHeld) await this.#hold(call);
     }
     this.#finish(id, committed ? 'done' : 'failed');
     const response = await this.#commit(call, next, committed ? positions : []);
@@ -266,31 +287,31 @@ export class CheckPhase implements Stage {
     for (const write of this.#openWrites(id)) Object.assign(write, { state, isAtomic });
   }
 
-  /** Records the commit before the broker handles it, because the check sees it immediately. */
   async #commit(call: ClientRequest, next: () => unknown, all: readonly Position[]) {
-    const committed = this.#committed;
-    const positions = all.filter((one) => one.offset > (committed.get(partitionName(one)) ?? 0));
+    const isNew = (one: Position) => one.offset > (this.committed.get(partitionName(one)) ?? 0);
+    const positions = all.filter(isNew);
     if (positions.length === 0) return await next();
     const writes = this.writes.map((write) => ({ ...write }));
-    const commit = { positions, writes, atMs: this.clock.monotonicMs() };
-    this.commits.push(commit);
-    this.activeMs = commit.atMs;
+    const atMs = this.nowMs;
+    this.activeMs = atMs;
     this.log(`${this.options.group} committed ${positionsText(positions)}`);
-    let isAccepted = false;
-    try {
-      const response = await next();
-      isAccepted = hasSucceeded(call, response);
-      return response;
-    } finally {
-      if (isAccepted) {
-        for (const one of positions) committed.set(partitionName(one), one.offset);
-      } else {
-        this.commits.splice(this.commits.indexOf(commit), 1);
-        this.log('that commit failed');
-      }
+    const response = await next();
+    if (hasSucceeded(call, response)) {
+      // The coordinator completes the commits of a group in the order of their arrival.
+      for (const one of positions.filter(isNew)) this.committed.set(partitionName(one), one.offset);
+      this.commits.push({ positions, offsets: new Map(this.committed), writes, atMs });
+    } else {
+      this.log('that commit failed');
     }
+    return response;
   }
 }
+
+export const isUnfinished = ({ state }: Write): boolean => state === 'sent' || state === 'open';
+
+/** The records of a topic that are acknowledged, and committed if they are in a transaction. */
+export const written = (writes: readonly Write[], topic: string): number =>
+  sum(writes.filter((write) => write.topic === topic && write.state === 'done'));
 
 export const sum = (writes: readonly Write[]): number =>
   writes.reduce((total, { count }) => total + count, 0);
@@ -298,17 +319,25 @@ export const sum = (writes: readonly Write[]): number =>
 export const positionsText = (positions: readonly Position[]): string =>
   formatList(positions.map((one) => `offset ${one.offset} of ${partitionName(one)}`));
 
-function writesOf({ request, services, entry }: ClientRequest): Write[] {
+interface Batch {
+  readonly write: Write;
+  readonly records: Uint8Array | null;
+}
+
+function batchesOf({ request, services, entry }: ClientRequest): Batch[] {
   const { topicData, acks } = request.body as RequestOf<typeof Produce>;
   return topicData.flatMap((named) =>
     named.partitionData.map(({ index, records }) => ({
-      topic: topicName(named, services.image()),
-      partition: index,
-      count: records !== null && records.length >= BATCH_OVERHEAD ? recordCount(records, 0) : 0,
-      acks,
-      transactionalId: entry.transactionalId,
-      state: 'sent',
-      isAtomic: false,
+      records,
+      write: {
+        topic: topicName(named, services.image()),
+        partition: index,
+        count: records !== null && records.length >= BATCH_OVERHEAD ? recordCount(records, 0) : 0,
+        acks,
+        transactionalId: entry.transactionalId,
+        state: 'sent',
+        isAtomic: false,
+      },
     })),
   );
 }

@@ -1,25 +1,81 @@
-/** `checkGuarantee` calls the user's function between the steps of a check that a broker runs. */
+/** The client's side of a check: calls the user's functions when the broker asks for them. */
+import { errorMessage } from '../../base/system-error';
+import { printWarning } from '../../platform/host-process';
 import { check, OBJECT, rule } from '../helpers/arguments';
-import type { DeliveryCalls, GuaranteeCheck, GuaranteeReport } from './types';
+import { afterTest } from '../helpers/fault-handle';
+import type { CheckStep, DeliveryCalls, GuaranteeCheck, GuaranteeReport, Undo } from './types';
 
-const FUNCTION = rule('a function that writes input', (value) => typeof value === 'function');
+const FUNCTION = rule('a function', (value) => typeof value === 'function');
+const UNDO = rule('a function that undoes it', (value) => typeof value === 'function');
+/** Database drivers return the result of COUNT(*) as a string or a bigint. */
+const COUNT = rule(
+  'an integer of at least 0',
+  (value) => typeof value !== 'object' && /^\d{1,15}$/.test(String(value)),
+);
 
 export async function checkGuarantee(
   broker: DeliveryCalls,
   given: GuaranteeCheck,
 ): Promise<GuaranteeReport> {
-  check('checkGuarantee', 'options', given, OBJECT);
-  const { produce, ...options } = given;
-  check('checkGuarantee', 'options.produce', produce, FUNCTION);
-  let step = await broker.startCheck(options);
-  while (step.report === undefined) {
-    try {
-      await produce(step.round as number);
-    } catch (error) {
-      await broker.continueCheck(step.id, { cancel: true });
-      throw error;
-    }
-    step = await broker.continueCheck(step.id);
+  checkFunctions(given);
+  const { produce, sink, ...options } = given;
+  const canFail = sink?.fail !== undefined;
+  let step = await broker.startCheck({ ...options, ...(sink && { sink: { canFail } }) });
+  let undo: Undo | undefined;
+
+  async function restoreSink(): Promise<void> {
+    const pending = undo;
+    undo = undefined;
+    await pending?.();
   }
-  return step.report;
+
+  async function perform({ action, input = 0 }: CheckStep): Promise<{ count?: number }> {
+    if (action === 'count') {
+      const count = await sink?.count(input);
+      check('checkGuarantee', `the result of sink.count(${input})`, count, COUNT);
+      return { count: Number(count) };
+    }
+    if (action === 'block' || action === 'fail') {
+      const result = await sink?.[action]?.();
+      check('checkGuarantee', `the result of sink.${action}()`, result, UNDO);
+      undo = result;
+    }
+    if (action === 'undo') await restoreSink();
+    if (action === 'produce') await produce(input);
+    return {};
+  }
+
+  /** Only logs its errors, because they must not hide the verdict or the user's error. */
+  async function cleanUp(): Promise<void> {
+    const warn = (what: string) => (error: unknown) =>
+      printWarning(`ottla: checkGuarantee could not ${what}: ${errorMessage(error)}`);
+    await broker.continueCheck(step.id, { cancel: true }).catch(warn('cancel the check'));
+    await restoreSink().catch(warn('undo sink.block() or sink.fail()'));
+  }
+
+  // A test runner abandons a test that times out, and may exit before the `catch` below runs.
+  let isRunning = true;
+  afterTest(() => isRunning && cleanUp());
+  try {
+    while (step.report === undefined) {
+      step = await broker.continueCheck(step.id, await perform(step));
+    }
+    return step.report;
+  } catch (error) {
+    await cleanUp();
+    throw error;
+  } finally {
+    isRunning = false;
+  }
+}
+
+function checkFunctions(given: GuaranteeCheck): void {
+  check('checkGuarantee', 'options', given, OBJECT);
+  check('checkGuarantee', 'options.produce', given.produce, FUNCTION);
+  const { sink } = given;
+  if (sink === undefined) return;
+  check('checkGuarantee', 'options.sink', sink, OBJECT);
+  check('checkGuarantee', 'options.sink.count', sink.count, FUNCTION);
+  check('checkGuarantee', 'options.sink.block', sink.block, FUNCTION);
+  if (sink.fail !== undefined) check('checkGuarantee', 'options.sink.fail', sink.fail, FUNCTION);
 }

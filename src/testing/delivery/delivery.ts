@@ -10,6 +10,7 @@ import {
   integer,
   NAME,
   NAMES,
+  OBJECT,
   oneOf,
   WAIT_OPTIONS,
 } from '../helpers/arguments';
@@ -18,21 +19,31 @@ import type { Group, WaitOptions } from '../helpers/types';
 import { NotReadyError, pluralize, TimeoutError, waitFor } from '../helpers/wait';
 import { findGroup, removeMember } from '../state/coordinated-groups';
 import type { Faults } from '../traffic/faults';
-import { Check } from './check';
+import { Check, OUTAGE_MS } from './check';
 import { Redeliveries } from './redelivery';
-import type { CheckStep, DeliveryCalls, GuaranteeOptions, RebalanceOptions } from './types';
+import type {
+  CheckReply,
+  CheckRequest,
+  CheckSettings,
+  CheckStep,
+  DeliveryCalls,
+  RebalanceOptions,
+} from './types';
 
 /** These helpers wait for heartbeats and commits. Kafka Streams commits every 30 s. */
 const TIMEOUT_MS = 45_000;
 const HINT_MS = 4000;
 /** A paused consumer sends no Fetch. */
 const FIRST_FETCH_MS = 3000;
+const TOPICS = (value: unknown) =>
+  Array.isArray(value) && !value.length ? undefined : NAMES(value);
 const CHECK_OPTIONS = {
   group: NAME,
-  outputs: NAMES,
+  outputs: TOPICS,
+  sink: OBJECT,
   guarantee: oneOf(['at-least-once', 'exactly-once']),
-  deadLetters: (value: unknown) =>
-    Array.isArray(value) && !value.length ? undefined : NAMES(value),
+  deadLetters: TOPICS,
+  failFor: integer(1, ' (milliseconds)'),
   clientId: NAME,
   ...WAIT_OPTIONS,
 };
@@ -221,44 +232,73 @@ export class Delivery implements DeliveryCalls {
     });
   }
 
-  async startCheck(options: GuaranteeOptions): Promise<CheckStep> {
-    checkFields('checkGuarantee', 'options', options, CHECK_OPTIONS);
-    for (const name of ['group', 'outputs', 'guarantee'] as const) {
-      check('checkGuarantee', `options.${name}`, options[name], CHECK_OPTIONS[name]);
-    }
-    const both = options.outputs.find((topic) => options.deadLetters?.includes(topic));
-    if (both !== undefined) {
-      throw new ArgumentError(`checkGuarantee: ${both} is in the options outputs and deadLetters.`);
-    }
+  async startCheck(options: CheckRequest): Promise<CheckStep> {
+    const settings = settingsOf(options);
     // The client of an earlier check may have exited without cancelling it.
     for (const [id, { options: other }] of this.#checks) {
       if (other.group === options.group) await this.continueCheck(id, { cancel: true });
     }
     const { cluster, groups } = this;
-    const complete = { ...options, timeout: options.timeout ?? TIMEOUT_MS };
     const id = ++this.#lastCheckId;
-    const started = () => this.#waitForGroup('checkGuarantee', options.group, complete.timeout);
-    this.#checks.set(id, new Check(complete, cluster, started, groups, this.#redeliveries));
-    return await this.continueCheck(id);
+    const started = this.#waitForGroup('checkGuarantee', options.group, settings.timeout);
+    const running = new Check(settings, cluster, started, groups, this.#redeliveries);
+    this.#checks.set(id, running);
+    return await this.#nextStep(id, running);
   }
 
-  async continueCheck(id: number, options: { readonly cancel?: boolean } = {}): Promise<CheckStep> {
+  async continueCheck(id: number, options: CheckReply = {}): Promise<CheckStep> {
     check('continueCheck', 'id', id, integer(1));
-    checkFields('continueCheck', 'options', options, { cancel: BOOLEAN });
+    checkFields('continueCheck', 'options', options, { count: true, cancel: BOOLEAN });
     const running = this.#checks.get(id);
+    if (options.cancel) {
+      this.#endCheck(id);
+      return { id };
+    }
+    if (running === undefined) {
+      throw new OperatorError(`Check ${id} is not running. A reset or the next test ends it.`);
+    }
+    return await this.#nextStep(id, running, options);
+  }
+
+  /** A report or an error ends the check. */
+  async #nextStep(id: number, { callbacks, result }: Check, reply?: CheckReply) {
     let step: CheckStep = { id };
     try {
-      if (options.cancel) return step;
-      if (running === undefined) {
-        throw new OperatorError(`Check ${id} is not running. A reset or the next test ends it.`);
-      }
-      const { done, value } = await running.steps.next();
-      step = done ? { id, report: value } : { id, round: value };
+      if (reply !== undefined) callbacks.complete(reply.count);
+      step = { id, ...(await Promise.race([callbacks.next, result])) };
       return step;
     } finally {
-      if (step.round === undefined && this.#checks.delete(id)) running?.end();
+      if (step.action === undefined) this.#endCheck(id);
     }
   }
+
+  #endCheck(id: number): void {
+    this.#checks.get(id)?.end();
+    this.#checks.delete(id);
+  }
+}
+
+function settingsOf(options: CheckRequest): CheckSettings {
+  checkFields('checkGuarantee', 'options', options, CHECK_OPTIONS);
+  for (const name of ['group', 'guarantee'] as const) {
+    check('checkGuarantee', `options.${name}`, options[name], CHECK_OPTIONS[name]);
+  }
+  const {
+    sink,
+    outputs = [],
+    deadLetters = [],
+    timeout = TIMEOUT_MS,
+    failFor = OUTAGE_MS,
+  } = options;
+  if (sink !== undefined) check('checkGuarantee', 'options.sink.canFail', sink.canFail, BOOLEAN);
+  else if (outputs.length === 0) {
+    throw new ArgumentError('checkGuarantee: set the option outputs, the option sink, or both.');
+  }
+  const both = outputs.find((topic) => deadLetters.includes(topic));
+  if (both !== undefined) {
+    throw new ArgumentError(`checkGuarantee: ${both} is in the options outputs and deadLetters.`);
+  }
+  return { ...options, outputs, deadLetters, timeout, failFor };
 }
 
 const nothingRedeliveredError = (groupId: string) =>

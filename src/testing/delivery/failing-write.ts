@@ -1,47 +1,91 @@
-/** Fails the retries of one write until the client passes an error to the service. */
+/** Chooses the errors for a service's writes to one topic. */
 import { Errors } from '../../protocol/errors';
+import * as batch from '../../protocol/records/batch';
+import { CorruptRecordError } from '../../protocol/records/corrupt-record-error';
+import {
+  INLINE_DECOMPRESSED_BYTES,
+  isSmallBatch,
+  readAllRecords,
+} from '../../protocol/records/record';
 
 /** KafkaJS gives up after five retries. Others retry for minutes, so a fatal error follows. */
 const RETRIABLE_ERRORS = 6;
 /** With NODE_ENV=test, KafkaJS tries more often. INVALID_RECORD would stop its consumer. */
-const IN_TESTS = { errors: 16, maxPauseMs: 5000 };
-/** KafkaJS's minimum backoff, and a backoff that is measurable even on a busy machine. */
-const PAUSE_MS = { least: 40, clear: 200 };
+const IN_TESTS = { errors: 16, maxBackoffMs: 5000 };
 
+/** A batch of a Produce request. */
+export interface Attempt {
+  readonly partition: number;
+  readonly isIdempotent: boolean;
+  /** The key and value of each record. Empty if the batch is too large to read, or invalid. */
+  readonly contents: readonly string[];
+}
+
+/**
+ * Fails one write and its retries, until the client passes an error to the service. Other writes
+ * succeed, so that they can overtake it. In an outage, all writes fail for as long as it lasts.
+ */
 export class FailingWrite {
   /** The time between the last two attempts. 0 when no error is left. */
-  pauseMs = 0;
+  backoffMs = 0;
+  /** The contents of the records that have failed, except in an outage. */
+  readonly failedRecords = new Set<string>();
+  #first: Attempt | undefined;
   #errors = 0;
   #lastMs: number | undefined;
   #isOver = false;
-  /** The backoffs fit a single send. The attempts of concurrent sends interleave. */
-  #isAlone = true;
 
   constructor(
-    readonly partition: number,
     private readonly isKafkaJs: boolean,
+    private readonly isOutage = false,
   ) {}
 
-  /** The error for an attempt that arrives now. */
-  nextError(nowMs: number): number {
-    if (this.#isOver) return Errors.NONE;
-    const before = this.pauseMs;
-    this.pauseMs = nowMs - (this.#lastMs ?? nowMs);
+  /** The error for an attempt that arrives now. The first attempt is the write that fails. */
+  nextError(attempt: Attempt, nowMs: number): number {
+    this.#first ??= attempt;
+    if (!this.isOutage && (this.#isOver || !this.#mustFail(attempt, this.#first))) {
+      return Errors.NONE;
+    }
+    this.backoffMs = nowMs - (this.#lastMs ?? nowMs);
     this.#lastMs = nowMs;
+    if (this.isOutage) return this.isKafkaJs ? Errors.NOT_ENOUGH_REPLICAS : Errors.INVALID_RECORD;
+
+    for (const content of attempt.contents) this.failedRecords.add(content);
     this.#errors += 1;
-    // The client has given up, and this is the next send. Its error would hide the first one.
-    const isNextSend =
-      this.isKafkaJs && this.#isAlone && before > PAUSE_MS.clear && this.pauseMs < before / 10;
-    this.#isAlone &&= this.#errors === 1 || this.pauseMs >= Math.max(PAUSE_MS.least, before / 2);
-    const allowsMoreRetries = this.isKafkaJs && this.pauseMs < IN_TESTS.maxPauseMs;
-    const continues = this.#errors <= (allowsMoreRetries ? IN_TESTS.errors : RETRIABLE_ERRORS);
-    if (continues && !isNextSend) return Errors.NOT_ENOUGH_REPLICAS;
+    const allowsMoreRetries = this.isKafkaJs && this.backoffMs < IN_TESTS.maxBackoffMs;
+    const limit = allowsMoreRetries ? IN_TESTS.errors : RETRIABLE_ERRORS;
+    if (this.#errors <= limit) return Errors.NOT_ENOUGH_REPLICAS;
     this.end();
-    return isNextSend ? Errors.NONE : Errors.INVALID_RECORD;
+    return Errors.INVALID_RECORD;
   }
 
+  /** Has no effect on an outage. */
   end(): void {
     this.#isOver = true;
-    this.pauseMs = 0;
+    this.backoffMs = 0;
+  }
+
+  #mustFail(attempt: Attempt, first: Attempt): boolean {
+    const [content] = first.contents;
+    // Sequence numbers forbid overtaking. But KafkaJS gives a failed number to its next write.
+    const isOrdered = first.isIdempotent && !this.isKafkaJs;
+    if (isOrdered || content === undefined) return attempt.partition === first.partition;
+    return attempt.contents.includes(content);
+  }
+}
+
+export function attemptOf(partition: number, records: Uint8Array | null): Attempt {
+  const unreadable = { partition, isIdempotent: false, contents: [] };
+  if (records === null || records.length < batch.BATCH_OVERHEAD) return unreadable;
+  const isComplete = batch.sizeInBytes(records, 0) === records.length;
+  if (batch.magic(records, 0) !== 2 || !isComplete || !isSmallBatch(records)) return unreadable;
+  try {
+    const contents = readAllRecords(records, 0, INLINE_DECOMPRESSED_BYTES).map(
+      ({ key, value }) => `${key?.toString('base64')} ${value?.toString('base64')}`,
+    );
+    return { partition, isIdempotent: batch.hasProducerId(records, 0), contents };
+  } catch (error) {
+    if (error instanceof CorruptRecordError) return unreadable;
+    throw error;
   }
 }

@@ -1,4 +1,6 @@
 /** The usual fixes for each defect. The broker cannot see the code, so these are suggestions. */
+import type { TestCluster } from '../cluster';
+import { findGroup } from '../state/coordinated-groups';
 
 export type Client = 'kafkajs' | 'librdkafka' | 'java' | 'streams' | 'other';
 export type Defect = keyof typeof FIXES;
@@ -6,9 +8,34 @@ export type Defect = keyof typeof FIXES;
 export function suggestFix(defect: Defect, client: Client): string {
   const fix = FIXES[defect];
   const text = typeof fix === 'string' ? fix : fix[client];
-  return defect === 'ignoredError' ? `${text}. ${SKIPS_REPEATS}` : text;
+  const isIgnoredError = defect === 'ignoredError' || defect === 'ignoredSinkError';
+  return isIgnoredError ? `${text}. ${SKIPS_REPEATS}` : text;
 }
 
+export function clientOf(cluster: TestCluster, groupId: string): Client {
+  const group = findGroup(cluster, groupId);
+  if (group?.isKafkaStreams) return 'streams';
+  if (group?.isKafkaJs) return 'kafkajs';
+  const software = [...cluster.traffic.connections.values()]
+    .filter(
+      ({ consumer }) =>
+        consumer?.membership.groupId === groupId && consumer.membership.memberId !== null,
+    )
+    .map(({ session }) => session.clientSoftwareName)
+    .join();
+  if (/rdkafka|confluent-kafka/.test(software)) return 'librdkafka';
+  return software.includes('apache-kafka-java') ? 'java' : 'other';
+}
+
+export const PARALLEL_FIX =
+  'If it handles messages in parallel, it may commit an offset only after all earlier messages ' +
+  'are done.';
+const UNLIMITED = 'new FixedBackOff(1000, FixedBackOff.UNLIMITED_ATTEMPTS)';
+const SPRING_RETRIES =
+  `Spring's default error handler skips a record after ten attempts, so use ` +
+  `new DefaultErrorHandler(${UNLIMITED})`;
+const SPRING_ROLLBACKS = `new DefaultAfterRollbackProcessor<>(${UNLIMITED})`;
+const AFTER_ERROR = 'After an error, seek back, or stop without a commit';
 const SKIPS_REPEATS =
   'If the service skips messages that it has seen, mark each only after its write';
 
@@ -21,13 +48,13 @@ const FIXES = {
       'resolveOffset() only after that',
     librdkafka:
       'set enable.auto.offset.store=false, and store the offset only after flush() has returned ' +
-      'and the delivery reports had no error',
+      `and the delivery reports had no error. ${AFTER_ERROR}`,
     java:
-      'wait for the future of each send() before the next poll() or commit. In Spring, call ' +
-      'join() on the result of send() before the listener returns or acknowledges. With ' +
-      'group.protocol=consumer, also set enable.auto.commit=false',
+      'set enable.auto.commit=false, and wait for the future of each send() before the commit. ' +
+      `${AFTER_ERROR}. In Spring, call send().join() in the listener, also in place of @SendTo. ` +
+      SPRING_RETRIES,
     streams: 'write with to() or forward(). Streams does not flush a producer of your own',
-    other: 'wait for the acknowledgement of each write before the offset is stored or committed',
+    other: `commit an offset only after its writes are acknowledged. ${AFTER_ERROR}`,
   },
   ignoredError: {
     kafkajs: 'await producer.send(), and let its error leave the handler',
@@ -36,11 +63,30 @@ const FIXES = {
       'back or stop without storing the offset',
     java:
       'call get() or join() on the result of each send(), because flush() reports no errors. ' +
-      'After an error, seek back, or stop without a commit. With enable.auto.commit, ' +
-      'close() commits',
-    streams: 'let the ProductionExceptionHandler fail, or give it a dead letter topic',
+      `${AFTER_ERROR}. With enable.auto.commit, close() commits. ${SPRING_RETRIES}, or with ` +
+      `transactions ${SPRING_ROLLBACKS}`,
+    streams: 'let the ProductionExceptionHandler fail',
     other: 'check the result of each write. After an error, retry, or stop without a commit',
   },
+  commitBeforeEffect: {
+    kafkajs:
+      'await the write inside the handler, and call commitOffsets() or resolveOffset() only ' +
+      'after that',
+    librdkafka: `set enable.auto.commit=false, and commit only after the write. ${AFTER_ERROR}`,
+    java: `finish the write before the listener returns or commits. ${SPRING_RETRIES}`,
+    streams: 'finish the write before the processor returns',
+    other: `turn off automatic commits, and commit only after the write. ${AFTER_ERROR}`,
+  },
+  ignoredSinkError: {
+    kafkajs: 'await the write, and let its error leave the handler',
+    librdkafka: `set enable.auto.commit=false. ${AFTER_ERROR}`,
+    java: `let the exception leave the listener, or seek back. ${SPRING_RETRIES}`,
+    streams: 'let the exception leave the processor',
+    other: `check the result of each write. ${AFTER_ERROR}`,
+  },
+  notIdempotent:
+    "store each message's id in a unique column, in one transaction with its effect, and skip " +
+    'known ids, for example with INSERT … ON CONFLICT DO NOTHING',
   notAtomic: {
     kafkajs: 'write in a transaction, call transaction.sendOffsets(), and set autoCommit: false',
     librdkafka:
@@ -48,7 +94,8 @@ const FIXES = {
       'enable.auto.commit=false',
     java:
       'write in a transaction, call sendOffsetsToTransaction(), and set ' +
-      'enable.auto.commit=false. In Spring, give the listener container a KafkaTransactionManager',
+      'enable.auto.commit=false. In Spring, give the listener container a ' +
+      `KafkaTransactionManager and ${SPRING_ROLLBACKS}`,
     streams: 'set processing.guarantee=exactly_once_v2, and write only with to() or forward()',
     other: 'put the writes and the offsets into one transaction',
   },

@@ -44,8 +44,8 @@ export interface DeliveryCalls {
    * for pending redeliveries, and rejects if one does not complete.
    */
   redeliveries(options?: WaitOptions): Promise<Redelivery[]>;
-  startCheck(options: GuaranteeOptions): Promise<CheckStep>;
-  continueCheck(id: number, options?: { readonly cancel?: boolean }): Promise<CheckStep>;
+  startCheck(options: CheckRequest): Promise<CheckStep>;
+  continueCheck(id: number, options?: CheckReply): Promise<CheckStep>;
   waitForHeld(id: number, count?: number, options?: WaitOptions): Promise<JournalEntry[]>;
   release(id: number, options?: { readonly drop?: boolean }): Promise<void>;
 }
@@ -53,8 +53,9 @@ export interface DeliveryCalls {
 export interface GuaranteeOptions {
   /** The group in which the service reads its input. For Kafka Streams, the `application.id`. */
   readonly group: string;
-  /** The topics to which the service writes its results. */
-  readonly outputs: readonly string[];
+  /** The topics to which the service writes its results. Required without `sink`. */
+  readonly outputs?: readonly string[];
+  /** For a `sink`, `'exactly-once'` means that a redelivered input has no second effect. */
   readonly guarantee: 'at-least-once' | 'exactly-once';
   /** Topics in which the service keeps what it could not process. Such a message is not lost. */
   readonly deadLetters?: readonly string[];
@@ -62,14 +63,51 @@ export interface GuaranteeOptions {
   readonly clientId?: string;
   /** Milliseconds for each step. By default 45,000, because Kafka Streams commits every 30 s. */
   readonly timeout?: number;
+  /** Milliseconds for which all writes fail, unless the service commits or stops. By default 30,000. */
+  readonly failFor?: number;
 }
 
 export interface GuaranteeCheck extends GuaranteeOptions {
   /**
-   * Writes new input for the service, and must not wait for the output. The check calls it several
-   * times, with 1, 2, 3 and so on. Each call must lead to the same number of output messages.
+   * Writes input number `n` for the service, and must not wait for its effects. The check calls it
+   * with 1, 2, 3 and so on. Each input must have the same number of effects. For the most precise
+   * verdict, write one message, always with the same key.
    */
-  produce(round: number): unknown;
+  produce(n: number): unknown;
+  /** Where the effects go, if not to a topic. */
+  readonly sink?: Sink;
+}
+
+/** A database, or another system to which a service writes. */
+export interface Sink {
+  /**
+   * How many effects input `n` has had, such as rows. A string of digits counts as a number. It is
+   * never called while `block` or `fail` is active.
+   */
+  count(n: number): number | bigint | string | PromiseLike<number | bigint | string>;
+  /** Makes the service's writes wait until the returned function is called. */
+  block(): Undo | PromiseLike<Undo>;
+  /** Makes the service's writes fail until the returned function is called. */
+  fail?(): Undo | PromiseLike<Undo>;
+}
+
+/** May be async. The check calls it exactly once, also after an error. */
+export type Undo = () => unknown;
+
+export interface CheckRequest extends GuaranteeOptions {
+  /** The client has a sink. `canFail` says whether it supports the action `fail`. */
+  readonly sink?: { readonly canFail: boolean };
+}
+
+/** A request with its defaults. */
+export type CheckSettings = CheckRequest &
+  Required<Pick<CheckRequest, 'outputs' | 'deadLetters' | 'timeout' | 'failFor'>>;
+
+export interface CheckReply {
+  /** The result of the action `count`. */
+  readonly count?: number;
+  /** Ends the check without a verdict. Idempotent. */
+  readonly cancel?: boolean;
 }
 
 export interface GuaranteeReport {
@@ -78,11 +116,16 @@ export interface GuaranteeReport {
   readonly durationMs: number;
 }
 
-/** Over the control port, a check stops whenever it needs input. It has `round` or `report`. */
+/** The user's function to call. `undo` is the one that `block` or `fail` has returned. */
+export type CheckAction = 'produce' | 'count' | 'block' | 'fail' | 'undo';
+
+/** A check pauses whenever it needs one of the user's functions. It has `action` or `report`. */
 export interface CheckStep {
   readonly id: number;
-  /** Produce the input of this round, and then call `continueCheck`. */
-  readonly round?: number;
+  /** Perform it, and then call `continueCheck`. */
+  readonly action?: CheckAction;
+  /** The argument of `produce` and `count`. */
+  readonly input?: number;
   /** The guarantee has held. */
   readonly report?: GuaranteeReport;
 }

@@ -6,7 +6,7 @@ import type { TestHelpers } from './types';
 type Helpers = Plumbing & Pick<TestHelpers, 'removeFaults'>;
 
 /** A preset sets the global, so that it finds the faults of a test on whichever broker they are. */
-const afterTest = (run: () => unknown): void =>
+export const afterTest = (run: () => unknown): void =>
   Reflect.get(globalThis, Symbol.for('ottla.checkAfterTest'))?.(run);
 
 /** The promise has the methods too, so that they work with and without `await`. */

@@ -2,7 +2,8 @@
  * The checks mostly wait, so they run at the same time. compat-tests/guarantees has other clients.
  */
 import { type GuaranteeCheck, startBroker, startCluster } from '../../../src';
-import { atomic, awaitsSend, type Handler, order, startService, TOPICS } from './services';
+import { LONG_TIMEOUT } from '../state/support';
+import { atomic, awaitsSend, type Handler, startService, TOPICS } from './services';
 
 jest.setTimeout(400_000);
 
@@ -10,15 +11,18 @@ interface Case extends Partial<GuaranteeCheck> {
   readonly autoCommit?: boolean;
   readonly service?: Parameters<typeof startService>[2];
   readonly nodes?: 3;
+  /** Of each topic. The inputs take turns. */
+  readonly partitions?: number;
   /** The messages of one input. */
   readonly size?: number;
 }
 
 /** The summary of the check, or the message of its error. */
 async function verdictOn(handler: Handler, given: Case) {
-  const { autoCommit = true, nodes, size = 1, service, ...options } = given;
+  const { autoCommit = true, nodes, size = 1, partitions = 1, service, ...options } = given;
   const settings = { 'offsets.topic.num.partitions': 1, 'transaction.state.log.num.partitions': 1 };
-  const broker = await (nodes ? startCluster : startBroker)({ ...TOPICS, settings });
+  const topics = TOPICS.topics.map((topic) => ({ topic, partitions }));
+  const broker = await (nodes ? startCluster : startBroker)({ topics, settings });
   const { stop } = await startService(broker, handler, {
     ...service,
     autoCommit,
@@ -29,7 +33,16 @@ async function verdictOn(handler: Handler, given: Case) {
       group: 'billing',
       outputs: ['invoices'],
       guarantee: 'at-least-once',
-      produce: (round) => order(broker, ...Array(size).fill(`order ${round}`)),
+      produce: (n) =>
+        broker.produce(
+          'orders',
+          Array.from({ length: size }, (_, at) => ({
+            value: `${n}.${at}`,
+            partition: n % partitions,
+          })),
+          LONG_TIMEOUT,
+        ),
+      failFor: 1000,
       ...options,
     });
     return summary;
@@ -42,8 +55,11 @@ async function verdictOn(handler: Handler, given: Case) {
 }
 
 const ignore = () => undefined;
+/** Retries until the write succeeds, or the test has stopped the service. */
 const reliably = (send: () => Promise<unknown>): Promise<unknown> =>
-  send().catch(() => reliably(send));
+  send().catch((error) =>
+    /disconnect/.test(error.message) ? Promise.reject(error) : reliably(send),
+  );
 const MANUAL_COMMITS = { autoCommit: false };
 const EXACTLY_ONCE = { autoCommit: false, guarantee: 'exactly-once' } as const;
 const toDeadLetters: Handler = ({ send }) => send().catch(() => send('dead'));
@@ -54,6 +70,7 @@ const offsetsAfterwards: Handler = async ({ transaction, commit }) => {
 /** KafkaJS has other defaults under Jest. */
 const DOUBLING = { multiplier: 2, maxRetryTime: 30_000 };
 const seen = new Set<string>();
+let lastCommit: Promise<void> | undefined;
 const KEPT = /^billing kept its guarantee(?![^$]*Warning)/;
 const INCONCLUSIVE = 'The check of billing is inconclusive: ';
 
@@ -67,6 +84,46 @@ const CASES: [string, Handler, Case, RegExp | string][] = [
     ({ send }) => send().then(() => send('audit')),
     { outputs: ['invoices', 'audit'], service: { retry: { maxRetryTime: 300 } } },
     KEPT,
+  ],
+  [
+    'says that failFor has shortened the outage',
+    awaitsSend,
+    {},
+    'Not tested: an outage of more than 1 s',
+  ],
+  [
+    'finds a service that gives up after ten attempts',
+    async ({ send }) => {
+      for (let attempt = 0; attempt < 10; attempt++) if (await send().catch(ignore)) return;
+    },
+    { failFor: 30_000, service: { retry: { initialRetryTime: 5, retries: 2 } } },
+    /^billing loses messages: .* had failed[^$]*\(30 times\)/,
+  ],
+  [
+    'finds a parallel handler that commits out of order',
+    ({ send, commit }) => void reliably(send).then(commit).catch(ignore),
+    MANUAL_COMMITS,
+    /^billing loses messages[^$]*in parallel/,
+  ],
+  [
+    'passes a parallel handler that commits in order',
+    ({ send, commit }) => {
+      lastCommit = Promise.all([lastCommit, reliably(send)]).then(commit);
+    },
+    MANUAL_COMMITS,
+    /^billing kept its guarantee(?![^$]*order of commits)/,
+  ],
+  [
+    'says that it cannot see the order of commits if the inputs are in different partitions',
+    awaitsSend,
+    { partitions: 12 },
+    'Not tested: the order of commits, because produce wrote to different partitions',
+  ],
+  [
+    'warns of a service that merges its inputs',
+    ({ send }, { message }) => ['1', '2'].includes(message.offset) || send(),
+    {},
+    /^billing kept[^$]*Warning: Several inputs at once had fewer effects/,
   ],
   ['passes a dead letter', toDeadLetters, { deadLetters: ['dead'] }, KEPT],
   ['warns of acks=1', ({ send }) => send('invoices', 1), {}, '- Warning: It writes with acks=1'],
@@ -92,13 +149,13 @@ const CASES: [string, Handler, Case, RegExp | string][] = [
     'finds a send that is not awaited',
     ({ send }) => void send().catch(ignore),
     {},
-    /^billing loses messages: it committed offset 3 of orders-0 .*\n[^$]*fix: await each/,
+    /^billing loses messages: it committed offset \d of orders-0 .*\n[^$]*fix: await each/,
   ],
   [
     'finds a second send that is not awaited',
     ({ send }) => send().then(() => void send().catch(ignore)),
     {},
-    'billing loses messages: it committed offset 3 of orders-0',
+    'billing loses messages',
   ],
   [
     'finds a send to a second topic that is not awaited',
@@ -110,7 +167,7 @@ const CASES: [string, Handler, Case, RegExp | string][] = [
     'finds a swallowed error',
     ({ send }) => send().catch(ignore),
     {},
-    'billing loses messages: it committed offset 4 of orders-0 although its write to invoices had',
+    /^billing loses messages: .* although its write to invoices had failed[^$]*outbox.*option sink/,
   ],
   [
     'finds a swallowed error of a second send',
@@ -162,7 +219,7 @@ const CASES: [string, Handler, Case, RegExp | string][] = [
       await commit();
     },
     { ...MANUAL_COMMITS, size: 2 },
-    /^The check .* it committed offset 7 of orders-0 with fewer messages in invoices than usual/,
+    /^The check .* it committed offset 9 of orders-0 with fewer effects in invoices than usual/,
   ],
   [
     'does not mistake a message that every input causes for a dead letter',
@@ -182,17 +239,17 @@ const CASES: [string, Handler, Case, RegExp | string][] = [
   [
     'does not accept one dead letter for two lost messages',
     async ({ send }, { message }) => {
-      if (message.offset === '6') await send().catch(() => send('dead'));
-      else if (message.offset !== '7') await send();
+      if (message.offset === '8') await send().catch(() => send('dead'));
+      else if (message.offset !== '9') await send();
     },
     { deadLetters: ['dead'], size: 2 },
-    /^The check .* with fewer messages in invoices than usual/,
+    /^The check .* with fewer effects in invoices than usual/,
   ],
   [
     'finds a service that skips a commit after an error, but commits the next record',
     ({ send, commit }) => send().then(commit, ignore),
     MANUAL_COMMITS,
-    'billing loses messages: it committed offset 5 of orders-0 although',
+    /^billing loses messages: .* although/,
   ],
   [
     'finds a dead letter that is not awaited',
@@ -204,7 +261,7 @@ const CASES: [string, Handler, Case, RegExp | string][] = [
     'finds a commit before the processing',
     ({ send, commit }) => commit().then(() => send()),
     MANUAL_COMMITS,
-    'billing loses messages: it committed offset 3 of orders-0 before its write to invoices',
+    'billing loses messages: it committed offset 2 of orders-0 before its write to invoices',
   ],
   [
     'finds offsets that are committed before their transaction',
@@ -216,7 +273,7 @@ const CASES: [string, Handler, Case, RegExp | string][] = [
     'finds a transaction without the offsets',
     offsetsAfterwards,
     EXACTLY_ONCE,
-    /^billing repeats messages: .* 2 committed messages instead of 1[^$]*sendOffsets/,
+    /^billing repeats messages: .* 2 effects in invoices instead of 1[^$]*sendOffsets/,
   ],
   [
     'finds a transaction that is committed although its offsets were rejected',
@@ -255,7 +312,7 @@ const CASES: [string, Handler, Case, RegExp | string][] = [
     'is inconclusive if the number of outputs changes',
     ({ send }, { message }) => (message.offset === '1' ? send().then(() => send()) : send()),
     {},
-    `${INCONCLUSIVE}two inputs led to 1 and 2 messages in invoices`,
+    `${INCONCLUSIVE}input 1 had 1 effect in invoices, but the next 3 inputs had 4`,
   ],
   [
     'is inconclusive without input',
@@ -267,7 +324,7 @@ const CASES: [string, Handler, Case, RegExp | string][] = [
     'is inconclusive without output',
     ignore,
     { timeout: 15_000 },
-    `${INCONCLUSIVE}it committed input 1, but invoices got 0 messages`,
+    `${INCONCLUSIVE}it committed input 1 without an effect in invoices`,
   ],
   [
     'is inconclusive without a commit',
@@ -290,7 +347,7 @@ const CASES: [string, Handler, Case, RegExp | string][] = [
     { deadLetters: ['invoices'] },
     'outputs and deadLetters',
   ],
-  ['rejects an empty list of outputs', awaitsSend, { outputs: [] }, 'a non-empty array'],
+  ['requires outputs or a sink', awaitsSend, { outputs: [] }, 'the option sink, or both'],
   [
     'rethrows an error of produce',
     awaitsSend,

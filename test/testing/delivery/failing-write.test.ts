@@ -1,29 +1,60 @@
 import { errorName } from '../../../src/protocol/errors';
-import { FailingWrite } from '../../../src/testing/delivery/failing-write';
+import { buildBatch } from '../../../src/protocol/records/builder';
+import { type Attempt, attemptOf, FailingWrite } from '../../../src/testing/delivery/failing-write';
 
 const RETRIABLE = 'NOT_ENOUGH_REPLICAS';
 const times = <T>(count: number, item: T): T[] => Array(count).fill(item);
-const DOUBLING = [0, 300, 600, 1200, 2400, 4800];
+const FIRST: Attempt = { partition: 0, isIdempotent: false, contents: ['a'] };
 
 /** The errors of attempts that follow each other after these pauses. */
-function errorsFor(isKafkaJs: boolean, pauses: readonly number[]): string[] {
-  const write = new FailingWrite(0, isKafkaJs);
+function errorsFor(write: FailingWrite, pauses: readonly number[]): string[] {
   let nowMs = 0;
   return pauses.map((pauseMs) => {
     nowMs += pauseMs;
-    return errorName(write.nextError(nowMs));
+    return errorName(write.nextError(FIRST, nowMs));
   });
 }
 
 test.each([
-  ['a client that never gives up', false, times(8, 1000), 6, ['INVALID_RECORD', 'NONE']],
-  ['a client with two requests in flight', false, [...times(6, 1000), 0], 6, ['INVALID_RECORD']],
-  ['KafkaJS and its next send', true, [...DOUBLING, 1], 6, ['NONE']],
-  ['KafkaJS with two retries and its next send', true, [0, 300, 600, 1], 3, ['NONE']],
-  ['KafkaJS with two sends at once', true, DOUBLING.slice(0, 4).flatMap((ms) => [ms, 1]), 8, []],
-  ['KafkaJS with more retries', true, [...DOUBLING, 9600], 6, ['INVALID_RECORD']],
-  ['KafkaJS under Jest and its next send', true, [...times(16, 1000), 1], 16, ['NONE']],
-  ['KafkaJS that never gives up', true, times(17, 1000), 16, ['INVALID_RECORD']],
-])('injects the right errors for %s', (_, isKafkaJs, pauses, retriable, rest) => {
-  expect(errorsFor(isKafkaJs, pauses)).toEqual([...times(retriable, RETRIABLE), ...rest]);
+  ['a client that never gives up', false, times(8, 1000), 6],
+  ['KafkaJS with a long backoff', true, [0, 300, 600, 1200, 2400, 4800, 9600, 1], 6],
+  ['KafkaJS with a short backoff', true, times(18, 1000), 16],
+])('%s gets retriable errors, and then a fatal one', (_, isKafkaJs, pauses, retriable) => {
+  const expected = [...times(retriable, RETRIABLE), 'INVALID_RECORD', 'NONE'];
+  expect(errorsFor(new FailingWrite(isKafkaJs), pauses)).toEqual(expected);
+});
+
+test('an outage does not end by itself, or when the service rejoins its group', () => {
+  const outage = new FailingWrite(false, true);
+  outage.end();
+  expect(errorsFor(outage, times(50, 1000))).toEqual(times(50, 'INVALID_RECORD'));
+});
+
+test.each([
+  ['another record overtakes the failing one', false, { contents: ['b'] }, 'NONE'],
+  ['a retry fails in another batch', false, { partition: 1, contents: ['b', 'a'] }, RETRIABLE],
+  ['an idempotent write does not overtake', true, { contents: ['b'] }, RETRIABLE],
+  ['an idempotent write to another partition succeeds', true, { partition: 1 }, 'NONE'],
+])('%s', (_, isIdempotent, second, expected) => {
+  const write = new FailingWrite(false);
+  write.nextError({ ...FIRST, isIdempotent }, 0);
+  expect(errorName(write.nextError({ ...FIRST, isIdempotent, ...second }, 1))).toBe(expected);
+});
+
+test('a retry is recognized despite a new timestamp and compression', () => {
+  const value = Buffer.from('order');
+  const first = attemptOf(0, buildBatch([{ key: null, value, timestamp: 1 }]));
+  const retry = buildBatch([{ key: null, value, timestamp: 2 }], { compression: 'gzip' });
+  expect(first.contents).toHaveLength(1);
+  expect(attemptOf(0, retry)).toEqual(first);
+});
+
+test('no damaged batch makes attemptOf throw', () => {
+  const batch = buildBatch([
+    { key: Buffer.from('key'), value: Buffer.from('value'), timestamp: 1 },
+  ]);
+  for (let position = 0; position < batch.length; position++) {
+    expect(attemptOf(0, batch.subarray(0, position)).contents).toEqual([]);
+    expect(() => attemptOf(0, Buffer.from(batch).fill(0xff, position, position + 1))).not.toThrow();
+  }
 });
