@@ -36,9 +36,21 @@ export interface Result {
 
 const idsOf = (round: number) => Array.from({ length: ORDERS }, (_, at) => `order-${round}-${at}`);
 
-function order(broker: Target, round: number): Promise<unknown> {
+function order(broker: Target, round: number, count = ORDERS): Promise<unknown> {
   const orders = idsOf(round).map((id, at) => ({ partition: at % 3, key: id, value: { id } }));
-  return broker.produce('orders', orders, LONG_TIMEOUT);
+  return broker.produce('orders', orders.slice(0, count), LONG_TIMEOUT);
+}
+
+function invoicesAsSink(broker: Target) {
+  const writes = { api: 'Produce', topic: 'invoices' } as const;
+  return {
+    async count(n: number) {
+      const invoices = await broker.messages('invoices', { as: 'string', ...LONG_TIMEOUT });
+      return invoices.filter(({ key }) => idsOf(n).includes(String(key))).length;
+    },
+    block: async () => (await broker.hold(writes)).release,
+    fail: async () => (await broker.inject({ ...writes, error: 'INVALID_RECORD' })).remove,
+  };
 }
 
 export async function check(broker: Target, service: Service): Promise<Result> {
@@ -46,10 +58,11 @@ export async function check(broker: Target, service: Service): Promise<Result> {
   try {
     const { summary } = await broker.checkGuarantee({
       group: GROUP,
-      outputs: ['invoices'],
+      ...(service.usesSink ? { sink: invoicesAsSink(broker) } : { outputs: ['invoices'] }),
       guarantee: service.claims,
       ...(service.variant === 'dead-letters' && { deadLetters: ['dead-letters'] }),
-      produce: (round) => order(broker, round),
+      // Clusters get inputs of several messages, so that both forms are tested.
+      produce: (n) => order(broker, n, broker.brokers.length > 1 ? ORDERS : 1),
     });
     return { outcome: isCorrect ? 'held' : 'missed', message: summary };
   } catch (error) {

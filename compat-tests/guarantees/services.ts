@@ -15,6 +15,8 @@ export interface Service {
   readonly clients: readonly Client[];
   /** By default, the verdict is the same with each group protocol. */
   readonly protocols?: readonly 'classic'[];
+  /** The check sees `invoices` only through the option `sink`. */
+  readonly usesSink?: true;
   /** Short runs test each client with one correct and one broken service. */
   readonly isInShortRun?: true;
 }
@@ -33,6 +35,11 @@ const claiming =
 const atLeastOnce = claiming('at-least-once');
 const exactlyOnce = claiming('exactly-once');
 
+/**
+ * Each fix that the check suggests is the code of a correct service: `awaits` for early commits,
+ * ignored errors and acks=0, and `transaction` for repeated outputs. The fixes for a sink are
+ * `awaits-own-producer` and the services in ../sinks.
+ */
 export const SERVICES: readonly Service[] = [
   // It commits once its writes are acknowledged, and retries after an error. Streams stops.
   { ...atLeastOnce('awaits', 'holds', CLIENTS), isInShortRun: true },
@@ -47,6 +54,8 @@ export const SERVICES: readonly Service[] = [
   atLeastOnce('crashes', 'holds', CONSUMERS),
   atLeastOnce('dead-letters', 'holds', CONSUMERS),
   exactlyOnce('transaction', 'holds', CLIENTS),
+  // Its processor waits for a write outside Streams, as for a database.
+  { ...atLeastOnce('awaits-own-producer', 'holds', ['Streams']), usesSink: true },
 
   atLeastOnce('does-not-await', 'loses', CONSUMERS),
   atLeastOnce('commits-first', 'loses', CONSUMERS),
@@ -57,8 +66,7 @@ export const SERVICES: readonly Service[] = [
   atLeastOnce('flushes-with-automatic-commits', 'loses', ['librdkafka']),
   atLeastOnce('sends-later', 'loses', ['kafkajs']),
   atLeastOnce('own-producer', 'loses', ['Streams']),
-  // These skip an order after one attempt. Spring's default handlers do so after ten. The check
-  // misses that, because it stops injecting errors sooner.
+  // Spring's default handlers skip an order after ten attempts.
   atLeastOnce('handler-skips', 'loses', ['Spring']),
   exactlyOnce('transaction-handler-skips', 'loses', ['Spring']),
   // It does not rewind after an abort, so its next transaction commits the skipped orders too.

@@ -25,8 +25,7 @@ import org.springframework.util.backoff.FixedBackOff;
 @EnableKafka
 class SpringBilling {
     private static final FixedBackOff FOREVER =
-        new FixedBackOff(200, FixedBackOff.UNLIMITED_ATTEMPTS);
-    private static final FixedBackOff ONCE = new FixedBackOff(0, 0);
+        new FixedBackOff(1000, FixedBackOff.UNLIMITED_ATTEMPTS);
 
     static void run(Service service) throws InterruptedException {
         try (var context = new AnnotationConfigApplicationContext()) {
@@ -79,9 +78,6 @@ class SpringBilling {
                 factory.setCommonErrorHandler(new DefaultErrorHandler(FOREVER));
             case "transaction" ->
                 factory.setAfterRollbackProcessor(new DefaultAfterRollbackProcessor<>(FOREVER));
-            case "handler-skips" -> factory.setCommonErrorHandler(new DefaultErrorHandler(ONCE));
-            case "transaction-handler-skips" ->
-                factory.setAfterRollbackProcessor(new DefaultAfterRollbackProcessor<>(ONCE));
             case "crashes" ->
                 factory.setCommonErrorHandler(new CommonContainerStoppingErrorHandler());
             case "dead-letters" -> {

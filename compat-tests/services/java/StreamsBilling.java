@@ -1,6 +1,7 @@
 import java.time.Duration;
 import java.util.Map;
 import java.util.Properties;
+import java.util.concurrent.ExecutionException;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.serialization.Serdes;
@@ -27,11 +28,11 @@ public class StreamsBilling {
     static void run(Service service) throws InterruptedException {
         var builder = new StreamsBuilder();
         KStream<String, String> orders = builder.stream("orders");
-        var own = service.text("variant").equals("own-producer")
+        var own = service.text("variant").endsWith("own-producer")
             ? new KafkaProducer<String, String>(Clients.producerSettings(service))
             : null;
         if (own == null) orders.to("invoices");
-        else orders.foreach((key, value) -> own.send(new ProducerRecord<>("invoices", key, value)));
+        else orders.foreach((key, value) -> send(service, own, key, value));
 
         var streams = new KafkaStreams(builder.build(), settingsOf(service));
         streams.setUncaughtExceptionHandler(error -> {
@@ -43,6 +44,17 @@ public class StreamsBilling {
         service.awaitStopRequest();
         streams.close();
         if (own != null) own.close(Duration.ZERO);
+    }
+
+    private static void send(
+            Service service, KafkaProducer<String, String> producer, String key, String value) {
+        var result = producer.send(new ProducerRecord<>("invoices", key, value));
+        if (!service.text("variant").startsWith("awaits")) return;
+        try {
+            result.get();
+        } catch (ExecutionException | InterruptedException error) {
+            throw new IllegalStateException(error);
+        }
     }
 
     static Properties settingsOf(Service service) {

@@ -47,7 +47,7 @@ const FIXES = {
       'await each producer.send() inside the handler, and call commitOffsets() or ' +
       'resolveOffset() only after that',
     librdkafka:
-      'set enable.auto.offset.store=false, and store the offset only after flush() has returned ' +
+      'set enable.auto.commit=false, and commit only after flush() has returned ' +
       `and the delivery reports had no error. ${AFTER_ERROR}`,
     java:
       'set enable.auto.commit=false, and wait for the future of each send() before the commit. ' +
