@@ -85,7 +85,7 @@ const alsoAllowed = {
   ],
   'cli/compose': ['broker/settings-check'],
   'cli/kafka-scripts': ['broker/format/[a-z-]+', 'metadata/(features|image/access)'],
-  cli: ['[a-z-]+/(coordinator/)?records', 'testing/runners/redelivery-run'],
+  cli: ['[a-z-]+/(coordinator/)?records'],
 };
 
 /** A pattern for the files of a module, without those of the modules in its subdirectories. */
@@ -172,11 +172,7 @@ module.exports = {
       severity: 'error',
       from: {
         path: '^src/',
-        pathNot: [
-          '^src/(platform|tools/http|cli)/',
-          // The processes of a test run share a directory.
-          '^src/testing/runners/redelivery-run\\.ts$',
-        ],
+        pathNot: '^src/(platform|tools/http|cli)/',
       },
       to: {
         dependencyTypes: ['core'],

@@ -70,7 +70,7 @@ function helperTest(
   };
 }
 
-const { deliverAllTwice, redeliverAfterwards, redeliverInAdvance } = scenarios;
+const { redeliverAfterwards, redeliverInAdvance } = scenarios;
 const AUTOMATIC = [
   ['librdkafka', 'stores-in-callback'],
   ['Java', 'automatic-commits'],
@@ -80,17 +80,16 @@ const transactional = CLIENTS.map((client) => [client, 'transaction'] as const);
 
 const helpers = [
   ...[...plain, ...AUTOMATIC].flatMap((service) => [
-    helperTest('startRedelivery', service, 'writes twice', deliverAllTwice),
+    helperTest('redeliver in advance', service, 'writes twice', redeliverInAdvance),
     helperTest('redeliver', service, 'writes twice', redeliverAfterwards),
   ]),
-  ...transactional.flatMap((service) => [
-    helperTest('startRedelivery', service, 'writes once', deliverAllTwice),
-    helperTest('redeliver', service, 'writes once', redeliverInAdvance),
-  ]),
-  ...[
-    helperTest('startRedelivery', ['Java', 'awaits'], 'writes twice', deliverAllTwice),
-    helperTest('redeliver', ['Java', 'awaits'], 'writes twice', redeliverInAdvance),
-  ].map((one): TestDefinition => ({ ...one, protocols: ['share'] })),
+  ...transactional.map((service) =>
+    helperTest('redeliver in advance', service, 'writes once', redeliverInAdvance),
+  ),
+  {
+    ...helperTest('redeliver in advance', ['Java', 'awaits'], 'writes twice', redeliverInAdvance),
+    protocols: ['share'] as const,
+  },
   ...plain.flatMap((service) => [
     helperTest('hold', service, 'writes after the release', scenarios.holdWrites),
     helperTest('rebalance', service, 'resumes at its committed offset', scenarios.rebalance),

@@ -103,15 +103,9 @@ async function bill(broker: Target, round: number): Promise<void> {
   await broker.waitForIdle(GROUP, LONG_TIMEOUT);
 }
 
-async function expectRepeated(broker: Target, rounds: number, areAborted: boolean): Promise<void> {
-  const repeated = rounds * ORDERS;
-  const expected = { group: GROUP, repeated, aborted: areAborted ? repeated : 0 };
-  deepStrictEqual(await broker[PLUMBING].redeliveries(), [expected]);
-}
-
-export async function deliverAllTwice(broker: Target, hasTransactions: boolean): Promise<void> {
+export async function redeliverInAdvance(broker: Target, hasTransactions: boolean): Promise<void> {
   const copies = hasTransactions ? 1 : 2;
-  await broker[PLUMBING].startRedelivery();
+  await broker.redeliver(GROUP);
   await bill(broker, 1);
   await expectInvoices(broker, copies);
   // A test that is unaware of the redelivery waits for one invoice of the last order.
@@ -121,7 +115,7 @@ export async function deliverAllTwice(broker: Target, hasTransactions: boolean):
   deepStrictEqual(invoices.length, copies);
   await broker.waitForIdle(GROUP, LONG_TIMEOUT);
   await expectInvoices(broker, copies, copies);
-  await expectRepeated(broker, 2, hasTransactions);
+  await broker[PLUMBING].checkRedelivered(GROUP);
 }
 
 export async function redeliverAfterwards(broker: Target): Promise<void> {
@@ -130,19 +124,6 @@ export async function redeliverAfterwards(broker: Target): Promise<void> {
   await expectInvoices(broker, 2);
   await bill(broker, 2);
   await expectInvoices(broker, 2, 1);
-  await expectRepeated(broker, 1, false);
-}
-
-export async function redeliverInAdvance(broker: Target, hasTransactions: boolean): Promise<void> {
-  await broker.redeliver(GROUP);
-  await broker.produce('orders', [{ key: 'first', value: { id: 'first' } }], LONG_TIMEOUT);
-  await broker.waitForIdle(GROUP, LONG_TIMEOUT);
-  deepStrictEqual(
-    (await broker.messages('invoices', LONG_TIMEOUT)).length,
-    hasTransactions ? 1 : 2,
-  );
-  const expected = { group: GROUP, repeated: 1, aborted: hasTransactions ? 1 : 0 };
-  deepStrictEqual(await broker[PLUMBING].redeliveries(), [expected]);
 }
 
 export async function holdWrites(broker: Target): Promise<void> {

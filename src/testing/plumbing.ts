@@ -25,8 +25,7 @@ const IS_PLUMBING: Record<keyof Plumbing, true> = {
   release: true,
   startCheck: true,
   continueCheck: true,
-  startRedelivery: true,
-  redeliveries: true,
+  checkRedelivered: true,
 };
 
 /** A broker object before `hidePlumbing`. */

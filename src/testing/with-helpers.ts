@@ -3,12 +3,11 @@
  * return. Each part is loaded when it is first used.
  */
 import { invariant } from '../base/invariant';
-import { OperatorError } from '../base/operator-error';
 import { printWarning } from '../platform/host-process';
 import { keepProcessAlive } from '../platform/keep-alive';
 import type { TestCluster } from './cluster';
 import type { ControlAddress, ControlPort } from './control/server';
-import type { DeliveryCalls, DeliveryHelpers } from './delivery/types';
+import type { DeliveryHelpers } from './delivery/types';
 import { timeoutFromEnv } from './helpers/arguments';
 import { faultHandle, holdHandle } from './helpers/fault-handle';
 import type { LocalHelpers } from './helpers/local-helpers';
@@ -35,11 +34,6 @@ export interface HelperOptions {
   readonly resetQuietPeriod?: number;
   /** Opens the control port on 127.0.0.1, for `connectBroker()` and for other languages. */
   readonly control?: boolean;
-  /**
-   * Gives all groups, or the named ones, each record twice. `stop()` then prints what was repeated,
-   * and rejects if nothing was. The waits also wait for the second delivery.
-   */
-  readonly redeliver?: boolean | readonly string[];
   /** Decides which requests a fault with a `probability` hits; 0 by default. */
   readonly seed?: number;
   /**
@@ -111,7 +105,6 @@ export async function withHelpers<Broker extends { readonly bootstrapServers: st
   const forwarded = Object.fromEntries(
     Object.keys(HELPER_METHODS).map((name): [string, unknown] => [name, forward(name)]),
   ) as Pick<Unhidden<WithHelpers>, keyof typeof HELPER_METHODS>;
-  const chosen = Array.isArray(options.redeliver) ? options.redeliver : undefined;
 
   let state: StateHelpers | undefined;
   const loadState = (): StateHelpers => {
@@ -123,27 +116,21 @@ export async function withHelpers<Broker extends { readonly bootstrapServers: st
   };
 
   let port: ControlPort | undefined;
-  let isRedelivering = false;
   let stopped: Promise<void> | undefined;
   const stop = (): Promise<void> => {
     stopped ??= keepProcessAlive(async () => {
-      try {
-        if (isRedelivering) await reportRedeliveries(added, chosen);
-      } finally {
-        local?.onStop();
-        if (cluster.traffic.connections.size > 0) {
-          await local?.removeFaults();
-          await disconnectClients(cluster, dataDir === undefined);
-        }
-        await Promise.all([cluster.stop(), port?.close()]);
+      local?.onStop();
+      if (cluster.traffic.connections.size > 0) {
+        await local?.removeFaults();
+        await disconnectClients(cluster, dataDir === undefined);
       }
+      await Promise.all([cluster.stop(), port?.close()]);
     });
     return stopped;
   };
   let waitTimeout = settings.get('ottla.strict') ? STRICT_WAIT_TIMEOUT_MS : WAIT_TIMEOUT_MS;
   try {
     waitTimeout = options.waitTimeout ?? timeoutFromEnv() ?? waitTimeout;
-    if (options.redeliver) await load().delivery.startRedelivery(chosen && { groups: chosen });
     if (control === true) {
       const { openControlPort }: typeof import('./control/server') = require('./control/server');
       port = await openControlPort(cluster, broker, controlAddress);
@@ -152,7 +139,6 @@ export async function withHelpers<Broker extends { readonly bootstrapServers: st
     await stop();
     throw error;
   }
-  isRedelivering = Boolean(options.redeliver);
   const { registryUrl } = cluster;
   const added: Unhidden<WithHelpers> = {
     ...forwarded,
@@ -182,13 +168,6 @@ export async function withHelpers<Broker extends { readonly bootstrapServers: st
     [Symbol.asyncDispose]: stop,
   };
   return Object.assign(broker, hidePlumbing<WithHelpers>(added));
-}
-
-async function reportRedeliveries(helpers: DeliveryCalls, chosen: string[] | undefined) {
-  const { summarize }: typeof import('./delivery/summary') = require('./delivery/summary');
-  const { line, isFailure } = summarize(await helpers.redeliveries(), chosen);
-  if (isFailure) throw new OperatorError(line);
-  printWarning(line);
 }
 
 async function disconnectClients(cluster: TestCluster, isInMemory: boolean): Promise<void> {

@@ -34,12 +34,6 @@ export const EXEC_OPTIONS = {
     type: 'string',
     describe: 'milliseconds without progress after which a reset stops waiting (1000)',
   },
-  redeliver: { type: 'boolean', describe: 'deliver each record twice to every group' },
-  'redeliver-groups': {
-    type: 'string',
-    multiple: true,
-    describe: 'the same for these groups only: billing,mailer',
-  },
   export: {
     type: 'string',
     multiple: true,

@@ -8,7 +8,6 @@ import { clientProperties } from '../../broker/plan/client-access';
 import { workerFile } from '../../broker/worker-file';
 import { nodePlatform } from '../../platform/node';
 import { PLUMBING } from '../../testing/plumbing';
-import { endRun } from '../../testing/runners/redelivery-run';
 import { startForTests } from '../exec/broker';
 import { firstUser } from '../exec/variables';
 import { ExitError, FAILED, printError, reportCrash, USAGE } from '../shared/output';
@@ -42,7 +41,7 @@ export async function execCommand(args: readonly string[]): Promise<void> {
     keepsProcessAlive: false,
   });
   const started = await startForTests(options, platform);
-  const { broker, failed, access, files, variables, redelivery } = started;
+  const { broker, failed, access, files, variables } = started;
   if (broker.consoleUrl !== undefined) printError(`ottla: the console is at ${broker.consoleUrl}`);
   // How the quorum elected its leader does not explain why a test failed.
   log = log.filter((line) => /"level":"(warn|error)"/.test(line));
@@ -54,10 +53,8 @@ export async function execCommand(args: readonly string[]): Promise<void> {
   });
   // A test runner can use these options to start the same kind of broker for each worker.
   const OTTLA_EXEC_OPTIONS = JSON.stringify(optionWords);
-  // Presets and packages start brokers of their own, which must repeat records and report too.
-  const OTTLA_EXEC_REDELIVERY = JSON.stringify(redelivery);
-  const env = { ...variables, OTTLA_EXEC_OPTIONS, OTTLA_EXEC_REDELIVERY };
-  const exitCode = await run(command, env, hintIfMissing(optionWords, command));
+  const env = { ...variables, OTTLA_EXEC_OPTIONS };
+  const exitCode = await run(command, env, hintIfMissing(command));
   process.exitCode = exitCode || crashCode;
   // The broker needs no shutdown: its data is in memory, and it does not keep the process alive.
   if (exitCode === 0) {
@@ -73,7 +70,6 @@ export async function execCommand(args: readonly string[]): Promise<void> {
     const security = access && clientProperties(access, user, broker.bootstrapServers, ca);
     printError(await failureReport(broker, [...log], security));
   }
-  await endRun(redelivery, broker);
 }
 
 /** Finds `--help` or `--version`. Options after the user's command belong to that command. */
@@ -101,9 +97,6 @@ function parseExec(args: readonly string[]) {
   for (const token of tokens) {
     if (token.kind !== 'option' || token.index > start || token.name in EXEC_OPTIONS) continue;
     throw new ExitError(USAGE, `ottla: exec has no option ${token.rawName}: see --help. ${usage}`);
-  }
-  if (args.slice(0, start).some((word) => word.startsWith('--redeliver='))) {
-    throw new ExitError(USAGE, 'ottla: --redeliver takes no value. Use --redeliver-groups.');
   }
   // Docker has `--env NAME=value`.
   if (start < end && /^\w+=/.test(program.value)) {
@@ -133,11 +126,8 @@ function userVariables(): NodeJS.ProcessEnv {
 }
 
 /** `ottla exec kafka.conf -- npm test` treats the argument before `--` as the command. */
-function hintIfMissing(optionWords: readonly string[], command: readonly string[]): string {
-  if (!command.includes('--')) return '';
-  if (optionWords.at(-1) === '--redeliver') return '. If it is a group, use --redeliver-groups';
-  return '. If it is a configuration file, add --file';
-}
+const hintIfMissing = (command: readonly string[]): string =>
+  command.includes('--') ? '. If it is a configuration file, add --file' : '';
 
 /** Resolves with the exit code; 128 + the number of the signal if one killed the command. */
 function run(command: readonly string[], env: NodeJS.ProcessEnv, hint: string): Promise<number> {

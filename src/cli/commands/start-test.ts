@@ -10,7 +10,6 @@ import { nodePlatform } from '../../platform/node';
 import type { ReadyLine } from '../../testing/control/api';
 import { infoOf } from '../../testing/control/methods';
 import { PLUMBING } from '../../testing/plumbing';
-import { endRun } from '../../testing/runners/redelivery-run';
 import { startForTests } from '../exec/broker';
 import { ExitError, FAILED, printError, printLine, reportFailure, USAGE } from '../shared/output';
 import { exitOnFailure, onParentExit, onStopSignal } from '../shared/signals';
@@ -90,12 +89,11 @@ function onEnd(listener: () => void): void {
 /** The data is in memory, so the broker needs no clean shutdown. */
 async function end(running: Started | undefined): Promise<void> {
   if (running === undefined) process.exit(FAILED);
-  const { broker, redelivery } = running;
+  const { broker } = running;
   let exitCode = 0;
   await broker[PLUMBING].checkFaults().catch((error: unknown) => {
     printError(`ottla: ${errorMessage(error)}`);
     exitCode = FAILED;
   });
-  await endRun(redelivery, broker);
   process.exit(exitCode);
 }

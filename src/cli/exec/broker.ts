@@ -1,6 +1,5 @@
 /** Starts the broker or cluster of `ottla exec` and `ottla start --test`. */
 import { invariant } from '../../base/invariant';
-import { splitList } from '../../base/split-list';
 import { clientListeners, planOf, protocolOf } from '../../broker/plan/node-plan';
 import { keepProcessAlive } from '../../platform/keep-alive';
 import type { Platform } from '../../platform/platform';
@@ -8,7 +7,6 @@ import { withFastDefaults } from '../../settings/differences';
 import { merge } from '../../settings/merge';
 import { startNodes } from '../../testing/embed/start-cluster';
 import { checkSettingNames } from '../../testing/embed/topics';
-import { beginRun, joinRun, outerRun, promiseReport } from '../../testing/runners/redelivery-run';
 import { clientAccess, writeClientFiles } from '../client-files';
 import { isComposeFile, type StartOptions } from '../commands/start-options';
 import { ExitError, USAGE } from '../shared/output';
@@ -24,8 +22,6 @@ interface Started extends Pick<Running, 'failed' | 'access'> {
 
 interface TestOptions extends StartOptions {
   readonly nodes?: string;
-  readonly redeliver?: boolean;
-  readonly 'redeliver-groups'?: readonly string[];
 }
 
 /** Like the lists of a plan, these settings describe one node. */
@@ -41,19 +37,10 @@ export async function startForTests(options: TestOptions, platform: Platform) {
   const nodes =
     options.nodes === undefined ? undefined : parseInteger('--nodes', options.nodes, MAX_NODES, 1);
   checkExports(options);
-  const redelivery = beginRun(chosenGroups(options) ?? options.redeliver);
   const { broker, failed, access } = await keepProcessAlive(() => start(options, nodes, platform));
   const files = access && writeClientFiles(options, access, broker.bootstrapServers);
   const variables = commandVariables(options, broker, access, files);
-  await joinRun(redelivery, broker);
-  if (redelivery !== undefined && outerRun() !== undefined) promiseReport(redelivery, broker);
-  return { broker, failed, access, files, variables, redelivery };
-}
-
-function chosenGroups(options: TestOptions): string[] | undefined {
-  const groups = options['redeliver-groups']?.flatMap(splitList);
-  if (groups?.length !== 0) return groups;
-  throw new ExitError(USAGE, 'ottla: --redeliver-groups needs names, like billing,mailer.');
+  return { broker, failed, access, files, variables };
 }
 
 /** `nodes` is undefined without `--nodes`. */

@@ -64,10 +64,8 @@ export interface ControlApi {
   rebalance(body: { group: string } & Delivery.RebalanceOptions): Helpers.Group;
   /** Redelivers the records of this test to a group, and waits until it has committed them. */
   redeliver(body: { group: string } & Helpers.WaitOptions): void;
-  /** From now on, these groups, or all groups, get each record twice. */
-  startRedelivery(body: { groups?: string[] }): void;
-  /** The redelivery counts of each group. It first waits for pending redeliveries. */
-  redeliveries(body: Helpers.WaitOptions): Delivery.Redelivery[];
+  /** Fails if `redeliver` has redelivered nothing to this group, or to any of its groups. */
+  checkRedelivered(body: { group?: string }): void;
   /** Starts a check of a service's guarantee, and returns when it needs an action of the client. */
   startCheck(body: Delivery.CheckRequest): Delivery.CheckStep;
   /** Call it after the action. Fails with the verdict unless the guarantee has held. */

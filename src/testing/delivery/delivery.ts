@@ -60,6 +60,8 @@ interface Helpers {
 
 export class Delivery implements DeliveryCalls {
   readonly #redeliveries: Redeliveries;
+  /** The groups for which `redeliver` came before the input, with their counts at that time. */
+  readonly #expected = new Map<string, number>();
   readonly #checks = new Map<number, Check>();
   #lastCheckId = 0;
 
@@ -89,24 +91,6 @@ export class Delivery implements DeliveryCalls {
     return result;
   }
 
-  async startRedelivery(options: { readonly groups?: readonly string[] } = {}) {
-    checkFields('startRedelivery', 'options', options, { groups: NAMES });
-    const { groups } = options;
-    const { chosen } = this.#redeliveries;
-    this.#redeliveries.chosen =
-      groups && chosen !== 'all' ? new Set([...chosen, ...groups]) : 'all';
-  }
-
-  async redeliveries(options: WaitOptions = {}) {
-    checkFields('redeliveries', 'options', options, WAIT_OPTIONS);
-    const { timeout = TIMEOUT_MS } = options;
-    const counts = async () => this.#redeliveries.counts;
-    // A test may end with its nodes down. Nothing is delivered then.
-    return await this.#redeliveries
-      .after(counts, timeout)
-      .catch((error) => (error instanceof NotReadyError ? counts() : Promise.reject(error)));
-  }
-
   async redeliver(groupId: string, options: WaitOptions = {}) {
     check('redeliver', 'group', groupId, NAME);
     checkFields('redeliver', 'options', options, WAIT_OPTIONS);
@@ -120,9 +104,12 @@ export class Delivery implements DeliveryCalls {
       group = (await this.groups.describe(groupId))[0] ?? group;
     }
     const kind = this.#irreversibleCommitType(group);
-    if (!redeliveries.once.has(groupId)) redeliveries.once.set(groupId, before);
+    redeliveries.once.set(groupId, before);
     const committed = await redeliveries.rewind(group, kind === undefined);
-    if (committed === 0 && group.unread === 0) return;
+    if (committed === 0 && group.unread === 0) {
+      this.#expected.set(groupId, before);
+      return;
+    }
     await redeliveries.catchUp(group, timeout).finally(() => {
       redeliveries.once.delete(groupId);
       redeliveries.unawaited.delete(groupId);
@@ -158,14 +145,21 @@ export class Delivery implements DeliveryCalls {
   }
 
   /** Runs at the end of a test, which proves nothing if `redeliver` redelivered nothing. */
-  async checkRedelivered(): Promise<void> {
-    const { once, checked } = this.#redeliveries;
-    const groups = [...once].filter(([groupId]) => !checked.has(groupId));
-    if (groups.length > 0) await this.redeliveries();
-    for (const [groupId, before] of groups) {
-      if (this.#redeliveries.repeated(groupId) > before) continue;
-      once.delete(groupId);
-      throw nothingRedeliveredError(groupId);
+  async checkRedelivered(groupId?: string): Promise<void> {
+    if (groupId !== undefined) check('checkRedelivered', 'group', groupId, NAME);
+    const expected = [...this.#expected].filter(([id]) => id === (groupId ?? id));
+    if (expected.length === 0) return;
+    for (const [id] of expected) this.#expected.delete(id);
+    try {
+      await this.#redeliveries.after(async () => undefined, TIMEOUT_MS);
+    } catch (error) {
+      // A test may end with its nodes down. Nothing is delivered then.
+      if (!(error instanceof NotReadyError)) throw error;
+    }
+    for (const [id, before] of expected) {
+      if (this.#redeliveries.repeated(id) > before) continue;
+      this.#redeliveries.once.delete(id);
+      throw nothingRedeliveredError(id);
     }
   }
 

@@ -63,7 +63,7 @@ export class ExpiredLocks implements Stage {
           const { later, released } = this.#offsetsOf(key);
           for (let offset = firstOffset; offset <= lastOffset; offset++) {
             later.add(Number(offset));
-            if (released.delete(Number(offset))) this.context.onRepeated(groupId, 1, false);
+            if (released.delete(Number(offset))) this.context.onRepeated(groupId, 1);
           }
         }
       }

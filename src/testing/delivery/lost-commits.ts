@@ -83,7 +83,7 @@ type Committer = MemberIds & { readonly generationIdOrMemberEpoch?: number };
 export interface RepeatContext {
   /** Whether the next records of this group must be redelivered. */
   isSelected(groupId: string): boolean;
-  onRepeated(groupId: string, count: number, wasAborted: boolean): void;
+  onRepeated(groupId: string, count: number): void;
   find(groupId: string): CoordinatedGroup | undefined;
 }
 
@@ -252,9 +252,7 @@ export class LostCommits implements Stage {
     }
     if (repeat !== undefined) {
       // After a timeout, a client sends the same commit on a new connection. Only one may count.
-      if (repeat.from === change.repeatedFrom) {
-        this.context.onRepeated(groupId, repeated, repeat.aborts > 0);
-      }
+      if (repeat.from === change.repeatedFrom) this.context.onRepeated(groupId, repeated);
       repeat.from = Math.max(repeat.from, position.offset);
       if (isComplete) this.#remove(groupId, position);
     }

@@ -12,7 +12,6 @@ import { formatList, groupSummary } from '../helpers/wait';
 import { type CoordinatedGroup, findGroup } from '../state/coordinated-groups';
 import { ExpiredLocks } from './expired-locks';
 import { commitTimeoutMs, LostCommits, type Repeat, type RepeatContext } from './lost-commits';
-import type { Redelivery } from './types';
 
 /** The output of one group can be the input of the next. Traffic that never ends must not block. */
 const MAX_ROUNDS = 5;
@@ -21,8 +20,6 @@ const RESTART_MS = 10_000;
 const POLL_MS = 10;
 
 export class Redeliveries implements RepeatContext {
-  /** The groups of `startRedelivery`. */
-  chosen: ReadonlySet<string> | 'all' = new Set();
   /** The groups of `redeliver` in this test, with their redelivery counts at that time. */
   readonly once = new Map<string, number>();
   /** The groups under a check, which controls their redelivery itself. */
@@ -30,7 +27,7 @@ export class Redeliveries implements RepeatContext {
   /** The groups with redeliveries since the test's last wait. */
   readonly unawaited = new Set<string>();
   readonly #warned = new Set<string>();
-  readonly #counts = new Map<string, Redelivery>();
+  readonly #counts = new Map<string, number>();
   readonly #commits: LostCommits;
   readonly #locks = new ExpiredLocks(this);
   /** The state in which a wait for each group last timed out. */
@@ -45,25 +42,18 @@ export class Redeliveries implements RepeatContext {
     cluster.traffic.addStage(this.#commits);
   }
 
-  get counts(): Redelivery[] {
-    return [...this.#counts.values()].sort((one, other) => (one.group < other.group ? -1 : 1));
-  }
-
   repeated(groupId: string): number {
-    return this.#counts.get(groupId)?.repeated ?? 0;
+    return this.#counts.get(groupId) ?? 0;
   }
 
   isSelected(groupId: string): boolean {
-    const isAlways = this.chosen === 'all' || this.chosen.has(groupId);
-    return this.once.has(groupId) || (isAlways && !this.checked.has(groupId));
+    return this.once.has(groupId);
   }
 
-  onRepeated(group: string, count: number, wasAborted: boolean): void {
+  onRepeated(group: string, count: number): void {
     if (count === 0) return;
     if (!this.checked.has(group)) this.unawaited.add(group);
-    const { repeated = 0, aborted = 0 } = this.#counts.get(group) ?? {};
-    const added = { repeated: repeated + count, aborted: aborted + (wasAborted ? count : 0) };
-    this.#counts.set(group, { group, ...added });
+    this.#counts.set(group, this.repeated(group) + count);
   }
 
   find(groupId: string): CoordinatedGroup | undefined {
@@ -91,10 +81,10 @@ export class Redeliveries implements RepeatContext {
 
   /** Repeats `read` until no redelivery has happened in the meantime or is pending. */
   async after<T>(read: () => Promise<T>, timeout: number): Promise<T> {
-    if (this.chosen !== 'all' && this.chosen.size + this.once.size === 0) return await read();
+    if (this.once.size === 0) return await read();
     const running = this.#connectedGroups;
     for (let round = 1; ; round++) {
-      const before = JSON.stringify(this.counts);
+      const before = JSON.stringify([...this.#counts]);
       const result = await read();
       if (round > MAX_ROUNDS) return result;
       let hasWaited = false;
@@ -105,7 +95,7 @@ export class Redeliveries implements RepeatContext {
           hasWaited = true;
         }
       }
-      if (!hasWaited && before === JSON.stringify(this.counts)) return result;
+      if (!hasWaited && before === JSON.stringify([...this.#counts])) return result;
     }
   }
 

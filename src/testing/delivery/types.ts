@@ -34,16 +34,8 @@ export interface DeliveryHelpers {
 
 /** What `checkGuarantee`, holds and presets call. `plumbing.ts` hides it from users. */
 export interface DeliveryCalls {
-  /**
-   * From now on, all groups, or also these groups, get each record twice. A reset does not end
-   * this. The broker's option `redeliver` calls it, and also fails the run if nothing was repeated.
-   */
-  startRedelivery(options?: { readonly groups?: readonly string[] }): Promise<void>;
-  /**
-   * The redelivery counts of each group since the broker started, sorted by group. It first waits
-   * for pending redeliveries, and rejects if one does not complete.
-   */
-  redeliveries(options?: WaitOptions): Promise<Redelivery[]>;
+  /** The part of `checkFaults` that rejects if `redeliver` has redelivered nothing. */
+  checkRedelivered(group?: string): Promise<void>;
   startCheck(options: CheckRequest): Promise<CheckStep>;
   continueCheck(id: number, options?: CheckReply): Promise<CheckStep>;
   waitForHeld(id: number, count?: number, options?: WaitOptions): Promise<JournalEntry[]>;
@@ -128,14 +120,6 @@ export interface CheckStep {
   readonly input?: number;
   /** The guarantee has held. */
   readonly report?: GuaranteeReport;
-}
-
-export interface Redelivery {
-  readonly group: string;
-  /** The number of redelivered records. */
-  readonly repeated: number;
-  /** Those among them whose first delivery ended in an aborted transaction. */
-  readonly aborted: number;
 }
 
 export interface HoldFilter extends RequestFilter {

@@ -8,7 +8,6 @@ import {
   isObject,
   MILLISECONDS,
   NAME,
-  NAMES,
   oneOf,
   rule,
 } from '../helpers/arguments';
@@ -57,10 +56,6 @@ export const SHARED_OPTIONS = {
       (isObject(value) && /^(port|url)$/.test(Object.keys(value).join())),
   ),
   strict: BOOLEAN,
-  redeliver: rule(
-    "true, false or groups like ['billing']",
-    (value) => typeof value === 'boolean' || NAMES(value) === undefined,
-  ),
   seed: integer(0),
   waitTimeout: MILLISECONDS,
   ignoreGroups: IDLE_OPTIONS.ignoreGroups,

@@ -32,8 +32,7 @@ export const HELPER_METHODS = {
   release: ['id', OPTIONS],
   rebalance: ['group', OPTIONS],
   redeliver: ['group', OPTIONS],
-  startRedelivery: [OPTIONS],
-  redeliveries: [OPTIONS],
+  checkRedelivered: ['group'],
   startCheck: [OPTIONS],
   continueCheck: ['id', OPTIONS],
 } satisfies Partial<Record<keyof LocalHelpers | keyof Delivery, string[]>>;

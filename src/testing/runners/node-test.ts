@@ -1,7 +1,6 @@
 /** `ottla/node-test`: a broker for a test file of Node's own test runner. */
 import { after, afterEach, beforeEach, type TestContext } from 'node:test';
 import { connectBroker, type RemoteBroker, type RunnerOptions } from '../../index';
-import { beginRun, endRun } from './redelivery-run';
 import {
   mentions,
   prepareTest,
@@ -18,9 +17,6 @@ let checks: ReturnType<typeof testChecks> | undefined;
  * Starts a broker for this test file and puts its address into `process.env`. Call it before you
  * define tests. The broker exits with the process. With `shared`, it connects to the broker of
  * `ottla exec -- node --test` instead; that command then chooses the topics and settings.
- *
- * node:test has no process that knows all files, so `redeliver` fails each file in which nothing
- * came twice. `ottla exec --redeliver -- node --test` judges all files together.
  */
 export async function useBroker(
   options: (RunnerOptions & { readonly shared?: false }) | { readonly shared: true } = {},
@@ -38,15 +34,7 @@ export async function useBroker(
     if (other === undefined) return setCurrentBroker(await connectBroker());
     throw new Error(`Remove the option '${other}': 'ottla exec' configures a shared broker.`);
   }
-  const run = beginRun(options.redeliver);
-  const starting = startTestBroker(options, run).then(setCurrentBroker);
-  afterFile(async () => {
-    if (run === undefined || (await endRun(run, await starting))) return;
-    throw new Error(
-      "The option 'redeliver' has failed for this file: see ottla's line above. " +
-        "To judge all files together, run 'ottla exec --redeliver -- node --test'.",
-    );
-  });
+  const starting = startTestBroker(options).then(setCurrentBroker);
   // The hook also runs for subtests, which need the data of the test that contains them.
   let outerTest: AbortSignal | undefined;
   const prepare = async ({ signal }: { readonly signal: AbortSignal }): Promise<void> => {

@@ -7,7 +7,6 @@ import {
   startBroker,
 } from '../../index';
 import { PLUMBING } from '../plumbing';
-import { joinRun, type RedeliveryRun } from './redelivery-run';
 import { requireAwait, requireRedelivery } from './test-checks';
 
 /**
@@ -16,9 +15,6 @@ import { requireAwait, requireRedelivery } from './test-checks';
  */
 export const RESET_TIMEOUT_MS = 120_000;
 
-/** The default timeout of tests while records come twice. Each wait can then take 45 s longer. */
-const REDELIVERY_TIMEOUT_MS = 120_000;
-
 /** A timer with a longer delay fires at once. */
 const MAX_TIMER_MS = 2 ** 31 - 1;
 
@@ -26,9 +22,8 @@ const MAX_TIMER_MS = 2 ** 31 - 1;
  * The timeout of tests or hooks if the user has set none. An assertion waits for its messages and
  * then for idle, and the test must outlast both to fail with our explanation.
  */
-export function runnerTimeout(runnerDefault: number, waitTimeout: number, redelivers: boolean) {
-  const minimum = redelivers ? REDELIVERY_TIMEOUT_MS : runnerDefault;
-  return Math.min(Math.max(3 * waitTimeout, minimum), MAX_TIMER_MS);
+export function runnerTimeout(runnerDefault: number, waitTimeout: number) {
+  return Math.min(Math.max(3 * waitTimeout, runnerDefault), MAX_TIMER_MS);
 }
 
 /** A test that does not await one of these would pass whatever its result is. */
@@ -46,21 +41,15 @@ const WAITS = [
  * Starts a broker that `connectBroker()` can reach. By default it runs in a child process, so that
  * a test that calls `spawnSync` does not block it. Rejects if the options are invalid.
  */
-export async function startTestBroker(
-  options: RunnerOptions,
-  run: RedeliveryRun | undefined,
-): Promise<RunningBroker> {
-  // With the option `redeliver`, each broker would judge its own part of the run.
-  const { shared, resetBeforeEach, redeliver, ...brokerOptions } = options;
+export async function startTestBroker(options: RunnerOptions): Promise<RunningBroker> {
+  const { shared, resetBeforeEach, ...brokerOptions } = options;
   if (shared && resetBeforeEach) {
     throw new Error(
       "Remove ottla's option 'shared' or 'resetBeforeEach': " +
         'a reset would delete the data of tests that run in other workers.',
     );
   }
-  const broker = await startBroker({ process: true, ...brokerOptions, control: true });
-  await joinRun(run, broker);
-  return broker;
+  return await startBroker({ process: true, ...brokerOptions, control: true });
 }
 
 export const connectTo = (env: RemoteBroker['env'], { waitTimeout }: RunnerOptions = {}) =>

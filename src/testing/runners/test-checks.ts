@@ -66,20 +66,10 @@ export function requireAwait<Result>(call: string, wait: Promise<Result>): Promi
  * Returns a `redeliver` that fails the test if nothing was redelivered to the group by its end.
  * `checkFaults()` knows that too, but would also check the faults of `beforeAll` and other workers.
  */
-export function requireRedelivery({
-  redeliver,
-  [PLUMBING]: { redeliveries },
-}: RemoteBroker): RemoteBroker['redeliver'] {
+export function requireRedelivery(broker: RemoteBroker): RemoteBroker['redeliver'] {
+  const { redeliver } = broker;
   return async (group, options) => {
-    const count = async () => (await redeliveries()).find((one) => one.group === group)?.repeated;
-    const before = await count();
     await redeliver(group, options);
-    globals[CHECK_AFTER_TEST]?.(async () => {
-      if ((await count()) !== before) return;
-      throw new Error(
-        `redeliver: no record was redelivered to ${group}. The group must read records in this ` +
-          'test, commit them, and keep running until they are redelivered.',
-      );
-    });
+    globals[CHECK_AFTER_TEST]?.(() => broker[PLUMBING].checkRedelivered(group));
   };
 }

@@ -30,38 +30,32 @@ const TARGETS = [
 describe.each(TARGETS)('redelivery on %s', (_, start) => {
   test('a wait returns the output of both deliveries', async () => {
     const broker = await start(TOPICS);
-    await broker[PLUMBING].startRedelivery();
     const { received } = await startService(broker, awaitsSend);
+    await broker.redeliver('billing');
     await order(broker, 'a', 'b');
     const invoices = await broker.waitForMessages('invoices', 1, LONG_TIMEOUT);
     expect(values(invoices)).toEqual(['a', 'b', 'a', 'b']);
     await order(broker, 'c');
     await broker.waitForIdle('billing', LONG_TIMEOUT);
     expect(received).toEqual(['a', 'b', 'a', 'b', 'c', 'c']);
-    expect(await broker[PLUMBING].redeliveries()).toEqual([
-      { group: 'billing', repeated: 3, aborted: 0 },
-    ]);
   });
 
   test('a service with transactions handles each record twice, and shows no duplicate', async () => {
     const broker = await start(TOPICS);
-    await broker[PLUMBING].startRedelivery();
     const { received } = await startService(broker, atomic, { autoCommit: false });
+    await broker.redeliver('billing');
     await order(broker, 'a', 'b');
     await broker.waitForIdle('billing', LONG_TIMEOUT);
     expect(received).toEqual(['a', 'a', 'b', 'b']);
     expect(values(await broker.messages('invoices', LONG_TIMEOUT))).toEqual(['a', 'b']);
-    expect(await broker[PLUMBING].redeliveries()).toEqual([
-      { group: 'billing', repeated: 2, aborted: 2 },
-    ]);
   });
 });
 
-test('only the chosen groups get records twice, also if they share a client id', async () => {
+test('only the chosen group gets records twice, also if another has its client id', async () => {
   const broker = await oneBroker(TOPICS);
-  await broker[PLUMBING].startRedelivery({ groups: ['billing'] });
   const billing = await startService(broker, () => undefined);
   const other = await startService(broker, () => undefined, { groupId: 'other' });
+  await broker.redeliver('billing');
   await order(broker, 'a');
   await broker.waitForIdle('billing', LONG_TIMEOUT);
   await broker.waitForIdle('other', LONG_TIMEOUT);
@@ -70,9 +64,9 @@ test('only the chosen groups get records twice, also if they share a client id',
 
 test('each member of a group gets its records again', async () => {
   const broker = await oneBroker({ topics: ['orders:2'] });
-  await broker[PLUMBING].startRedelivery();
   const first = await startService(broker, () => undefined);
   const second = await startService(broker, () => undefined, { members: 2 });
+  await broker.redeliver('billing');
   await broker.produce('orders', [
     { value: 'a', partition: 0 },
     { value: 'b', partition: 1 },
@@ -80,79 +74,75 @@ test('each member of a group gets its records again', async () => {
   await broker.waitForIdle('billing', LONG_TIMEOUT);
   const all = [...first.received, ...second.received];
   for (const value of 'ab') expect(all.filter((one) => one === value).length).toBeGreaterThan(1);
-  expect(await broker[PLUMBING].redeliveries()).toEqual([
-    { group: 'billing', repeated: 2, aborted: 0 },
-  ]);
 });
 
 test('a wait covers the groups that read the output of another group', async () => {
   const broker = await oneBroker(TOPICS);
-  await broker[PLUMBING].startRedelivery();
   await startService(broker, awaitsSend);
   await startService(broker, ({ send }) => send('audit'), { groupId: 'log', topics: ['invoices'] });
+  await broker.redeliver('log');
+  await broker.redeliver('billing');
   await order(broker, 'a');
   expect((await broker.waitForMessages('audit', 1, LONG_TIMEOUT)).length).toBeGreaterThanOrEqual(4);
 });
 
-test('a service that commits manually keeps running, and a reset keeps the redelivery', async () => {
+test('a service that commits manually keeps running, and a reset ends the redelivery', async () => {
   const broker = await oneBroker(TOPICS);
-  await broker[PLUMBING].startRedelivery();
   const { received } = await startService(broker, ({ commit }) => commit(), { autoCommit: false });
+  await broker.redeliver('billing');
   for (const value of 'ab') {
     await order(broker, value);
     await broker.waitForIdle('billing', LONG_TIMEOUT);
     await broker.reset();
   }
-  expect(received).toEqual(['a', 'a', 'b', 'b']);
+  expect(received).toEqual(['a', 'a', 'b']);
 });
 
 test('a slow service keeps its session until it has committed its last record', async () => {
   const broker = await oneBroker(TOPICS);
-  await broker[PLUMBING].startRedelivery();
   const slow: Handler = async ({ commit }, { heartbeat }) => {
     await nextHeartbeat(broker, heartbeat);
     await commit();
   };
   const { received } = await startService(broker, slow, { autoCommit: false });
+  await broker.redeliver('billing');
   await order(broker, 'a', 'b');
   await broker.waitForIdle('billing', LONG_TIMEOUT);
   expect(received).toEqual(['a', 'b', 'a', 'b']);
-  expect(await broker[PLUMBING].redeliveries()).toEqual([
-    { group: 'billing', repeated: 2, aborted: 0 },
-  ]);
 });
 
 test('a service that keeps its offsets elsewhere is not counted as redelivered', async () => {
   const broker = await oneBroker(TOPICS);
-  await broker[PLUMBING].startRedelivery();
   const { consumer, received } = await startService(broker, () => undefined);
   consumer.on(consumer.events.GROUP_JOIN, () =>
     consumer.seek({ topic: 'orders', partition: 0, offset: `${received.length}` }),
   );
+  await broker.redeliver('billing');
   await order(broker, 'a');
   await broker.waitForIdle('billing', LONG_TIMEOUT);
-  expect([received, await broker[PLUMBING].redeliveries()]).toEqual([['a'], []]);
+  expect(received).toEqual(['a']);
+  await expect(broker[PLUMBING].checkFaults()).rejects.toThrow('no record was redelivered');
 });
 
 test('waits ignore records that the service has deleted after its commit', async () => {
   const broker = await oneBroker(TOPICS);
   const admin = await adminOf(broker);
   await admin.fetchTopicOffsets('orders');
-  await broker[PLUMBING].startRedelivery();
   const deletes: Handler = async ({ commit }) => {
     await commit();
     const partitions = [{ partition: 0, offset: '1' }];
     await admin.deleteTopicRecords({ topic: 'orders', partitions });
   };
   const { received } = await startService(broker, deletes, { autoCommit: false });
+  await broker.redeliver('billing');
   await order(broker, 'a');
   await broker.waitForIdle('billing', LONG_TIMEOUT);
-  expect([received, await broker[PLUMBING].redeliveries()]).toEqual([['a'], []]);
+  expect(received).toEqual(['a']);
+  await expect(broker[PLUMBING].checkFaults()).rejects.toThrow('no record was redelivered');
 });
 
 test('a wait outlasts a commit that comes before the second delivery is processed', async () => {
   const broker = await oneBroker(TOPICS);
-  await broker[PLUMBING].startRedelivery();
   const processed: string[] = [];
   const commitsAgain: Handler = async ({ commit }, { heartbeat }) => {
     const isFirst = processed.length === 0;
@@ -162,6 +152,7 @@ test('a wait outlasts a commit that comes before the second delivery is processe
     if (isFirst) await commit();
   };
   await startService(broker, commitsAgain, { autoCommit: false });
+  await broker.redeliver('billing');
   await order(broker, 'a');
   await broker.waitForIdle('billing', LONG_TIMEOUT);
   expect(processed).toEqual(['a', 'a']);
@@ -169,34 +160,25 @@ test('a wait outlasts a commit that comes before the second delivery is processe
 
 test('a second delivery that is never committed fails the wait', async () => {
   const broker = await oneBroker(TOPICS);
-  await broker[PLUMBING].startRedelivery();
-  let isRepeated!: () => void;
-  const repeated = new Promise<void>((resolve) => (isRepeated = resolve));
-  const { received } = await startService(
-    broker,
-    ({ commit }) => (received.length === 1 ? commit() : isRepeated()),
-    { autoCommit: false },
-  );
+  const commitsOnce: Handler = ({ commit }) => received.length === 1 && commit();
+  const { received } = await startService(broker, commitsOnce, { autoCommit: false });
   await order(broker, 'a');
-  await repeated;
-  await expect(broker[PLUMBING].redeliveries({ timeout: 50 })).rejects.toThrow(
+  await broker.waitForIdle('billing', LONG_TIMEOUT);
+  await expect(broker.redeliver('billing', { timeout: 1000 })).rejects.toThrow(
     'billing had to process orders-0 from offset 0 a second time, but has not committed that',
   );
 });
 
 test('a service that crashes during its redelivery fails the wait', async () => {
   const broker = await oneBroker(TOPICS);
-  await broker[PLUMBING].startRedelivery();
   const { received, stop } = await startService(
     broker,
     ({ commit }) => (received.length === 1 ? commit() : void stop()),
     { autoCommit: false },
   );
-  const hold = await broker.hold({ api: 'OffsetCommit', times: 1 });
   await order(broker, 'a');
-  await hold.waitForRequests(1, LONG_TIMEOUT);
-  const wait = broker[PLUMBING].redeliveries({ timeout: 3000 });
-  await expect(Promise.all([wait, hold.release()])).rejects.toThrow(
+  await broker.waitForIdle('billing', LONG_TIMEOUT);
+  await expect(broker.redeliver('billing', { timeout: 3000 })).rejects.toThrow(
     'billing had to process orders-0 from offset 0 a second time, but has not committed that',
   );
 });
@@ -209,18 +191,19 @@ const NEW_STARTS: [string, (broker: Target, admin: Admin) => Promise<unknown>][]
 test.each(NEW_STARTS)('a new consumer %s gets no earlier record again', async (_, startAnew) => {
   const broker = await oneBroker(TOPICS);
   const admin = await adminOf(broker);
-  await broker[PLUMBING].startRedelivery();
   const stopped = deferred();
   const first = await startService(
     broker,
     ({ commit }) => commit().then(() => void first.stop().then(stopped.resolve, stopped.reject)),
     { autoCommit: false },
   );
+  await broker.redeliver('billing');
   await order(broker, 'a');
   await stopped.promise;
   await broker.waitForIdle('billing', LONG_TIMEOUT);
   await startAnew(broker, admin);
   const { received } = await startService(broker, awaitsSend);
+  await broker.redeliver('billing');
   await order(broker, 'b');
   await broker.waitForMessages('invoices', 1, LONG_TIMEOUT);
   expect(received).toEqual(['b', 'b']);
@@ -230,14 +213,15 @@ test('a test is warned if records came twice after its last wait', async () => {
   const printed = jest.spyOn(process.stderr, 'write').mockReturnValue(true);
   atEnd(async () => printed.mockRestore());
   const broker = await oneBroker(TOPICS);
-  await broker[PLUMBING].startRedelivery();
   await startService(broker, awaitsSend);
+  await broker.redeliver('billing');
   await order(broker, 'a');
   await broker.waitForIdle('billing', LONG_TIMEOUT);
   await broker[PLUMBING].startTest();
   expect(printed).not.toHaveBeenCalled();
+  await broker.redeliver('billing');
   await order(broker, 'b');
-  await broker[PLUMBING].redeliveries();
+  await broker[PLUMBING].checkFaults();
   await broker[PLUMBING].startTest();
   expect(printed.mock.calls).toEqual([
     [expect.stringContaining('did not wait for the second delivery')],
@@ -248,13 +232,13 @@ test('a test is warned if it ends before its second delivery', async () => {
   const printed = jest.spyOn(process.stderr, 'write').mockReturnValue(true);
   atEnd(async () => printed.mockRestore());
   const broker = await oneBroker(TOPICS);
-  await broker[PLUMBING].startRedelivery();
   const [committed, ended] = [deferred(), deferred()];
   const waits: Handler = ({ commit }) =>
     commit()
       .then(committed.resolve)
       .then(() => ended.promise);
   await startService(broker, waits, { autoCommit: false });
+  await broker.redeliver('billing');
   await order(broker, 'a');
   await committed.promise;
   await broker[PLUMBING].startTest().finally(ended.resolve);
@@ -265,17 +249,10 @@ test('the waits of another process wait for the second delivery', async () => {
   const local = await startBroker({ ...TOPICS, control: true });
   atEnd(() => local.stop());
   const remote = await connectBroker(local.controlUrl, { token: local.controlToken });
-  await remote[PLUMBING].startRedelivery();
   await startService(local, awaitsSend);
+  await remote.redeliver('billing');
   await order(local, 'a');
   await expect(remote.expectMessages('invoices', 1, LONG_TIMEOUT)).rejects.toThrow('but found 2');
-});
-
-test('with the option redeliver, stop() rejects if nothing was repeated, and still stops', async () => {
-  const broker = await startBroker({ redeliver: true });
-  await expect(broker.stop()).rejects.toThrow('delivered no record twice');
-  await expect(broker.groups()).rejects.toThrow('has been stopped');
-  await expect(startBroker({ redeliver: [] })).rejects.toThrow("groups like ['billing']");
 });
 
 describe('redeliver(group)', () => {
@@ -315,6 +292,16 @@ describe('redeliver(group)', () => {
     await order(broker, 'a');
     await broker[PLUMBING].checkFaults();
     expect(received).toEqual(['a', 'a']);
+  });
+
+  test('fails if it came before the start of the test, which has ended it', async () => {
+    const broker = await oneBroker(TOPICS);
+    await startService(broker, awaitsSend);
+    await broker.redeliver('billing', LONG_TIMEOUT);
+    await broker[PLUMBING].startTest();
+    await order(broker, 'a');
+    await broker[PLUMBING].checkRedelivered('other');
+    await expect(broker[PLUMBING].checkRedelivered('billing')).rejects.toThrow('no record was');
   });
 
   test('does not roll back a committed transaction, because Kafka never would', async () => {

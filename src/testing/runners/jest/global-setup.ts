@@ -1,6 +1,5 @@
 /** Starts the brokers from Jest's main process. The workers inherit its `process.env`. */
 import type { RunnerOptions, RunningBroker } from '../../../index';
-import { beginRun, type RedeliveryRun } from '../redelivery-run';
 import { runnerTimeout, startTestBroker } from '../test-broker';
 
 /** Jest's default for tests and hooks. */
@@ -9,7 +8,6 @@ const JEST_TIMEOUT_MS = 5000;
 /** Jest's documented way to pass something to the global teardown is a global. */
 export interface SetupGlobals {
   ottlaBrokers?: readonly RunningBroker[];
-  ottlaRun?: RedeliveryRun | undefined;
 }
 
 interface Config {
@@ -25,16 +23,15 @@ export default async function globalSetup(
     testTimeout: ofProject,
   }: Config & { readonly globals: { readonly ottla?: RunnerOptions } },
 ): Promise<void> {
-  const run = beginRun(globals.ottla?.redeliver);
   const length = globals.ottla?.shared ? 1 : maxWorkers;
   // When Jest runs tests in this process, they use the first broker and could block it. The other
   // brokers serve only workers, so they can stay here and save a process each.
-  const start = (index: number) => startTestBroker({ process: index === 0, ...globals.ottla }, run);
+  const start = (index: number) => startTestBroker({ process: index === 0, ...globals.ottla });
   const brokers = await Promise.all(Array.from({ length }, (_, index) => start(index)));
-  Object.assign(globalThis, { ottlaBrokers: brokers, ottlaRun: run } satisfies SetupGlobals);
+  Object.assign(globalThis, { ottlaBrokers: brokers } satisfies SetupGlobals);
   process.env.OTTLA_JEST_BROKERS = JSON.stringify(brokers.map(({ env }) => env));
   const { waitTimeout } = brokers[0] as RunningBroker;
-  const timeout = runnerTimeout(JEST_TIMEOUT_MS, waitTimeout, run !== undefined);
+  const timeout = runnerTimeout(JEST_TIMEOUT_MS, waitTimeout);
   process.env.OTTLA_JEST_TIMEOUT = (testTimeout ?? ofProject) === undefined ? String(timeout) : '';
   if (globals.ottla?.shared) Object.assign(process.env, brokers[0]?.env);
 }

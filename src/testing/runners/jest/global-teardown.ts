@@ -1,10 +1,8 @@
 /** Stops the brokers, because Jest's watch mode starts new ones for each run. */
-import { endRun } from '../redelivery-run';
 import type { SetupGlobals } from './global-setup';
 
-/** Stops the brokers of the global setup. With `redeliver`, it first judges the run. */
+/** Stops the brokers of the global setup. */
 export default async function globalTeardown(): Promise<void> {
-  const { ottlaBrokers = [], ottlaRun } = globalThis as SetupGlobals;
-  await endRun(ottlaRun, ...ottlaBrokers);
+  const { ottlaBrokers = [] } = globalThis as SetupGlobals;
   await Promise.all(ottlaBrokers.map((broker) => broker.stop()));
 }

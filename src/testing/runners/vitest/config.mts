@@ -2,7 +2,6 @@
 import { fileURLToPath } from 'node:url';
 import type { RunnerOptions } from '../../../index.js';
 import { STRICT_WAIT_TIMEOUT_MS, WAIT_TIMEOUT_MS } from '../../wait-timeout.js';
-import { outerRun } from '../redelivery-run.js';
 import { runnerTimeout } from '../test-broker.js';
 
 /** Vitest's defaults. */
@@ -23,18 +22,17 @@ interface UserConfig {
  * application is loaded.
  */
 export function ottla(options: RunnerOptions = {}): { name: string; config(user: object): object } {
-  const redelivers = Boolean(options.redeliver || outerRun());
   const test = {
     provide: { ottlaOptions: options },
-    globalSetup: options.shared || redelivers ? [pathOf('global-setup.mjs')] : [],
+    globalSetup: options.shared ? [pathOf('global-setup.mjs')] : [],
     setupFiles: [pathOf('setup-file.mjs')],
   };
   const config = ({ test: own = {} }: UserConfig) => {
     const waitTimeout = waitTimeoutOf(options, { ...process.env, ...own.env });
     // Vitest applies its command line afterwards.
     const {
-      testTimeout = runnerTimeout(TEST_TIMEOUT_MS, waitTimeout, redelivers),
-      hookTimeout = runnerTimeout(HOOK_TIMEOUT_MS, waitTimeout, redelivers),
+      testTimeout = runnerTimeout(TEST_TIMEOUT_MS, waitTimeout),
+      hookTimeout = runnerTimeout(HOOK_TIMEOUT_MS, waitTimeout),
     } = own;
     return { test: { ...test, testTimeout, hookTimeout } };
   };

@@ -1,7 +1,6 @@
 /** `ottla/vitest` as test files import it. */
-import { test as base, inject, type TestAPI } from 'vitest';
+import { test as base, type TestAPI } from 'vitest';
 import type { RemoteBroker, RunnerOptions } from '../../../index.js';
-import { outerRun, type RedeliveryRun, report } from '../redelivery-run.js';
 import { currentBroker, setCurrentBroker, startTestBroker } from '../test-broker.js';
 
 // Loading this file adds the matchers, also without the plugin.
@@ -13,8 +12,6 @@ declare module 'vitest' {
     ottla: Pick<RemoteBroker, 'brokers' | 'bootstrapServers' | 'env'> | undefined;
     /** The options of the plugin in `ottla/vitest/config`. */
     ottlaOptions: RunnerOptions;
-    /** Where the workers report what they have delivered twice. */
-    ottlaRun: RedeliveryRun | undefined;
   }
 }
 
@@ -25,10 +22,7 @@ declare module 'vitest' {
 export const test: TestAPI<{ broker: RemoteBroker }> = base.extend<{ broker: RemoteBroker }>({
   // biome-ignore lint/correctness/noEmptyPattern: Vitest finds a fixture's dependencies here.
   broker: async ({}, use) => {
-    // The plugin's broker reports after each file. Without the plugin, there is no such hook.
-    const run = inject('ottlaOptions') === undefined ? outerRun() : undefined;
-    const broker = currentBroker() ?? setCurrentBroker(await startTestBroker({}, run));
+    const broker = currentBroker() ?? setCurrentBroker(await startTestBroker({}));
     await use(broker);
-    await report(run, broker);
   },
 });

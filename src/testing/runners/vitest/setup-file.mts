@@ -1,7 +1,6 @@
 /** Gives a test file its broker, before Vitest loads the application. */
 import { afterAll, afterEach, beforeEach, inject } from 'vitest';
 import type { RemoteBroker } from '../../../index.js';
-import { report } from '../redelivery-run.js';
 import {
   connectTo,
   mentions,
@@ -18,7 +17,6 @@ import { addMatchers } from './matchers.mjs';
 addMatchers();
 
 const options = inject('ottlaOptions');
-const run = inject('ottlaRun');
 const shared = options.shared ? inject('ottla') : undefined;
 const broker = setCurrentBroker(await (shared ? connectTo(shared.env, options) : brokerOfWorker()));
 const checks = testChecks();
@@ -35,11 +33,7 @@ beforeEach(async ({ task }) => {
   if (!task.concurrent || options.resetBeforeEach) await prepareTest(broker, options);
 }, RESET_TIMEOUT_MS);
 afterEach(({ task }) => (task.concurrent ? undefined : checks.afterEach()), RESET_TIMEOUT_MS);
-// Vitest terminates a worker without notice, so its broker reports after each file.
-afterAll(async () => {
-  if (!shared) await report(run, broker);
-  await checks.afterAll();
-}, RESET_TIMEOUT_MS);
+afterAll(() => checks.afterAll(), RESET_TIMEOUT_MS);
 
 /**
  * A worker can run several files, which then use the same broker. With `isolate: false` they share
@@ -50,7 +44,7 @@ async function brokerOfWorker(): Promise<RemoteBroker> {
   const worker = process as unknown as Record<symbol, RemoteBroker['env'] | undefined>;
   const env = worker[key];
   if (env === undefined) {
-    const started = await startTestBroker(options, run);
+    const started = await startTestBroker(options);
     worker[key] = started.env;
     return started;
   }
