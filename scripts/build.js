@@ -93,7 +93,6 @@ async function main() {
       ...common,
       entryPoints: [
         'src/testing/runners/**/*.ts',
-        'src/testing/delivery/summary.ts',
         'src/testing/plumbing.ts',
         'src/testing/wait-timeout.ts',
       ],
