@@ -69,12 +69,7 @@ const alsoAllowed = {
   'broker/plan': ['security/sasl/jaas', 'platform/(platform|generate-certificate)'],
   'tools/schemas': ['tools/admin/messages'],
   'tools/admin': ['state-machine/record-codec', '(group|transaction|share/coordinator)/records'],
-  'testing/runners': [
-    'index',
-    'testing/(plumbing|wait-timeout)',
-    'testing/embed/child-messages',
-    'testing/delivery/(summary|types)',
-  ],
+  'testing/runners': ['index', 'testing/(plumbing|wait-timeout)', 'testing/embed/child-messages'],
   'cli/shared': ['broker/node'],
   'testing/embed': ['tools/registry/port'],
   'cli/container': [

@@ -36,6 +36,7 @@ const PROTOCOLS: Record<Client, readonly Protocol[]> = {
   Java: ['classic', 'consumer'],
   Spring: ['classic', 'consumer'],
   Streams: ['classic', 'streams'],
+  'kafka-go': ['classic'],
 };
 const VERDICTS = { holds: 'keeps', loses: 'loses messages under', repeats: 'repeats under' };
 
@@ -75,11 +76,18 @@ const AUTOMATIC = [
   ['librdkafka', 'stores-in-callback'],
   ['Java', 'automatic-commits'],
 ] as const;
+/** kafka-go closes all its connections when its session ends, and rejoins 5 s later. */
+const KAFKA_GO = [
+  ['kafka-go', 'fetch-message'],
+  ['kafka-go', 'fetch-message-commit-interval'],
+  ['kafka-go', 'read-message'],
+  ['kafka-go', 'read-message-commit-interval'],
+] as const;
 const plain = CLIENTS.map((client) => [client, 'awaits'] as const);
 const transactional = CLIENTS.map((client) => [client, 'transaction'] as const);
 
 const helpers = [
-  ...[...plain, ...AUTOMATIC].flatMap((service) => [
+  ...[...plain, ...AUTOMATIC, ...KAFKA_GO].flatMap((service) => [
     helperTest('redeliver in advance', service, 'writes twice', redeliverInAdvance),
     helperTest('redeliver', service, 'writes twice', redeliverAfterwards),
   ]),

@@ -123,6 +123,8 @@ export async function redeliverAfterwards(broker: Target): Promise<void> {
   await broker.redeliver(GROUP);
   await expectInvoices(broker, 2);
   await bill(broker, 2);
+  // A service that commits first is idle before its last write.
+  await broker.waitForMessages('invoices', 3 * ORDERS, LONG_TIMEOUT);
   await expectInvoices(broker, 2, 1);
 }
 

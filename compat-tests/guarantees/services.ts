@@ -3,7 +3,7 @@
  * `invoices` for each order. Their code is in ../services, in the files named after billing.
  */
 
-export type Client = 'kafkajs' | 'librdkafka' | 'Java' | 'Spring' | 'Streams';
+export type Client = 'kafkajs' | 'librdkafka' | 'Java' | 'Spring' | 'Streams' | 'kafka-go';
 
 /** The expected result of `checkGuarantee`. */
 export type Verdict = 'holds' | 'loses' | 'repeats';

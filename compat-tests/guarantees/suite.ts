@@ -37,6 +37,7 @@ const IMPLEMENTATIONS: Record<Client, readonly [Library, ServiceName]> = {
   Java: ['Java', 'billing'],
   Spring: ['Java', 'spring-billing'],
   Streams: ['Java', 'streams-billing'],
+  'kafka-go': ['kafka-go', 'billing'],
 };
 
 interface Run extends Result {
@@ -170,7 +171,10 @@ function sample(setups: readonly Setup[], seed: number): Setup[] {
 export const suite: ClientTestsSuite = {
   name: NAME,
   tests: TESTS.flatMap(({ setups }) => setups),
-  missing: async () => (await missingLibrary('confluent-kafka')) ?? missingLibrary('Java'),
+  missing: async ({ includesLong }) =>
+    (await missingLibrary('confluent-kafka')) ??
+    (await missingLibrary('Java')) ??
+    (includesLong ? missingLibrary('kafka-go') : undefined),
   async runTests({ only = '', includesLong, runs, seed }) {
     const isSelected = ({ name, isLong }: Setup) =>
       new RegExp(only).test(name) && (includesLong || !isLong);

@@ -1,4 +1,4 @@
-// The host for Go, with the slow service for kafka-go. See ../README.md and idle/frameworks.ts.
+// The host for Go, with the services for kafka-go. See ../README.md.
 package main
 
 import (
@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"log"
 	"os"
+	"strings"
 	"time"
 
 	"github.com/segmentio/kafka-go"
@@ -16,8 +17,14 @@ import (
 type request struct {
 	ID      int
 	Command string
-	Options struct{ Servers, Group string }
+	Name    string
+	Options struct {
+		Servers, Group, Variant string
+		ShortIntervals          bool
+	}
 }
+
+var services = map[string]func(context.Context, request) error{"slow-go": slow, "billing": billing}
 
 func main() {
 	stops := map[int]context.CancelFunc{}
@@ -32,7 +39,7 @@ func main() {
 			ctx, stop := context.WithCancel(context.Background())
 			stops[service.ID] = stop
 			go func() {
-				if err := run(ctx, service); ctx.Err() == nil {
+				if err := services[service.Name](ctx, service); ctx.Err() == nil {
 					fmt.Println(service.ID, "failed", err)
 				}
 				fmt.Println(service.ID, "exited")
@@ -45,7 +52,8 @@ func main() {
 	}
 }
 
-func run(ctx context.Context, service request) error {
+// See idle/frameworks.ts.
+func slow(ctx context.Context, service request) error {
 	reader := kafka.NewReader(kafka.ReaderConfig{
 		Brokers: []string{service.Options.Servers},
 		GroupID: service.Options.Group,
@@ -74,6 +82,50 @@ func run(ctx context.Context, service request) error {
 		if err := reader.CommitMessages(ctx, message); err != nil {
 			// After a rebalance, the reader gets the order again.
 			fmt.Println(service.ID, "log", err)
+		}
+	}
+}
+
+// See guarantees/cases.ts.
+func billing(ctx context.Context, service request) error {
+	options := service.Options
+	brokers := strings.Split(options.Servers, ",")
+	config := kafka.ReaderConfig{Brokers: brokers, GroupID: options.Group, Topic: "orders"}
+	if options.ShortIntervals {
+		config.HeartbeatInterval = 200 * time.Millisecond
+	}
+	if strings.HasSuffix(options.Variant, "commit-interval") {
+		config.CommitInterval = time.Second
+	}
+	reader := kafka.NewReader(config)
+	defer reader.Close()
+	writer := kafka.Writer{
+		Addr:         kafka.TCP(brokers...),
+		Topic:        "invoices",
+		BatchSize:    1,
+		RequiredAcks: kafka.RequireAll,
+	}
+	defer writer.Close()
+	commitsFirst := strings.HasPrefix(options.Variant, "read-message")
+	next := reader.FetchMessage
+	if commitsFirst {
+		next = reader.ReadMessage
+	}
+	fmt.Println(service.ID, "started")
+	for {
+		order, err := next(ctx)
+		if err != nil {
+			return err
+		}
+		invoice := kafka.Message{Key: order.Key, Value: order.Value}
+		if err := writer.WriteMessages(ctx, invoice); err != nil {
+			return err
+		}
+		if commitsFirst {
+			continue
+		}
+		if err := reader.CommitMessages(ctx, order); err != nil {
+			return err
 		}
 	}
 }

@@ -9,6 +9,7 @@ import { noneIfUnavailable } from '../helpers/messages';
 import { Nodes } from '../helpers/nodes';
 import type { Group } from '../helpers/types';
 import { formatList, groupSummary } from '../helpers/wait';
+import { REJOIN_TIMEOUT_MS } from '../idle/inputs';
 import { type CoordinatedGroup, findGroup } from '../state/coordinated-groups';
 import { ExpiredLocks } from './expired-locks';
 import { commitTimeoutMs, LostCommits, type Repeat, type RepeatContext } from './lost-commits';
@@ -179,16 +180,24 @@ export class Redeliveries implements RepeatContext {
     return this.#commits.count(id, from, to);
   }
 
-  /** Whether a client of the group is connected. */
+  /** Whether a client of the group is connected, or is expected to rejoin. */
   isRunning(groupId: string): boolean {
     const { reads, connections } = this.cluster.traffic;
-    if (this.#connectedGroups.has(groupId)) return true;
+    if (this.#connectedGroups.has(groupId) || this.#mayRejoin(groupId)) return true;
     // Between two sessions, a client may have only its connections to the leaders.
     if (this.#commits.of(groupId).length === 0) return false;
     return [...connections.values()]
       .flatMap(({ consumer }) => [...(consumer?.topics.values() ?? [])])
       .flatMap((partitions) => [...partitions.values()])
       .some((at) => reads.groupsOf(at).join() === groupId);
+  }
+
+  /** A client whose session we have ended may close all its connections while it backs off. */
+  #mayRejoin(groupId: string): boolean {
+    const { traffic, platform } = this.cluster;
+    if (!this.#commits.of(groupId).some(({ phase }) => phase === 'ended')) return false;
+    const last = traffic.lastMemberRequests.get(groupId);
+    return last !== undefined && platform.clock.monotonicMs() - last.timeMs < REJOIN_TIMEOUT_MS;
   }
 
   get #connectedGroups(): Set<string> {
