@@ -146,13 +146,13 @@ async function checkAvro(dir: string): Promise<void> {
 }
 
 /** Runs a script of the guide about lost messages with its broken service, or the repaired one. */
-function inGuide(script: string, service: string, ...moreFiles: string[]): Promise<string> {
+function inGuide(script: string, service: string): Promise<string> {
   return inExamples((dir) => {
     const path = (file: string): string => join(dir, 'lost-messages', file);
     copyFileSync(path(service), path('billing.js'));
     return runScript(dir, {
       script,
-      args: [...moreFiles, '--runInBand', '--testTimeout=120000'],
+      args: ['--runInBand', '--testTimeout=120000'],
     });
   });
 }
@@ -203,11 +203,11 @@ export const suites: readonly OwnBrokersSuite[] = [
         }),
     },
     {
-      name: 'a second delivery shows that the broken service of the guide charges twice',
+      name: 'a duplicate shows that the broken service of the guide charges twice',
       isLong: true,
       run: () =>
-        rejects(inGuide('redeliver', 'billing.js'), {
-          message: /\+ +250,.*ottla: delivered 1 record twice: billing 1\.$/s,
+        rejects(inGuide('duplicate', 'billing.js'), {
+          message: /\+ +250,.*ottla: duplicated 1 record \(1 in orders\)\.$/s,
         }),
     },
     {
@@ -217,12 +217,12 @@ export const suites: readonly OwnBrokersSuite[] = [
         match(await inGuide('lost-messages', 'billing-repaired.js'), /Tests: +3 passed/),
     },
     {
-      name: 'the repaired service of the guide also passes all its tests if each order comes twice',
+      name: 'the repaired service of the guide also passes its ordinary test if each order comes twice',
       isLong: true,
       run: async () =>
         match(
-          await inGuide('redeliver', 'billing-repaired.js', 'guarantee', 'late-commit'),
-          /Tests: +3 passed.*records twice/s,
+          await inGuide('duplicate', 'billing-repaired.js'),
+          /Tests: +1 passed.*duplicated 1 record/s,
         ),
     },
     recipe('node-test', /pass 1\n/),

@@ -380,6 +380,7 @@ export class KafkaNode implements TestableNode {
       authorizer: this.#authorizer,
       counters: this.counters,
       observer: this.observer,
+      interceptor: this.#options.interceptor,
       unsentBytes: () => this.#server.unsentBytes,
       listeners: this.#listeners,
       broker: this.#brokerRole,

@@ -21,6 +21,7 @@ export interface ServicesContext {
   readonly authorizer: Authorizer | undefined;
   readonly counters: Services['counters'];
   readonly observer: Services['observer'];
+  readonly interceptor: Services['interceptor'];
   readonly unsentBytes: Services['unsentBytes'];
   readonly listeners: Services['listeners'];
   readonly clusterId: string;
@@ -56,6 +57,7 @@ export function createServices(context: ServicesContext): Services {
     authorizer,
     counters: context.counters,
     observer: context.observer,
+    interceptor: context.interceptor,
     unsentBytes: context.unsentBytes,
     listeners: context.listeners,
     image: () => quorum.metadata.image,

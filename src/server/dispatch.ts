@@ -41,13 +41,13 @@ import {
   maxItemsOf,
 } from './request-budget';
 import { findErrors } from './response-errors';
-import type { Services } from './services';
+import type { AppendInterceptor, Services } from './services';
 
 /** A login needs no arrays. A few items are allowed so that other requests get an error. */
 const MAX_ITEMS_DURING_LOGIN = 100;
 
 /** Lets test helpers watch and change the requests that arrive on connections. */
-export interface RequestInterceptor {
+export interface RequestInterceptor extends AppendInterceptor {
   /** Replaces the node's own, so that a client gets one warning for the whole cluster. */
   readonly removedVersions: RemovedVersionWarnings;
   /** Runs instead of `handleRequest`, and returns and throws the same. */

@@ -12,6 +12,7 @@ import type { QuorumRequest } from '../raft/core/messages';
 import type { QuorumStatus } from '../raft/core/raft';
 import type { ServedResponse } from '../raft/pending-requests';
 import type { FetchSessionCache } from '../replication/fetch-session-cache';
+import type { AppendOutcome, Partition } from '../replication/partition/partition';
 import type { TxnMarkerEntry } from '../replication/partition/transaction-marker';
 import type { Purgatory } from '../replication/purgatory';
 import type { ReplicaManager } from '../replication/replica-manager';
@@ -45,6 +46,7 @@ export interface Services {
   readonly authorizer: Authorizer | undefined;
   readonly counters: Counters;
   readonly observer: ClientObserver | undefined;
+  readonly interceptor?: AppendInterceptor | undefined;
   /** The bytes of responses that wait in memory until their clients read them. */
   unsentBytes(): number;
   /** The current metadata image. */
@@ -218,4 +220,10 @@ export interface TransactionVerifier {
     producer: TransactionalProducer,
     partitions: readonly TopicPartition[],
   ): Promise<readonly ErrorCode[]>;
+}
+
+/** Lets test helpers change what Produce appends, also for requests without a connection. */
+export interface AppendInterceptor {
+  /** Runs instead of `appendAsLeader`, unless it returns undefined. */
+  append(partition: Partition, batch: Buffer, isAllAcks: boolean): AppendOutcome | undefined;
 }

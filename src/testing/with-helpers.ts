@@ -3,6 +3,7 @@
  * return. Each part is loaded when it is first used.
  */
 import { invariant } from '../base/invariant';
+import { duplicateFlags } from '../platform/duplicate-flags';
 import { printWarning } from '../platform/host-process';
 import { keepProcessAlive } from '../platform/keep-alive';
 import type { TestCluster } from './cluster';
@@ -131,6 +132,7 @@ export async function withHelpers<Broker extends { readonly bootstrapServers: st
   let waitTimeout = settings.get('ottla.strict') ? STRICT_WAIT_TIMEOUT_MS : WAIT_TIMEOUT_MS;
   try {
     waitTimeout = options.waitTimeout ?? timeoutFromEnv() ?? waitTimeout;
+    if (duplicateFlags().length > 0) load();
     if (control === true) {
       const { openControlPort }: typeof import('./control/server') = require('./control/server');
       port = await openControlPort(cluster, broker, controlAddress);

@@ -34,6 +34,11 @@ export const EXEC_OPTIONS = {
     type: 'string',
     describe: 'milliseconds without progress after which a reset stops waiting (1000)',
   },
+  duplicate: {
+    type: 'string',
+    multiple: true,
+    describe: 'append each record of these topics twice: orders,payments',
+  },
   export: {
     type: 'string',
     multiple: true,

@@ -9,6 +9,7 @@ import { workerFile } from '../../broker/worker-file';
 import { nodePlatform } from '../../platform/node';
 import { PLUMBING } from '../../testing/plumbing';
 import { startForTests } from '../exec/broker';
+import { printDuplicates } from '../exec/duplicate';
 import { firstUser } from '../exec/variables';
 import { ExitError, FAILED, printError, reportCrash, USAGE } from '../shared/output';
 import { onStop, onStopSignal } from '../shared/signals';
@@ -41,7 +42,7 @@ export async function execCommand(args: readonly string[]): Promise<void> {
     keepsProcessAlive: false,
   });
   const started = await startForTests(options, platform);
-  const { broker, failed, access, files, variables } = started;
+  const { broker, failed, access, files, variables, duplicate } = started;
   if (broker.consoleUrl !== undefined) printError(`ottla: the console is at ${broker.consoleUrl}`);
   // How the quorum elected its leader does not explain why a test failed.
   log = log.filter((line) => /"level":"(warn|error)"/.test(line));
@@ -70,6 +71,7 @@ export async function execCommand(args: readonly string[]): Promise<void> {
     const security = access && clientProperties(access, user, broker.bootstrapServers, ca);
     printError(await failureReport(broker, [...log], security));
   }
+  if (duplicate !== undefined && printDuplicates(duplicate) === 0) process.exitCode ||= FAILED;
 }
 
 /** Finds `--help` or `--version`. Options after the user's command belong to that command. */

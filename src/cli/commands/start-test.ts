@@ -11,6 +11,7 @@ import type { ReadyLine } from '../../testing/control/api';
 import { infoOf } from '../../testing/control/methods';
 import { PLUMBING } from '../../testing/plumbing';
 import { startForTests } from '../exec/broker';
+import { printDuplicates } from '../exec/duplicate';
 import { ExitError, FAILED, printError, printLine, reportFailure, USAGE } from '../shared/output';
 import { exitOnFailure, onParentExit, onStopSignal } from '../shared/signals';
 import { EXEC_OPTIONS, logFileWriter } from './exec-options';
@@ -89,11 +90,13 @@ function onEnd(listener: () => void): void {
 /** The data is in memory, so the broker needs no clean shutdown. */
 async function end(running: Started | undefined): Promise<void> {
   if (running === undefined) process.exit(FAILED);
-  const { broker } = running;
+  const { broker, duplicate } = running;
   let exitCode = 0;
   await broker[PLUMBING].checkFaults().catch((error: unknown) => {
     printError(`ottla: ${errorMessage(error)}`);
     exitCode = FAILED;
   });
+  // A count of 0 is no failure, because this broker may have served only some of the tests.
+  if (duplicate !== undefined) printDuplicates(duplicate);
   process.exit(exitCode);
 }

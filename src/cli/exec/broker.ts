@@ -14,6 +14,7 @@ import { parseInteger, settingsOf } from '../shared/values';
 import { run } from '../start/run';
 import type { Running } from '../start/run-embedded';
 import { type Defaults, flagProperties, nodePlan, readSources, type Sources } from '../start/setup';
+import { startDuplicating } from './duplicate';
 import { checkExports, commandVariables } from './variables';
 
 interface Started extends Pick<Running, 'failed' | 'access'> {
@@ -22,6 +23,7 @@ interface Started extends Pick<Running, 'failed' | 'access'> {
 
 interface TestOptions extends StartOptions {
   readonly nodes?: string;
+  readonly duplicate?: readonly string[];
 }
 
 /** Like the lists of a plan, these settings describe one node. */
@@ -37,10 +39,11 @@ export async function startForTests(options: TestOptions, platform: Platform) {
   const nodes =
     options.nodes === undefined ? undefined : parseInteger('--nodes', options.nodes, MAX_NODES, 1);
   checkExports(options);
+  const duplicate = options.duplicate && startDuplicating(options.duplicate);
   const { broker, failed, access } = await keepProcessAlive(() => start(options, nodes, platform));
   const files = access && writeClientFiles(options, access, broker.bootstrapServers);
   const variables = commandVariables(options, broker, access, files);
-  return { broker, failed, access, files, variables };
+  return { broker, failed, access, files, variables, duplicate };
 }
 
 /** `nodes` is undefined without `--nodes`. */

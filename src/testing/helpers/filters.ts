@@ -51,6 +51,7 @@ const FAULT = {
   resetConnection: TRUE,
   staleMetadata: TRUE,
   hold: TRUE,
+  duplicate: TRUE,
 } satisfies Record<keyof Fault, unknown>;
 
 const { nth, times, optional } = FAULT;
@@ -63,6 +64,13 @@ export function checkFilter(method: keyof typeof RULES, filter: RequestFilter): 
   for (const [name, value] of Object.entries(filter)) {
     if (name in FILTER) check(method, name, value, DEFINED);
   }
+}
+
+/** The fault `duplicate` hits the records of a topic, so nothing that selects requests applies. */
+export function checkDuplicate(fault: Fault): void {
+  const rules = { duplicate: TRUE, topic: NAME, api: oneOf(['Produce']), optional };
+  checkFields('inject with duplicate', 'fault', fault, rules);
+  check('inject with duplicate', 'fault.topic', fault.topic, NAME);
 }
 
 const GROUPS = rule(

@@ -5,6 +5,7 @@ import { isTypo } from '../../base/closest';
 import { OperatorError } from '../../base/operator-error';
 import { inTurns } from '../../base/steps';
 import { withResponseTimeout } from '../../client/channel';
+import { duplicateFlags } from '../../platform/duplicate-flags';
 import type { Clock } from '../../platform/platform';
 import { APIS } from '../../protocol/apis';
 import { Errors } from '../../protocol/errors';
@@ -18,6 +19,7 @@ import type { Delivery } from '../delivery/delivery';
 import type { HoldFilter } from '../delivery/types';
 import { IdleWaits } from '../idle/idle-waits';
 import { RunningNodes } from '../state/running-nodes';
+import { Duplicates, ofFirstCopies } from '../traffic/duplicates';
 import { EFFECTS, Faults } from '../traffic/faults';
 import {
   check,
@@ -30,7 +32,7 @@ import {
   WAIT_OPTIONS,
 } from './arguments';
 import { encodeMessages, schemaChoices } from './encoding';
-import { checkFilter, waitForIdleOptions } from './filters';
+import { checkDuplicate, checkFilter, waitForIdleOptions } from './filters';
 import { GroupReader } from './groups';
 import {
   checkMessagesOptions,
@@ -75,6 +77,7 @@ export class LocalHelpers implements MessageSource {
   readonly #nodes: Nodes;
   readonly #groups: GroupReader;
   readonly #faults: Faults;
+  readonly #duplicates: Duplicates;
   readonly #schemas: Schemas | undefined;
   #delivery: Delivery | undefined;
   /** The number of keyless messages by topic, for round-robin partitioning. */
@@ -90,6 +93,9 @@ export class LocalHelpers implements MessageSource {
     this.#nodes = new Nodes(cluster);
     this.#groups = new GroupReader(this.#nodes, cluster.traffic.reads);
     this.#faults = new Faults(cluster.traffic, seed);
+    const wallMs = () => (cluster.running[0]?.services.clock ?? this.clock).wallMs();
+    this.#duplicates = new Duplicates(this.#faults, duplicateFlags(), wallMs);
+    cluster.traffic.append = (...args) => this.#duplicates.append(...args);
     this.idle = new IdleWaits(cluster, settings, {
       waitTimeout,
       isServiceBlocked: () =>
@@ -163,7 +169,8 @@ export class LocalHelpers implements MessageSource {
     const pending = { topics: [topic] };
     if (messages.length > 0) producedTopics.add(topic);
     pendingWrites.add(pending);
-    return await write.finally(() => pendingWrites.delete(pending));
+    const positions = await write.finally(() => pendingWrites.delete(pending));
+    return this.#duplicates.appliesTo(topic) ? ofFirstCopies(positions) : positions;
   }
 
   async registerSchema(subject: string, schema: string | object, options: SchemaOptions = {}) {
@@ -316,6 +323,7 @@ export class LocalHelpers implements MessageSource {
     if (EFFECTS.filter((name) => fault[name] !== undefined).length !== 1) {
       throw new ArgumentError(`inject: pass exactly one of the options ${EFFECTS.join(', ')}.`);
     }
+    if (fault.duplicate) checkDuplicate(fault);
     if (fault.error !== undefined && fault.api === undefined) {
       throw new ArgumentError("inject: an error needs an api, for example 'Produce'.");
     }

@@ -370,6 +370,11 @@ export interface FaultEffects {
   readonly staleMetadata?: true;
   /** The request waits, and takes effect when the fault is removed. `hold()` offers more. */
   readonly hold?: true;
+  /**
+   * Each record of `topic` is appended twice in a row, unless it is in a transaction. This also
+   * hits `produce()`, and `hits()` counts records. It takes no other filter.
+   */
+  readonly duplicate?: true;
 }
 
 export interface FaultHandle {

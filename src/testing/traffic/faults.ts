@@ -12,6 +12,7 @@ import { withThrottleTime } from '../../server/quotas/throttle-time';
 import type { Services } from '../../server/services';
 import { observerOf } from '../../tools/observer/observer';
 import type { Fault, FaultEffects, FaultEvent, JournalEntry } from '../helpers/types';
+import { pluralize } from '../helpers/wait';
 import { copyBuffers, discard, failedResponse, truncated } from './faulty-responses';
 import { matches } from './journal';
 import type { ClientRequest, Stage, Traffic } from './traffic';
@@ -30,6 +31,7 @@ export const EFFECTS = [
   'resetConnection',
   'truncateResponse',
   'hold',
+  'duplicate',
 ] as const satisfies readonly (keyof FaultEffects)[];
 const FAILING_EFFECTS = ['error', 'loseResponse', 'resetConnection', 'truncateResponse'];
 
@@ -120,6 +122,22 @@ export class Faults implements Stage {
     );
   }
 
+  duplicates(topic: string): boolean {
+    return this.#duplicating(topic).length > 0;
+  }
+
+  onDuplicated(topic: string, count: number, timestamp: number): void {
+    for (const fault of this.#duplicating(topic)) {
+      fault.hitCount += count;
+      const description = `duplicate: ${pluralize(count, 'record')} in ${topic}`;
+      this.record({ timestamp, id: fault.id, description });
+    }
+  }
+
+  #duplicating(topic: string): ActiveFault[] {
+    return this.#faults.filter(({ fault }) => fault.duplicate && fault.topic === topic);
+  }
+
   /** How many requests the fault has hit. Undefined if there is no such fault. */
   hits(id: number): number | undefined {
     return this.#byId.get(id)?.hitCount;
@@ -193,11 +211,14 @@ export class Faults implements Stage {
 }
 
 function describeUnused({ fault, matchCount }: ActiveFault): string {
+  const advice = fault.duplicate
+    ? 'that its topic gets records outside of transactions'
+    : 'its filter and nth';
   const kind = fault.hold ? 'hold' : 'fault';
   const matched = matchCount === 0 ? '' : ` (only ${matchCount} matched)`;
   return (
     `The ${kind} ${JSON.stringify(fault)}${matched} never hit a request. ` +
-    'Check its filter and nth, or mark it as optional.'
+    `Check ${advice}, or mark it as optional.`
   );
 }
 
@@ -250,6 +271,8 @@ class ActiveFault {
   /** Counts the request. */
   hits(call: ClientRequest): boolean {
     const { nth = 1, probability = 1 } = this.fault;
+    // `Duplicates` applies this effect, because it must hit the helpers too.
+    if (this.effect === 'duplicate') return false;
     if (this.#hitsLeft === 0 || !matches(call.entry, this.fault)) return false;
     if (this.context.selects?.(call) === false) return false;
     this.matchCount += 1;

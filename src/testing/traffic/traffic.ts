@@ -12,7 +12,7 @@ import type { InFlightRequest } from '../../server/connection/in-flight-request'
 import { handleRequest, type RequestInterceptor } from '../../server/dispatch';
 import { RemovedVersionWarnings } from '../../server/removed-versions';
 import { findErrors } from '../../server/response-errors';
-import type { Services } from '../../server/services';
+import type { AppendInterceptor, Services } from '../../server/services';
 import type { Session } from '../../server/session';
 import { type Coordinators, GroupReads } from '../../tools/observer/group-reads';
 import { observerOf } from '../../tools/observer/observer';
@@ -71,6 +71,8 @@ export class Traffic implements RequestInterceptor {
   endsBeforeTest: ReadonlyMap<string, number> = new Map();
   /** For the console. */
   currentFaults: () => readonly object[] = () => [];
+  /** For the fault `duplicate`. */
+  append: AppendInterceptor['append'] = () => undefined;
   onReset: (() => void) | undefined;
   readonly #idleRequests = new IdleRequests();
   /** Replaced on each change, because requests in flight still use the old list. */

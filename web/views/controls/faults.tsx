@@ -26,7 +26,8 @@ const NAMES = Object.keys(EFFECTS) as Effect[];
 
 /** Also for the faults of tests, which can have fields that the form lacks. */
 function sentenceOf({ api, times, ...fault }: Injected['fault']): string {
-  const effect = NAMES.find((name) => fault[name] !== undefined) as Effect;
+  if (fault.duplicate) return visible(`Appends each record of ${fault.topic} twice.`);
+  const effect = NAMES.find((name) => fault[name] !== undefined) ?? 'hold';
   const kind = api === undefined ? 'request' : `${api} request`;
   const most = times ?? (fault.nth === undefined ? undefined : 1);
   const filters = Object.entries(fault)
@@ -35,7 +36,8 @@ function sentenceOf({ api, times, ...fault }: Injected['fault']): string {
   const count = most === undefined ? `every ${kind}` : plural(Number(most), kind);
   const requests = filters.length === 0 ? count : `${count} (${filters.join(', ')})`;
   const fill = (mark: string) => (mark === '%' ? requests : String(fault[effect]));
-  return visible(EFFECTS[effect][1].replace(/[%$]/g, fill).slice(0, 600));
+  const sentence = effect === 'hold' ? 'Holds %.' : EFFECTS[effect][1];
+  return visible(sentence.replace(/[%$]/g, fill).slice(0, 600));
 }
 
 export function NewFault() {

@@ -281,7 +281,9 @@ function appendValidated(
     }
     return invalid(partition, validated, rules);
   }
-  const outcome = partition.appendAsLeader(validated.batch, rules.isAllAcks, options);
+  const outcome =
+    services.interceptor?.append(partition, validated.batch, rules.isAllAcks) ??
+    partition.appendAsLeader(validated.batch, rules.isAllAcks, options);
   const logStartOffset = partition.startOffset;
   if (outcome.kind === 'rejected') {
     const { errorCode } = outcome;

@@ -74,4 +74,5 @@ export function createParts(nodes: RunningNodes, cluster: TestCluster): StatePar
   controller: 'stays', forwardedRequests: 'stays', heartbeats: 'stays', quorum: 'stays',
   apiVersionManager: 'stays', provenance: 'stays', brokers: 'stays', controllers: 'stays',
   unsentBytes: 'stays',
+  interceptor: 'stays',
 }) satisfies Record<keyof Services | keyof ImageParts, keyof typeof PARTS | 'stays'>;

@@ -1,0 +1,82 @@
+/** The fault `duplicate`: appends each record twice, as if its sender had written it again. */
+import { isSystemTopic } from '../../base/ids';
+import { type DuplicateFlag, reportDuplicates } from '../../platform/duplicate-flags';
+import * as batch from '../../protocol/records/batch';
+import { buildBatch } from '../../protocol/records/builder';
+import { readAllRecords } from '../../protocol/records/record';
+import type { AppendOutcome, Partition } from '../../replication/partition/partition';
+import { ProducerAppendInfo } from '../../storage/producers/append-info';
+import type { MessagePosition } from '../helpers/types';
+import type { Faults } from './faults';
+
+export class Duplicates {
+  constructor(
+    private readonly faults: Faults,
+    private readonly flags: readonly DuplicateFlag[],
+    private readonly wallMs: () => number,
+  ) {}
+
+  appliesTo(topic: string): boolean {
+    if (isSystemTopic(topic)) return false;
+    return this.faults.duplicates(topic) || this.flags.some(({ topics }) => topics.includes(topic));
+  }
+
+  /** Returns undefined if the batch has to be appended as usual. */
+  append(partition: Partition, bytes: Buffer, isAllAcks: boolean): AppendOutcome | undefined {
+    const { topic } = partition;
+    if (!this.appliesTo(topic) || batch.isTransactional(bytes, 0)) return undefined;
+    if (!isNextInSequence(partition, bytes)) return undefined;
+    const [firstHalf, secondHalf] = withEachRecordTwice(bytes);
+    const first = partition.appendAsLeader(firstHalf, isAllAcks);
+    if (first.kind === 'rejected') return first;
+    const second = partition.appendAsLeader(secondHalf, isAllAcks);
+    if (second.kind === 'rejected') return second;
+    const count = batch.recordCount(bytes, 0);
+    this.faults.onDuplicated(topic, count, this.wallMs());
+    reportDuplicates(this.flags, topic, count);
+    return { ...second, baseOffset: first.baseOffset };
+  }
+}
+
+/** Corrects the offsets of a producer, which assumes that those of a batch are consecutive. */
+export function ofFirstCopies(positions: readonly MessagePosition[]): MessagePosition[] {
+  const nextOffsets = new Map<number, number>();
+  return positions.map(({ partition, offset: assumed }) => {
+    const offset = Math.max(assumed, nextOffsets.get(partition) ?? 0);
+    nextOffsets.set(partition, offset + 2);
+    return { partition, offset };
+  });
+}
+
+/** False for the retry of an idempotent producer, and for a batch that the log will reject. */
+function isNextInSequence({ log }: Partition, bytes: Buffer): boolean {
+  if (log === undefined || !batch.hasProducerId(bytes, 0)) return true;
+  return new ProducerAppendInfo(log.producers, 'client').add(bytes, 0, log.endOffset) === undefined;
+}
+
+/**
+ * Turns the batch `abc` into `aab` and `bcc`. Only the second one has the producer's id, so the log
+ * has exactly the sequence numbers that the producer has sent. If the first one had it, a new
+ * leader with only that half would ignore the producer's retry, and `c` would be lost.
+ */
+function withEachRecordTwice(bytes: Buffer): [Buffer, Buffer] {
+  const records = readAllRecords(bytes).flatMap(({ exactTimestamp, key, value, headers }) => {
+    const record = { timestamp: exactTimestamp, key, value, headers };
+    return [record, record];
+  });
+  const isLogAppendTime = batch.timestampType(bytes, 0) === 'LogAppendTime';
+  const options = {
+    compression: batch.compression(bytes, 0) ?? 'none',
+    ...(isLogAppendTime && { logAppendTimeMs: batch.maxTimestamp(bytes, 0) }),
+  };
+  const producer = batch.hasProducerId(bytes, 0) && {
+    producerId: batch.exactProducerId(bytes, 0),
+    producerEpoch: batch.producerEpoch(bytes, 0),
+    baseSequence: batch.baseSequence(bytes, 0),
+  };
+  const half = records.length / 2;
+  return [
+    buildBatch(records.slice(0, half), options),
+    buildBatch(records.slice(half), { ...options, ...producer }),
+  ];
+}
