@@ -80,6 +80,9 @@ const AUTOMATIC = [
 const KAFKA_GO = [
   ['kafka-go', 'fetch-message'],
   ['kafka-go', 'fetch-message-commit-interval'],
+] as const;
+/** No commit shows when these have finished, so they can be idle before their last write. */
+const COMMIT_FIRST = [
   ['kafka-go', 'read-message'],
   ['kafka-go', 'read-message-commit-interval'],
 ] as const;
@@ -91,6 +94,9 @@ const helpers = [
     helperTest('redeliver in advance', service, 'writes twice', redeliverInAdvance),
     helperTest('redeliver', service, 'writes twice', redeliverAfterwards),
   ]),
+  ...COMMIT_FIRST.map((service) =>
+    helperTest('redeliver', service, 'writes twice', redeliverAfterwards),
+  ),
   ...transactional.map((service) =>
     helperTest('redeliver in advance', service, 'writes once', redeliverInAdvance),
   ),

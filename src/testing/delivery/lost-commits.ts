@@ -442,10 +442,14 @@ export class LostCommits implements Stage {
     for (const [, , at] of connection.consumer?.fetching() ?? []) {
       for (const groupId of this.cluster.traffic.reads.groupsOf(at)) {
         if (!this.context.isSelected(groupId) || this.#repeats.has(groupId)) continue;
-        this.#timesOf(groupId).firstStartMs ??= this.#nodes.clock.monotonicMs();
+        this.startFirstDelivery(groupId);
       }
     }
     return response;
+  }
+
+  startFirstDelivery(groupId: string): void {
+    this.#timesOf(groupId).firstStartMs ??= this.#nodes.clock.monotonicMs();
   }
 
   #startSecondDelivery(groupId: string, repeat: Repeat): void {

@@ -166,6 +166,8 @@ export class Redeliveries implements RepeatContext {
       const count = await this.#commits.count(start, from, offset);
       if (count > 0) ranges.push({ ...start, offset, from, count });
     }
+    // The input is still to come, but a Fetch that is already waiting may not pass our stage.
+    if (ranges.length === 0) this.#commits.startFirstDelivery(groupId);
     // All at once, because a heartbeat in between would end the session twice.
     for (const { topic, partition, offset, from } of isAllowed ? ranges : []) {
       const owner = members.find(({ assignment }) => assignment[topic]?.includes(partition));

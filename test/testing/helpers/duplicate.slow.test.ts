@@ -5,6 +5,7 @@ import { COMPRESSION_TYPES } from '../../../src/protocol/records/batch';
 import { type BatchOptions, buildBatch } from '../../../src/protocol/records/builder';
 import { PLUMBING } from '../../../src/testing/plumbing';
 import {
+  atEnd,
   LONG_TIMEOUT,
   oneBroker,
   producerOf,
@@ -28,6 +29,7 @@ async function contents(broker: Target, topic = 't'): Promise<string> {
 /** Returns a function that sends one batch, always on the same connection. */
 async function senderTo(broker: Parameters<typeof channelTo>[0]) {
   const channel = await channelTo(broker);
+  atEnd(() => channel.close());
   return async (values: Iterable<string>, options: BatchOptions) => {
     const records = buildBatch(
       [...values].map((value) => ({ timestamp: Date.now(), value })),
