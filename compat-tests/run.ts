@@ -47,6 +47,7 @@ import { suite as resetStreams } from './reset/streams';
 import { suites as reset } from './reset/suite';
 import { suites as security } from './security/suite';
 import { suites as share } from './share/suite';
+import { suite as sinks } from './sinks/suite';
 import * as streamsGroups from './streams/groups';
 import { suite as streams } from './streams/suite';
 import { commandLine, numberOf, oneOf } from './support/command-line';
@@ -96,6 +97,7 @@ const SUITES: readonly AnySuite[] = [
   ...serializers,
   ...share,
   shareState,
+  sinks,
   streams,
   streamsGroups.onKafka,
   streamsGroups.onOttla,
@@ -118,7 +120,8 @@ const USAGE = `npm run compat -- [SUITE …] [--checkout DIR] [--only PATTERN] [
   --rounds      kafkajs and examples: runs the tests several times on the same brokers;
                 idle: runs the tests of the shop several times;
                 registry-avro: tries that many times as many seeds
-  --runs        guarantees: runs each test N times, with all its setups in turn; 6 covers all
+  --runs        guarantees: runs each test N times, with all its setups in turn; 6 covers all;
+                sinks: runs each check N times
   --seed        guarantees and moving-clusters: chooses the setups; by default a random number
   --set         a setting for the brokers that run as the command, for example
                 ottla.zero.copy.min.bytes=1

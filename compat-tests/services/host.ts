@@ -20,6 +20,7 @@ export type Library =
 export type ServiceName =
   | ('consumer' | 'producer' | 'topic-lister' | 'invoicer' | 'copier' | 'recorder')
   | ('billing' | 'spring-billing' | 'streams-billing')
+  | ('wallet' | `${'spring' | 'nestjs' | 'faststream'}-defaults`)
   | `slow-${'nestjs' | 'faststream' | 'quix' | 'librdkafka' | 'spring' | 'streams' | 'go'}`;
 
 /** The options of the shared client code. A library implements only those that its tests use. */
@@ -42,7 +43,8 @@ export interface ConsumerOptions {
 
 const TIMEOUT_MS = 180_000;
 const [KAFKA, SPRING, LOG4J] = ['4.4.0', '4.2.0', '2.24.3'];
-const JARS_DIR = cacheDir(`services-kafka-${KAFKA}-spring-${SPRING}-log4j-${LOG4J}`);
+const [SPRING_JDBC, PGJDBC] = ['7.1.0', '42.7.8'];
+const JARS_DIR = cacheDir(`services-jars-${[KAFKA, SPRING, LOG4J, SPRING_JDBC, PGJDBC].join('-')}`);
 const JARS = join(JARS_DIR, 'libs', '*');
 const JAVA_DIR = join(__dirname, 'java');
 const javaSources = () => readdirSync(JAVA_DIR).map((file) => join(JAVA_DIR, file));
@@ -59,6 +61,8 @@ async function missingJava(): Promise<string | undefined> {
     ['org.apache.kafka', 'kafka-clients', KAFKA],
     ['org.apache.kafka', 'kafka-streams', KAFKA],
     ['org.springframework.kafka', 'spring-kafka', SPRING],
+    ['org.springframework', 'spring-jdbc', SPRING_JDBC],
+    ['org.postgresql', 'postgresql', PGJDBC],
     ['org.apache.logging.log4j', 'log4j-core', LOG4J],
     ['org.apache.logging.log4j', 'log4j-slf4j-impl', LOG4J],
   ]);

@@ -6,7 +6,12 @@ import { cacheDir, installOnce } from '../support/cache';
 import { confluentPython, missingConfluentKafka } from '../support/confluent-kafka';
 import { isInstalled, runOrThrow } from '../support/process';
 
-const PYTHON_PACKAGES = ['faststream==0.7.8', 'aiokafka==0.15.0', 'quixstreams==3.28.1'];
+const PYTHON_PACKAGES = [
+  'faststream==0.7.8',
+  'aiokafka==0.15.0',
+  'quixstreams==3.28.1',
+  'psycopg[binary]==3.3.11',
+];
 const GO_SOURCE = join(__dirname, 'go');
 const timeoutMs = 600_000;
 
@@ -25,7 +30,7 @@ export const PYTHON_FRAMEWORKS = dirFor('python', PYTHON_PACKAGES);
 
 export const missingPythonFrameworks = async () =>
   (await missingConfluentKafka()) ??
-  installOnce('FastStream and Quix Streams', PYTHON_FRAMEWORKS, async () => {
+  installOnce('FastStream, Quix Streams and psycopg', PYTHON_FRAMEWORKS, async () => {
     const install = ['-m', 'pip', 'install', '--quiet', '--target', PYTHON_FRAMEWORKS];
     await runOrThrow(confluentPython, [...install, ...PYTHON_PACKAGES], { timeoutMs });
   });

@@ -14,6 +14,8 @@ public final class Host {
         "billing", PlainBilling::run,
         "spring-billing", SpringBilling::run,
         "streams-billing", StreamsBilling::run,
+        "wallet", SpringWallet::run,
+        "spring-defaults", SpringDefaults::run,
         "slow-spring", SlowSpring::run,
         "slow-streams", SlowStreams::run);
 
