@@ -1,5 +1,5 @@
 /** Runs the tests of packages/java, and examples/junit with the jar of release/. */
-import { equal, match } from 'node:assert';
+import { match } from 'node:assert';
 import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { QUICK_JVM } from '../support/apache-kafka';
@@ -92,42 +92,6 @@ const withOldJUnit: Case = {
     }),
 };
 
-const NEVER_CLOSED = `import dev.ottla.*;
-import org.junit.jupiter.api.Test;
-class NeverClosedTest {
-  final Ottla kafka = Ottla.builder().topics("orders").start();
-  @Test void idle() {}
-  @Test void stuck() {
-    var secondCommit = kafka.hold(new HoldFilter().api("OffsetCommit").nth(2).times(100));
-    kafka.produce("orders", NewMessage.of("tea"));
-    new shop.Billing(kafka.bootstrapServers());
-    secondCommit.waitForRequests(1);
-  }
-}`;
-
-const withRedelivery: Case = {
-  name: 'Maven shows the result and has the right exit code if it delivers records twice',
-  isLong: true,
-  run: () =>
-    inProject(EXAMPLE, async (project) => {
-      await installJar(project);
-      fs.writeFileSync(join(project.dir, 'src/test/java/NeverClosedTest.java'), NEVER_CLOSED);
-      const runs = [
-        ['BillingTest#aBrokenOrder*', 'true', 0, /delivered 1 record twice: billing 1\./],
-        ['BillingTest#aLostResponse*', 'true', 1, /aLostResponseCausesNoSecondInvoice.*FAILURE/],
-        ['BillingTest#aBrokenOrder*', 'typo', 1, /No record was redelivered to typo\./],
-        ['NeverClosedTest#idle', 'true', 1, /delivered no record twice\./],
-        ['NeverClosedTest#stuck', 'true', 1, /cannot count what came twice within 25 seconds/],
-      ] as const;
-      for (const [test, groups, exitCode, text] of runs) {
-        const args = [...BATCH, WITH_JAR, `-Dtest=${test}`, `-Dottla.redeliver=${groups}`, 'test'];
-        const result = await project.run('mvn', args, { env: WITH_NODE });
-        match(result.stdout + result.stderr, text);
-        equal(result.exitCode, exitCode);
-      }
-    }),
-};
-
 const withGradle: Case = {
   name: 'the example for JUnit also passes with Gradle',
   isLong: true,
@@ -147,10 +111,9 @@ export const parts = [
   part(
     needs('mvn'),
     ownTests('the Java package passes its own tests and the shared scenarios'),
-    long(ownTests('Java checks a guarantee and delivers records twice', '-Dtest=DeliveryCheck')),
+    long(ownTests('Java checks a guarantee', '-Dtest=DeliveryCheck')),
     withDownload,
     withOldJUnit,
-    withRedelivery,
   ),
   part(missingGradle, withGradle),
 ];

@@ -5,19 +5,16 @@ from __future__ import annotations
 import json
 import os
 from contextlib import ExitStack, contextmanager, suppress
-from dataclasses import astuple
 from typing import TYPE_CHECKING, Any, Generator, Iterator
 
 import pytest
 
 if TYPE_CHECKING:
     from ottla import Broker
-    from ottla._redelivery import Run
 
 __tracebackhide__ = True
 _EARLY = pytest.StashKey["Broker"]()
 _RUNNING = pytest.StashKey["Broker"]()
-_REDELIVERY = pytest.StashKey["Run"]()
 _LOG_START = pytest.StashKey[int]()
 _USES_KAFKA = pytest.StashKey[bool]()
 _UNFINISHED_WORK = pytest.StashKey["str | None"]()
@@ -31,20 +28,13 @@ def pytest_addoption(parser: pytest.Parser) -> None:
     parser.addini("ottla_reset_quiet_period", "seconds without progress until a reset gives up")
     parser.addini("ottla_clean", "what `kafka` removes: topics (default), messages or nothing")
     parser.addini("ottla_early", "start the broker before conftest.py is imported", "bool", False)
-    parser.addini("ottla_redeliver", "deliver each record twice: true, or the names of groups")
-    add = parser.getgroup("ottla").addoption
-    add("--ottla-redeliver", action="store_true", help="deliver each record twice")
-    add("--ottla-redeliver-groups", metavar="GROUPS", help="the same for these: billing,mailer")
 
 
 @contextmanager
 def _broker(config: pytest.Config, options: dict[str, Any]) -> Iterator[Broker]:
     from ottla import Broker
-    from ottla._redelivery import Run
 
-    # A broker of its own would judge each worker alone, and pytest would hide what it prints.
     options = {**_idle_options(config), **options}
-    _begin_run(config, Run.from_argument(options.pop("redeliver", False)))
     args = config.getini("ottla_args")
     of_exec = os.environ.get("OTTLA_EXEC_OPTIONS")
     timeout = config.getini("ottla_wait_timeout")
@@ -52,8 +42,6 @@ def _broker(config: pytest.Config, options: dict[str, Any]) -> Iterator[Broker]:
         broker = Broker.connect()
         if timeout:
             broker.wait_timeout = float(timeout)
-        if _REDELIVERY in config.stash:
-            config.stash[_REDELIVERY].add(broker)
     else:
         # The broker of `ottla exec` already has the ports that its options may name.
         inherited = json.loads(of_exec or "[]")
@@ -98,61 +86,6 @@ def pytest_load_initial_conftests(early_config: pytest.Config) -> None:
             early_config.stash[_EARLY] = stack.enter_context(_broker(early_config, {}))
         except OttlaError as error:
             raise pytest.UsageError(error) from None
-
-
-def pytest_configure(config: pytest.Config) -> None:
-    option = config.option
-    text = option.ottla_redeliver_groups or ("true" if option.ottla_redeliver else "")
-    text = text or os.environ.get("OTTLA_REDELIVER") or config.getini("ottla_redeliver")
-    if not text or option.collectonly:
-        return
-    from ottla._redelivery import Run
-
-    _begin_run(config, Run.from_text(text))
-
-
-def _begin_run(config: pytest.Config, run: Run | None) -> None:
-    """The first run stays, so the command line wins over the fixture `ottla_options`."""
-    if run is None or _REDELIVERY in config.stash:
-        return
-    from ottla._redelivery import Run
-
-    Run.current = config.stash[_REDELIVERY] = run
-    config.add_cleanup(lambda: setattr(Run, "current", None))
-    if _EARLY in config.stash:
-        run.add(config.stash[_EARLY])
-
-
-@pytest.hookimpl(optionalhook=True)
-def pytest_testnodedown(node: Any) -> None:
-    """Takes over what a worker of pytest-xdist has delivered twice. A crashed one has no output."""
-    if "ottla" not in getattr(node, "workeroutput", {}):
-        return
-    from ottla._redelivery import Run
-    from ottla._types import Redelivery
-
-    groups, counts, problems = node.workeroutput.pop("ottla")
-    _begin_run(node.config, Run(groups))
-    run = node.config.stash[_REDELIVERY]
-    run.counts += [Redelivery(*one) for one in counts]
-    run.problems += problems
-
-
-@pytest.hookimpl(trylast=True)
-def pytest_sessionfinish(session: pytest.Session) -> None:
-    config = session.config
-    if _REDELIVERY not in config.stash:
-        return
-    run = config.stash[_REDELIVERY]
-    line, is_failure = run.judge()
-    if hasattr(config, "workeroutput"):
-        counts = [astuple(one) for one in run.counts]
-        config.workeroutput["ottla"] = run.groups, counts, run.problems
-        return
-    # This comes after pytest's own last line, which may say that all tests have passed.
-    config.add_cleanup(lambda: print(line))
-    if is_failure and session.exitstatus == pytest.ExitCode.OK:
-        session.exitstatus = pytest.ExitCode.TESTS_FAILED
 
 
 @pytest.fixture(scope="session")

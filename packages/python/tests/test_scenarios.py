@@ -75,12 +75,6 @@ class Runner:
     def check_faults(self):
         self.kafka._check_faults()
 
-    def start_redelivery(self, groups):
-        self.kafka._call("startRedelivery", groups=groups)
-
-    def redeliveries(self):
-        return self.kafka._call("redeliveries")
-
     def fault_hits(self):
         return self.latest["inject"].hits()
 

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import atexit
 import functools
 import json
 import math
@@ -30,7 +29,6 @@ from urllib.parse import urlsplit
 from ._arguments import milliseconds, new_message, selector, to_json, with_timestamp
 from ._errors import ArgumentError, FailedError, NotRunningError, OttlaError, WaitTimeoutError
 from ._process import Process
-from ._redelivery import Run
 from ._types import (
     Explanation,
     FaultEvent,
@@ -65,7 +63,7 @@ _ERRORS = {400: ArgumentError, 409: FailedError, 413: ArgumentError, 504: WaitTi
 # These continue as long as a service makes progress, for example with its second deliveries.
 _WITHOUT_TIMEOUT = (
     *("messages", "waitForMessages", "expectMessages", "waitForIdle", "prepareAssertion"),
-    *("checkFaults", "redeliver", "redeliveries", "rebalance", "startCheck", "continueCheck"),
+    *("checkFaults", "redeliver", "rebalance", "startCheck", "continueCheck"),
 )
 # In the thread of a helper of `aio`, this is the loop that awaits it.
 _LOOP: ContextVar[AbstractEventLoop] = ContextVar("loop")
@@ -97,7 +95,6 @@ class Broker:
         self.pid: int | None = info.get("pid")
         self.wait_timeout: float | timedelta = timedelta(milliseconds=info["waitTimeout"])
         self.aio = AsyncHelpers(self)
-        self._own_run: Run | None = None
         self._broker_timeout_ms = info["waitTimeout"]
         # If the last reset gave up waiting for idle, this is the note for tests that fail after it.
         self._unfinished_work: str | None = None
@@ -122,7 +119,6 @@ class Broker:
         ignore_groups: Iterable[str] = (),
         ignore_topics: Iterable[str] = (),
         reset_quiet_period: Seconds = None,
-        redeliver: bool | Iterable[str] = False,
         args: Iterable[str] = (),
     ) -> Broker:
         """Starts a broker in memory. Use it in `with`, or call `stop()`. Raises NotRunningError.
@@ -132,9 +128,6 @@ class Broker:
         `users` are names, which get passwords. `export` adds variable names to `env`.
         `ignore_groups` and `ignore_topics` apply to every wait for idle, and `reset_quiet_period`
         is the default `quiet_period` of `reset()`.
-        `redeliver` gives all groups, or the named ones, each record twice. `stop()` then prints
-        what was repeated, and raises FailedError if nothing was. If nobody stops the broker, Python
-        prints that at its end, and fails with exit code 1.
         """
         timeout = milliseconds("wait_timeout", wait_timeout)
         flags = {"registry": registry is True, "strict": strict, "tls": tls, "console": console}
@@ -155,20 +148,9 @@ class Broker:
             text = value if isinstance(value, str) else to_json(value, name)
             values.append(("set", f"{name}={text}"))
         argv = [*_listed(args), *(f"--{name}" for name, is_on in flags.items() if is_on)]
-        # Only `ottla exec` around this process would notice if such a broker repeated nothing.
-        has_flag = any(arg.startswith("--redeliver") for arg in argv)
-        if has_flag and "OTTLA_EXEC_REDELIVERY" not in os.environ:
-            raise ArgumentError("Use redeliver=... or --ottla-redeliver instead of --redeliver.")
-        own_run = Run.from_argument(redeliver)
         argv += [f"--{name}={one}" for name, one in values if one is not None]
         process = Process(argv, timeout)
-        broker = cls(process.ready["controlUrl"], process.ready["controlToken"], _process=process)
-        broker._own_run = own_run
-        for run in filter(None, (own_run, Run.current)):
-            run.add(broker)
-        if own_run:
-            atexit.register(broker._judge_at_exit)
-        return broker
+        return cls(process.ready["controlUrl"], process.ready["controlToken"], _process=process)
 
     @classmethod
     def connect(cls, url: str | None = None, token: str | None = None) -> Broker:
@@ -183,31 +165,16 @@ class Broker:
         """Stops a broker that this process started. Raises FailedError if a fault never hit."""
         if self._process and self._process.is_owned:
             try:
-                if Run.current:
-                    Run.current.collect(self)
                 with suppress(NotRunningError):  # A broker that has died has no faults.
                     self._check_faults()
-                if self._own_run:
-                    self._own_run.finish()
             finally:
                 self._process.stop()
-
-    def _judge_at_exit(self) -> None:
-        """Tests often share a broker that nobody stops. Only `_exit` can still change the code."""
-        if self._own_run and self._process and self._process.is_owned:
-            line, is_failure = self._own_run.judge()
-            print(line, file=sys.stderr, flush=True)
-            if is_failure:
-                sys.stdout.flush()
-                os._exit(1)
 
     def __enter__(self) -> Broker:
         return self
 
     def __exit__(self, error: object, *_: object) -> None:
         if error and self._process:
-            if Run.current:
-                Run.current.collect(self)
             self._process.stop()  # An unused fault must not hide that error.
         self.stop()
 

@@ -112,9 +112,7 @@ class Process:
             if os.name != "nt":  # A forked child may keep the broker's standard input open.
                 self._child.terminate()
             try:
-                # Under `ottla exec --redeliver`, the broker first waits for the second deliveries.
-                is_reporting = "OTTLA_EXEC_REDELIVERY" in os.environ
-                self._child.communicate(timeout=600 if is_reporting else 10)
+                self._child.communicate(timeout=10)
             except subprocess.TimeoutExpired:
                 self._child.kill()
                 self._child.communicate()

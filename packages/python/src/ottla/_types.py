@@ -176,15 +176,6 @@ class GuaranteeReport:
     duration_ms: float
 
 
-@dataclass(frozen=True)
-class Redelivery:
-    """`repeated` records were redelivered, `aborted` of them after an aborted transaction."""
-
-    group: str
-    repeated: int
-    aborted: int
-
-
 _LISTS: dict[str, type] = {"members": Member, "partitions": PartitionLag, "others": Diagnosis}
 
 

@@ -10,7 +10,6 @@ from unittest import mock
 
 from ._broker import Broker
 from ._process import is_advice
-from ._redelivery import Run
 
 
 def _print_log(broker: Broker) -> None:
@@ -23,9 +22,6 @@ class KafkaTestCase(unittest.TestCase):
 
     `kafka_options` are the arguments of `Broker.start()`. Call `super()` first in `setUpClass` and
     `setUp`. For asyncio, write `class Tests(KafkaTestCase, unittest.IsolatedAsyncioTestCase)`.
-
-    With the variable OTTLA_REDELIVER, which is "true" or groups like "billing,mailer", each record
-    comes twice. The run then ends with one more test, which fails if nothing was repeated.
     """
 
     kafka_options: ClassVar[Mapping[str, Any]] = {}
@@ -34,7 +30,6 @@ class KafkaTestCase(unittest.TestCase):
 
     @classmethod
     def setUpClass(cls) -> None:
-        Run.current = Run.current or Run.from_text(os.environ.get("OTTLA_REDELIVER", ""))
         cls.kafka_class = Broker.start(**cls.kafka_options)
         cls.addClassCleanup(_print_log, cls.kafka_class)
         cls.addClassCleanup(cls.kafka_class.stop)
@@ -44,11 +39,6 @@ class KafkaTestCase(unittest.TestCase):
         super().setUpClass()
 
     def run(self, result: Any = None) -> Any:
-        # This method of the result is the only place in unittest that sees the end of all tests.
-        stop = getattr(result, "stopTestRun", None)
-        if Run.current and stop and "stopTestRun" not in vars(result):
-            last = unittest.FunctionTestCase(Run.current.finish, description="OTTLA_REDELIVER")
-            result.stopTestRun = lambda: (last.run(result), stop())
         # pytest's result has no such lists. There, the plugin adds the note.
         lists = [getattr(result, name, []) for name in ("failures", "errors")]
         starts = [len(problems) for problems in lists]

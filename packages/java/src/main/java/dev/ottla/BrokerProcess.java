@@ -121,9 +121,7 @@ final class BrokerProcess {
         isStopped = true;
         try {
             process.getOutputStream().close();
-            // Under `ottla exec --redeliver`, the broker first waits for the second deliveries.
-            int seconds = System.getenv("OTTLA_EXEC_REDELIVERY") == null ? 10 : 600;
-            process.onExit().completeOnTimeout(process, seconds, SECONDS).join();
+            process.onExit().completeOnTimeout(process, 10, SECONDS).join();
         } catch (IOException error) {
             throw new UncheckedIOException(error);
         } finally {

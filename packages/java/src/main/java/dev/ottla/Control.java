@@ -20,12 +20,11 @@ final class Control {
     private static final int GRACE_PERIOD_MS = 60_000;
     /** These continue as long as a service makes progress, for example with its second deliveries. */
     private static final Set<String> WITHOUT_TIMEOUT = Set.of("messages", "waitForMessages", "expectMessages", "waitForIdle",
-            "checkFaults", "redeliver", "redeliveries", "rebalance", "startCheck", "continueCheck");
+            "checkFaults", "redeliver", "rebalance", "startCheck", "continueCheck");
 
     /** Null if another process started the broker. */
     final BrokerProcess process;
     final Info info;
-    volatile Runnable beforeClose = () -> {};
     private final String url;
     private final String token;
 

@@ -8,7 +8,6 @@ import dev.ottla.Results.Group;
 import dev.ottla.Results.GuaranteeReport;
 import dev.ottla.Results.Info;
 import dev.ottla.Results.Position;
-import dev.ottla.Results.Redelivery;
 import dev.ottla.Results.Request;
 import dev.ottla.Results.SchemaVersion;
 import dev.ottla.Results.Snapshot;
@@ -16,7 +15,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.stream.Stream;
 
 /**
  * A Kafka-compatible broker for tests, with its helpers. Get one from {@link OttlaTest}, {@link
@@ -31,7 +29,7 @@ public final class Ottla implements AutoCloseable {
     /** Null stands for the broker's default. */
     private final Duration timeout;
 
-    Ottla(Control control, Duration timeout) {
+    private Ottla(Control control, Duration timeout) {
         this.control = control;
         this.timeout = timeout;
     }
@@ -39,8 +37,6 @@ public final class Ottla implements AutoCloseable {
     /** Collects the options of a new broker. They are those of {@code ottla exec}. */
     public static final class Builder {
         final List<String> flags = new ArrayList<>();
-        /** The groups that get each record twice: empty for all, and null for none. */
-        List<String> redelivered;
 
         private Builder() {}
 
@@ -71,22 +67,8 @@ public final class Ottla implements AutoCloseable {
         /** The default quiet period of {@link Ottla#reset(Duration, Delete...)}. */
         public Builder resetQuietPeriod(Duration period) { return arguments("--reset-quiet-period=" + period.toMillis()); }
 
-        /**
-         * Gives these groups, or without any all groups, each record twice. {@link Ottla#close()} then prints
-         * what was repeated, and fails if nothing was. If nobody closes the broker, the JVM does that at its end,
-         * and fails with exit code 1. The system property {@code ottla.redeliver} does the same as this method.
-         */
-        public Builder redeliver(String... groups) {
-            redelivered = List.of(groups);
-            return this;
-        }
-
         /** Further options of the command, such as {@code "--user", "alice"}. */
         public Builder arguments(String... arguments) {
-            // We do not read the exit code of the broker, which is how that option fails.
-            if (Stream.of(arguments).anyMatch(word -> word.startsWith("--redeliver"))) {
-                throw new IllegalArgumentException("Use the method or the attribute redeliver instead of --redeliver.");
-            }
             flags.addAll(List.of(arguments));
             return this;
         }
@@ -97,7 +79,7 @@ public final class Ottla implements AutoCloseable {
          * @throws IllegalStateException with the broker's own message, or if there is no Node.js
          */
         public Ottla start() {
-            return RedeliveryRun.startAlone(this);
+            return new Ottla(BrokerProcess.start(flags), null);
         }
 
         private Builder list(String flag, String... names) {
@@ -441,14 +423,10 @@ public final class Ottla implements AutoCloseable {
     /** The same for one node of a cluster. */
     public void resume(int node) { control.call("resume", Json.object("node", node)); }
 
-    /** Stops a broker that this JVM started, and waits until it exits. It is idempotent. See also {@link Builder#redeliver}. */
+    /** Stops a broker that this JVM started, and waits until it exits. It is idempotent. */
     @Override
     public void close() {
-        try {
-            control.beforeClose.run();
-        } finally {
-            if (control.process != null) control.process.stop();
-        }
+        if (control.process != null) control.process.stop();
     }
 
     BrokerProcess process() { return control.process; }
@@ -459,12 +437,6 @@ public final class Ottla implements AutoCloseable {
 
     /** Null unless the last reset gave up waiting for idle. */
     String unfinishedWork() { return one(String.class, "unfinishedWork", Json.object()); }
-
-    void startRedelivery(String... groups) {
-        control.call("startRedelivery", Json.object("groups", groups.length == 0 ? null : groups));
-    }
-
-    List<Redelivery> redeliveries() { return list(Redelivery.class, "redeliveries", timed()); }
 
     private JsonObject timed(Object... namesAndValues) {
         var arguments = Json.object(namesAndValues);

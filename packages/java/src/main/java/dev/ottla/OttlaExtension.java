@@ -35,13 +35,13 @@ final class OttlaExtension
     private static final Map<Field, Ottla> FILLED_STATIC_FIELDS = new ConcurrentHashMap<>();
 
     /** JUnit closes only the first of these types before version 5.13, and prefers the second since then. */
-    interface Cleanup extends Store.CloseableResource, AutoCloseable {
+    private interface Cleanup extends Store.CloseableResource, AutoCloseable {
         @Override
         void close() throws Exception;
     }
 
     /** Tests with equal keys can use the same broker. */
-    private record Key(List<String> flags, boolean redeliver, List<String> redeliverGroups) {}
+    private record Key(List<String> flags) {}
 
     /** Only the test that holds the lock may use the broker. */
     private record Lease(Ottla broker, Semaphore lock) {}
@@ -97,7 +97,7 @@ final class OttlaExtension
         if (options.resetQuietPeriod() != -1) builder.resetQuietPeriod(Duration.ofMillis(options.resetQuietPeriod()));
         if (options.nodes() != 1) builder.nodes(options.nodes());
         for (String setting : options.settings()) builder.arguments("--set", setting);
-        return new Key(builder.arguments(options.arguments()).flags, options.redeliver(), List.of(options.redeliverGroups()));
+        return new Key(builder.arguments(options.arguments()).flags);
     }
 
     /** A store also finds what the stores of the classes around it have. */
@@ -110,13 +110,11 @@ final class OttlaExtension
     }
 
     private static Lease borrow(ExtensionContext context, Key key) {
-        // The store closes in reverse order, so the judgment comes after all brokers have reported.
-        new RedeliveryRun.AtEnd().beforeAll(context);
         var idle = IDLE.computeIfAbsent(key, unused -> new ConcurrentLinkedQueue<>());
         Ottla found = idle.poll();
         boolean isReused = found != null && found.process().process.isAlive();
         var builder = Ottla.builder().arguments(key.flags.toArray(String[]::new));
-        Ottla broker = isReused ? found : RedeliveryRun.start(builder, key.redeliver, key.redeliverGroups.toArray(String[]::new));
+        Ottla broker = isReused ? found : builder.start();
         if (isReused) broker.reset(Delete.TOPICS, Delete.SUBJECTS);
         else atEnd(context.getRoot(), broker::close);
         // An idle broker must not keep a fixed port from a broker with other options.

@@ -47,15 +47,6 @@ public @interface OttlaTest {
      */
     long resetQuietPeriod() default -1;
 
-    /**
-     * Gives all groups each record twice. The run then fails at its end if nothing was repeated. The system property
-     * {@code ottla.redeliver} does the same for unchanged tests. It is {@code true}, or groups like {@code billing,mailer}.
-     */
-    boolean redeliver() default false;
-
-    /** The same for only these groups. The run fails if one of them has received nothing twice. */
-    String[] redeliverGroups() default {};
-
     /** Further options of {@code ottla exec}, such as {@code "--port=9092"}. */
     String[] arguments() default {};
 

@@ -53,9 +53,6 @@ public final class Results {
     /** {@code summary} describes what the check tested and how the service behaved. */
     public record GuaranteeReport(String summary, long durationMs) {}
 
-    /** {@code repeated} records were redelivered to a group, {@code aborted} of them after an aborted transaction. */
-    record Redelivery(String group, long repeated, long aborted) {}
-
     /** A saved state of one broker. */
     public record Snapshot(String id) {}
 }

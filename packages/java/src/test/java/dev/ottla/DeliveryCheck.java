@@ -2,7 +2,6 @@ package dev.ottla;
 
 import static org.junit.jupiter.api.Assertions.*;
 
-import dev.ottla.spring.EmbeddedOttla;
 import java.io.*;
 import java.time.Duration;
 import java.util.*;
@@ -11,14 +10,9 @@ import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.producer.*;
 import org.apache.kafka.common.serialization.*;
 import org.junit.jupiter.api.*;
-import org.springframework.beans.factory.annotation.Autowired;
-import org.springframework.test.annotation.DirtiesContext;
-import org.springframework.test.context.TestContextManager;
-import org.springframework.test.context.junit.jupiter.SpringJUnitConfig;
 
-/** Checks a real service, and gives it each record twice. It is slow, so only `mvn test -Dtest=DeliveryCheck` runs it. */
+/** Checks a real service. It is slow, so only `mvn test -Dtest=DeliveryCheck` runs it. */
 class DeliveryCheck {
-    private static final String NOTHING = "(?s).*ottla: delivered no record twice. Check that a consumer group reads.*";
     private static final Guarantee GUARANTEE = Guarantee.atLeastOnce("billing").outputs("invoices");
 
     /** Passes orders on to invoices at least once. */
@@ -54,32 +48,6 @@ class DeliveryCheck {
             isOver = true;
             running.get();
         }
-    }
-
-    private static int invoicesForOneOrder(Ottla kafka) throws Exception {
-        try (var billing = new Billing(kafka)) {
-            kafka.produce("orders", NewMessage.of("tea"));
-            kafka.waitForIdle("billing");
-            return kafka.messages("invoices").size();
-        }
-    }
-
-    private final PrintStream systemErr = System.err;
-    private final ByteArrayOutputStream printed = new ByteArrayOutputStream();
-
-    @BeforeEach
-    void readSystemErr() {
-        System.setErr(new PrintStream(printed));
-    }
-
-    @AfterEach
-    void restoreTheSystem() {
-        System.setErr(systemErr);
-        System.clearProperty("ottla.redeliver");
-    }
-
-    private List<String> lastLines() {
-        return printed.toString().lines().filter(line -> line.startsWith("ottla: ")).toList();
     }
 
     @Test
@@ -127,67 +95,5 @@ class DeliveryCheck {
             kafka.produce("orders", NewMessage.of("cake"));
             kafka.waitForMessages("invoices", 1, new Where().value("cake"));
         }
-    }
-
-    @Test
-    void aBrokerOfTheBuilderIsJudgedWhenItCloses() throws Exception {
-        try (var kafka = Ottla.builder().redeliver().start()) {
-            assertEquals(2, invoicesForOneOrder(kafka));
-        }
-        assertEquals(List.of("ottla: delivered 1 record twice: billing 1."), lastLines());
-        var idle = Ottla.builder().redeliver("biling").start();
-        assertTrue(assertThrows(AssertionError.class, idle::close).getMessage().contains("No record was redelivered to biling."));
-        assertFalse(idle.process().process.isAlive());
-        assertThrows(IllegalArgumentException.class, () -> Ottla.builder().arguments("--redeliver"));
-    }
-
-    abstract static class Twice {
-        @Test
-        void test(@Autowired Ottla kafka) throws Exception {
-            assertEquals(2, invoicesForOneOrder(kafka));
-        }
-    }
-
-    @OttlaTest
-    static class Unchanged extends Twice {}
-
-    @OttlaTest(redeliverGroups = "billing")
-    static class Chosen extends Twice {}
-
-    @EmbeddedOttla
-    static class WithoutContext extends Twice {}
-
-    @EmbeddedOttla(redeliver = true)
-    @SpringJUnitConfig(Object.class)
-    @DirtiesContext
-    static class WithContext extends Twice {}
-
-    @OttlaTest(redeliver = true)
-    static class Idle {
-        @Test
-        void test(Ottla kafka) {}
-    }
-
-    @Test
-    void theClassesOfAllAnnotationsAreJudgedTogether() {
-        assertEquals(List.of(), ExtensionTest.run(false, 3, Idle.class, Chosen.class, WithContext.class));
-        assertEquals(List.of("ottla: delivered 2 records twice: billing 2."), lastLines());
-        assertLinesMatch(List.of(NOTHING), ExtensionTest.run(false, 1, Idle.class));
-    }
-
-    @Test
-    void thePropertyAppliesToUnchangedClasses() {
-        System.setProperty("ottla.redeliver", "billing,typo");
-        assertLinesMatch(List.of("(?s).*2 records twice: billing 2. No record was redelivered to typo.*"),
-                ExtensionTest.run(false, 2, Unchanged.class, WithoutContext.class));
-    }
-
-    @Test
-    void withoutJupiterEachClassIsJudged() {
-        var manager = new TestContextManager(WithContext.class);
-        manager.getTestContext().getApplicationContext();
-        assertLinesMatch(List.of(NOTHING), List.of(assertThrows(AssertionError.class, manager::afterTestClass).getMessage()));
-        // The context has closed after that judgment, and its last report must not reach another test.
-        assertThrows(AssertionError.class, RedeliveryRun::afterClass);
     }
 }

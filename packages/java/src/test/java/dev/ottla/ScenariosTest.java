@@ -102,8 +102,6 @@ class ScenariosTest {
                 return hold.waitForRequests(count, timeout);
             case "rebalance":
                 return kafka.rebalance(text(with, "group"));
-            case "redeliveries":
-                return kafka.redeliveries();
             case "checkGuarantee":
                 assertEquals("at-least-once", text(with, "guarantee"));
                 var guarantee = Guarantee.atLeastOnce(text(with, "group")).outputs(texts(with, "outputs"));
@@ -149,7 +147,6 @@ class ScenariosTest {
                 else hold.release();
             }
             case "redeliver" -> kafka.redeliver(text(with, "group"));
-            case "startRedelivery" -> kafka.startRedelivery(texts(with, "groups"));
             case "consumer" -> consume(text(with, "topic"), text(with, "group"), text(with, "output"),
                     !Boolean.FALSE.equals(with.remove("commits")));
             case "send" -> {

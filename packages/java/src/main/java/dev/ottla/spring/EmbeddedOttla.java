@@ -1,6 +1,5 @@
 package dev.ottla.spring;
 
-import dev.ottla.RedeliveryRun;
 import java.lang.annotation.Documented;
 import java.lang.annotation.ElementType;
 import java.lang.annotation.Inherited;
@@ -27,7 +26,7 @@ import org.springframework.core.annotation.AliasFor;
 @Retention(RetentionPolicy.RUNTIME)
 @Documented
 @Inherited
-@ExtendWith({RedeliveryRun.AtEnd.class, WithoutContext.class})
+@ExtendWith(WithoutContext.class)
 public @interface EmbeddedOttla {
     /** The same as {@link #count}. */
     @AliasFor("count")
@@ -83,15 +82,6 @@ public @interface EmbeddedOttla {
      * wait. -1 keeps the broker's default, 1000.
      */
     long resetQuietPeriod() default -1;
-
-    /**
-     * Gives all groups each record twice. The run then fails at its end if nothing was repeated. The system property
-     * {@code ottla.redeliver} does the same for unchanged tests. It is {@code true}, or groups like {@code billing,mailer}.
-     */
-    boolean redeliver() default false;
-
-    /** The same for only these groups. The run fails if one of them has received nothing twice. */
-    String[] redeliverGroups() default {};
 
     /** Before each test, waits until the listeners are idle, and empties all topics. The listeners keep running. */
     boolean resetBeforeEach() default false;

@@ -1,7 +1,6 @@
 package dev.ottla.spring;
 
 import dev.ottla.Ottla;
-import dev.ottla.RedeliveryRun;
 import dev.ottla.TestLifecycle;
 import java.io.IOException;
 import java.io.StringReader;
@@ -144,7 +143,7 @@ final class TestBroker {
                 settings.store(out, null);
             }
             builder.arguments("--file", file.toString());
-            return RedeliveryRun.start(builder, options.redeliver(), options.redeliverGroups());
+            return builder.start();
         } finally {
             Files.delete(file);
         }

@@ -1,6 +1,5 @@
 package dev.ottla.spring;
 
-import dev.ottla.RedeliveryRun;
 import java.util.HashSet;
 import java.util.List;
 import java.util.regex.Pattern;
@@ -39,11 +38,6 @@ final class WithContext implements ContextCustomizerFactory, TestExecutionListen
     @Override
     public void afterTestMethod(TestContext test) {
         if (test.removeAttribute(BEAN) instanceof TestBroker broker) broker.afterTest(test.getTestException());
-    }
-
-    @Override
-    public void afterTestClass(TestContext test) {
-        if (TestBroker.annotationOf(test.getTestClass()) != null) RedeliveryRun.afterClass();
     }
 
     /** Spring shares a context between classes whose customizers are equal. */
