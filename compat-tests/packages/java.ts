@@ -111,7 +111,7 @@ export const parts = [
   part(
     needs('mvn'),
     ownTests('the Java package passes its own tests and the shared scenarios'),
-    long(ownTests('Java checks a guarantee', '-Dtest=DeliveryCheck')),
+    long(ownTests('Java checks a guarantee', '-Dtest=DeliveryCheck,SinkCheck')),
     withDownload,
     withOldJUnit,
   ),

@@ -72,7 +72,7 @@ export const parts = [
     ownTests('the helpers for Python pass their tests and the scenarios', 'helpers', 'scenarios'),
     ownTests('a broker of Python starts, fails and ends as it should', 'process'),
     long(ownTests('the plugin for pytest works in projects, with xdist and under exec', 'plugin')),
-    long(ownTests('Python checks a guarantee', 'delivery')),
+    long(ownTests('Python checks a guarantee', 'delivery', 'sink')),
     {
       name: 'the Python package passes mypy --strict',
       isLong: true,

@@ -47,7 +47,7 @@ def service(kafka, group="billing"):
             running.result()
 
 
-CHECK = {"outputs": ["billing"], "guarantee": "at-least-once"}
+CHECK = {"outputs": ["billing"], "guarantee": "at-least-once", "fail_for": 0.3}
 
 
 def test_a_correct_service_passes_the_check_with_async_input(kafka):

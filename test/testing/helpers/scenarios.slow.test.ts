@@ -91,7 +91,7 @@ async function perform({ call, with: given = {} }: Step): Promise<unknown> {
       return await producer.send({ topic, messages: [{ value }] });
     case 'checkGuarantee': {
       const { input, ...options } = given as unknown as GuaranteeOptions & { input: string };
-      const produce = (round: number) => broker.produce(input, [{ value: round }]);
+      const produce = (n: number) => broker.produce(input, [{ value: n }]);
       return await broker.checkGuarantee({ ...options, produce });
     }
     case 'waitForHeld': {

@@ -1,6 +1,7 @@
 """A Kafka-compatible broker for tests. Use pytest's fixture `kafka`, or `Broker.start()`."""
 
 from ._broker import AsyncHelpers, Broker, Fault, Hold
+from ._check import Sink
 from ._errors import ArgumentError, FailedError, NotRunningError, OttlaError, WaitTimeoutError
 from ._types import (
     Diagnosis,
@@ -38,5 +39,6 @@ __all__ = [
     "Position",
     "Request",
     "SchemaVersion",
+    "Sink",
     "WaitTimeoutError",
 ]

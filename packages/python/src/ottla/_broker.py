@@ -10,12 +10,12 @@ import sys
 import threading
 from concurrent.futures import Future
 from contextlib import closing, contextmanager, suppress
-from contextvars import ContextVar
 from datetime import timedelta
 from http.client import HTTPConnection, HTTPException
 from typing import (
     TYPE_CHECKING,
     Any,
+    Awaitable,
     Callable,
     Coroutine,
     Iterable,
@@ -27,6 +27,7 @@ from typing import (
 from urllib.parse import urlsplit
 
 from ._arguments import milliseconds, new_message, selector, to_json, with_timestamp
+from ._check import Check, Sink
 from ._errors import ArgumentError, FailedError, NotRunningError, OttlaError, WaitTimeoutError
 from ._process import Process
 from ._types import (
@@ -48,8 +49,6 @@ from ._types import (
 from ._wording import in_python
 
 if TYPE_CHECKING:
-    from asyncio import AbstractEventLoop
-
     from typing_extensions import Concatenate, ParamSpec, Unpack
 
     P = ParamSpec("P")
@@ -65,8 +64,6 @@ _WITHOUT_TIMEOUT = (
     *("messages", "waitForMessages", "expectMessages", "waitForIdle", "prepareAssertion"),
     *("checkFaults", "redeliver", "rebalance", "startCheck", "continueCheck"),
 )
-# In the thread of a helper of `aio`, this is the loop that awaits it.
-_LOOP: ContextVar[AbstractEventLoop] = ContextVar("loop")
 
 
 class Broker:
@@ -418,40 +415,30 @@ class Broker:
         self,
         group: str,
         *,
-        outputs: Iterable[str],
         guarantee: Literal["at-least-once", "exactly-once"],
         produce: Callable[[int], object],
+        outputs: Iterable[str] | None = None,
+        sink: Sink | None = None,
         dead_letters: Iterable[str] | None = None,
         client_id: str | None = None,
+        fail_for: Seconds = None,
         timeout: Seconds = None,
     ) -> GuaranteeReport:
-        """Checks that the running service of `group` keeps its guarantee for the topics `outputs`.
+        """Checks that the running service of `group` keeps its guarantee.
 
-        `produce` gets 1, 2, 3 and so on. It writes new input that causes the same number of outputs
-        each time, and does not wait for them. With `aio`, it can be async. A message in one of the
-        topics `dead_letters` is not lost. `client_id` is that of the service's producer, if others
-        also write to the outputs. `timeout` is for each step, and 45 seconds by default.
+        Pass where it writes: the topics `outputs`, a `sink` such as a table, or both. `produce`
+        gets 1, 2, 3 and so on. It writes one message, and does not wait for its effects. A message
+        in one of the topics `dead_letters` is not lost. `client_id` is that of the service's
+        producer, if others also write to the outputs. Writes keep failing for `fail_for`, which is
+        30 seconds by default. `timeout` is for each step, and 45 seconds by default.
 
         Raises FailedError with a timeline if the service loses or repeats messages, and if the
         check is inconclusive. It makes writes fail, so the service may stop.
         """
         _must_not_block("check_guarantee")
-        step = self._call(
-            "startCheck",
-            group=group,
-            outputs=_listed(outputs),
-            guarantee=guarantee,
-            dead_letters=None if dead_letters is None else _listed(dead_letters),
-            **_fields(client_id=client_id, timeout=timeout),
-        )
-        while step.get("round") is not None:
-            try:
-                _complete(produce(step["round"]))
-            except BaseException:
-                self._call("continueCheck", id=step["id"], cancel=True)
-                raise
-            step = self._call("continueCheck", id=step["id"])
-        return result(GuaranteeReport, step["report"])
+        options = _check_options(outputs, dead_letters, fail_for, timeout)
+        options.update(group=group, guarantee=guarantee, client_id=client_id)
+        return Check(self, produce, sink, is_async=False).run_blocking(options)
 
     def redeliver(self, group: str, *, timeout: Seconds = None) -> None:
         """Redelivers what the group received in this test, and waits until it commits again.
@@ -702,6 +689,20 @@ def _idle_scope(
     }
 
 
+def _check_options(
+    outputs: Iterable[str] | None,
+    dead_letters: Iterable[str] | None,
+    fail_for: Seconds,
+    timeout: Seconds,
+) -> dict[str, Any]:
+    return _fields(
+        outputs=None if outputs is None else _listed(outputs),
+        dead_letters=None if dead_letters is None else _listed(dead_letters),
+        fail_for=milliseconds("fail_for", fail_for),
+        timeout=timeout,
+    )
+
+
 @contextmanager
 def _timing_out_as(call: str) -> Iterator[None]:
     """Makes the timeout of a request name the user's call, of which the request is one step."""
@@ -728,19 +729,6 @@ def _must_not_block(name: str, instead: str = "") -> None:
         raise ArgumentError(f"{name}() {problem}. Write `await {instead}`.")
 
 
-def _complete(outcome: object) -> None:
-    """Runs what an async function has returned, in the loop that awaits the helper."""
-    if not isinstance(outcome, Coroutine):
-        return
-    loop = _LOOP.get(None)
-    if loop is None:
-        outcome.close()
-        raise ArgumentError("produce is async. Write `await kafka.aio.check_guarantee(...)`.")
-    import asyncio
-
-    asyncio.run_coroutine_threadsafe(outcome, loop).result()
-
-
 def _awaitable(
     helper: Callable[Concatenate[Broker, P], T],
 ) -> Callable[Concatenate[AsyncHelpers, P], Coroutine[Any, Any, T]]:
@@ -750,22 +738,19 @@ def _awaitable(
 
         future: Future[T] = Future()
 
-        def work(loop: AbstractEventLoop) -> None:
-            _LOOP.set(loop)
+        def work() -> None:
             try:
                 future.set_result(helper(self._broker, *args, **kwargs))
             except BaseException as error:
                 future.set_exception(error)
 
         async def wait() -> T:
-            self._unawaited.pop(future, None)
             future.set_running_or_notify_cancel()
             # In the loop's own small pool of threads, waits could block the service.
-            threading.Thread(target=work, args=[asyncio.get_running_loop()], daemon=True).start()
+            threading.Thread(target=work, daemon=True).start()
             return await asyncio.wrap_future(future)
 
-        self._unawaited[future] = f"aio.{helper.__name__}()"
-        return wait()
+        return self._expect_await(helper.__name__, wait)
 
     return start
 
@@ -777,11 +762,39 @@ class AsyncHelpers:
         self._broker = broker
         self._unawaited: dict[object, str] = {}
 
+    def _expect_await(self, name: str, start: Callable[[], Awaitable[T]]) -> Coroutine[Any, Any, T]:
+        async def run() -> T:
+            self._unawaited.pop(start, None)
+            return await start()
+
+        self._unawaited[start] = f"aio.{name}()"
+        return run()
+
     def _check_awaits(self) -> None:
         calls, self._unawaited = ", ".join(self._unawaited.values()), {}
         if calls:
             raise FailedError(f"The test did not wait for {calls}. Is an 'await' missing?")
 
+    def check_guarantee(
+        self,
+        group: str,
+        *,
+        guarantee: Literal["at-least-once", "exactly-once"],
+        produce: Callable[[int], object],
+        outputs: Iterable[str] | None = None,
+        sink: Sink | None = None,
+        dead_letters: Iterable[str] | None = None,
+        client_id: str | None = None,
+        fail_for: Seconds = None,
+        timeout: Seconds = None,
+    ) -> Coroutine[Any, Any, GuaranteeReport]:
+        """As in `Broker`, but your functions run in the event loop, and can be async."""
+        options = _check_options(outputs, dead_letters, fail_for, timeout)
+        options.update(group=group, guarantee=guarantee, client_id=client_id)
+        check = Check(self._broker, produce, sink, is_async=True)
+        return self._expect_await("check_guarantee", lambda: check.run(options))
+
+    _call = _awaitable(Broker._call)
     create_topics = _awaitable(Broker.create_topics)
     produce = _awaitable(Broker.produce)
     register_schema = _awaitable(Broker.register_schema)
@@ -796,7 +809,6 @@ class AsyncHelpers:
     inject = _awaitable(Broker.inject)
     remove_faults = _awaitable(Broker.remove_faults)
     faults = _awaitable(Broker.faults)
-    check_guarantee = _awaitable(Broker.check_guarantee)
     redeliver = _awaitable(Broker.redeliver)
     hold = _awaitable(Broker.hold)
     rebalance = _awaitable(Broker.rebalance)

@@ -262,15 +262,11 @@ public final class Ottla implements AutoCloseable {
     /** Removes all faults. */
     public void removeFaults() { control.call("removeFaults", Json.object()); }
 
-    /**
-     * Writes the input for {@link #checkGuarantee}.
-     *
-     * @param <E> what it can throw
-     */
+    /** Writes the input for {@link #checkGuarantee}. */
     @FunctionalInterface
-    public interface Input<E extends Exception> {
-        /** Gets 1, 2, 3 and so on. Each call must cause the same number of outputs, and must not wait for them. */
-        void produce(int round) throws E;
+    public interface Input {
+        /** Gets 1, 2, 3 and so on. It writes one message, and does not wait for its effects. */
+        void produce(int n) throws Exception;
     }
 
     /**
@@ -278,26 +274,16 @@ public final class Ottla implements AutoCloseable {
      * commits, so the service may have stopped afterwards.
      *
      * @throws AssertionError with a timeline if the service loses or repeats messages, and if the check is inconclusive
+     * @throws Exception what your functions throw, or an {@link InterruptedException}
      */
-    public <E extends Exception> GuaranteeReport checkGuarantee(Guarantee guarantee, Input<E> input) throws E {
-        var step = one(CheckStep.class, "startCheck", guarantee.addTo(timed()));
-        while (step.round != null) {
-            try {
-                input.produce(step.round);
-            } catch (Throwable error) {
-                try {
-                    control.call("continueCheck", Json.object("id", step.id, "cancel", true));
-                } catch (AssertionError | RuntimeException other) {
-                    error.addSuppressed(other);
-                }
-                throw error;
-            }
-            step = one(CheckStep.class, "continueCheck", Json.object("id", step.id));
-        }
-        return step.report;
+    public GuaranteeReport checkGuarantee(Guarantee guarantee, Input input) throws Exception {
+        return checkGuarantee(guarantee, input, null);
     }
 
-    private record CheckStep(int id, Integer round, GuaranteeReport report) {}
+    /** The same for a service that writes to a sink, such as a table, in place of output topics or beside them. */
+    public GuaranteeReport checkGuarantee(Guarantee guarantee, Input input, Sink sink) throws Exception {
+        return new Check(control, input, sink).run(guarantee.addTo(timed()));
+    }
 
     /**
      * Redelivers the records that a group has received in this test, and waits until it commits them again.

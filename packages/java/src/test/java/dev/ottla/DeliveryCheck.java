@@ -13,7 +13,7 @@ import org.junit.jupiter.api.*;
 
 /** Checks a real service. It is slow, so only `mvn test -Dtest=DeliveryCheck` runs it. */
 class DeliveryCheck {
-    private static final Guarantee GUARANTEE = Guarantee.atLeastOnce("billing").outputs("invoices");
+    private static final Guarantee GUARANTEE = Guarantee.atLeastOnce("billing").outputs("invoices").failFor(Duration.ofMillis(300));
 
     /** Passes orders on to invoices at least once. */
     private static final class Billing implements AutoCloseable {
@@ -53,8 +53,8 @@ class DeliveryCheck {
     @Test
     void aCorrectServicePassesTheCheckAfterAnErrorOfTheInput() throws Exception {
         try (var kafka = Ottla.builder().start(); var billing = new Billing(kafka)) {
-            assertThrows(IOException.class, () -> kafka.checkGuarantee(GUARANTEE, round -> { throw new IOException(); }));
-            var report = kafka.checkGuarantee(GUARANTEE, round -> kafka.produce("orders", NewMessage.of(round)));
+            assertThrows(IOException.class, () -> kafka.checkGuarantee(GUARANTEE, n -> { throw new IOException(); }));
+            var report = kafka.checkGuarantee(GUARANTEE, n -> kafka.produce("orders", NewMessage.of(n)));
             assertTrue(report.summary().startsWith("billing kept its guarantee"), report.summary());
         }
     }
@@ -64,7 +64,7 @@ class DeliveryCheck {
         try (var kafka = Ottla.builder().start(); var billing = new Billing(kafka)) {
             var guarantee = Guarantee.exactlyOnce("billing").outputs("invoices").deadLetters("failed");
             var error = assertThrows(AssertionError.class,
-                    () -> kafka.checkGuarantee(guarantee, round -> kafka.produce("orders", NewMessage.of(round))));
+                    () -> kafka.checkGuarantee(guarantee, n -> kafka.produce("orders", NewMessage.of(n))));
             assertTrue(error.getMessage().startsWith("billing repeats messages"), error.getMessage());
         }
     }

@@ -106,7 +106,7 @@ class ScenariosTest {
                 assertEquals("at-least-once", text(with, "guarantee"));
                 var guarantee = Guarantee.atLeastOnce(text(with, "group")).outputs(texts(with, "outputs"));
                 String input = text(with, "input");
-                return kafka.checkGuarantee(guarantee, round -> kafka.produce(input, NewMessage.of(round)));
+                return kafka.checkGuarantee(guarantee, n -> kafka.produce(input, NewMessage.of(n)));
             case "moveLeader":
                 return kafka.moveLeader(text(with, "topic"), number(with.remove("partition")));
             case "moveCoordinator":
