@@ -1,5 +1,5 @@
 /** Runs the tests of packages/java, and examples/junit with the jar of release/. */
-import { match } from 'node:assert';
+import { equal, match } from 'node:assert';
 import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { QUICK_JVM } from '../support/apache-kafka';
@@ -92,6 +92,27 @@ const withOldJUnit: Case = {
     }),
 };
 
+const withDuplicates: Case = {
+  name: 'Maven duplicates records and shows how many, also under ottla exec',
+  isLong: true,
+  run: () =>
+    inProject(EXAMPLE, async (project) => {
+      await installJar(project);
+      const options = { env: WITH_NODE };
+      const test = (name: string) => [...BATCH, WITH_JAR, `-Dtest=BillingTest#${name}*`, 'test'];
+      const withProperty = [...test('aLostResponse'), '-Dottla.duplicate=orders'];
+      const failed = await project.run('mvn', withProperty, options);
+      match(failed.stdout, /aLostResponseCausesNoSecondInvoice.*FAILURE/);
+      match(failed.stdout + failed.stderr, /ottla: duplicated 1 record/);
+      equal(failed.exitCode, 1);
+
+      const exec = [join(ROOT, 'dist/ottla.js'), 'exec', '--duplicate', 'orders', '--'];
+      const underExec = [...exec, 'mvn', ...test('aBrokenOrder')];
+      const { stderr } = await project.runOrThrow(process.execPath, underExec, options);
+      match(stderr, /ottla: duplicated 1 record/);
+    }),
+};
+
 const withGradle: Case = {
   name: 'the example for JUnit also passes with Gradle',
   isLong: true,
@@ -114,6 +135,7 @@ export const parts = [
     long(ownTests('Java checks a guarantee', '-Dtest=DeliveryCheck,SinkCheck')),
     withDownload,
     withOldJUnit,
+    withDuplicates,
   ),
   part(missingGradle, withGradle),
 ];

@@ -28,6 +28,9 @@ def pytest_addoption(parser: pytest.Parser) -> None:
     parser.addini("ottla_reset_quiet_period", "seconds without progress until a reset gives up")
     parser.addini("ottla_clean", "what `kafka` removes: topics (default), messages or nothing")
     parser.addini("ottla_early", "start the broker before conftest.py is imported", "bool", False)
+    parser.getgroup("ottla").addoption(
+        "--ottla-duplicate", metavar="TOPICS", help="append each record twice: orders,payments"
+    )
 
 
 @contextmanager
@@ -70,11 +73,20 @@ def _idle_options(config: pytest.Config) -> dict[str, Any]:
 def _needs_own_broker(config: pytest.Config) -> bool:
     """If workers shared a broker, one would empty the topics of the other."""
     has_options = bool(config.getini("ottla_args") or _idle_options(config))
-    return "PYTEST_XDIST_WORKER" in os.environ or has_options
+    return "PYTEST_XDIST_WORKER" in os.environ or "OTTLA_DUPLICATE" in os.environ or has_options
+
+
+def _export_duplicate(config: pytest.Config, topics: str | None) -> None:
+    """The variable also reaches the brokers that tests start themselves."""
+    if topics:
+        patch = pytest.MonkeyPatch()
+        patch.setenv("OTTLA_DUPLICATE", topics)
+        config.add_cleanup(patch.undo)
 
 
 @pytest.hookimpl(tryfirst=True)
 def pytest_load_initial_conftests(early_config: pytest.Config) -> None:
+    _export_duplicate(early_config, early_config.known_args_namespace.ottla_duplicate)
     # Under `ottla exec`, the application may read the variables as soon as it is imported.
     replaces_exec = "OTTLA_EXEC_OPTIONS" in os.environ and _needs_own_broker(early_config)
     if replaces_exec or early_config.getini("ottla_early"):
@@ -86,6 +98,11 @@ def pytest_load_initial_conftests(early_config: pytest.Config) -> None:
             early_config.stash[_EARLY] = stack.enter_context(_broker(early_config, {}))
         except OttlaError as error:
             raise pytest.UsageError(error) from None
+
+
+def pytest_configure(config: pytest.Config) -> None:
+    # If a conftest.py loads this plugin, the hook above does not run.
+    _export_duplicate(config, config.option.ottla_duplicate)
 
 
 @pytest.fixture(scope="session")

@@ -141,6 +141,38 @@ def test_the_options_of_ottla_exec_apply(pytester, workers, count):
     assert len(list(pytester.path.glob("broker-*"))) == count
 
 
+@pytest.mark.parametrize(
+    "command",
+    [
+        "pytest --ottla-duplicate orders,other",
+        "pytest --ottla-duplicate orders -n 1 -o ottla_early=true",
+        "ottla exec -- PYTHON -m pytest --ottla-duplicate orders",
+        "ottla exec --duplicate orders -- PYTHON -m pytest",
+        "ottla exec --duplicate orders -- PYTHON -m pytest -n 1",
+    ],
+)
+def test_each_broker_of_a_run_duplicates_records_and_says_so(pytester, command):
+    pytester.makepyfile("""
+        from ottla import Broker
+
+        def test_fixture(kafka):
+            kafka.produce("orders", value="tea")
+            assert len(kafka.messages("orders")) == 2
+
+        def test_own_broker():
+            with Broker.start() as kafka:
+                test_fixture(kafka)
+
+        def test_without_records(kafka):
+            pass
+    """)
+    words = [word.replace("PYTHON", sys.executable) for word in command.split()]
+    result = pytester.run(sys.executable, "-m", *words)
+    result.assert_outcomes(passed=3)
+    result.stderr.fnmatch_lines(["ottla: duplicated [12] record*"])
+    assert result.ret == 0
+
+
 def test_the_base_class_cleans_and_checks_also_with_asyncio(pytester):
     pytester.makepyfile("""
         import os, unittest

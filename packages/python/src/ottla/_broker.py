@@ -368,6 +368,7 @@ class Broker:
         truncate_response: bool = False,
         reset_connection: bool = False,
         stale_metadata: bool = False,
+        duplicate: bool = False,
         nth: int | None = None,
         times: int | None = None,
         probability: float | None = None,
@@ -377,9 +378,10 @@ class Broker:
     ) -> Fault:
         """Injects a fault into matching requests: `inject(api="Produce", latency=0.2)`.
 
-        Pass exactly one of the first seven arguments. The fault starts with the `nth` match, and
+        Pass exactly one of the first eight arguments. The fault starts with the `nth` match, and
         hits `times` requests: by default one with `nth`, and otherwise all. A fault that never
-        hits fails the test, unless it is `optional`.
+        hits fails the test, unless it is `optional`. `duplicate` appends each non-transactional
+        record of a `topic` twice, also those of `produce()`.
         """
         fault = self._call(
             "inject",
@@ -390,6 +392,7 @@ class Broker:
             truncate_response=truncate_response or None,
             reset_connection=reset_connection or None,
             stale_metadata=stale_metadata or None,
+            duplicate=duplicate or None,
             **_fields(nth=nth, times=times, probability=probability, seed=seed),
             optional=optional or None,
             **match,

@@ -29,7 +29,7 @@ def is_advice(line: str) -> bool:
 @atexit.register
 def _print_advice() -> None:
     """Until now, a test runner may capture the output. A warning would fail with `-W error`."""
-    for line in dict.fromkeys(_advice):
+    for line in _advice:
         print(line, file=sys.stderr)
 
 
@@ -51,6 +51,8 @@ class Process:
         self._lock = threading.Lock()
         self._log = ""
         argv = command("start", "--test", *options)
+        if topics := os.environ.get("OTTLA_DUPLICATE"):
+            argv.append(f"--duplicate={topics}")
         env = {name: value for name, value in os.environ.items() if name != "NODE_OPTIONS"}
         if wait_timeout_ms is not None:
             env["OTTLA_WAIT_TIMEOUT"] = str(wait_timeout_ms)
@@ -118,4 +120,7 @@ class Process:
                 self._child.communicate()
             self._read_log()
             self._reader.close()
-        _advice.extend(filter(is_advice, self._log.splitlines()))
+        for line in filter(is_advice, self._log.splitlines()):
+            # Equal advice is needed only once, but each broker has its own count.
+            if line not in _advice or line.startswith("ottla: duplicated "):
+                _advice.append(line)

@@ -39,6 +39,8 @@ final class BrokerProcess {
     private BrokerProcess(List<String> flags) throws IOException {
         var arguments = new ArrayList<>(command());
         arguments.addAll(flags);
+        String duplicatedTopics = setting("ottla.duplicate");
+        if (duplicatedTopics != null) arguments.add("--duplicate=" + duplicatedTopics);
         process = NodeJs.launch(arguments);
         var reader = new Thread(this::readOutput, "ottla-" + process.pid());
         reader.setDaemon(true);
@@ -121,7 +123,8 @@ final class BrokerProcess {
         isStopped = true;
         try {
             process.getOutputStream().close();
-            process.onExit().completeOnTimeout(process, 10, SECONDS).join();
+            // The broker's last lines must be printed before the JVM exits.
+            CompletableFuture.allOf(process.onExit(), endOfOutput).completeOnTimeout(null, 10, SECONDS).join();
         } catch (IOException error) {
             throw new UncheckedIOException(error);
         } finally {

@@ -45,4 +45,7 @@ public final class Fault extends RequestFilter<Fault> {
 
     /** Effect: Metadata describes the cluster as it was when you injected the fault. */
     public Fault staleMetadata() { return with("staleMetadata", true); }
+
+    /** Effect: each non-transactional record of the {@link #topic} is appended twice, also those of {@link Ottla#produce}. */
+    public Fault duplicate() { return with("duplicate", true); }
 }
