@@ -5,6 +5,7 @@ import { copyFileSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { delimiter, dirname, join } from 'node:path';
 import { cacheDir, installOnce } from '../support/cache';
 import { confluentPython, missingConfluentKafka } from '../support/confluent-kafka';
+import { missingPostgres, startPostgres } from '../support/postgres';
 import { runOrThrow } from '../support/process';
 import { long, type OwnBrokersSuite } from '../support/suite';
 import { missingNode, nodeProgram } from './node-versions';
@@ -146,16 +147,52 @@ async function checkAvro(dir: string): Promise<void> {
 }
 
 /** Runs a script of the guide about lost messages with its broken service, or the repaired one. */
-function inGuide(script: string, service: string): Promise<string> {
-  return inExamples((dir) => {
+async function inGuide(
+  script: string,
+  service: string,
+  guarantee = 'exactly-once',
+): Promise<string> {
+  const postgres = await startPostgres();
+  const env = { DATABASE_URL: postgres.url };
+  return await inExamples((dir) => {
     const path = (file: string): string => join(dir, 'lost-messages', file);
-    copyFileSync(path(service), path('billing.js'));
-    return runScript(dir, {
-      script,
-      args: ['--runInBand', '--testTimeout=120000'],
-    });
-  });
+    copyFileSync(path(service), path('wallet.js'));
+    const tests = readFileSync(path('wallet.test.js'), 'utf8');
+    writeFileSync(path('wallet.test.js'), tests.replace('exactly-once', guarantee));
+    return runScript(dir, { script, env, args: ['--runInBand'] });
+  }).finally(postgres.stop);
 }
+
+const GUIDE: readonly Case[] = [
+  {
+    name: 'the broken wallet of the guide passes its ordinary test, but repeats messages',
+    run: () =>
+      rejects(inGuide('lost-messages', 'wallet.js'), {
+        message: /wallet repeats messages: .*Tests: +1 failed, 1 passed/s,
+      }),
+  },
+  long({
+    name: 'the broken wallet of the guide also loses messages',
+    run: () =>
+      rejects(inGuide('lost-messages', 'wallet.js', 'at-least-once'), {
+        message: /wallet loses messages: .* after writes to the sink had failed/,
+      }),
+  }),
+  long({
+    name: 'the repaired wallet of the guide passes its tests',
+    run: async () =>
+      match(await inGuide('lost-messages', 'wallet-repaired.js'), /Tests: +2 passed/),
+  }),
+  long({
+    name: 'with duplicates, only the repaired wallet of the guide passes its ordinary test',
+    async run() {
+      await rejects(inGuide('duplicate', 'wallet.js'), {
+        message: /Received: 2.*ottla: duplicated 1 record \(1 in deposits\)\.$/s,
+      });
+      match(await inGuide('duplicate', 'wallet-repaired.js'), /1 passed.*duplicated 1 record/s);
+    },
+  }),
+];
 
 const needing = (missing: OwnBrokersSuite['missing'], ...cases: Case[]): OwnBrokersSuite => ({
   name: 'examples',
@@ -195,36 +232,6 @@ export const suites: readonly OwnBrokersSuite[] = [
           match(await runScript(dir, script), RegExp(`Tests: +${blocks.length - 1} passed`));
         }),
     },
-    {
-      name: 'the check finds the broken service of the guide, which passes its ordinary test',
-      run: () =>
-        rejects(inGuide('lost-messages', 'billing.js'), {
-          message: /billing loses messages: it committed .*Tests: +2 failed, 1 passed/s,
-        }),
-    },
-    {
-      name: 'a duplicate shows that the broken service of the guide charges twice',
-      isLong: true,
-      run: () =>
-        rejects(inGuide('duplicate', 'billing.js'), {
-          message: /\+ +250,.*ottla: duplicated 1 record \(1 in orders\)\.$/s,
-        }),
-    },
-    {
-      name: 'the repaired service of the guide passes all its tests',
-      isLong: true,
-      run: async () =>
-        match(await inGuide('lost-messages', 'billing-repaired.js'), /Tests: +3 passed/),
-    },
-    {
-      name: 'the repaired service of the guide also passes its ordinary test if each order comes twice',
-      isLong: true,
-      run: async () =>
-        match(
-          await inGuide('duplicate', 'billing-repaired.js'),
-          /Tests: +1 passed.*duplicated 1 record/s,
-        ),
-    },
     recipe('node-test', /pass 1\n/),
     recipe('mocha', /1 passing/, '--timeout=60000'),
     long(recipe('mocha-shared', /1 passing/, '--timeout=60000')),
@@ -245,6 +252,7 @@ export const suites: readonly OwnBrokersSuite[] = [
       result: /✓ .* > (?<test>[^:\n]+):.* (?<ms>\d+)ms/g,
     }),
   ),
+  needing(missingPostgres, ...GUIDE),
   needing(missingConfluentKafka, {
     name: "the recipe 'first-exec' works",
     run: () =>

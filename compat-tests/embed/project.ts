@@ -7,6 +7,7 @@ import { runOrThrow } from '../support/process';
 export const ROOT = resolve(__dirname, '../..');
 /** The packages of this repository that the projects need besides ottla. */
 const TOOLS = [
+  'pg',
   ...['vitest', 'jest', 'typescript', 'kafkajs', '@types/node'],
   ...['jest-environment-jsdom', '@happy-dom/jest-environment', 'jsdom', 'happy-dom'],
 ];

@@ -1,1 +1,4 @@
-module.exports = { preset: 'ottla/jest', globals: { ottla: { topics: ['orders', 'invoices'] } } };
+module.exports = {
+  preset: 'ottla/jest',
+  globals: { ottla: { topics: ['deposits'], resetBeforeEach: true } },
+};

@@ -307,7 +307,8 @@ export class Check {
 
   async #failWrites(sink: CheckedSink, failure: Failure, deadLetterFault: 'hold' | 'fail') {
     const phase = await this.#startPhase();
-    let cause = `${failure.name}${deadLetterFault === 'fail' ? ' and a dead letter' : ''} had failed`;
+    const what = deadLetterFault === 'fail' ? `${failure.name} and a dead letter` : failure.name;
+    let cause = `${what} had failed`;
     phase.deadLetterFault = deadLetterFault;
     await failure.start(phase);
     if (failure.type === 'outage') {

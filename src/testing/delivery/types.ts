@@ -55,7 +55,7 @@ export interface GuaranteeOptions {
   readonly clientId?: string;
   /** Milliseconds for each step. By default 45,000, because Kafka Streams commits every 30 s. */
   readonly timeout?: number;
-  /** Milliseconds for which all writes fail, unless the service commits or stops. By default 30,000. */
+  /** Milliseconds for which all writes fail, unless the service commits or stops. Default: 30 s. */
   readonly failFor?: number;
 }
 
