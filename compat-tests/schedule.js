@@ -12,14 +12,15 @@
  * `load` says what may run at the same time:
  *
  * - `waits`: it mostly waits for timers and containers, so several of these run beside other work.
- * - `computes`: it mostly runs JVMs, compilers and test runners, so only one or two run at a time.
+ * - `computes`: it mostly runs JVMs, compilers and test runners, so only a few run at a time.
  * - `alone`: its clients keep both cores busy until it ends, so any delay also costs CPU time.
+ *   Or its client has a race that a busy machine exposes.
  * - `timed`: it has time limits that a busy machine can break, so these suites run last. Use this
  *   for a new suite until you have seen it pass on a very busy machine.
  *
  * The figures are the wall time and the CPU time in seconds, with all long cases on two slow cores.
- * Other suites ran at the same time, so most take much less time alone. The table at the end of
- * `.ci/run --all` has current figures.
+ * Other suites ran at the same time, so most take much less time alone or with `--sample`. The
+ * table at the end of `.ci/run --all` has current figures.
  */
 const ROWS = [
   ['image', 'all', 'waits', 1039, 98],
@@ -65,6 +66,7 @@ const ROWS = [
   ['share-state', 'all', 'computes', 38, 29],
 
   ['moving-clusters', 'all', 'alone', 191, 301],
+  ['resubscribe-librdkafka', 'all', 'alone', 87, 20],
 
   ['kafkajs', 'all', 'timed', 389, 304],
   ['examples', 'ci', 'timed', 351, 144],
