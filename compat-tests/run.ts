@@ -107,7 +107,7 @@ const SCHEDULE: readonly { name: string; scope: string; load: string }[] = requi
 const LOADS = [...new Set(SCHEDULE.map(({ load }) => load))];
 const USAGE = `npm run compat -- [SUITE …] [--checkout DIR] [--only PATTERN] [--oauth] [--rounds N]
                   [--write-docs] [--all] [--short] [--reference] [--load LOAD] [--prepare]
-                  [--list] [--set KEY=VALUE] [--runs N] [--seed N]
+                  [--list] [--set KEY=VALUE] [--runs N] [--seed N] [--sample N]
 
   SUITE         one of: ${SCHEDULE.map(({ name }) => name).join(', ')}
   --all         also runs the long suites and tests, and skips a SUITE whose tools are missing
@@ -123,6 +123,7 @@ const USAGE = `npm run compat -- [SUITE …] [--checkout DIR] [--only PATTERN] [
   --runs        guarantees: runs each test N times, with all its setups in turn; 6 covers all;
                 sinks: runs each check N times
   --seed        guarantees and moving-clusters: chooses the setups; by default a random number
+  --sample      runs only a sample of each large matrix, chosen by this seed; also sets --seed
   --set         a setting for the brokers that run as the command, for example
                 ottla.zero.copy.min.bytes=1
 
@@ -150,7 +151,8 @@ function parse(args: readonly string[]): Command | 'list' | undefined {
       short: { type: 'boolean', default: false },
       reference: { type: 'boolean', default: false },
       load: { type: 'string' },
-      seed: { type: 'string', default: `${randomInt(1, 1_000_000)}` },
+      seed: { type: 'string' },
+      sample: { type: 'string' },
       prepare: { type: 'boolean', default: false },
       list: { type: 'boolean', default: false },
       help: { type: 'boolean', default: false },
@@ -159,8 +161,8 @@ function parse(args: readonly string[]): Command | 'list' | undefined {
   if (values.help) return undefined;
   checkSchedule();
   if (values.list) return 'list';
-  if (values['write-docs'] && values.only !== undefined) {
-    throw new Error('--write-docs needs the results of all tests: remove --only');
+  if (values['write-docs'] && (values.only ?? values.sample) !== undefined) {
+    throw new Error('--write-docs needs the results of all tests: remove --only and --sample');
   }
   commonOptions.push(...values.set.flatMap((setting) => ['--set', setting]));
   const known = SUITES.map(({ name }) => name);
@@ -182,7 +184,8 @@ function parse(args: readonly string[]): Command | 'list' | undefined {
       usesOauth: values.oauth,
       rounds: numberOf('rounds', values.rounds),
       runs: values.runs === undefined ? undefined : numberOf('runs', values.runs),
-      seed: numberOf('seed', values.seed),
+      seed: numberOf('seed', values.seed ?? values.sample ?? `${randomInt(1, 1_000_000)}`),
+      sampleSeed: values.sample,
       includesLong: values.all || values.reference || areNamed || values['write-docs'],
       writesDocs: values['write-docs'],
     },

@@ -1,10 +1,21 @@
-/** The order of the steps of `.ci/run`. `--all` adds the long suites, searches and measurements. */
+/**
+ * The order of the steps of `.ci/run`. `--all` adds the long suites, searches and measurements, and
+ * samples large matrices. With it, `--sample SEED` repeats a sample, and `--full` omits nothing.
+ */
 const { spawnSync } = require('node:child_process');
+const { randomInt } = require('node:crypto');
 const { parseArgs } = require('node:util');
 const SCHEDULE = require('../compat-tests/schedule');
 const { Run, script, STEPS } = require('./steps');
 
-const { all } = parseArgs({ options: { all: { type: 'boolean' } } }).values;
+const { all, full, sample } = parseArgs({
+  options: {
+    all: { type: 'boolean' },
+    full: { type: 'boolean' },
+    sample: { type: 'string', default: `${randomInt(1, 1_000_000)}` },
+  },
+}).values;
+const ifSampled = all && !full ? ['--sample', sample] : [];
 const ifAll = all ? ['--all'] : [];
 /** How many suites of each load run at the same time. The figures suit two cores. */
 const CONCURRENCY = all ? { waits: 3, computes: 2, timed: 2 } : { waits: 2, computes: 1, timed: 1 };
@@ -23,8 +34,8 @@ const PREPARE = script('downloads and builds for suites', 'never', 'compat', '--
  */
 const BACKGROUND = [
   { ...STEPS.lint, niceness: 19 },
-  { ...script('simulation', 'printed', 'simulate', '--ci', ...ifAll), niceness: 19 },
-  ...(all ? [STEPS.fuzzer] : []),
+  { ...script('simulation', 'printed', 'simulate', '--ci', ...ifAll, ...ifSampled), niceness: 19 },
+  ...(all ? [script('fuzzer', 'once', 'fuzz', ...ifSampled)] : []),
 ];
 /** Fails if a request or a start needs 5 % more than bench/instruction-counts.json says. */
 const INSTRUCTIONS = {
@@ -45,7 +56,9 @@ function suitesWith(load) {
   return SCHEDULE.filter((suite) => suite.load === load)
     .filter(({ scope }) => scope === 'ci' || (all && scope === 'all'))
     .sort((first, second) => second.seconds - first.seconds)
-    .map(({ name }) => script(name, 'skippable', 'compat', all ? '--all' : '--short', name));
+    .map(({ name }) =>
+      script(name, 'skippable', 'compat', all ? '--all' : '--short', name, ...ifSampled),
+    );
 }
 
 async function main() {
@@ -57,12 +70,18 @@ async function main() {
   const runSuites = (load) => run.inParallel(suitesWith(load), CONCURRENCY[load]);
   // The suites share the cache directory, so it must be complete before the first one starts.
   await Promise.all([run.inOrder([STEPS.slow, STEPS.browser]), run.inParallel([PREPARE])]);
-  await Promise.all([runSuites('waits'), runSuites('computes')]);
+  const computing = suitesWith('computes').values();
+  await Promise.all([
+    run.inParallel(computing, CONCURRENCY.computes),
+    // The waiting suites end first, which leaves room for one more of the others.
+    runSuites('waits').then(() => run.inParallel(computing, 1)),
+  ]);
   await run.inOrder(suitesWith('alone'));
   // The longest timed suite mostly waits, which leaves one core for the instruction counts.
   await Promise.all([runSuites('timed'), run.inParallel(all ? [INSTRUCTIONS] : []), background]);
   if (spawnSync('git', ['rev-parse', 'HEAD']).status === 0) await run.inOrder(TREE);
   else run.total.skipped += TREE.length;
+  if (ifSampled.length > 0) run.say(`\n== to repeat this run: .ci/run --all --sample ${sample}`);
   process.exitCode = run.end();
 }
 

@@ -59,10 +59,10 @@ class Run {
 
   /**
    * Runs `count` of the steps at a time, in their order. The output of a step appears when it has
-   * ended, so that it does not mix with that of other steps.
+   * ended, so that it does not mix with that of other steps. Several calls can share an iterator.
    */
   async inParallel(steps, count = steps.length) {
-    const queue = steps.values();
+    const queue = steps[Symbol.iterator]();
     const work = async () => {
       for (const step of queue) {
         const lines = [];

@@ -26,4 +26,4 @@ jobs:
           cache: false
       - uses: mamba-org/setup-micromamba@v2
       - run: sudo bash .ci/install --all
-      - run: bash .ci/run --all
+      - run: bash .ci/run --all --full

@@ -60,6 +60,7 @@ const transactions = CLIENTS.map(
       name:
         `${client.name} with transaction.version ${version}: ` +
         'every input is processed exactly once while workers and brokers are killed',
+      matrix: 'transaction.version',
       isLong: client.name === 'java',
       run: () => runTransactions(client, version),
     })),

@@ -57,6 +57,7 @@ export const suite: OwnBrokersSuite = {
   cases: (Object.keys(RUNNERS) as (keyof typeof RUNNERS)[]).flatMap((runner) =>
     Object.keys(PACKAGES).map((mock) => ({
       name: `ottla/${runner} works with ${mock} and with spawnSync`,
+      matrix: `mocks in ${runner}`,
       isLong: mock !== MOCK_IN_CI[runner],
       run: () => run(runner, mock),
     })),

@@ -26,6 +26,7 @@ export const suites: readonly OwnBrokersSuite[] = VERSIONS.map((version) => ({
   cases: [
     {
       name: `the command and the library run on Node ${version}`,
+      matrix: 'Node.js',
       isLong: version !== 20 && version !== 24,
       run: () =>
         inProject(

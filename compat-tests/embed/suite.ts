@@ -70,6 +70,7 @@ export const suite: OwnBrokersSuite = {
     })),
     ...ENVIRONMENTS.map(([environment, packageName]) => ({
       name: `Jest in ${environment}, with fake timers everywhere`,
+      matrix: 'DOM',
       isLong: environment !== 'node',
       run: () =>
         inProject('jest', async (node) => {
@@ -80,6 +81,7 @@ export const suite: OwnBrokersSuite = {
     })),
     ...RESOLUTIONS.map(([resolution, module]) => ({
       name: `its types are found with moduleResolution ${resolution}`,
+      matrix: 'moduleResolution',
       isLong: resolution !== 'node16',
       run: () =>
         inProject('types', async (node) => {

@@ -4,11 +4,13 @@
  * afterwards, so that nothing from before the reset can make a test pass. One more service is
  * always healthy.
  */
+
 import { deepStrictEqual } from 'node:assert/strict';
 import { setTimeout } from 'node:timers/promises';
 import { JestAssertionError } from 'expect';
 import { startBroker, startCluster } from '../../src';
 import { Host, type Library, missingLibrary } from '../services/host';
+import { sample } from '../support/sample';
 import type { ClientTestsSuite } from '../support/suite';
 import { Invoicer, LONG_TIMEOUT, type Target, topicsOf } from './invoicer';
 import { FLAWS, type Flaw, USER_TESTS, type UserTest } from './user-tests';
@@ -164,13 +166,17 @@ export const suite: ClientTestsSuite = {
   name: NAME,
   missing: async () =>
     (await missingLibrary('confluent-kafka')) ?? missingLibrary('@platformatic/kafka'),
-  async runTests({ only = '', includesLong }) {
+  async runTests({ only = '', includesLong, sampleSeed }) {
+    // In a sample, one client runs on three nodes, and the others on one node.
+    const onCluster = sample('clients on three nodes', LIBRARIES, 1, sampleSeed);
     // The clients mostly wait for their own timers, so all combinations run at the same time.
     const runs = LIBRARIES.flatMap((library) =>
       Object.entries(TARGETS).flatMap(([nodes, startTarget]) => {
         const name = `${library} on ${nodes}`;
         const isLong = startTarget === startCluster && library !== 'kafkajs';
         if (!new RegExp(only).test(name) || (isLong && !includesLong)) return [];
+        const sampledTarget = onCluster.includes(library) ? startCluster : startBroker;
+        if (sampleSeed !== undefined && startTarget !== sampledTarget) return [];
         return [run(name, library, startTarget)];
       }),
     );

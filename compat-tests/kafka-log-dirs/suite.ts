@@ -151,6 +151,6 @@ export const suites: readonly OwnBrokersSuite[] = [
     cases: [
       caseOf({ quorum: 'dynamic', signal: 'SIGKILL', isLong: true }),
       caseOf({ quorum: 'static', signal: 'SIGTERM', isLong: true }),
-    ],
+    ].map((variant) => ({ ...variant, isLong: true, matrix: 'quorum and signal' })),
   },
 ];

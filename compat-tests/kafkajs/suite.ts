@@ -1,10 +1,12 @@
 /** The tests that kafkajs's own project has, unchanged. */
+
 import { mkdirSync, readFileSync, realpathSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { delimiter, join } from 'node:path';
 import { neededSettings, writeResults } from '../support/docs';
 import { temporaryDir } from '../support/ottla';
 import { isInstalled } from '../support/process';
+import { sample } from '../support/sample';
 import { NODE_IDS, startSecureCluster } from '../support/secure-cluster';
 import type { ClientTestsSuite, SuiteOptions } from '../support/suite';
 import { kafkajsCheckout } from './checkout';
@@ -57,11 +59,14 @@ export const suite: ClientTestsSuite = {
 
 /** Runs each test once in each round: the slow ones on their own cluster, after the others. */
 async function runTests(options: SuiteOptions): ReturnType<ClientTestsSuite['runTests']> {
-  const { only = '', usesOauth } = options;
+  const { only = '', usesOauth, sampleSeed } = options;
   const list = readFileSync(join(__dirname, 'expected.tsv'), 'utf8');
-  const expected = parseExpected(list, usesOauth ? 'oauthbearer' : 'normal').filter(({ file }) =>
+  const matching = parseExpected(list, usesOauth ? 'oauthbearer' : 'normal').filter(({ file }) =>
     new RegExp(only).test(file),
   );
+  const unitFiles = [...new Set(matching.map(({ file }) => file))].filter(isUnitTest);
+  const sampled = sample('files without a broker', unitFiles, 10, sampleSeed);
+  const expected = matching.filter(({ file }) => !isUnitTest(file) || sampled.includes(file));
   if (expected.length === 0) return countsOf([]);
   // Jest selects tests by name, so a test in another file with the name of a slow one joins it.
   const marked = expected.filter((test) => test.expected === 'slow');
@@ -69,7 +74,8 @@ async function runTests(options: SuiteOptions): ReturnType<ClientTestsSuite['run
   const isSlow = (result: TestResult): boolean => slow.some((test) => isSameTest(test, result));
   const slowNames = slow.map(({ name }) => name.replace(/[^\w ]/g, '\\$&')).join('|');
   // A complete run also finds the files that the list lacks.
-  const files = only === '' && !usesOauth ? [] : filesOf(expected);
+  const isComplete = only === '' && !usesOauth && sampleSeed === undefined;
+  const files = isComplete ? [] : filesOf(expected);
   const dir = temporaryDir();
   const normalArgs = [...files, `--testNamePattern=^(?!(${slowNames})$)`];
   const normalRounds = await runRounds(join(dir.path, 'normal'), {}, normalArgs, options);
@@ -101,6 +107,9 @@ async function runTests(options: SuiteOptions): ReturnType<ClientTestsSuite['run
   }
   return { ...counts, isInterrupted: stop?.isInterrupt ?? false };
 }
+
+/** These files test only kafkajs itself, and never connect to a broker. */
+const isUnitTest = (file: string): boolean => /^src\/(protocol|utils|loggers)\//.test(file);
 
 const filesOf = (tests: readonly { readonly file: string }[]): string[] => [
   '--runTestsByPath',

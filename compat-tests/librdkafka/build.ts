@@ -75,6 +75,14 @@ export async function missingTests(): Promise<string | undefined> {
   return undefined;
 }
 
+/** The functions in a file of tests whose names match. Throws if there are none. */
+export function subtestsOf(file: string, pattern: RegExp): string[] {
+  const names = readFileSync(join(tests, file), 'utf8').match(/(?<=^static void )\w+/gm) ?? [];
+  const matching = names.filter((name) => pattern.test(name));
+  if (matching.length === 0) throw new Error(`no function in ${file} matches ${pattern}`);
+  return matching;
+}
+
 export interface TestResult {
   readonly name: string;
   /** Any state other than PASSED is a failure, also SKIPPED: all chosen tests can run. */

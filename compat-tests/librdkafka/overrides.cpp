@@ -1,9 +1,11 @@
 // Leaves out the part of librdkafka's tests that needs Java, and removes four races.
 #include <cstdarg>
 #include <cstdio>
+#include <cstdlib>
 #include <cstring>
 #include <openssl/ssl.h>
 #include <rdkafka.h>
+#include <string>
 #include <unistd.h>
 
 // After a failure the runner can abort. A buffer would then lose the table of results.
@@ -29,10 +31,18 @@ extern "C" unsigned __wrap_sleep(unsigned seconds) {
   return __real_sleep(waits_for_sessions && seconds == 6 ? 7 : seconds);
 }
 
+// OMITTED_SUBTESTS lists the functions that are not in the sample, separated by commas.
+static bool is_omitted(const std::string &function) {
+  const char *list = getenv("OMITTED_SUBTESTS");
+  if (list == nullptr) return false;
+  return ("," + std::string(list) + ",").find("," + function + ",") != std::string::npos;
+}
+
 // Notes when that part of 0081 runs. The linker replaces test_sub_start with this function.
 extern "C" int __real_test_sub_start(const char *, int, int, const char *, ...);
 extern "C" int __wrap_test_sub_start(const char *function, int line, int is_quick,
                                      const char *format, ...) {
+  if (is_omitted(function)) return 0;
   waits_for_sessions = strcmp(function, "do_test_DescribeConsumerGroups") == 0;
   char text[256];
   va_list arguments;

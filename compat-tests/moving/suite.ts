@@ -2,6 +2,7 @@
  * Follows docs/guides/moving-to-kafka.md while Load.java writes, and reads with all kinds of
  * groups.
  */
+
 import { match, strictEqual } from 'node:assert';
 import { join } from 'node:path';
 import { missingStreams } from '../streams/counter';
@@ -10,6 +11,7 @@ import { freePort } from '../support/free-port';
 import { LocalCluster } from '../support/local-cluster';
 import { temporaryDir } from '../support/ottla';
 import { Server } from '../support/process';
+import { sample } from '../support/sample';
 import type { OwnBrokersSuite, SuiteOptions } from '../support/suite';
 import { Guide } from './guide';
 
@@ -35,7 +37,10 @@ class Move {
   #load: Server | undefined;
   #steps = 0;
 
-  constructor(readonly dir: string) {}
+  constructor(
+    readonly dir: string,
+    private readonly sampleSeed: string | undefined,
+  ) {}
 
   keep(server: Server): Server {
     this.#servers.push(server);
@@ -59,10 +64,22 @@ class Move {
     process.stdout.write(`  ${await this.#tell('check', /^checked .*\n/m)}`);
   }
 
-  /** Replaces each node. The clients must make progress while it is down, and afterwards. */
-  async replaceAll(guide: Guide, nodes: readonly Node[], kind: Kind): Promise<void> {
+  /** Replaces all nodes with `kind`, and then moves them back. In a sample, one node moves back. */
+  async roundTrip(guide: Guide, nodes: readonly Node[], kind: Kind): Promise<void> {
+    await this.#replace(guide, nodes, nodes, kind);
+    const returning = sample('nodes that move back', nodes, 1, this.sampleSeed);
+    await this.#replace(guide, nodes, returning, kind === 'Kafka' ? 'ottla' : 'Kafka');
+  }
+
+  /** The clients must make progress while each of the `replaced` nodes is down, and afterwards. */
+  async #replace(
+    guide: Guide,
+    nodes: readonly Node[],
+    replaced: readonly Node[],
+    kind: Kind,
+  ): Promise<void> {
     const BROKERS = addressesOf(nodes);
-    for (const node of nodes) {
+    for (const node of replaced) {
       strictEqual(await guide.run('check', { BROKERS }), '');
       await guide.run('stop', { PID: `${node.server?.pid}` });
       await this.progress();
@@ -103,8 +120,7 @@ async function clusterOfOttla(move: Move): Promise<void> {
   for (const { server } of nodes) move.keep(server as Server);
   const guide = new Guide(move.dir);
   await move.startLoad(addressesOf(nodes), nodes.length);
-  await move.replaceAll(guide, nodes, 'Kafka');
-  await move.replaceAll(guide, nodes, 'ottla');
+  await move.roundTrip(guide, nodes, 'Kafka');
 }
 
 /** Kafka formats the nodes, with its default features and a static quorum. */
@@ -122,8 +138,7 @@ async function clusterOfKafka(move: Move): Promise<void> {
   await cluster.startAll();
   const { nodes } = cluster;
   await move.startLoad(addressesOf(nodes), nodes.length);
-  await move.replaceAll(guide, nodes, 'ottla');
-  await move.replaceAll(guide, nodes, 'Kafka');
+  await move.roundTrip(guide, nodes, 'ottla');
 }
 
 async function singleNode(move: Move): Promise<void> {
@@ -159,7 +174,7 @@ const caseOf = (name: string, steps: (move: Move, options: SuiteOptions) => Prom
   name: `${name}, and nothing acknowledged is lost or duplicated`,
   async run(options: SuiteOptions) {
     const dir = temporaryDir();
-    const move = new Move(dir.path);
+    const move = new Move(dir.path, options.sampleSeed);
     try {
       await steps(move, options);
       await move.check();

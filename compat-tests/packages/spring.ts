@@ -79,6 +79,7 @@ function withJUnit4(project: Project): void {
 
 const withMaven = (name: string, tests: number, change?: (project: Project) => void): Case => ({
   name: `@EmbeddedOttla works ${name}`,
+  matrix: 'Spring Boot',
   run: () =>
     inProject(EXAMPLE, async (project) => {
       const { dir } = project;
@@ -94,6 +95,7 @@ const withMaven = (name: string, tests: number, change?: (project: Project) => v
 
 const withGradle: Case = {
   name: '@EmbeddedOttla works with Gradle',
+  matrix: 'Spring Boot',
   isLong: true,
   run: () =>
     inProject(EXAMPLE, async ({ dir, runOrThrow }) => {

@@ -1,4 +1,5 @@
 /** protoc judges ottla's descriptors, texts and records, for generated schemas. */
+
 import assert from 'node:assert/strict';
 import { mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -10,6 +11,7 @@ import { parseProtobuf } from '../../src/tools/schemas/formats/protobuf';
 import { builtInNames } from '../../src/tools/schemas/formats/protobuf/built-in';
 import { descriptorOf } from '../../src/tools/schemas/formats/protobuf/to-descriptor';
 import { temporaryDir } from '../support/ottla';
+import { sample } from '../support/sample';
 import type { OwnBrokersSuite, SuiteOptions } from '../support/suite';
 import { IMPORTED, Samples } from './protobuf-samples';
 import { compile, googleFiles, meaningOf, missingProtoc, protoc } from './protoc';
@@ -20,12 +22,13 @@ const parse = (text: string) => parseProtobuf({ type: 'PROTOBUF', text, referenc
 /** Calls `check` for each seed, with its schema in `main.proto`. */
 function withSchemas(
   dir: string,
-  { includesLong }: SuiteOptions,
+  { includesLong, sampleSeed }: SuiteOptions,
   check: (dir: string, text: string, samples: Samples) => void,
 ): void {
   mkdirSync(join(dir, 'lib'));
   for (const { name, text } of references) writeFileSync(join(dir, name), text);
-  for (let seed = 1; seed <= (includesLong ? 60 : 12); seed++) {
+  const seeds = Array.from({ length: includesLong ? 60 : 12 }, (_, index) => index + 1);
+  for (const seed of sample('random schemas', seeds, 12, sampleSeed)) {
     const samples = new Samples(seed);
     const text = samples.file();
     writeFileSync(join(dir, 'main.proto'), text);

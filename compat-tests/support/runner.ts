@@ -1,6 +1,8 @@
 /** Runs suites and counts their results. Nothing that went wrong counts as passed or skipped. */
+
 import { stopKafkaTools } from './apache-kafka';
 import { startOttla, takeCrashes, temporaryDir } from './ottla';
+import { sample } from './sample';
 import type { AnySuite, Counts, SharedBrokerSuite, SuiteOptions } from './suite';
 
 export interface Command {
@@ -24,7 +26,8 @@ export async function runSuites(command: Command, say: Say): Promise<Counts> {
     if (run.isInterrupted) break;
     const [startedAt, before] = [Date.now(), run.count];
     const chosen = suites.filter((suite) => suite.name === name);
-    for (const suite of chosen.flatMap((each) => run.withWantedTests(each))) {
+    const wanted = chosen.flatMap((each) => run.withWantedTests(each));
+    for (const suite of withSampledTests(wanted, options.sampleSeed, say)) {
       await run.guard(name, () => run.suite(suite));
       stopKafkaTools();
     }
@@ -39,6 +42,28 @@ export async function runSuites(command: Command, say: Say): Promise<Counts> {
     run.fail('compat', reason);
   }
   return run.counts;
+}
+
+/** Keeps one long variant of each matrix. A matrix can span several parts of a suite. */
+function withSampledTests(
+  parts: readonly AnySuite[],
+  seed: string | undefined,
+  say: Say,
+): AnySuite[] {
+  const variants = parts
+    .flatMap((part) => ('cases' in part ? [...part.cases] : []))
+    .filter(({ isLong, matrix }) => isLong && matrix !== undefined);
+  const omitted = new Set(variants);
+  for (const name of new Set(variants.map(({ matrix }) => matrix))) {
+    const candidates = variants.filter(({ matrix }) => matrix === name);
+    for (const kept of sample(`variants of ${name}`, candidates, 1, seed, say))
+      omitted.delete(kept);
+  }
+  return parts.flatMap((part) => {
+    if (!('cases' in part)) return [part];
+    const cases = part.cases.filter((one) => !omitted.has(one));
+    return cases.length === 0 ? [] : [{ ...part, cases } as AnySuite];
+  });
 }
 
 class Run {

@@ -19,6 +19,8 @@ interface Case<Arguments extends readonly unknown[]> {
    * It is slow or resembles another case, so it runs only with `--all` or if its suite is named.
    */
   readonly isLong?: boolean;
+  /** Variants of one test name the same matrix. `--sample` runs only one of the long variants. */
+  readonly matrix?: string;
   /** Rejects if the test fails. */
   run(...given: Arguments): Promise<void>;
 }
@@ -56,8 +58,10 @@ export interface SuiteOptions {
   readonly rounds: number;
   /** How often each test runs, with all its setups in turn. By default, `seed` picks setups. */
   readonly runs: number | undefined;
-  /** Chooses the samples of a large matrix. A suite that uses it prints it. */
+  /** Chooses the setups of a test. A suite that uses it prints it. */
   readonly seed: number;
+  /** The seed for `sample()`. Without one, each matrix runs completely. */
+  readonly sampleSeed: string | undefined;
   /** False if the run has to be short. A suite may then leave out its longest tests. */
   readonly includesLong: boolean;
   /** Whether to write the results into docs/reference/differences.md. */

@@ -51,6 +51,14 @@ test('CI runs long suites only with --all, and never those that test only Apache
   expect((await suitesOf('--all'))?.sort()).toEqual(['groups', 'image']);
 });
 
+test('CI with --all passes one seed to its steps, and samples nothing with --full', async () => {
+  const { stdout } = await runCi('nothing', '--all', '--sample', '7');
+  for (const step of ['simulation', 'fuzzer', 'packages']) {
+    expect(stdout).toMatch(new RegExp(`^== ${step}: .* --sample 7$`, 'm'));
+  }
+  expect((await runCi('nothing', '--all', '--full')).stdout).not.toContain('--sample');
+});
+
 test('CI with --all fails if the fuzzer does', async () => {
   const { stdout, exitCode } = await runCi('fuzz', '--all');
   expect([exitCode, stdout]).toEqual([1, expect.stringContaining('== fuzzer: FAILED')]);

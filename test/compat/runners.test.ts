@@ -34,7 +34,11 @@ describe('npm run compat', () => {
     suites: readonly AnySuite[],
     areNamed: boolean,
     only?: string,
-    { includesLong = false, onlyPrepares = false } = {},
+    {
+      includesLong = false,
+      onlyPrepares = false,
+      sampleSeed = undefined as string | undefined,
+    } = {},
   ) {
     const lines: string[] = [];
     const options = {
@@ -45,6 +49,7 @@ describe('npm run compat', () => {
       writesDocs: false,
       runs: undefined,
       seed: 1,
+      sampleSeed,
       includesLong,
     };
     const command = { suites, areNamed, onlyPrepares, options };
@@ -78,6 +83,29 @@ describe('npm run compat', () => {
     const output = expect.stringContaining('1 long tests');
     expect(await run(suites, false)).toEqual({ ...counts(1, 0, 0), output });
     expect(await run(suites, false, '', { includesLong: true })).toMatchObject(counts(2, 0, 0));
+  });
+
+  describe('with a matrix that spans several parts of a suite', () => {
+    const parts = [
+      { name: 'short', matrix: 'versions' },
+      { name: 'other', isLong: true },
+      ...['a', 'b', 'c'].map((name) => ({ name, isLong: true, matrix: 'versions' })),
+    ].map((one) => suite('node', { cases: [{ ...one, run: nothing }] }));
+    const testsOf = async (sampleSeed?: string) => {
+      const { output } = await run(parts, false, '', { includesLong: true, sampleSeed });
+      return output.match(/\w+(?= \(\d+ ms)/g)?.join(' ');
+    };
+
+    test('runs all variants by default', async () => {
+      expect(await testsOf()).toBe('short other a b c');
+    });
+
+    test('runs one long variant in a sample, and the seed alone decides which', async () => {
+      const seeds = Array.from({ length: 20 }, (_, seed) => `${seed}`);
+      const runs = await Promise.all(seeds.map(testsOf));
+      expect(new Set(runs)).toEqual(new Set(['short other a', 'short other b', 'short other c']));
+      expect(await Promise.all(seeds.map(testsOf))).toEqual(runs);
+    });
   });
 
   test('can prepare suites without running them, and then fails only if a build does', async () => {

@@ -3,7 +3,9 @@
  * of its entry points. It fails if one of them causes a bug, keeps a healthy client from being
  * served, or costs too much. See README.md.
  */
+
 import { inspect, parseArgs } from 'node:util';
+import { sample } from '../../compat-tests/support/sample';
 import { BrokerHeartbeat } from '../../src/protocol/apis/broker-heartbeat';
 import { DEFAULT_MAX_ITEMS } from '../../src/protocol/codec/budget';
 import { FULL_SIZES, type HostileRequest, hostileRequests } from '../support/hostile-requests';
@@ -20,6 +22,9 @@ const STEPS_PER_TURN = 1_200_000;
 /** What a turn may cost in any case, for example to start a coordinator or check a password. */
 const FEWEST_STEPS = 300_000;
 const MAX_LOG_BYTES = 4 * MIB;
+
+/** The fraction of the requests, attacks and schemas that `--sample` selects. */
+const SAMPLE_FRACTION = 0.2;
 
 const REGISTRY_ATTACKS = [...SCHEMAS_RECORDS];
 
@@ -131,14 +136,14 @@ async function problemsOf(
   return [...problems, ...target.bugs.map((bug) => inspect(bug).slice(0, 1000))];
 }
 
-async function run(round: Round, only: RegExp, top: number) {
+async function run(round: Round, isSent: (request: HostileRequest) => boolean, top: number) {
   /** All requests of an API count as one test. */
   const hasPassed = new Map<string, boolean>();
   const costs: { name: string; steps: number }[] = [];
   const settings = { 'ottla.request.max.items': String(round.maxItems) };
   let target: Target | undefined;
   for (const [index, request] of round.requests.entries()) {
-    if (!only.test(request.name)) continue;
+    if (!isSent(request)) continue;
     let frame: Buffer | undefined;
     for (const way of round.ways(request, index)) {
       if (target === undefined) frame = undefined;
@@ -193,18 +198,27 @@ async function sendSchemas(schemas: readonly HostileSchema[]) {
 
 async function main(): Promise<void> {
   const { values } = parseArgs({
-    options: { full: { type: 'boolean' }, only: { type: 'string' }, top: { type: 'string' } },
+    options: {
+      full: { type: 'boolean' },
+      only: { type: 'string' },
+      top: { type: 'string' },
+      sample: { type: 'string' },
+    },
   });
   const only = new RegExp(values.only ?? '');
+  const sampleOf = <Item>(name: string, items: readonly Item[]) =>
+    sample(name, items, items.length * SAMPLE_FRACTION, values.sample);
   // These come first, because the meter would only slow them down.
   const isChosen = ({ name }: { name: string }) => only.test(name);
   const results = [
-    await attackRegistry(REGISTRY_ATTACKS.filter(isChosen)),
-    await sendSchemas(HOSTILE_SCHEMAS.filter(isChosen)),
+    await attackRegistry(sampleOf('schema registry', REGISTRY_ATTACKS).filter(isChosen)),
+    await sendSchemas(sampleOf('hostile schemas', HOSTILE_SCHEMAS).filter(isChosen)),
   ];
   startMeter();
   for (const round of rounds(values.full === true)) {
-    results.push(await run(round, only, Number(values.top ?? 5)));
+    const sampled = new Set(sampleOf(round.name, round.requests));
+    const isSent = (request: HostileRequest) => sampled.has(request) && isChosen(request);
+    results.push(await run(round, isSent, Number(values.top ?? 5)));
   }
   const total = { passed: 0, failed: 0 };
   for (const { passed, failed } of results) {

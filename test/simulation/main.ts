@@ -2,9 +2,11 @@
  * `npm run simulate` runs simulations with random seeds until it is stopped or `--hours` have
  * passed. USAGE describes the options.
  */
+
 import { readFileSync } from 'node:fs';
 import { parseArgs } from 'node:util';
 import { numberOf } from '../../compat-tests/support/command-line';
+import { sample } from '../../compat-tests/support/sample';
 import { startBrokerNode } from './broker-node';
 import { searchCrashes } from './compaction/crash-search';
 import { CI_COMPACTION_SEED, COMPACTION_BUGS, findCompactionBug } from './compaction/planted';
@@ -28,6 +30,7 @@ const USAGE = `Usage: npm run simulate -- [options]
   --ci            runs the seeds of CI, the first ones twice to compare their traces
   --all           with --ci: runs more seeds, and then checks that each
                   planted bug is detected
+  --sample N      with --ci: runs a quarter of the seeds and planted bugs, chosen by the seed N
   --replay FILE   replays the seed, scenario and faults in a JSON file
   --nodes N       the number of nodes; 1 by default, or 1, 3 and 5 in turn with --hours
   --focus KIND    each simulation has a group of this type, share or streams, and few other clients
@@ -71,6 +74,7 @@ async function main(): Promise<void> {
   const { values } = parseArgs({
     options: {
       seed: { type: 'string' },
+      sample: { type: 'string' },
       seeds: { type: 'string' },
       hours: { type: 'string' },
       days: { type: 'string' },
@@ -108,9 +112,12 @@ async function main(): Promise<void> {
   };
   await (plant === undefined ? runAll() : withPlanted(plant, runAll));
   if (values.ci) await runSearches(run);
-  if (values.ci && values.all) await findPlantedBugs(run);
+  if (values.ci && values.all) await findPlantedBugs(run, values.sample);
   run.close();
 }
+
+const sampleOf = <Item>(name: string, items: readonly Item[], seed: string | undefined) =>
+  sample(name, items, items.length / 4, seed);
 
 function focusOf(name: string): Focus {
   const focus = FOCUSES.find((one) => one === name);
@@ -134,14 +141,14 @@ async function runSearches(run: Run): Promise<void> {
 }
 
 /** Tests the simulation itself: it must find each bug that is planted on purpose. */
-async function findPlantedBugs(run: Run): Promise<void> {
-  for (const plant of PLANTED_BUGS) {
+async function findPlantedBugs(run: Run, sampleSeed: string | undefined): Promise<void> {
+  for (const plant of sampleOf('planted bugs', PLANTED_BUGS, sampleSeed)) {
     await run.check(`planted bug ${plant.name}`, async () => {
       const { seed, failure } = await findPlanted(plant);
       return `found with seed ${seed}: ${failure?.message}`;
     });
   }
-  for (const plant of COMPACTION_BUGS) {
+  for (const plant of sampleOf('planted bugs of compaction', COMPACTION_BUGS, sampleSeed)) {
     await run.check(
       `planted bug ${plant.name}`,
       async () => `found with ${await findCompactionBug(plant)}`,
@@ -184,6 +191,7 @@ async function runForDays(days: number): Promise<void> {
 function* worlds(values: {
   readonly seed?: string | undefined;
   readonly seeds?: string | undefined;
+  readonly sample?: string | undefined;
   readonly hours?: string | undefined;
   readonly replay?: string | undefined;
   readonly nodes: string | undefined;
@@ -207,7 +215,12 @@ function* worlds(values: {
   } else if (values.ci) {
     for (const { nodes, seeds, allSeeds } of CI_WORLDS) {
       const last = values.all ? allSeeds : seeds;
-      for (let seed = 1; seed <= last; seed += 1) yield world(seed, nodes);
+      // Seed 1 is in every sample, so that the traces of two runs are always compared.
+      yield world(1, nodes);
+      const others = Array.from({ length: last - 1 }, (_, index) => index + 2);
+      for (const seed of sampleOf(`seeds for --nodes ${nodes}`, others, values.sample)) {
+        yield world(seed, nodes);
+      }
     }
   } else {
     const untilMs = performance.now() + Number(values.hours ?? 'Infinity') * 3_600_000;
