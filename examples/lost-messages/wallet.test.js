@@ -5,7 +5,7 @@ const { startWallet } = require('./wallet');
 const db = new Pool({ connectionString: process.env.DATABASE_URL });
 let stop;
 beforeEach(async () => {
-  await db.query(`DROP TABLE IF EXISTS ledger, renamed_ledger;
+  await db.query(`DROP TABLE IF EXISTS ledger;
                   CREATE TABLE ledger (deposit int, cents int, idempotency_key int UNIQUE)`);
   stop = await startWallet(db);
 });
@@ -31,12 +31,12 @@ test('the wallet keeps its guarantee', async () => {
       count,
       async block() {
         const connection = await db.connect();
-        await connection.query('BEGIN; LOCK TABLE ledger');
+        await connection.query('BEGIN; LOCK TABLE ledger IN EXCLUSIVE MODE');
         return () => connection.query('COMMIT').finally(() => connection.release());
       },
       async fail() {
-        await db.query('ALTER TABLE ledger RENAME TO renamed_ledger');
-        return () => db.query('ALTER TABLE renamed_ledger RENAME TO ledger');
+        await db.query('ALTER TABLE ledger ADD CONSTRAINT outage CHECK (false) NOT VALID');
+        return () => db.query('ALTER TABLE ledger DROP CONSTRAINT outage');
       },
     },
   });

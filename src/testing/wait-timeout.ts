@@ -4,3 +4,5 @@
 export const WAIT_TIMEOUT_MS = 12_000;
 /** On a strict broker, a rebalance takes up to 10 s, and so does the failover after a crash. */
 export const STRICT_WAIT_TIMEOUT_MS = 20_000;
+/** For the helpers that wait for heartbeats and commits. Kafka Streams commits every 30 s. */
+export const DELIVERY_TIMEOUT_MS = 45_000;

@@ -1,8 +1,11 @@
 /** The client's side of a check: calls the user's functions when the broker asks for them. */
+import { deferred } from '../../base/deferred';
 import { errorMessage } from '../../base/system-error';
 import { printWarning } from '../../platform/host-process';
+import { nodeClock } from '../../platform/node-clock';
 import { check, OBJECT, rule } from '../helpers/arguments';
 import { afterTest } from '../helpers/fault-handle';
+import { DELIVERY_TIMEOUT_MS } from '../wait-timeout';
 import type { CheckStep, DeliveryCalls, GuaranteeCheck, GuaranteeReport, Undo } from './types';
 
 const FUNCTION = rule('a function', (value) => typeof value === 'function');
@@ -21,7 +24,16 @@ export async function checkGuarantee(
   const { produce, sink, ...options } = given;
   const canFail = sink?.fail !== undefined;
   let step = await broker.startCheck({ ...options, ...(sink && { sink: { canFail } }) });
+  let isRunning = true;
   let undo: Undo | undefined;
+  /** The latest call of `block`, `fail` or their undo, which `cleanUp` must not interrupt. */
+  let change = Promise.resolve();
+
+  async function startFault(action: 'block' | 'fail'): Promise<void> {
+    const result = await sink?.[action]?.();
+    check('checkGuarantee', `the result of sink.${action}()`, result, UNDO);
+    undo = result;
+  }
 
   async function restoreSink(): Promise<void> {
     const pending = undo;
@@ -35,13 +47,13 @@ export async function checkGuarantee(
       check('checkGuarantee', `the result of sink.count(${input})`, count, COUNT);
       return { count: Number(count) };
     }
-    if (action === 'block' || action === 'fail') {
-      const result = await sink?.[action]?.();
-      check('checkGuarantee', `the result of sink.${action}()`, result, UNDO);
-      undo = result;
+    if (action === 'produce') {
+      const produced = produce(input);
+      await (undo === undefined ? produced : failIfStuck(produced, input, options.timeout));
+    } else {
+      change = action === 'block' || action === 'fail' ? startFault(action) : restoreSink();
+      await change;
     }
-    if (action === 'undo') await restoreSink();
-    if (action === 'produce') await produce(input);
     return {};
   }
 
@@ -49,15 +61,17 @@ export async function checkGuarantee(
   async function cleanUp(): Promise<void> {
     const warn = (what: string) => (error: unknown) =>
       printWarning(`ottla: checkGuarantee could not ${what}: ${errorMessage(error)}`);
+    isRunning = false;
+    change = change.then(restoreSink, restoreSink).catch(warn('undo sink.block() or sink.fail()'));
+    await change;
     await broker.continueCheck(step.id, { cancel: true }).catch(warn('cancel the check'));
-    await restoreSink().catch(warn('undo sink.block() or sink.fail()'));
   }
 
   // A test runner abandons a test that times out, and may exit before the `catch` below runs.
-  let isRunning = true;
-  afterTest(() => isRunning && cleanUp());
+  afterTest(() => (isRunning ? cleanUp() : change));
   try {
     while (step.report === undefined) {
+      if (!isRunning) throw new Error('The check was cancelled by the end of its test.');
       step = await broker.continueCheck(step.id, await perform(step));
     }
     return step.report;
@@ -67,6 +81,16 @@ export async function checkGuarantee(
   } finally {
     isRunning = false;
   }
+}
+
+/** A `produce` that waits for the blocked sink would keep it blocked forever. */
+async function failIfStuck(produced: unknown, input: number, timeout = DELIVERY_TIMEOUT_MS) {
+  const { promise, reject } = deferred();
+  const problem =
+    `checkGuarantee: produce(${input}) did not return within ${timeout} ms. It must not use the ` +
+    'sink or wait for the service, because it also runs during sink.block() and sink.fail().';
+  const timer = nodeClock().setTimer(timeout, () => reject(new Error(problem)));
+  await Promise.race([produced, promise]).finally(() => timer.cancel());
 }
 
 function checkFunctions(given: GuaranteeCheck): void {

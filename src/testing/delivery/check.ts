@@ -26,7 +26,8 @@ export const OUTAGE_MS = 30_000;
 /** After this time without a write or a commit, the service is idle. Producers can linger. */
 const QUIET_MS = { withOutputs: 1000, withoutOutputs: 250 };
 /** The minimum duration of a block. Many clients also commit in the background, every 5 s. */
-const HOLD_MS = { inForeground: 2000, inBackground: 6000 };
+const HOLD_MS = { withoutCommitTimer: 2000, withCommitTimer: 6000 };
+const HOLD_MARGIN_MS = 2000;
 /** KafkaJS sends no heartbeats during a handler. Two holds must fit into its session of 30 s. */
 const MAX_KAFKAJS_HOLD_MS = 10_000;
 /** How long the check waits for a retry or a restart: the minimum, and the limit in total. */
@@ -47,7 +48,12 @@ export class Check {
   readonly #input: InputTopics;
   readonly #sinks: CheckedSink[];
   readonly #quietMs: number;
-  readonly #baseline: Baseline = { client: 'other', writes: [], inputSize: 1 };
+  readonly #baseline: Baseline = {
+    client: 'other',
+    writes: [],
+    inputSize: 1,
+    usualTopics: new Set(),
+  };
   /** The lines of the summary. A risk can break the guarantee in a situation that is not tested. */
   readonly #passed: string[] = [];
   readonly #untested = new Set<string>();
@@ -151,9 +157,9 @@ export class Check {
       );
     }
     const client = clientOf(this.cluster, group);
-    const isInForeground = client === 'kafkajs' || client === 'java';
+    const mayHaveTimer = client !== 'kafkajs' && client !== 'java';
     this.#baseline.client = client;
-    this.#holdMs = isInForeground ? HOLD_MS.inForeground : HOLD_MS.inBackground;
+    this.#holdMs = mayHaveTimer ? HOLD_MS.withCommitTimer : HOLD_MS.withoutCommitTimer;
   }
 
   /** Measures the number of effects of one input. */
@@ -188,7 +194,7 @@ export class Check {
     const inputs = phase.inputs.length;
     this.#baseline.inputSize = messages / inputs;
     // A topic's missing effects mean nothing until we know whether the service merges inputs.
-    await this.#untilCommitted(this.#sinks.filter((sink) => sink instanceof UserSink));
+    await this.#untilCommitted(this.#sinks.filter((sink) => sink.countsByInput));
     await this.#untilEffects();
     for (const sink of this.#sinks) {
       const expected = inputs * sink.perInput;
@@ -224,9 +230,10 @@ export class Check {
     if (!(await this.#untilQuiet())) {
       throw this.#verdicts.inconclusive('messages kept arriving in its output topics');
     }
+    for (const topic of phase.otherTopics(phase)) this.#baseline.usualTopics.add(topic);
     // A block must outlast the service's interval between commits.
     const latencyMs = (phase.commits[0]?.atMs ?? phase.startMs) - phase.startMs;
-    this.#holdMs = Math.max(this.#holdMs, 1.5 * latencyMs + HOLD_MS.inForeground);
+    this.#holdMs = Math.max(this.#holdMs, 1.5 * latencyMs + HOLD_MARGIN_MS);
     if (this.#baseline.client === 'kafkajs')
       this.#holdMs = Math.min(this.#holdMs, MAX_KAFKAJS_HOLD_MS);
   }
@@ -241,6 +248,8 @@ export class Check {
     await this.#untilCommitted(this.#sinks, 2 * this.#holdMs);
     await this.#verdicts.checkPartialInput(this.#sinks);
     await this.#verdicts.checkNothingRepeated(this.#sinks, `${sink.name} was blocked`);
+    // The relay of an outbox may not have run before.
+    for (const topic of phase.otherTopics(phase)) this.#baseline.usualTopics.add(topic);
     this.#passed.push(`It lost nothing while writes to ${sink.name} were blocked.`);
   }
 
@@ -307,30 +316,30 @@ export class Check {
 
   async #failWrites(sink: CheckedSink, failure: Failure, deadLetterFault: 'hold' | 'fail') {
     const phase = await this.#startPhase();
-    const what = deadLetterFault === 'fail' ? `${failure.name} and a dead letter` : failure.name;
-    let cause = `${what} had failed`;
+    let cause = `${failure.name} had failed`;
     phase.deadLetterFault = deadLetterFault;
     await failure.start(phase);
     if (failure.type === 'outage') {
-      cause += ` for ${seconds(await this.#runOutage(sink))}`;
+      cause += ` for ${seconds(await this.#runOutage(sink, failure))}`;
     } else if (failure.type === 'first write' && !this.#mergesInputs) {
       await this.#testCommitOrder(sink);
     } else {
       await this.#produce();
     }
     await this.#untilSettled();
-    if (sink instanceof TopicSink && !phase.failing.has(sink.name)) {
+    if (!failure.mayHaveHit(phase)) {
       throw this.#verdicts.inconclusive(
         `it wrote too few messages to ${sink.name}, so none failed`,
       );
     }
+    if (deadLetterFault === 'fail') cause += ', and then a dead letter';
     phase.end();
     await this.#produceAfterFailure();
     await this.#watch(() => phase.isQuiet(this.#quietMs));
     await this.#verdicts.checkPartialInput(this.#sinks);
     await this.#verdicts.checkNothingRepeated(this.#sinks, cause);
     const outcome = (await this.#isCommitted())
-      ? `wrote ${this.#hasDeadLetters ? 'a dead letter' : 'again'} before it committed`
+      ? `committed only after ${this.#hasDeadLetters ? 'a dead letter' : 'a successful write'}`
       : `did not commit that input within ${seconds(this.#retryMs)}`;
     this.#passed.push(`After ${cause}, it ${outcome}.`);
   }
@@ -339,7 +348,9 @@ export class Check {
   async #testCommitOrder(sink: CheckedSink): Promise<void> {
     const sizes = await this.#produceBatch();
     await this.#untilSettled();
-    const failed = this.#phase.failing.get(sink.name)?.failedRecords.size ?? 0;
+    const { failing, writes } = this.#phase;
+    const firstBatch = writes.find(({ topic }) => topic === sink.name)?.count ?? 0;
+    const failed = Math.max(firstBatch, failing.get(sink.name)?.failedRecords.size ?? 0);
     if (sizes.includes(1)) {
       this.#untested.add('the order of commits, because produce wrote to different partitions');
     } else if (failed > sink.perInput / this.#baseline.inputSize) {
@@ -350,12 +361,11 @@ export class Check {
   }
 
   /** Waits until the service commits or stops, or for `failFor`. Returns the duration. */
-  async #runOutage(sink: CheckedSink): Promise<number> {
+  async #runOutage(sink: CheckedSink, failure: Failure): Promise<number> {
     const { failFor } = this.options;
     const phase = this.#phase;
     await this.#produce();
-    // For a topic, the broker can see when the first write fails.
-    if (sink instanceof TopicSink) await this.#watch(() => phase.failing.has(sink.name));
+    await this.#watch(() => failure.mayHaveHit(phase));
     const startMs = phase.nowMs;
     let runningMs = startMs;
     const hasEnded = await this.#watch(() => {

@@ -19,6 +19,7 @@ import type { Group, WaitOptions } from '../helpers/types';
 import { NotReadyError, pluralize, TimeoutError, waitFor } from '../helpers/wait';
 import { findGroup, removeMember } from '../state/coordinated-groups';
 import type { Faults } from '../traffic/faults';
+import { DELIVERY_TIMEOUT_MS } from '../wait-timeout';
 import { Check, OUTAGE_MS } from './check';
 import { Redeliveries } from './redelivery';
 import type {
@@ -30,8 +31,6 @@ import type {
   RebalanceOptions,
 } from './types';
 
-/** These helpers wait for heartbeats and commits. Kafka Streams commits every 30 s. */
-const TIMEOUT_MS = 45_000;
 const HINT_MS = 4000;
 /** A paused consumer sends no Fetch. */
 const FIRST_FETCH_MS = 3000;
@@ -86,7 +85,7 @@ export class Delivery implements DeliveryCalls {
   }
 
   async afterRepeats<T>(read: () => Promise<T>): Promise<T> {
-    const result = await this.#redeliveries.after(read, TIMEOUT_MS);
+    const result = await this.#redeliveries.after(read, DELIVERY_TIMEOUT_MS);
     this.#redeliveries.unawaited.clear();
     return result;
   }
@@ -94,7 +93,7 @@ export class Delivery implements DeliveryCalls {
   async redeliver(groupId: string, options: WaitOptions = {}) {
     check('redeliver', 'group', groupId, NAME);
     checkFields('redeliver', 'options', options, WAIT_OPTIONS);
-    const { timeout = TIMEOUT_MS } = options;
+    const { timeout = DELIVERY_TIMEOUT_MS } = options;
     const redeliveries = this.#redeliveries;
     const before = redeliveries.repeated(groupId);
     let group = await this.#waitForGroup('redeliver', groupId, timeout);
@@ -151,7 +150,7 @@ export class Delivery implements DeliveryCalls {
     if (expected.length === 0) return;
     for (const [id] of expected) this.#expected.delete(id);
     try {
-      await this.#redeliveries.after(async () => undefined, TIMEOUT_MS);
+      await this.#redeliveries.after(async () => undefined, DELIVERY_TIMEOUT_MS);
     } catch (error) {
       // A test may end with its nodes down. Nothing is delivered then.
       if (!(error instanceof NotReadyError)) throw error;
@@ -194,7 +193,7 @@ export class Delivery implements DeliveryCalls {
   async rebalance(groupId: string, options: RebalanceOptions = {}): Promise<Group> {
     check('rebalance', 'group', groupId, NAME);
     checkFields('rebalance', 'options', options, { wait: BOOLEAN, ...WAIT_OPTIONS });
-    const { timeout = TIMEOUT_MS } = options;
+    const { timeout = DELIVERY_TIMEOUT_MS } = options;
     const wait = { timeout, clock: this.cluster.platform.clock, call: `rebalance('${groupId}')` };
     // If a member's first Fetch came after its removal, we could not attribute the connection to
     // its group.
@@ -231,6 +230,11 @@ export class Delivery implements DeliveryCalls {
     // The client of an earlier check may have exited without cancelling it.
     for (const [id, { options: other }] of this.#checks) {
       if (other.group === options.group) await this.continueCheck(id, { cancel: true });
+    }
+    if (this.#redeliveries.isSelected(options.group)) {
+      throw new OperatorError(
+        'checkGuarantee: remove the call of redeliver(). The check redelivers by itself.',
+      );
     }
     const { cluster, groups } = this;
     const id = ++this.#lastCheckId;
@@ -281,7 +285,7 @@ function settingsOf(options: CheckRequest): CheckSettings {
     sink,
     outputs = [],
     deadLetters = [],
-    timeout = TIMEOUT_MS,
+    timeout = DELIVERY_TIMEOUT_MS,
     failFor = OUTAGE_MS,
   } = options;
   if (sink !== undefined) check('checkGuarantee', 'options.sink.canFail', sink.canFail, BOOLEAN);

@@ -59,8 +59,8 @@ export class FailingWrite {
     return Errors.INVALID_RECORD;
   }
 
-  /** Has no effect on an outage. */
   end(): void {
+    if (this.isOutage) return;
     this.#isOver = true;
     this.backoffMs = 0;
   }

@@ -1,5 +1,4 @@
 /** Tracks which groups get redeliveries, counts the records, and waits for them. */
-import type { Offset, TopicPartition } from '../../base/ids';
 import { OperatorError } from '../../base/operator-error';
 import { printWarning } from '../../platform/host-process';
 import { partitionName } from '../../tools/admin/cluster-client';
@@ -175,11 +174,6 @@ export class Redeliveries implements RepeatContext {
       this.#commits.lose(ids, { topic, partition, offset }, from).isRewound = true;
     }
     return ranges.reduce((total, { count }) => total + count, 0);
-  }
-
-  /** The records between two offsets, without markers and aborted ones. */
-  count(id: TopicPartition, from: Offset, to: Offset): Promise<number> {
-    return this.#commits.count(id, from, to);
   }
 
   /** Whether a client of the group is connected, or is expected to rejoin. */

@@ -20,16 +20,24 @@ export interface Baseline {
   writes: readonly Write[];
   /** The number of messages that one call of `produce` writes. */
   inputSize: number;
+  /** Other topics that get writes although nothing fails. */
+  readonly usualTopics: Set<string>;
 }
 
 /** What the check needs to know about a sink. An effect is a record, a row or the like. */
 export interface CheckedSink {
   /** For messages, as in "a write to <name>". */
   readonly name: string;
+  /** Whether it knows which input an effect belongs to. */
+  readonly countsByInput: boolean;
+  /** The usual cause of a repeated effect. */
+  readonly repeatDefect: Defect;
   /** The number of effects of one input. The first phase measures it. */
   perInput: number;
   /** The effects that the inputs of this phase have had so far. */
   count(phase: CheckPhase): Promise<number>;
+  /** How many of those effects are too many. */
+  countRepeats(phase: CheckPhase): Promise<number>;
   /** An upper bound of the effects that existed when the commit arrived. */
   countAt(commit: Commit, phase: CheckPhase): Promise<number>;
   /** Makes writes wait until `restore`, or each for the phase's `holdMs`. */
@@ -51,6 +59,8 @@ export interface Failure {
    */
   readonly type: 'outage' | 'first write' | 'later write';
   start(phase: CheckPhase): Promise<void>;
+  /** False while the broker knows that no write has failed yet. */
+  mayHaveHit(phase: CheckPhase): boolean;
 }
 
 export interface Explanation {
@@ -68,12 +78,18 @@ const OUTBOX_NOTE =
 
 /** The broker sees each write to a topic, but not the input that it belongs to. */
 export class TopicSink implements CheckedSink {
+  readonly countsByInput = false;
+  readonly repeatDefect = 'notAtomic';
   perInput = 0;
 
   constructor(readonly name: string) {}
 
   async count({ writes }: CheckPhase): Promise<number> {
     return written(writes, this.name);
+  }
+
+  async countRepeats({ writes, inputs }: CheckPhase): Promise<number> {
+    return Math.max(0, written(writes, this.name) - inputs.length * this.perInput);
   }
 
   async countAt({ writes }: Commit): Promise<number> {
@@ -90,6 +106,7 @@ export class TopicSink implements CheckedSink {
     const failure = (type: Failure['type'], name: string, fail: number): Failure => ({
       type,
       name: `${name} to ${topic}`,
+      mayHaveHit: (phase) => phase.failing.has(topic),
       async start(phase) {
         phase.fault = { topic, fail, isOutage: type === 'outage' };
       },
@@ -143,6 +160,8 @@ export class TopicSink implements CheckedSink {
 /** The broker sees no write to the user's sink, and cannot count while it is blocked or failing. */
 export class UserSink implements CheckedSink {
   readonly name = 'the sink';
+  readonly countsByInput = true;
+  readonly repeatDefect = 'notIdempotent';
   perInput = 0;
   /** The latest fault. It starts before the first input of its phase. */
   #fault: { phase: CheckPhase; action: 'block' | 'fail'; endMs: number } | undefined;
@@ -152,17 +171,16 @@ export class UserSink implements CheckedSink {
     private readonly canFail: boolean,
   ) {}
 
-  async count(phase: CheckPhase, maxPerInput = Infinity): Promise<number> {
-    let total = 0;
-    for (const input of phase.inputs) {
-      total += Math.min(await this.callbacks.call('count', input), maxPerInput);
-    }
-    return total;
+  count(phase: CheckPhase): Promise<number> {
+    return this.#sum(phase, (count) => count);
+  }
+
+  countRepeats(phase: CheckPhase): Promise<number> {
+    return this.#sum(phase, (count) => Math.max(0, count - this.perInput));
   }
 
   async countAt(commit: Commit, phase: CheckPhase): Promise<number> {
-    // The duplicate of one input must not hide the loss of another.
-    return this.#isDuringFault(commit) ? 0 : await this.count(phase, this.perInput);
+    return this.#isDuringFault(commit) ? 0 : await this.#countWithoutRepeats(phase);
   }
 
   block(phase: CheckPhase): Promise<void> {
@@ -171,6 +189,8 @@ export class UserSink implements CheckedSink {
 
   failures() {
     const untested = ['the order of commits, because the check cannot delay one write to the sink'];
+    if (this.perInput > 1)
+      untested.push('the later writes of an input, because the first one stops it');
     if (!this.canFail) {
       return {
         failures: [],
@@ -178,7 +198,12 @@ export class UserSink implements CheckedSink {
       };
     }
     const start = (phase: CheckPhase) => this.#start(phase, 'fail');
-    const outage: Failure = { type: 'outage', name: 'all writes to the sink', start };
+    const outage: Failure = {
+      type: 'outage',
+      name: 'all writes to the sink',
+      start,
+      mayHaveHit: () => true,
+    };
     return { failures: [outage], untested };
   }
 
@@ -201,7 +226,7 @@ export class UserSink implements CheckedSink {
       return { text: 'while the sink was blocked', defect: 'commitBeforeEffect', note };
     }
     await this.restore(phase);
-    const hasEffects = (await this.count(phase, this.perInput)) >= required;
+    const hasEffects = (await this.#countWithoutRepeats(phase)) >= required;
     if (isDuringFault && hasEffects) {
       return {
         text:
@@ -219,6 +244,17 @@ export class UserSink implements CheckedSink {
       text: `without an effect, after writes to the sink ${cause}`,
       defect: 'ignoredSinkError',
     };
+  }
+
+  /** The duplicate of one input must not hide the loss of another. */
+  #countWithoutRepeats(phase: CheckPhase): Promise<number> {
+    return this.#sum(phase, (count) => Math.min(count, this.perInput));
+  }
+
+  async #sum({ inputs }: CheckPhase, map: (count: number) => number): Promise<number> {
+    let total = 0;
+    for (const input of inputs) total += map(await this.callbacks.call('count', input));
+    return total;
   }
 
   async #start(phase: CheckPhase, action: 'block' | 'fail'): Promise<void> {

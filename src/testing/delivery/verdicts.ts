@@ -10,7 +10,7 @@ import {
   written,
 } from './check-phase';
 import type { InputTopics } from './input-topics';
-import { type Baseline, type CheckedSink, TopicSink } from './sinks';
+import type { Baseline, CheckedSink } from './sinks';
 import { type Defect, PARALLEL_FIX, suggestFix } from './suggested-fixes';
 import type { CheckSettings } from './types';
 
@@ -53,7 +53,7 @@ export class Verdicts {
 
   /**
    * If an input has several messages, nobody knows which of them have effects. But a service that
-   * has finished half of them with less than half of the effects must not pass.
+   * has finished a larger share of the messages than of the effects must not pass.
    */
   async checkPartialInput(sinks: readonly CheckedSink[]): Promise<void> {
     const { phase, baseline } = this;
@@ -73,14 +73,12 @@ export class Verdicts {
     const { phase, options } = this;
     if (options.guarantee !== 'exactly-once') return;
     for (const sink of sinks) {
-      const count = await sink.count(phase);
-      const expected = phase.inputs.length * sink.perInput;
-      if (count <= expected) continue;
-      const inputs = pluralize(phase.inputs.length, 'input');
+      const repeats = await sink.countRepeats(phase);
+      if (repeats === 0) continue;
       throw this.#error(
-        `${options.group} repeats messages: after ${cause}, ${inputs} had ${count} effects in ` +
-          `${sink.name} instead of ${expected}`,
-        sink instanceof TopicSink ? 'notAtomic' : 'notIdempotent',
+        `${options.group} repeats messages: after ${cause}, it repeated ` +
+          `${pluralize(repeats, 'effect')} in ${sink.name}`,
+        sink.repeatDefect,
       );
     }
     const bare = phase.writes.find(
@@ -119,7 +117,7 @@ export class Verdicts {
     const { phase, options, baseline } = this;
     const committed = `it committed ${positionsText(commit.positions)}`;
     const loses = `${options.group} loses messages: ${committed}`;
-    const store = phase.otherTopics(commit).find((topic) => written(baseline.writes, topic) === 0);
+    const store = phase.otherTopics(commit).find((topic) => !baseline.usualTopics.has(topic));
     if (store !== undefined) {
       return this.inconclusive(
         `${committed} without its write to ${sink.name}, but may have kept the message in ` +

@@ -273,7 +273,7 @@ const CASES: [string, Handler, Case, RegExp | string][] = [
     'finds a transaction without the offsets',
     offsetsAfterwards,
     EXACTLY_ONCE,
-    /^billing repeats messages: .* 2 effects in invoices instead of 1[^$]*sendOffsets/,
+    /^billing repeats messages: .* repeated 1 effect in invoices[^$]*sendOffsets/,
   ],
   [
     'finds a transaction that is committed although its offsets were rejected',

@@ -143,7 +143,7 @@ const CASES: [string, Handler, Case, RegExp | string][] = [
       await transaction(({ sendOffsets, commit }) => sendOffsets().then(commit));
     },
     { autoCommit: false, outputs: ['invoices'] },
-    /^billing repeats messages: .* in the sink instead of 1/,
+    /^billing repeats messages: .* 1 effect in the sink/,
   ],
   [
     'finds an output that is not awaited beside a sink',
@@ -194,6 +194,18 @@ const CASES: [string, Handler, Case, RegExp | string][] = [
     /^The check .* without an effect in the sink/,
   ],
   ['undoes block if produce throws', correct, throwsDuring('block'), /^no input$/],
+  [
+    'undoes block if produce waits for the sink',
+    correct,
+    { beforeInput: (table) => table.insert('log'), timeout: 30_000 },
+    'produce(5) did not return',
+  ],
+  [
+    'says that it stops only the first write of an input',
+    (table, id, tools) => Promise.all([1, 2].map(() => notIdempotent(table, id, tools))),
+    { guarantee: 'at-least-once' },
+    'Not tested: the later writes',
+  ],
   ['undoes fail if produce throws', correct, throwsDuring('fail'), /^no input$/],
   [
     'rejects rows in place of a count',
