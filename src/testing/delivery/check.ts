@@ -91,7 +91,7 @@ export class Check {
     this.#endPhase();
     this.cluster.traffic.removeStage(this.#input);
     this.redeliveries.checked.delete(this.options.group);
-    this.redeliveries.once.delete(this.options.group);
+    this.redeliveries.selected.delete(this.options.group);
   }
 
   async #run(started: Promise<Group>): Promise<{ report: GuaranteeReport }> {
@@ -275,13 +275,13 @@ export class Check {
     const { group, timeout } = this.options;
     const phase = await this.#startPhase();
     const before = this.redeliveries.repeated(group);
-    this.redeliveries.once.set(group, before);
+    this.redeliveries.selected.add(group);
     phase.log(`ottla will lose the next commit of ${group}, as in a crash`);
     await this.#produce();
     await this.redeliveries.catchUp(await this.#describe(), timeout).catch((error) => {
       throw error instanceof OperatorError ? this.#verdicts.inconclusive(error.message) : error;
     });
-    this.redeliveries.once.delete(group);
+    this.redeliveries.selected.delete(group);
     phase.activeMs = phase.nowMs;
     await this.#watch(() => phase.isQuiet(this.#quietMs));
     await this.#verdicts.checkNothingRepeated(this.#sinks, 'its commit was lost');

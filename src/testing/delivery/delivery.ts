@@ -103,14 +103,14 @@ export class Delivery implements DeliveryCalls {
       group = (await this.groups.describe(groupId))[0] ?? group;
     }
     const kind = this.#irreversibleCommitType(group);
-    redeliveries.once.set(groupId, before);
+    redeliveries.selected.add(groupId);
     const committed = await redeliveries.rewind(group, kind === undefined);
     if (committed === 0 && group.unread === 0) {
       this.#expected.set(groupId, before);
       return;
     }
     await redeliveries.catchUp(group, timeout).finally(() => {
-      redeliveries.once.delete(groupId);
+      redeliveries.selected.delete(groupId);
       redeliveries.unawaited.delete(groupId);
     });
     if (committed > 0 && kind !== undefined) {
@@ -157,7 +157,7 @@ export class Delivery implements DeliveryCalls {
     }
     for (const [id, before] of expected) {
       if (this.#redeliveries.repeated(id) > before) continue;
-      this.#redeliveries.once.delete(id);
+      this.#redeliveries.selected.delete(id);
       throw nothingRedeliveredError(id);
     }
   }

@@ -20,8 +20,8 @@ const RESTART_MS = 10_000;
 const POLL_MS = 10;
 
 export class Redeliveries implements RepeatContext {
-  /** The groups of `redeliver` in this test, with their redelivery counts at that time. */
-  readonly once = new Map<string, number>();
+  /** The groups whose next records must be redelivered. */
+  readonly selected = new Set<string>();
   /** The groups under a check, which controls their redelivery itself. */
   readonly checked = new Set<string>();
   /** The groups with redeliveries since the test's last wait. */
@@ -47,7 +47,7 @@ export class Redeliveries implements RepeatContext {
   }
 
   isSelected(groupId: string): boolean {
-    return this.once.has(groupId);
+    return this.selected.has(groupId);
   }
 
   onRepeated(group: string, count: number): void {
@@ -61,11 +61,11 @@ export class Redeliveries implements RepeatContext {
   }
 
   onReset(): void {
-    for (const part of [this.once, this.#commits, this.#locks, this.#stuck]) part.clear();
+    for (const part of [this.selected, this.#commits, this.#locks, this.#stuck]) part.clear();
   }
 
   onNextTest(): void {
-    this.once.clear();
+    this.selected.clear();
     const due = this.#commits.groupIds.filter((groupId) => this.isRunning(groupId));
     for (const groupId of [...this.unawaited, ...due]) {
       if (this.#warned.has(groupId)) continue;
@@ -81,7 +81,7 @@ export class Redeliveries implements RepeatContext {
 
   /** Repeats `read` until no redelivery has happened in the meantime or is pending. */
   async after<T>(read: () => Promise<T>, timeout: number): Promise<T> {
-    if (this.once.size === 0) return await read();
+    if (this.selected.size === 0) return await read();
     const running = this.#connectedGroups;
     for (let round = 1; ; round++) {
       const before = JSON.stringify([...this.#counts]);
