@@ -73,7 +73,7 @@ const ROWS = [
   ['guarantees', 'ci', 'timed', 306, 264],
   ['groups-librdkafka', 'all', 'timed', 774, 138],
   ['false-passes', 'ci', 'timed', 218, 288],
-  ['sinks', 'ci', 'timed', 150, 100],
+  ['sinks', 'ci', 'timed', 169, 85],
   ['diagnoses', 'ci', 'timed', 69, 49],
   ['idle', 'ci', 'timed', 94, 39],
   ['prometheus', 'ci', 'timed', 37, 30],
