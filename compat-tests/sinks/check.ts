@@ -13,6 +13,8 @@ export interface Check {
   readonly guarantee: 'at-least-once' | 'exactly-once';
   readonly target: 'sink' | 'sink without fail' | 'topic';
   readonly verdict: Verdict;
+  /** Code that the suggested fix must contain. */
+  readonly suggests?: string;
 }
 
 /** Returns the summary or the error message. Both start with the verdict. */
@@ -42,7 +44,8 @@ export async function runCheck(check: Check, postgres: Postgres, hosts: HostPool
     const report = await reportOf(check, fixture);
     const durationMs = Date.now() - startedAt;
     await service.stop();
-    if (report.startsWith(`${fixture.group} ${check.verdict}`)) return durationMs;
+    const hasVerdict = report.startsWith(`${fixture.group} ${check.verdict}`);
+    if (hasVerdict && report.includes(check.suggests ?? '')) return durationMs;
     const events = [...new Set(service.events)].slice(-8).join('\n');
     throw new Error(`${report}\nLast events of the service:\n${events}`);
   } finally {

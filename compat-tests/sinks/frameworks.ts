@@ -13,6 +13,13 @@ const FRAMEWORKS = {
   FastStream: { library: 'Python frameworks', name: 'faststream-defaults' },
 } as const;
 
+/** The check must suggest the remedy that is tested here. */
+const SUGGESTIONS = {
+  'Spring Kafka': 'DefaultErrorHandler(new FixedBackOff(1000, FixedBackOff.UNLIMITED_ATTEMPTS))',
+  NestJS: 'await lastValueFrom(client.emit(…))',
+  FastStream: 'ack_policy=AckPolicy.NACK_ON_ERROR',
+};
+
 interface Remedy {
   readonly text: string;
   /** The options with which the service does what the text says. */
@@ -103,6 +110,7 @@ function checkOf({ framework, handler, code }: Row, verdict: Verdict, remedy?: R
     guarantee: 'at-least-once',
     target: handler === 'insert' ? 'sink' : 'topic',
     verdict,
+    ...(verdict === 'loses messages' && { suggests: SUGGESTIONS[framework] }),
   };
 }
 

@@ -2,12 +2,13 @@
 import type { TestCluster } from '../cluster';
 import { findGroup } from '../state/coordinated-groups';
 
-export type Client = 'kafkajs' | 'librdkafka' | 'java' | 'streams' | 'other';
+export type Client = 'kafkajs' | 'librdkafka' | 'java' | 'streams' | 'faststream' | 'other';
+type Fix = string | (Partial<Record<Client, string>> & { other: string });
 export type Defect = keyof typeof FIXES;
 
 export function suggestFix(defect: Defect, client: Client): string {
-  const fix = FIXES[defect];
-  const text = typeof fix === 'string' ? fix : fix[client];
+  const fix: Fix = FIXES[defect];
+  const text = typeof fix === 'string' ? fix : (fix[client] ?? fix.other);
   const isIgnoredError = defect === 'ignoredError' || defect === 'ignoredSinkError';
   return isIgnoredError ? `${text}. ${SKIPS_REPEATS}` : text;
 }
@@ -16,13 +17,12 @@ export function clientOf(cluster: TestCluster, groupId: string): Client {
   const group = findGroup(cluster, groupId);
   if (group?.isKafkaStreams) return 'streams';
   if (group?.isKafkaJs) return 'kafkajs';
-  const software = [...cluster.traffic.connections.values()]
-    .filter(
-      ({ consumer }) =>
-        consumer?.membership.groupId === groupId && consumer.membership.memberId !== null,
-    )
-    .map(({ session }) => session.clientSoftwareName)
-    .join();
+  const members = [...cluster.traffic.connections.values()].filter(
+    ({ consumer }) =>
+      consumer?.membership.groupId === groupId && consumer.membership.memberId !== null,
+  );
+  if (members.some(({ clientId }) => clientId.startsWith('faststream-'))) return 'faststream';
+  const software = members.map(({ session }) => session.clientSoftwareName).join();
   if (/rdkafka|confluent-kafka/.test(software)) return 'librdkafka';
   return software.includes('apache-kafka-java') ? 'java' : 'other';
 }
@@ -35,6 +35,9 @@ const SPRING_RETRIES =
   `Spring's default error handler skips a record after ten attempts, so use ` +
   `new DefaultErrorHandler(${UNLIMITED})`;
 const SPRING_ROLLBACKS = `new DefaultAfterRollbackProcessor<>(${UNLIMITED})`;
+const FASTSTREAM =
+  'give the subscriber ack_policy=AckPolicy.NACK_ON_ERROR, await each write, ' +
+  'and let its error leave the handler';
 const AFTER_ERROR = 'After an error, seek back, or stop without a commit';
 const SKIPS_REPEATS =
   'If the service skips messages that it has seen, mark each only after its write';
@@ -43,9 +46,10 @@ const FIXES = {
   noAcks: 'set acks=all. With acks=0, a send succeeds before the broker has the message',
   ignoredRejection: 'abort the transaction after an error, and go back to the committed offsets',
   earlyCommit: {
+    faststream: FASTSTREAM,
     kafkajs:
       'await each producer.send() inside the handler, and call commitOffsets() or ' +
-      'resolveOffset() only after that',
+      'resolveOffset() only after that. In NestJS, write await lastValueFrom(client.emit(…))',
     librdkafka:
       'set enable.auto.commit=false, and commit only after flush() has returned ' +
       `and the delivery reports had no error. ${AFTER_ERROR}`,
@@ -57,6 +61,7 @@ const FIXES = {
     other: `commit an offset only after its writes are acknowledged. ${AFTER_ERROR}`,
   },
   ignoredError: {
+    faststream: FASTSTREAM,
     kafkajs: 'await producer.send(), and let its error leave the handler',
     librdkafka:
       'check the error in each delivery report, because flush() does not. After an error, seek ' +
@@ -69,6 +74,7 @@ const FIXES = {
     other: 'check the result of each write. After an error, retry, or stop without a commit',
   },
   commitBeforeEffect: {
+    faststream: FASTSTREAM,
     kafkajs:
       'await the write inside the handler, and call commitOffsets() or resolveOffset() only ' +
       'after that',
@@ -78,6 +84,7 @@ const FIXES = {
     other: `turn off automatic commits, and commit only after the write. ${AFTER_ERROR}`,
   },
   ignoredSinkError: {
+    faststream: FASTSTREAM,
     kafkajs: 'await the write, and let its error leave the handler',
     librdkafka: `set enable.auto.commit=false. ${AFTER_ERROR}`,
     java: `let the exception leave the listener, or seek back. ${SPRING_RETRIES}`,
@@ -99,4 +106,4 @@ const FIXES = {
     streams: 'set processing.guarantee=exactly_once_v2, and write only with to() or forward()',
     other: 'put the writes and the offsets into one transaction',
   },
-} satisfies Record<string, string | Record<Client, string>>;
+} satisfies Record<string, Fix>;
