@@ -33,12 +33,13 @@ class DeliveryCheck {
                     var producer = new KafkaProducer<>(settings, new StringSerializer(), new StringSerializer())) {
                 consumer.subscribe(List.of("orders"));
                 while (!isOver) {
-                    for (var order : consumer.poll(Duration.ofMillis(50))) {
+                    var orders = consumer.poll(Duration.ofMillis(50));
+                    for (var order : orders) {
                         var isWritten = new CompletableFuture<Boolean>();
                         producer.send(new ProducerRecord<>("invoices", order.value()), (place, error) -> isWritten.complete(error == null));
                         if (!isWritten.join()) return;
-                        consumer.commitSync();
                     }
+                    if (!orders.isEmpty()) consumer.commitSync();
                 }
             }
         }
