@@ -27,9 +27,9 @@ export function clientOf(cluster: TestCluster, groupId: string): Client {
   return software.includes('apache-kafka-java') ? 'java' : 'other';
 }
 
-export const PARALLEL_FIX =
-  'If it handles messages in parallel, it may commit an offset only after all earlier messages ' +
-  'are done.';
+export const BATCH_NOTE =
+  'A commit covers all earlier messages, also those that are handled in parallel. In most ' +
+  'clients, a commit without offsets covers the whole last poll.';
 const UNLIMITED = 'new FixedBackOff(1000, FixedBackOff.UNLIMITED_ATTEMPTS)';
 const SPRING_RETRIES =
   `Spring's default error handler skips a record after ten attempts, so use ` +

@@ -11,7 +11,7 @@ import {
 } from './check-phase';
 import type { InputTopics } from './input-topics';
 import type { Baseline, CheckedSink } from './sinks';
-import { type Defect, PARALLEL_FIX, suggestFix } from './suggested-fixes';
+import { BATCH_NOTE, type Defect, suggestFix } from './suggested-fixes';
 import type { CheckSettings } from './types';
 
 class GuaranteeError extends OperatorError {
@@ -140,8 +140,8 @@ export class Verdicts {
     }
     const { text, defect, note } = explanation;
     if (defect === undefined) return this.inconclusive(`${committed} ${text}`);
-    const parallel = phase.inputs.length > 1 ? PARALLEL_FIX : undefined;
-    return this.#error(`${loses} ${text}`, defect, [parallel, note]);
+    const batchNote = phase.inputs.length > 1 ? BATCH_NOTE : undefined;
+    return this.#error(`${loses} ${text}`, defect, [batchNote, note]);
   }
 
   #error(verdict: string, defect?: Defect, notes: readonly (string | undefined)[] = []): Error {
