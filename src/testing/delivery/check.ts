@@ -342,6 +342,12 @@ export class Check {
       ? `committed only after ${this.#hasDeadLetters ? 'a dead letter' : 'a successful write'}`
       : `did not commit that input within ${seconds(this.#retryMs)}`;
     this.#passed.push(`After ${cause}, it ${outcome}.`);
+    if (sink instanceof UserSink && this.#isRunning && phase.commits.length === 0) {
+      this.#risks.push(
+        'It stayed in its group, but did not resume after sink.fail() was undone. If its write ' +
+          'is waiting for an open transaction of the test, no failure was tested.',
+      );
+    }
   }
 
   /** Lets later inputs overtake one whose write fails. */

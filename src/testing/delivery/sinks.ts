@@ -222,7 +222,9 @@ export class UserSink implements CheckedSink {
     const action = this.#fault?.phase === phase ? this.#fault.action : undefined;
     const isDuringFault = this.#isDuringFault(commit);
     if (isDuringFault && action === 'block') {
-      const note = 'This verdict assumes that sink.block() makes all writes of the service wait.';
+      const note =
+        'This verdict assumes that sink.block() makes all writes of the service wait. A lock ' +
+        'needs a connection that the service does not use.';
       return { text: 'while the sink was blocked', defect: 'commitBeforeEffect', note };
     }
     await this.restore(phase);

@@ -86,7 +86,7 @@ const FIXES = {
   ignoredSinkError: {
     faststream: FASTSTREAM,
     kafkajs: 'await the write, and let its error leave the handler',
-    librdkafka: `set enable.auto.commit=false. ${AFTER_ERROR}`,
+    librdkafka: `do not ignore the error. ${AFTER_ERROR}. That needs enable.auto.commit=false`,
     java: `let the exception leave the listener, or seek back. ${SPRING_RETRIES}`,
     streams: 'let the exception leave the processor',
     other: `check the result of each write. ${AFTER_ERROR}`,

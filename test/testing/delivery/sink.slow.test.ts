@@ -206,6 +206,13 @@ const CASES: [string, Handler, Case, RegExp | string][] = [
     { guarantee: 'at-least-once' },
     'Not tested: the later writes',
   ],
+  [
+    'warns of a service that does not resume after the outage',
+    (table, id, { commit, consumer }) =>
+      table.insert(id).then(commit, () => consumer.pause([{ topic: 'orders' }])),
+    { autoCommit: false, failFor: 15_000 },
+    'Warning: It stayed in its group, but did not resume',
+  ],
   ['undoes fail if produce throws', correct, throwsDuring('fail'), /^no input$/],
   [
     'rejects rows in place of a count',
