@@ -21,6 +21,7 @@ import type { CheckSettings } from './types';
 
 /** A phase holds a transaction up to three times. KafkaJS loses its session after 30 s of that. */
 const MAX_TRANSACTION_HOLD_MS = 7000;
+const MAX_COMMIT_DELAY_MS = 2000;
 const MAX_EVENTS = 12;
 const HELD = '; ottla held the request';
 
@@ -45,6 +46,8 @@ export interface Commit {
   /** The writes as they were when the commit arrived. */
   readonly writes: readonly Write[];
   readonly atMs: number;
+  /** Lets the response go out, if the phase `delaysCommits`. */
+  readonly release: () => void;
 }
 
 /** The fault for the writes to one topic. Records are numbered from 1. */
@@ -79,6 +82,8 @@ export class CheckPhase implements Stage {
   fault: TopicFault | undefined;
   /** A service must also wait for its dead letters, and handle their errors. */
   deadLetterFault: 'hold' | 'fail' | undefined;
+  /** A service that waits for its commit then cannot write before the user's sink is counted. */
+  delaysCommits = false;
   /** When the service last wrote to an output, joined its group, or committed something new. */
   activeMs: number;
   /** The group has fetched with isolation.level=read_uncommitted. */
@@ -299,7 +304,9 @@ export class CheckPhase implements Stage {
     if (hasSucceeded(call, response)) {
       // The coordinator completes the commits of a group in the order of their arrival.
       for (const one of positions.filter(isNew)) this.committed.set(partitionName(one), one.offset);
-      this.commits.push({ positions, offsets: new Map(this.committed), writes, atMs });
+      const { promise: released, resolve: release } = deferred();
+      this.commits.push({ positions, offsets: new Map(this.committed), writes, atMs, release });
+      if (this.delaysCommits) await Promise.race([released, this.clock.sleep(MAX_COMMIT_DELAY_MS)]);
     } else {
       this.log('that commit failed');
     }

@@ -9,7 +9,6 @@ import type { Clock } from '../../platform/platform';
 import type { TestCluster } from '../cluster';
 import type { GroupReader } from '../helpers/groups';
 import { noneIfUnavailable } from '../helpers/messages';
-import { Nodes } from '../helpers/nodes';
 import type { Group } from '../helpers/types';
 import { formatList, groupSummary, pluralize, TimeoutError } from '../helpers/wait';
 import { Callbacks } from './callbacks';
@@ -76,7 +75,7 @@ export class Check {
   ) {
     const { group, outputs, sink, timeout } = options;
     this.#clock = cluster.platform.clock;
-    this.#input = new InputTopics(new Nodes(cluster), timeout);
+    this.#input = new InputTopics(cluster, timeout);
     this.#sinks = outputs.map((topic) => new TopicSink(topic));
     if (sink !== undefined) this.#sinks.unshift(new UserSink(this.callbacks, sink.canFail));
     this.#quietMs = outputs.length > 0 ? QUIET_MS.withOutputs : QUIET_MS.withoutOutputs;
@@ -135,11 +134,10 @@ export class Check {
     if (this.#group.type === 'share') {
       throw new ArgumentError(`checkGuarantee: ${group} is a share group, which has no commits.`);
     }
-    if (!(await this.#until(async () => (await this.#describe()).unread === 0))) {
+    if (!(await this.#until(async () => this.#input.select(await this.#describe())))) {
       const state = groupSummary(this.#group);
       throw this.#verdicts.inconclusive(`it has not committed its earlier input: ${state}`);
     }
-    this.#input.names = [...new Set(this.#group.partitions.map(({ topic }) => topic))];
     const input = this.#input.names.find((topic) => outputs.includes(topic));
     if (input !== undefined) {
       throw new ArgumentError(`checkGuarantee: ${group} reads ${input}, so it is not an output.`);
@@ -190,6 +188,7 @@ export class Check {
   /** Confirms that number with several inputs at once. */
   async #observeBatch(): Promise<void> {
     const phase = await this.#startPhase();
+    phase.delaysCommits = this.options.sink !== undefined;
     const messages = total(await this.#produceBatch());
     const inputs = phase.inputs.length;
     this.#baseline.inputSize = messages / inputs;
@@ -243,14 +242,18 @@ export class Check {
     phase.deadLetterFault = 'hold';
     await sink.block(phase);
     await this.#produce();
-    await this.#watch(() => this.#isCommitted(), this.#holdMs);
+    await this.#watch(() => this.#isCommitted(), this.#holdMs / 2);
+    await this.#addBacklog(sink);
+    await this.#watch(() => this.#isCommitted(), this.#holdMs / 2);
     await sink.restore(phase);
     await this.#untilCommitted(this.#sinks, 2 * this.#holdMs);
     await this.#verdicts.checkPartialInput(this.#sinks);
     await this.#verdicts.checkNothingRepeated(this.#sinks, `${sink.name} was blocked`);
     // The relay of an outbox may not have run before.
     for (const topic of phase.otherTopics(phase)) this.#baseline.usualTopics.add(topic);
-    this.#passed.push(`It lost nothing while writes to ${sink.name} were blocked.`);
+    this.#passed.push(
+      `It lost nothing while ${sink.name} was blocked for up to ${seconds(this.#holdMs)}.`,
+    );
   }
 
   async #redeliver(isAtomic: boolean): Promise<void> {
@@ -373,11 +376,16 @@ export class Check {
     await this.#produce();
     await this.#watch(() => failure.mayHaveHit(phase));
     const startMs = phase.nowMs;
+    await this.#watch(() => this.#isCommitted(), Math.min(this.#holdMs, failFor) / 2);
+    await this.#addBacklog(sink);
     let runningMs = startMs;
-    const hasEnded = await this.#watch(() => {
-      if (this.#isRunning) runningMs = phase.nowMs;
-      return phase.nowMs - runningMs >= RETRY_MS.least || this.#isCommitted();
-    }, failFor);
+    const hasEnded = await this.#watch(
+      () => {
+        if (this.#isRunning) runningMs = phase.nowMs;
+        return phase.nowMs - runningMs >= RETRY_MS.least || this.#isCommitted();
+      },
+      startMs + failFor - phase.nowMs,
+    );
     const durationMs = hasEnded ? phase.nowMs - startMs : failFor;
     await sink.restore(phase);
     if (hasEnded) return durationMs;
@@ -392,6 +400,13 @@ export class Check {
     return durationMs;
   }
 
+  /** More input arrives during a fault. For a topic, `#testCommitOrder` sends several inputs. */
+  async #addBacklog(sink: CheckedSink): Promise<void> {
+    if (!sink.countsByInput || this.#mergesInputs) return;
+    this.#phase.delaysCommits = true;
+    await this.#produceBatch();
+  }
+
   /** Some services skip the commit of the failed message, but commit the next one. */
   async #produceAfterFailure(): Promise<void> {
     const phase = this.#phase;
@@ -399,9 +414,10 @@ export class Check {
     const failures = () => phase.writes.filter(({ state }) => state === 'failed').length;
     while (!(await this.#isCommitted()) && this.#isRunning) {
       const before = failures();
-      const stuck = new Set((await this.#input.unread(phase.committed)).keys());
+      const stuck = await this.#input.unread(phase.committed);
       const ends = await this.#input.endOffsets();
-      while (stuck.size > 0 && !(await this.#isCommitted())) {
+      let isReached = false;
+      while (!isReached && !(await this.#isCommitted())) {
         if (phase.inputs.length >= limit) {
           throw this.#verdicts.inconclusive(
             'no later input reached the partition of the failed message and succeeded. Make ' +
@@ -411,7 +427,7 @@ export class Check {
         await this.#produce();
         // The input may have to pass through the service to reach one of the group's own topics.
         await this.#watch(() => phase.isQuiet(this.#quietMs));
-        for (const partition of (await this.#input.unread(ends)).keys()) stuck.delete(partition);
+        isReached = [...(await this.#input.unread(ends)).keys()].some((name) => stuck.has(name));
       }
       await this.#untilSettled();
       // After an error, librdkafka's next write can fail too, because it skips a sequence number.
@@ -433,13 +449,13 @@ export class Check {
   }
 
   /** Returns the number of messages in each partition that has received any. */
-  #produceBatch(): Promise<number[]> {
-    const { inputs, startOffsets } = this.#phase;
-    return this.#input.deliverTogether(async () => {
-      for (;;) {
+  async #produceBatch(): Promise<number[]> {
+    const before = await this.#input.endOffsets();
+    return await this.#input.deliverTogether(async () => {
+      for (let inputs = 1; ; inputs++) {
         await this.#produce();
-        const sizes = [...(await this.#input.unread(startOffsets)).values()];
-        if (Math.max(...sizes) >= BATCH_SIZE || inputs.length >= MAX_INPUTS) return sizes;
+        const sizes = [...(await this.#input.unread(before)).values()];
+        if (Math.max(...sizes) >= BATCH_SIZE || inputs >= MAX_INPUTS) return sizes;
       }
     });
   }

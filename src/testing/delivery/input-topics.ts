@@ -6,8 +6,11 @@ import { partitionName } from '../../tools/admin/cluster-client';
 import { partitionsOf } from '../../tools/admin/partitions';
 import { countMessages } from '../../tools/admin/unread-messages';
 import { topicName } from '../../tools/observer/request-names';
-import type { Nodes } from '../helpers/nodes';
+import type { TestCluster } from '../cluster';
+import { Nodes } from '../helpers/nodes';
+import type { Group } from '../helpers/types';
 import { waitFor } from '../helpers/wait';
+import { isChangelog } from '../idle/pending-work';
 import { discard } from '../traffic/faulty-responses';
 import type { ClientRequest, Stage } from '../traffic/traffic';
 
@@ -24,10 +27,26 @@ export class InputTopics implements Stage {
   names: readonly string[] = [];
   #pausedUntilMs = 0;
 
+  private readonly nodes: Nodes;
+
   constructor(
-    private readonly nodes: Nodes,
+    private readonly cluster: TestCluster,
     private readonly timeout: number,
-  ) {}
+  ) {
+    this.nodes = new Nodes(cluster);
+  }
+
+  /** Sets `names` to the topics of the group. Returns whether it has read all their messages. */
+  select(group: Group): Promise<boolean> {
+    return this.#retry(() => {
+      const inputs = group.partitions.filter(({ topic, partition, committedOffset }) => {
+        const { log } = this.nodes.readable(topic, partition);
+        return log && !isChangelog(this.cluster, group, log, committedOffset ?? undefined);
+      });
+      this.names = [...new Set(inputs.map(({ topic }) => topic))];
+      return inputs.length > 0 && inputs.every(({ unread }) => unread === 0);
+    });
+  }
 
   endOffsets(): Promise<Offsets> {
     return this.#retry(() => new Map(this.#logs().map(({ name, end }) => [name, end])));

@@ -245,6 +245,7 @@ export class UserSink implements CheckedSink {
     return {
       text: `without an effect, after writes to the sink ${cause}`,
       defect: 'ignoredSinkError',
+      note: 'If it saves failed messages in another table, make that one fail too.',
     };
   }
 

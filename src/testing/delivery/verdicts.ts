@@ -40,15 +40,16 @@ export class Verdicts {
    */
   async checkNewCommits(sinks: readonly CheckedSink[]): Promise<void> {
     const { phase } = this;
+    const commits = [...phase.commits];
     for (const sink of sinks) {
-      const commits = phase.commits.slice(this.#checked.get(sink));
-      this.#checked.set(sink, phase.commits.length);
-      for (const commit of commits) {
+      for (const commit of commits.slice(this.#checked.get(sink))) {
         const required = (phase.inputs.length - (await this.#keptInKafka(commit))) * sink.perInput;
         if (required <= 0 || (await sink.countAt(commit, phase)) >= required) continue;
         throw await this.#loss(commit, sink, required);
       }
+      this.#checked.set(sink, commits.length);
     }
+    for (const commit of commits) commit.release();
   }
 
   /**

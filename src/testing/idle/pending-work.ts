@@ -207,9 +207,9 @@ function unfinishedRanges(cluster: TestCluster, nodes: Nodes, group: WatchedGrou
 }
 
 /** A stateful service may subscribe to its changelog, but fetch it only to restore its state. */
-function isChangelog(
+export function isChangelog(
   { traffic }: TestCluster,
-  { groupId }: WatchedGroup,
+  { groupId }: Pick<WatchedGroup, 'groupId'>,
   { topic, partition, settings, startOffset }: Log,
   committed: Offset | undefined,
 ): boolean {

@@ -84,6 +84,7 @@ async function verdictOn(handler: Handler, given: Case): Promise<string> {
 }
 
 const ignore = () => undefined;
+let failures = 0;
 const correct: Handler = (table, id) => table.insert(id);
 const notIdempotent: Handler = (table, id) => table.insert(id, { isUnique: false });
 const swallows: Handler = (table, id) => table.insert(id).catch(ignore);
@@ -127,6 +128,24 @@ const CASES: [string, Handler, Case, RegExp | string][] = [
     (table, id, { commit }) => commit().then(() => table.insert(id)),
     { autoCommit: false },
     /^billing loses messages[^$]*await the write inside the handler/,
+  ],
+  [
+    'finds a commit of the whole batch after its first write',
+    async (table, id, { consumer }) => {
+      await table.insert(id);
+      // The inputs 2 to 4 arrive together, and input n has the offset n - 1.
+      await consumer.commitOffsets([
+        { topic: 'orders', partition: 0, offset: id === '2' ? '4' : id },
+      ]);
+    },
+    { autoCommit: false },
+    /^billing loses messages: it committed offset 4 .* before its write had reached the sink/,
+  ],
+  [
+    'finds a service that writes a dead letter for the first failure, and drops the rest',
+    (table, id, { send }) => table.insert(id).catch(() => ++failures === 1 && send('dead')),
+    DEAD_LETTERS,
+    FAILED,
   ],
   ['finds a swallowed error', swallows, FULL_OUTAGE, FAILED],
   [
