@@ -241,9 +241,14 @@ export class UserSink implements CheckedSink {
       return { text: 'before its write had reached the sink', defect: 'commitBeforeEffect', note };
     }
     if (action === undefined) return undefined;
-    const cause = action === 'fail' ? 'had failed' : 'had been blocked';
+    if (action === 'block') {
+      return {
+        text: 'without an effect, after the sink had been blocked',
+        defect: 'commitBeforeEffect',
+      };
+    }
     return {
-      text: `without an effect, after writes to the sink ${cause}`,
+      text: 'without an effect, after writes to the sink had failed',
       defect: 'ignoredSinkError',
       note: 'If it saves failed messages in another table, make that one fail too.',
     };
