@@ -21,7 +21,6 @@ import type { CheckSettings } from './types';
 
 /** A phase holds a transaction up to three times. KafkaJS loses its session after 30 s of that. */
 const MAX_TRANSACTION_HOLD_MS = 7000;
-const MAX_COMMIT_DELAY_MS = 2000;
 const MAX_EVENTS = 12;
 const HELD = '; ottla held the request';
 
@@ -129,9 +128,15 @@ export class CheckPhase implements Stage {
     return [...new Set(topics)].filter((topic) => !known.includes(topic));
   }
 
+  stopDelayingCommits(): void {
+    this.delaysCommits = false;
+    for (const commit of this.commits) commit.release();
+  }
+
   /** Releases held requests and stops injecting faults. */
   end(): void {
     this.fault = this.deadLetterFault = undefined;
+    this.stopDelayingCommits();
     this.#ended.resolve();
   }
 
@@ -306,7 +311,7 @@ export class CheckPhase implements Stage {
       for (const one of positions.filter(isNew)) this.committed.set(partitionName(one), one.offset);
       const { promise: released, resolve: release } = deferred();
       this.commits.push({ positions, offsets: new Map(this.committed), writes, atMs, release });
-      if (this.delaysCommits) await Promise.race([released, this.clock.sleep(MAX_COMMIT_DELAY_MS)]);
+      if (this.delaysCommits) await released;
     } else {
       this.log('that commit failed');
     }

@@ -1,5 +1,6 @@
 /** The client's side of a check: calls the user's functions when the broker asks for them. */
 import { deferred } from '../../base/deferred';
+import { OperatorError } from '../../base/operator-error';
 import { errorMessage } from '../../base/system-error';
 import { printWarning } from '../../platform/host-process';
 import { nodeClock } from '../../platform/node-clock';
@@ -71,7 +72,7 @@ export async function checkGuarantee(
   afterTest(() => (isRunning ? cleanUp() : change));
   try {
     while (step.report === undefined) {
-      if (!isRunning) throw new Error('The check was cancelled by the end of its test.');
+      if (!isRunning) throw new OperatorError('The check was cancelled by the end of its test.');
       step = await broker.continueCheck(step.id, await perform(step));
     }
     return step.report;
@@ -89,7 +90,7 @@ async function failIfStuck(produced: unknown, input: number, timeout = DELIVERY_
   const problem =
     `checkGuarantee: produce(${input}) did not return within ${timeout} ms. It must not use the ` +
     'sink or wait for the service, because it also runs during sink.block() and sink.fail().';
-  const timer = nodeClock().setTimer(timeout, () => reject(new Error(problem)));
+  const timer = nodeClock().setTimer(timeout, () => reject(new OperatorError(problem)));
   await Promise.race([produced, promise]).finally(() => timer.cancel());
 }
 

@@ -62,6 +62,7 @@ export class Check {
   #group!: Group;
   #lastInput = 0;
   #holdMs = 0;
+  #msPerInput = 0;
   /** Several inputs together have fewer effects than one by one, as in an aggregation. */
   #mergesInputs = false;
   #isEnded = false;
@@ -188,12 +189,14 @@ export class Check {
   /** Confirms that number with several inputs at once. */
   async #observeBatch(): Promise<void> {
     const phase = await this.#startPhase();
-    phase.delaysCommits = this.options.sink !== undefined;
     const messages = total(await this.#produceBatch());
+    phase.delaysCommits = this.options.sink !== undefined;
     const inputs = phase.inputs.length;
     this.#baseline.inputSize = messages / inputs;
     // A topic's missing effects mean nothing until we know whether the service merges inputs.
     await this.#untilCommitted(this.#sinks.filter((sink) => sink.countsByInput));
+    phase.stopDelayingCommits();
+    this.#msPerInput = (phase.nowMs - phase.startMs) / inputs;
     await this.#untilEffects();
     for (const sink of this.#sinks) {
       const expected = inputs * sink.perInput;
@@ -403,8 +406,8 @@ export class Check {
   /** More input arrives during a fault. For a topic, `#testCommitOrder` sends several inputs. */
   async #addBacklog(sink: CheckedSink): Promise<void> {
     if (!sink.countsByInput || this.#mergesInputs) return;
-    this.#phase.delaysCommits = true;
     await this.#produceBatch();
+    this.#phase.delaysCommits = true;
   }
 
   /** Some services skip the commit of the failed message, but commit the next one. */
@@ -558,9 +561,10 @@ export class Check {
     return this.#group;
   }
 
-  /** Clients roughly double their backoff with each attempt. */
+  /** Clients roughly double their backoff with each attempt, and may commit a backlog at once. */
   get #retryMs(): number {
-    return Math.max(this.#holdMs, RETRY_MS.least, 3 * this.#phase.backoffMs);
+    const backlogMs = 1.5 * this.#msPerInput * this.#phase.inputs.length;
+    return Math.max(this.#holdMs, backlogMs, RETRY_MS.least, 3 * this.#phase.backoffMs);
   }
 
   get #isRunning(): boolean {

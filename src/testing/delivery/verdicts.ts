@@ -45,6 +45,7 @@ export class Verdicts {
       for (const commit of commits.slice(this.#checked.get(sink))) {
         const required = (phase.inputs.length - (await this.#keptInKafka(commit))) * sink.perInput;
         if (required <= 0 || (await sink.countAt(commit, phase)) >= required) continue;
+        phase.stopDelayingCommits();
         throw await this.#loss(commit, sink, required);
       }
       this.#checked.set(sink, commits.length);
