@@ -340,6 +340,7 @@ export class Check {
     }
     if (deadLetterFault === 'fail') cause += ', and then a dead letter';
     phase.end();
+    const wasRunning = this.#isRunning;
     await this.#produceAfterFailure();
     await this.#watch(() => phase.isQuiet(this.#quietMs));
     await this.#verdicts.checkPartialInput(this.#sinks);
@@ -348,7 +349,7 @@ export class Check {
       ? `committed only after ${this.#hasDeadLetters ? 'a dead letter' : 'a successful write'}`
       : `did not commit that input within ${seconds(this.#retryMs)}`;
     this.#passed.push(`After ${cause}, it ${outcome}.`);
-    if (sink instanceof UserSink && this.#isRunning && phase.commits.length === 0) {
+    if (sink instanceof UserSink && wasRunning && this.#isRunning && phase.commits.length === 0) {
       this.#risks.push(
         'It stayed in its group, but did not resume after sink.fail() was undone. If its write ' +
           'is waiting for an open transaction of the test, no failure was tested.',
