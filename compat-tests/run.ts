@@ -31,7 +31,7 @@ import { suites as kafkaDirs } from './kafka-log-dirs/suite';
 import { suite as kafkaTools } from './kafka-tools/suite';
 import { suite as kafkajs } from './kafkajs/suite';
 import { suite as kcat } from './kcat/suite';
-import { suites as librdkafkaGroups } from './librdkafka/consumer-protocol';
+import { suite as librdkafkaGroups } from './librdkafka/consumer-protocol';
 import { suites as librdkafkaShare } from './librdkafka/share-consumer';
 import { suite as librdkafka } from './librdkafka/suite';
 import { suite as mixed } from './mixed/suite';
@@ -80,7 +80,7 @@ const SUITES: readonly AnySuite[] = [
   kafkaTools,
   kcat,
   librdkafka,
-  ...librdkafkaGroups,
+  librdkafkaGroups,
   ...librdkafkaShare,
   mixed,
   ...moving,

@@ -14,7 +14,6 @@
  * - `waits`: it mostly waits for timers and containers, so several of these run beside other work.
  * - `computes`: it mostly runs JVMs, compilers and test runners, so only a few run at a time.
  * - `alone`: its clients keep both cores busy until it ends, so any delay also costs CPU time.
- *   Or its client has a race that a busy machine exposes.
  * - `timed`: it has time limits that a busy machine can break, so these suites run last. Use this
  *   for a new suite until you have seen it pass on a very busy machine.
  *
@@ -66,7 +65,6 @@ const ROWS = [
   ['share-state', 'all', 'computes', 38, 29],
 
   ['moving-clusters', 'all', 'alone', 191, 301],
-  ['resubscribe-librdkafka', 'all', 'alone', 87, 20],
 
   ['kafkajs', 'all', 'timed', 389, 304],
   ['examples', 'ci', 'timed', 351, 144],

@@ -1,4 +1,4 @@
-// Leaves out the part of librdkafka's tests that needs Java, and removes four races.
+// Leaves out the part of librdkafka's tests that needs Java, and removes five races.
 #include <cstdarg>
 #include <cstdio>
 #include <cstdlib>
@@ -31,6 +31,39 @@ extern "C" unsigned __wrap_sleep(unsigned seconds) {
   return __real_sleep(waits_for_sessions && seconds == 6 ? 7 : seconds);
 }
 
+// This part of 0045 changes its subscription and unsubscribes at once. If the new assignment arrives
+// between these calls, librdkafka 2.15.1 applies it after the unsubscribe, and leaves the group in
+// the state `steady`, from which it never rejoins. So the test first waits for that assignment.
+static thread_local bool waits_before_unsubscribe = false;
+static thread_local rd_kafka_topic_partition_list_t *subscribed = nullptr;
+extern "C" {
+void test_consumer_wait_assignment_topic_partition_list0(
+    const char *, int, rd_kafka_t *, uint8_t polls, const rd_kafka_topic_partition_list_t *, int);
+
+rd_kafka_resp_err_t __real_rd_kafka_subscribe(rd_kafka_t *, const rd_kafka_topic_partition_list_t *);
+rd_kafka_resp_err_t __wrap_rd_kafka_subscribe(rd_kafka_t *consumer,
+                                              const rd_kafka_topic_partition_list_t *topics) {
+  if (waits_before_unsubscribe) {
+    const int last_partition = 3;
+    if (subscribed != nullptr) rd_kafka_topic_partition_list_destroy(subscribed);
+    subscribed = rd_kafka_topic_partition_list_new(0);
+    for (int i = 0; i < topics->cnt; i++) {
+      rd_kafka_topic_partition_list_add_range(subscribed, topics->elems[i].topic, 0, last_partition);
+    }
+  }
+  return __real_rd_kafka_subscribe(consumer, topics);
+}
+
+rd_kafka_resp_err_t __real_rd_kafka_unsubscribe(rd_kafka_t *);
+rd_kafka_resp_err_t __wrap_rd_kafka_unsubscribe(rd_kafka_t *consumer) {
+  if (waits_before_unsubscribe) {
+    test_consumer_wait_assignment_topic_partition_list0(__func__, __LINE__, consumer, true,
+                                                        subscribed, 30000);
+  }
+  return __real_rd_kafka_unsubscribe(consumer);
+}
+}
+
 // OMITTED_SUBTESTS lists the functions that are not in the sample, separated by commas.
 static bool is_omitted(const std::string &function) {
   const char *list = getenv("OMITTED_SUBTESTS");
@@ -38,12 +71,13 @@ static bool is_omitted(const std::string &function) {
   return ("," + std::string(list) + ",").find("," + function + ",") != std::string::npos;
 }
 
-// Notes when that part of 0081 runs. The linker replaces test_sub_start with this function.
+// Notes when those parts of 0081 and 0045 run. The linker replaces test_sub_start with this function.
 extern "C" int __real_test_sub_start(const char *, int, int, const char *, ...);
 extern "C" int __wrap_test_sub_start(const char *function, int line, int is_quick,
                                      const char *format, ...) {
   if (is_omitted(function)) return 0;
   waits_for_sessions = strcmp(function, "do_test_DescribeConsumerGroups") == 0;
+  waits_before_unsubscribe = strcmp(function, "do_test_subscribe_many_updates") == 0;
   char text[256];
   va_list arguments;
   va_start(arguments, format);
