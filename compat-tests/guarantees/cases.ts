@@ -95,7 +95,7 @@ const helpers = [
     helperTest('redeliver', service, 'writes twice', redeliverAfterwards),
   ]),
   ...COMMIT_FIRST.map((service) =>
-    helperTest('redeliver', service, 'writes twice', redeliverAfterwards),
+    helperTest('redeliver', service, 'writes twice', scenarios.redeliverIfCommitsFirst),
   ),
   ...transactional.map((service) =>
     helperTest('redeliver in advance', service, 'writes once', redeliverInAdvance),

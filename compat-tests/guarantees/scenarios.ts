@@ -123,7 +123,14 @@ export async function redeliverAfterwards(broker: Target): Promise<void> {
   await broker.redeliver(GROUP);
   await expectInvoices(broker, 2);
   await bill(broker, 2);
-  // A service that commits first is idle before its last write.
+  await expectInvoices(broker, 2, 1);
+}
+
+/** Such a service is idle before its last write, so the test has to wait for its output. */
+export async function redeliverIfCommitsFirst(broker: Target): Promise<void> {
+  await bill(broker, 1);
+  await broker.redeliver(GROUP);
+  await bill(broker, 2);
   await broker.waitForMessages('invoices', 3 * ORDERS, LONG_TIMEOUT);
   await expectInvoices(broker, 2, 1);
 }
