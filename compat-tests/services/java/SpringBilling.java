@@ -71,6 +71,8 @@ class SpringBilling {
         if (service.text("variant").startsWith("transaction")) {
             var manager = new KafkaTransactionManager<>(template.getProducerFactory());
             container.setKafkaAwareTransactionManager(manager);
+            // Otherwise Spring skips the rest of the poll after a transaction has timed out.
+            container.setStopContainerWhenFenced(true);
         }
         // The default handlers log an order and skip it after ten attempts.
         switch (service.text("variant")) {
@@ -96,8 +98,9 @@ class SpringBilling {
         @KafkaListener(topics = "orders")
         void bill(ConsumerRecord<String, String> order) {
             switch (service.text("variant")) {
-                case "does-not-await", "transaction", "transaction-handler-skips" ->
-                    send(template, order);
+                // The correct "transaction" waits too. If a send fails while the offsets are being
+                // sent, client 4.4 can repeat TxnOffsetCommit until its next transaction times out.
+                case "does-not-await", "transaction-handler-skips" -> send(template, order);
                 case "swallows-errors" -> {
                     try {
                         send(template, order).join();

@@ -34,7 +34,9 @@ const UNLIMITED = 'new FixedBackOff(1000, FixedBackOff.UNLIMITED_ATTEMPTS)';
 const SPRING_RETRIES =
   `Spring's default error handler skips a record after ten attempts, so use ` +
   `new DefaultErrorHandler(${UNLIMITED})`;
-const SPRING_ROLLBACKS = `new DefaultAfterRollbackProcessor<>(${UNLIMITED})`;
+const SPRING_ROLLBACKS =
+  `new DefaultAfterRollbackProcessor<>(${UNLIMITED}). ` +
+  'Also call send().join() in a transaction, and set stopContainerWhenFenced';
 const FASTSTREAM =
   'give the subscriber ack_policy=AckPolicy.NACK_ON_ERROR, await each write, ' +
   'and let its error leave the handler';
