@@ -12,6 +12,10 @@ import {
   type TestResult,
 } from './build';
 
+/**
+ * On a busy machine, 0113 has hung once in `u_multiple_subscription_changes`: all members had left,
+ * but a consumer of librdkafka 2.15.1 kept spinning in `rd_kafka_destroy`. The cause is unknown.
+ */
 const TESTS = [
   ...['0018', '0019', '0026', '0029', '0030', '0033', '0042', '0045', '0050', '0056', '0069'],
   ...['0081', '0083', '0089', '0091', '0093', '0099', '0102', '0103', '0109', '0112', '0113'],
