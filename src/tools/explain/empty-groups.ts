@@ -134,6 +134,10 @@ export async function leftWithRecord(facts: Facts): Promise<Finding | undefined>
   const found = description.state === 'Dead' ? undefined : await firstUncommittedFetch(facts);
   if (found === undefined) return undefined;
   const { at, offset, trace, fetch } = found;
+  // A Fetch that is still waiting when its member leaves can return a record that nobody reads.
+  const leftAgoMs = (facts.departures[0]?.lastAgoMs ?? 0) - facts.sinceConnectionsMs;
+  const outlivedMember = fetch.idleMs < leftAgoMs && leftAgoMs <= fetch.firstAgoMs;
+  if (outlivedMember && fetch.offset === offset && fetch.repeated === null) return undefined;
   // A tool may have rewound the group to records that the member had committed.
   if (commits?.lastAgoMs != null && !commits.isByMember && commits.lastAgoMs <= fetch.idleMs)
     return undefined;

@@ -206,6 +206,20 @@ test('a scheduled job has no problem, with a backlog between its runs or after a
   await expectCause(fixture, 'no-members', false);
 });
 
+test('a record that answers the last Fetch only after the member has left is no problem', async () => {
+  await using fixture = await startFixture();
+  await fixture.produce(1);
+  const job = await reader(fixture);
+  await job.commitAt(1);
+  fixture.advance(1000);
+  await job.leave();
+  fixture.advance(1000);
+  await fixture.produce(1);
+  await job.fetchAt(1);
+  await disconnect(fixture, job);
+  await expectCause(fixture, 'no-members', false);
+});
+
 test('a member without a subscription has no problem', async () => {
   await using fixture = await startFixture();
   await fixture.client('shop').joinAlone({}, []);
