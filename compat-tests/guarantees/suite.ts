@@ -2,11 +2,12 @@
  * `checkGuarantee` detects each broken service and passes each correct one, and the other helpers
  * for lost and repeated messages work with each client. Each run has a broker of its own.
  */
-import { createHash } from 'node:crypto';
+
 import { join } from 'node:path';
 import { startBroker, startCluster } from '../../src';
 import { HostPool, type Library, missingLibrary, type ServiceName } from '../services/host';
 import { temporaryDir } from '../support/ottla';
+import { sample } from '../support/sample';
 import { type ClientTestsSuite, unique } from '../support/suite';
 import { type Setup, TESTS, type Test } from './cases';
 import { GROUP, LONG_TIMEOUT, type Outcome, type Result, type Target, TOPICS } from './scenarios';
@@ -159,15 +160,6 @@ async function runAll(tests: readonly Test[], times: number | undefined): Promis
   return plans.map(({ runs }) => runs);
 }
 
-/**
- * Which setups of a test are chosen does not depend on the other tests, so `--only` can repeat a
- * run.
- */
-function sample(setups: readonly Setup[], seed: number): Setup[] {
-  const hashOf = ({ name }: Setup) => createHash('sha256').update(`${seed} ${name}`).digest();
-  return [...setups].sort((a, b) => hashOf(a).compare(hashOf(b))).slice(0, SAMPLE_SIZE);
-}
-
 export const suite: ClientTestsSuite = {
   name: NAME,
   tests: TESTS.flatMap(({ setups }) => setups),
@@ -183,7 +175,12 @@ export const suite: ClientTestsSuite = {
       print(`each test runs in at most ${SAMPLE_SIZE} setups, chosen by --seed ${seed}`);
     const tests = TESTS.map((test) => {
       const setups = test.setups.filter(isSelected);
-      return { ...test, setups: isSampled ? sample(setups, seed) : setups };
+      if (!isSampled) return { ...test, setups };
+      // The seed is printed once above, not for each test.
+      return {
+        ...test,
+        setups: sample(test.name, setups, SAMPLE_SIZE, `${seed}`, () => undefined),
+      };
     }).filter(({ setups }) => setups.length > 0);
     const results = await runAll(tests, runs);
     if (results.length > 0) print(`all runs: ${summaryOf(results.flat())}`);

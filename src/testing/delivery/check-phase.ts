@@ -100,7 +100,7 @@ export class CheckPhase implements Stage {
   constructor(
     private readonly options: PhaseOptions,
     private readonly clock: Clock,
-    readonly startOffsets: Offsets,
+    startOffsets: Offsets,
   ) {
     this.startMs = this.activeMs = clock.monotonicMs();
     this.committed = new Map(startOffsets);
@@ -120,7 +120,7 @@ export class CheckPhase implements Stage {
     return !isSending && this.nowMs - this.activeMs >= durationMs;
   }
 
-  /** The topics that the user has not named, and that have got one of these writes. */
+  /** The topics that the user has not named, and that received one of these writes. */
   otherTopics({ writes }: Pick<Commit, 'writes'>): string[] {
     const { outputs, deadLetters, inputTopics } = this.options;
     const known = [...outputs, ...deadLetters, ...inputTopics];

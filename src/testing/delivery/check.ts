@@ -53,10 +53,10 @@ export class Check {
     inputSize: 1,
     usualTopics: new Set(),
   };
-  /** The lines of the summary. A risk can break the guarantee in a situation that is not tested. */
+  /** The lines of the summary. Warnings are also printed. */
   readonly #passed: string[] = [];
   readonly #untested = new Set<string>();
-  readonly #risks: string[] = [];
+  readonly #warnings: string[] = [];
   #phase!: CheckPhase;
   #verdicts!: Verdicts;
   #group!: Group;
@@ -118,12 +118,13 @@ export class Check {
   #summarize(): string {
     const { group, guarantee } = this.options;
     // Few tests print the summary.
-    for (const risk of this.#risks) printWarning(`ottla: ${group} passed the check. ${risk}`);
+    for (const warning of this.#warnings)
+      printWarning(`ottla: ${group} passed the check. ${warning}`);
     return [
       `${group} kept its guarantee (${guarantee}):`,
       ...this.#passed.map((line) => `- ${line}`),
       ...[...this.#untested].map((what) => `- Not tested: ${what}.`),
-      ...this.#risks.map((risk) => `- Warning: ${risk}`),
+      ...this.#warnings.map((warning) => `- Warning: ${warning}`),
     ].join('\n');
   }
 
@@ -174,12 +175,12 @@ export class Check {
     );
     this.#passed.push(`An input has ${formatList(counts)}.`);
     if (this.#outputWrites.some(({ acks }) => acks === 1)) {
-      this.#risks.push('It writes with acks=1, so Kafka can lose a write when a leader fails.');
+      this.#warnings.push('It writes with acks=1, so Kafka can lose a write when a leader fails.');
     }
     const claimsTransactions =
       this.options.guarantee === 'exactly-once' && this.#outputWrites.length > 0;
     if (claimsTransactions && phase.readsUncommitted) {
-      this.#risks.push(
+      this.#warnings.push(
         'It reads with isolation.level=read_uncommitted, so it would also process the input of ' +
           'an aborted transaction.',
       );
@@ -210,7 +211,7 @@ export class Check {
       );
     }
     if (!this.#mergesInputs) return await this.#verdicts.checkNewCommits(this.#sinks);
-    this.#risks.push(
+    this.#warnings.push(
       'Several inputs at once had fewer effects than one by one, which is only right if it ' +
         'merges them. So the order of its commits was not tested.',
     );
@@ -333,7 +334,7 @@ export class Check {
       await this.#produce();
     }
     await this.#untilSettled();
-    if (!failure.mayHaveHit(phase)) {
+    if (!failure.mayHaveOccurred(phase)) {
       throw this.#verdicts.inconclusive(
         `it wrote too few messages to ${sink.name}, so none failed`,
       );
@@ -350,7 +351,7 @@ export class Check {
       : `did not commit that input within ${seconds(this.#retryMs)}`;
     this.#passed.push(`After ${cause}, it ${outcome}.`);
     if (sink instanceof UserSink && wasRunning && this.#isRunning && phase.commits.length === 0) {
-      this.#risks.push(
+      this.#warnings.push(
         'It stayed in its group, but did not resume after sink.fail() was undone. If its write ' +
           'is waiting for an open transaction of the test, no failure was tested.',
       );
@@ -378,7 +379,7 @@ export class Check {
     const { failFor } = this.options;
     const phase = this.#phase;
     await this.#produce();
-    await this.#watch(() => failure.mayHaveHit(phase));
+    await this.#watch(() => failure.mayHaveOccurred(phase));
     const startMs = phase.nowMs;
     await this.#watch(() => this.#isCommitted(), Math.min(this.#holdMs, failFor) / 2);
     await this.#addBacklog(sink);

@@ -80,8 +80,7 @@ export class Delivery implements DeliveryCalls {
 
   onNextTest(): void {
     this.#redeliveries.onNextTest();
-    for (const running of this.#checks.values()) running.end();
-    this.#checks.clear();
+    for (const id of this.#checks.keys()) this.#endCheck(id);
   }
 
   async afterRepeats<T>(read: () => Promise<T>): Promise<T> {
@@ -229,7 +228,7 @@ export class Delivery implements DeliveryCalls {
     const settings = settingsOf(options);
     // The client of an earlier check may have exited without cancelling it.
     for (const [id, { options: other }] of this.#checks) {
-      if (other.group === options.group) await this.continueCheck(id, { cancel: true });
+      if (other.group === options.group) this.#endCheck(id);
     }
     if (this.#redeliveries.isSelected(options.group)) {
       throw new OperatorError(

@@ -67,7 +67,7 @@ export class FailingWrite {
 
   #mustFail(attempt: Attempt, first: Attempt): boolean {
     const [content] = first.contents;
-    // Sequence numbers forbid overtaking. But KafkaJS gives a failed number to its next write.
+    // Idempotent writes must stay in order. But KafkaJS reuses the sequence of a failed write.
     const isOrdered = first.isIdempotent && !this.isKafkaJs;
     if (isOrdered || content === undefined) return attempt.partition === first.partition;
     return attempt.contents.includes(content);

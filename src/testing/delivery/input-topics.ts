@@ -3,8 +3,7 @@ import type { Offset } from '../../base/ids';
 import type { ResponseDraft } from '../../protocol/api';
 import type { Fetch } from '../../protocol/apis/fetch';
 import { partitionName } from '../../tools/admin/cluster-client';
-import { partitionsOf } from '../../tools/admin/partitions';
-import { countMessages } from '../../tools/admin/unread-messages';
+import { countMessagesIn } from '../../tools/admin/unread-messages';
 import { topicName } from '../../tools/observer/request-names';
 import type { TestCluster } from '../cluster';
 import { Nodes } from '../helpers/nodes';
@@ -26,21 +25,20 @@ export class InputTopics implements Stage {
   readonly type = 'check';
   names: readonly string[] = [];
   #pausedUntilMs = 0;
-
-  private readonly nodes: Nodes;
+  readonly #nodes: Nodes;
 
   constructor(
     private readonly cluster: TestCluster,
     private readonly timeout: number,
   ) {
-    this.nodes = new Nodes(cluster);
+    this.#nodes = new Nodes(cluster);
   }
 
   /** Sets `names` to the topics of the group. Returns whether it has read all their messages. */
   select(group: Group): Promise<boolean> {
     return this.#retry(() => {
       const inputs = group.partitions.filter(({ topic, partition, committedOffset }) => {
-        const { log } = this.nodes.readable(topic, partition);
+        const { log } = this.#nodes.readable(topic, partition);
         return log && !isChangelog(this.cluster, group, log, committedOffset ?? undefined);
       });
       this.names = [...new Set(inputs.map(({ topic }) => topic))];
@@ -60,13 +58,10 @@ export class InputTopics implements Stage {
         const offset = offsets.get(name) ?? 0;
         if (offset >= end) continue;
         const range = { from: Math.max(offset, start), to: end };
-        const count = await this.nodes.attempt(async (client) => {
-          const led = (await partitionsOf(client, topic)).find(
-            (one) => one.partition === partition,
-          );
-          // A committed transaction looks open until its markers are written.
-          return led === undefined ? 0 : countMessages(client, led, range, end, !isStable);
-        });
+        // A committed transaction looks open until its markers are written.
+        const count = await this.#nodes.attempt((client) =>
+          countMessagesIn(client, { topic, partition }, range, end, !isStable),
+        );
         // Kafka Streams deletes records of its own topics, possibly since these offsets applied.
         const deleted = range.from - offset;
         if (count + deleted > 0) counts.set(name, count + deleted);
@@ -77,7 +72,7 @@ export class InputTopics implements Stage {
 
   /** Consumers get the records that `produce` writes in one fetch, as they do under load. */
   async deliverTogether<T>(produce: () => Promise<T>): Promise<T> {
-    this.#pausedUntilMs = this.nodes.clock.monotonicMs() + MAX_PAUSE_MS;
+    this.#pausedUntilMs = this.#nodes.clock.monotonicMs() + MAX_PAUSE_MS;
     try {
       return await produce();
     } finally {
@@ -92,8 +87,8 @@ export class InputTopics implements Stage {
   /** Changes the response, because the request may have been waiting since before the pause. */
   async #onFetch(call: ClientRequest, next: () => unknown): Promise<unknown> {
     const response = (await next()) as ResponseDraft<typeof Fetch>;
-    if (this.nodes.clock.monotonicMs() >= this.#pausedUntilMs) return response;
-    await this.nodes.clock.sleep(EMPTY_FETCH_MS);
+    if (this.#nodes.clock.monotonicMs() >= this.#pausedUntilMs) return response;
+    await this.#nodes.clock.sleep(EMPTY_FETCH_MS);
     const responses = response.responses?.map((topic) => {
       if (!this.names.includes(topicName(topic, call.services.image()))) return topic;
       discard(call, { ...response, responses: [topic] });
@@ -105,7 +100,7 @@ export class InputTopics implements Stage {
 
   #logs() {
     return this.names.flatMap((topic) =>
-      this.nodes.leaders(topic).map(({ log, lastStableOffset }, partition) => {
+      this.#nodes.leaders(topic).map(({ log, lastStableOffset }, partition) => {
         const [start, end] = [log?.startOffset ?? 0, log?.endOffset ?? 0];
         const name = partitionName({ topic, partition });
         return { name, topic, partition, start, end, isStable: lastStableOffset >= end };
@@ -114,7 +109,9 @@ export class InputTopics implements Stage {
   }
 
   #retry<T>(attempt: () => T | Promise<T>): Promise<T> {
-    const { timeout, nodes } = this;
-    return waitFor({ timeout, clock: nodes.clock, call: 'checkGuarantee()' }, attempt);
+    return waitFor(
+      { timeout: this.timeout, clock: this.#nodes.clock, call: 'checkGuarantee()' },
+      attempt,
+    );
   }
 }

@@ -13,8 +13,7 @@ import type { Fetch } from '../../protocol/apis/fetch';
 import type { OffsetFetch } from '../../protocol/apis/offset-fetch';
 import { Errors } from '../../protocol/errors';
 import { partitionName } from '../../tools/admin/cluster-client';
-import { partitionsOf } from '../../tools/admin/partitions';
-import { countMessages } from '../../tools/admin/unread-messages';
+import { countMessagesIn } from '../../tools/admin/unread-messages';
 import type { MemberIds } from '../../tools/observer/consumer-connection';
 import { topicName } from '../../tools/observer/request-names';
 import type { TestCluster } from '../cluster';
@@ -167,8 +166,7 @@ export class LostCommits implements Stage {
         if (log === undefined) return 0;
         const range = { from: Math.max(from, log.startOffset), to: Math.min(to, log.endOffset) };
         if (range.from >= range.to) return 0;
-        const led = (await partitionsOf(client, topic)).find((one) => one.partition === partition);
-        return led === undefined ? 0 : countMessages(client, led, range, log.endOffset);
+        return await countMessagesIn(client, { topic, partition }, range, log.endOffset);
       });
     } catch (error) {
       if (error instanceof NotReadyError) return 0;

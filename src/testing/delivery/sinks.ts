@@ -60,7 +60,7 @@ export interface Failure {
   readonly type: 'outage' | 'first write' | 'later write';
   start(phase: CheckPhase): Promise<void>;
   /** False while the broker knows that no write has failed yet. */
-  mayHaveHit(phase: CheckPhase): boolean;
+  mayHaveOccurred(phase: CheckPhase): boolean;
 }
 
 export interface Explanation {
@@ -106,23 +106,23 @@ export class TopicSink implements CheckedSink {
     const failure = (type: Failure['type'], name: string, fail: number): Failure => ({
       type,
       name: `${name} to ${topic}`,
-      mayHaveHit: (phase) => phase.failing.has(topic),
+      mayHaveOccurred: (phase) => phase.failing.has(topic),
       async start(phase) {
         phase.fault = { topic, fail, isOutage: type === 'outage' };
       },
     });
     const writes = baseline.writes.filter((one) => one.topic === topic && one.state === 'done');
-    const firsts = writes
+    const batchStarts = writes
       .map((_, index) => sum(writes.slice(0, index)) + 1)
       .filter((nth) => nth <= Math.ceil(this.perInput / baseline.inputSize));
-    const later = new Set([...firsts.slice(0, MAX_FAILED_WRITES), this.perInput]);
+    const later = new Set([...batchStarts.slice(0, MAX_FAILED_WRITES), this.perInput]);
     later.delete(1);
     const failures = [
       failure('first write', 'a write', 1),
       ...[...later].map((nth) => failure('later write', `the write of message ${nth}`, nth)),
       failure('outage', 'all writes', 1),
     ];
-    const isComplete = firsts.slice(1).every((nth) => later.has(nth));
+    const isComplete = batchStarts.slice(1).every((nth) => later.has(nth));
     return { failures, untested: isComplete ? [] : [`a failure of the other writes to ${topic}`] };
   }
 
@@ -202,7 +202,7 @@ export class UserSink implements CheckedSink {
       type: 'outage',
       name: 'all writes to the sink',
       start,
-      mayHaveHit: () => true,
+      mayHaveOccurred: () => true,
     };
     return { failures: [outage], untested };
   }

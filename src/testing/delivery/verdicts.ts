@@ -1,4 +1,4 @@
-/** Compares the commits of a phase with the effects in the sinks, and words the check's errors. */
+/** Compares the commits of a phase with the effects in the sinks, and builds the check's errors. */
 import { OperatorError } from '../../base/operator-error';
 import { pluralize } from '../helpers/wait';
 import {
@@ -43,7 +43,8 @@ export class Verdicts {
     const commits = [...phase.commits];
     for (const sink of sinks) {
       for (const commit of commits.slice(this.#checked.get(sink))) {
-        const required = (phase.inputs.length - (await this.#keptInKafka(commit))) * sink.perInput;
+        const required =
+          (phase.inputs.length - (await this.#unreadOrDeadLettered(commit))) * sink.perInput;
         if (required <= 0 || (await sink.countAt(commit, phase)) >= required) continue;
         phase.stopDelayingCommits();
         throw await this.#loss(commit, sink, required);
@@ -54,14 +55,15 @@ export class Verdicts {
   }
 
   /**
-   * If an input has several messages, nobody knows which of them have effects. But a service that
-   * has finished a larger share of the messages than of the effects must not pass.
+   * If an input has several messages, the broker cannot know which of them have effects. But a
+   * service that has finished a larger share of the messages than of the effects must not pass.
    */
   async checkPartialInput(sinks: readonly CheckedSink[]): Promise<void> {
     const { phase, baseline } = this;
     const commit = phase.commits.at(-1);
     if (commit === undefined || baseline.inputSize === 1) return;
-    const inputs = phase.inputs.length - (await this.#keptInKafka(commit)) / baseline.inputSize;
+    const inputs =
+      phase.inputs.length - (await this.#unreadOrDeadLettered(commit)) / baseline.inputSize;
     for (const sink of sinks) {
       if ((await sink.countAt(commit, phase)) >= Math.floor(inputs * sink.perInput)) continue;
       throw this.inconclusive(
@@ -83,15 +85,15 @@ export class Verdicts {
         sink.repeatDefect,
       );
     }
-    const bare = phase.writes.find(
+    const nonAtomic = phase.writes.find(
       ({ topic, state, isAtomic }) =>
         options.outputs.includes(topic) && state === 'done' && !isAtomic,
     );
-    if (!phase.hasRejectedOffsets || bare === undefined) return;
+    if (!phase.hasRejectedOffsets || nonAtomic === undefined) return;
     throw this.#error(
-      `${options.group} repeats messages: it committed its write to ${bare.topic} although the ` +
-        'offsets of that transaction were rejected. The next owner of the partition would write ' +
-        'it again',
+      `${options.group} repeats messages: it committed its write to ${nonAtomic.topic} ` +
+        'although the offsets of that transaction were rejected. The next owner of the ' +
+        'partition would write it again',
       'ignoredRejection',
     );
   }
@@ -110,7 +112,7 @@ export class Verdicts {
     return this.#error(`The check of ${this.options.group} is inconclusive: ${reason}`);
   }
 
-  async #keptInKafka({ offsets, writes }: Commit): Promise<number> {
+  async #unreadOrDeadLettered({ offsets, writes }: Commit): Promise<number> {
     return total((await this.input.unread(offsets)).values()) + this.deadLetters(writes);
   }
 

@@ -12,7 +12,7 @@ import { ProgressReader } from './group-progress';
 import { type GroupDescription, SETTLED_STATES, subscriptionOf } from './groups';
 import { lagOfAll, type Range, unreadIn, unreadRange } from './lag';
 import { pendingOffsets } from './offsets';
-import { byPartition, type LeaderPartitionState, logEndOffsets } from './partitions';
+import { byPartition, type LeaderPartitionState, logEndOffsets, partitionsOf } from './partitions';
 import { EXACT_ZERO_BUDGET, RecordCounter } from './record-counter';
 import { listTopics } from './topics';
 
@@ -141,6 +141,18 @@ export async function countMessages(
 ): Promise<number> {
   const place = { committed: range.from, start: range.from, end: range.to };
   return unreadIn(place, await contentsOf(client, led, range, logEnd), countsAborted)?.count ?? 0;
+}
+
+/** Like `countMessages`, but looks up the leader. 0 if the topic has no such partition. */
+export async function countMessagesIn(
+  client: ClusterClient,
+  { topic, partition }: TopicPartition,
+  range: Range,
+  logEnd: Offset,
+  countsAborted = false,
+): Promise<number> {
+  const led = (await partitionsOf(client, topic)).find((one) => one.partition === partition);
+  return led === undefined ? 0 : countMessages(client, led, range, logEnd, countsAborted);
 }
 
 async function contentsOf(
