@@ -245,14 +245,14 @@ describe('the package', () => {
 });
 
 test.each(['npm ci && npm start', 'npm ci && npm test'])(
-  'the README shows `%s` on its first screen',
+  'the README shows `%s` right after its highlights',
   (command) => {
-    expect(read('README.md').split('\n').slice(0, 25).join('\n')).toContain(command);
+    expect(read('README.md').split('\n').slice(0, 30).join('\n')).toContain(command);
   },
 );
 
-test('the README has at most 120 lines', () => {
-  expect(read('README.md').trimEnd().split('\n').length).toBeLessThanOrEqual(120);
+test('the README has at most 140 lines', () => {
+  expect(read('README.md').trimEnd().split('\n').length).toBeLessThanOrEqual(140);
 });
 
 test('the index of the documentation names every page', () => {

@@ -1,5 +1,5 @@
 /** Runs the scripts of examples/package.json with the packed package, and tests Bun and Deno. */
-import { doesNotMatch, equal, match, rejects } from 'node:assert';
+import { doesNotMatch, equal, match, ok, rejects } from 'node:assert';
 import { createHash } from 'node:crypto';
 import { copyFileSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { delimiter, dirname, join } from 'node:path';
@@ -163,6 +163,15 @@ async function inGuide(
   }).finally(postgres.stop);
 }
 
+/** Matches the lines of the README's failure message in their order, with any numbers. */
+function readmeVerdict(): RegExp {
+  const readme = readFileSync(join(ROOT, 'README.md'), 'utf8');
+  const verdict = /^wallet loses messages.*?(?=\n```)/ms.exec(readme)?.[0];
+  ok(verdict, 'The README shows no verdict on the wallet.');
+  const pattern = verdict.replace(/[.()]/g, '\\$&').replace(/\d+/g, '\\d+');
+  return new RegExp(pattern.replace(/\n */g, '.*'), 's');
+}
+
 const GUIDE: readonly Case[] = [
   {
     name: 'the broken wallet of the guide passes its ordinary test, but repeats messages',
@@ -172,11 +181,9 @@ const GUIDE: readonly Case[] = [
       }),
   },
   long({
-    name: 'the broken wallet of the guide also loses messages',
+    name: 'the broken wallet of the guide also loses messages, as the README shows',
     run: () =>
-      rejects(inGuide('lost-messages', 'wallet.js', 'at-least-once'), {
-        message: /wallet loses messages: .* after writes to the sink had failed/,
-      }),
+      rejects(inGuide('lost-messages', 'wallet.js', 'at-least-once'), { message: readmeVerdict() }),
   }),
   long({
     name: 'the repaired wallet of the guide passes its tests',
@@ -205,13 +212,17 @@ export const suites: readonly OwnBrokersSuite[] = [
   needing(
     async () => undefined,
     {
-      name: "the recipe 'first-test' works, and prints no warning",
+      name: "the recipe 'first-test' works without a warning, and fails if its service is broken",
       run: () =>
         inExamples(async (dir) => {
           const env = { KAFKAJS_NO_PARTITIONER_WARNING: '' };
           const output = await runScript(dir, { script: 'first-test', env });
           match(output, /Tests:\s+2 passed/);
           doesNotMatch(output, /"WARN"|"ERROR"|ottla:|did not exit/);
+          const file = join(dir, 'first-test', 'billing.js');
+          writeFileSync(file, readFileSync(file, 'utf8').replace('.paid', ''));
+          const broken = runScript(dir, { script: 'first-test', args: ['billing'] });
+          await rejects(broken, /Tests:\s+1 failed/);
         }),
     },
     shop({
