@@ -42,7 +42,8 @@ export interface ClientObserver extends SessionObserver {
   onInvalidBatch(session: Session, errorCode: number, reason: string): void;
   /** A Produce request with `acks=0` failed, so the client gets no response. */
   onUnacknowledgedFailure(session: Session, topic: string, errorCode: number): void;
-  onAutoCreation(topics: readonly string[]): void;
+  /** A Metadata request has created these topics. */
+  onAutoCreation(session: Session, topics: readonly string[]): void;
 
   /**
    * Handles the `inspection` field of a DescribeCluster request, and resolves with that of the

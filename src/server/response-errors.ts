@@ -114,7 +114,7 @@ function errorFieldsOf(shape: Shape, version: number, arrayName = ''): ErrorFiel
   };
 }
 
-function decoded(api: AnyApi, version: number, { bytes }: EncodedResponse): unknown {
+export function decoded(api: AnyApi, version: number, { bytes }: EncodedResponse): unknown {
   // The other encoded responses are bare messages of SASL.
   if (!api.isForwardable || bytes.length > MAX_DECODED_BYTES) return undefined;
   const reader = new Reader(bytes);

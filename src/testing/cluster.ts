@@ -4,6 +4,7 @@ import type { MetadataImage } from '../metadata/image/image';
 import type { Topic } from '../metadata/image/topics';
 import type { Platform } from '../platform/platform';
 import type { Send } from '../tools/schemas/client';
+import type { LeftoverTopics } from './clients/leftover-topics';
 import type { LiveClients } from './clients/live-clients';
 import type { BrokerTime } from './state/broker-time';
 import type { Traffic } from './traffic/traffic';
@@ -16,6 +17,7 @@ export interface TestCluster {
   readonly traffic: Traffic;
   readonly time: BrokerTime;
   readonly clients: LiveClients;
+  readonly leftoverTopics: LeftoverTopics;
   /** The metadata at startup, with the topics of the option `topics`. */
   readonly initialMetadata: SavedMetadata;
   readonly nodes: readonly TestNode[];

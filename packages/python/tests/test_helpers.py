@@ -12,7 +12,8 @@ from unittest import mock
 from uuid import UUID
 
 import pytest
-from confluent_kafka import Consumer, Producer
+from confluent_kafka import Consumer, KafkaException, Producer
+from confluent_kafka.admin import AdminClient, NewTopic
 
 from ottla import ArgumentError, FailedError, WaitTimeoutError
 
@@ -320,3 +321,19 @@ def test_each_helper_can_be_awaited(kafka):
 def test_a_broker_has_at_most_29_methods_besides_the_getter_of_testcontainers(kafka):
     methods = {name for name in dir(kafka) if name[0] != "_" and callable(getattr(kafka, name))}
     assert len(methods - {"start", "connect", "get_bootstrap_server"}) <= 29
+
+
+def test_a_topic_that_an_open_consumer_has_kept_names_that_consumer(kafka):
+    servers = {"bootstrap.servers": kafka.bootstrap_servers}
+    config = {"group.id": "audit", "client.id": "forgotten", "auto.offset.reset": "earliest"}
+    kafka.produce("kept", value="a")
+    with closing(Consumer({**servers, **config})) as consumer:
+        consumer.subscribe(["kept"])
+        assert consumer.poll(60).value() == b"a"
+        kafka.reset(delete_topics=True, quiet_period=0)
+    readers = 'client "forgotten", group "audit"'
+    with pytest.raises(FailedError, match=readers):
+        kafka.create_topics(["kept"])
+    admin = AdminClient(servers)
+    with pytest.raises(KafkaException, match=readers):
+        admin.create_topics([NewTopic("kept", 1)])["kept"].result()

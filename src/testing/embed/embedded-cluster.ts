@@ -16,6 +16,7 @@ import type { PortOptions } from '../../tools/endpoints/node-host';
 import type { RegistryPort } from '../../tools/registry/port';
 import type { Send } from '../../tools/schemas/client';
 import { ClusterView } from '../clients/cluster-view';
+import { LeftoverTopics } from '../clients/leftover-topics';
 import { LiveClients } from '../clients/live-clients';
 import type { SavedMetadata, TestCluster } from '../cluster';
 import { BrokerTime } from '../state/broker-time';
@@ -33,6 +34,7 @@ export class EmbeddedCluster implements TestCluster {
   readonly traffic = new Traffic(new ClusterView(() => this.running));
   readonly time: BrokerTime;
   readonly clients: LiveClients;
+  readonly leftoverTopics = new LeftoverTopics(() => this.running);
   controls: TestCluster['controls'];
   readonly #networkPartitions = new NetworkPartitions();
   #initial: SavedMetadata | undefined;
@@ -55,6 +57,7 @@ export class EmbeddedCluster implements TestCluster {
     this.time = new BrokerTime(platform.clock);
     this.clients = new LiveClients(platform.clock, this.traffic);
     this.traffic.addStage(this.clients);
+    if (hasHelpers) this.traffic.addStage(this.leftoverTopics);
     const shared = {
       // A clock that can jump marks a broker for tests, whose default retention differs.
       base: hasHelpers ? { ...platform, clock: this.time.clock } : platform,
@@ -171,7 +174,7 @@ export class EmbeddedCluster implements TestCluster {
   }
 
   async createTopics(topics: readonly (string | TopicOptions)[]): Promise<void> {
-    await this.runningNode.createTopics(topics);
+    await this.runningNode.createTopics(topics, this.leftoverTopics);
   }
 
   async repair(): Promise<void> {

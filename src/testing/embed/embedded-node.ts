@@ -11,6 +11,7 @@ import { keepProcessAlive } from '../../platform/keep-alive';
 import type { Disk, Platform } from '../../platform/platform';
 import type { Properties } from '../../settings/settings';
 import { NodeHost } from '../../tools/endpoints/node-host';
+import type { LeftoverTopics } from '../clients/leftover-topics';
 import type { Traffic } from '../traffic/traffic';
 import type { ClusterNode, TopicOptions } from '../types';
 import type { ControlledShutdowns } from './controlled-shutdowns';
@@ -162,7 +163,10 @@ export class EmbeddedNode implements ClusterNode {
     nodeProcess?.kill();
   }
 
-  createTopics(topics: readonly (string | TopicOptions)[]): Promise<void> {
+  createTopics(
+    topics: readonly (string | TopicOptions)[],
+    leftovers: LeftoverTopics,
+  ): Promise<void> {
     const broker = this.#broker;
     const nodeProcess = this.#process;
     if (broker === undefined || nodeProcess === undefined) {
@@ -170,7 +174,7 @@ export class EmbeddedNode implements ClusterNode {
     }
     const message = `Node ${this.nodeId} was stopped before it had created the topics.`;
     return keepProcessAlive(() =>
-      nodeProcess.runUnlessKilled(() => createTopics(broker, topics), message),
+      nodeProcess.runUnlessKilled(() => createTopics(broker, topics, leftovers), message),
     );
   }
 

@@ -6,6 +6,7 @@ import { resolvePlaceholders, type SecretSources } from '../../settings/config-p
 import { REGISTRY_HOST, REGISTRY_PORT, REGISTRY_URL } from '../../settings/http-port';
 import { isKnownSetting, type Properties } from '../../settings/settings';
 import * as admin from '../../tools/admin/topics';
+import type { LeftoverTopics } from '../clients/leftover-topics';
 import {
   BOOLEAN,
   check,
@@ -25,7 +26,8 @@ type Topics = readonly (string | TopicOptions)[];
 export type RegistryOption = boolean | { readonly port: number } | { readonly url: string };
 
 const CREATE_TIMEOUT_MS = 60_000;
-const IF_IT_EXISTS = 'Set ifNotExists, or call reset({ deleteTopics: true }) between tests.';
+const IF_IT_EXISTS =
+  'Set the option ifNotExists, or call reset() with the option deleteTopics between tests.';
 const TOPICS = rule("an array like ['orders:6', { topic: 'invoices' }]", Array.isArray);
 const TOPIC_STRING = rule("a string like 'orders' or 'orders:6'", (value) =>
   /^[^:]+(:0*[1-9]\d*)?$/.test(String(value)),
@@ -71,7 +73,11 @@ function checkSettings(method: string, settings: TopicOptions['settings'] = {}):
 }
 
 /** Rejects with an Error that names the topic that could not be created, and the reason. */
-export async function createTopics(node: KafkaNode, topics: Topics): Promise<void> {
+export async function createTopics(
+  node: KafkaNode,
+  topics: Topics,
+  leftovers?: LeftoverTopics,
+): Promise<void> {
   const newTopics = topicOptions(topics).map((topic) => ({
     ...topic,
     settings: new Map(stringEntries(topic.settings)),
@@ -80,10 +86,10 @@ export async function createTopics(node: KafkaNode, topics: Topics): Promise<voi
   const client = { toController: node.sendToController.bind(node), timeoutMs: CREATE_TIMEOUT_MS };
   await admin.createTopics(client, newTopics).catch((error: unknown) => {
     if (!isClusterFailure(error)) throw error;
-    const exists = error.message.includes('TOPIC_ALREADY_EXISTS');
-    throw new OperatorError(exists ? `${error.message} ${IF_IT_EXISTS}` : error.message, {
-      cause: error,
-    });
+    const { message } = error;
+    const existing = newTopics.find(({ topic }) => message.includes(`'${topic}' already exists`));
+    const advice = existing && (leftovers?.explain(existing.topic) ?? IF_IT_EXISTS);
+    throw new OperatorError(advice ? `${message} ${advice}` : message, { cause: error });
   });
 }
 

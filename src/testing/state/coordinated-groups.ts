@@ -37,13 +37,21 @@ export function findGroup(cluster: TestCluster, groupId: string): CoordinatedGro
   return groupsOf(nodes, cluster).find((group) => group.groupId === groupId);
 }
 
-/** The topics in which a running client has a position, or is about to get one. */
-export const topicsInUse = (nodes: RunningNodes, cluster: TestCluster): Set<string> =>
-  new Set([
-    ...cluster.traffic.consumers.topics,
-    ...[...cluster.clients.returning.values()].flatMap((topics) => [...topics]),
-    ...groupsOf(nodes, cluster).flatMap(({ topics }) => topics),
-  ]);
+/**
+ * The topics in which a running client has a position, or is about to get one. Each has the names
+ * of its readers, like `client "shop"` and `group "billing"`.
+ */
+export function topicsInUse(nodes: RunningNodes, cluster: TestCluster): Map<string, Set<string>> {
+  const readers = new Map<string, Set<string>>();
+  const add = (kind: string, id: string, topics: Iterable<string>): void => {
+    const name = `${kind} ${JSON.stringify(id)}`;
+    for (const topic of topics) readers.set(topic, new Set(readers.get(topic)).add(name));
+  };
+  for (const [id, topics] of cluster.traffic.consumers.topicsByClient()) add('client', id, topics);
+  for (const [id, topics] of cluster.clients.returning) add('group', id, topics);
+  for (const { groupId, topics } of groupsOf(nodes, cluster)) add('group', groupId, topics);
+  return readers;
+}
 
 /**
  * A client may have exited during an outage, and its member would delay the next test. So the first

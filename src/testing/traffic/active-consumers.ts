@@ -43,9 +43,10 @@ export class ActiveConsumers {
     return topics;
   }
 
-  get topics(): string[] {
-    const reconnecting = [...this.#reconnecting.values()].flatMap(({ topics }) => [...topics]);
-    return [...reconnecting, ...[...this.open.values()].flatMap((open) => topicsOf(open))];
+  /** A client id can occur several times. */
+  *topicsByClient(): Iterable<[clientId: string, topics: Iterable<string>]> {
+    for (const [clientId, { topics }] of this.#reconnecting) yield [clientId, topics];
+    for (const connection of this.open.values()) yield [connection.clientId, topicsOf(connection)];
   }
 
   /**

@@ -20,8 +20,7 @@ import type { RequestLog } from './request-log';
 const MAX_DENIALS_PER_REQUEST = 100;
 const MAX_DENIALS_PER_MS = 50;
 const MAX_AUTO_CREATED = 1000;
-/** A client with a mistyped topic name requests only a few topics. */
-const MAX_AUTO_CREATED_PER_REQUEST = 20;
+const MAX_DELETED = 1000;
 
 /** Runs for every response. Comparisons are cheaper than a lookup in a Set. */
 const concernsCommits = (api: string): boolean =>
@@ -47,8 +46,10 @@ export class Observer implements ClientObserver {
   readonly rejections = new IncidentLog<RejectedClient>();
   /** By the name of the topic. */
   readonly writes = new Map<string, LastWrite>();
-  /** The topics that were most recently auto-created. */
-  readonly autoCreated = new BoundedMap<string, true>(MAX_AUTO_CREATED);
+  /** The topics that were most recently auto-created, with the id of the client that asked. */
+  readonly autoCreated = new BoundedMap<string, string>(MAX_AUTO_CREATED);
+  /** The topics that were most recently deleted. They may exist again. */
+  readonly deleted = new BoundedMap<string, true>(MAX_DELETED);
   /** Undefined until the first request that `concernsCommits`. */
   commits: CommitHistory | undefined;
   /** Lets the console clear its own history. */
@@ -69,6 +70,7 @@ export class Observer implements ClientObserver {
       for (const { name } of deletedTopics.values()) {
         this.writes.delete(name);
         this.autoCreated.delete(name);
+        this.deleted.setNewest(name, true);
       }
     });
   }
@@ -151,10 +153,8 @@ export class Observer implements ClientObserver {
     this.failures.add(session, { api: 'Produce', code, topic }, this.node.clock.monotonicMs());
   }
 
-  onAutoCreation(topics: readonly string[]): void {
-    for (const topic of topics.slice(0, MAX_AUTO_CREATED_PER_REQUEST)) {
-      this.autoCreated.set(shorten(topic), true);
-    }
+  onAutoCreation({ clientId }: Session, topics: readonly string[]): void {
+    for (const topic of topics) this.autoCreated.set(topic, shorten(clientId));
   }
 
   onDenied(session: Session, operation: AclOperation, { type, name }: Resource): void {
@@ -189,7 +189,7 @@ export class Observer implements ClientObserver {
     return runQuery(query, { session, services: this.node.services(), observed: this });
   }
 
-  /** Clears the history. Keeps the open connections and `autoCreated`. */
+  /** Clears the history. Keeps the open connections, `autoCreated` and `deleted`. */
   reset(): void {
     this.onReset?.();
     this.writes.clear();

@@ -82,10 +82,7 @@ export const metadata = serve({
       else denied.add(name);
     });
     return Promise.resolve(checked)
-      .then(() => {
-        services.observer?.onAutoCreation(creatable);
-        return createMissingTopics(creatable, context, services);
-      })
+      .then(() => createMissingTopics(creatable, context, services))
       .then((errors) => {
         const isAtOnce = isLikeKafkaJs(context) && services.settings.isLenient('new-topic-at-once');
         if (isAtOnce) return respondWith(errors);

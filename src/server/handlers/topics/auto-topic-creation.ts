@@ -54,10 +54,13 @@ export async function createMissingTopics(
     services,
     version,
   );
+  const created: string[] = [];
   for (const { name, errorCode } of response.topics) {
+    if (errorCode === Errors.NONE) created.push(name);
     const code = metadataError(errorCode);
     if (code !== Errors.NONE) errors.set(name, code);
   }
+  services.observer?.onAutoCreation(context.session, created);
   return errors;
 }
 

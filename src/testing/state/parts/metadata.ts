@@ -51,6 +51,10 @@ export const metadataPart = (
       // The records of a snapshot belong to the id of their topic.
       return inUse.has(name) && (id === savedId || wanted === this.initial);
     });
+    for (const { name, id } of staying) {
+      if (savedByName.has(name) || keepsTopic(name)) continue;
+      cluster.leftoverTopics.onKept(id, [...(inUse.get(name) ?? [])]);
+    }
     const byName = new Map([
       ...savedByName,
       ...staying.map((topic) => [topic.name, topic] as const),
