@@ -3,7 +3,7 @@ const { copyFileSync, existsSync, readFileSync } = require('node:fs');
 const { posix, resolve } = require('node:path');
 
 const root = resolve(__dirname, '..');
-// build.js has recorded the state of the sources. `npm pack` gets here twice.
+// build.js has recorded the state of the sources.
 const state = resolve(root, 'dist/sources.cache');
 const stamp = resolve(root, 'dist/types.cache');
 if (existsSync(stamp) && readFileSync(stamp).equals(readFileSync(state))) process.exit();

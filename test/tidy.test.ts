@@ -205,6 +205,7 @@ test.each([...generatedDocs()])('docs/%s is what `npm run docs` writes', (file, 
 
 describe('the package', () => {
   interface Manifest {
+    readonly scripts: Readonly<Record<string, string>>;
     readonly dependencies: Readonly<Record<string, string>>;
     readonly devDependencies: Readonly<Record<string, string>>;
     readonly optionalDependencies: Readonly<Record<string, string>>;
@@ -227,6 +228,11 @@ describe('the package', () => {
     };
     const loose = Object.entries(all).filter(([, version]) => !/^\d+\.\d+\.\d+$/.test(version));
     expect(loose).toEqual([]);
+  });
+
+  test('has no script about which npm warns when it installs the tarball', () => {
+    const names = Object.keys(manifest.scripts);
+    expect(names.filter((name) => /^((pre|post)?install|prepare)$/.test(name))).toEqual([]);
   });
 
   test('has no dependencies with install scripts', () => {

@@ -1,11 +1,11 @@
-/** The ways into a CI job besides the image: a git URL, and the GitHub action. */
-import { match, ok } from 'node:assert';
-import { cpSync, existsSync, mkdirSync, writeFileSync } from 'node:fs';
+/** The ways into a CI job besides the image: the npm package, and the GitHub action. */
+import { doesNotMatch, ok } from 'node:assert';
+import { existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { packedPackage, ROOT } from '../embed/project';
 import { cacheDir, installFromCondaForge } from '../support/cache';
 import { temporaryDir } from '../support/ottla';
-import { isInstalled, runOrThrow, Server } from '../support/process';
+import { runOrThrow, Server } from '../support/process';
 import type { OwnBrokersSuite } from '../support/suite';
 import { actionCases } from './action';
 
@@ -15,15 +15,10 @@ export const suites: readonly OwnBrokersSuite[] = [
   {
     name: 'install',
     broker: 'own',
-    missing: async () => ((await isInstalled('git')) ? undefined : 'git is missing'),
+    missing: async () => undefined,
     cases: [
       {
-        name: 'a git URL gives the library, its types and the command',
-        isLong: true,
-        run: installFromGit,
-      },
-      {
-        name: 'the command works without optional packages',
+        name: 'npm installs the package without scripts, and it works without optional packages',
         isLong: true,
         run: installWithoutOptional,
       },
@@ -45,38 +40,13 @@ export const suites: readonly OwnBrokersSuite[] = [
   },
 ];
 
-async function installFromGit(): Promise<void> {
-  const { path, end } = temporaryDir();
-  try {
-    const [repository, cwd] = [join(path, 'repository'), join(path, 'project')];
-    await commitWorkingTree(repository);
-    mkdirSync(cwd);
-    writeFileSync(join(cwd, 'package.json'), '{}');
-    // npm 12 installs from git only if it is told to.
-    const env = { npm_config_allow_git: 'root', npm_config_prefer_offline: 'true' };
-    const options = { cwd, env, timeoutMs: TIMEOUT_MS };
-    await runOrThrow('npm', ['install', '-D', '--no-audit', `git+file://${repository}`], options);
-
-    const uses = `require('ottla').connectBroker().then((broker) => broker.produce('orders', [{ value: 'tea' }]))
-      .then(() => console.log('produced'))`;
-    const exec = ['exec', '--topics', 'orders', '--', process.execPath, '-e', uses];
-    match((await runOrThrow('node_modules/.bin/ottla', exec, options)).stdout, /produced/);
-    cpSync(join(ROOT, 'compat-tests/embed/projects/types/consumer.ts'), join(cwd, 'consumer.ts'));
-    const types = ['--types', 'node', '--typeRoots', join(ROOT, 'node_modules/@types')];
-    const check = ['--noEmit', '--strict', '--skipLibCheck', '--module', 'node16', ...types];
-    await runOrThrow(join(ROOT, 'node_modules/.bin/tsc'), [...check, 'consumer.ts'], options);
-  } finally {
-    end();
-  }
-}
-
 async function installWithoutOptional(): Promise<void> {
   const { path: cwd, end } = temporaryDir();
   try {
     writeFileSync(join(cwd, 'package.json'), '{}');
     const options = { cwd, env: { npm_config_prefer_offline: 'true' }, timeoutMs: TIMEOUT_MS };
     const install = ['install', '--omit=optional', '--no-audit', await packedPackage()];
-    await runOrThrow('npm', install, options);
+    doesNotMatch((await runOrThrow('npm', install, options)).stderr, /warn.*script/);
     ok(!existsSync(join(cwd, 'node_modules/ffi-rs')));
 
     // This is large enough for zero-copy.
@@ -95,18 +65,4 @@ async function installWithoutOptional(): Promise<void> {
   } finally {
     end();
   }
-}
-
-/** Creates a repository with the files of this one, also with changes that are not committed. */
-async function commitWorkingTree(cwd: string): Promise<void> {
-  const list = ['ls-files', '-z', '--cached', '--others', '--exclude-standard'];
-  const { stdout } = await runOrThrow('git', list, { cwd: ROOT });
-  for (const file of stdout.split('\0')) {
-    if (file === '' || !existsSync(join(ROOT, file))) continue;
-    cpSync(join(ROOT, file), join(cwd, file), { verbatimSymlinks: true });
-  }
-  const author = ['-c', 'user.name=test', '-c', 'user.email=test@example.com'];
-  await runOrThrow('git', ['init'], { cwd });
-  await runOrThrow('git', ['add', '.'], { cwd });
-  await runOrThrow('git', [...author, 'commit', '--no-gpg-sign', '-qm', 'ottla'], { cwd });
 }
