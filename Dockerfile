@@ -12,7 +12,7 @@ WORKDIR /source
 COPY package.json package-lock.json ./
 COPY image/build/install.sh image/build/
 RUN bash image/build/install.sh
-COPY LICENSE tsconfig.json ./
+COPY LICENSE NOTICE tsconfig.json ./
 COPY scripts scripts
 COPY src src
 COPY web web
@@ -38,7 +38,7 @@ RUN ["bash", "/usr/lib/ottla/image/build/layout.sh"]
 RUN ["bash", "/usr/lib/ottla/image/build/cache-code.sh"]
 
 LABEL org.opencontainers.image.title="ottla" \
-      org.opencontainers.image.description="A broker that speaks Kafka's wire protocol" \
+      org.opencontainers.image.description="A Kafka-compatible broker for tests, CI and development" \
       org.opencontainers.image.licenses="Apache-2.0"
 # A number, so that Kubernetes can see that it is not root.
 USER 1000

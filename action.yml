@@ -1,6 +1,6 @@
 # docs/guides/containers.md has an example.
 name: ottla
-description: Starts a broker that speaks Kafka's protocol for the following steps of the job.
+description: Starts a Kafka-compatible broker for the following steps of the job.
 branding:
   icon: message-square
   color: blue

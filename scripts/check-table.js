@@ -135,4 +135,5 @@ module.exports = {
   'docs/alerts.yml': 'prometheus',
   'docs/grafana-dashboard.json': 'prometheus',
   LICENSE: 'lint',
+  NOTICE: 'lint',
 };

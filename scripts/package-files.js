@@ -85,7 +85,7 @@ function writeFiles(dir, { hasAddOns }) {
     ...ASSETS.map((path) => `node_modules/${path}`),
     ...filesIn('dist/console'),
   ];
-  const paths = new Set([...loaded, ...loaded.flatMap(manifestsAbove), 'LICENSE']);
+  const paths = new Set([...loaded, ...loaded.flatMap(manifestsAbove), 'LICENSE', 'NOTICE']);
   const licenses = thirdPartyLicenses(root, [...paths]);
 
   fs.rmSync(dir, { recursive: true, force: true });

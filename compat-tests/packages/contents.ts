@@ -24,6 +24,7 @@ const FILES = join(ROOT, 'build/ottla');
 function checkVersionAndLicenses(dir: string): void {
   equal(JSON.parse(read(dir, 'package.json')).version, VERSION);
   equal(read(dir, 'LICENSE'), read(ROOT, 'LICENSE'));
+  equal(read(dir, 'NOTICE'), read(ROOT, 'NOTICE'));
   const licenses = read(dir, 'THIRD-PARTY-LICENSES.txt');
   const installed = filesIn(dir).flatMap(
     (path) => path.match(/node_modules\/((?:@[^/]+\/)?[^@/]+)$/)?.[1] ?? [],
@@ -126,6 +127,7 @@ export const parts = [
     unpacked('npm', 'the npm package has the version and licenses, and no other package', (at) => {
       equal(JSON.parse(read(at, 'package.json')).version, VERSION);
       match(read(at, 'LICENSE'), /Apache License/);
+      match(read(at, 'NOTICE'), /trademarks/);
       match(read(at, 'dist/jose-license.txt'), /MIT/);
       match(read(at, 'dist/unbash-license.txt'), /Permission to use, copy, modify/);
       match(read(at, 'dist/console/licenses.txt'), /^preact$/m);

@@ -9,7 +9,7 @@ npm prune --omit=dev --ignore-scripts --no-audit --no-fund --offline
 mkdir -p "$target/dist"
 cp dist/{ottla.js,{command,offload-worker}{,.*}.js,*-license.txt} "$target/dist"
 cp -r dist/console "$target/dist"
-cp -r LICENSE package.json node_modules "$target"
+cp -r LICENSE NOTICE package.json node_modules "$target"
 
 cd "$target/node_modules"
 # Native code for other systems.

@@ -6,7 +6,7 @@
   <version>${revision}</version>
 
   <name>ottla</name>
-  <description>A Kafka-compatible broker for tests with JUnit and Spring, without Docker</description>
+  <description>A Kafka-compatible broker for tests with JUnit and Spring, without Docker. Apache Kafka is a trademark of the Apache Software Foundation, which is not affiliated with ottla.</description>
   <url>${repository.url}</url>
   <licenses>
     <license>
@@ -98,6 +98,7 @@
                      modificationtime="2026-01-01T00:00:00"/>
                 <checksum file="${own}/ottla.zip" algorithm="SHA-256" fileext=".sha256" forceoverwrite="true"/>
                 <copy file="${ottla.files}/LICENSE" todir="${meta}"/>
+                <copy file="${ottla.files}/NOTICE" todir="${meta}"/>
                 <concat destfile="${meta}/THIRD-PARTY-LICENSES.txt" encoding="UTF-8" outputencoding="UTF-8">
                   <header trimleading="yes">Gson, in the package dev.ottla.shaded.gson
                     Copyright 2008 Google Inc.

@@ -55,7 +55,7 @@ export async function runWithYargs(
   const { version } = require('../../../package.json') as { readonly version: string };
   const parser = yargs(args)
     .scriptName('ottla')
-    .usage('$0 <command>\n\nA broker that speaks Kafka’s wire protocol.');
+    .usage('$0 <command>\n\nA Kafka-compatible broker for tests, CI and development.');
   for (const [usage, describe, options, run] of COMMANDS) {
     parser.command(usage, describe, (inner) => options(inner, args), run);
   }
