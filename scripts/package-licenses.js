@@ -3,6 +3,15 @@ const { readdirSync, readFileSync } = require('node:fs');
 const { join } = require('node:path');
 
 const RULE = '='.repeat(100);
+const LINKED_LICENSES = join(__dirname, 'linked-licenses.txt');
+/** According to its CMakeLists.txt, this add-on has only its own C code. */
+const WITHOUT_LIBRARIES = 'fs-native-extensions';
+/** A source path in Cargo's registry, or among the dependencies of Rust's standard library. */
+const CRATE_PATH = /(?:index\.crates\.io-\w+|rust[/\\]deps)[/\\]([\w-]+?)-(\d+\.\d+\.\d+)/g;
+
+/** The `[name, version]` of the Rust crates that a binary names. */
+const cratesIn = (file) =>
+  Array.from(readFileSync(file, 'latin1').matchAll(CRATE_PATH), (match) => match.slice(1));
 
 /** The part of `text` from the first match of `start` on. */
 function from(start, text) {
@@ -11,6 +20,13 @@ function from(start, text) {
   return text.slice(index);
 }
 
+/** The MIT license without a copyright line. */
+function mitTerms() {
+  const license = readFileSync(join(__dirname, '../node_modules/jose/LICENSE.md'), 'utf8');
+  return from(/Permission is hereby granted/, license).trim();
+}
+
+const packageOf = (path) => path.match(/.*node_modules\/(@[^/]+\/)?[^/]+/)?.[0];
 const firstComment = (code) => code.match(/(^\/\/.*\n)+/m)[0].replace(/^\/\/ ?/gm, '');
 
 /**
@@ -21,7 +37,7 @@ const WITHOUT_FILE = {
   '@bokuweb/zstd-wasm': (read) => [
     from(/^## License/m, read('@bokuweb/zstd-wasm/README.md')),
     'The glue code: Copyright (c) bokuweb',
-    from(/Permission is hereby granted/, read('jose/LICENSE.md')),
+    mitTerms(),
     'Zstandard: Copyright (c) Meta Platforms, Inc. and affiliates. All rights reserved.',
     from(/Redistribution and use/, read('secure-json-parse/LICENSE')),
   ],
@@ -40,10 +56,10 @@ const WITHOUT_FILE = {
 function thirdPartyLicenses(root, paths) {
   const read = (...path) => readFileSync(join(root, ...path), 'utf8').replaceAll('\r\n', '\n');
   const manifestOf = (dir) => JSON.parse(read(dir, 'package.json'));
-  const packagesOfFiles = paths.flatMap(
-    (path) => path.match(/.*node_modules\/(@[^/]+\/)?[^/]+/)?.[0] ?? [],
-  );
+  const packagesOfFiles = paths.flatMap((path) => packageOf(path) ?? []);
   const dirs = [...new Set([...packagesOfFiles, 'node_modules/jose', 'node_modules/unbash'])];
+  const loaderOf = (dir) =>
+    dirs.find((other) => manifestOf(other).optionalDependencies?.[manifestOf(dir).name]);
 
   function textsOf(dir) {
     const { name, os } = manifestOf(dir);
@@ -53,7 +69,7 @@ function thirdPartyLicenses(root, paths) {
     if (licenses.length > 0) return [...licenses, ...notices].map((file) => read(dir, file));
     if (name in WITHOUT_FILE) return WITHOUT_FILE[name]((path) => read('node_modules', path));
     // The build of an add-on for one system has the license of the package that loads it.
-    const loader = dirs.find((other) => manifestOf(other).optionalDependencies?.[name]);
+    const loader = loaderOf(dir);
     if (os !== undefined && loader !== undefined) return textsOf(loader);
     throw new Error(`${dir} has no license file. Add it to scripts/package-licenses.js.`);
   }
@@ -69,7 +85,27 @@ function thirdPartyLicenses(root, paths) {
     ...[...new Set(sections)].sort(),
     section("The packages in the console's page", [read('dist/console/licenses.txt')]),
   ];
+  const binaries = paths.filter(
+    (path) => path.endsWith('.node') && !path.includes(WITHOUT_LIBRARIES),
+  );
+  const linked = binaries.flatMap((path) => {
+    const dir = packageOf(path);
+    const { name, version } = manifestOf(loaderOf(dir) ?? dir);
+    return [`${name} ${version}`, ...cratesIn(join(root, path)).map(([crate]) => crate)];
+  });
+  if (linked.length > 0)
+    all.push(section('The libraries in the add-ons', [linkedLicenses(linked)]));
   return `${all.join('\n\n')}\n`;
 }
 
-module.exports = { thirdPartyLicenses };
+/** Throws unless the text covers all of these add-ons and crates. */
+function linkedLicenses(names) {
+  const text = readFileSync(LINKED_LICENSES, 'utf8');
+  const missing = names.find((name) => !text.includes(`\n- ${name}\n`));
+  if (missing === undefined) return text;
+  throw new Error(
+    `${LINKED_LICENSES} lacks ${missing}. Check the table in scripts/linked-licenses.js, and run it.`,
+  );
+}
+
+module.exports = { cratesIn, LINKED_LICENSES, mitTerms, thirdPartyLicenses };

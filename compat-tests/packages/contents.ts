@@ -137,6 +137,9 @@ export const parts = [
     unpacked('archive', 'the archive has the version, all licenses and add-ons', async (cwd) => {
       checkVersionAndLicenses(cwd);
       match(read(cwd, 'runtime/LICENSE'), /^Node\.js is licensed.*OpenSSL/s);
+      for (const library of ['libffi', 'mimalloc', 'zstd']) {
+        ok(read(cwd, 'THIRD-PARTY-LICENSES.txt').includes(`${library}/LICENSE:`), library);
+      }
       // ottla would silently use JavaScript instead of an add-on that does not load.
       const script =
         "['@node-rs/crc32', 'lz4-napi', 'snappy', 'ffi-rs'].map(require); process.version";

@@ -4,12 +4,14 @@ set -euo pipefail
 target=$1
 
 node scripts/build.js
+# Collects the licenses, which needs some of the development packages.
+node -e 'require("./scripts/package-files").writeFiles("build/files", { hasAddOns: true })'
 npm prune --omit=dev --ignore-scripts --no-audit --no-fund --offline
 
 mkdir -p "$target/dist"
 cp dist/{ottla.js,{command,offload-worker}{,.*}.js,*-license.txt} "$target/dist"
 cp -r dist/console "$target/dist"
-cp -r LICENSE NOTICE package.json node_modules "$target"
+cp -r LICENSE NOTICE build/files/THIRD-PARTY-LICENSES.txt package.json node_modules "$target"
 
 cd "$target/node_modules"
 # Native code for other systems.
