@@ -7,6 +7,7 @@
 import { execFileSync } from 'node:child_process';
 import { randomInt } from 'node:crypto';
 import { parseArgs } from 'node:util';
+import { suites as api } from './api/suite';
 import { suites as chaos } from './chaos/suite';
 import { suite as cluster } from './cluster/suite';
 import { suites as commands } from './commands/suite';
@@ -57,6 +58,7 @@ import type { AnySuite } from './support/suite';
 import { suites as windows } from './windows/suite';
 
 const SUITES: readonly AnySuite[] = [
+  ...api,
   cluster,
   ...commands,
   compaction,

@@ -48,6 +48,7 @@ const ROWS = [
   ['node', 'ci', 'computes', 92, 78],
   ['windows', 'all', 'computes', 124, 25],
   ['install', 'ci', 'computes', 431, 140],
+  ['api', 'ci', 'computes', 20, 10],
   ['commands', 'ci', 'computes', 76, 56],
   ['kafka-tools', 'ci', 'computes', 616, 171],
   ['registry-protoc', 'ci', 'computes', 65, 49],

@@ -21,7 +21,7 @@ test.each([
   [['src/group/README.md'], []],
   [
     ['src/cli/kafka-scripts/a.ts'],
-    ['test:slow test/cli/kafka-scripts/', 'compat --short kafka-tools'],
+    ['test:slow test/cli/kafka-scripts/', 'compat --short kafka-tools api'],
   ],
   [['test/group/a.ts', 'test/tools/http/a.ts'], ['test:slow test/group/']],
   [['test/group/a.ts', 'jest.config.js'], ['test:slow']],
