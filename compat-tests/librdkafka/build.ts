@@ -121,7 +121,12 @@ export async function runTests(
   for (const [failure] of finished.stderr.matchAll(/### Test .*\n.*\n|\|FATAL\|.*\n/gm)) {
     process.stdout.write(failure);
   }
-  return resultsOf(numbers, finished);
+  const results = resultsOf(numbers, finished);
+  // The runner also reports success if the filter matches nothing. `[ … ]` starts a subtest.
+  if (env.SUBTESTS !== undefined && !finished.stderr.includes(`${env.SUBTESTS} ]`)) {
+    throw new Error(`no subtest of ${numbers} ends with '${env.SUBTESTS}'`);
+  }
+  return results;
 }
 
 /** Reads the runner's table. Throws if a test did not run, or if the runner itself failed. */
