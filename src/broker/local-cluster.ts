@@ -26,22 +26,24 @@ export interface LocalCluster {
 export interface ClusterSize {
   /** How many of the brokers are also controllers. */
   readonly controllers: number;
+  /** The id of the first node, 1 by default. The others count up from it. */
+  readonly firstId?: NodeId;
   readonly host?: string;
   /** For each broker, its port for clients and then the one for controllers. */
   readonly ports: readonly number[];
   readonly dataDir: (nodeId: NodeId) => string;
 }
 
-/** Describes a new cluster. The ids of the nodes start with 1. */
+/** Describes a new cluster. */
 export function newLocalCluster(random: Platform['random'], size: ClusterSize): LocalCluster {
-  const { controllers, host = 'localhost', ports, dataDir } = size;
+  const { controllers, firstId = 1, host = 'localhost', ports, dataDir } = size;
   const nodes = Array.from({ length: ports.length / 2 }, (_, index) => ({
-    nodeId: index + 1,
+    nodeId: firstId + index,
     isController: index < controllers,
     host,
     port: ports[2 * index] as number,
     controllerPort: ports[2 * index + 1] as number,
-    dataDir: dataDir(index + 1),
+    dataDir: dataDir(firstId + index),
     directoryId: randomUuid(random),
   }));
   return { clusterId: randomUuid(random), nodes };

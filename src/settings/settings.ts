@@ -211,7 +211,7 @@ function checkText(definition: SettingDefinition, text: string): void {
 }
 
 /** `broker.id` is the old name of `node.id`. */
-function withNodeId(properties: Properties): Properties {
+export function withNodeId(properties: Properties): Properties {
   const nodeId = properties.get('node.id');
   const brokerId = properties.get('broker.id');
   if (brokerId === undefined) return properties;

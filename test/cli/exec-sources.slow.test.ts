@@ -145,6 +145,15 @@ test('with --port, the brokers of a cluster have consecutive ports', async () =>
   });
 });
 
+test('with a list in --port, each broker has its own port, or a free one for 0', async () => {
+  const [second, third] = [await freePort(), await freePort()];
+  await during(['--nodes', '3', '--port', `0,${second},${third}`], async ({ KAFKA_BROKERS }) => {
+    const ports = KAFKA_BROKERS?.match(/\d+/g)?.map(Number) ?? [];
+    expect(ports.slice(1)).toEqual([second, third]);
+    for (const port of ports) expect(await isOpen('localhost', port)).toBe(true);
+  });
+});
+
 test.each([
   [['--export', 'A={prot}'], /has \{prot\}, but these options offer only \{brokers\}, \{host\}/],
   [['--export', 'A={password}'], /has \{password\}/],
@@ -154,6 +163,8 @@ test.each([
   [['secure.yml', '--file', 'secure.yml'], /only one file/],
   [['--memory'], /exec has no option --memory: see --help/],
   [['--env', 'A=1'], /to set a variable, write --export A=1/],
+  [['--nodes', '3', '--port', '9092,9094'], /--port needs 1 or 3 different ports/],
+  [['--nodes', '2', '--port', '9092,9092'], /--port needs 1 or 2 different ports/],
   [['--nodes', '3', '--host', '0.0.0.0'], /with --nodes the host is localhost/],
 ])('%j is rejected, and the command does not run', async (options, message) => {
   place.write('secure.yml', compose(19_092, 'SASL_PLAINTEXT'));

@@ -28,7 +28,7 @@ interface TestOptions extends StartOptions {
 
 /** Like the lists of a plan, these settings describe one node. */
 const PER_NODE_SETTINGS = [
-  /^(node\.id|broker\.id|broker\.rack|(metadata\.)?log\.dirs?|ottla\.format\..*)$/,
+  /^(broker\.rack|(metadata\.)?log\.dirs?|ottla\.format\..*)$/,
   /listener|^security\.inter\.broker\.protocol$/,
 ];
 const DEFAULTS: Defaults = { use: 'tests with one broker in memory', port: '0' };
@@ -97,9 +97,17 @@ async function startSeveral(
   );
   const merged = merge(new Map(shared), set, flagProperties({ ...options, memory: false }));
   const settings = isForKafka ? merged : withFastDefaults(merged, 'tests');
-  const port = parseInteger('--port', options.port ?? '0', 65_536 - brokers);
+  const ports = parsePorts(options.port ?? '0', brokers);
   const access = clientAccess(options, planOf(settings), platform, () => 'localhost');
-  const layout = { brokers, port, topics: existing.topics, control: true };
-  const broker = await startNodes(platform, layout, settings, access);
+  const layout = { brokers, topics: existing.topics, control: true };
+  const broker = await startNodes(platform, layout, settings, access, ports);
   return { broker, failed: broker.failed, access };
+}
+
+function parsePorts(text: string, brokers: number): number[] {
+  if (!text.includes(',')) return [parseInteger('--port', text, 65_536 - brokers)];
+  const ports = text.split(',').map((port) => parseInteger('--port', port, 65_535));
+  const fixed = ports.filter((port) => port !== 0);
+  if (ports.length === brokers && new Set(fixed).size === fixed.length) return ports;
+  throw new ExitError(USAGE, `ottla: --port needs 1 or ${brokers} different ports, not '${text}'.`);
 }

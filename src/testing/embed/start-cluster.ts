@@ -18,7 +18,7 @@ import { memoryDisk } from '../../platform/memory-disk';
 import type { Platform } from '../../platform/platform';
 import { withFastDefaults } from '../../settings/differences';
 import { withOwnHttpPort } from '../../settings/http-port';
-import type { Properties } from '../../settings/settings';
+import { type Properties, withNodeId } from '../../settings/settings';
 import { checkFields, integer, type OptionNames } from '../helpers/arguments';
 import type { ClientSecurity, ClusterNode } from '../types';
 import { JOURNAL_SIZE, type WithHelpers, withHelpers } from '../with-helpers';
@@ -29,7 +29,7 @@ import { platformFor, type Running, SHARED_OPTIONS, type SharedOptions } from '.
 import { brokerSettings } from './topics';
 
 export interface StartClusterOptions extends SharedOptions {
-  /** The number of brokers; 3 by default. Their ids start with 1. */
+  /** The number of brokers; 3 by default. Their ids start at the setting `node.id`, or at 1. */
   readonly brokers?: number;
   /** How many brokers are also controllers: by default 3, or 1 if there are fewer brokers. */
   readonly controllers?: number;
@@ -77,6 +77,7 @@ export async function startNodes(
   options: Omit<StartClusterOptions, 'settings' | keyof SecurityOptions>,
   settings: Properties,
   access: ClientAccess | undefined,
+  clientPorts: readonly number[] = [options.port ?? 0],
 ): Promise<RunningCluster> {
   const {
     brokers = 3,
@@ -84,10 +85,12 @@ export async function startNodes(
     dataDir,
     topics = [],
   } = options;
-  const ports = await portsOf(base, brokers, options.port ?? 0);
+  const ports = await portsOf(base, brokers, clientPorts);
+  const shared = new Map([...settings].filter(([name]) => !/^(node|broker)\.id$/.test(name)));
   const dir = dataDir === undefined ? '/ottla' : resolve(dataDir);
   const local = newLocalCluster(base.random, {
     controllers,
+    firstId: firstIdOf(settings, brokers),
     ports,
     dataDir: (nodeId) => (dataDir === undefined ? dir : `${dir}/node-${nodeId}`),
   });
@@ -95,7 +98,7 @@ export async function startNodes(
   const cluster = new EmbeddedCluster(
     base,
     membersOf(local).map(({ plan, format }) => {
-      const own = [JOURNAL_SIZE, ...withOwnHttpPort(settings, httpPorts)];
+      const own = [JOURNAL_SIZE, ...withOwnHttpPort(shared, httpPorts)];
       const all = new Map([...toSettings(withClientAccess(plan, access)), ...own]);
       return {
         plan: withNodesAsSuperUsers(planOf(all), access),
@@ -109,17 +112,28 @@ export async function startNodes(
   return withHelpers(cluster, options, running(cluster, clientSecurity(access)));
 }
 
-/** For each node, the port for clients and then the one for controllers. */
-async function portsOf({ network, random }: Platform, brokers: number, first: number) {
-  if (first === 0) return freePorts(network, random, 2 * brokers);
-  if (first + brokers > 65_536) {
+function firstIdOf(settings: Properties, brokers: number): number {
+  const id = withNodeId(settings).get('node.id')?.trim() ?? '1';
+  const maxId = 2 ** 31 - brokers;
+  if (/^\d+$/.test(id) && Number(id) <= maxId) return Number(id);
+  throw new OperatorError(`node.id must be a number from 0 to ${maxId}, not '${id}'.`);
+}
+
+/**
+ * For each node, the port for clients and then the one for controllers. `given` has the port for
+ * clients of each node, or only that of the first one. 0 stands for a free port.
+ */
+async function portsOf({ network, random }: Platform, brokers: number, given: readonly number[]) {
+  const [first = 0] = given;
+  const wanted = Array.from({ length: brokers }, (_, at) => given[at] ?? (first && first + at));
+  if (wanted.some((port) => port > 65_535)) {
     throw new OperatorError(
       `The port must be a number from 0 to ${65_536 - brokers}, not ${first}.`,
     );
   }
   const free = await freePorts(network, random, 2 * brokers);
-  const ofControllers = free.filter((port) => port < first || port >= first + brokers);
-  return ofControllers.slice(0, brokers).flatMap((port, index) => [first + index, port]);
+  const spare = free.filter((port) => !wanted.includes(port));
+  return wanted.flatMap((port) => [port || spare.pop(), spare.pop()] as number[]);
 }
 
 function running(
