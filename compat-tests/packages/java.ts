@@ -1,5 +1,5 @@
 /** Runs the tests of packages/java, and examples/junit with the jar of release/. */
-import { equal, match } from 'node:assert';
+import { doesNotMatch, equal, match, ok } from 'node:assert';
 import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { QUICK_JVM } from '../support/apache-kafka';
@@ -81,14 +81,33 @@ const withDownload: Case = {
     }),
 };
 
-const withOldJUnit: Case = {
-  name: 'the example for JUnit also passes with JUnit 5.8',
+/** The dependency that brings Node.js, as a guide shows it. */
+function nodeDependency(guide: string): string {
+  const text = fs.readFileSync(join(ROOT, 'docs/guides', guide), 'utf8');
+  const [xml] = /<dependency>\s*<groupId>com\.microsoft.*?<\/dependency>/s.exec(text) ?? [];
+  ok(xml, `${guide} does not show the dependency`);
+  return xml;
+}
+
+const withOnlyMaven: Case = {
+  name: 'the example passes with JUnit 5.8, and offline with Node.js from a Maven repository',
   isLong: true,
   run: () =>
     inProject(EXAMPLE, async (project) => {
       await installJar(project);
+      const dependency = nodeDependency('junit.md');
+      equal(nodeDependency('spring-boot.md'), dependency);
+      const pom = join(project.dir, 'pom.xml');
+      const text = fs.readFileSync(pom, 'utf8');
+      fs.writeFileSync(pom, text.replace('</dependencies>', `${dependency}</dependencies>`));
+      // This run also fills Maven's local repository.
       const args = [...BATCH, WITH_JAR, '-Djunit.version=5.8.2', 'test'];
       match((await project.runOrThrow('mvn', args, { env: WITH_NODE })).stdout, passed('3'));
+
+      const env = { ...QUICK, OTTLA_MIRROR: 'http://unreachable.invalid' };
+      const { stdout, stderr } = await project.runOrThrow('mvn', ['--offline', ...args], { env });
+      match(stdout, passed('3'));
+      doesNotMatch(stdout + stderr, /Downloading/);
     }),
 };
 
@@ -134,7 +153,7 @@ export const parts = [
     ownTests('the Java package passes its own tests and the shared scenarios'),
     long(ownTests('Java checks a guarantee', '-Dtest=DeliveryCheck,SinkCheck')),
     withDownload,
-    withOldJUnit,
+    withOnlyMaven,
     withDuplicates,
   ),
   part(missingGradle, withGradle),

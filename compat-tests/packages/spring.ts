@@ -2,6 +2,7 @@
 import { equal, match, ok } from 'node:assert';
 import * as fs from 'node:fs';
 import { join } from 'node:path';
+import { freePort } from '../support/free-port';
 import { long } from '../support/suite';
 import { BATCH, passed, WITH_NODE } from './java';
 import {
@@ -77,6 +78,13 @@ function withJUnit4(project: Project): void {
   replaceIn(test, 'void ', 'public void ');
 }
 
+/** An annotation takes only constants. */
+async function writeFreePorts(dir: string): Promise<void> {
+  const constants = `int FIRST = ${await freePort()}, SECOND = ${await freePort()};`;
+  const source = `package checks; interface FreePorts { ${constants} }`;
+  fs.writeFileSync(join(dir, CHECKS, 'FreePorts.java'), source);
+}
+
 const withMaven = (name: string, tests: number, change?: (project: Project) => void): Case => ({
   name: `@EmbeddedOttla works ${name}`,
   matrix: 'Spring Boot',
@@ -86,6 +94,7 @@ const withMaven = (name: string, tests: number, change?: (project: Project) => v
       fs.cpSync(join(__dirname, 'spring'), join(dir, CHECKS), { recursive: true });
       const resources = join(dir, 'src/test/resources');
       fs.cpSync(join(dir, CHECKS, 'broker.properties'), join(resources, 'broker.properties'));
+      await writeFreePorts(dir);
       await useBuiltJar(dir);
       change?.(project);
       const { stdout } = await project.runOrThrow('mvn', [...BATCH, 'test'], { env });
@@ -110,13 +119,13 @@ const withGradle: Case = {
 export const parts = [
   part(
     needs('mvn'),
-    withMaven('with Spring Boot 4', 21),
+    withMaven('with Spring Boot 4', 24),
     ...[
-      withMaven('with Spring Boot 3.5', 21, (project) => useOlderBoot(project, '3.5.16')),
-      withMaven('with Spring Boot 3.1', 21, (project) => useOlderBoot(project, '3.1.12')),
-      withMaven('with Spring Boot 2.7 and JUnit 4', 21, withJUnit4),
-      withMaven("without Kafka's server and Scala", 20, withoutServer),
-      withMaven('without spring-kafka-test', 12, withoutKafkaTest),
+      withMaven('with Spring Boot 3.5', 24, (project) => useOlderBoot(project, '3.5.16')),
+      withMaven('with Spring Boot 3.1', 24, (project) => useOlderBoot(project, '3.1.12')),
+      withMaven('with Spring Boot 2.7 and JUnit 4', 24, withJUnit4),
+      withMaven("without Kafka's server and Scala", 23, withoutServer),
+      withMaven('without spring-kafka-test', 14, withoutKafkaTest),
     ].map(long),
   ),
   part(missingGradle, withGradle),

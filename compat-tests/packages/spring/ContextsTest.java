@@ -16,6 +16,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.logging.Logger;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.common.serialization.StringDeserializer;
 import org.junit.jupiter.api.AfterEach;
@@ -198,6 +199,43 @@ class ContextsTest {
 
     @TestPropertySource(properties = "app.kafka=localhost:${fixed}")
     static class NamesThePort extends Listens {}
+
+    @EmbeddedOttla(count = 3, ports = {FreePorts.FIRST, 0, FreePorts.SECOND}, topics = "a", brokerProperties = "node.id=5")
+    static class Cluster extends Base {}
+
+    @EmbeddedOttla(count = 3, ports = {0, 0})
+    static class TooFewPorts extends Base {}
+
+    @Test
+    void eachBrokerOfAClusterHasItsOwnPortUnlessThatIsInUse() throws Exception {
+        try (var other = new ServerSocket(FreePorts.FIRST, 1, InetAddress.getLoopbackAddress())) {
+            Ottla kafka = new Run(Cluster.class).kafka;
+            assertThat(kafka.info().brokers()).hasSize(3).endsWith("localhost:" + FreePorts.SECOND)
+                    .doesNotContain("localhost:" + other.getLocalPort());
+            assertThat(kafka.moveLeader("a", 0, 7)).isEqualTo(7);
+        }
+        assertThatThrownBy(() -> new Run(TooFewPorts.class)).hasStackTraceContaining("Give each broker a port");
+    }
+
+    @EmbeddedOttla(topics = "a", brokerProperties = {"broker.id=9", "log.dirs=/no/such", "no.such.setting=1"})
+    static class WithSettings extends Base {}
+
+    @Test
+    void aSettingTakesEffectOrCausesAWarning() {
+        assertThat(new Run(Plain.class).kafka.moveLeader("a", 0)).isZero();
+        var log = new StringBuffer();
+        var logger = Logger.getLogger("dev.ottla");
+        logger.setFilter(record -> {
+            log.append(record.getMessage());
+            return false;
+        });
+        try {
+            assertThat(new Run(WithSettings.class).kafka.moveLeader("a", 0)).isEqualTo(9);
+        } finally {
+            logger.setFilter(null);
+        }
+        assertThat(log).contains("ignores log.dirs", "no.such.setting");
+    }
 
     @EmbeddedOttla(topics = "${topic}", registry = true)
     @TestPropertySource(properties = {"topic=named", SERVERS + "=elsewhere:1", "copy=${" + EMBEDDED + "}"})

@@ -9,9 +9,12 @@ import dev.ottla.spring.EmbeddedOttla;
 import java.lang.reflect.Method;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.ExecutionException;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.common.KafkaException;
+import org.apache.kafka.common.Node;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.errors.TopicExistsException;
 import org.apache.kafka.common.serialization.StringDeserializer;
@@ -24,7 +27,8 @@ import org.springframework.kafka.test.utils.KafkaTestUtils;
 
 /** EmbeddedKafkaBroker, in a class without a Spring context. */
 @EmbeddedOttla(value = 3, topics = {"start", "end", "end"}, brokerPropertiesLocation = "classpath:broker.properties",
-        brokerProperties = {"message.max.bytes=2000", "", "no.such.setting=1", "listeners=PLAINTEXT://localhost:0"})
+        brokerProperties = {"message.max.bytes=2000", "", "no.such.setting=1", "listeners=PLAINTEXT://localhost:0",
+            "broker.rack=east"})
 class KafkaBrokerTest {
     private final EmbeddedKafkaBroker broker;
 
@@ -66,21 +70,47 @@ class KafkaBrokerTest {
 
     @Test
     void settingsOfTheAnnotationOverrideThoseOfTheFile() throws Exception {
-        var node = new ConfigResource(ConfigResource.Type.BROKER, "1");
+        var node = new ConfigResource(ConfigResource.Type.BROKER, "0");
         try (var admin = admin()) {
             var settings = admin.describeConfigs(List.of(node)).all().get().get(node);
             assertThat(settings.get("message.max.bytes").value()).isEqualTo("2000");
             assertThat(settings.get("auto.create.topics.enable").value()).isEqualTo("false");
+            assertThat(settings.get("broker.rack").value()).isEqualTo("east");
         }
     }
 
     @Test
-    void addingATopicTwiceFails() {
-        var results = broker.addTopicsWithResults(
-                new NewTopic("start", 1, (short) 1), new NewTopic("new", 1, (short) 1));
+    void theIdsOfTheBrokersStartAt0() throws Exception {
+        try (var admin = admin()) {
+            assertThat(admin.describeCluster().nodes().get()).extracting(Node::id).containsExactlyInAnyOrder(0, 1, 2);
+        }
+        broker.addTopics(new NewTopic("assigned", Map.of(0, List.of(0))));
+    }
+
+    /** This test and the one above also pass with @EmbeddedKafka of spring-kafka 4.2.0. */
+    @Test
+    void addingATopicTwiceFailsAsWithEmbeddedKafka() throws Exception {
+        var results = broker.addTopicsWithResults("start", "new");
         assertThat(results).containsEntry("new", null);
-        assertThat(results.get("start")).hasCauseInstanceOf(TopicExistsException.class);
-        assertThatThrownBy(() -> broker.addTopics("new")).hasRootCauseInstanceOf(TopicExistsException.class);
+        assertThat(results.get("start")).isInstanceOf(ExecutionException.class).hasCauseInstanceOf(TopicExistsException.class);
+        assertThatThrownBy(() -> broker.addTopics("new")).isExactlyInstanceOf(KafkaException.class)
+                .hasCauseInstanceOf(ExecutionException.class).hasRootCauseInstanceOf(TopicExistsException.class);
+
+        var known = new NewTopic("start", 1, (short) 1);
+        assertThatThrownBy(() -> broker.addTopics(known))
+                .isExactlyInstanceOf(IllegalArgumentException.class).hasMessage("topic already exists: " + known);
+        assertThatThrownBy(() -> broker.addTopicsWithResults(known)).isExactlyInstanceOf(IllegalArgumentException.class);
+        assertThatThrownBy(() -> broker.addTopics(new NewTopic("wide", 1, (short) 4)))
+                .isExactlyInstanceOf(IllegalArgumentException.class).hasMessageContaining("replication factor");
+
+        var ofClient = new NewTopic("of-client", 1, (short) 1);
+        try (var admin = admin()) {
+            admin.createTopics(List.of(ofClient)).all().get();
+        }
+        assertThatThrownBy(() -> broker.addTopics("of-client")).isExactlyInstanceOf(KafkaException.class);
+        assertThat(broker.getTopics()).doesNotContain("of-client");
+        assertThatThrownBy(() -> broker.addTopics(ofClient))
+                .isExactlyInstanceOf(KafkaException.class).hasRootCauseInstanceOf(TopicExistsException.class);
     }
 
     @Test

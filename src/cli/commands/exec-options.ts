@@ -12,7 +12,10 @@ export const EXEC_OPTIONS = {
   strict: START_OPTIONS.strict,
   topics: START_OPTIONS.topics,
   nodes: { type: 'string', describe: 'number of brokers (1)' },
-  port: { type: 'string', describe: 'port of the first broker, or of each (from the file, or free)' },
+  port: {
+    type: 'string',
+    describe: 'port of the first broker, or of each (from the file, or free)',
+  },
   host: START_OPTIONS.host,
   'advertised-host': START_OPTIONS['advertised-host'],
   user: START_OPTIONS.user,

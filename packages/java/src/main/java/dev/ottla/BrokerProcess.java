@@ -1,5 +1,6 @@
 package dev.ottla;
 
+import static java.lang.System.Logger.Level.DEBUG;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.concurrent.TimeUnit.SECONDS;
 
@@ -38,6 +39,7 @@ final class BrokerProcess {
 
     private BrokerProcess(List<String> flags) throws IOException {
         var arguments = new ArrayList<>(command());
+        if (Log.LOGGER.isLoggable(DEBUG)) arguments.add("--log-level=debug");
         arguments.addAll(flags);
         String duplicatedTopics = setting("ottla.duplicate");
         if (duplicatedTopics != null) arguments.add("--duplicate=" + duplicatedTopics);
@@ -92,7 +94,6 @@ final class BrokerProcess {
                 .filter(value -> value != null && !value.isEmpty()).findFirst().orElse(null);
     }
 
-    /** The log goes through System.err, because Surefire uses the JVM's own output as its channel. */
     private void readOutput() {
         try (var lines = process.inputReader(UTF_8)) {
             for (String line; (line = lines.readLine()) != null; ) {
@@ -101,7 +102,7 @@ final class BrokerProcess {
                 if (log.size() > KEPT_LINES) log.remove();
                 // Such a line is advice for the author of the tests, even if they pass.
                 if (line.startsWith("ottla: ")) UNCAPTURED_ERR.println(line);
-                else System.err.println("[ottla] " + line);
+                else Log.forward(line);
             }
         } catch (IOException error) {
             log.add("The rest of the log cannot be read: " + error);

@@ -1,5 +1,6 @@
 package dev.ottla;
 
+import static java.lang.System.Logger.Level.WARNING;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.nio.file.LinkOption.NOFOLLOW_LINKS;
@@ -71,7 +72,7 @@ final class Cache {
                 if (isIntact(directory)) return directory;
                 fresh = Files.createTempDirectory(directory.getParent(), "unfinished-");
             } catch (UntrustedException error) {
-                if (roots.size() > 1) System.err.println("[ottla] Skipping the cache " + root + ": " + error.getMessage());
+                if (roots.size() > 1) Log.LOGGER.log(WARNING, "Skipping the cache " + root + ": " + error.getMessage());
                 problems.append("- " + root + ": " + error.getMessage() + "\n");
                 continue;
             } catch (IOException error) {

@@ -20,7 +20,7 @@ final class Control {
     private static final int GRACE_PERIOD_MS = 60_000;
     /** These continue as long as a service makes progress, for example with its second deliveries. */
     private static final Set<String> WITHOUT_TIMEOUT = Set.of("messages", "waitForMessages", "expectMessages", "waitForIdle",
-            "checkFaults", "redeliver", "rebalance", "startCheck", "continueCheck");
+            "prepareAssertion", "checkFaults", "redeliver", "rebalance", "startCheck", "continueCheck");
 
     /** Null if another process started the broker. */
     final BrokerProcess process;

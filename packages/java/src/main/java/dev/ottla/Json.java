@@ -41,6 +41,10 @@ final class Json {
     }
 
     static JsonElement tree(Object value) {
+        // Gson would write {}, which as a filter matches every object.
+        if (value != null && value.getClass().isSynthetic()) {
+            throw new IllegalArgumentException("A lambda is not a value. To filter with it, use new Where().matching(...).");
+        }
         try {
             // The control API takes durations in milliseconds.
             var tree = VALUES.toJsonTree(value instanceof Duration duration ? duration.toMillis() : value);

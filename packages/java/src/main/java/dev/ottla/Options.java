@@ -16,10 +16,16 @@ public abstract class Options<T extends Options<T>> {
         this.create = create;
     }
 
+    T copy() {
+        T copy = create.get();
+        copy.fields = fields.deepCopy();
+        return copy;
+    }
+
     /** A copy with this value at a path of the control API, such as {@code where/headers}, under a name. */
     T with(String path, String name, Object value) {
-        T copy = create.get();
-        var parent = copy.fields = fields.deepCopy();
+        T copy = copy();
+        var parent = copy.fields;
         for (String step : path.isEmpty() ? new String[0] : path.split("/")) {
             if (!parent.has(step)) parent.add(step, new JsonObject());
             parent = parent.getAsJsonObject(step);

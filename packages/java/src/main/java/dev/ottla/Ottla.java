@@ -15,6 +15,8 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Predicate;
+import java.util.stream.IntStream;
 
 /**
  * A Kafka-compatible broker for tests, with its helpers. Get one from {@link OttlaTest}, {@link
@@ -46,11 +48,16 @@ public final class Ottla implements AutoCloseable {
         /** A setting of Kafka's brokers, such as {@code num.partitions}. */
         public Builder setting(String name, Object value) { return arguments("--set", name + "=" + value); }
 
-        /** The number of brokers, whose ids start at 1. By default there is one. */
+        /** The number of brokers, by default one. Their ids count up from 1, or from the setting {@code node.id}. */
         public Builder nodes(int count) { return arguments("--nodes=" + count); }
 
-        /** The port of the first broker. By default it takes a free one. */
+        /** The port of the first broker. The others take the ports after it. By default, all take free ones. */
         public Builder port(int port) { return arguments("--port=" + port); }
+
+        /** The port of each broker, where 0 stands for a free one. */
+        public Builder ports(int... ports) {
+            return arguments("--port=" + String.join(",", IntStream.of(ports).mapToObj(String::valueOf).toList()));
+        }
 
         /** Whether a schema registry runs too. */
         public Builder registry(boolean isOn) { return isOn ? arguments("--registry") : this; }
@@ -174,7 +181,12 @@ public final class Ottla implements AutoCloseable {
 
     /** The same for the messages that match. */
     public List<Message> messages(String topic, Where where) {
-        return read("messages", where, "topic", topic);
+        return reader(topic, where).messages();
+    }
+
+    /** The same with a lambda, as in {@link Where#matching}. */
+    public List<Message> messages(String topic, Predicate<Message> predicate) {
+        return messages(topic, new Where().matching(predicate));
     }
 
     /** Waits for at least {@code count} messages, which must be 1 or more, and returns all of them. */
@@ -184,7 +196,12 @@ public final class Ottla implements AutoCloseable {
 
     /** The same for the messages that match. After a timeout, the error shows the closest ones. */
     public List<Message> waitForMessages(String topic, int count, Where where) {
-        return read("waitForMessages", where, "topic", topic, "count", count);
+        return reader(topic, where).waitFor(count);
+    }
+
+    /** The same with a lambda, as in {@link Where#matching}. */
+    public List<Message> waitForMessages(String topic, int count, Predicate<Message> predicate) {
+        return waitForMessages(topic, count, new Where().matching(predicate));
     }
 
     /** Expects exactly {@code count} messages, which can be 0, once the service is idle. It watches for at least 500 ms. */
@@ -194,7 +211,12 @@ public final class Ottla implements AutoCloseable {
 
     /** The same for the messages that match. {@code where} can also change the 500 ms, and which groups must be idle. */
     public List<Message> expectMessages(String topic, int count, Where where) {
-        return read("expectMessages", where, "topic", topic, "count", count);
+        return reader(topic, where).expect(count);
+    }
+
+    /** The same with a lambda, as in {@link Where#matching}. */
+    public List<Message> expectMessages(String topic, int count, Predicate<Message> predicate) {
+        return expectMessages(topic, count, new Where().matching(predicate));
     }
 
     /** All groups with their members and lag, sorted by id. */
@@ -233,6 +255,11 @@ public final class Ottla implements AutoCloseable {
     /** What clients have sent, oldest first. {@code new Requests()} matches everything. */
     public List<Request> requests(Requests filter) {
         return list(Request.class, "requests", filter.fields);
+    }
+
+    /** The same with a lambda: {@code requests(request -> request.error() != null)}. */
+    public List<Request> requests(Predicate<Request> predicate) {
+        return requests(new Requests()).stream().filter(predicate).toList();
     }
 
     /** Makes requests of clients fail. */
@@ -439,9 +466,8 @@ public final class Ottla implements AutoCloseable {
         return Json.RESULTS.fromJson(control.call(method, arguments), listType);
     }
 
-    private List<Message> read(String method, Where where, Object... namesAndValues) {
-        var arguments = where.addTo(timed(namesAndValues));
-        arguments.addProperty("decoded", true);
-        return list(JsonObject.class, method, arguments).stream().map(Message::new).toList();
+    private MessageReader reader(String topic, Where where) {
+        var arguments = where.addTo(timed("topic", topic, "decoded", true));
+        return new MessageReader(this, control, arguments, where.predicate);
     }
 }

@@ -26,7 +26,7 @@ public @interface OttlaTest {
     /** Settings of Kafka's brokers, as {@code "name=value"}. */
     String[] settings() default {};
 
-    /** The number of brokers. */
+    /** The number of brokers. Their ids count up from 1, or from the setting {@code node.id}. */
     int nodes() default 1;
 
     /** Whether a schema registry runs too. */

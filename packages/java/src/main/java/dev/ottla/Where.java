@@ -2,6 +2,7 @@ package dev.ottla;
 
 import java.time.Duration;
 import java.time.Instant;
+import java.util.function.Predicate;
 
 /**
  * Which messages a helper reads: {@code new Where().key("alice").value(Map.of("cents", 250))}.
@@ -11,6 +12,9 @@ import java.time.Instant;
  * fields. Null matches only null, also as a component of a record.
  */
 public final class Where extends IdleScope<Where> {
+    /** Null if the broker can apply the whole filter. */
+    Predicate<Message> predicate;
+
     /** Matches all committed messages. */
     public Where() { super(Where::new); }
 
@@ -32,6 +36,17 @@ public final class Where extends IdleScope<Where> {
     /** The message must have this timestamp, to the millisecond. */
     public Where timestamp(Instant timestamp) { return with("where", "timestamp", timestamp.toEpochMilli()); }
 
+    /**
+     * The predicate must accept the message: {@code matching(message -> message.valueAs(Bill.class).cents() > 100)}. It gets
+     * only messages that meet the other conditions, and can get them several times. If it throws, the helper throws that too.
+     */
+    public Where matching(Predicate<Message> predicate) {
+        if (predicate == null) throw new IllegalArgumentException("predicate must not be null.");
+        Where copy = copy();
+        copy.predicate = this.predicate == null ? predicate : this.predicate.and(predicate);
+        return copy;
+    }
+
     /** Starts to read this partition at this offset. Other partitions are read completely. */
     public Where from(int partition, long offset) { return with("from", String.valueOf(partition), offset); }
 
@@ -40,4 +55,11 @@ public final class Where extends IdleScope<Where> {
 
     /** How long {@link Ottla#expectMessages} watches at least. Other helpers reject it. */
     public Where during(Duration duration) { return with("during", duration); }
+
+    @Override
+    Where copy() {
+        Where copy = super.copy();
+        copy.predicate = predicate;
+        return copy;
+    }
 }

@@ -20,7 +20,7 @@ final class Wording {
     static String inJava(String method, String message) {
         String owner = switch (method) {
             case "waitForIdle" -> "new Idle()";
-            case "expectMessages" -> "new Where()";
+            case "expectMessages", "prepareAssertion" -> "new Where()";
             default -> null;
         };
         return PARTS.matcher(message).replaceAll(part -> {

@@ -6,6 +6,7 @@ import java.io.IOException;
 import java.net.*;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.logging.Level;
 import org.junit.jupiter.api.*;
 import org.junit.jupiter.api.condition.*;
 import org.junit.jupiter.api.function.Executable;
@@ -72,6 +73,26 @@ class ProcessTest {
             kafka.process().process.toHandle().destroyForcibly();
             kafka.process().process.onExit().join();
             assertSays(IllegalStateException.class, kafka::reset, "exited with code", "Its log ends with");
+        }
+    }
+
+    @Test
+    void theBrokerLogsMoreThanWarningsOnlyIfItsLoggerHasTheLevelDebug() {
+        try (var log = new CapturedLog()) {
+            Ottla.builder().start().close();
+            assertTrue(log.lines.stream().noneMatch(line -> line.startsWith("INFO ")), log.lines.toString());
+            log.logger.setLevel(Level.FINE);
+            Ottla.builder().start().close();
+            assertTrue(log.lines.stream().anyMatch(line -> line.startsWith("INFO ")), log.lines.toString());
+        }
+    }
+
+    @Test
+    void aLogLineKeepsItsLevelAndItsFieldsAndOtherOutputIsAWarning() {
+        try (var log = new CapturedLog()) {
+            Log.forward("{\"level\":\"error\",\"time\":\"now\",\"topic\":\"a\",\"event\":\"it failed\"}");
+            Log.forward("{\"level\":\"err");
+            assertEquals(List.of("SEVERE it failed {\"topic\":\"a\"}", "WARNING {\"level\":\"err"), log.lines);
         }
     }
 

@@ -32,7 +32,10 @@ public @interface EmbeddedOttla {
     @AliasFor("count")
     int value() default 1;
 
-    /** The number of brokers, which is also the default replication factor. Their ids start at 1, not at 0. */
+    /**
+     * The number of brokers, which is also the default replication factor. Their ids count up from 0, or from the setting
+     * {@code node.id} or {@code broker.id}.
+     */
     @AliasFor("value")
     int count() default 1;
 
@@ -44,8 +47,8 @@ public @interface EmbeddedOttla {
 
     /**
      * Settings of the broker like {@code "auto.create.topics.enable=false"}, which can contain placeholders. An unknown
-     * name causes a warning. Settings for directories, ZooKeeper and the controller have no effect: the data is in memory,
-     * and ottla configures its own controller.
+     * name causes a warning. So do the settings for directories, ZooKeeper and the controller's address, which have no
+     * effect: the data is in memory, and ottla configures its own controller.
      */
     String[] brokerProperties() default {};
 
@@ -53,9 +56,11 @@ public @interface EmbeddedOttla {
     String brokerPropertiesLocation() default "";
 
     /**
-     * The port of the first broker, or 0 for a free one. Further brokers take the ports after it. The setting
-     * {@code listeners} overrides it. If the port is in use, the broker logs a warning and takes a free one. But if
-     * another program has the port and a property of the context names it, the start fails.
+     * The port of each broker, where 0 stands for a free one. A single port is that of the first broker, and the others
+     * take the ports after it. The setting {@code listeners} overrides a single port.
+     *
+     * <p>If a port is in use, its broker logs a warning and takes a free one. But if another program has the port and a
+     * property of the context names it, the start fails.
      */
     int[] ports() default {0};
 

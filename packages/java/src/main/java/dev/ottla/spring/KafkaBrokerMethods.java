@@ -89,31 +89,49 @@ record KafkaBrokerMethods(TestBroker broker) {
         return AdminClient.create(Map.<String, Object>of("bootstrap.servers", getBrokersAsString()));
     }
 
-    void addTopics(String... names) throws InterruptedException {
-        addTopics(newTopics(names));
+    void addTopics(String... names) {
+        throwIfFailed(create(newTopics(names)));
+        broker.topics.addAll(List.of(names));
     }
 
-    void addTopics(NewTopic... topics) throws InterruptedException {
-        for (Exception failure : addTopicsWithResults(topics).values()) {
+    void addTopics(NewTopic... topics) {
+        throwIfFailed(addTopicsWithResults(topics));
+    }
+
+    Map<String, Exception> addTopicsWithResults(String... names) {
+        broker.topics.addAll(List.of(names));
+        return create(newTopics(names));
+    }
+
+    /** Spring rejects a NewTopic that it knows with an IllegalArgumentException, but leaves a name to the broker. */
+    Map<String, Exception> addTopicsWithResults(NewTopic... topics) {
+        for (NewTopic topic : topics) {
+            boolean isNew = broker.topics.add(topic.name());
+            if (!isNew) throw new IllegalArgumentException("topic already exists: " + topic);
+            if (topic.replicationFactor() > broker.options.count()) {
+                throw new IllegalArgumentException("Raise the count of @EmbeddedOttla for the replication factor of " + topic);
+            }
+        }
+        return create(topics);
+    }
+
+    private static void throwIfFailed(Map<String, Exception> results) {
+        for (Exception failure : results.values()) {
             if (failure != null) throw new KafkaException(failure);
         }
     }
 
-    Map<String, Exception> addTopicsWithResults(String... names) throws InterruptedException {
-        return addTopicsWithResults(newTopics(names));
-    }
-
     /** The result has null for each topic that was created. */
-    Map<String, Exception> addTopicsWithResults(NewTopic... topics) throws InterruptedException {
+    private Map<String, Exception> create(NewTopic... topics) {
         var failures = new HashMap<String, Exception>();
         var timeout = new CreateTopicsOptions().timeoutMs(broker.options.adminTimeout() * 1000);
         try (AdminClient admin = admin()) {
             for (var topic : admin.createTopics(List.of(topics), timeout).values().entrySet()) {
-                broker.topics.add(topic.getKey());
                 try {
                     topic.getValue().get();
                     failures.put(topic.getKey(), null);
-                } catch (ExecutionException failure) {
+                } catch (ExecutionException | InterruptedException failure) {
+                    if (failure instanceof InterruptedException) Thread.currentThread().interrupt();
                     failures.put(topic.getKey(), failure);
                 }
             }

@@ -1,5 +1,7 @@
 package dev.ottla.spring;
 
+import static java.lang.System.Logger.Level.WARNING;
+
 import dev.ottla.Ottla;
 import dev.ottla.TestLifecycle;
 import java.io.IOException;
@@ -8,6 +10,7 @@ import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
@@ -17,8 +20,8 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.UnaryOperator;
 import java.util.regex.Pattern;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
-import org.apache.commons.logging.LogFactory;
 import org.springframework.core.annotation.AnnotatedElementUtils;
 import org.springframework.core.io.ResourceLoader;
 import org.springframework.core.io.support.PropertiesLoaderUtils;
@@ -30,12 +33,11 @@ import org.springframework.util.ClassUtils;
 final class TestBroker {
     private static final String KAFKA_TEST = "org.springframework.kafka.test.";
     private static final String EMBEDDED_BROKERS = "spring.embedded.kafka.brokers";
-    /** The settings for directories, ZooKeeper and the controller, and the old `port`, which Kafka ignores too. */
-    private static final String IGNORED_SETTINGS =
-            "port|(broker|node)\\.id|process\\.roles|(metadata\\.)?log\\.dirs?|(zookeeper|controller)\\..*";
+    private static final System.Logger LOG = System.getLogger("dev.ottla");
     private static final String CONTROLLER_LISTENER = ",\\s*CONTROLLER:[^,]*|^CONTROLLER:[^,]*,";
     private static final List<String> LISTENERS = List.of("listeners", "advertised.listeners");
     private static final Pattern PORT = Pattern.compile(":(\\d+)\\s*(?=,|$)");
+    private static final Pattern PORT_IN_USE = Pattern.compile("cannot use port (\\d+), because it is in use");
     private static final Set<TestBroker> RUNNING = ConcurrentHashMap.newKeySet();
 
     /** EmbeddedKafkaBroker and then its implementations, as far as the class path has them. */
@@ -52,8 +54,8 @@ final class TestBroker {
     final Set<String> topics = ConcurrentHashMap.newKeySet();
     /** What Spring's environment gets. */
     final Map<String, Object> properties = new HashMap<>();
-    /** The fixed port if the broker could not take it because of another program, and otherwise 0. */
-    int foreignPort;
+    /** The fixed ports that the brokers could not take because of another program. */
+    final List<Integer> foreignPorts = new ArrayList<>();
     private final String[] ignoredGroups;
     private final String[] ignoredTopics;
     private final Map<String, String> systemProperties = new HashMap<>();
@@ -99,7 +101,18 @@ final class TestBroker {
                     .forEach((name, text) -> settings.put(name, resolve.apply((String) text)));
         }
         for (String line : options.brokerProperties()) settings.load(new StringReader(resolve.apply(line)));
-        settings.keySet().removeIf(name -> name.toString().matches(IGNORED_SETTINGS));
+        if (!settings.containsKey("broker.id")) settings.putIfAbsent("node.id", "0");
+        ignore(settings, "port", "Kafka 3.0 removed that setting. Use the attribute ports");
+        ignore(settings, "(metadata\\.)?log\\.dirs?", "the data is in memory");
+        ignore(settings, "zookeeper\\..*", "there is no ZooKeeper");
+        if (options.zookeeperPort() != 0) LOG.log(WARNING, "@EmbeddedOttla ignores zookeeperPort, because there is no ZooKeeper.");
+        ignore(settings, "process\\.roles|controller\\.(listener\\.names|quorum\\.(voters|bootstrap\\.servers))",
+                "ottla configures its own controller");
+        if (options.count() > 1) {
+            // These stay in the file, so that the broker can reject a listener that would lose its security.
+            warnOfIgnored(settings, ".*listener.*|security\\.inter\\.broker\\.protocol",
+                    "each broker of a cluster has one PLAINTEXT listener on localhost. Only its port can be set");
+        }
         // @EmbeddedKafka with KRaft wants a listener CONTROLLER, and knows the protocol of EXTERNAL.
         for (String name : LISTENERS) {
             settings.computeIfPresent(name, (key, list) -> list.toString().replaceAll(CONTROLLER_LISTENER, ""));
@@ -110,32 +123,73 @@ final class TestBroker {
         return settings;
     }
 
-    /** With KRaft, @EmbeddedKafka ignores fixed ports. So cached contexts and parallel JVMs can ask for the same one. */
-    private Ottla start(Properties settings) throws IOException {
-        var listener = PORT.matcher(settings.getProperty("listeners", ""));
-        int port = listener.find() ? Integer.parseInt(listener.group(1)) : options.ports()[0];
-        if (RUNNING.stream().noneMatch(other -> (other.ottla.bootstrapServers() + ",").contains(":" + port + ","))) {
-            try {
-                return start(settings, port);
-            } catch (IllegalStateException failure) {
-                if (port == 0 || !failure.getMessage().contains("in use")) throw failure;
-                foreignPort = port;
-            }
-        }
-        LogFactory.getLog(EmbeddedOttla.class).warn("The broker takes a free port instead of " + port + ", because "
-                + (foreignPort == 0 ? "the broker of another test context has that one" : "a port that it needs is in use")
-                + ". A hard-coded address does not reach this broker, so use ${" + EMBEDDED_BROKERS + "}.");
-        // The listeners keep their names, and with them their security.
-        for (String name : LISTENERS) settings.computeIfPresent(name, (key, list) -> PORT.matcher("" + list).replaceAll(":0"));
-        return start(settings, 0);
+    /** Many tests have such settings without depending on them, so they are not errors. */
+    private static void ignore(Properties settings, String pattern, String reason) {
+        warnOfIgnored(settings, pattern, reason);
+        settings.keySet().removeIf(name -> name.toString().matches(pattern));
     }
 
-    private Ottla start(Properties settings, int port) throws IOException {
+    private static void warnOfIgnored(Properties settings, String pattern, String reason) {
+        var names = settings.stringPropertyNames().stream().filter(name -> name.matches(pattern)).sorted().toList();
+        if (names.isEmpty()) return;
+        LOG.log(WARNING, "@EmbeddedOttla ignores " + String.join(", ", names) + ", because " + reason + ".");
+    }
+
+    /** One port for each broker. */
+    private int[] ports(Properties settings) {
+        int[] ports = options.ports().clone();
+        if (ports.length != 1) {
+            if (ports.length == options.count()) return ports;
+            throw new IllegalArgumentException("@EmbeddedOttla has count = " + options.count() + ", but ports = "
+                    + Arrays.toString(ports) + ". Give each broker a port, or 0 for a free one.");
+        }
+        var listener = PORT.matcher(settings.getProperty("listeners", ""));
+        int first = listener.find() ? Integer.parseInt(listener.group(1)) : ports[0];
+        if (ports[0] != 0 && ports[0] != first) {
+            LOG.log(WARNING, "@EmbeddedOttla ignores ports = " + ports[0] + ", because the setting listeners overrides it.");
+        }
+        return IntStream.range(0, options.count()).map(index -> first == 0 ? 0 : first + index).toArray();
+    }
+
+    /** With KRaft, @EmbeddedKafka ignores fixed ports. So cached contexts and parallel JVMs can ask for the same one. */
+    private Ottla start(Properties settings) throws IOException {
+        int[] ports = ports(settings);
+        for (int port : ports) {
+            if (RUNNING.stream().anyMatch(other -> (other.ottla.bootstrapServers() + ",").contains(":" + port + ","))) {
+                replaceWithFreePort(port, settings, ports, "the broker of another test context has that one");
+            }
+        }
+        while (true) {
+            try {
+                return start(settings, ports);
+            } catch (IllegalStateException failure) {
+                var inUse = PORT_IN_USE.matcher(failure.getMessage());
+                if (!inUse.find()) throw failure;
+                // A single broker can have several listeners, which all move with its first one.
+                int port = ports.length == 1 ? ports[0] : Integer.parseInt(inUse.group(1));
+                if (port == 0 || IntStream.of(ports).noneMatch(fixed -> fixed == port)) throw failure;
+                foreignPorts.add(port);
+                replaceWithFreePort(port, settings, ports, "a port that it needs is in use");
+            }
+        }
+    }
+
+    private static void replaceWithFreePort(int port, Properties settings, int[] ports, String reason) {
+        LOG.log(WARNING, "The broker takes a free port instead of " + port + ", because " + reason
+                + ". A hard-coded address does not reach this broker, so use ${" + EMBEDDED_BROKERS + "}.");
+        Arrays.setAll(ports, index -> ports[index] == port ? 0 : ports[index]);
+        // The listeners keep their names, and with them their security.
+        for (String name : LISTENERS) settings.computeIfPresent(name, (key, list) -> PORT.matcher("" + list).replaceAll(":0"));
+    }
+
+    private Ottla start(Properties settings, int[] ports) throws IOException {
         var builder = Ottla.builder().nodes(options.count()).registry(options.registry()).strict(options.strict());
         builder.ignoreGroups(ignoredGroups).ignoreTopics(ignoredTopics);
         if (options.resetQuietPeriod() != -1) builder.resetQuietPeriod(Duration.ofMillis(options.resetQuietPeriod()));
         topics.forEach(topic -> builder.topics(topic + ":" + options.partitions()));
-        if (options.count() > 1 || !settings.containsKey("listeners")) builder.port(port);
+        if (options.count() > 1 || !settings.containsKey("listeners")) builder.ports(ports);
+        // In a file, the rack describes one node, so a cluster would not use it.
+        if (settings.containsKey("broker.rack")) builder.setting("broker.rack", settings.get("broker.rack"));
         // As in Kafka, an unknown setting in a file causes only a warning.
         Path file = Files.createTempFile("ottla-", ".properties");
         try {

@@ -49,7 +49,7 @@ final class WithContext implements ContextCustomizerFactory, TestExecutionListen
             var source = new MapPropertySource("ottla", broker.properties);
             context.getEnvironment().getPropertySources()
                     .addBefore(StandardEnvironment.SYSTEM_PROPERTIES_PROPERTY_SOURCE_NAME, source);
-            if (broker.foreignPort != 0) rejectForeignPort(broker, context.getEnvironment());
+            for (int port : broker.foreignPorts) rejectForeignPort(broker, port, context.getEnvironment());
 
             var beans = (DefaultListableBeanFactory) context.getBeanFactory();
             // Spring destroys beans in reverse order, so all clients can still disconnect cleanly.
@@ -65,8 +65,8 @@ final class WithContext implements ContextCustomizerFactory, TestExecutionListen
     }
 
     /** The other program may be a real Kafka. A test must neither write to it, nor pass because of it. */
-    private static void rejectForeignPort(TestBroker broker, ConfigurableEnvironment environment) {
-        var address = Pattern.compile("(localhost|127\\.0\\.0\\.1):" + broker.foreignPort + "\\b");
+    private static void rejectForeignPort(TestBroker broker, int port, ConfigurableEnvironment environment) {
+        var address = Pattern.compile("(localhost|127\\.0\\.0\\.1):" + port + "\\b");
         var seen = new HashSet<String>();
         for (var source : environment.getPropertySources()) {
             if (!(source instanceof EnumerablePropertySource<?> listed)) continue;
@@ -75,7 +75,7 @@ final class WithContext implements ContextCustomizerFactory, TestExecutionListen
                 if (!seen.add(name)) continue;
                 if (!address.matcher(environment.resolvePlaceholders("" + listed.getProperty(name))).find()) continue;
                 broker.close();
-                throw new IllegalStateException("The property " + name + " refers to port " + broker.foreignPort
+                throw new IllegalStateException("The property " + name + " refers to port " + port
                         + ", but a port that the broker needs is in use. Set it to ${spring.embedded.kafka.brokers}.");
             }
         }
