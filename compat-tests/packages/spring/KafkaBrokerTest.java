@@ -87,7 +87,7 @@ class KafkaBrokerTest {
         broker.addTopics(new NewTopic("assigned", Map.of(0, List.of(0))));
     }
 
-    /** This test and the one above also pass with @EmbeddedKafka of spring-kafka 4.2.0. */
+    /** This test also passes with one broker of @EmbeddedKafka of spring-kafka 4.2.0. */
     @Test
     void addingATopicTwiceFailsAsWithEmbeddedKafka() throws Exception {
         var results = broker.addTopicsWithResults("start", "new");

@@ -53,8 +53,8 @@ record HttpGet(Endpoint target, String authorization, Endpoint proxy, File file)
         } catch (SSLHandshakeException error) {
             return new Result(null, error + ". Add your company's certificate to the JVM's trust store.");
         } catch (IOException error) {
-            // Java reports a refused tunnel only in the message.
-            return new Result(null, error + "." + (error.toString().contains(" 407") ? advice(407) : ""));
+            // Java reports a refused tunnel only in the message. Some proxies answer a wrong password with 401.
+            return new Result(null, error + "." + (error.toString().matches(".*Proxy returns .* 40[17].*") ? advice(407) : ""));
         } finally {
             http.disconnect();
         }
