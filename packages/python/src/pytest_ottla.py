@@ -22,6 +22,7 @@ _UNFINISHED_WORK = pytest.StashKey["str | None"]()
 
 def pytest_addoption(parser: pytest.Parser) -> None:
     parser.addini("ottla_args", "options of the broker, as for `ottla exec`", "args")
+    parser.addini("ottla_node_id", "the id of the first node, 1 by default")
     parser.addini("ottla_wait_timeout", "seconds after which the waits of the helpers fail")
     parser.addini("ottla_ignore_groups", "groups that waits for idle ignore: audit,metrics-*")
     parser.addini("ottla_ignore_topics", "topics that waits for idle ignore")
@@ -37,7 +38,7 @@ def pytest_addoption(parser: pytest.Parser) -> None:
 def _broker(config: pytest.Config, options: dict[str, Any]) -> Iterator[Broker]:
     from ottla import Broker
 
-    options = {**_idle_options(config), **options}
+    options = {**_ini_options(config), **options}
     args = config.getini("ottla_args")
     of_exec = os.environ.get("OTTLA_EXEC_OPTIONS")
     timeout = config.getini("ottla_wait_timeout")
@@ -60,19 +61,21 @@ def _broker(config: pytest.Config, options: dict[str, Any]) -> Iterator[Broker]:
         yield broker
 
 
-def _idle_options(config: pytest.Config) -> dict[str, Any]:
+def _ini_options(config: pytest.Config) -> dict[str, Any]:
     options: dict[str, Any] = {}
     for name in ("ignore_groups", "ignore_topics"):
         if names := config.getini(f"ottla_{name}"):
             options[name] = names.replace(",", " ").split()
     if seconds := config.getini("ottla_reset_quiet_period"):
         options["reset_quiet_period"] = float(seconds)
+    if node_id := config.getini("ottla_node_id"):
+        options["node_id"] = node_id
     return options
 
 
 def _needs_own_broker(config: pytest.Config) -> bool:
     """If workers shared a broker, one would empty the topics of the other."""
-    has_options = bool(config.getini("ottla_args") or _idle_options(config))
+    has_options = bool(config.getini("ottla_args") or _ini_options(config))
     return "PYTEST_XDIST_WORKER" in os.environ or "OTTLA_DUPLICATE" in os.environ or has_options
 
 

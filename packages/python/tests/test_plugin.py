@@ -113,6 +113,18 @@ def test_wrong_options_show_the_message_of_the_broker(pytester):
     result.stdout.fnmatch_lines(["E*--nodes*many*"])
 
 
+def test_ottla_node_id_can_be_0_also_for_an_early_broker(pytester):
+    pytester.makepyprojecttoml("[tool.pytest.ini_options]\nottla_node_id = 0\nottla_early = true")
+    pytester.makepyfile("""
+        from confluent_kafka import Producer
+
+        def test(kafka):
+            producer = Producer({"bootstrap.servers": f"{kafka.host}:{kafka.port}"})
+            assert list(producer.list_topics(timeout=60).brokers) == [0]
+    """)
+    pytester.runpytest().assert_outcomes(passed=1)
+
+
 READS_AT_IMPORT = """
     import os, pathlib
     AT_IMPORT = os.environ["KAFKA_BOOTSTRAP_SERVERS"]

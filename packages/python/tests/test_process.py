@@ -57,6 +57,22 @@ def test_the_options_reach_the_broker(monkeypatch):
         kafka.groups()
 
 
+@pytest.mark.parametrize("ids", [[0], [5, 6]])
+def test_node_id_host_and_port_are_those_of_the_first_node(ids):
+    with Broker.start(node_id=ids[0], nodes=len(ids)) as kafka:
+        config = {"bootstrap.servers": kafka.bootstrap_servers}
+        nodes = Producer(config).list_topics(timeout=60).brokers
+        assert sorted(nodes) == ids
+        first = nodes[ids[0]]
+        assert (kafka.host, kafka.port) == (first.host, first.port)
+        assert (kafka.aio.host, kafka.aio.port) == (first.host, first.port)
+
+
+def test_an_invalid_node_id_is_rejected():
+    with pytest.raises(NotRunningError, match=r"node\.id"):
+        Broker.start(node_id="first")
+
+
 def test_a_failed_start_has_the_message_of_the_broker():
     with pytest.raises(NotRunningError, match=r"(?s)could not start.*num\.partitions"):
         Broker.start(settings={"num.partitons": 3})

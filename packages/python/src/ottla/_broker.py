@@ -103,6 +103,7 @@ class Broker:
         topics: Iterable[str] = (),
         settings: Mapping[str, str | float] | None = None,
         nodes: int | None = None,
+        node_id: int | None = None,
         port: int | None = None,
         registry: bool | str = False,
         strict: bool = False,
@@ -122,6 +123,7 @@ class Broker:
 
         The options are those of `ottla exec --help`, and `args` takes any of them as arguments.
         `topics` are strings like "orders:6". `registry` can be the URL of another schema registry.
+        `node_id` sets `node.id`: the id of the first node, 1 by default. The others count up.
         `users` are names, which get passwords. `export` adds variable names to `env`.
         `ignore_groups` and `ignore_topics` apply to every wait for idle, and `reset_quiet_period`
         is the default `quiet_period` of `reset()`.
@@ -141,6 +143,8 @@ class Broker:
             *(("user", name) for name in _listed(users)),
             *(("export", name) for name in _listed(export)),
         ]
+        if node_id is not None:
+            settings = {**(settings or {}), "node.id": node_id}
         for name, value in (settings or {}).items():
             text = value if isinstance(value, str) else to_json(value, name)
             values.append(("set", f"{name}={text}"))
@@ -181,6 +185,16 @@ class Broker:
     def get_bootstrap_server(self) -> str:
         """Returns `bootstrap_servers`, for tests that were written for Testcontainers."""
         return self.bootstrap_servers
+
+    @property
+    def host(self) -> str:
+        """The host of the first node. An IPv6 address has no brackets."""
+        return self.brokers[0].rpartition(":")[0].strip("[]")
+
+    @property
+    def port(self) -> int:
+        """The Kafka port of the first node."""
+        return int(self.brokers[0].rpartition(":")[2])
 
     @property
     def log(self) -> str:
@@ -764,6 +778,16 @@ class AsyncHelpers:
     def __init__(self, broker: Broker) -> None:
         self._broker = broker
         self._unawaited: dict[object, str] = {}
+
+    @property
+    def host(self) -> str:
+        """As in `Broker`."""
+        return self._broker.host
+
+    @property
+    def port(self) -> int:
+        """As in `Broker`."""
+        return self._broker.port
 
     def _expect_await(self, name: str, start: Callable[[], Awaitable[T]]) -> Coroutine[Any, Any, T]:
         async def run() -> T:
