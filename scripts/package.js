@@ -40,7 +40,15 @@ const TARGETS = {
         '--no-deps',
         '--wheel-dir=release',
       ];
-      run(PYTHON, ['-m', 'pip', 'wheel', ...options, './packages/python']);
+      // pyproject.toml may only name license files in its own directory.
+      const licenses = ['LICENSE', 'THIRD-PARTY-LICENSES.txt'];
+      const copyOf = (name) => join(root, 'packages/python', name);
+      for (const name of licenses) fs.copyFileSync(join(root, 'build/ottla', name), copyOf(name));
+      try {
+        run(PYTHON, ['-m', 'pip', 'wheel', ...options, './packages/python']);
+      } finally {
+        for (const name of licenses) fs.rmSync(copyOf(name));
+      }
     },
   },
   jar: {

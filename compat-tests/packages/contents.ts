@@ -176,6 +176,11 @@ export const parts = [
     unpacked('wheel', 'the wheel has the version and all licenses', (at) => {
       ok(read(at, `ottla-${VERSION}.dist-info/METADATA`).includes(`\nVersion: ${VERSION}\n`));
       checkVersionAndLicenses(join(at, 'ottla/_app'));
+      const info = join(at, `ottla-${VERSION}.dist-info`);
+      for (const name of ['LICENSE', 'THIRD-PARTY-LICENSES.txt']) {
+        ok(read(info, 'METADATA').includes(`\nLicense-File: ${name}\n`), name);
+        equal(read(info, 'licenses', name), read(FILES, name));
+      }
     }),
   ),
 ];
