@@ -37,7 +37,7 @@ export async function measurePackageStarts(repetitions: number): Promise<void> {
     if (wheel !== undefined) {
       run('python3', '-m', 'pip', 'install', '--target', cwd, wheel);
       const startMs = async () => Number(run('python3', '-c', PYTHON));
-      const reset = () => removeCaches(join(cwd, 'ottla/_app'));
+      const reset = () => removeCaches(join(cwd, 'ottla.libs'));
       await compareStarts('the wheel', repetitions, startMs, reset);
     }
     const jar = built('jar', '.jar', 'javac');

@@ -175,7 +175,7 @@ export const parts = [
     async () => (await needs('unzip', 'shasum')()) ?? missingPip(),
     unpacked('wheel', 'the wheel has the version and all licenses', (at) => {
       ok(read(at, `ottla-${VERSION}.dist-info/METADATA`).includes(`\nVersion: ${VERSION}\n`));
-      checkVersionAndLicenses(join(at, 'ottla/_app'));
+      checkVersionAndLicenses(join(at, 'ottla.libs'));
       const info = join(at, `ottla-${VERSION}.dist-info`);
       for (const name of ['LICENSE', 'THIRD-PARTY-LICENSES.txt']) {
         ok(read(info, 'METADATA').includes(`\nLicense-File: ${name}\n`), name);

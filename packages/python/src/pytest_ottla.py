@@ -4,8 +4,10 @@ from __future__ import annotations
 
 import json
 import os
+import sys
 from contextlib import ExitStack, contextmanager, suppress
-from typing import TYPE_CHECKING, Any, Generator, Iterator
+from importlib.machinery import ModuleSpec, PathFinder
+from typing import TYPE_CHECKING, Any, Generator, Iterator, Sequence
 
 import pytest
 
@@ -18,6 +20,22 @@ _RUNNING = pytest.StashKey["Broker"]()
 _LOG_START = pytest.StashKey[int]()
 _USES_KAFKA = pytest.StashKey[bool]()
 _UNFINISHED_WORK = pytest.StashKey["str | None"]()
+
+
+class _WithoutAssertionRewriting:
+    """Finds ottla's modules before pytest does, which would save its own .pyc files for them.
+
+    `pip uninstall` leaves such files and their directory, so `import ottla` would still succeed.
+    pytest writes them even for a module that opts out of the rewriting in its docstring.
+    """
+
+    def find_spec(
+        self, name: str, path: Sequence[str] | None = None, target: object = None
+    ) -> ModuleSpec | None:
+        return PathFinder.find_spec(name, path) if name.partition(".")[0] == "ottla" else None
+
+
+sys.meta_path.insert(0, _WithoutAssertionRewriting())
 
 
 def pytest_addoption(parser: pytest.Parser) -> None:

@@ -40,7 +40,7 @@ def command(*arguments: str) -> list[str]:
     node = shutil.which(name)
     if node is None:
         raise NotRunningError(f"No executable {name}. Set OTTLA_NODE to the path of Node.js.")
-    return [node, str(Path(__file__).parent / "_app" / "dist" / "ottla.js"), *arguments]
+    return [node, str(Path(__file__).parents[1] / "ottla.libs" / "dist" / "ottla.js"), *arguments]
 
 
 class Process:
