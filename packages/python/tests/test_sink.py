@@ -176,16 +176,47 @@ def test_a_cancelled_task_undoes_the_failure_before_it_ends(kafka, wallet):
     asyncio.run(main())
 
 
+def assert_cancelled(kafka, wallet, name, function):
+    """`function` replaces block or fail. Its argument cancels the check."""
+
+    async def main():
+        task = asyncio.current_task()
+        await wallet.check(kafka.aio, **{name: lambda: function(task.cancel)})
+
+    with pytest.raises(asyncio.CancelledError):
+        asyncio.run(main())
+
+
 def test_a_cancellation_does_not_interrupt_the_undo(kafka, wallet):
-    async def block():
-        task, unblock = asyncio.current_task(), await wallet.enter_async("block")
+    async def block(cancel):
+        unblock = await wallet.enter_async("block")
 
         async def undo():
-            task.cancel()
+            cancel()
             await unblock()
 
         return undo
 
-    with pytest.raises(asyncio.CancelledError):
-        asyncio.run(wallet.check(kafka.aio, block=block))
+    assert_cancelled(kafka, wallet, "block", block)
     wallet.assert_undone("block")
+
+
+@pytest.mark.parametrize("name", ["block", "fail"])
+def test_a_cancellation_waits_for_block_or_fail_and_undoes_it(kafka, wallet, name):
+    async def enter(cancel):
+        undo = wallet.enter(name)
+        cancel()
+        await kafka.aio.groups()  # This stands for the response of a database.
+        return undo
+
+    assert_cancelled(kafka, wallet, name, enter)
+    wallet.assert_undone(name)
+
+
+def test_a_cancellation_interrupts_a_block_that_never_returns(kafka, wallet, monkeypatch):
+    async def block(cancel):
+        cancel()
+        await asyncio.Event().wait()
+
+    monkeypatch.setattr("ottla._check._GRACE_SECONDS", 0)
+    assert_cancelled(kafka, wallet, "block", block)

@@ -14,6 +14,8 @@ if TYPE_CHECKING:
 
 __tracebackhide__ = True
 Undo = Callable[[], object]
+# How long a cancellation waits for block() or fail(), which may wait forever for a lock.
+_GRACE_SECONDS = 10
 
 
 @dataclass(frozen=True)
@@ -74,14 +76,20 @@ class Check:
             return await self._resolve("sink.count", self._sink.count(number))
         elif action == "undo":
             await self._undo()
+        elif self._is_async:
+            # If it were interrupted, it could have had its effect without returning the undo.
+            await _despite_cancellation(self._block_or_fail(action), _GRACE_SECONDS)
         else:
-            undo = await self._resolve(f"sink.{action}", getattr(self._sink, action)())
-            # What @contextmanager returns is callable too, but it has not done anything yet.
-            if not callable(undo) or hasattr(undo, "__enter__") or hasattr(undo, "__aenter__"):
-                problem = f"must return the function that undoes it, not {undo!r:.100}"
-                raise ArgumentError(f"sink.{action} {problem}.")
-            self._pending_undo = undo
+            await self._block_or_fail(action)
         return None
+
+    async def _block_or_fail(self, action: str) -> None:
+        undo = await self._resolve(f"sink.{action}", getattr(self._sink, action)())
+        # What @contextmanager returns is callable too, but it has not done anything yet.
+        if not callable(undo) or hasattr(undo, "__enter__") or hasattr(undo, "__aenter__"):
+            problem = f"must return the function that undoes it, not {undo!r:.100}"
+            raise ArgumentError(f"sink.{action} {problem}.")
+        self._pending_undo = undo
 
     async def _cancel(self, id: int) -> None:
         try:
@@ -110,13 +118,15 @@ class Check:
         raise ArgumentError(f"{name} is async. Write `await kafka.aio.check_guarantee(...)`.")
 
 
-async def _despite_cancellation(work: Awaitable[object]) -> None:
-    """Finishes the work before it passes on a cancellation."""
+async def _despite_cancellation(work: Awaitable[object], seconds: float | None = None) -> None:
+    """Finishes the work before it passes on a cancellation, but waits at most `seconds`."""
     import asyncio
 
     task = asyncio.ensure_future(work)
     try:
         await asyncio.shield(task)
     except asyncio.CancelledError:
+        if seconds is not None:
+            asyncio.get_running_loop().call_later(seconds, task.cancel)
         await asyncio.shield(task)
         raise
