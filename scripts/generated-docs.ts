@@ -17,12 +17,20 @@ import { GROUP_SETTINGS } from '../src/settings/group-settings';
 import { TOPIC_SETTINGS } from '../src/settings/topic-settings';
 import { REPORTERS } from '../src/tools/metrics/catalog';
 
-/** Fills each code block after `<!-- examples/FILE -->` with that file, which CI runs. */
+/**
+ * Fills each code block after `<!-- examples/FILE -->` with that file, which CI runs. A diff is
+ * written by hand, and its result must be a part of the file.
+ */
 function withExamples(document: string): string {
   const read = (path: string): string => readFileSync(join(__dirname, '..', path), 'utf8');
   return read(document).replace(
-    /^(<!-- (examples\/\S+) -->\n```\w+\n).*?(?=^```)/gms,
-    (_, start: string, path: string) => start + read(path),
+    /^(<!-- (examples\/\S+) -->\n```\w+\n)(.*?)(?=^```)/gms,
+    (block, start: string, path: string, code: string) => {
+      if (!start.endsWith('```diff\n')) return start + read(path);
+      const result = code.replace(/^-.*\n/gm, '').replace(/^[+ ]/gm, '');
+      if (read(path).includes(result)) return block;
+      throw new Error(`Update the diff in ${document}: ${path} does not contain its result.`);
+    },
   );
 }
 
@@ -32,6 +40,7 @@ export function generatedDocs(): ReadonlyMap<string, string> {
     ['../README.md', withExamples('README.md')],
     ['guides/junit.md', withExamples('docs/guides/junit.md')],
     ['guides/spring-boot.md', withExamples('docs/guides/spring-boot.md')],
+    ['guides/from-testcontainers.md', withExamples('docs/guides/from-testcontainers.md')],
     ['guides/go.md', withExamples('docs/guides/go.md')],
     ['guides/lost-messages.md', withExamples('docs/guides/lost-messages.md')],
     ['guides/node.md', withExamples('docs/guides/node.md')],

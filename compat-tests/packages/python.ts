@@ -79,7 +79,7 @@ export const parts = [
       run: () =>
         inProject('examples/pytest', async (project) => {
           const pytest = ['-m', 'pytest', '-o', 'ottla_wait_timeout=60'];
-          match((await project.runOrThrow(await python(), pytest)).stdout, /12 passed/);
+          match((await project.runOrThrow(await python(), pytest)).stdout, /13 passed/);
           const file = join(project.dir, 'shop.py');
           writeFileSync(file, readFileSync(file, 'utf8').replace('* 100', '* 10'));
           const broken = await project.run(await python(), [...pytest, '-k', 'schema_change']);

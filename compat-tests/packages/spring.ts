@@ -19,6 +19,7 @@ import {
 export const EXAMPLE = 'examples/spring-boot';
 const CHECKS = 'src/test/java/checks';
 const MOVED_TEST = 'src/test/java/com/example/billing/MovedTest.java';
+const RECIPES = 'src/test/java/com/example/billing/fromtestcontainers';
 /** java.ts tests how the jar finds Node.js. */
 const env = WITH_NODE;
 
@@ -46,6 +47,12 @@ function useOlderBoot({ dir }: Project, version: string): void {
   const kafka = dependency('org.springframework.kafka', 'spring-kafka');
   const starter = /-kafka<\/artifactId>/;
   replaceIn(pom, starter, `</artifactId></dependency><dependency>${kafka}`);
+  const configuration = join(dir, RECIPES, 'TestcontainersConfiguration.java');
+  replaceIn(configuration, 'kafka.autoconfigure', 'autoconfigure.kafka');
+  if (version < '3.1') {
+    // Service connections came with Spring Boot 3.1.
+    for (const file of [configuration, join(dir, RECIPES, 'BeanTest.java')]) fs.rmSync(file);
+  }
   if (version >= '3.2') return;
   replaceIn(join(dir, CHECKS, 'KafkaBrokerClassTest.java'), /KraftBroker/g, 'Broker');
 }
@@ -98,7 +105,8 @@ const withMaven = (name: string, tests: number, change?: (project: Project) => v
       await useBuiltJar(dir);
       change?.(project);
       const { stdout } = await project.runOrThrow('mvn', [...BATCH, 'test'], { env });
-      match(stdout, passed(`${tests}`));
+      const recipes = fs.readdirSync(join(dir, RECIPES)).filter((file) => /Test\.java$/.test(file));
+      match(stdout, passed(`${tests + recipes.length}`));
     }),
 });
 
@@ -112,7 +120,7 @@ const withGradle: Case = {
       replaceIn(join(dir, 'build.gradle'), /'dev\.ottla:ottla:[^']+'/, `files(${jar})`);
       await runOrThrow(GRADLE, ['--no-daemon', 'test'], { env });
       const results = fs.readdirSync(join(dir, 'build/test-results/test'));
-      equal(results.filter((name) => name.endsWith('.xml')).length, 2);
+      equal(results.filter((name) => name.endsWith('.xml')).length, 5);
     }),
 };
 
