@@ -111,6 +111,7 @@ module.exports = {
   'examples/go/': 'packages',
   'examples/junit/': 'packages',
   'examples/spring-boot/': 'packages',
+  'examples/quarkus/': 'packages',
   'examples/pytest/': 'packages',
   'packages/': 'packages api',
 

@@ -45,6 +45,7 @@ export function generatedDocs(): ReadonlyMap<string, string> {
     ['guides/lost-messages.md', withExamples('docs/guides/lost-messages.md')],
     ['guides/node.md', withExamples('docs/guides/node.md')],
     ['guides/pytest.md', withExamples('docs/guides/pytest.md')],
+    ['guides/quarkus.md', withExamples('docs/guides/quarkus.md')],
     ['reference/apis.md', apisText()],
     ['reference/authorization.md', authorizationText()],
     ['reference/differences.md', differencesText()],

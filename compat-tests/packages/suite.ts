@@ -4,6 +4,14 @@ import { parts as archive } from './archive';
 import { parts as contents } from './contents';
 import { parts as java } from './java';
 import { parts as python } from './python';
+import { parts as quarkus } from './quarkus';
 import { parts as spring } from './spring';
 
-export const suites: readonly OwnBrokersSuite[] = [contents, archive, python, java, spring].flat();
+export const suites: readonly OwnBrokersSuite[] = [
+  contents,
+  archive,
+  python,
+  java,
+  spring,
+  quarkus,
+].flat();

@@ -1,0 +1,27 @@
+package shop;
+
+import dev.ottla.Ottla;
+import io.quarkus.test.common.QuarkusTestResource;
+import io.quarkus.test.common.QuarkusTestResourceLifecycleManager;
+import java.util.Map;
+
+@QuarkusTestResource(OttlaResource.class)
+public class OttlaResource implements QuarkusTestResourceLifecycleManager {
+    private Ottla kafka;
+
+    @Override
+    public Map<String, String> start() {
+        kafka = Ottla.builder().topics("orders", "invoices").start();
+        return Map.of("kafka.bootstrap.servers", kafka.bootstrapServers());
+    }
+
+    @Override
+    public void inject(TestInjector injector) {
+        injector.injectIntoFields(kafka, new TestInjector.MatchesType(Ottla.class));
+    }
+
+    @Override
+    public void stop() {
+        if (kafka != null) kafka.close();
+    }
+}
