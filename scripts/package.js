@@ -41,7 +41,7 @@ const TARGETS = {
         '--wheel-dir=release',
       ];
       // pyproject.toml may only name license files in its own directory.
-      const licenses = ['LICENSE', 'THIRD-PARTY-LICENSES.txt'];
+      const licenses = ['LICENSE', 'NOTICE', 'THIRD-PARTY-LICENSES.txt'];
       const copyOf = (name) => join(root, 'packages/python', name);
       for (const name of licenses) fs.copyFileSync(join(root, 'build/ottla', name), copyOf(name));
       try {

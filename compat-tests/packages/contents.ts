@@ -177,7 +177,7 @@ export const parts = [
       ok(read(at, `ottla-${VERSION}.dist-info/METADATA`).includes(`\nVersion: ${VERSION}\n`));
       checkVersionAndLicenses(join(at, 'ottla.libs'));
       const info = join(at, `ottla-${VERSION}.dist-info`);
-      for (const name of ['LICENSE', 'THIRD-PARTY-LICENSES.txt']) {
+      for (const name of ['LICENSE', 'NOTICE', 'THIRD-PARTY-LICENSES.txt']) {
         ok(read(info, 'METADATA').includes(`\nLicense-File: ${name}\n`), name);
         equal(read(info, 'licenses', name), read(FILES, name));
       }
