@@ -43,6 +43,7 @@ import { suite as prometheus } from './prometheus/suite';
 import { suite as registryAvro } from './registry/avro';
 import { suite as registryProtoc } from './registry/protobuf';
 import { suites as serializers } from './registry/serializers';
+import { suite as release } from './release/suite';
 import { suites as randomResets } from './reset/random';
 import { suite as resetStreams } from './reset/streams';
 import { suites as reset } from './reset/suite';
@@ -93,6 +94,7 @@ const SUITES: readonly AnySuite[] = [
   ...randomResets,
   registryAvro,
   registryProtoc,
+  release,
   ...reset,
   resetStreams,
   ...security,

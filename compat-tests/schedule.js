@@ -61,6 +61,7 @@ const ROWS = [
   ['security', 'ci', 'computes', 13, 5],
   ['mixed-security', 'all', 'computes', 41, 29],
   ['compaction', 'all', 'computes', 64, 47],
+  ['release', 'all', 'computes', 480, 240],
   ['kafka-log-dirs', 'all', 'computes', 43, 31],
   ['kafka-log-dirs-and-back', 'all', 'computes', 138, 104],
   ['share-state', 'all', 'computes', 38, 29],

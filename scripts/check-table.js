@@ -98,6 +98,7 @@ module.exports = {
   'compat-tests/prometheus/': 'prometheus',
   'compat-tests/registry/':
     'registry-avro registry-protoc registry-serializers registry-serializers-go',
+  'compat-tests/release/': 'release',
   'compat-tests/reset/': 'reset reset-cluster reset-random reset-random-cluster reset-streams',
   'compat-tests/run.ts': 'test/compat chaos',
   'compat-tests/security/': 'security mixed-security',
@@ -123,6 +124,7 @@ module.exports = {
   'scripts/package-archive.js': 'packages',
   'scripts/package-files.js': 'packages',
   'scripts/package-licenses.js': 'packages',
+  'scripts/release/': 'test/release release',
   '.ci/': 'test/compat',
   '.github/': 'install',
   'action.yml': 'install',

@@ -1,5 +1,5 @@
 # Publishes the packages for npm, PyPI and Maven Central, the image and the archives for a tag such
-# as v1.2.3. See CONTRIBUTING.md.
+# as v1.2.3. See CONTRIBUTING.md. `npm run release:rehearse` runs the same scripts locally.
 name: release
 
 on:
@@ -14,10 +14,17 @@ defaults:
   run:
     shell: bash
 
+env:
+  NPM_URL: https://registry.npmjs.org
+  PYPI_URL: https://pypi.org
+  PYPI_UPLOAD_URL: https://upload.pypi.org/legacy/
+  CENTRAL_URL: https://central.sonatype.com
+
 jobs:
-  names:
-    runs-on: ubuntu-latest
-    timeout-minutes: 5
+  # The development packages run only in jobs that have no right to publish.
+  build:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 10
     permissions:
       contents: read
     outputs:
@@ -27,40 +34,107 @@ jobs:
       - uses: actions/checkout@v5
         with:
           persist-credentials: false
+      - uses: actions/setup-node@v5
+        with:
+          node-version: 24
+          package-manager-cache: false
+      - run: npm ci --ignore-scripts
+      - run: node scripts/release/build.js
+      - uses: actions/upload-artifact@v4
+        with:
+          name: package
+          path: |
+            release/ottla-*
+            build/ottla
+          include-hidden-files: true
+          if-no-files-found: error
+          overwrite: true
       - id: names
-        name: The tag is the version of the package
         run: |
-          version=$(jq -r .version package.json)
-          if [ "$GITHUB_REF_NAME" != "v$version" ]; then
-            echo "::error::The tag is $GITHUB_REF_NAME, but package.json has version $version."
-            exit 1
-          fi
-          echo "version=$version" >> "$GITHUB_OUTPUT"
+          echo "version=${GITHUB_REF_NAME#v}" >> "$GITHUB_OUTPUT"
           # The name of an image has no capital letters.
-          echo "image=ghcr.io/${GITHUB_REPOSITORY,,}" >> "$GITHUB_OUTPUT"
+          echo "image=ghcr.io/${GITHUB_REPOSITORY_OWNER,,}/ottla" >> "$GITHUB_OUTPUT"
+
+  # These two jobs try the accounts at PyPI and Maven Central, and publish nothing.
+  validate-wheel:
+    needs: build
+    runs-on: ubuntu-24.04
+    timeout-minutes: 10
+    environment: release
+    permissions:
+      contents: read
+      id-token: write
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - uses: actions/setup-node@v5
+        with:
+          node-version: 24
+          package-manager-cache: false
+      - uses: actions/download-artifact@v5
+        with:
+          name: package
+      - uses: actions/setup-python@v6
+        with:
+          python-version: "3.13"
+      - run: pip install --requirement scripts/release/requirements.txt
+      - run: node scripts/release/publish.js validate-wheel
+
+  validate-jar:
+    needs: build
+    runs-on: ubuntu-24.04
+    timeout-minutes: 45
+    environment: release
+    permissions:
+      contents: read
+    outputs:
+      deployment: ${{ steps.upload.outputs.deployment }}
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - uses: actions/setup-node@v5
+        with:
+          node-version: 24
+          package-manager-cache: false
+      - uses: actions/download-artifact@v5
+        with:
+          name: package
+      - uses: actions/setup-java@v5
+        with:
+          distribution: temurin
+          java-version: 17
+      - run: node scripts/release/publish.js validate-jar
+        id: upload
+        env:
+          CENTRAL_USERNAME: ${{ secrets.CENTRAL_USERNAME }}
+          CENTRAL_PASSWORD: ${{ secrets.CENTRAL_PASSWORD }}
+          MAVEN_GPG_KEY: ${{ secrets.MAVEN_GPG_KEY }}
+          MAVEN_GPG_PASSPHRASE: ${{ secrets.MAVEN_GPG_PASSPHRASE }}
 
   checks:
-    needs: names
+    needs: build
     permissions:
       contents: read
     uses: ./.github/workflows/checks.yml
 
   # It also builds the archives, and keeps those that it has tested as artifacts.
   package-tests:
-    needs: names
+    needs: build
     permissions:
       contents: read
     uses: ./.github/workflows/systems.yml
 
   image-tests:
-    needs: names
+    needs: build
     permissions:
       contents: read
     uses: ./.github/workflows/image.yml
 
   # Each image is built on its own kind of processor, because it contains compiled code.
   image:
-    needs: [names, checks, package-tests, image-tests]
+    needs: [build, validate-wheel, validate-jar, checks, package-tests, image-tests]
     strategy:
       matrix:
         include:
@@ -72,8 +146,8 @@ jobs:
       contents: read
       packages: write
     env:
-      VERSION: ${{ needs.names.outputs.version }}
-      TAG: ${{ needs.names.outputs.image }}:${{ needs.names.outputs.version }}-${{ matrix.arch }}
+      VERSION: ${{ needs.build.outputs.version }}
+      TAG: ${{ needs.build.outputs.image }}:${{ needs.build.outputs.version }}-${{ matrix.arch }}
     steps:
       - uses: actions/checkout@v5
         with:
@@ -91,13 +165,16 @@ jobs:
         env:
           TOKEN: ${{ github.token }}
 
-  # The development packages run only in jobs that have no right to publish.
-  pack:
-    needs: names
-    runs-on: ubuntu-latest
+  # From here on, nothing can be undone. npm is first, because it is the only registry that has not
+  # been tried yet. Trusted publishing needs npm 11.5.1 or newer, which Node.js 24 includes.
+  npm:
+    needs: image
+    runs-on: ubuntu-24.04
     timeout-minutes: 10
+    environment: release
     permissions:
       contents: read
+      id-token: write
     steps:
       - uses: actions/checkout@v5
         with:
@@ -106,93 +183,60 @@ jobs:
         with:
           node-version: 24
           package-manager-cache: false
-      - run: npm ci --ignore-scripts
-      - name: Name the repository, which npm compares with the provenance
-        run: npm pkg set repository.type=git "repository.url=git+$GITHUB_SERVER_URL/$GITHUB_REPOSITORY.git"
-      - run: npm run package -- npm wheel
-      - uses: actions/upload-artifact@v4
-        with:
-          name: package
-          path: release/ottla-*
-          if-no-files-found: error
-      - uses: actions/upload-artifact@v4
-        with:
-          name: files
-          path: build/ottla
-          if-no-files-found: error
-
-  # No registry lets a version be replaced, so they come after all else that can fail in a build.
-  # Maven Central is the first, because it builds and signs the jar, and has the most rules.
-  maven:
-    needs: [names, pack, image]
-    runs-on: ubuntu-latest
-    timeout-minutes: 45
-    environment: release
-    permissions:
-      contents: read
-    steps:
-      - uses: actions/checkout@v5
-        with:
-          persist-credentials: false
       - uses: actions/download-artifact@v5
         with:
-          name: files
-          path: build/ottla
-      - uses: actions/setup-java@v5
-        with:
-          distribution: temurin
-          java-version: 17
-          server-id: central
-          server-username: CENTRAL_USERNAME
-          server-password: CENTRAL_PASSWORD
-      - run: >-
-          mvn --batch-mode -Prelease -Dmaven.test.skip "-Drevision=$VERSION"
-          "-Drepository.url=$GITHUB_SERVER_URL/$GITHUB_REPOSITORY" deploy
-        working-directory: packages/java
-        env:
-          VERSION: ${{ needs.names.outputs.version }}
-          CENTRAL_USERNAME: ${{ secrets.CENTRAL_USERNAME }}
-          CENTRAL_PASSWORD: ${{ secrets.CENTRAL_PASSWORD }}
-          MAVEN_GPG_KEY: ${{ secrets.MAVEN_GPG_KEY }}
-          MAVEN_GPG_PASSPHRASE: ${{ secrets.MAVEN_GPG_PASSPHRASE }}
+          name: package
+      - run: node scripts/release/publish.js npm
 
   pypi:
-    needs: maven
-    runs-on: ubuntu-latest
+    needs: npm
+    runs-on: ubuntu-24.04
     timeout-minutes: 10
     environment: release
     permissions:
+      contents: read
       id-token: write
     steps:
-      - uses: actions/download-artifact@v5
+      - uses: actions/checkout@v5
         with:
-          name: package
-      - run: mkdir dist && mv ottla-*.whl dist
-      - uses: pypa/gh-action-pypi-publish@release/v1
-
-  npm:
-    needs: maven
-    runs-on: ubuntu-latest
-    timeout-minutes: 10
-    environment: release
-    permissions:
-      id-token: write
-    steps:
-      - uses: actions/download-artifact@v5
-        with:
-          name: package
+          persist-credentials: false
       - uses: actions/setup-node@v5
         with:
           node-version: 24
-          registry-url: https://registry.npmjs.org
           package-manager-cache: false
-      - run: npm publish ./ottla-*.tgz --provenance --access public
+      - uses: actions/download-artifact@v5
+        with:
+          name: package
+      - uses: actions/setup-python@v6
+        with:
+          python-version: "3.13"
+      - run: pip install --requirement scripts/release/requirements.txt
+      - run: node scripts/release/publish.js pypi
+
+  maven:
+    needs: [validate-jar, pypi]
+    runs-on: ubuntu-24.04
+    timeout-minutes: 120
+    environment: release
+    permissions:
+      contents: read
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - uses: actions/setup-node@v5
+        with:
+          node-version: 24
+          package-manager-cache: false
+      - run: node scripts/release/publish.js maven
         env:
-          NODE_AUTH_TOKEN: ${{ secrets.NPM_TOKEN }}
+          CENTRAL_USERNAME: ${{ secrets.CENTRAL_USERNAME }}
+          CENTRAL_PASSWORD: ${{ secrets.CENTRAL_PASSWORD }}
+          CENTRAL_DEPLOYMENT: ${{ needs.validate-jar.outputs.deployment }}
 
   image-tags:
-    needs: [names, npm]
-    runs-on: ubuntu-latest
+    needs: [build, pypi]
+    runs-on: ubuntu-24.04
     timeout-minutes: 10
     permissions:
       packages: write
@@ -205,24 +249,40 @@ jobs:
             --tag "$IMAGE:$VERSION" --tag "$IMAGE:8$VERSION" --tag "$IMAGE:latest" \
             "$IMAGE:$VERSION-amd64" "$IMAGE:$VERSION-arm64"
         env:
-          IMAGE: ${{ needs.names.outputs.image }}
-          VERSION: ${{ needs.names.outputs.version }}
+          IMAGE: ${{ needs.build.outputs.image }}
+          VERSION: ${{ needs.build.outputs.version }}
           TOKEN: ${{ github.token }}
 
-  archives:
-    needs: [npm, pypi]
-    runs-on: ubuntu-latest
+  github:
+    needs: pypi
+    runs-on: ubuntu-24.04
     timeout-minutes: 10
     permissions:
       contents: write
     steps:
+      # It keeps its credentials, because the last step pushes a tag.
+      - uses: actions/checkout@v5
+      - uses: actions/setup-node@v5
+        with:
+          node-version: 24
+          package-manager-cache: false
       - uses: actions/download-artifact@v5
         with:
           pattern: archive-*
           merge-multiple: true
-      - run: sha256sum ottla-* > SHA256SUMS
-      - run: >-
-          gh release create "$GITHUB_REF_NAME" ottla-* SHA256SUMS --repo "$GITHUB_REPOSITORY" --verify-tag
-          --notes "See $GITHUB_SERVER_URL/$GITHUB_REPOSITORY/blob/$GITHUB_REF_NAME/CHANGELOG.md"
+          path: release
+      - name: Create the release, or complete the draft of an earlier attempt
+        working-directory: release
+        run: |
+          sha256sum ottla-* > SHA256SUMS
+          if ! is_draft=$(gh release view "$TAG" --json isDraft --jq .isDraft); then
+            gh release create "$TAG" ottla-* SHA256SUMS --verify-tag \
+              --notes "See $GITHUB_SERVER_URL/$GITHUB_REPOSITORY/blob/$TAG/CHANGELOG.md"
+          elif [ "$is_draft" = true ]; then
+            gh release upload "$TAG" ottla-* SHA256SUMS --clobber
+            gh release edit "$TAG" --draft=false
+          fi
         env:
+          TAG: ${{ github.ref_name }}
           GH_TOKEN: ${{ github.token }}
+      - run: node scripts/release/publish.js action-tag

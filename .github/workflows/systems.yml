@@ -84,6 +84,7 @@ jobs:
           name: archive-${{ matrix.os }}
           path: release/ottla-*
           if-no-files-found: error
+          overwrite: true
 
   action:
     strategy:

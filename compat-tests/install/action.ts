@@ -104,8 +104,13 @@ function runnerTemp(): string {
 }
 
 /** Like the runner, this waits until the step has closed its output, and ends the broker last. */
-async function afterAction(inputs: Strings, jobEnv: Strings, use: (step: Step) => Promise<void>) {
-  const action = parse(readFileSync(join(ROOT, 'action.yml'), 'utf8'));
+export async function afterAction(
+  inputs: Strings,
+  jobEnv: Strings,
+  use: (step: Step) => Promise<void>,
+  actionDir = ROOT,
+) {
+  const action = parse(readFileSync(join(actionDir, 'action.yml'), 'utf8'));
   const [{ run: script, env: stepEnv }] = action.runs.steps;
   doesNotMatch(script, /\$\{\{/);
   for (const name of Object.keys(inputs)) ok(name in action.inputs, `${name} is not an input`);
@@ -118,7 +123,7 @@ async function afterAction(inputs: Strings, jobEnv: Strings, use: (step: Step) =
   const workspace = mkdtempSync(join(runnerTemp(), 'workspace-'));
   const files = { GITHUB_ENV: `${workspace}.env`, GITHUB_OUTPUT: `${workspace}.output` };
   for (const file of Object.values(files)) writeFileSync(file, '');
-  const runner = { ...files, GITHUB_ACTION_PATH: ROOT, RUNNER_TEMP: runnerTemp() };
+  const runner = { ...files, GITHUB_ACTION_PATH: actionDir, RUNNER_TEMP: runnerTemp() };
   const env = { ...jobEnv, ...runner, ...Object.fromEntries(evaluated) };
   const args = ['--noprofile', '--norc', '-eo', 'pipefail', '-c', script];
   const finished = await run('bash', args, { cwd: workspace, env, timeoutMs: 600_000 });
@@ -137,7 +142,7 @@ function entriesIn(file: string): Strings {
 }
 
 /** A following step, which knows the broker only from its variables. */
-async function ottla({ variables }: Step, ...args: string[]): Promise<string> {
+export async function ottla({ variables }: Step, ...args: string[]): Promise<string> {
   ok(variables.KAFKA_BOOTSTRAP_SERVERS);
   return (await runOrThrow(process.execPath, [COMMAND, ...args], { env: variables })).stdout;
 }

@@ -81,7 +81,7 @@ const archive = part(
 );
 
 // Without optimization, Go compiles its libraries faster.
-const GO_TEST = ['test', '-v', '-count=1', '-vet=off', '-gcflags=all=-N -l'];
+export const GO_TEST = ['test', '-v', '-count=1', '-vet=off', '-gcflags=all=-N -l'];
 
 const go = part(
   needs('tar', 'npm', 'go'),

@@ -26,7 +26,7 @@
   </scm>
 
   <properties>
-    <!-- `npm run package` passes the version of package.json, and a release also the repository. -->
+    <!-- `npm run package` passes the version of package.json, and `npm run release` writes the URL. -->
     <revision>0-SNAPSHOT</revision>
     <repository.url>https://repository.invalid/ottla</repository.url>
     <!-- `node scripts/package.js files` writes this directory. -->
@@ -197,7 +197,7 @@
 
   <profiles>
     <profile>
-      <!-- What Maven Central needs: mvn -Prelease -Drevision=1.2.3 -Drepository.url=https://… deploy -->
+      <!-- What Maven Central needs. scripts/release/central.js uploads the files. -->
       <id>release</id>
       <build>
         <plugins>
@@ -230,17 +230,6 @@
             <executions>
               <execution><goals><goal>sign</goal></goals></execution>
             </executions>
-          </plugin>
-          <plugin>
-            <!-- The token comes from the server "central" in settings.xml. -->
-            <groupId>org.sonatype.central</groupId>
-            <artifactId>central-publishing-maven-plugin</artifactId>
-            <version>0.9.0</version>
-            <extensions>true</extensions>
-            <configuration>
-              <publishingServerId>central</publishingServerId>
-              <autoPublish>true</autoPublish>
-            </configuration>
           </plugin>
         </plugins>
       </build>
