@@ -41,14 +41,10 @@ const TARGETS = {
         '--wheel-dir=release',
       ];
       // pyproject.toml may only name license files in its own directory.
-      const licenses = ['LICENSE', 'NOTICE', 'THIRD-PARTY-LICENSES.txt'];
-      const copyOf = (name) => join(root, 'packages/python', name);
-      for (const name of licenses) fs.copyFileSync(join(root, 'build/ottla', name), copyOf(name));
-      try {
-        run(PYTHON, ['-m', 'pip', 'wheel', ...options, './packages/python']);
-      } finally {
-        for (const name of licenses) fs.rmSync(copyOf(name));
+      for (const name of ['LICENSE', 'NOTICE', 'THIRD-PARTY-LICENSES.txt']) {
+        fs.copyFileSync(join(root, 'build/ottla', name), join(root, 'packages/python', name));
       }
+      run(PYTHON, ['-m', 'pip', 'wheel', ...options, './packages/python']);
     },
   },
   jar: {

@@ -18,7 +18,7 @@ export const suites: readonly OwnBrokersSuite[] = [
     missing: async () => undefined,
     cases: [
       {
-        name: 'npm installs the package without scripts, and it works without optional packages',
+        name: 'npm warns of no script, and the command works without optional packages',
         isLong: true,
         run: installWithoutOptional,
       },
