@@ -38,7 +38,8 @@ test('each path in a layer rule matches a file', () => {
 
 test('each path or glob in a script or a configuration file matches a file', () => {
   const quoted = new RegExp(`(?<=['"]!?(?:<rootDir>/)?)(?:${TOP.join('|')})/[^'" ]+`, 'g');
-  const globs = [...pathsBelow('scripts'), 'biome.json', 'jest.config.js', 'knip.json'].flatMap(
+  const scripts = pathsBelow('scripts').filter((path) => /\.[jt]s$/.test(path));
+  const globs = [...scripts, 'biome.json', 'jest.config.js', 'knip.json'].flatMap(
     (file) => readFileSync(join(ROOT, file), 'utf8').match(quoted) ?? [],
   );
   expect(globs).toContain('src/cli/main.ts');

@@ -13,6 +13,7 @@ import java.util.function.Predicate;
 final class MessageReader {
     private static final int POLL_INTERVAL_MS = 25;
     private static final int DEFAULT_DURING_MS = 500;
+    private static final int MIN_DURING_MS = 10;
     private static final int SHOWN_MESSAGES = 5;
     private static final List<String> IDLE_OPTIONS = List.of("groups", "ignoreGroups", "ignoreTopics");
 
@@ -43,7 +44,9 @@ final class MessageReader {
         if (predicate == null || count < 0) return read("expectMessages", withCount(count));
         String call = describeCall("expectMessages", count);
         long duringMs = arguments.has("during") ? arguments.remove("during").getAsLong() : DEFAULT_DURING_MS;
-        if (duringMs < 0) throw new IllegalArgumentException("during must not be negative.");
+        if (duringMs != 0 && duringMs < MIN_DURING_MS) {
+            throw new IllegalArgumentException("during must be 0, or at least " + MIN_DURING_MS + " ms.");
+        }
         var idle = Json.object("call", call, "timeout", timeoutMs());
         for (String name : IDLE_OPTIONS) idle.add(name, arguments.remove(name));
 
@@ -131,7 +134,15 @@ final class MessageReader {
     }
 
     private List<Message> matching(List<Message> messages) {
-        return predicate == null ? messages : messages.stream().filter(predicate).toList();
+        return predicate == null ? messages : messages.stream().filter(this::matches).toList();
+    }
+
+    private boolean matches(Message message) {
+        try {
+            return predicate.test(message);
+        } catch (RuntimeException error) {
+            throw new AssertionError("The predicate threw " + error + " for this message:" + lastLines(List.of(message)), error);
+        }
     }
 
     private static void sleep(long milliseconds) {

@@ -3,6 +3,7 @@ package dev.ottla;
 import static java.lang.System.Logger.Level.WARNING;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -17,7 +18,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/** npm's configuration. The variables npm_config_* override the project's .npmrc, which overrides the user's. */
+/** npm's configuration. The variables npm_config_* override the project's .npmrc, then the user's, then the global one. */
 final class NpmConfig {
     private static final Pattern ENTRY = Pattern.compile("([^#;=]+?)\\s*=\\s*(.*)");
     private static final Pattern QUOTED = Pattern.compile("([\"'])(.*)\\1\\s*([#;].*)?");
@@ -29,9 +30,14 @@ final class NpmConfig {
 
     NpmConfig(UnaryOperator<String> settings) throws IOException {
         this.settings = settings;
-        for (Path file : files()) {
-            if (Files.isRegularFile(file) && Files.isReadable(file)) read(file).forEach(entries::putIfAbsent);
-        }
+        for (Path file : files()) load(file);
+        // The other files can say where this one is.
+        Path global = globalFile();
+        if (global != null) load(global);
+    }
+
+    private void load(Path file) throws IOException {
+        if (Files.isRegularFile(file) && Files.isReadable(file)) read(file).forEach(entries::putIfAbsent);
     }
 
     /** Returns null if the key is missing or empty. */
@@ -82,7 +88,8 @@ final class NpmConfig {
         return null;
     }
 
-    private String lookUp(String key) {
+    /** Like {@link #get}, but leaves a variable that is not set in the value, as npm does. */
+    String lookUp(String key) {
         String variable = settings.apply("npm_config_" + (key.startsWith("//") ? key : key.replace('-', '_')));
         String value = expand(variable == null ? entries.getOrDefault(key, "") : variable);
         return List.of("", "null", "false").contains(value) ? null : value;
@@ -106,12 +113,29 @@ final class NpmConfig {
             // With a file in a directory like /tmp, another user could have any variable sent to their server.
             if (Files.exists(file) && Files.getOwner(file).equals(Files.getOwner(module))) files.add(file);
         }
-        String ofUser = get("userconfig");
+        Path ofUser = path("userconfig");
         if (ofUser == null) homes.forEach(home -> files.add(home.resolve(".npmrc")));
-        else files.add(Path.of(ofUser));
-        String global = get("globalconfig");
-        if (global != null) files.add(Path.of(global));
+        else files.add(ofUser);
         return files;
+    }
+
+    /** The file of {@code npm config set --global}, or null. By default, it is in the installation of Node.js. */
+    private Path globalFile() throws IOException {
+        if (path("globalconfig") != null) return path("globalconfig");
+        if (path("prefix") != null) return path("prefix").resolve("etc/npmrc");
+        for (String directory : Objects.requireNonNullElse(settings.apply("PATH"), "").split(File.pathSeparator)) {
+            var node = new File(directory, "node");
+            if (node.isFile()) return node.toPath().toRealPath().resolveSibling("../etc/npmrc");
+        }
+        return null;
+    }
+
+    /** Returns null if the key is missing or empty. */
+    private Path path(String key) {
+        String value = lookUp(key);
+        if (value == null) return null;
+        if (!value.startsWith("~/")) return Path.of(value);
+        return Path.of(Objects.requireNonNullElse(settings.apply("HOME"), settings.apply("user.home")), value.substring(2));
     }
 
     private Map<String, String> read(Path file) throws IOException {

@@ -18,7 +18,7 @@ record Proxies(UnaryOperator<String> settings, NpmConfig npm) {
 
     /** Returns null for a direct connection. */
     Endpoint choose(Endpoint target) throws IOException {
-        String exceptions = setting("no_proxy", "") + "," + Objects.requireNonNullElse(npm.get("noproxy"), "");
+        String exceptions = setting("no_proxy", "") + "," + Objects.requireNonNullElse(npm.lookUp("noproxy"), "");
         for (String entry : exceptions.toLowerCase(Locale.ROOT).split("[,\\s]+")) {
             if (!entry.isEmpty() && matches(entry, target)) return null;
         }

@@ -38,7 +38,7 @@ public final class Where extends IdleScope<Where> {
 
     /**
      * The predicate must accept the message: {@code matching(message -> message.valueAs(Bill.class).cents() > 100)}. It gets
-     * only messages that meet the other conditions, and can get them several times. If it throws, the helper throws that too.
+     * only messages that meet the other conditions, and can get them several times. If it throws, the helper fails.
      */
     public Where matching(Predicate<Message> predicate) {
         if (predicate == null) throw new IllegalArgumentException("predicate must not be null.");

@@ -133,6 +133,26 @@ class DownloadTest {
     }
 
     @Test
+    void findsNpmsGlobalFileBesideNodeJsOrBelowThePrefix() throws IOException {
+        for (String name : List.of("installation", "prefix")) {
+            Path file = Files.createDirectories(directory.resolve(name + "/etc")).resolve("npmrc");
+            Files.writeString(file, withAddresses("registry=http://PLAIN/" + name));
+        }
+        Path bin = Files.createDirectories(directory.resolve("installation/bin"));
+        Files.createFile(bin.resolve("node"));
+        settings.put("PATH", bin.toString());
+        assertEquals("/installation/node.tgz []", download());
+        npmrc("", "prefix=~/prefix");
+        assertEquals("/prefix/node.tgz []", download());
+    }
+
+    @Test
+    void aVariableInNoproxyNeedNotBeSet() throws IOException {
+        npmrc("", "proxy=http://gateway:1", "noproxy=${UNSET}");
+        assertEquals("gateway", proxyFor("https://npm.invalid"));
+    }
+
+    @Test
     void theProxyAndTheRegistryEachGetOnlyTheirOwnCredentials() throws IOException {
         proxy.login = "me:secret/@+:%";
         set("https_proxy", "http://me:secret%2F@+:%@PROXY");

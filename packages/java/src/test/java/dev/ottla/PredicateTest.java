@@ -60,7 +60,7 @@ class PredicateTest {
         assertSays(IllegalArgumentException.class, () -> new Where().value(LARGE), "matching");
         assertSays(IllegalArgumentException.class, () -> new Where().matching(null), "null");
         var throwing = AT_ONCE.matching(message -> message.header("missing").isEmpty());
-        assertThrows(NullPointerException.class, () -> kafka.expectMessages("bills", 0, throwing));
+        assertSays(AssertionError.class, () -> kafka.expectMessages("bills", 0, throwing), "NullPointerException", "alice");
     }
 
     @Test
