@@ -15,4 +15,4 @@ test('a consumer receives an order', async () => {
   await consumer.disconnect();
   await broker.stop();
   expect(received).toEqual(['tea']);
-});
+}, 30_000);
