@@ -7,6 +7,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { dumpDir, dumpLogs } from '../java/tools';
 import { missingKafka } from '../support/apache-kafka';
+import { withoutEarlyRegistrations } from '../support/kafka-log';
 import { temporaryDir } from '../support/ottla';
 import type { OwnBrokersSuite } from '../support/suite';
 import { Broker, type BrokerKind } from './broker';
@@ -132,7 +133,8 @@ async function takeTurns(dir: string): Promise<void> {
     try {
       await Promise.all(histories.map(continueWith));
       doesNotMatch(readdirSync(dir).join(), /-stray/);
-      doesNotMatch(server.output, / (ERROR|FATAL) | WARN \S*\.log\.|"module":"storage"/);
+      const log = withoutEarlyRegistrations(server.output);
+      doesNotMatch(log, / (ERROR|FATAL) | WARN \S*\.log\.|"module":"storage"/);
       if (killedAt === undefined) await broker.stop();
       else await freezeInCleaning(broker, histories, killedAt);
     } catch (cause) {
