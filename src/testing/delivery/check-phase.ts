@@ -83,7 +83,7 @@ export class CheckPhase implements Stage {
   deadLetterFault: 'hold' | 'fail' | undefined;
   /** A service that waits for its commit then cannot write before the user's sink is counted. */
   delaysCommits = false;
-  /** When the service last wrote to an output, joined its group, or committed something new. */
+  /** When the service last wrote to an output, joined its group, or sent new offsets. */
   activeMs: number;
   /** The group has fetched with isolation.level=read_uncommitted. */
   readsUncommitted = false;
@@ -252,6 +252,8 @@ export class CheckPhase implements Stage {
     const { transactionalId } = call.entry;
     const positions = offsetsOf(call);
     if (transactionalId === null) return await this.#commit(call, next, positions);
+    // Java's client can repeat this request until the transaction times out, and then continue.
+    if (positions.some(this.#isNew)) this.activeMs = this.nowMs;
     const response = await next();
     const earlier = this.#offsets.get(transactionalId) ?? [];
     if (hasSucceeded(call, response)) {
@@ -297,9 +299,10 @@ export class CheckPhase implements Stage {
     for (const write of this.#openWrites(id)) Object.assign(write, { state, isAtomic });
   }
 
+  readonly #isNew = (one: Position) => one.offset > (this.committed.get(partitionName(one)) ?? 0);
+
   async #commit(call: ClientRequest, next: () => unknown, all: readonly Position[]) {
-    const isNew = (one: Position) => one.offset > (this.committed.get(partitionName(one)) ?? 0);
-    const positions = all.filter(isNew);
+    const positions = all.filter(this.#isNew);
     if (positions.length === 0) return await next();
     const writes = this.writes.map((write) => ({ ...write }));
     const atMs = this.nowMs;
@@ -308,7 +311,9 @@ export class CheckPhase implements Stage {
     const response = await next();
     if (hasSucceeded(call, response)) {
       // The coordinator completes the commits of a group in the order of their arrival.
-      for (const one of positions.filter(isNew)) this.committed.set(partitionName(one), one.offset);
+      for (const one of positions.filter(this.#isNew)) {
+        this.committed.set(partitionName(one), one.offset);
+      }
       const { promise: released, resolve: release } = deferred();
       this.commits.push({ positions, offsets: new Map(this.committed), writes, atMs, release });
       if (this.delaysCommits) await released;
