@@ -72,7 +72,8 @@ class SpringBilling {
             var manager = new KafkaTransactionManager<>(template.getProducerFactory());
             container.setKafkaAwareTransactionManager(manager);
             // Otherwise Spring skips the rest of the poll after a transaction has timed out.
-            container.setStopContainerWhenFenced(true);
+            // The broken variant keeps that default, because a stopped service loses nothing.
+            container.setStopContainerWhenFenced(service.text("variant").equals("transaction"));
         }
         // The default handlers log an order and skip it after ten attempts.
         switch (service.text("variant")) {
