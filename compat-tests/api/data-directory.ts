@@ -6,6 +6,7 @@ import { GROUP_RECORDS } from '../../src/group/records';
 import { SUPPORTED_FEATURES } from '../../src/metadata/features';
 import { METADATA_RECORDS } from '../../src/metadata/records/schemas';
 import type { AnyMessage } from '../../src/protocol/api';
+import { magic } from '../../src/protocol/records/batch';
 import type { FieldType, Shape } from '../../src/protocol/schema';
 import { SHARE_RECORDS } from '../../src/share/coordinator/records';
 import type { RecordTable } from '../../src/state-machine/record-codec';
@@ -14,8 +15,6 @@ import { SEGMENT_SUFFIXES } from '../../src/storage/files/names';
 import { TRANSACTION_RECORDS } from '../../src/transaction/records';
 import { COMMAND, temporaryDir } from '../support/ottla';
 import { runOrThrow, Server } from '../support/process';
-
-const MAGIC_POSITION = 16;
 
 export async function dataReport(): Promise<string> {
   const sections = {
@@ -66,7 +65,7 @@ async function writeOneRecord(dir: string): Promise<void> {
 
 /** The version and the keys of a file. Its other values differ between runs. */
 function formatOf(path: string, bytes: Buffer): string {
-  if (/\.(log|checkpoint)$/.test(path)) return `record batches with magic ${bytes[MAGIC_POSITION]}`;
+  if (/\.(log|checkpoint)$/.test(path)) return `record batches with magic ${magic(bytes, 0)}`;
   if (path.endsWith('.snapshot')) return `version ${bytes.readInt16BE()}`;
   const text = bytes.toString();
   if (path.endsWith('-checkpoint')) return `version ${text.split('\n')[0]}`;

@@ -15,6 +15,7 @@ import {
   type Project,
   part,
   ROOT,
+  replaceIn,
   VERSION,
 } from './support';
 
@@ -97,9 +98,7 @@ const withOnlyMaven: Case = {
       await installJar(project);
       const dependency = nodeDependency('junit.md');
       equal(nodeDependency('spring-boot.md'), dependency);
-      const pom = join(project.dir, 'pom.xml');
-      const text = fs.readFileSync(pom, 'utf8');
-      fs.writeFileSync(pom, text.replace('</dependencies>', `${dependency}</dependencies>`));
+      replaceIn(join(project.dir, 'pom.xml'), '</dependencies>', `${dependency}</dependencies>`);
       // This run also fills Maven's local repository.
       const args = [...BATCH, WITH_JAR, '-Djunit.version=5.8.2', 'test'];
       match((await project.runOrThrow('mvn', args, { env: WITH_NODE })).stdout, passed('3'));

@@ -1,5 +1,5 @@
 /** Runs examples/spring-boot and the tests in spring/ with several versions of Spring Boot. */
-import { equal, match, ok } from 'node:assert';
+import { equal, match } from 'node:assert';
 import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { freePort } from '../support/free-port';
@@ -14,6 +14,7 @@ import {
   needs,
   type Project,
   part,
+  replaceIn,
 } from './support';
 
 export const EXAMPLE = 'examples/spring-boot';
@@ -22,14 +23,6 @@ const MOVED_TEST = 'src/test/java/com/example/billing/MovedTest.java';
 const RECIPES = 'src/test/java/com/example/billing/fromtestcontainers';
 /** java.ts tests how the jar finds Node.js. */
 const env = WITH_NODE;
-
-/** Throws if the text is missing, so that no variant can become the original unnoticed. */
-export function replaceIn(file: string, old: string | RegExp, text: string): void {
-  const before = fs.readFileSync(file, 'utf8');
-  const after = before.replace(old, text);
-  ok(after !== before, `${file} does not contain ${old}`);
-  fs.writeFileSync(file, after);
-}
 
 /** Maven's own repository would keep an older build of the same version. */
 export async function useBuiltJar(dir: string): Promise<void> {

@@ -1,5 +1,5 @@
 /** Builds the files of a release, and uses them as somebody without Node.js would. */
-import { equal } from 'node:assert';
+import { equal, ok } from 'node:assert';
 import * as fs from 'node:fs';
 import { tmpdir } from 'node:os';
 import { basename, delimiter, join } from 'node:path';
@@ -160,6 +160,14 @@ export async function inProject<T>(
   } finally {
     fs.rmSync(dir, { recursive: true, force: true });
   }
+}
+
+/** Throws if the text is missing, so that no variant can become the original unnoticed. */
+export function replaceIn(file: string, old: string | RegExp, text: string): void {
+  const before = fs.readFileSync(file, 'utf8');
+  const after = before.replace(old, text);
+  ok(after !== before, `${file} does not contain ${old}`);
+  fs.writeFileSync(file, after);
 }
 
 /** Resolves when a process has ended. After a minute, it kills the process and rejects. */

@@ -44,7 +44,8 @@ export function findErrors(
   result: unknown,
   counts?: Map<number, number>,
 ): FirstError | undefined {
-  const response = result instanceof EncodedResponse ? decoded(api, version, result) : result;
+  const response =
+    result instanceof EncodedResponse ? decodeForwarded(api, version, result) : result;
   if (response === undefined || isFreeOfErrors(api, response)) return undefined;
   errorFieldsByApi[api.key] ??= [];
   const ofApi = errorFieldsByApi[api.key] as ErrorFields[];
@@ -114,7 +115,7 @@ function errorFieldsOf(shape: Shape, version: number, arrayName = ''): ErrorFiel
   };
 }
 
-export function decoded(api: AnyApi, version: number, { bytes }: EncodedResponse): unknown {
+export function decodeForwarded(api: AnyApi, version: number, { bytes }: EncodedResponse): unknown {
   // The other encoded responses are bare messages of SASL.
   if (!api.isForwardable || bytes.length > MAX_DECODED_BYTES) return undefined;
   const reader = new Reader(bytes);

@@ -8,7 +8,7 @@ import type { ResponseDraft } from '../../protocol/api';
 import type { CreateTopics } from '../../protocol/apis/create-topics';
 import { Errors } from '../../protocol/errors';
 import { EncodedResponse } from '../../server/forwarding/encoded-response';
-import { decoded } from '../../server/response-errors';
+import { decodeForwarded } from '../../server/response-errors';
 import { observerOf } from '../../tools/observer/observer';
 import type { ClientRequest, Stage } from '../traffic/traffic';
 
@@ -62,7 +62,7 @@ export class LeftoverTopics implements Stage {
       // A controller on another node responds with bytes.
       const response = (
         result instanceof EncodedResponse
-          ? decoded(request.handler.api, entry.version, result)
+          ? decodeForwarded(request.handler.api, entry.version, result)
           : result
       ) as Response | undefined;
       const topics = response?.topics.map((topic) => this.#withReason(topic));
