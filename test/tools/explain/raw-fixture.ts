@@ -104,7 +104,13 @@ export class RawClient extends GroupClient {
 export async function startFixture({ settings, ...options }: StartBrokerOptions = {}) {
   const broker = await startBroker({
     topics: [TOPIC],
-    settings: { ...LONG_SESSIONS, 'offsets.topic.num.partitions': 1, ...settings },
+    settings: {
+      ...LONG_SESSIONS,
+      // The broker sends no heartbeats during `advance`, so the controller would fence it.
+      'broker.session.timeout.ms': 86_400_000,
+      'offsets.topic.num.partitions': 1,
+      ...settings,
+    },
     ...options,
   });
   const clients: RawClient[] = [];
