@@ -40,7 +40,7 @@ jobs:
           package-manager-cache: false
       - run: npm ci --ignore-scripts
       - run: node scripts/release/build.js
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v6
         with:
           name: package
           path: |
@@ -72,7 +72,7 @@ jobs:
         with:
           node-version: 24
           package-manager-cache: false
-      - uses: actions/download-artifact@v5
+      - uses: actions/download-artifact@v7
         with:
           name: package
       - uses: actions/setup-python@v6
@@ -98,7 +98,7 @@ jobs:
         with:
           node-version: 24
           package-manager-cache: false
-      - uses: actions/download-artifact@v5
+      - uses: actions/download-artifact@v7
         with:
           name: package
       - uses: actions/setup-java@v5
@@ -183,15 +183,17 @@ jobs:
         with:
           node-version: 24
           package-manager-cache: false
-      - uses: actions/download-artifact@v5
+      - uses: actions/download-artifact@v7
         with:
           name: package
       - run: node scripts/release/publish.js npm
 
+  # It first waits until npm has scanned the package, so that no other registry gets a version that
+  # npm blocks.
   pypi:
     needs: npm
     runs-on: ubuntu-24.04
-    timeout-minutes: 10
+    timeout-minutes: 120
     environment: release
     permissions:
       contents: read
@@ -204,7 +206,7 @@ jobs:
         with:
           node-version: 24
           package-manager-cache: false
-      - uses: actions/download-artifact@v5
+      - uses: actions/download-artifact@v7
         with:
           name: package
       - uses: actions/setup-python@v6
@@ -266,7 +268,7 @@ jobs:
         with:
           node-version: 24
           package-manager-cache: false
-      - uses: actions/download-artifact@v5
+      - uses: actions/download-artifact@v7
         with:
           pattern: archive-*
           merge-multiple: true

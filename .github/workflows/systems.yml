@@ -79,7 +79,7 @@ jobs:
           fi
       - run: go test -v
         working-directory: examples/go
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v6
         with:
           name: archive-${{ matrix.os }}
           path: release/ottla-*

@@ -6,11 +6,10 @@ const { createHash } = require('node:crypto');
 const fs = require('node:fs');
 const { join } = require('node:path');
 const { setTimeout } = require('node:timers/promises');
-const { current, read, root, run, successful, variable } = require('./support');
+const { current, POLL_INTERVAL_MS, read, root, run, successful, variable } = require('./support');
 
 const { version } = current;
 const [, group] = /<groupId>(.+?)</.exec(read('packages/java/pom.xml'));
-const POLL_INTERVAL_MS = 3000;
 
 async function portal(method, path, body) {
   const token = btoa(`${variable('CENTRAL_USERNAME')}:${variable('CENTRAL_PASSWORD')}`);

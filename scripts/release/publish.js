@@ -6,9 +6,19 @@
 const { createHash } = require('node:crypto');
 const { readFileSync } = require('node:fs');
 const { basename, join } = require('node:path');
+const { setTimeout } = require('node:timers/promises');
 const { publishJar, validateJar } = require('./central');
 const { majorTag } = require('./documents');
-const { current, git, root, run, runScript, successful, variable } = require('./support');
+const {
+  current,
+  git,
+  POLL_INTERVAL_MS,
+  root,
+  run,
+  runScript,
+  successful,
+  variable,
+} = require('./support');
 
 const { version } = current;
 const TARBALL = join(root, `release/ottla-${version}.tgz`);
@@ -27,6 +37,17 @@ async function isOnNpm() {
   const hash = createHash('sha512').update(readFileSync(TARBALL)).digest('base64');
   if (JSON.parse(page).dist.integrity === `sha512-${hash}`) return true;
   throw new Error(`npm has ${version} with different contents. Release a higher version.`);
+}
+
+/**
+ * npm scans a version after `npm publish` has succeeded, and may hold or block it. Until then, it
+ * answers 404. The job's timeout ends the wait.
+ */
+async function waitForNpm() {
+  if (await isOnNpm()) return;
+  console.log(`Waiting for ${version} to appear on npm. If it never does, release a higher one.`);
+  do await setTimeout(POLL_INTERVAL_MS);
+  while (!(await isOnNpm()));
 }
 
 /** Exchanges the job's identity for a token: https://docs.pypi.org/trusted-publishers/. */
@@ -56,6 +77,8 @@ const STEPS = {
     run('npm', ['publish', TARBALL, '--registry', variable('NPM_URL'), '--loglevel', 'verbose']);
   },
   async pypi() {
+    // The wait is not part of the step npm, because npm rejects a second upload during its scan.
+    await waitForNpm();
     const files = await pageAt(`${variable('PYPI_URL')}/simple/ottla/`);
     if (files?.includes(basename(WHEEL))) return console.log(`PyPI has ${version} already.`);
     const env = { ...process.env, TWINE_USERNAME: '__token__', TWINE_PASSWORD: await pypiToken() };

@@ -7,6 +7,8 @@ const fs = require('node:fs');
 const { join, resolve } = require('node:path');
 const manifest = require('../../package.json');
 
+const POLL_INTERVAL_MS = 3000;
+
 const root = resolve(__dirname, '../..');
 const read = (path) => fs.readFileSync(join(root, path), 'utf8');
 const write = (path, text) => fs.writeFileSync(join(root, path), text);
@@ -58,6 +60,7 @@ async function runScript(main) {
 module.exports = {
   current,
   git,
+  POLL_INTERVAL_MS,
   read,
   repositoryOf,
   root,
