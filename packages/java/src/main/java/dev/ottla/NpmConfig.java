@@ -31,13 +31,27 @@ final class NpmConfig {
     NpmConfig(UnaryOperator<String> settings) throws IOException {
         this.settings = settings;
         for (Path file : files()) load(file);
-        // The other files can say where this one is.
+        // The other files can say where the global one is.
+        loadLocationsFromBuiltinFile();
         Path global = globalFile();
         if (global != null) load(global);
     }
 
     private void load(Path file) throws IOException {
         if (Files.isRegularFile(file) && Files.isReadable(file)) read(file).forEach(entries::putIfAbsent);
+    }
+
+    /** Debian, Homebrew and the installer for Windows move the global file with an npmrc in npm's own directory. */
+    private void loadLocationsFromBuiltinFile() throws IOException {
+        Path npm = findOnPath("npm");
+        if (npm == null) return;
+        for (String name : List.of("../npmrc", "node_modules/npm/npmrc")) {
+            Path file = npm.resolveSibling(name);
+            if (!Files.isRegularFile(file) || !Files.isReadable(file)) continue;
+            var builtin = read(file);
+            builtin.keySet().retainAll(List.of("globalconfig", "prefix"));
+            builtin.forEach(entries::putIfAbsent);
+        }
     }
 
     /** Returns null if the key is missing or empty. */
@@ -123,9 +137,15 @@ final class NpmConfig {
     private Path globalFile() throws IOException {
         if (path("globalconfig") != null) return path("globalconfig");
         if (path("prefix") != null) return path("prefix").resolve("etc/npmrc");
+        Path node = findOnPath("node");
+        return node == null ? null : node.resolveSibling("../etc/npmrc");
+    }
+
+    /** Returns the target if the command is a symbolic link, and null if there is no such command. */
+    private Path findOnPath(String command) throws IOException {
         for (String directory : Objects.requireNonNullElse(settings.apply("PATH"), "").split(File.pathSeparator)) {
-            var node = new File(directory, "node");
-            if (node.isFile()) return node.toPath().toRealPath().resolveSibling("../etc/npmrc");
+            var file = new File(directory, command);
+            if (file.isFile()) return file.toPath().toRealPath();
         }
         return null;
     }

@@ -146,6 +146,21 @@ class DownloadTest {
         assertEquals("/prefix/node.tgz []", download());
     }
 
+    @ParameterizedTest
+    @CsvSource({"npm/bin/npm-cli.js,npm,globalconfig=~/system/etc/npmrc", "nodejs/npm,nodejs/node_modules/npm,prefix=${APPDATA}"})
+    void findsNpmsGlobalFileWhereTheInstallerHasMovedIt(String script, String npm, String entry) throws IOException {
+        Path global = Files.createDirectories(directory.resolve("system/etc")).resolve("npmrc");
+        Files.writeString(global, withAddresses("registry=http://PLAIN/global"));
+        Path builtin = Files.createDirectories(directory.resolve(npm)).resolve("npmrc");
+        Files.writeString(builtin, withAddresses(entry + "\nregistry=http://PLAIN/builtin"));
+        Files.createDirectories(directory.resolve(script).getParent());
+        Path bin = Files.createDirectories(directory.resolve("bin"));
+        Files.createSymbolicLink(bin.resolve("npm"), Files.createFile(directory.resolve(script)));
+        settings.put("PATH", bin.toString());
+        settings.put("APPDATA", directory.resolve("system").toString());
+        assertEquals("/global/node.tgz []", download());
+    }
+
     @Test
     void aVariableInNoproxyNeedNotBeSet() throws IOException {
         npmrc("", "proxy=http://gateway:1", "noproxy=${UNSET}");
