@@ -194,7 +194,7 @@ export class BrokerRole {
   /** Registers the broker. Resolves when it is ready for clients. */
   async start(): Promise<void> {
     await this.#lifecycle.register();
-    await this.#whenDirsAreMarked();
+    await this.#awaitFirstCheckpoints();
     if (!this.#hasStoppedReplication) this.#fetchers.start();
     await Promise.all([this.#lifecycle.unfence(), this.#fetchProducerIds()]);
   }
@@ -204,7 +204,7 @@ export class BrokerRole {
    * broker writes records. Otherwise, after a crash, the broker would assume that the disk was
    * wiped, and would mistake lost records for compaction gaps.
    */
-  async #whenDirsAreMarked(): Promise<void> {
+  async #awaitFirstCheckpoints(): Promise<void> {
     const { quorum, logs } = this.#options;
     await new Promise<void>((resolve) => quorum.metadata.whenApplied(0, resolve));
     for (const dir of logs.dirs) await dir.checkpointsCleaned().catch(ignoreStorageError);

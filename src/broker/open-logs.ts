@@ -3,7 +3,7 @@ import type { Platform } from '../platform/platform';
 import type { Settings } from '../settings/settings';
 import { StorageError } from '../storage/errors';
 import type { LoadProgress, LogManager } from '../storage/log-manager';
-import { checkOwners } from './format/log-dirs';
+import { checkDirIdentities } from './format/log-dirs';
 
 const PROGRESS_INTERVAL_MS = 2_000;
 
@@ -17,14 +17,14 @@ export async function openLogs(
   metadataDir: string,
   emptyDirs: readonly string[],
 ): Promise<string> {
-  const assertCanWork = (): void => {
+  const assertDirsUsable = (): void => {
     const failure = fatalDiskFailure(settings, logs, metadataDir);
     if (failure !== undefined) throw failure;
   };
   logs.lock(emptyDirs);
-  assertCanWork();
+  assertDirsUsable();
   const online = logs.dirs.flatMap(({ path, isOffline }) => (isOffline ? [] : [path]));
-  const clusterId = checkOwners(disk, settings, metadataDir, online);
+  const clusterId = checkDirIdentities(disk, settings, metadataDir, online);
   let loggedAtMs = clock.monotonicMs();
   await logs.open(({ logsOpened, logsTotal, bytesScanned }: LoadProgress) => {
     const nowMs = clock.monotonicMs();
@@ -32,7 +32,7 @@ export async function openLogs(
     loggedAtMs = nowMs;
     log.info('opening logs', { logsOpened, logsTotal, bytesScanned });
   });
-  assertCanWork();
+  assertDirsUsable();
   return clusterId;
 }
 

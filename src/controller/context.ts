@@ -58,7 +58,7 @@ export interface ControllerRandom extends RandomSource {
 }
 
 /** The per-request inputs: the time, the next offset, random numbers and the quorum. */
-export interface ControllerNow extends Now {
+export interface ControllerEnv extends Now {
   /** The offset of the first record that the request writes. */
   readonly nextOffset: Offset;
   readonly random: ControllerRandom;
@@ -84,8 +84,8 @@ export interface PartitionChangeQuota {
   allows(partitions: number): boolean;
 }
 
-/** `ControllerNow` plus the client that sent the request. */
-export interface RequestNow extends ControllerNow, RequestClient {}
+/** `ControllerEnv` plus the client that sent the request. */
+export interface RequestEnv extends ControllerEnv, RequestClient {}
 
 /**
  * The result of a request: records to write, and the response after they are committed (Kafka's

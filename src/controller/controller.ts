@@ -19,7 +19,7 @@ import { type MachineLogger, MachineRunner } from '../state-machine/runner';
 import type { Timers } from '../state-machine/timers';
 import type { BrokerSessionChange } from './broker-sessions';
 import type {
-  ControllerNow,
+  ControllerEnv,
   ControllerRandom,
   ControllerSettings,
   Quorum,
@@ -64,7 +64,7 @@ export interface ControllerOptions {
 /** How long a response waits until its records are committed. */
 const COMMIT_TIMEOUT_MS = 30_000;
 
-type Runner = MachineRunner<MetadataRecord, BrokerSessionChange, ControllerNow>;
+type Runner = MachineRunner<MetadataRecord, BrokerSessionChange, ControllerEnv>;
 
 export class QuorumController {
   private term: { readonly runner: Runner; readonly machine: ControllerStateMachine } | undefined;
@@ -140,8 +140,8 @@ export class QuorumController {
     const reject = (code: ErrorCode): ResponseDraft<A> =>
       api.errorResponse(request, code, client.apiVersion) as ResponseDraft<A>;
     if (term === undefined) return { response: reject(Errors.NOT_CONTROLLER) };
-    const result = await term.runner.request<ResponseDraft<A>>((ticket, now) =>
-      term.machine.handleRequest(api, request, client, ticket, now),
+    const result = await term.runner.request<ResponseDraft<A>>((ticket, env) =>
+      term.machine.handleRequest(api, request, client, ticket, env),
     );
     if (result.kind === 'rejected') return { response: reject(CODES[result.rejection]) };
     return result;
@@ -172,7 +172,7 @@ export class QuorumController {
     term.runner.request((ticket) => decide(term.machine, ticket)).catch(options.failed);
   }
 
-  private now(): ControllerNow {
+  private now(): ControllerEnv {
     const { now, log, random, quorum } = this.options;
     return { ...now(), nextOffset: log.endOffset, random, quorum: quorum() };
   }

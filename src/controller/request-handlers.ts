@@ -25,7 +25,7 @@ import { UnregisterBroker } from '../protocol/apis/unregister-broker';
 import { UnregisterController } from '../protocol/apis/unregister-controller';
 import { UpdateFeatures } from '../protocol/apis/update-features';
 import { Errors } from '../protocol/errors';
-import type { ControllerContext, ControllerResult, RequestNow } from './context';
+import type { ControllerContext, ControllerResult, RequestEnv } from './context';
 import { createAcls, deleteAcls } from './requests/acls';
 import { allocateProducerIds } from './requests/allocate-producer-ids';
 import { alterClientQuotas } from './requests/alter-client-quotas';
@@ -50,13 +50,13 @@ import { updateFeatures } from './requests/update-features';
 type Handler<A extends AnyApi> = (
   context: ControllerContext,
   request: RequestOf<A>,
-  now: RequestNow,
+  env: RequestEnv,
 ) => ControllerResult<ResponseDraft<A>>;
 
 type AnyHandler = (
   context: ControllerContext,
   request: unknown,
-  now: RequestNow,
+  env: RequestEnv,
 ) => ControllerResult<unknown>;
 
 interface Entry {

@@ -13,7 +13,7 @@ import { activationRecords } from './activation';
 import { type BrokerSessionChange, BrokerSessions } from './broker-sessions';
 import {
   ControllerContext,
-  type ControllerNow,
+  type ControllerEnv,
   type ControllerSettings,
   type RequestClient,
 } from './context';
@@ -30,8 +30,8 @@ export type ControllerDecision = Decision<MetadataRecord, BrokerSessionChange>;
 /** Exists from when the controller becomes active until it is deactivated. */
 export class ControllerStateMachine
   implements
-    StateMachine<MetadataRecord, BrokerSessionChange, ControllerNow>,
-    Decider<MetadataRecord, BrokerSessionChange, ControllerNow>
+    StateMachine<MetadataRecord, BrokerSessionChange, ControllerEnv>,
+    Decider<MetadataRecord, BrokerSessionChange, ControllerEnv>
 {
   readonly state: ControllerState;
   readonly soft: BrokerSessions;
@@ -62,14 +62,14 @@ export class ControllerStateMachine
     request: unknown,
     client: RequestClient,
     ticket: Ticket,
-    now: ControllerNow,
+    env: ControllerEnv,
   ): ControllerDecision {
     const handle = handlerOf(api);
     invariant(handle !== undefined, `the controller does not handle ${api.name}`);
     const { context } = this;
     const respond = (response: unknown): Effect => ({ kind: 'respond', ticket, response });
     try {
-      const { records, response, soft = [] } = handle(context, request, { ...now, ...client });
+      const { records, response, soft = [] } = handle(context, request, { ...env, ...client });
       const timers = this.sessionTimers(soft);
       return this.decide(records, soft, [respond(response), ...timers]);
     } catch (error) {
@@ -99,7 +99,7 @@ export class ControllerStateMachine
     return this.decide(records, [], [{ kind: 'respond', ticket, response: undefined }]);
   }
 
-  onLoaded(now: ControllerNow): ControllerDecision {
+  onLoaded(env: ControllerEnv): ControllerDecision {
     const { state, settings } = this;
     const { image } = state;
     const records = activationRecords({
@@ -112,40 +112,40 @@ export class ControllerStateMachine
     // heartbeats yet.
     const soft = [...image.brokers.values()].flatMap(({ id: broker, epoch, isFenced }) => {
       const registered: BrokerSessionChange = { kind: 'registered', broker, epoch };
-      const atMs = this.sessionStartMs(broker, now);
+      const atMs = this.sessionStartMs(broker, env);
       const started: BrokerSessionChange = { kind: 'session-started', broker, epoch, atMs };
       return isFenced ? [registered] : [registered, started];
     });
     const timers: Effect[] = this.sessionTimers(soft);
     if (settings.autoLeaderRebalanceEnable) {
-      timers.push(timer('balance', now, settings.leaderImbalanceCheckIntervalMs));
+      timers.push(timer('balance', env, settings.leaderImbalanceCheckIntervalMs));
     }
-    timers.push(timer('unclean', now, settings.uncleanLeaderElectionCheckIntervalMs));
-    timers.push(timer('tokens', now, settings.delegationTokens.expiryCheckIntervalMs));
+    timers.push(timer('unclean', env, settings.uncleanLeaderElectionCheckIntervalMs));
+    timers.push(timer('tokens', env, settings.delegationTokens.expiryCheckIntervalMs));
     return this.decide(records, soft, timers);
   }
 
-  onTimer(name: string, now: ControllerNow): ControllerDecision {
+  onTimer(name: string, env: ControllerEnv): ControllerDecision {
     const { context, settings } = this;
     switch (name) {
       case 'sessions':
-        return this.expire(context, now);
+        return this.expire(context, env);
       case 'balance':
         return this.decide(
           balanceLeaders(context),
           [],
-          [timer(name, now, settings.leaderImbalanceCheckIntervalMs)],
+          [timer(name, env, settings.leaderImbalanceCheckIntervalMs)],
         );
       case 'unclean':
         return this.decide(
           electUncleanLeaders(context),
           [],
-          [timer(name, now, settings.uncleanLeaderElectionCheckIntervalMs)],
+          [timer(name, env, settings.uncleanLeaderElectionCheckIntervalMs)],
         );
       case 'tokens': {
-        const { records, isComplete } = removeExpiredTokens(context.image, now.wallMs);
+        const { records, isComplete } = removeExpiredTokens(context.image, env.wallMs);
         const delayMs = isComplete ? settings.delegationTokens.expiryCheckIntervalMs : 0;
-        return this.decide(records, [], [timer(name, now, delayMs)]);
+        return this.decide(records, [], [timer(name, env, delayMs)]);
       }
       default:
         return invariant(false, `unknown timer of the controller: ${name}`) as never;
@@ -157,8 +157,8 @@ export class ControllerStateMachine
   }
 
   /** Fences one broker whose session has expired. The timer fires again for the next one. */
-  private expire(context: ControllerContext, now: ControllerNow): ControllerDecision {
-    const [broker] = context.sessions.expired(now.nowMs);
+  private expire(context: ControllerContext, env: ControllerEnv): ControllerDecision {
+    const [broker] = context.sessions.expired(env.nowMs);
     if (broker === undefined) {
       const atMs = context.sessions.nextExpiryMs();
       return this.decide([], [], atMs === undefined ? [] : [sessionTimer(atMs)]);
@@ -169,7 +169,7 @@ export class ControllerStateMachine
     const gone: BrokerSessionChange =
       registered === undefined ? { kind: 'unregistered', broker } : { kind: 'expired', broker };
     const lines = isUp ? [warn('broker session expired', { brokerId: broker })] : [];
-    return this.decide(records, [gone], [...lines, sessionTimer(now.nowMs)]);
+    return this.decide(records, [gone], [...lines, sessionTimer(env.nowMs)]);
   }
 
   /**
@@ -177,7 +177,7 @@ export class ControllerStateMachine
    * previous controller, the session starts when this node last heard from it, because its failure
    * may be why the controller changed. It still has at least half a session left.
    */
-  private sessionStartMs(broker: NodeId, { nowMs }: ControllerNow): MonotonicMs {
+  private sessionStartMs(broker: NodeId, { nowMs }: ControllerEnv): MonotonicMs {
     const { previous } = this;
     if (previous?.nodeId !== broker) return nowMs;
     const earliestMs = nowMs - this.settings.brokerSessionTimeoutMs / 2;
@@ -212,7 +212,7 @@ export class ControllerStateMachine
   }
 }
 
-const timer = (name: string, { nowMs }: ControllerNow, delayMs: number): Effect => ({
+const timer = (name: string, { nowMs }: ControllerEnv, delayMs: number): Effect => ({
   kind: 'set-timer',
   name,
   atMs: after(nowMs, delayMs),

@@ -2,7 +2,7 @@
 import type { ErrorCode } from '../protocol/errors';
 import type { Effect, SendResult, Ticket } from '../state-machine/machine';
 import type { HeartbeatRequest, JoinRequest, LeaveRequest, SyncRequest } from './classic/messages';
-import type { Caller, GroupDecision, GroupNow } from './group';
+import type { Caller, GroupDecision, GroupEnv } from './group';
 import type { CommitRequest, FetchRequest } from './offsets';
 import type { AwaitedMembers } from './rebalance-history';
 import type { GroupTimer } from './timers';
@@ -14,7 +14,7 @@ export interface GroupTypeHandler {
   /** Whether the client may fetch the offsets of the group. */
   fetchError(request: FetchRequest): ErrorCode;
   /** A member has committed offsets outside of a transaction. */
-  onCommit(request: CommitRequest, now: GroupNow): readonly Effect[];
+  onCommit(request: CommitRequest, env: GroupEnv): readonly Effect[];
 
   /** The members that hold up the running rebalance. */
   awaited(groupId: string): AwaitedMembers | undefined;
@@ -24,21 +24,21 @@ export interface GroupTypeHandler {
   remove(groupId: string, event: string, fields: Readonly<Record<string, unknown>>): GroupDecision;
 
   /** This node has become the coordinator: start the timers of all groups of this type. */
-  onLoaded(now: GroupNow): GroupDecision;
-  onTimer(timer: GroupTimer, now: GroupNow): GroupDecision;
+  onLoaded(env: GroupEnv): GroupDecision;
+  onTimer(timer: GroupTimer, env: GroupEnv): GroupDecision;
   /** The worker thread has responded. Only group types whose assignor runs on the broker use it. */
-  onAssigned?(groupId: string, jobId: string, result: SendResult, now: GroupNow): GroupDecision;
+  onAssigned?(groupId: string, jobId: string, result: SendResult, env: GroupEnv): GroupDecision;
 }
 
 /** A consumer group also serves the classic protocol while its members migrate (KIP-848). */
 export interface ClassicProtocol {
-  join(request: JoinRequest, caller: Caller, ticket: Ticket, now: GroupNow): GroupDecision;
-  sync(request: SyncRequest, ticket: Ticket, now: GroupNow): GroupDecision;
-  heartbeat(request: HeartbeatRequest, ticket: Ticket, now: GroupNow): GroupDecision;
+  join(request: JoinRequest, caller: Caller, ticket: Ticket, env: GroupEnv): GroupDecision;
+  sync(request: SyncRequest, ticket: Ticket, env: GroupEnv): GroupDecision;
+  heartbeat(request: HeartbeatRequest, ticket: Ticket, env: GroupEnv): GroupDecision;
   leave(
     groupId: string,
     members: LeaveRequest['members'],
     ticket: Ticket,
-    now: GroupNow,
+    env: GroupEnv,
   ): GroupDecision;
 }

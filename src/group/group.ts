@@ -25,7 +25,7 @@ export interface Group {
 export type GroupType = 'classic' | 'consumer' | 'share' | 'streams';
 
 /** The time at which an input is handled, and what groups read from the rest of the node. */
-export interface GroupNow extends Now {
+export interface GroupEnv extends Now {
   /** The newest metadata image, for group types whose assignor runs on the broker. */
   readonly image: MetadataImage;
   /** Makes the ids of new members unique. */

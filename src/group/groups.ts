@@ -30,7 +30,7 @@ import {
   removeOffsetsOfTopics,
   setExpirationTimer,
 } from './expiration';
-import type { Caller, GroupChange, GroupDecision, GroupNow } from './group';
+import type { Caller, GroupChange, GroupDecision, GroupEnv } from './group';
 import type { ClassicProtocol, GroupTypeHandler } from './group-type-handler';
 import * as offsets from './offsets';
 import type { GroupRecord } from './records';
@@ -45,7 +45,7 @@ export type ListedGroup = Element<ResponseDraft<typeof ListGroups>['groups']>;
 /** A share group remains until the share coordinator has deleted its state. */
 export type Deletion = ErrorCode | 'has-share-state';
 
-export class Groups implements Decider<GroupRecord, GroupChange, GroupNow> {
+export class Groups implements Decider<GroupRecord, GroupChange, GroupEnv> {
   readonly classic: ClassicGroups;
   readonly consumer: ConsumerGroups;
   #share: ShareGroups | undefined;
@@ -96,7 +96,7 @@ export class Groups implements Decider<GroupRecord, GroupChange, GroupNow> {
     request: offsets.CommitRequest,
     caller: Caller,
     ticket: Ticket,
-    now: GroupNow,
+    env: GroupEnv,
     as?: Producer,
   ): GroupDecision {
     const handler = this.handlerOf(request.groupId);
@@ -107,10 +107,10 @@ export class Groups implements Decider<GroupRecord, GroupChange, GroupNow> {
         offsets.commitResponse(request, () => errorCode),
       );
     }
-    const { records, response } = offsets.commitOffsets(request, this.settings, now);
+    const { records, response } = offsets.commitOffsets(request, this.settings, env);
     const effects: Effect[] = [{ kind: 'respond', ticket, response }];
     if (as !== undefined) return { records, soft: [], effects, as };
-    for (const effect of handler.onCommit(request, now)) effects.push(effect);
+    for (const effect of handler.onCommit(request, env)) effects.push(effect);
     return { records, soft: [], effects };
   }
 
@@ -199,32 +199,32 @@ export class Groups implements Decider<GroupRecord, GroupChange, GroupNow> {
   onTopicsDeleted(
     topics: readonly { readonly name: string; readonly id: Uuid }[],
     ticket: Ticket,
-    now: GroupNow,
+    env: GroupEnv,
   ): GroupDecision {
     const records =
-      this.#share?.removeDeletedTopics(new Set(topics.map(({ id }) => id)), now) ?? [];
+      this.#share?.removeDeletedTopics(new Set(topics.map(({ id }) => id)), env) ?? [];
     if (records.length > 0) return { ...respond(ticket, true), records, isPart: true };
-    return removeOffsetsOfTopics(this.state, topics, ticket, now);
+    return removeOffsetsOfTopics(this.state, topics, ticket, env);
   }
 
-  onLoaded(now: GroupNow): GroupDecision {
+  onLoaded(env: GroupEnv): GroupDecision {
     const handlers = new Set(
       Array.from(this.state.groupIds(), (groupId) => this.handlerOf(groupId)),
     );
     return combine([
-      setExpirationTimer(now, this.settings.get('offsets.retention.check.interval.ms')),
-      ...Array.from(handlers, (handler) => handler.onLoaded(now)),
+      setExpirationTimer(env, this.settings.get('offsets.retention.check.interval.ms')),
+      ...Array.from(handlers, (handler) => handler.onLoaded(env)),
     ]);
   }
 
-  onTimer(name: TimerName, now: GroupNow): GroupDecision {
+  onTimer(name: TimerName, env: GroupEnv): GroupDecision {
     if (name === EXPIRATION_TIMER) {
       const { state, live, settings } = this;
       const handlerOf = (groupId: string) => this.handlerOf(groupId);
-      return removeExpiredOffsets({ state, live, settings, handlerOf }, now);
+      return removeExpiredOffsets({ state, live, settings, handlerOf }, env);
     }
     const timer = parseGroupTimer(name);
-    return this.handlerOf(timer.groupId).onTimer(timer, now);
+    return this.handlerOf(timer.groupId).onTimer(timer, env);
   }
 
   /** Undefined unless a search for expired offsets has further parts. */
@@ -232,14 +232,14 @@ export class Groups implements Decider<GroupRecord, GroupChange, GroupNow> {
     return this.live.expiration;
   }
 
-  onResponse(id: SendId, result: SendResult, now: GroupNow): GroupDecision {
+  onResponse(id: SendId, result: SendResult, env: GroupEnv): GroupDecision {
     const [groupId, jobId] = JSON.parse(id);
-    return this.handlerOf(groupId).onAssigned?.(groupId, jobId, result, now) ?? emptyDecision;
+    return this.handlerOf(groupId).onAssigned?.(groupId, jobId, result, env) ?? emptyDecision;
   }
 }
 
 /** Coordinates the groups of one partition of `__consumer_offsets`. */
-export interface GroupMachine extends StateMachine<GroupRecord, GroupChange, GroupNow> {
+export interface GroupMachine extends StateMachine<GroupRecord, GroupChange, GroupEnv> {
   readonly state: GroupState;
   readonly soft: LiveGroups;
   readonly decider: Groups;

@@ -2,7 +2,7 @@
 import { after } from '../base/times';
 import type { Settings } from '../settings/settings';
 import type { Effect, Ticket, TimerName } from '../state-machine/machine';
-import type { GroupChange, GroupDecision, GroupNow } from './group';
+import type { GroupChange, GroupDecision, GroupEnv } from './group';
 import type { RebalanceCause, RebalanceProgress } from './rebalance-history';
 import type { GroupRecord } from './records';
 
@@ -13,7 +13,7 @@ export class GroupUpdate {
 
   constructor(
     readonly groupId: string,
-    readonly now: GroupNow,
+    readonly env: GroupEnv,
     readonly settings: Settings,
   ) {}
 
@@ -30,7 +30,7 @@ export class GroupUpdate {
   }
 
   setTimer(name: TimerName, inMs: number): void {
-    this.effects.push({ kind: 'set-timer', name, atMs: after(this.now.nowMs, inMs) });
+    this.effects.push({ kind: 'set-timer', name, atMs: after(this.env.nowMs, inMs) });
   }
 
   cancelTimer(name: TimerName): void {
@@ -55,8 +55,8 @@ export class GroupUpdate {
   }
 
   addToTimeline(progress: RebalanceProgress): void {
-    const { groupId, now } = this;
-    this.changes.push({ kind: 'rebalance', groupId, atMs: now.wallMs, progress });
+    const { groupId, env } = this;
+    this.changes.push({ kind: 'rebalance', groupId, atMs: env.wallMs, progress });
   }
 
   /** Merges `decision` into this update. */

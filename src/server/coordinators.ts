@@ -1,5 +1,5 @@
 /** How handlers reach the coordinators that run on this node. */
-import type { GroupChange, GroupNow } from '../group/group';
+import type { GroupChange, GroupEnv } from '../group/group';
 import type { Groups } from '../group/groups';
 import type { GroupRecord } from '../group/records';
 import type { ErrorCode } from '../protocol/errors';
@@ -9,14 +9,14 @@ import type { Decision, Marker, Now, Ticket } from '../state-machine/machine';
 import type { TransactionChange } from '../transaction/state';
 import type { TransactionRecord } from '../transaction/transaction-record';
 import type { Transactions } from '../transaction/transactions';
-import type { TransactionNow } from '../transaction/update';
+import type { TransactionEnv } from '../transaction/update';
 
-export type GroupCoordinator = Coordinators<Groups, GroupRecord, GroupChange, GroupNow>;
+export type GroupCoordinator = Coordinators<Groups, GroupRecord, GroupChange, GroupEnv>;
 export type TransactionCoordinator = Coordinators<
   Transactions,
   TransactionRecord,
   TransactionChange,
-  TransactionNow
+  TransactionEnv
 >;
 
 export interface ShareCoordinators extends Pick<GroupCoordinator, 'topic' | 'partitionFor'> {

@@ -108,7 +108,7 @@ export class Dispatcher {
       throw notServed(
         `${api.name} is not served on this listener`,
         clientId,
-        insteadOf(api, listenerType),
+        fixForUnservedApi(api, listenerType),
       );
     }
     const isSupported = isServed(handler, requestApiVersion);
@@ -224,7 +224,7 @@ const notServed = (reason: string, clientId: string | null, fix: string): CloseC
   new CloseConnection(reason, { fields: { clientId, fix } });
 
 /** The advice for a client that sends an API which the listener does not serve. */
-function insteadOf({ listeners }: AnyApi, listener: ApiListener): string {
+function fixForUnservedApi({ listeners }: AnyApi, listener: ApiListener): string {
   if (!listeners.includes(listener)) {
     return `connect to the port for ${listener === 'broker' ? 'controllers' : 'clients'}`;
   }

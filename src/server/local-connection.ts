@@ -107,7 +107,7 @@ async function handle<A extends AnyApi>(
   const result = await Promise.resolve(handleRequest(handler, body, context, services)).catch(
     (error) => errorResponse(handler, body, context, error, node),
   );
-  const response = await inTurns(node.clock, completing(api.response.shape, result as Struct));
+  const response = await inTurns(node.clock, fillDefaults(api.response.shape, result as Struct));
   if (api.key === Fetch.key) await readRecords(response as ResponseOf<typeof Fetch>, node.clock);
   return response as ResponseOf<A>;
 }
@@ -115,7 +115,7 @@ async function handle<A extends AnyApi>(
 type Struct = Readonly<Record<string, unknown>>;
 
 /** Like `withDefaults`, with one step for each struct in a list. */
-function* completing(shape: Shape, draft: Struct): Steps<unknown> {
+function* fillDefaults(shape: Shape, draft: Struct): Steps<unknown> {
   const lists = listsOf(shape);
   const emptied = { ...draft };
   for (const [name] of lists) if (Array.isArray(draft[name])) emptied[name] = undefined;
@@ -128,7 +128,7 @@ function* completing(shape: Shape, draft: Struct): Steps<unknown> {
     for (let at = 0; at < list.length; at++) {
       list[at] = isFlat
         ? structWithDefaults(element, items[at])
-        : yield* completing(element, items[at]);
+        : yield* fillDefaults(element, items[at]);
       yield;
     }
     struct[name] = list;

@@ -28,7 +28,7 @@ export function addPartitions(
   const isOpen = transaction.status === 'Ongoing';
   const partitions = withPartitions(transaction.partitions, request.partitions);
   if (isOpen && partitions === transaction.partitions) return Errors.NONE;
-  const { wallMs } = update.now;
+  const { wallMs } = update.env;
   const next: Transaction = {
     ...transaction,
     status: 'Ongoing',

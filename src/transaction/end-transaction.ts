@@ -46,7 +46,7 @@ export function fence(
   transaction: Transaction,
   reason: string,
 ): ErrorCode {
-  if (update.now.transactionVersion >= EPOCH_BUMP_VERSION) {
+  if (update.env.transactionVersion >= EPOCH_BUMP_VERSION) {
     return prepareWithNewEpoch(update, transaction, 'abort', reason, 'info').errorCode;
   }
   const { transactionalId, producerId, producerEpoch } = transaction;
@@ -56,7 +56,7 @@ export function fence(
     previousProducerId: producerId,
     nextProducerId: NO_PRODUCER_ID,
     producerEpoch: nextEpoch(producerEpoch),
-    updatedAtMs: update.now.wallMs,
+    updatedAtMs: update.env.wallMs,
     clientVersion: 0,
   };
   update.soft({ kind: 'last-epoch', transactionalId, epoch: NO_PRODUCER_EPOCH });
@@ -83,7 +83,7 @@ function endWithSameEpoch(
     status: statusWhileEnding(outcome),
     previousProducerId: transaction.producerId,
     nextProducerId: NO_PRODUCER_ID,
-    updatedAtMs: update.now.wallMs,
+    updatedAtMs: update.env.wallMs,
     clientVersion: 0,
   };
   update.transition(transaction, next, `the producer requested ${outcome}`);
@@ -138,8 +138,8 @@ function prepareWithNewEpoch(
   level: 'debug' | 'info',
 ): ProducerResponse {
   const { transactionalId, producerId, producerEpoch } = transaction;
-  const { now } = update;
-  const nextProducerId = isExhausted(producerEpoch) ? now.takeProducerId() : NO_PRODUCER_ID;
+  const { env } = update;
+  const nextProducerId = isExhausted(producerEpoch) ? env.takeProducerId() : NO_PRODUCER_ID;
   if (nextProducerId === undefined) return withoutProducer(Errors.COORDINATOR_LOAD_IN_PROGRESS);
   const next: Transaction = {
     ...transaction,
@@ -147,8 +147,8 @@ function prepareWithNewEpoch(
     previousProducerId: producerId,
     nextProducerId,
     producerEpoch: nextEpoch(producerEpoch),
-    startedAtMs: transaction.status === 'Ongoing' ? transaction.startedAtMs : now.wallMs,
-    updatedAtMs: now.wallMs,
+    startedAtMs: transaction.status === 'Ongoing' ? transaction.startedAtMs : env.wallMs,
+    updatedAtMs: env.wallMs,
     clientVersion: EPOCH_BUMP_VERSION,
   };
   update.soft({ kind: 'last-epoch', transactionalId, epoch: producerEpoch });

@@ -23,10 +23,10 @@ const PARTITION_BYTES = 8;
 export function abortTimedOut(update: TransactionUpdate): void {
   const { state, live } = update.context;
   update.timeoutCheckExpired();
-  const { partBytes = PART_BYTES } = update.now;
+  const { partBytes = PART_BYTES } = update.env;
   let openCount = live.deadlines.size;
   let bytes = 0;
-  for (const transaction of timedOut(state, live, update.now.nowMs)) {
+  for (const transaction of timedOut(state, live, update.env.nowMs)) {
     if (bytes >= partBytes) {
       update.startTimeoutCheck(PART_PAUSE_MS);
       return;
@@ -49,7 +49,7 @@ export function scheduleExpiration(update: TransactionUpdate): void {
 /** Checks some transactional ids. Sets the timer for the next part, or for the next search. */
 export function removeExpiredIds(update: TransactionUpdate): void {
   const { state, live } = update.context;
-  const { partBytes = PART_BYTES } = update.now;
+  const { partBytes = PART_BYTES } = update.env;
   const progress = live.expiration ?? { transactionalIds: [...state.transactionalIds()], next: 0 };
   const { transactionalIds } = progress;
   let { next } = progress;
@@ -81,11 +81,11 @@ function* timedOut(
   }
 }
 
-function isExpired({ context, now }: TransactionUpdate, transaction: Transaction): boolean {
+function isExpired({ context, env }: TransactionUpdate, transaction: Transaction): boolean {
   const { status, updatedAtMs } = transaction;
   const isIdle = status === 'Empty' || status === 'CompleteCommit' || status === 'CompleteAbort';
   return (
-    isIdle && updatedAtMs <= now.wallMs - context.settings.get('transactional.id.expiration.ms')
+    isIdle && updatedAtMs <= env.wallMs - context.settings.get('transactional.id.expiration.ms')
   );
 }
 

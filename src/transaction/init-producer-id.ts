@@ -65,7 +65,7 @@ export function initProducer(
 }
 
 function create(update: TransactionUpdate, request: InitRequest): Transaction | undefined {
-  const producerId = update.now.takeProducerId();
+  const producerId = update.env.takeProducerId();
   return producerId === undefined ? undefined : newTransaction(request.transactionalId, producerId);
 }
 
@@ -101,7 +101,7 @@ function withNewProducerId(
   transaction: Transaction,
   request: InitRequest,
 ): ProducerResponse {
-  const producerId = update.now.takeProducerId();
+  const producerId = update.env.takeProducerId();
   if (producerId === undefined) return withoutProducer(Errors.COORDINATOR_LOAD_IN_PROGRESS);
   const isKnown = request.expected !== undefined;
   const lastEpoch = isKnown ? transaction.producerEpoch : NO_PRODUCER_EPOCH;
@@ -148,7 +148,7 @@ function initialize(
     timeoutMs: isTwoPhaseCommit ? NO_TIMEOUT_MS : timeoutMs,
     partitions: NO_PARTITIONS,
     startedAtMs: -1,
-    updatedAtMs: update.now.wallMs,
+    updatedAtMs: update.env.wallMs,
   };
   update.soft({ kind: 'last-epoch', transactionalId, epoch: lastEpoch });
   const reason = expected === undefined ? 'a producer was initialized' : 'the producer continues';

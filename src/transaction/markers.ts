@@ -105,7 +105,7 @@ function send(
 function complete(update: TransactionUpdate, transaction: Transaction): void {
   const { transactionalId } = transaction;
   update.soft({ kind: 'markers-complete', transactionalId });
-  const next = { ...completed(transaction), updatedAtMs: update.now.wallMs };
+  const next = { ...completed(transaction), updatedAtMs: update.env.wallMs };
   update.transition(transaction, next, 'all partitions have their markers');
 }
 

@@ -33,11 +33,11 @@ import type { TransactionRecord } from './transaction-record';
 import {
   type TransactionContext,
   type TransactionDecision,
-  type TransactionNow,
+  type TransactionEnv,
   TransactionUpdate,
 } from './update';
 
-export class Transactions implements Decider<TransactionRecord, TransactionChange, TransactionNow> {
+export class Transactions implements Decider<TransactionRecord, TransactionChange, TransactionEnv> {
   readonly #context: TransactionContext;
 
   constructor(context: TransactionContext) {
@@ -50,10 +50,10 @@ export class Transactions implements Decider<TransactionRecord, TransactionChang
   }
 
   /** InitProducerId. Responds with a `ProducerResponse`. */
-  init(request: InitRequest, ticket: Ticket, now: TransactionNow): TransactionDecision {
+  init(request: InitRequest, ticket: Ticket, env: TransactionEnv): TransactionDecision {
     const error = checkInit(request, this.#context.settings);
     if (error !== Errors.NONE) return respond(ticket, withoutProducer(error));
-    const update = this.#update(now);
+    const update = this.#update(env);
     const known = this.#find(request.transactionalId);
     const response: ProducerResponse = initProducer(update, known, request);
     return this.#respond(update, ticket, response, request.transactionalId);
@@ -64,12 +64,12 @@ export class Transactions implements Decider<TransactionRecord, TransactionChang
     request: PartitionsRequest,
     clientVersion: number,
     ticket: Ticket,
-    now: TransactionNow,
+    env: TransactionEnv,
   ): TransactionDecision {
     const { transactionalId } = request;
     if (transactionalId === '') return respond(ticket, Errors.INVALID_REQUEST);
     const transaction = this.#find(transactionalId);
-    const update = this.#update(now);
+    const update = this.#update(env);
     const errorCode: ErrorCode =
       transaction === undefined
         ? Errors.INVALID_PRODUCER_ID_MAPPING
@@ -91,11 +91,11 @@ export class Transactions implements Decider<TransactionRecord, TransactionChang
   }
 
   /** EndTxn. Responds with a `ProducerResponse`. */
-  end(request: EndRequest, ticket: Ticket, now: TransactionNow): TransactionDecision {
+  end(request: EndRequest, ticket: Ticket, env: TransactionEnv): TransactionDecision {
     const { transactionalId } = request;
     if (transactionalId === '') return respond(ticket, withoutProducer(Errors.INVALID_REQUEST));
     const transaction = this.#find(transactionalId);
-    const update = this.#update(now);
+    const update = this.#update(env);
     const response: ProducerResponse =
       transaction === undefined
         ? withoutProducer(Errors.INVALID_PRODUCER_ID_MAPPING)
@@ -118,9 +118,9 @@ export class Transactions implements Decider<TransactionRecord, TransactionChang
   }
 
   /** ListTransactions, for this partition. Responds with a list of `ListedTransaction`. */
-  list(filter: ListFilter, ticket: Ticket, now: TransactionNow): TransactionDecision {
+  list(filter: ListFilter, ticket: Ticket, env: TransactionEnv): TransactionDecision {
     const { state } = this.#context;
-    const listed = [...state.all()].filter((one) => isListed(one, filter, now.wallMs));
+    const listed = [...state.all()].filter((one) => isListed(one, filter, env.wallMs));
     return respond(ticket, listed.map(list), state.lastOffset);
   }
 
@@ -128,8 +128,8 @@ export class Transactions implements Decider<TransactionRecord, TransactionChang
    * Starts the timeouts of open transactions, and sends all markers of ending ones. If the log
    * rejected this before, requests may have been handled in between, and their markers sent.
    */
-  onLoaded(now: TransactionNow): TransactionDecision {
-    const update = this.#update(now);
+  onLoaded(env: TransactionEnv): TransactionDecision {
+    const update = this.#update(env);
     scheduleExpiration(update);
     for (const transaction of this.#context.state.all()) {
       if (transaction.status === 'Ongoing') update.startTimeout(transaction);
@@ -141,9 +141,9 @@ export class Transactions implements Decider<TransactionRecord, TransactionChang
     return update.decision(this.#context.state.lastOffset);
   }
 
-  onTimer(name: TimerName, now: TransactionNow): TransactionDecision {
+  onTimer(name: TimerName, env: TransactionEnv): TransactionDecision {
     const timer = parseTimer(name);
-    const update = this.#update(now);
+    const update = this.#update(env);
     switch (timer.kind) {
       case 'timeouts':
         abortTimedOut(update);
@@ -161,11 +161,11 @@ export class Transactions implements Decider<TransactionRecord, TransactionChang
     }
   }
 
-  onResponse(id: SendId, result: SendResult, now: TransactionNow): TransactionDecision {
+  onResponse(id: SendId, result: SendResult, env: TransactionEnv): TransactionDecision {
     const { transactionalId, ...partition } = parseMarkerId(id);
     const transaction = this.#find(transactionalId);
     if (transaction === undefined) return emptyDecision;
-    const update = this.#update(now);
+    const update = this.#update(env);
     onMarkerResponse(update, transaction, partition, result);
     return update.decision(this.#context.state.lastOffsetOf(transactionalId));
   }
@@ -174,8 +174,8 @@ export class Transactions implements Decider<TransactionRecord, TransactionChang
     return this.#context.state.get(transactionalId);
   }
 
-  #update(now: TransactionNow): TransactionUpdate {
-    return new TransactionUpdate(this.#context, now);
+  #update(env: TransactionEnv): TransactionUpdate {
+    return new TransactionUpdate(this.#context, env);
   }
 
   /** Errors also reveal the state of the id, so they wait until that state is committed. */
@@ -192,7 +192,7 @@ export class Transactions implements Decider<TransactionRecord, TransactionChang
 
 /** Coordinates the transactional ids of one partition of `__transaction_state`. */
 export interface TransactionMachine
-  extends StateMachine<TransactionRecord, TransactionChange, TransactionNow> {
+  extends StateMachine<TransactionRecord, TransactionChange, TransactionEnv> {
   readonly state: TransactionState;
   readonly soft: LiveTransactions;
   readonly decider: Transactions;

@@ -18,7 +18,7 @@ import { type TransactionRecord, transactionRecord } from './transaction-record'
 export type TransactionDecision = Decision<TransactionRecord, TransactionChange>;
 
 /** The time at which an input is handled, and what transactions read from the rest of the node. */
-export interface TransactionNow extends Now {
+export interface TransactionEnv extends Now {
   /** The finalized level of the feature `transaction.version`. */
   readonly transactionVersion: number;
   /** Returns a new producer id, or undefined if none is available yet. */
@@ -43,7 +43,7 @@ export class TransactionUpdate {
 
   constructor(
     readonly context: TransactionContext,
-    readonly now: TransactionNow,
+    readonly env: TransactionEnv,
   ) {
     this.#isTimeoutCheckSet = context.live.isTimeoutCheckSet;
   }
@@ -56,7 +56,7 @@ export class TransactionUpdate {
     level: LogLevel = 'debug',
   ): void {
     const { transactionalId } = next;
-    this.#records.push(transactionRecord(next, this.now.transactionVersion));
+    this.#records.push(transactionRecord(next, this.env.transactionVersion));
     if (next.status === 'Ongoing' && before.status !== 'Ongoing') this.startTimeout(next);
     if (next.status !== 'Ongoing' && before.status === 'Ongoing') {
       this.#soft.push({ kind: 'deadline', transactionalId, deadlineMs: undefined });
@@ -74,7 +74,7 @@ export class TransactionUpdate {
 
   /** The timeout counts from the start of the transaction, which is known only in wall time. */
   startTimeout({ transactionalId, timeoutMs, startedAtMs }: Transaction): void {
-    const { nowMs, wallMs } = this.now;
+    const { nowMs, wallMs } = this.env;
     if (timeoutMs === NO_TIMEOUT_MS) return;
     // If the wall clock has been changed, the transaction still gets between 0 and `timeoutMs`.
     const leftMs = Math.min(Math.max(0, startedAtMs + timeoutMs - wallMs), timeoutMs);
@@ -110,7 +110,7 @@ export class TransactionUpdate {
   }
 
   setTimer(name: TimerName, delayMs: number): void {
-    this.#effects.push({ kind: 'set-timer', name, atMs: after(this.now.nowMs, delayMs) });
+    this.#effects.push({ kind: 'set-timer', name, atMs: after(this.env.nowMs, delayMs) });
   }
 
   effect(effect: Effect): void {

@@ -1,6 +1,6 @@
 /** Drives a controller without a log: applies all records and effects at once. */
 import { type MonotonicMs, monotonicMs, wallMs } from '../../src/base/times';
-import type { ControllerNow, ControllerSettings } from '../../src/controller/context';
+import type { ControllerEnv, ControllerSettings } from '../../src/controller/context';
 import { ControllerStateMachine } from '../../src/controller/state-machine';
 import { MetadataImage } from '../../src/metadata/image/image';
 import type { PartitionRegistration } from '../../src/metadata/image/topics';
@@ -221,7 +221,7 @@ export class ControllerHarness {
     this.nowMs = monotonicMs(untilMs);
   }
 
-  get now(): ControllerNow {
+  get now(): ControllerEnv {
     return {
       nowMs: this.nowMs,
       wallMs: wallMs(this.nowMs - START_MS),

@@ -5,7 +5,7 @@ import type {
   ConsumerHeartbeatResponse,
 } from '../../src/group/consumer/heartbeat';
 import type { PartitionList } from '../../src/group/epochs/partitions';
-import type { GroupDecision, GroupNow } from '../../src/group/group';
+import type { GroupDecision, GroupEnv } from '../../src/group/group';
 import { type GroupMachine, type Groups, groupMachine } from '../../src/group/groups';
 import type { GroupRecord } from '../../src/group/records';
 import { sessionTimer } from '../../src/group/timers';
@@ -16,7 +16,7 @@ import { imageOf, level, partition, registered, topic, uuid } from '../metadata/
 import { testCaller } from './group-story';
 import { testSettings } from './settings';
 
-export type Decide = (groups: Groups, now: GroupNow) => GroupDecision;
+export type Decide = (groups: Groups, now: GroupEnv) => GroupDecision;
 export type MemberOptions = Partial<ConsumerHeartbeatRequest>;
 
 interface Client {
@@ -52,7 +52,7 @@ export class GroupDriver {
     return this.machine.decider.consumer.find(groupId);
   }
 
-  now(image = this.image as MetadataImage): GroupNow {
+  now(image = this.image as MetadataImage): GroupEnv {
     const times = { nowMs: this.waitedMs as MonotonicMs, wallMs: (1e12 + this.waitedMs) as WallMs };
     return { ...times, image, newUuid: () => 'job' };
   }

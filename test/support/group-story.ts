@@ -1,7 +1,7 @@
 /** The inputs of stories about groups, and how their results are written. */
 import { ZERO_UUID } from '../../src/base/ids';
 import type { ClassicGroup } from '../../src/group/classic/group';
-import type { Caller, GroupChange, GroupDecision, GroupNow } from '../../src/group/group';
+import type { Caller, GroupChange, GroupDecision, GroupEnv } from '../../src/group/group';
 import { type GroupMachine, type Groups, groupMachine } from '../../src/group/groups';
 import type { GroupRecord } from '../../src/group/records';
 import { MetadataImage } from '../../src/metadata/image/image';
@@ -19,7 +19,7 @@ import {
 import { testSettings } from './settings';
 import type { StoryRunner } from './stories';
 
-type Decide = (groups: Groups, ticket: Ticket, now: GroupNow) => GroupDecision;
+type Decide = (groups: Groups, ticket: Ticket, now: GroupEnv) => GroupDecision;
 
 /** The state that a real client would keep. */
 interface Client {
@@ -35,7 +35,7 @@ export class GroupStory {
   image = MetadataImage.empty;
   machine!: GroupMachine;
   context!: ManualContext<GroupRecord, GroupChange>;
-  runner!: MachineRunner<GroupRecord, GroupChange, GroupNow>;
+  runner!: MachineRunner<GroupRecord, GroupChange, GroupEnv>;
   readonly #clients = new Map<string, Client>();
   readonly #shown = new Map<string, string>();
   #lines: string[] = [];
@@ -53,7 +53,7 @@ export class GroupStory {
       isLenient: (name) => this.settings.isLenient(name),
     } as Settings);
     this.context = manualContext({ clock: this.clock, log: this.log });
-    this.runner = new MachineRunner<GroupRecord, GroupChange, GroupNow>(this.machine, {
+    this.runner = new MachineRunner<GroupRecord, GroupChange, GroupEnv>(this.machine, {
       ...this.context,
       now: () => ({
         ...this.clock.now(),

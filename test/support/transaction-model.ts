@@ -15,7 +15,7 @@ import type { VerificationGuard } from '../../src/storage/producers/verification
 import { LAST_CLIENT_EPOCH, newTransaction } from '../../src/transaction/transaction';
 import { transactionRecord } from '../../src/transaction/transaction-record';
 import type { Transactions } from '../../src/transaction/transactions';
-import type { TransactionDecision, TransactionNow } from '../../src/transaction/update';
+import type { TransactionDecision, TransactionEnv } from '../../src/transaction/update';
 import { settled } from './manual-context';
 import { TransactionStory } from './transaction-story';
 
@@ -176,7 +176,7 @@ export class TransactionModel {
 
   /** Sends a request to the coordinator. Undefined if there was no response. */
   async ask<T>(
-    decide: (ids: Transactions, ticket: Ticket, now: TransactionNow) => TransactionDecision,
+    decide: (ids: Transactions, ticket: Ticket, now: TransactionEnv) => TransactionDecision,
   ): Promise<T | undefined> {
     const { runner, machine } = this.story;
     const result = await runner.request<T>((ticket, now) => decide(machine.decider, ticket, now));

@@ -19,7 +19,7 @@ import {
   type Transactions,
   transactionMachine,
 } from '../../src/transaction/transactions';
-import type { TransactionDecision, TransactionNow } from '../../src/transaction/update';
+import type { TransactionDecision, TransactionEnv } from '../../src/transaction/update';
 import {
   ManualClock,
   type ManualContext,
@@ -34,7 +34,7 @@ import type { StoryRunner } from './stories';
 type TransactionDecide = (
   ids: Transactions,
   ticket: Ticket,
-  now: TransactionNow,
+  now: TransactionEnv,
 ) => TransactionDecision;
 
 /** The state that a real producer would keep. */
@@ -54,7 +54,7 @@ export class TransactionStory {
   nextProducerId: number | undefined = 1_000;
   machine!: TransactionMachine;
   context!: ManualContext<TransactionRecord, TransactionChange>;
-  runner!: MachineRunner<TransactionRecord, TransactionChange, TransactionNow>;
+  runner!: MachineRunner<TransactionRecord, TransactionChange, TransactionEnv>;
   readonly producers = new Map<string, Producer>();
   #lines: string[] = [];
   #seen = 0;
@@ -71,7 +71,7 @@ export class TransactionStory {
     this.sender = new ManualSender();
     this.machine = transactionMachine(this.settings, leadership);
     this.context = { ...manualContext({ clock: this.clock, log: this.log }), leadership };
-    this.runner = new MachineRunner<TransactionRecord, TransactionChange, TransactionNow>(
+    this.runner = new MachineRunner<TransactionRecord, TransactionChange, TransactionEnv>(
       this.machine,
       { ...this.context, sender: this.sender, now: () => this.now() },
     );
@@ -87,7 +87,7 @@ export class TransactionStory {
     });
   }
 
-  now(): TransactionNow {
+  now(): TransactionEnv {
     return {
       ...this.clock.now(),
       transactionVersion: this.transactionVersion,

@@ -4,7 +4,7 @@ import { nextTurn } from '../../base/next-turn';
 import { SerialQueue } from '../../base/serial-queue';
 import { errorMessage } from '../../base/system-error';
 import type { AssignorRun } from '../../group/epochs/update';
-import type { GroupChange, GroupNow } from '../../group/group';
+import type { GroupChange, GroupEnv } from '../../group/group';
 import { type Groups, groupMachine } from '../../group/groups';
 import { GROUP_RECORDS } from '../../group/records';
 import type { MetadataDelta } from '../../metadata/image/delta';
@@ -31,7 +31,7 @@ export class GroupCoordinatorService extends CoordinatorRuntime<
   Groups,
   typeof GROUP_RECORDS,
   GroupChange,
-  GroupNow
+  GroupEnv
 > {
   readonly #context: CoordinatorContext;
   readonly #turns = new SerialQueue();

@@ -61,7 +61,7 @@ export class MarkerSender implements Sender {
       const leader = this.#leaderOf(queued.partition);
       if (leader === undefined) queued.done(outcome({ kind: 'deleted' }));
       else if (leader === NO_LEADER) queued.done(failed('the partition has no leader'));
-      else if (leader === this.#options.nodeId) this.#writeHere(queued);
+      else if (leader === this.#options.nodeId) this.#writeLocally(queued);
       else addTo(byLeader, leader, queued);
     }
     for (const [leader, all] of byLeader) this.#request(leader, all);
@@ -72,7 +72,7 @@ export class MarkerSender implements Sender {
     return this.#options.image().topicByName(topic)?.partitions.get(partition)?.leader;
   }
 
-  #writeHere({ marker, partition, done }: QueuedMarker): void {
+  #writeLocally({ marker, partition, done }: QueuedMarker): void {
     const { transactionVersion = 0 } = marker;
     this.#options.writer.write({ ...marker, transactionVersion }, partition).then(
       (errorCode) => done(outcome({ kind: 'response', errorCode })),

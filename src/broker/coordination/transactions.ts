@@ -11,7 +11,7 @@ import type { Settings } from '../../settings/settings';
 import { TRANSACTION_RECORDS } from '../../transaction/records';
 import type { TransactionChange } from '../../transaction/state';
 import { type Transactions, transactionMachine } from '../../transaction/transactions';
-import type { TransactionNow } from '../../transaction/update';
+import type { TransactionEnv } from '../../transaction/update';
 import type { ClientFactory } from '../connections/client-factory';
 import { AddPartitionsToTxnManager } from './add-partitions-to-txn-manager';
 import { MarkerSender } from './marker-sender';
@@ -32,7 +32,7 @@ export class TransactionCoordinatorService implements TransactionServices {
     Transactions,
     typeof TRANSACTION_RECORDS,
     TransactionChange,
-    TransactionNow
+    TransactionEnv
   >;
   readonly markers: MarkerWriter;
   readonly verifier: AddPartitionsToTxnManager;

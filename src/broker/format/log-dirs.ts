@@ -70,18 +70,18 @@ export async function formatNewDirs(
   const { all, metadata } = dirs;
   const states = new Map<string, DirState>();
   for (const dir of all) states.set(dir, await examine(platform, dir, dir === metadata));
-  const those = (state: DirState) => all.filter((dir) => states.get(dir) === state);
-  const [inUse] = those('in-use');
+  const dirsIn = (state: DirState) => all.filter((dir) => states.get(dir) === state);
+  const [inUse] = dirsIn('in-use');
   if (inUse !== undefined) {
     throw new OperatorError(
       `${inUse} is not formatted, but not empty either: use an empty directory, or run ` +
         '`ottla storage format` if the files in it are harmless.',
     );
   }
-  const empty = those('empty');
+  const empty = dirsIn('empty');
   if (empty.length === 0) return [];
   const isNew = empty.includes(metadata);
-  const [formatted] = those('formatted');
+  const [formatted] = dirsIn('formatted');
   if (isNew && formatted !== undefined) {
     throw new OperatorError(
       `${metadata} is empty, but ${formatted} was used before. The metadata log belongs in ` +
@@ -222,7 +222,7 @@ const isDiskError = (error: unknown): boolean =>
  * Returns the id of the cluster. Throws OperatorError if a directory belongs to another node or
  * cluster, is the copy of another one, or has a metadata log that this node would not use.
  */
-export function checkOwners(
+export function checkDirIdentities(
   disk: Disk,
   { nodeId }: Settings,
   metadata: string,

@@ -212,7 +212,7 @@ export class BrokerLifecycleManager {
   /** Sends one heartbeat and returns the time until the next one. */
   async #requestHeartbeat(): Promise<number> {
     const { controller, nodeId, metadata, directories, heartbeatIntervalMs } = this.#options;
-    const isFenceWanted = (): boolean => this.#wantsFence || this.#hasNoDir;
+    const isFenceWanted = (): boolean => this.#wantsFence || this.#hasNoOnlineDir;
     const fence = isFenceWanted();
     const shutDown = this.#wantsShutDown;
     const request = {
@@ -254,7 +254,7 @@ export class BrokerLifecycleManager {
    */
   async #registerAgain(): Promise<number> {
     const { logger, heartbeatIntervalMs } = this.#options;
-    if (this.#hasNoDir) return heartbeatIntervalMs;
+    if (this.#hasNoOnlineDir) return heartbeatIntervalMs;
     const { errorCode, brokerEpoch } = await this.#requestRegistration();
     const error = errorName(errorCode);
     const fields = { brokerEpoch: this.#brokerEpoch, error };
@@ -268,7 +268,7 @@ export class BrokerLifecycleManager {
   }
 
   /** All log directories have failed: this broker asks to be fenced while its node stops. */
-  get #hasNoDir(): boolean {
+  get #hasNoOnlineDir(): boolean {
     return this.#options.directories().online.length === 0;
   }
 

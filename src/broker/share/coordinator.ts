@@ -13,7 +13,7 @@ import {
   type Operation,
   type ResultOf,
   type ShareCoordinator,
-  type ShareNow,
+  type ShareEnv,
   shareMachine,
 } from '../../share/coordinator/coordinator';
 import { SHARE_RECORDS } from '../../share/coordinator/records';
@@ -22,7 +22,7 @@ import { ignoreStorageError } from '../../storage/errors';
 import { type CoordinatorContext, CoordinatorRuntime } from '../coordination/runtime';
 
 export class ShareCoordinatorService
-  extends CoordinatorRuntime<ShareCoordinator, typeof SHARE_RECORDS, never, ShareNow>
+  extends CoordinatorRuntime<ShareCoordinator, typeof SHARE_RECORDS, never, ShareEnv>
   implements ShareCoordinators
 {
   readonly #context: CoordinatorContext;

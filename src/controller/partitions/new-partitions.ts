@@ -1,7 +1,7 @@
 /** Assigns replicas to new partitions, or validates an assignment from the request. */
 import type { NodeId } from '../../base/ids';
 import type { PartitionRegistration } from '../../metadata/image/topics';
-import { type ControllerContext, type ControllerNow, hasUncordonedDirectory } from '../context';
+import { type ControllerContext, type ControllerEnv, hasUncordonedDirectory } from '../context';
 import { type Rejected, rejected } from '../rejections';
 import { placeReplicas } from './replica-placer';
 
@@ -10,12 +10,12 @@ export function assignReplicas(
   context: ControllerContext,
   partitions: number,
   replicationFactor: number,
-  now: ControllerNow,
+  env: ControllerEnv,
 ): readonly (readonly NodeId[])[] | string {
   const usable = [...context.image.brokers.values()].filter(
     (broker) => !context.sessions.isShuttingDown(broker.id) && hasUncordonedDirectory(broker),
   );
-  const placement = placeReplicas(usable, partitions, replicationFactor, now.random);
+  const placement = placeReplicas(usable, partitions, replicationFactor, env.random);
   return placement.kind === 'placed' ? placement.replicas : placement.message;
 }
 

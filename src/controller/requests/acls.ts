@@ -18,7 +18,7 @@ import {
 import type { RequestOf, ResponseDraft } from '../../protocol/api';
 import type { CreateAcls } from '../../protocol/apis/create-acls';
 import type { DeleteAcls } from '../../protocol/apis/delete-acls';
-import type { ControllerContext, ControllerNow, ControllerResult } from '../context';
+import type { ControllerContext, ControllerEnv, ControllerResult } from '../context';
 import { checkRecordCount, type Rejected, reject, rejected } from '../rejections';
 
 type Creation = RequestOf<typeof CreateAcls>['creations'][number];
@@ -36,7 +36,7 @@ const MAX_LISTED = 2 * MAX_DELETED;
 export function createAcls(
   { image, metadataVersion }: ControllerContext,
   { creations }: RequestOf<typeof CreateAcls>,
-  { random }: ControllerNow,
+  { random }: ControllerEnv,
 ): ControllerResult<ResponseDraft<typeof CreateAcls>> {
   const results: Rejected[] = [];
   const created = new Map<string, AclContent>();

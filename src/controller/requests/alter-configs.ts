@@ -31,7 +31,7 @@ import {
   type ControllerContext,
   type ControllerResult,
   MIN_INSYNC_REPLICAS,
-  type RequestNow,
+  type RequestEnv,
 } from '../context';
 import { checkRecordCount, isRejected, type Rejected, rejected } from '../rejections';
 import { topicNameError } from '../topic-names';
@@ -54,9 +54,9 @@ const MAX_VALUE_LENGTH = 32_767;
 export function incrementalAlterConfigs(
   context: ControllerContext,
   request: RequestOf<typeof IncrementalAlterConfigs>,
-  now: RequestNow,
+  env: RequestEnv,
 ): ControllerResult<ResponseDraft<typeof IncrementalAlterConfigs>> {
-  return alterEach(context, request, now, (resource, { configs }) => {
+  return alterEach(context, request, env, (resource, { configs }) => {
     const alterations = configs.map(({ name, configOperation, value }) => {
       const operation = OPERATIONS[configOperation];
       if (operation === undefined) return rejected('INVALID_REQUEST', 'Unknown operation.');
@@ -70,9 +70,9 @@ export function incrementalAlterConfigs(
 export function alterConfigs(
   context: ControllerContext,
   request: RequestOf<typeof AlterConfigs>,
-  now: RequestNow,
+  env: RequestEnv,
 ): ControllerResult<ResponseDraft<typeof AlterConfigs>> {
-  return alterEach(context, request, now, (resource, { configs }) => {
+  return alterEach(context, request, env, (resource, { configs }) => {
     const current = context.image.configOf(resource);
     const wanted = new Map(configs.map(({ name, value }) => [name, value]));
     const altered = [...wanted]
@@ -115,7 +115,7 @@ interface ResourceResponse extends RequestedResource, Rejected {}
 function alterEach<R extends RequestedResource>(
   context: ControllerContext,
   request: { readonly resources: readonly R[]; readonly validateOnly: boolean },
-  { isDirect, quorum }: RequestNow,
+  { isDirect, quorum }: RequestEnv,
   decide: (resource: ConfigResource, requested: R) => readonly ConfigRecord[] | Rejected,
 ): ControllerResult<{ readonly responses: readonly ResourceResponse[] }> {
   const records: MetadataRecord[] = [];

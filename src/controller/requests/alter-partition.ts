@@ -6,7 +6,7 @@ import type { MetadataRecord } from '../../metadata/records/metadata-record';
 import type { RequestOf, ResponseDraft } from '../../protocol/api';
 import type { AlterPartition } from '../../protocol/apis/alter-partition';
 import { type ErrorName, Errors } from '../../protocol/errors';
-import type { ControllerContext, ControllerResult, RequestNow } from '../context';
+import type { ControllerContext, ControllerResult, RequestEnv } from '../context';
 import { partitionChangeRecord } from '../partitions/partition-change';
 import { checkBrokerEpoch } from './broker-lifecycle';
 import { repeatDetector } from './duplicates';
@@ -25,7 +25,7 @@ interface IsrMember {
 export function alterPartition(
   context: ControllerContext,
   request: Request,
-  { apiVersion }: RequestNow,
+  { apiVersion }: RequestEnv,
 ): ControllerResult<Response> {
   checkBrokerEpoch(context, request.brokerId, request.brokerEpoch);
   const records: MetadataRecord[] = [];

@@ -19,10 +19,10 @@ import { SECURITY_PROTOCOLS } from '../../settings/listeners';
 import type { BrokerSessionChange } from '../broker-sessions';
 import type {
   ControllerContext,
-  ControllerNow,
+  ControllerEnv,
   ControllerResult,
   Quorum,
-  RequestNow,
+  RequestEnv,
 } from '../context';
 import {
   fenceBroker,
@@ -44,12 +44,12 @@ const MAX_LOG_DIRS = 1000;
 export function registerBroker(
   context: ControllerContext,
   request: Registration,
-  now: RequestNow,
+  env: RequestEnv,
 ): ControllerResult<ResponseDraft<typeof BrokerRegistration>> {
   const existing = context.image.broker(request.brokerId);
-  checkIdentity(context, request, existing, now);
+  checkIdentity(context, request, existing, env);
   if (supports.directories(context.metadataVersion)) checkDirectories(context, request);
-  checkFeatures(context, request, now.quorum);
+  checkFeatures(context, request, env.quorum);
   for (const { name, securityProtocol } of request.listeners) {
     if (SECURITY_PROTOCOLS[securityProtocol] !== undefined) continue;
     reject(
@@ -63,11 +63,11 @@ export function registerBroker(
     const record = registrationRecord(context, request, epoch, { fenced, inControlledShutdown });
     return { records: [record], response: { errorCode: Errors.NONE, brokerEpoch: epoch } };
   }
-  const epoch = now.nextOffset;
+  const epoch = env.nextOffset;
   // The previous broker epoch shows whether the broker was shut down cleanly. Brokers send it since
   // version 3. A broker that returns without one of its log directories may have lost records too.
   const wasClean =
-    now.apiVersion >= 3 &&
+    env.apiVersion >= 3 &&
     existing?.epoch === request.previousBrokerEpoch &&
     existing.directories.every((directory) => request.logDirs.includes(directory));
   return {
@@ -84,7 +84,7 @@ export function registerBroker(
 export function heartbeat(
   context: ControllerContext,
   request: Heartbeat,
-  now: ControllerNow,
+  env: ControllerEnv,
 ): ControllerResult<ResponseDraft<typeof BrokerHeartbeat>> {
   const { brokerId: broker, brokerEpoch: epoch, currentMetadataOffset } = request;
   const registered = checkBrokerEpoch(context, broker, epoch);
@@ -102,9 +102,9 @@ export function heartbeat(
     ...directoryRecords(context, registered, lost),
     ...cordonRecords(context, registered, request),
   ];
-  const lastOffset = now.nextOffset + records.length - 1;
+  const lastOffset = env.nextOffset + records.length - 1;
   const soft: BrokerSessionChange[] = [
-    { kind: 'heartbeat', broker, epoch, atMs: now.nowMs },
+    { kind: 'heartbeat', broker, epoch, atMs: env.nowMs },
     { kind: 'applied', broker, offset: currentMetadataOffset },
   ];
   const isFenced = next === 'fenced' || next === 'shutdown-now';
@@ -277,7 +277,7 @@ function checkIdentity(
   context: ControllerContext,
   request: Registration,
   existing: Broker | undefined,
-  now: ControllerNow,
+  env: ControllerEnv,
 ): void {
   const { clusterId } = context.settings;
   if (request.clusterId !== clusterId) {
@@ -290,7 +290,7 @@ function checkIdentity(
   // contacted this controller. In the latter case its session only started because the controller
   // changed.
   if (existing !== undefined && existing.incarnationId !== request.incarnationId) {
-    if (isActive(existing) && context.sessions.isAlive(existing.id, existing.epoch, now.nowMs)) {
+    if (isActive(existing) && context.sessions.isAlive(existing.id, existing.epoch, env.nowMs)) {
       reject(
         'DUPLICATE_BROKER_REGISTRATION',
         'Another broker is registered with that broker id. If the broker was recently restarted ' +

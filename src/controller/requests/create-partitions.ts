@@ -4,7 +4,7 @@ import { partitionRecord } from '../../metadata/records/conversion';
 import type { MetadataRecord } from '../../metadata/records/metadata-record';
 import type { RequestOf, ResponseDraft } from '../../protocol/api';
 import type { CreatePartitions } from '../../protocol/apis/create-partitions';
-import type { ControllerContext, ControllerResult, RequestNow } from '../context';
+import type { ControllerContext, ControllerResult, RequestEnv } from '../context';
 import {
   allReplicasFencedMessage,
   assignReplicas,
@@ -21,7 +21,7 @@ type Response = ResponseDraft<typeof CreatePartitions>;
 export function createPartitions(
   context: ControllerContext,
   request: Request,
-  now: RequestNow,
+  env: RequestEnv,
 ): ControllerResult<Response> {
   const { unique, duplicates } = splitDuplicates(request.topics, ({ name }) => name);
   const records: MetadataRecord[] = [];
@@ -30,7 +30,7 @@ export function createPartitions(
     ...rejected('INVALID_REQUEST', 'Duplicate topic name.'),
   }));
   for (const topic of unique) {
-    const added = addPartitions(context, topic, now);
+    const added = addPartitions(context, topic, env);
     if (!isRejected(added)) records.push(...added);
     // A single topic can use up the partition limit of the whole request.
     checkRecordCount(records.length);
@@ -42,7 +42,7 @@ export function createPartitions(
 function addPartitions(
   context: ControllerContext,
   requested: RequestedTopic,
-  now: RequestNow,
+  env: RequestEnv,
 ): readonly MetadataRecord[] | Rejected {
   const topic = context.image.topicByName(requested.name);
   if (topic === undefined) return rejected('UNKNOWN_TOPIC_OR_PARTITION');
@@ -66,11 +66,11 @@ function addPartitions(
         'assignment(s) were specified.',
     );
   }
-  if (now.partitionQuota?.allows(additional) === false) return overQuota();
+  if (env.partitionQuota?.allows(additional) === false) return overQuota();
   // Check this before assigning replicas, because the request may ask for millions of partitions.
   checkRecordCount(additional);
   const factor = topic.partitions.get(0)?.replicas.length ?? 1;
-  const assignments = assignmentsOf(context, requested, { existing, additional, factor }, now);
+  const assignments = assignmentsOf(context, requested, { existing, additional, factor }, env);
   if (isRejected(assignments)) return assignments;
   const records: MetadataRecord[] = [];
   for (const [offset, replicas] of assignments.entries()) {
@@ -83,7 +83,7 @@ function addPartitions(
   return records;
 }
 
-interface Growth {
+interface PartitionIncrease {
   readonly existing: number;
   readonly additional: number;
   readonly factor: number;
@@ -92,11 +92,11 @@ interface Growth {
 function assignmentsOf(
   context: ControllerContext,
   { assignments }: RequestedTopic,
-  { existing, additional, factor }: Growth,
-  now: RequestNow,
+  { existing, additional, factor }: PartitionIncrease,
+  env: RequestEnv,
 ): readonly (readonly NodeId[])[] | Rejected {
   if (assignments === null) {
-    const replicas = assignReplicas(context, additional, factor, now);
+    const replicas = assignReplicas(context, additional, factor, env);
     return typeof replicas === 'string'
       ? rejected('INVALID_REPLICATION_FACTOR', replicas)
       : replicas;

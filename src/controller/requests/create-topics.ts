@@ -13,7 +13,7 @@ import type { CreateTopics } from '../../protocol/apis/create-topics';
 import { Errors } from '../../protocol/errors';
 import { SETTING_SOURCES } from '../../settings/definition';
 import { findTopicSetting, topicSettingsOf } from '../../settings/topic-settings';
-import type { ControllerContext, ControllerResult, RequestNow } from '../context';
+import type { ControllerContext, ControllerResult, RequestEnv } from '../context';
 import {
   allReplicasFencedMessage,
   assignReplicas,
@@ -44,7 +44,7 @@ const MAX_PARTITIONS_PER_REQUEST = 10_000;
 export function createTopics(
   context: ControllerContext,
   request: Request,
-  now: RequestNow,
+  env: RequestEnv,
 ): ControllerResult<ResponseDraft<typeof CreateTopics>> {
   const { unique, duplicates } = splitDuplicates(request.topics, ({ name }) => name);
   const topics = unique
@@ -59,7 +59,7 @@ export function createTopics(
   const results: Result[] = [];
   const defaults = defaultConfigs(context);
   for (const topic of topics) {
-    const created = createTopic(context, topic, defaults, now);
+    const created = createTopic(context, topic, defaults, env);
     if (isRejected(created)) {
       results.push({ name: topic.name, ...created, configs: [] });
       continue;
@@ -99,17 +99,17 @@ function createTopic(
   context: ControllerContext,
   topic: RequestedTopic,
   defaults: Configs,
-  now: RequestNow,
+  env: RequestEnv,
 ): { readonly records: readonly MetadataRecord[]; readonly result: Result } | Rejected {
   const { name } = topic;
   const error = validateName(context, name) ?? rejectNullConfigs(topic);
   if (error !== undefined) return error;
   const configs = configRecords(context, topic);
   if (isRejected(configs)) return configs;
-  const partitions = partitionsOf(context, topic, now);
+  const partitions = partitionsOf(context, topic, env);
   if (isRejected(partitions)) return partitions;
-  if (now.partitionQuota?.allows(partitions.length) === false) return overQuota();
-  const topicId = now.random.uuid();
+  if (env.partitionQuota?.allows(partitions.length) === false) return overQuota();
+  const topicId = env.random.uuid();
   const level = context.metadataVersion;
   const [first] = partitions;
   invariant(first !== undefined, 'a topic needs at least one partition');
@@ -166,7 +166,7 @@ function rejectNullConfigs(topic: RequestedTopic): Rejected | undefined {
 function partitionsOf(
   context: ControllerContext,
   topic: RequestedTopic,
-  now: RequestNow,
+  env: RequestEnv,
 ): readonly PartitionRegistration[] | Rejected {
   if (topic.assignments.length > 0) return manualPartitions(context, topic);
   const { numPartitions, replicationFactor } = topic;
@@ -185,7 +185,7 @@ function partitionsOf(
   const { settings } = context;
   const count = numPartitions === -1 ? settings.numPartitions : numPartitions;
   const factor = replicationFactor === -1 ? settings.defaultReplicationFactor : replicationFactor;
-  const replicas = assignReplicas(context, count, factor, now);
+  const replicas = assignReplicas(context, count, factor, env);
   if (typeof replicas === 'string') {
     const message = `Unable to replicate the partition ${factor} time(s): ${replicas}`;
     return rejected('INVALID_REPLICATION_FACTOR', message);

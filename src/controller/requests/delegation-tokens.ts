@@ -17,7 +17,7 @@ import type { ExpireDelegationToken } from '../../protocol/apis/expire-delegatio
 import type { RenewDelegationToken } from '../../protocol/apis/renew-delegation-token';
 import { type ErrorName, Errors } from '../../protocol/errors';
 import { NO_BYTES } from '../../protocol/schema';
-import type { ControllerContext, ControllerResult, RequestNow } from '../context';
+import type { ControllerContext, ControllerResult, RequestEnv } from '../context';
 
 type CreateResponse = ResponseDraft<typeof CreateDelegationToken>;
 /** RenewDelegationToken and ExpireDelegationToken have the same response. */
@@ -30,7 +30,7 @@ const MAX_REMOVED = 1000;
 export function createDelegationToken(
   context: ControllerContext,
   request: RequestOf<typeof CreateDelegationToken>,
-  { apiVersion, principal: requester, wallMs, random }: RequestNow,
+  { apiVersion, principal: requester, wallMs, random }: RequestEnv,
 ): ControllerResult<CreateResponse> {
   const { secretKey, maxLifetimeMs, expiryTimeMs } = context.settings.delegationTokens;
   const { ownerPrincipalType, ownerPrincipalName, renewers } = request;
@@ -82,7 +82,7 @@ export function createDelegationToken(
 export function renewDelegationToken(
   context: ControllerContext,
   { hmac, renewPeriodMs }: RequestOf<typeof RenewDelegationToken>,
-  { principal, wallMs }: RequestNow,
+  { principal, wallMs }: RequestEnv,
 ): ControllerResult<ExpiryResponse> {
   const token = findToken(context, hmac);
   if (typeof token === 'string') return failed(token);
@@ -95,7 +95,7 @@ export function renewDelegationToken(
 export function expireDelegationToken(
   context: ControllerContext,
   { hmac, expiryTimePeriodMs }: RequestOf<typeof ExpireDelegationToken>,
-  { principal, wallMs }: RequestNow,
+  { principal, wallMs }: RequestEnv,
 ): ControllerResult<ExpiryResponse> {
   const token = findToken(context, hmac);
   if (typeof token === 'string') return failed(token);

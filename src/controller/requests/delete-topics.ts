@@ -4,7 +4,7 @@ import { type MetadataRecord, metadataRecord } from '../../metadata/records/meta
 import type { RequestOf, ResponseDraft } from '../../protocol/api';
 import type { DeleteTopics } from '../../protocol/apis/delete-topics';
 import type { ErrorName } from '../../protocol/errors';
-import type { ControllerContext, ControllerResult, RequestNow } from '../context';
+import type { ControllerContext, ControllerResult, RequestEnv } from '../context';
 import { checkRecordCount, overQuota, reject, rejected } from '../rejections';
 import { splitDuplicates } from './duplicates';
 
@@ -15,7 +15,7 @@ type Result = Response['responses'][number];
 export function deleteTopics(
   context: ControllerContext,
   request: Request,
-  { apiVersion, partitionQuota }: RequestNow,
+  { apiVersion, partitionQuota }: RequestEnv,
 ): ControllerResult<Response> {
   if (!context.settings.deleteTopicEnable) {
     if (apiVersion < 3) {

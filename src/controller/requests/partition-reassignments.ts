@@ -134,12 +134,12 @@ function moved(
   const error = manualAssignmentError(context, target, undefined);
   if (error !== undefined) return error;
   const { replicas, addingReplicas, removingReplicas } = partition;
-  const now = new Set([...replicas, ...addingReplicas]);
-  for (const broker of removingReplicas) now.delete(broker);
-  if (!factorMayChange && now.size !== target.length) {
+  const current = new Set([...replicas, ...addingReplicas]);
+  for (const broker of removingReplicas) current.delete(broker);
+  if (!factorMayChange && current.size !== target.length) {
     return rejected(
       'INVALID_REPLICATION_FACTOR',
-      `The replication factor is changed from ${now.size} to ${target.length}`,
+      `The replication factor is changed from ${current.size} to ${target.length}`,
     );
   }
   const started = startReassignment(partition, target);

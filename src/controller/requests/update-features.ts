@@ -18,10 +18,10 @@ import type { UpdateFeatures } from '../../protocol/apis/update-features';
 import { Errors } from '../../protocol/errors';
 import {
   type ControllerContext,
-  type ControllerNow,
+  type ControllerEnv,
   type ControllerResult,
   MIN_INSYNC_REPLICAS,
-  type RequestNow,
+  type RequestEnv,
 } from '../context';
 import { isRejected, type Rejected, rejected } from '../rejections';
 
@@ -42,12 +42,12 @@ interface Update {
 export function updateFeatures(
   context: ControllerContext,
   request: Request,
-  now: RequestNow,
+  env: RequestEnv,
 ): ControllerResult<Response> {
   const updates = new Map<string, Update>();
   for (const { feature: name, maxVersionLevel: level, ...requested } of request.featureUpdates) {
     const downgrade = requested.allowDowngrade ? SAFE_DOWNGRADE : UPGRADE;
-    const upgradeType = now.apiVersion === 0 ? downgrade : requested.upgradeType;
+    const upgradeType = env.apiVersion === 0 ? downgrade : requested.upgradeType;
     updates.set(name, { name, level, upgradeType });
   }
   const needed = [...updates.values()].filter((update) => !isForOlderKafka(context, update));
@@ -55,14 +55,14 @@ export function updateFeatures(
   for (const { name, level } of needed) proposed.set(name, level);
   const records: MetadataRecord[] = [];
   for (const update of needed) {
-    const outcome = updateOne(context, update, proposed, now);
+    const outcome = updateOne(context, update, proposed, env);
     if (isRejected(outcome)) return { records: [], response: rejectedAll(outcome) };
     records.push(...outcome);
   }
   // Raft writes this level itself and it cannot be undone, so do this after all other checks.
   const kraft = updates.get(KRAFT_VERSION);
   if (kraft !== undefined && !request.validateOnly) {
-    const why = upgradeKraftVersion(kraft, now, false);
+    const why = upgradeKraftVersion(kraft, env, false);
     if (why !== undefined) return { records: [], response: rejectedAll(why) };
   }
   const none = rejected('NONE', 'NONE');
@@ -75,7 +75,7 @@ export function updateFeatures(
     response: {
       errorCode: Errors.NONE,
       errorMessage: null,
-      ...(now.apiVersion <= 1 ? { results } : {}),
+      ...(env.apiVersion <= 1 ? { results } : {}),
     },
   };
 }
@@ -106,12 +106,12 @@ function updateOne(
   context: ControllerContext,
   update: Update,
   proposed: ReadonlyMap<string, number>,
-  now: ControllerNow,
+  env: ControllerEnv,
 ): readonly MetadataRecord[] | Rejected {
   const { name, level, upgradeType } = update;
   const current =
-    name === KRAFT_VERSION ? now.quorum.kraftVersion : context.image.featureLevel(name);
-  const why = rejectionReason(context, update, current, now);
+    name === KRAFT_VERSION ? env.quorum.kraftVersion : context.image.featureLevel(name);
+  const why = rejectionReason(context, update, current, env);
   if (why !== undefined) return invalidUpdate(name, level, why);
   if (name === METADATA_VERSION) return updateMetadataVersion(level, current, upgradeType);
   if (name === KRAFT_VERSION) {
@@ -120,7 +120,7 @@ function updateOne(
     }
     // The response waits for this record, and so for the records that raft writes before it.
     const noOp = metadataRecord('NoOpRecord', 0, {});
-    return upgradeKraftVersion(update, now, true) ?? [noOp];
+    return upgradeKraftVersion(update, env, true) ?? [noOp];
   }
   const feature = FEATURES.find((each) => each.name === name);
   if (feature === undefined) return invalidUpdate(name, level, 'There is no such feature.');
@@ -159,13 +159,13 @@ function rejectionReason(
   context: ControllerContext,
   { name, level, upgradeType }: Update,
   current: number,
-  now: ControllerNow,
+  env: ControllerEnv,
 ): string | undefined {
   if (upgradeType < UPGRADE || upgradeType > UNSAFE_DOWNGRADE) {
     return 'The controller does not support the given upgrade type.';
   }
   if (level < 0) return 'A feature version cannot be less than 0.';
-  const unsupported = reasonNotSupported(context, name, level, now);
+  const unsupported = reasonNotSupported(context, name, level, env);
   if (unsupported !== undefined) return unsupported;
   if (level < current && upgradeType === UPGRADE) {
     return (
@@ -182,7 +182,7 @@ function reasonNotSupported(
   context: ControllerContext,
   name: string,
   level: number,
-  now: ControllerNow,
+  env: ControllerEnv,
 ): string | undefined {
   const { image, settings } = context;
   const lacks = (what: string, range: FeatureRange | undefined): string | undefined => {
@@ -203,7 +203,7 @@ function reasonNotSupported(
     const why = lacks(`Controller ${controller.id}`, controller.features.get(name));
     if (why !== undefined) return why;
   }
-  const unknown = now.quorum.voters.find(
+  const unknown = env.quorum.voters.find(
     (id) => id !== settings.nodeId && !image.controllers.has(id),
   );
   if (unknown === undefined) return undefined;
@@ -232,7 +232,7 @@ function updateMetadataVersion(
 
 function upgradeKraftVersion(
   { name, level }: Update,
-  { quorum }: ControllerNow,
+  { quorum }: ControllerEnv,
   validateOnly: boolean,
 ): Rejected | undefined {
   if (level === quorum.kraftVersion) return undefined;

@@ -4,7 +4,7 @@ import { after } from '../../base/times';
 import { type ErrorCode, Errors } from '../../protocol/errors';
 import type { Settings } from '../../settings/settings';
 import { type Effect, emptyDecision, respond, type Ticket } from '../../state-machine/machine';
-import type { Caller, GroupDecision, GroupNow } from '../group';
+import type { Caller, GroupDecision, GroupEnv } from '../group';
 import type { ClassicProtocol, GroupTypeHandler } from '../group-type-handler';
 import type { CommitRequest } from '../offsets';
 import type { AwaitedMembers } from '../rebalance-history';
@@ -46,18 +46,18 @@ export class ClassicGroups implements GroupTypeHandler, ClassicProtocol {
   ) {}
 
   /** An unused group of another type becomes a classic group, and keeps its offsets. */
-  join(request: JoinRequest, caller: Caller, ticket: Ticket, now: GroupNow): GroupDecision {
+  join(request: JoinRequest, caller: Caller, ticket: Ticket, env: GroupEnv): GroupDecision {
     const { groupId, memberId } = request;
     const handler = this.handlerOf(groupId);
     if (handler !== this && !handler.isUnused(groupId)) {
       return respond(ticket, joinError(memberId, Errors.INCONSISTENT_GROUP_PROTOCOL));
     }
-    const joined = this.#join(request, caller, ticket, now);
+    const joined = this.#join(request, caller, ticket, env);
     if (handler === this || joined.records.length === 0) return joined;
     return combine([handler.remove(groupId, 'group now uses the classic protocol', {}), joined]);
   }
 
-  #join(request: JoinRequest, caller: Caller, ticket: Ticket, now: GroupNow): GroupDecision {
+  #join(request: JoinRequest, caller: Caller, ticket: Ticket, env: GroupEnv): GroupDecision {
     const { groupId, memberId } = request;
     const errorCode = checkJoin(request, this.settings);
     if (errorCode !== Errors.NONE) return respond(ticket, joinError(memberId, errorCode));
@@ -65,8 +65,8 @@ export class ClassicGroups implements GroupTypeHandler, ClassicProtocol {
     if (known === undefined && memberId !== '') {
       return respond(ticket, joinError(memberId, Errors.UNKNOWN_MEMBER_ID));
     }
-    const group = known ?? newClassicGroup(groupId, now.wallMs);
-    const update = new ClassicGroupUpdate(known, group, now, this.settings);
+    const group = known ?? newClassicGroup(groupId, env.wallMs);
+    const update = new ClassicGroupUpdate(known, group, env, this.settings);
     join(update, { request, caller, ticket });
     if (known !== undefined) return this.#decided(update);
     const { members, pendingMembers, stateSinceMs } = update.group;
@@ -75,21 +75,21 @@ export class ClassicGroups implements GroupTypeHandler, ClassicProtocol {
     return this.#decided(update);
   }
 
-  sync(request: SyncRequest, ticket: Ticket, now: GroupNow): GroupDecision {
+  sync(request: SyncRequest, ticket: Ticket, env: GroupEnv): GroupDecision {
     const group = this.live.classicGroup(request.groupId);
     if (request.groupId === '') return respond(ticket, syncError(Errors.INVALID_GROUP_ID));
     if (group === undefined) return respond(ticket, syncError(Errors.UNKNOWN_MEMBER_ID));
-    const update = this.#update(group, now);
+    const update = this.#update(group, env);
     sync(update, request, ticket);
     return this.#decided(update);
   }
 
   /** The response does not wait for any record to be committed. */
-  heartbeat(request: HeartbeatRequest, ticket: Ticket, now: GroupNow): GroupDecision {
+  heartbeat(request: HeartbeatRequest, ticket: Ticket, env: GroupEnv): GroupDecision {
     const group = this.live.classicGroup(request.groupId);
     if (request.groupId === '') return respond(ticket, { errorCode: Errors.INVALID_GROUP_ID });
     if (group === undefined) return respond(ticket, { errorCode: Errors.UNKNOWN_MEMBER_ID });
-    const update = this.#update(group, now);
+    const update = this.#update(group, env);
     update.respond(ticket, { errorCode: heartbeat(update, request) });
     return update.decision(-1);
   }
@@ -98,12 +98,12 @@ export class ClassicGroups implements GroupTypeHandler, ClassicProtocol {
     groupId: string,
     members: LeaveRequest['members'],
     ticket: Ticket,
-    now: GroupNow,
+    env: GroupEnv,
   ): GroupDecision {
     const group = this.live.classicGroup(groupId);
     if (groupId === '') return respond(ticket, { errorCode: Errors.INVALID_GROUP_ID });
     if (group === undefined) return respond(ticket, allUnknown(members));
-    const update = this.#update(group, now);
+    const update = this.#update(group, env);
     update.respond(ticket, leave(update, members));
     return this.#decided(update);
   }
@@ -156,13 +156,13 @@ export class ClassicGroups implements GroupTypeHandler, ClassicProtocol {
   /** A commit by a member extends its session, as a heartbeat does. */
   onCommit(
     { groupId, memberId, generationIdOrMemberEpoch: generationId }: CommitRequest,
-    now: GroupNow,
+    env: GroupEnv,
   ): readonly Effect[] {
     const group = this.live.classicGroup(groupId);
     const isActive = group?.state === 'Stable' || group?.state === 'PreparingRebalance';
     const member = group?.members.get(memberId);
     if (member === undefined || !isActive || generationId < 0) return [];
-    const atMs = after(now.nowMs, member.sessionTimeoutMs);
+    const atMs = after(env.nowMs, member.sessionTimeoutMs);
     return [{ kind: 'set-timer', name: sessionTimerOf(groupId, member), atMs }];
   }
 
@@ -177,12 +177,12 @@ export class ClassicGroups implements GroupTypeHandler, ClassicProtocol {
   }
 
   /** All sessions start again: members may be late only because there was no coordinator. */
-  onLoaded(now: GroupNow): GroupDecision {
+  onLoaded(env: GroupEnv): GroupDecision {
     const decisions: GroupDecision[] = [];
     for (const groupId of this.state.groupIds()) {
       const group = this.live.classicGroup(groupId);
       if (group === undefined || group.members.size === 0) continue;
-      const update = new ClassicGroupUpdate(undefined, group, now, this.settings);
+      const update = new ClassicGroupUpdate(undefined, group, env, this.settings);
       for (const memberId of group.members.keys()) extendSession(update, memberId);
       if (group.members.size > this.settings.get('group.max.size')) {
         prepareRebalance(update, {
@@ -200,10 +200,10 @@ export class ClassicGroups implements GroupTypeHandler, ClassicProtocol {
     return combine(decisions);
   }
 
-  onTimer(timer: GroupTimer, now: GroupNow): GroupDecision {
+  onTimer(timer: GroupTimer, env: GroupEnv): GroupDecision {
     const group = this.live.classicGroup(timer.groupId);
     if (group === undefined) return emptyDecision;
-    const update = this.#update(group, now);
+    const update = this.#update(group, env);
     switch (timer.kind) {
       case 'session':
         sessionTimedOut(update, timer.memberId);
@@ -220,8 +220,8 @@ export class ClassicGroups implements GroupTypeHandler, ClassicProtocol {
     return this.#decided(update);
   }
 
-  #update(group: ClassicGroup, now: GroupNow): ClassicGroupUpdate {
-    return new ClassicGroupUpdate(group, group, now, this.settings);
+  #update(group: ClassicGroup, env: GroupEnv): ClassicGroupUpdate {
+    return new ClassicGroupUpdate(group, group, env, this.settings);
   }
 
   #decided(update: ClassicGroupUpdate): GroupDecision {

@@ -104,7 +104,7 @@ function rejectBecauseFull(update: ClassicGroupUpdate, { request, ticket }: Join
 function joinWithoutId(update: ClassicGroupUpdate, attempt: JoinAttempt): void {
   const { request, caller } = attempt;
   const { groupInstanceId } = request;
-  const memberId = joinWithSuffix(groupInstanceId ?? caller.clientId, update.now.newUuid());
+  const memberId = joinWithSuffix(groupInstanceId ?? caller.clientId, update.env.newUuid());
   if (groupInstanceId === null) {
     joinDynamic(update, attempt, memberId);
     return;

@@ -2,7 +2,7 @@
 import { invariant } from '../../base/invariant';
 import type { Settings } from '../../settings/settings';
 import type { Ticket } from '../../state-machine/machine';
-import type { GroupDecision, GroupNow } from '../group';
+import type { GroupDecision, GroupEnv } from '../group';
 import { GroupUpdate } from '../update';
 import { CopyOnWriteMap } from './copy-on-write-map';
 import type { ClassicGroup, ClassicMember, ClassicState } from './group';
@@ -23,10 +23,10 @@ export class ClassicGroupUpdate extends GroupUpdate {
   constructor(
     before: ClassicGroup | undefined,
     group: ClassicGroup,
-    now: GroupNow,
+    env: GroupEnv,
     settings: Settings,
   ) {
-    super(group.groupId, now, settings);
+    super(group.groupId, env, settings);
     this.#before = before;
     this.#initial = group;
     this.#group = group;
@@ -42,7 +42,7 @@ export class ClassicGroupUpdate extends GroupUpdate {
   }
 
   transitionTo(state: ClassicState): void {
-    this.change({ state, stateSinceMs: this.now.wallMs });
+    this.change({ state, stateSinceMs: this.env.wallMs });
   }
 
   member(memberId: string): ClassicMember {

@@ -48,7 +48,7 @@ function placementOf(topic: Topic, image: MetadataImage): Placement {
 }
 
 /** The subscribed topics that exist, in the order of their names. */
-export function topicsToAssign({ group, now: { image } }: Update): (AssignorTopic & Placement)[] {
+export function topicsToAssign({ group, env: { image } }: Update): (AssignorTopic & Placement)[] {
   const topics = group.subscribedTopics
     .keys()
     .sort()

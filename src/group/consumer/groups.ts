@@ -14,7 +14,7 @@ import {
 import { describeError } from '../epochs/describe-error';
 import { RevokingGroups } from '../epochs/revocation';
 import { JOIN_EPOCH, TIMEOUT_CAUSES } from '../epochs/sessions';
-import type { Caller, GroupDecision, GroupNow } from '../group';
+import type { Caller, GroupDecision, GroupEnv } from '../group';
 import type { ClassicProtocol } from '../group-type-handler';
 import * as classicMembers from '../migration/classic-members';
 import { downgrade, shouldDowngrade } from '../migration/downgrade';
@@ -44,7 +44,7 @@ export class ConsumerGroups extends RevokingGroups<ConsumerGroupUpdate> implemen
     request: ConsumerHeartbeatRequest,
     caller: HeartbeatCaller,
     ticket: Ticket,
-    now: GroupNow,
+    env: GroupEnv,
   ): GroupDecision {
     const { groupId } = request;
     const handle = (update: ConsumerGroupUpdate) => {
@@ -58,51 +58,51 @@ export class ConsumerGroups extends RevokingGroups<ConsumerGroupUpdate> implemen
       }
       return heartbeat(update, request, caller);
     };
-    return this.request(groupId, ticket, now, handle, (code, message) =>
+    return this.request(groupId, ticket, env, handle, (code, message) =>
       ConsumerGroupHeartbeat.errorResponse(request, code, caller.apiVersion, message),
     );
   }
 
   /** Responds with a `DescribedConsumerGroup`. */
-  describe(groupId: string, ticket: Ticket, now: GroupNow): GroupDecision {
+  describe(groupId: string, ticket: Ticket, env: GroupEnv): GroupDecision {
     const group = this.find(groupId);
     const response =
       group === undefined
         ? describeError(groupId, Errors.GROUP_ID_NOT_FOUND, this.notFoundMessage(groupId))
-        : describeGroup(group, assignorOf(this.update(groupId, now)), now.image);
+        : describeGroup(group, assignorOf(this.update(groupId, env)), env.image);
     const lastRebalance = group && this.live.rebalances.lastOf(groupId);
     return respond(ticket, { ...response, lastRebalance }, this.state.metadataOffsetOf(groupId));
   }
 
-  join(request: JoinRequest, caller: Caller, ticket: Ticket, now: GroupNow): GroupDecision {
+  join(request: JoinRequest, caller: Caller, ticket: Ticket, env: GroupEnv): GroupDecision {
     const { groupId, memberId } = request;
     const handle = (update: ConsumerGroupUpdate) => classicMembers.join(update, request, caller);
-    return this.request(groupId, ticket, now, handle, (code) => joinError(memberId, code));
+    return this.request(groupId, ticket, env, handle, (code) => joinError(memberId, code));
   }
 
-  sync(request: SyncRequest, ticket: Ticket, now: GroupNow): GroupDecision {
+  sync(request: SyncRequest, ticket: Ticket, env: GroupEnv): GroupDecision {
     const handle = (update: ConsumerGroupUpdate) => classicMembers.sync(update, request);
-    return this.request(request.groupId, ticket, now, handle, syncError);
+    return this.request(request.groupId, ticket, env, handle, syncError);
   }
 
-  heartbeat(request: HeartbeatRequest, ticket: Ticket, now: GroupNow): GroupDecision {
+  heartbeat(request: HeartbeatRequest, ticket: Ticket, env: GroupEnv): GroupDecision {
     const handle = (update: ConsumerGroupUpdate) => classicMembers.heartbeat(update, request);
-    return this.request(request.groupId, ticket, now, handle, (errorCode) => ({ errorCode }));
+    return this.request(request.groupId, ticket, env, handle, (errorCode) => ({ errorCode }));
   }
 
   leave(
     groupId: string,
     members: LeaveRequest['members'],
     ticket: Ticket,
-    now: GroupNow,
+    env: GroupEnv,
   ): GroupDecision {
-    const update = this.update(groupId, now);
+    const update = this.update(groupId, env);
     update.respond(ticket, classicMembers.leave(update, members));
     return this.finish(update);
   }
 
-  onTimer(timer: GroupTimer, now: GroupNow): GroupDecision {
-    const update = this.update(timer.groupId, now);
+  onTimer(timer: GroupTimer, env: GroupEnv): GroupDecision {
+    const update = this.update(timer.groupId, env);
     if (timer.kind === 'regex') continueSearch(update, timer.regex);
     else if (timer.kind === 'session' || timer.kind === 'rebalance') {
       const member = update.group.members.get(timer.memberId);
@@ -125,9 +125,9 @@ export class ConsumerGroups extends RevokingGroups<ConsumerGroupUpdate> implemen
     return update.decision(this.state.metadataOffsetOf(update.groupId));
   }
 
-  protected update(groupId: string, now: GroupNow): ConsumerGroupUpdate {
+  protected update(groupId: string, env: GroupEnv): ConsumerGroupUpdate {
     const soft = this.live.softStateOf<ConsumerSoftState>(groupId);
-    return new ConsumerGroupUpdate(this.group(groupId), soft, now, this.settings);
+    return new ConsumerGroupUpdate(this.group(groupId), soft, env, this.settings);
   }
 
   protected group(groupId: string): ConsumerGroup {

@@ -110,7 +110,7 @@ function senderOf(
   const { memberId, instanceId, memberEpoch, topicPartitions: owned } = request;
   if (memberEpoch === JOIN_EPOCH) {
     checkReleased(update, memberId, instanceId);
-    return admit(update, memberId || update.now.newUuid(), instanceId);
+    return admit(update, memberId || update.env.newUuid(), instanceId);
   }
   const member = identify(update.group, memberId, instanceId);
   const current = update.group.assignmentOf(memberId);

@@ -54,7 +54,7 @@ export function nextAssignment(
   member: Member,
   owned: PartitionList | null,
 ): Assignment {
-  const { group, now } = update;
+  const { group, env } = update;
   const current = group.assignmentOf(member.memberId);
   const target = group.targetOf(member.memberId);
   const step = (state: number, assigned: OwnedPartitions, revoking = NO_PARTITIONS) => ({
@@ -73,7 +73,7 @@ export function nextAssignment(
   let topics: ReadonlySet<string> | undefined;
   // The target can be older than the member's subscription.
   const isSubscribed = ({ topicId }: { readonly topicId: Uuid }): boolean => {
-    const topic = now.image.topicById(topicId);
+    const topic = env.image.topicById(topicId);
     topics ??= group.topicsOf(member);
     return topic !== undefined && topics.has(topic.name);
   };

@@ -29,7 +29,7 @@ export function resolveRegex(
   if (!regex) return;
   const last = update.soft.searches.get(regex);
   if (last !== undefined && (last.progress !== undefined || isCurrent(update, last))) return;
-  const { image, nowMs } = update.now;
+  const { image, nowMs } = update.env;
   const pattern = compilePattern(regex);
   const isAtOnce = update.settings.isLenient('regex-at-once');
   if (!isAtOnce && isPausing(update)) return;
@@ -59,17 +59,17 @@ export function removeRegexIfUnused(update: ConsumerGroupUpdate, regex: string |
   update.cancelTimer(regexTimer(groupId, regex));
 }
 
-function isCurrent({ now, settings }: ConsumerGroupUpdate, search: TopicSearch): boolean {
-  const ageMs = now.nowMs - search.startedAtMs;
+function isCurrent({ env, settings }: ConsumerGroupUpdate, search: TopicSearch): boolean {
+  const ageMs = env.nowMs - search.startedAtMs;
   if (ageMs >= settings.get('group.consumer.regex.refresh.interval.ms')) return false;
-  const hasSameTopics = search.image.topicIdsByName === now.image.topicIdsByName;
+  const hasSameTopics = search.image.topicIdsByName === env.image.topicIdsByName;
   if (!settings.isLenient('regex-at-once')) return hasSameTopics;
-  return hasSameTopics && search.image.aclsById === now.image.aclsById;
+  return hasSameTopics && search.image.aclsById === env.image.aclsById;
 }
 
-const isPausing = ({ soft, now }: ConsumerGroupUpdate): boolean =>
+const isPausing = ({ soft, env }: ConsumerGroupUpdate): boolean =>
   [...soft.searches.values()].some(
-    ({ startedAtMs }) => now.nowMs - startedAtMs < KAFKA_SEARCH_PAUSE_MS,
+    ({ startedAtMs }) => env.nowMs - startedAtMs < KAFKA_SEARCH_PAUSE_MS,
   );
 
 function searchPart(update: ConsumerGroupUpdate, regex: string, search: TopicSearch): void {
@@ -103,7 +103,7 @@ function store(
   const isSame = areSame(known ?? [], topics);
   if (known !== undefined && isSame) return;
   update.write(
-    regexRecord(update.groupId, regex, { topics, version, timestamp: update.now.wallMs }),
+    regexRecord(update.groupId, regex, { topics, version, timestamp: update.env.wallMs }),
   );
   if (!isSame)
     update.cause ??= { kind: 'topics_changed', reason: `the topics that match ${regex} changed` };

@@ -3,7 +3,7 @@ import { invariant } from '../../base/invariant';
 import { ApiError, type ErrorCode } from '../../protocol/errors';
 import type { Settings } from '../../settings/settings';
 import type { Effect, SendResult, Ticket } from '../../state-machine/machine';
-import type { GroupDecision, GroupNow } from '../group';
+import type { GroupDecision, GroupEnv } from '../group';
 import type { GroupState, LiveGroups } from '../state';
 import { combine } from '../update';
 import type { EpochGroup, EpochRecord } from './group';
@@ -22,7 +22,7 @@ export abstract class EpochGroups<Update extends EpochGroupUpdate> {
   /** The records that remove a group without members. */
   protected abstract readonly tombstones: (groupId: string) => readonly EpochRecord[];
   /** Starts with an empty group if there is none of this type yet. */
-  protected abstract update(groupId: string, now: GroupNow): Update;
+  protected abstract update(groupId: string, env: GroupEnv): Update;
   protected abstract startTimers(update: Update): void;
 
   /** Undefined if there is no group of this type with the id. */
@@ -50,11 +50,11 @@ export abstract class EpochGroups<Update extends EpochGroupUpdate> {
   }
 
   /** All timeouts start again: members may be late only because there was no coordinator. */
-  onLoaded(now: GroupNow): GroupDecision {
+  onLoaded(env: GroupEnv): GroupDecision {
     const decisions: GroupDecision[] = [];
     for (const groupId of this.state.groupIds()) {
       if (this.find(groupId) === undefined) continue;
-      const update = this.update(groupId, now);
+      const update = this.update(groupId, env);
       this.startTimers(update);
       decisions.push(update.decision(-1));
     }
@@ -62,8 +62,8 @@ export abstract class EpochGroups<Update extends EpochGroupUpdate> {
   }
 
   /** The worker thread has computed a target assignment, or has failed. */
-  onAssigned(groupId: string, jobId: string, result: SendResult, now: GroupNow): GroupDecision {
-    const update = this.update(groupId, now);
+  onAssigned(groupId: string, jobId: string, result: SendResult, env: GroupEnv): GroupDecision {
+    const update = this.update(groupId, env);
     completeJob(update, jobId, result);
     return this.finish(update);
   }
@@ -72,17 +72,17 @@ export abstract class EpochGroups<Update extends EpochGroupUpdate> {
   protected request<Response>(
     groupId: string,
     ticket: Ticket,
-    now: GroupNow,
+    env: GroupEnv,
     handle: (update: Update) => Response,
     reject: (code: ErrorCode, message: string, update: Update) => Response,
   ): GroupDecision {
-    const update = this.update(groupId, now);
+    const update = this.update(groupId, env);
     try {
       update.respond(ticket, handle(update));
       return this.finish(update);
     } catch (error) {
       if (!(error instanceof ApiError)) throw error;
-      const rejection = this.update(groupId, now);
+      const rejection = this.update(groupId, env);
       rejection.log('debug', 'request of member rejected', { reason: error.message });
       rejection.respond(ticket, reject(error.code, error.message, rejection));
       return this.finish(rejection);

@@ -10,7 +10,7 @@ const MAX_EXTRA_TOPICS = 10_000;
  * of the group, so this throws INVALID_REQUEST if there are too many.
  */
 export function checkedTopicNames(
-  { group: { subscribedTopics, type }, now, settings }: EpochGroupUpdate,
+  { group: { subscribedTopics, type }, env, settings }: EpochGroupUpdate,
   names: readonly string[],
 ): string[] {
   const advice = type === 'consumer' ? ' Subscribe with a regular expression.' : '';
@@ -21,7 +21,7 @@ export function checkedTopicNames(
       `The topic names exceed message.max.bytes.${advice}`,
     );
   }
-  const limit = now.image.topicIdsByName.size + MAX_EXTRA_TOPICS;
+  const limit = env.image.topicIdsByName.size + MAX_EXTRA_TOPICS;
   const added = names.filter((name) => !subscribedTopics.has(name)).length;
   if (added > 0 && subscribedTopics.size + added > limit) {
     throw new ApiError(

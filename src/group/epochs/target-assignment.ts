@@ -13,9 +13,9 @@ const MAX_INLINE_SIZE = 5_000;
 
 /** Raises the group epoch if the update has a cause, or if the subscribed topics have changed. */
 export function updateEpoch(update: EpochGroupUpdate): void {
-  const { cause, now } = update;
+  const { cause, env } = update;
   if (cause === undefined && !hasNewMetadata(update)) return;
-  update.changeSoft({ checkedImage: now.image });
+  update.changeSoft({ checkedImage: env.image });
   const metadataHash = update.metadataHash();
   if (cause === undefined && metadataHash === update.group.metadataHash) return;
   const epoch = update.group.epoch + 1;
@@ -34,7 +34,7 @@ export const hashOf = (metadata: unknown): bigint =>
   createHash('sha256').update(JSON.stringify(metadata)).digest().readBigInt64BE();
 
 /** Successive images share the parts that did not change. */
-function hasNewMetadata({ soft: { checkedImage }, now: { image } }: EpochGroupUpdate): boolean {
+function hasNewMetadata({ soft: { checkedImage }, env: { image } }: EpochGroupUpdate): boolean {
   return (
     checkedImage?.topicsById !== image.topicsById ||
     checkedImage.brokers !== image.brokers ||
@@ -44,9 +44,9 @@ function hasNewMetadata({ soft: { checkedImage }, now: { image } }: EpochGroupUp
 
 /** Computes new targets if the group needs them and the assignment interval is over. */
 export function updateTargets(update: EpochGroupUpdate, ignoresInterval = false): void {
-  const { group, config, now } = update;
+  const { group, config, env } = update;
   if (group.assignmentEpoch >= group.epoch || update.soft.job !== undefined) return;
-  const ageMs = now.wallMs - group.assignmentTimestampMs;
+  const ageMs = env.wallMs - group.assignmentTimestampMs;
   // The age is negative if the clock of the previous coordinator was ahead.
   const isRecent = ageMs >= 0 && ageMs < config.assignmentIntervalMs;
   if (isRecent && group.assignmentTimestampMs !== 0 && !ignoresInterval) return;
@@ -58,7 +58,7 @@ export function updateTargets(update: EpochGroupUpdate, ignoresInterval = false)
   }
   const compute = () => run.task.work(run.input as never);
   if (run.size > maxSize) {
-    update.sendToWorker({ id: now.newUuid(), groupEpoch: group.epoch, compute }, run);
+    update.sendToWorker({ id: env.newUuid(), groupEpoch: group.epoch, compute }, run);
   } else {
     storeTargets(update, group.epoch, compute());
   }
@@ -95,5 +95,5 @@ function storeTargets(
     const member = update.group.members.get(memberId) ?? update.group.staticMember(instanceId);
     if (member !== undefined) update.writeTarget(member.memberId, target);
   }
-  update.writeAssignmentEpoch(assignmentEpoch, update.now.wallMs);
+  update.writeAssignmentEpoch(assignmentEpoch, update.env.wallMs);
 }

@@ -1,6 +1,6 @@
 /** Collects what one input changes in a group with epochs. */
 import type { Settings } from '../../settings/settings';
-import type { GroupNow } from '../group';
+import type { GroupEnv } from '../group';
 import type { RebalanceCause } from '../rebalance-history';
 import { GroupUpdate } from '../update';
 import { type GroupConfig, groupConfig } from './config';
@@ -37,11 +37,11 @@ export abstract class EpochGroupUpdate<
   constructor(
     readonly before: Group,
     soft: Soft | undefined,
-    now: GroupNow,
+    env: GroupEnv,
     settings: Settings,
   ) {
-    super(before.groupId, now, settings);
-    this.config = groupConfig(before, now.image, settings);
+    super(before.groupId, env, settings);
+    this.config = groupConfig(before, env.image, settings);
     this.#soft = soft;
   }
 

@@ -48,7 +48,7 @@ export function join(
   const { groupInstanceId: instanceId } = request;
   const hasId = request.memberId !== '';
   const memberId =
-    request.memberId || joinWithSuffix(instanceId ?? caller.clientId, update.now.newUuid());
+    request.memberId || joinWithSuffix(instanceId ?? caller.clientId, update.env.newUuid());
   const before =
     hasId && instanceId !== null
       ? identify(update.group, memberId, instanceId)
@@ -96,7 +96,7 @@ export function sync(update: ConsumerGroupUpdate, request: SyncRequest): SyncRes
   }
   stopRebalanceTimer(update, member.memberId);
   extendSession(update, member);
-  const assignment = classicAssignment(member, assigned, update.now.image);
+  const assignment = classicAssignment(member, assigned, update.env.image);
   return { errorCode: Errors.NONE, protocolType, protocolName, assignment };
 }
 

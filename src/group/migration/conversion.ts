@@ -49,7 +49,7 @@ export function consumerMemberOf(
     rebalanceTimeoutMs,
     classicMemberMetadata: { sessionTimeoutMs, supportedProtocols: protocols },
   };
-  return { member, owned: withIds(subscription.ownedPartitions, update.now.image) };
+  return { member, owned: withIds(subscription.ownedPartitions, update.env.image) };
 }
 
 /** In the member's order of preference. Empty for a member of the consumer protocol. */

@@ -41,7 +41,7 @@ export function downgrade(update: ConsumerGroupUpdate): void {
   for (const member of update.group.members.values()) removeMember(update, member, CAUSE);
   for (const record of groupTombstones(update.groupId)) update.write(record);
 
-  const classic = new ClassicGroupUpdate(undefined, group, update.now, update.settings);
+  const classic = new ClassicGroupUpdate(undefined, group, update.env, update.settings);
   classic.log('info', 'group now uses the classic protocol', { members: group.members.size });
   // A record without a leader tells the next coordinator that the rebalance is not complete.
   classic.write(groupRecord(cause === undefined ? group : { ...group, leaderId: null }));
@@ -53,7 +53,7 @@ export function downgrade(update: ConsumerGroupUpdate): void {
 function classicGroupOf(update: ConsumerGroupUpdate): ClassicGroup {
   const members = update.group.members.values();
   const group: ClassicGroup = {
-    ...newClassicGroup(update.groupId, update.now.wallMs),
+    ...newClassicGroup(update.groupId, update.env.wallMs),
     state: 'Stable',
     protocolType: CONSUMER_PROTOCOL_TYPE,
     // No member has a newer epoch, and those that have this one can still commit offsets.
@@ -66,7 +66,7 @@ function classicGroupOf(update: ConsumerGroupUpdate): ClassicGroup {
 }
 
 function classicMemberOf(
-  { group, config, now }: ConsumerGroupUpdate,
+  { group, config, env }: ConsumerGroupUpdate,
   member: Member,
 ): ClassicMember {
   const { memberId, clientId, clientHost, rebalanceTimeoutMs } = member;
@@ -78,7 +78,7 @@ function classicMemberOf(
     rebalanceTimeoutMs,
     sessionTimeoutMs: (member.classicMemberMetadata ?? config).sessionTimeoutMs,
     protocols: protocolsOf(member),
-    assignment: classicAssignment(member, allOwned(group.assignmentOf(memberId)), now.image),
+    assignment: classicAssignment(member, allOwned(group.assignmentOf(memberId)), env.image),
     isNew: false,
     awaitingJoin: undefined,
     awaitingSync: undefined,

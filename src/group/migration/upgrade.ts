@@ -84,7 +84,7 @@ function read(update: ConsumerGroupUpdate, classic: ClassicMember, assignor: str
     }
     return {
       ...consumerMemberOf(update, classic),
-      assignment: withIds(assignedPartitions, update.now.image),
+      assignment: withIds(assignedPartitions, update.env.image),
     };
   } catch (error) {
     if (!(error instanceof MalformedFrameError)) throw error;

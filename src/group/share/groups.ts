@@ -10,7 +10,7 @@ import { describeError } from '../epochs/describe-error';
 import { EpochGroups } from '../epochs/groups';
 import { withNames } from '../epochs/partitions';
 import { JOIN_EPOCH, restartSession, TIMEOUT_CAUSES } from '../epochs/sessions';
-import type { Caller, GroupDecision, GroupNow } from '../group';
+import type { Caller, GroupDecision, GroupEnv } from '../group';
 import type { GroupTypeHandler } from '../group-type-handler';
 import type { GroupTimer } from '../timers';
 import { ASSIGNOR_NAME } from './assignor';
@@ -42,7 +42,7 @@ export class ShareGroups extends EpochGroups<ShareGroupUpdate> implements GroupT
     caller: Caller,
     timing: AssignmentTiming,
     ticket: Ticket,
-    now: GroupNow,
+    env: GroupEnv,
   ): GroupDecision {
     const { groupId, memberEpoch } = request;
     const handle = (update: ShareGroupUpdate): HeartbeatResult => {
@@ -53,7 +53,7 @@ export class ShareGroups extends EpochGroups<ShareGroupUpdate> implements GroupT
       this.#checkExists(groupId, memberEpoch === JOIN_EPOCH);
       return heartbeat(update, request, caller, timing);
     };
-    return this.request(groupId, ticket, now, handle, (code, message) => ({
+    return this.request(groupId, ticket, env, handle, (code, message) => ({
       response: ShareGroupHeartbeat.errorResponse(request, code, caller.apiVersion, message),
     }));
   }
@@ -67,17 +67,17 @@ export class ShareGroups extends EpochGroups<ShareGroupUpdate> implements GroupT
     step: (update: ShareGroupUpdate) => Result,
     mayCreate: boolean,
     ticket: Ticket,
-    now: GroupNow,
+    env: GroupEnv,
   ): GroupDecision {
     const handle = (update: ShareGroupUpdate): Result | ApiError => {
       this.#checkExists(groupId, mayCreate);
       return step(update);
     };
-    return this.request(groupId, ticket, now, handle, (code, text) => new ApiError(code, text));
+    return this.request(groupId, ticket, env, handle, (code, text) => new ApiError(code, text));
   }
 
   /** Responds with a `DescribedShareGroup`. */
-  describe(groupId: string, ticket: Ticket, { image }: GroupNow): GroupDecision {
+  describe(groupId: string, ticket: Ticket, { image }: GroupEnv): GroupDecision {
     const group = this.find(groupId);
     const response: DescribedShareGroup =
       group === undefined
@@ -113,7 +113,7 @@ export class ShareGroups extends EpochGroups<ShareGroupUpdate> implements GroupT
    */
   removeDeletedTopics(
     topicIds: ReadonlySet<Uuid>,
-    { partBytes = PART_BYTES }: GroupNow,
+    { partBytes = PART_BYTES }: GroupEnv,
   ): ShareRecord[] {
     const records: ShareRecord[] = [];
     let bytes = 0;
@@ -150,8 +150,8 @@ export class ShareGroups extends EpochGroups<ShareGroupUpdate> implements GroupT
   }
 
   /** Its only timers are those of the sessions. */
-  onTimer(timer: GroupTimer, now: GroupNow): GroupDecision {
-    const update = this.update(timer.groupId, now);
+  onTimer(timer: GroupTimer, env: GroupEnv): GroupDecision {
+    const update = this.update(timer.groupId, env);
     const member = timer.kind === 'session' ? update.group.members.get(timer.memberId) : undefined;
     if (member !== undefined) removeMember(update, member, TIMEOUT_CAUSES.session);
     return this.finish(update);
@@ -161,10 +161,10 @@ export class ShareGroups extends EpochGroups<ShareGroupUpdate> implements GroupT
     for (const memberId of update.group.members.keys()) restartSession(update, memberId);
   }
 
-  protected update(groupId: string, now: GroupNow): ShareGroupUpdate {
+  protected update(groupId: string, env: GroupEnv): ShareGroupUpdate {
     const group = this.find(groupId);
     const soft = group && this.live.softStateOf<ShareSoftState>(groupId);
-    return new ShareGroupUpdate(group ?? new ShareGroup(groupId), soft, now, this.settings);
+    return new ShareGroupUpdate(group ?? new ShareGroup(groupId), soft, env, this.settings);
   }
 
   #checkExists(groupId: string, mayCreate: boolean): void {

@@ -162,13 +162,13 @@ function checkPartitions(update: ShareGroupUpdate): boolean {
  * have changed.
  */
 function reconcile(update: ShareGroupUpdate, { memberId, subscribedTopicNames }: Member): boolean {
-  const { group, now } = update;
+  const { group, env } = update;
   const current = group.assignmentOf(memberId);
   if (current.memberEpoch === group.epoch) return false;
   // The target can be older than the subscription, or than the deletion of a topic.
   const names = new Set(subscribedTopicNames);
   const assignedPartitions = (group.targets.get(memberId) ?? []).filter(({ topicId }) => {
-    const topic = now.image.topicById(topicId);
+    const topic = env.image.topicById(topicId);
     return topic !== undefined && names.has(topic.name);
   });
   const hasChanged = !areSame(keysOf(current.assignedPartitions), keysOf(assignedPartitions));

@@ -64,7 +64,7 @@ export function beginDeletion(
     const topic = known.get(topicId);
     if (topic === undefined) return [];
     // An earlier deletion has dropped the lists, and the image may not have all partitions yet.
-    const existing = range(update.now.image.topicById(topicId)?.partitions.length ?? 0);
+    const existing = range(update.env.image.topicById(topicId)?.partitions.length ?? 0);
     const partitions = union(existing, [...topic.initialized, ...topic.initializing]);
     return { topicId, topicName: topic.topicName, partitions };
   });
@@ -122,8 +122,8 @@ function begin(
   kind: StateChange['kind'],
   topics: readonly ChangedTopic[],
 ): StateChange {
-  const { group, now } = update;
-  const id = now.newUuid();
+  const { group, env } = update;
+  const id = env.newUuid();
   // Without topics there may be no group, and nothing would ever remove its soft state.
   if (topics.length > 0) update.changeSoft({ changeId: id });
   const isNew = ({ topicId }: ChangedTopic) => !group.topics.get(topicId)?.initialized.length;

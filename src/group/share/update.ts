@@ -20,7 +20,7 @@ export class ShareGroupUpdate extends EpochGroupUpdate<ShareGroup, ShareSoftStat
   /** The subscribed topics that exist, in the order of their names. */
   subscribedTopics(): Topic[] {
     const names = this.group.subscribedTopics.keys().sort();
-    return names.flatMap((name) => this.now.image.topicByName(name) ?? []);
+    return names.flatMap((name) => this.env.image.topicByName(name) ?? []);
   }
 
   /** The subscribed partitions that have state. */

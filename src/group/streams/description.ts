@@ -39,11 +39,11 @@ export function describeGroup(update: StreamsGroupUpdate): DescribedStreamsGroup
 }
 
 /** Internal topics have their real size if the group is ready, and otherwise the one as sent. */
-function describeTopology({ group: { topology }, layout, now }: StreamsGroupUpdate) {
+function describeTopology({ group: { topology }, layout, env }: StreamsGroupUpdate) {
   const sized = (topics: readonly InternalTopic[]): InternalTopic[] =>
     topics
       .map((topic) => {
-        const existing = layout.problem ? undefined : now.image.topicByName(topic.name);
+        const existing = layout.problem ? undefined : env.image.topicByName(topic.name);
         return { ...topic, partitions: existing?.partitions.length ?? topic.partitions };
       })
       .sort((a, b) => (a.name < b.name ? -1 : 1));

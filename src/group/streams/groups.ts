@@ -5,7 +5,7 @@ import { respond, type Ticket } from '../../state-machine/machine';
 import { RevokingGroups } from '../epochs/revocation';
 import { JOIN_EPOCH, restartSession, TIMEOUT_CAUSES } from '../epochs/sessions';
 import { updateEpoch, updateTargets } from '../epochs/target-assignment';
-import type { Caller, GroupDecision, GroupNow } from '../group';
+import type { Caller, GroupDecision, GroupEnv } from '../group';
 import type { GroupTypeHandler } from '../group-type-handler';
 import type { GroupTimer } from '../timers';
 import { describeError, describeGroup } from './description';
@@ -46,7 +46,7 @@ export class StreamsGroups extends RevokingGroups<StreamsGroupUpdate> {
     request: StreamsHeartbeatRequest,
     caller: Caller,
     ticket: Ticket,
-    now: GroupNow,
+    env: GroupEnv,
     topicsFirst = false,
   ): GroupDecision {
     const { groupId } = request;
@@ -60,7 +60,7 @@ export class StreamsGroups extends RevokingGroups<StreamsGroupUpdate> {
       }
       return { response, missingTopics };
     };
-    const decision = this.request(groupId, ticket, now, handle, (code, message, update) => {
+    const decision = this.request(groupId, ticket, env, handle, (code, message, update) => {
       // A thread that the group has already removed can still stop the application as it leaves.
       const isHeard = request.memberEpoch < JOIN_EPOCH && update.group.members.size > 0;
       if (isHeard) recordShutdownRequest(update, request);
@@ -76,16 +76,16 @@ export class StreamsGroups extends RevokingGroups<StreamsGroupUpdate> {
   }
 
   /** Responds with a `DescribedStreamsGroup`. */
-  describe(groupId: string, ticket: Ticket, now: GroupNow): GroupDecision {
+  describe(groupId: string, ticket: Ticket, env: GroupEnv): GroupDecision {
     const response =
       this.find(groupId) === undefined
         ? describeError(groupId, Errors.GROUP_ID_NOT_FOUND, this.notFoundMessage(groupId))
-        : describeGroup(this.update(groupId, now));
+        : describeGroup(this.update(groupId, env));
     return respond(ticket, response, this.state.metadataOffsetOf(groupId));
   }
 
-  onTimer(timer: GroupTimer, now: GroupNow): GroupDecision {
-    const update = this.update(timer.groupId, now);
+  onTimer(timer: GroupTimer, env: GroupEnv): GroupDecision {
+    const update = this.update(timer.groupId, env);
     if (timer.kind === 'session' || timer.kind === 'rebalance') {
       const member = update.group.members.get(timer.memberId);
       if (member !== undefined) removeMember(update, member, TIMEOUT_CAUSES[timer.kind]);
@@ -104,14 +104,14 @@ export class StreamsGroups extends RevokingGroups<StreamsGroupUpdate> {
     }
     // The epoch is not stored. If it began at 0 again, it could equal one that a member has from
     // the previous coordinator, and that member would keep its outdated endpoints.
-    const endpointEpoch = update.now.wallMs % 2 ** 30;
+    const endpointEpoch = update.env.wallMs % 2 ** 30;
     if (update.group.members.size > 0) update.changeSoft({ endpointEpoch });
   }
 
-  protected update(groupId: string, now: GroupNow): StreamsGroupUpdate {
+  protected update(groupId: string, env: GroupEnv): StreamsGroupUpdate {
     const group = this.find(groupId);
     const soft = group && this.live.softStateOf<StreamsSoftState>(groupId);
-    return new StreamsGroupUpdate(group ?? new StreamsGroup(groupId), soft, now, this.settings);
+    return new StreamsGroupUpdate(group ?? new StreamsGroup(groupId), soft, env, this.settings);
   }
 
   /** Throws GROUP_ID_NOT_FOUND unless a member joins, and the id is free for a streams group. */

@@ -264,10 +264,10 @@ function intervalOf({ config, own, settings }: StreamsGroupUpdate, statuses: Sta
  * Null if the client's list of endpoints is up to date. A client that joins can have an old list
  * whose epoch equals the current one by chance.
  */
-function newEndpoints({ group, soft, now }: StreamsGroupUpdate, request: StreamsHeartbeatRequest) {
+function newEndpoints({ group, soft, env }: StreamsGroupUpdate, request: StreamsHeartbeatRequest) {
   const isKnown = request.endpointInformationEpoch === soft.endpointEpoch;
   if (isKnown && request.memberEpoch !== JOIN_EPOCH) return null;
-  const endpoints = endpointsOf(group, now.image);
+  const endpoints = endpointsOf(group, env.image);
   return isKnown && endpoints.length === 0 ? null : endpoints;
 }
 

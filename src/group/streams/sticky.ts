@@ -94,9 +94,9 @@ export function stepsOf({ subtopologies, members, standbys }: StickyInput): numb
  * Threads keep their tasks by partition, and get new ones by subtopology. In both ways they end up
  * with some tasks of each subtopology, which matters because some subtopologies do more work.
  */
-type Orders = Readonly<Record<'byPartition' | 'bySubtopology', readonly Task[]>>;
+type TaskOrders = Readonly<Record<'byPartition' | 'bySubtopology', readonly Task[]>>;
 
-function ordersOf(subtopologies: StickyInput['subtopologies']): Orders {
+function ordersOf(subtopologies: StickyInput['subtopologies']): TaskOrders {
   const byPartition = new Map<number, Task[]>();
   const bySubtopology: Task[] = [];
   for (const { id, taskCount } of subtopologies) {
@@ -134,7 +134,7 @@ class StickyAssignor {
     for (const holders of this.#holders.values()) holders.sort(byClaim);
   }
 
-  assignActive({ byPartition, bySubtopology }: Orders): void {
+  assignActive({ byPartition, bySubtopology }: TaskOrders): void {
     this.#share = Math.floor(byPartition.length / this.threads.length);
     this.#extra = byPartition.length % this.threads.length;
     const open = new Set(bySubtopology);
@@ -154,7 +154,7 @@ class StickyAssignor {
    * There must be more processes than `copies`. A quota cannot work here, because the only process
    * that may take a copy can be full. So copies stay where they are, and move only if that helps.
    */
-  assignStandbys({ byPartition, bySubtopology }: Orders, copies: number): void {
+  assignStandbys({ byPartition, bySubtopology }: TaskOrders, copies: number): void {
     this.#share = Infinity;
     const open = new Map(bySubtopology.map((task) => [task, copies]));
     for (const task of byPartition) {

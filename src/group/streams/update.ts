@@ -14,7 +14,7 @@ import type { TaskLists } from './tasks';
 export class StreamsGroupUpdate extends RevokingGroupUpdate<StreamsGroup, StreamsSoftState> {
   readonly noSoft = NO_SOFT_STATE;
   /** The group's own config overrides. */
-  readonly own = this.now.image.configOf({ type: 'group', name: this.groupId });
+  readonly own = this.env.image.configOf({ type: 'group', name: this.groupId });
 
   /** The group's setting, or else the broker's. */
   number(name: Parameters<typeof groupNumber>[1]): number {
@@ -30,7 +30,7 @@ export class StreamsGroupUpdate extends RevokingGroupUpdate<StreamsGroup, Stream
   }
 
   get layout(): CurrentLayout {
-    return layoutIn(this.now.image, this.group.topology);
+    return layoutIn(this.env.image, this.group.topology);
   }
 
   reportOf(memberId: string): TaskReport {

@@ -144,9 +144,10 @@ const SAFE_VARLONG_BYTES = 7;
 
 /** The base for the timestamps of the records, or the log append time. */
 const baseOf = (whole: Uint8Array): number =>
-  isStamped(whole) ? batch.maxTimestamp(whole, 0) : batch.baseTimestamp(whole, 0);
+  isLogAppendTime(whole) ? batch.maxTimestamp(whole, 0) : batch.baseTimestamp(whole, 0);
 
-const isStamped = (whole: Uint8Array): boolean => batch.timestampType(whole, 0) === 'LogAppendTime';
+const isLogAppendTime = (whole: Uint8Array): boolean =>
+  batch.timestampType(whole, 0) === 'LogAppendTime';
 
 /** Reads timestamps as numbers. This works for all except those at the ends of the int64 range. */
 class FastTimestamps implements Timestamps {
@@ -154,7 +155,7 @@ class FastTimestamps implements Timestamps {
   indexOfMax = 0;
   greatest = batch.NO_TIMESTAMP;
   readonly #base: number;
-  readonly #isStamped: boolean;
+  readonly #isLogAppendTime: boolean;
   readonly #oldest: number;
   readonly #newest: number;
 
@@ -164,7 +165,7 @@ class FastTimestamps implements Timestamps {
 
   private constructor(whole: Uint8Array, range: TimestampRange | undefined) {
     this.#base = baseOf(whole);
-    this.#isStamped = isStamped(whole);
+    this.#isLogAppendTime = isLogAppendTime(whole);
     // Rounded limits are greater than all timestamps here, so the result is the same.
     this.#oldest = range === undefined ? -Infinity : range.now - int64ToNumber(range.beforeMaxMs);
     this.#newest = range === undefined ? Infinity : range.now + int64ToNumber(range.afterMaxMs);
@@ -180,7 +181,7 @@ class FastTimestamps implements Timestamps {
       raw += (byte & 0x7f) * scale;
     }
     const delta = ((bytes[position] as number) & 1) === 0 ? raw / 2 : -(raw + 1) / 2;
-    const timestamp = this.#isStamped ? this.#base : this.#base + delta;
+    const timestamp = this.#isLogAppendTime ? this.#base : this.#base + delta;
     this.isInRange =
       (timestamp >= this.#oldest && timestamp <= this.#newest) || timestamp === batch.NO_TIMESTAMP;
     if (timestamp > this.greatest) {
@@ -197,12 +198,12 @@ class ExactTimestamps implements Timestamps {
   indexOfMax = 0;
   #greatest = BigInt(batch.NO_TIMESTAMP);
   readonly #base: bigint;
-  readonly #isStamped: boolean;
+  readonly #isLogAppendTime: boolean;
   readonly #range: TimestampRange | undefined;
 
   constructor(whole: Uint8Array, range: TimestampRange | undefined) {
-    this.#isStamped = isStamped(whole);
-    this.#base = this.#isStamped
+    this.#isLogAppendTime = isLogAppendTime(whole);
+    this.#base = this.#isLogAppendTime
       ? batch.exactMaxTimestamp(whole, 0)
       : batch.exactBaseTimestamp(whole, 0);
     this.#range = range;
@@ -215,7 +216,7 @@ class ExactTimestamps implements Timestamps {
 
   read(bytes: Uint8Array, position: number, index: number): number {
     const delta = readVarlong(bytes, position);
-    const timestamp = this.#isStamped ? this.#base : BigInt.asIntN(64, this.#base + delta);
+    const timestamp = this.#isLogAppendTime ? this.#base : BigInt.asIntN(64, this.#base + delta);
     this.isInRange = timestamp === BigInt(batch.NO_TIMESTAMP) || this.#allows(timestamp);
     if (timestamp > this.#greatest) {
       this.#greatest = timestamp;

@@ -216,7 +216,7 @@ export function activeObservers(state: LeaderState, nowMs: MonotonicMs): Replica
 
 function adoptVoters(state: LeaderState, voters: VoterSet): void {
   const before = new Map(state.voters);
-  const now = new Map<NodeId, ReplicaState>();
+  const updated = new Map<NodeId, ReplicaState>();
   for (const { key, endpoints } of voters.values()) {
     const known = state.voters.get(key.id);
     const replicaState =
@@ -227,9 +227,9 @@ function adoptVoters(state: LeaderState, voters: VoterSet): void {
     state.observers.delete(describeReplica(key));
     replicaState.key = key;
     replicaState.endpoints = endpoints;
-    now.set(key.id, replicaState);
+    updated.set(key.id, replicaState);
   }
-  state.voters = now;
+  state.voters = updated;
   for (const replicaState of before.values()) {
     replicaState.endpoints = [];
     state.observers.set(describeReplica(replicaState.key), replicaState);

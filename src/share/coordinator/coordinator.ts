@@ -36,7 +36,7 @@ import {
 } from './state';
 import { mergeBatches } from './state-batches';
 
-export interface ShareNow extends Now {
+export interface ShareEnv extends Now {
   readonly image: MetadataImage;
 }
 
@@ -59,7 +59,7 @@ type Rules = {
   [Name in Operation]: (
     key: SharePartitionKey,
     fields: FieldsOf<Name>,
-    now: ShareNow,
+    env: ShareEnv,
   ) => Outcome<Name>;
 };
 
@@ -102,12 +102,12 @@ const uninitialized = (operation: string) =>
 
 export function shareMachine(
   settings: Settings,
-): StateMachine<ShareRecord, never, ShareNow> & { readonly decider: ShareCoordinator } {
+): StateMachine<ShareRecord, never, ShareEnv> & { readonly decider: ShareCoordinator } {
   const state = new ShareState();
   return { state, soft: { apply() {} }, decider: new ShareCoordinator(state, settings) };
 }
 
-export class ShareCoordinator implements Decider<ShareRecord, never, ShareNow> {
+export class ShareCoordinator implements Decider<ShareRecord, never, ShareEnv> {
   constructor(
     readonly state: ShareState,
     private readonly settings: Settings,
@@ -119,10 +119,10 @@ export class ShareCoordinator implements Decider<ShareRecord, never, ShareNow> {
     { groupId, topicId, partition }: SharePartitionKey,
     fields: FieldsOf<Name>,
     ticket: Ticket,
-    now: ShareNow,
+    env: ShareEnv,
   ): Decision<ShareRecord> {
     if (partition < 0) return respond(ticket, negative('partition id'));
-    const outcome = this.#rules[operation]({ groupId, topicId, partition }, fields, now);
+    const outcome = this.#rules[operation]({ groupId, topicId, partition }, fields, env);
     if ('errorCode' in outcome) return respond(ticket, outcome, this.state.lastOffset);
     const decision = respond(ticket, outcome.result, this.state.lastOffset);
     return outcome.record === undefined ? decision : { ...decision, records: [outcome.record] };
@@ -147,21 +147,21 @@ export class ShareCoordinator implements Decider<ShareRecord, never, ShareNow> {
       return { record, result: STORED };
     },
 
-    read: (key, { leaderEpoch }, now) => {
+    read: (key, { leaderEpoch }, env) => {
       if (leaderEpoch < 0) return negative('leader epoch');
       const stored = this.state.get(key);
       if (stored === undefined) return uninitialized('Read');
       if (stored.highestLeaderEpoch > leaderEpoch) return FENCED_LEADER;
-      if (!exists(key, now.image)) return UNKNOWN_PARTITION;
+      if (!exists(key, env.image)) return UNKNOWN_PARTITION;
       const { value } = stored;
       const { stateEpoch, startOffset, stateBatches } = value;
       const result = { stateEpoch, startOffset, stateBatches };
       if (value.leaderEpoch === leaderEpoch) return { result };
-      const record = this.#recordOf(stored, { ...value, leaderEpoch, stateBatches: [] }, now);
+      const record = this.#recordOf(stored, { ...value, leaderEpoch, stateBatches: [] }, env);
       return { record, result };
     },
 
-    write: (key, change, now) => {
+    write: (key, change, env) => {
       if (change.leaderEpoch < 0) return negative('leader epoch');
       if (change.stateEpoch < 0) return negative('state epoch');
       const stored = this.state.get(key);
@@ -169,7 +169,7 @@ export class ShareCoordinator implements Decider<ShareRecord, never, ShareNow> {
       const { value } = stored;
       if (stored.highestLeaderEpoch > change.leaderEpoch) return FENCED_LEADER;
       if (value.stateEpoch > change.stateEpoch) return FENCED_STATE;
-      if (!exists(key, now.image)) return UNKNOWN_PARTITION;
+      if (!exists(key, env.image)) return UNKNOWN_PARTITION;
       if (change.stateBatches.length > MAX_STATE_BATCHES) return TOO_MANY_BATCHES;
       const { startOffset, deliveryCompleteCount } = furthest(value, change);
       const stateBatches = mergeBatches([], change.stateBatches, startOffset);
@@ -180,7 +180,7 @@ export class ShareCoordinator implements Decider<ShareRecord, never, ShareNow> {
       if (isTooMany) return TOO_MANY_BATCHES;
       const { leaderEpoch } = value;
       const update = { leaderEpoch, startOffset, deliveryCompleteCount, stateBatches };
-      return { record: this.#recordOf(stored, update, now), result: STORED };
+      return { record: this.#recordOf(stored, update, env), result: STORED };
     },
 
     delete: (key, _, { image }) => {
@@ -202,26 +202,26 @@ export class ShareCoordinator implements Decider<ShareRecord, never, ShareNow> {
     return respond(ticket, this.state.firstNeededOffset, this.state.lastOffset);
   }
 
-  onLoaded(now: ShareNow): Decision<ShareRecord> {
-    const effects = [timer(COLD_SNAPSHOTS_TIMER, now, this.#coldMs)];
+  onLoaded(env: ShareEnv): Decision<ShareRecord> {
+    const effects = [timer(COLD_SNAPSHOTS_TIMER, env, this.#coldMs)];
     // A topic may have been deleted while this partition had no coordinator.
-    if (this.state.lastOffset >= 0) effects.push(timer(CLEANUP_TIMER, now, 0));
+    if (this.state.lastOffset >= 0) effects.push(timer(CLEANUP_TIMER, env, 0));
     return { ...emptyDecision, effects };
   }
 
-  onTimer(name: TimerName, now: ShareNow): Decision<ShareRecord> {
+  onTimer(name: TimerName, env: ShareEnv): Decision<ShareRecord> {
     const isCleanup = name === CLEANUP_TIMER;
     const records: ShareRecord[] = [];
     let bytes = 0;
-    for (const record of isCleanup ? this.#tombstones(now) : this.#coldSnapshots(now)) {
-      if (bytes >= (now.partBytes ?? PART_BYTES)) {
-        return { records, soft: [], effects: [timer(name, now, 0)], isPart: true };
+    for (const record of isCleanup ? this.#tombstones(env) : this.#coldSnapshots(env)) {
+      if (bytes >= (env.partBytes ?? PART_BYTES)) {
+        return { records, soft: [], effects: [timer(name, env, 0)], isPart: true };
       }
       records.push(record);
       bytes += BYTES_PER_RECORD + record.key.groupId.length;
       bytes += BYTES_PER_STATE_BATCH * (record.value?.stateBatches.length ?? 0);
     }
-    const effects = isCleanup ? [] : [timer(name, now, this.#coldMs)];
+    const effects = isCleanup ? [] : [timer(name, env, this.#coldMs)];
     return { records, soft: [], effects, isPart: true };
   }
 
@@ -234,12 +234,12 @@ export class ShareCoordinator implements Decider<ShareRecord, never, ShareNow> {
     return this.settings.get('share.coordinator.cold.partition.snapshot.interval.ms');
   }
 
-  *#tombstones({ image }: ShareNow): Generator<ShareRecord> {
+  *#tombstones({ image }: ShareEnv): Generator<ShareRecord> {
     for (const { key } of this.state.partitions()) if (!exists(key, image)) yield tombstone(key);
   }
 
   /** The old snapshot of an idle share partition would keep the log from being pruned. */
-  *#coldSnapshots({ wallMs }: ShareNow): Generator<ShareRecord> {
+  *#coldSnapshots({ wallMs }: ShareEnv): Generator<ShareRecord> {
     if (!this.state.canShrink) return;
     for (const { key, value } of this.state.partitions()) {
       // A timestamp can be far in the future, if a clock was wrong.
@@ -252,7 +252,7 @@ export class ShareCoordinator implements Decider<ShareRecord, never, ShareNow> {
   #recordOf(
     { key, value, updatesSinceSnapshot }: StoredPartition,
     change: Omit<StateChange, 'stateEpoch'>,
-    { wallMs }: ShareNow,
+    { wallMs }: ShareEnv,
   ): ShareRecord {
     const update = { ...change, snapshotEpoch: value.snapshotEpoch };
     const most = this.settings.get('share.coordinator.snapshot.update.records.per.snapshot');

@@ -532,7 +532,7 @@ export class Log implements LogDirListener {
     this.segments.at(index).prepareChange(true);
     this.segments.at(index).findBatch(offset);
     this.#context.disk.assertCanOpen(FILES_TO_CHANGE_SEGMENTS);
-    this.#changeCompletely(() => {
+    this.#changeOrGoOffline(() => {
       this.segments.deleteFrom(index + 1, this.#settings);
       this.segments.active.truncateTo(offset, this.#context.clock.wallMs());
       this.#startOffset = Math.min(this.#startOffset, offset);
@@ -544,7 +544,7 @@ export class Log implements LogDirListener {
 
   #replaceAllSegments(offset: Offset): void {
     this.#context.disk.assertCanOpen(FILES_TO_CHANGE_SEGMENTS);
-    this.#changeCompletely(() => {
+    this.#changeOrGoOffline(() => {
       this.segments.deleteFrom(0, this.#settings);
       this.segments.snapshots.removeWhere(() => true);
       this.#epochs.clear();
@@ -557,7 +557,7 @@ export class Log implements LogDirListener {
   }
 
   /** If `change` fails halfway, the files no longer match this object. The log goes offline. */
-  #changeCompletely(change: () => void): void {
+  #changeOrGoOffline(change: () => void): void {
     try {
       change();
     } catch (error) {

@@ -29,7 +29,7 @@ export function computeTargets(
 /** Copying a member to another thread takes longer than this many steps. */
 const FREE_STEPS_PER_MEMBER = 10;
 
-class TooManySteps extends Error {}
+class StepBudgetError extends Error {}
 
 /** Undefined if it exceeds the step budget, which depends on what moves and is unpredictable. */
 export function computeWithin(
@@ -40,10 +40,10 @@ export function computeWithin(
   try {
     return computeTargets(input, (steps) => {
       left -= steps;
-      if (left < 0) throw new TooManySteps();
+      if (left < 0) throw new StepBudgetError();
     });
   } catch (error) {
-    if (error instanceof TooManySteps) return undefined;
+    if (error instanceof StepBudgetError) return undefined;
     throw error;
   }
 }

@@ -30,7 +30,7 @@ export const describeCluster = serve({
     const { session } = context;
     const { listenerType } = session;
     if (request.inspection && listenerType === 'broker') {
-      return inspected(request.inspection, context, services);
+      return handleInspection(request.inspection, context, services);
     }
     const { metadataVersion } = services.image();
     if (listenerType === 'controller' && !supports.controllerRegistration(metadataVersion)) {
@@ -72,7 +72,7 @@ export const describeCluster = serve({
 });
 
 /** The response to a query of ottla's own tools. They do not need the list of brokers. */
-async function inspected(
+async function handleInspection(
   query: Uint8Array,
   context: RequestContext,
   services: Services,

@@ -40,7 +40,7 @@ export async function changeConfigs<R extends ConfigResourceChange>(
       const isRepeated = (counts.get(keyOf(resource)) ?? 0) > 1;
       return [
         resource,
-        isRepeated ? REPEATED : outcomeHere(resource, session, services, changeLoggers),
+        isRepeated ? REPEATED : localOutcome(resource, session, services, changeLoggers),
       ];
     }),
   );
@@ -81,7 +81,7 @@ const keyOf = ({
   `${resourceType}:${resourceName}`;
 
 /** Undefined if the controller decides. */
-function outcomeHere<R extends ConfigResourceChange>(
+function localOutcome<R extends ConfigResourceChange>(
   resource: R,
   session: Session,
   services: Services,

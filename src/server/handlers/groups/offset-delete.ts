@@ -28,8 +28,8 @@ export const offsetDelete = serve({
     const deleted = new Map(response.topics.map((topic) => [topic.name, topic]));
     const withAll = request.topics.map((topic) =>
       mayRead(topic)
-        ? withOthers(topic, deleted.get(topic.name), Errors.UNKNOWN_TOPIC_OR_PARTITION)
-        : withOthers(topic, undefined, Errors.TOPIC_AUTHORIZATION_FAILED),
+        ? withAllPartitions(topic, deleted.get(topic.name), Errors.UNKNOWN_TOPIC_OR_PARTITION)
+        : withAllPartitions(topic, undefined, Errors.TOPIC_AUTHORIZATION_FAILED),
     );
     return { ...response, topics: withAll };
   },
@@ -39,7 +39,7 @@ const exists = (image: MetadataImage, topic: Topic, one: Element<Topic['partitio
   image.topicByName(topic.name)?.partitions.get(one.partitionIndex) !== undefined;
 
 /** All requested partitions. `error` is for those that the group did not handle. */
-function withOthers(topic: Topic, answered: Deleted | undefined, error: ErrorCode): Deleted {
+function withAllPartitions(topic: Topic, answered: Deleted | undefined, error: ErrorCode): Deleted {
   const partitions = answered?.partitions ?? [];
   const codes = new Map(partitions.map((one) => [one.partitionIndex, one.errorCode]));
   return {

@@ -32,7 +32,7 @@ export const offsetFetch = serve({
   },
   async handle(request, { apiVersion, session }, services) {
     const requested =
-      apiVersion >= FIRST_WITH_GROUPS ? eachGroupOnce(request.groups) : [onlyGroup(request)];
+      apiVersion >= FIRST_WITH_GROUPS ? deduplicateGroups(request.groups) : [onlyGroup(request)];
     const groups = await mapInTurns(requested, services.clock, (group) =>
       fetchGroup(group, request.requireStable, apiVersion, session, services),
     );
@@ -66,7 +66,7 @@ async function fetchGroup(
   if (apiVersion === 0) await coordinatorTopic(services.groups.topic.name, services);
   const image = services.image();
   const usesIds = apiVersion >= FIRST_WITH_IDS;
-  const each = requested.topics === null ? null : eachOnce(requested.topics, usesIds);
+  const each = requested.topics === null ? null : deduplicate(requested.topics, usesIds);
   const topics = usesIds ? (each?.map((topic) => named(topic, image)) ?? null) : each;
   const errorOf = ({ name = '' }: { readonly name?: string | undefined }): ErrorCode => {
     if (usesIds && name === '') return Errors.UNKNOWN_TOPIC_ID;
@@ -93,7 +93,7 @@ async function fetchGroup(
  * Combines duplicate groups. A group remains at most twice: with all of its named topics, and with
  * a request for all topics.
  */
-function eachGroupOnce(groups: Request['groups']): readonly FetchRequest[] {
+function deduplicateGroups(groups: Request['groups']): readonly FetchRequest[] {
   const byKey = new Map<string, { group: FetchRequest; topics: Element<Topics>[] | null }>();
   for (const group of groups) {
     const key = `${group.topics === null}:${group.groupId}`;
@@ -105,7 +105,7 @@ function eachGroupOnce(groups: Request['groups']): readonly FetchRequest[] {
 }
 
 /** Removes duplicate partitions, because a small request could otherwise cause a huge response. */
-function eachOnce(topics: Topics, usesIds: boolean): Topics {
+function deduplicate(topics: Topics, usesIds: boolean): Topics {
   const byKey = new Map<string, { topic: Element<Topics>; indexes: Set<number> }>();
   for (const topic of topics) {
     const key = usesIds ? topic.topicId : topic.name;

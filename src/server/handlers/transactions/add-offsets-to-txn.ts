@@ -6,7 +6,7 @@ import { AddOffsetsToTxn } from '../../../protocol/apis/add-offsets-to-txn';
 import { type ErrorCode, Errors } from '../../../protocol/errors';
 import { serve } from '../../handler';
 import { coordinatorTopic } from '../topics/auto-topic-creation';
-import { knownError } from './producer-fenced';
+import { compatibleError } from './producer-fenced';
 
 const FIRST_WITH_FENCED = 2;
 
@@ -25,6 +25,6 @@ export const addOffsetsToTxn = serve({
       request.transactionalId,
       (ids, ticket, now) => ids.add(added, 0, ticket, now),
     );
-    return { errorCode: knownError(errorCode, context.apiVersion >= FIRST_WITH_FENCED) };
+    return { errorCode: compatibleError(errorCode, context.apiVersion >= FIRST_WITH_FENCED) };
   },
 });

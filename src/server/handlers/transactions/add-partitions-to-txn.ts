@@ -12,7 +12,7 @@ import { CLUSTER } from '../../../security/authorizer/operations';
 import { serve } from '../../handler';
 import type { Services } from '../../services';
 import { mapInTurns } from '../../turns';
-import { knownError } from './producer-fenced';
+import { compatibleError } from './producer-fenced';
 import { type AddPartitionsMode, transactionPartitions } from './transaction-partitions';
 
 type Request = RequestOf<typeof AddPartitionsToTxn>;
@@ -42,7 +42,7 @@ export const addPartitionsToTxn = serve({
       }
       const mayWrite = (topic: string) =>
         session.isAllowed('write', { type: 'topic', name: topic });
-      const code = (one: ErrorCode) => knownError(one, apiVersion >= FIRST_WITH_FENCED);
+      const code = (one: ErrorCode) => compatibleError(one, apiVersion >= FIRST_WITH_FENCED);
       const results = await resultsOf('add-for-client', onlyOne(request), services, code, mayWrite);
       return { resultsByTopicV3AndBelow: results };
     }

@@ -6,7 +6,7 @@ import { EndTxn } from '../../../protocol/apis/end-txn';
 import type { EndRequest } from '../../../transaction/end-transaction';
 import type { ProducerResponse } from '../../../transaction/transaction';
 import { serve } from '../../handler';
-import { knownError } from './producer-fenced';
+import { compatibleError } from './producer-fenced';
 
 const FIRST_WITH_NEW_EPOCH = 5;
 const FIRST_WITH_FENCED = 2;
@@ -24,7 +24,7 @@ export const endTxn = serve({
       request.transactionalId,
       (ids, ticket, now) => ids.end(end, ticket, now),
     );
-    const errorCode = knownError(response.errorCode, apiVersion >= FIRST_WITH_FENCED);
+    const errorCode = compatibleError(response.errorCode, apiVersion >= FIRST_WITH_FENCED);
     return { ...response, errorCode };
   },
 });

@@ -12,7 +12,7 @@ import type { ProducerResponse } from '../../../transaction/transaction';
 import { serve } from '../../handler';
 import type { NewProducer, Services } from '../../services';
 import type { Session } from '../../session';
-import { knownError } from './producer-fenced';
+import { compatibleError } from './producer-fenced';
 
 type Request = RequestOf<typeof InitProducerId>;
 type Response = ResponseDraft<typeof InitProducerId>;
@@ -85,7 +85,7 @@ async function initTransactional(
   }
   return {
     ...response,
-    errorCode: knownError(response.errorCode, apiVersion >= FIRST_WITH_FENCED),
+    errorCode: compatibleError(response.errorCode, apiVersion >= FIRST_WITH_FENCED),
   };
 }
 

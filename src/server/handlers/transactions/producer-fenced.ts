@@ -2,5 +2,5 @@
 import { type ErrorCode, Errors } from '../../../protocol/errors';
 
 /** The error code that the client understands. */
-export const knownError = (errorCode: ErrorCode, knowsFenced: boolean): ErrorCode =>
+export const compatibleError = (errorCode: ErrorCode, knowsFenced: boolean): ErrorCode =>
   errorCode === Errors.PRODUCER_FENCED && !knowsFenced ? Errors.INVALID_PRODUCER_EPOCH : errorCode;
