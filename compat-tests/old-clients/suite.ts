@@ -48,7 +48,7 @@ async function useClient(client: string, { bootstrapServers, server }: OttlaProc
   deepStrictEqual(await old('consume', second.length), second);
   await produce(bootstrapServers, 'zstd');
   deepStrictEqual(await old('consume', 1), { error: 'InvalidMessage' });
-  match(server.output, /they use zstd: update the client/);
+  match(server.output, /the records use zstd: update the client/);
 }
 
 /** Writes a record batch with headers. Returns the values. */

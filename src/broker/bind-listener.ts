@@ -116,7 +116,7 @@ function bindError(plan: Plan, error: unknown): unknown {
     case 'ENOTFOUND':
     case 'EAI_AGAIN':
       return new OperatorError(
-        `The listener ${plan.name} has the host ${plan.host}, which this machine does not have.`,
+        `The listener ${plan.name} cannot bind to ${plan.host}: not an address of this machine.`,
       );
     default:
       return error;

@@ -410,7 +410,7 @@ export class KafkaNode implements TestableNode {
     });
     for (const path of paths) {
       await formatAddedDir(platform, settings, this.#dirs.metadata, path);
-      if (this.#isClosing) throw new OperatorError('This node was stopped while it started.');
+      if (this.#isClosing) throw new OperatorError('This node was stopped during startup.');
       this.#logs.addDir(path);
     }
   }

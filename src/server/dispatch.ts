@@ -120,7 +120,7 @@ export class Dispatcher {
     const isRemoved = requestApiVersion < api.servedVersions[0];
     if (isSupported && isRemoved && !services.settings.isLenient('removed-versions')) {
       const reason = `Kafka 4 has removed version ${requestApiVersion} of ${api.name}`;
-      throw notServed(reason, clientId, 'use a newer client, or a broker that is not strict');
+      throw notServed(reason, clientId, 'use a newer client, or turn off strict mode');
     }
     const request = new InFlightRequest(
       connection,

@@ -82,7 +82,7 @@ export class LongIds {
       if (this.#digests.has(digest)) continue;
       if (this.#digests.size >= maxItems / ITEMS_PER_LONG_ID) {
         const fix = 'use shorter ids, or raise ottla.request.max.items';
-        const reason = `too many ids have had over ${LONG_ID_LENGTH} characters`;
+        const reason = `clients have sent too many ids longer than ${LONG_ID_LENGTH} characters`;
         throw new CloseConnection(reason, { fields: { api: api.name, field, fix } });
       }
       this.#digests.add(digest);

@@ -240,7 +240,7 @@ describe('ottla start exits with code 2 and explains why', () => {
     ['an invalid topic', ['--port', '0', '--topics', 'a/b'], /The topic a\/b was not created/],
     ['an invalid port', ['--port', '70000'], /--port needs a number from 0 to 65535/],
     ['an invalid log level', ['--log-level', 'loud'], /--log-level must be one of debug, info/],
-    ['an address of another machine', ['--host', '192.0.2.1'], /which this machine does not have/],
+    ['an address of another machine', ['--host', '192.0.2.1'], /not an address of this machine/],
     [
       '--data together with --memory',
       ['--data', 'x'],

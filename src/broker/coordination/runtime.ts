@@ -221,7 +221,7 @@ export class CoordinatorRuntime<
     const onReplayed = (): void => {
       if (records === 0) return;
       const durationMs = clock.monotonicMs() - startedAtMs;
-      logger.info('coordinator has read its log', { log: name, leaderEpoch, records, durationMs });
+      logger.info('coordinator loaded its log', { log: name, leaderEpoch, records, durationMs });
     };
     // While it is read, the log can move to another directory.
     const { startOffset, endOffset, path } = log;
@@ -249,14 +249,14 @@ export class CoordinatorRuntime<
     const log = `${partition.topic}-${partition.index}`;
     if (!isUnreadable) failed(error);
     else if (isTooManyOpenFiles(error)) this.#retryLater(partition, error);
-    else logger.error('coordinator cannot read its log', { log, error });
+    else logger.error('coordinator cannot load its log', { log, error });
   }
 
   /** Loads the log again later, unless another broker has become the leader. */
   #retryLater(partition: Partition, error: unknown): void {
     const { clock, logger } = this.#options.context;
     const { topic, index, leaderEpoch } = partition;
-    logger.recurring('warn', 'coordinators wait until files can be opened', { topic, error });
+    logger.recurring('warn', 'too many open files, coordinators load later', { topic, error });
     clock.setTimer(TOO_MANY_OPEN_FILES_RETRY_MS, () => {
       const term = this.#terms.get(index);
       if (term?.leaderEpoch !== leaderEpoch || term.runner.phase !== 'closed') return;

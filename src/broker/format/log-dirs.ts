@@ -240,7 +240,7 @@ export function checkDirIdentities(
     }
     if (properties.clusterId !== clusterId) {
       throw new OperatorError(
-        `${dir} belongs to the cluster ${properties.clusterId}, but ${metadata} to ` +
+        `${dir} belongs to the cluster ${properties.clusterId}, but ${metadata} belongs to ` +
           `${clusterId}. Mount the right disk, or remove the directory from log.dirs.`,
       );
     }

@@ -111,13 +111,13 @@ function missingDirs(
   emptyDirs: readonly string[],
 ): OperatorError {
   const places = missing.map(([id, names]) => {
-    const dir = id === '*' ? 'no directory' : `the one with directory.id=${id} in meta.properties`;
+    const dir = id === '*' ? 'an unknown directory' : `the directory with directory.id=${id}`;
     return `${some(names)} ${names.length === 1 ? 'is' : 'are'} in ${dir}`;
   });
   const advice =
     emptyDirs.length > 0
-      ? `Mount the disk: nothing is in ${emptyDirs.join(', ')}.`
-      : 'Mount its disk and name it in log.dirs (`--set log.dirs=A,B` instead of --data).';
+      ? `Mount the disk: no data was found in ${emptyDirs.join(', ')}.`
+      : 'Mount its disk and add it to log.dirs (`--set log.dirs=A,B` instead of --data).';
   return new OperatorError(
     `A log directory is missing: ${places.join('; ')}. ${advice} If the disk is lost, ` +
       `start with ${SETTING}=${missing.map(([id]) => id).join(',')}. Its replicas then start ` +

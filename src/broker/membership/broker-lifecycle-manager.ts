@@ -108,7 +108,7 @@ export class BrokerLifecycleManager {
         }
         await this.#pause();
         if (this.#isStopped)
-          throw new OperatorError('This broker was stopped while it registered.');
+          throw new OperatorError('This broker was stopped during registration.');
       }
     } finally {
       warning.cancel();

@@ -106,7 +106,7 @@ export class DeadLetterWriter implements DeadLetters {
       }
       counters.deliveries.deadLetters += result.count;
       if (result.missingCopies > 0) {
-        const event = 'dead letters lack their key and value, which are deleted or too large';
+        const event = 'dead letters omit key and value: the original is deleted or too large';
         logger.recurring('warn', event, { ...fields, count: result.missingCopies }, groupId);
       }
       records = recordsFrom(ranges, (records[result.count - 1] as DeadLetterSource).offset + 1);

@@ -152,7 +152,7 @@ export class StatePersister implements Persister, SummaryReader {
       if (!('errorCode' in result)) return result;
       if (isTemporary(result) || result.errorCode === Errors.CLUSTER_AUTHORIZATION_FAILED) {
         const error = errorName(result.errorCode);
-        logger.recurring('warn', 'share coordinator cannot be used', { key: id, error }, error);
+        logger.recurring('warn', 'share coordinator call failed', { key: id, error }, error);
       }
       return result;
     });

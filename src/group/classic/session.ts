@@ -70,7 +70,7 @@ export function sessionTimedOut(update: ClassicGroupUpdate, memberId: string): v
   const { group } = update;
   if (group.pendingMembers.has(memberId)) {
     update.removePending(memberId);
-    update.log('info', 'member got an id but did not join in time', { memberId });
+    update.log('info', 'pending member did not join in time', { memberId });
     if (group.state === 'PreparingRebalance' && haveAllJoined(update.group)) completeJoin(update);
     return;
   }

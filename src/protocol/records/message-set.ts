@@ -224,7 +224,7 @@ function recordsIn(bytes: Buffer): Iterable<Message> {
   if (!batch.hasValidCrc(bytes, 0)) throw new CorruptRecordError('a record batch is corrupt');
   if (batch.isControl(bytes, 0) || batch.recordCount(bytes, 0) === 0) return [];
   if (batch.compression(bytes, 0) !== 'zstd') return readRecords(bytes);
-  throw new CorruptRecordError('they use zstd: update the client, or use another compression');
+  throw new CorruptRecordError('the records use zstd: update the client, or use another codec');
 }
 
 function writeMessage(record: Message, magic: 0 | 1, isAppendTime: boolean): Buffer {

@@ -198,7 +198,7 @@ export class FollowerRole {
   }
 
   #restartAt(offset: Offset): void {
-    this.#logger.warn('leader has deleted the next records, starting again at its log start', {
+    this.#logger.warn('fetch offset is below the log start of the leader, resetting the log', {
       endOffset: this.#log.endOffset,
       leaderStartOffset: offset,
     });
@@ -210,7 +210,7 @@ export class FollowerRole {
     const { endOffset, highWatermark } = this.#log;
     if (to < endOffset) {
       const level = to < highWatermark ? 'warn' : 'info';
-      this.#logger.log(level, 'truncating the log to where it agrees with the leader', {
+      this.#logger.log(level, 'truncating the log where it diverges from the leader', {
         leaderId: this.leaderId,
         leaderEpoch: this.leaderEpoch,
         from: endOffset,

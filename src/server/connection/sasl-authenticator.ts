@@ -122,9 +122,9 @@ export class SaslAuthenticator {
     if (isHandshake && this.#canReauthenticate()) return true;
     const fields = {
       user: this.#authenticated.principal.name,
-      fix: 'use a client that can authenticate again (KIP-368), or raise connections.max.reauth.ms',
+      fix: 'use a client that can re-authenticate (KIP-368), or raise connections.max.reauth.ms',
     };
-    throw new CloseConnection('the client did not authenticate again in time', { fields });
+    throw new CloseConnection('the client did not re-authenticate in time', { fields });
   }
 
   /** Rejects a request that `allows` does not allow. */

@@ -138,8 +138,8 @@ export class LogDir {
     const name = partitionDirName(partition, isTaken);
     if (name !== undefined) return `${this.path}/${name}`;
     throw new StorageError(
-      `${this.path} cannot tell ${partition.topic} from a topic that differs only in upper and ` +
-        'lower case. Use a shorter name.',
+      `${this.path} is case-insensitive, and ${partition.topic} collides with another topic. ` +
+        'Use a shorter name, so that a suffix fits.',
     );
   }
 

@@ -290,7 +290,7 @@ describe('a coordinator', () => {
     const heartbeat = await after.ask(Heartbeat, 4, { groupId: 'h', generationId, memberId });
     expect(heartbeat.errorCode).toBe(0);
     expect(after.broker.machine.lines.map((line) => line.event)).toContain(
-      'coordinator has read its log',
+      'coordinator loaded its log',
     );
   });
 

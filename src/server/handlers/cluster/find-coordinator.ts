@@ -52,7 +52,7 @@ export const findCoordinator = serve({
     // The console must not create the topic. Without it there are no groups or transactions.
     if (isMissing && session.isConsole) {
       const code = type === 'group' ? Errors.GROUP_ID_NOT_FOUND : Errors.TRANSACTIONAL_ID_NOT_FOUND;
-      return reject(code, 'It does not exist.');
+      return reject(code, 'The group or transactional id does not exist.');
     }
     const isTooEarly = isMissing && !services.settings.isLenient('coordinator-at-once');
     const topic = keys.some((key) => problemOf(key) === undefined)

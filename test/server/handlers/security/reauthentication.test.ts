@@ -57,7 +57,7 @@ test('after the session has ended, the next request closes the connection', asyn
   expect(await isServed()).toBe(false);
   expect(client.isClosed).toBe(true);
   expect(linesAbout(...LINES)).toMatchObject([
-    { fields: { reason: 'the client did not authenticate again in time', user: 'alice' } },
+    { fields: { reason: 'the client did not re-authenticate in time', user: 'alice' } },
   ]);
 });
 
