@@ -53,7 +53,7 @@ export interface BrokerRoleOptions {
   readonly controller: ControllerClient;
   /** The listeners to register, with their real ports. */
   readonly listeners: readonly ListenerConfig[];
-  /** Called for a bug. */
+  /** Called on an unexpected error, which is a bug. */
   readonly failed: (error: unknown) => void;
 }
 
@@ -63,7 +63,7 @@ export class BrokerRole {
   readonly fetchSessions: FetchSessionCache;
   readonly producerIds: RpcProducerIdManager;
   readonly #options: BrokerRoleOptions;
-  /** A new one for each start of the process. */
+  /** Changes with each start of the process. */
   readonly #incarnationId: Uuid;
   readonly #lifecycle: BrokerLifecycleManager;
   readonly #fetchers: ReplicaFetcherManager;

@@ -23,7 +23,7 @@ export interface ControllerRoleOptions {
   readonly controller: ControllerClient;
   /** The listeners of this controller, with their real ports. */
   readonly listeners: readonly ListenerConfig[];
-  /** Called for a bug. */
+  /** Called on an unexpected error, which is a bug. */
   readonly failed: (error: unknown) => void;
 }
 

@@ -129,7 +129,7 @@ export class NodeListeners {
       ...platform,
       listener: name,
       settings: settings.ofListener(name),
-      // The disk for the logs can be in memory.
+      // Uses the real file system, because the disk for the logs can be in memory.
       disk: platform.files,
       logger: platform.log,
       isValidationOnly,

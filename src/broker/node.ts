@@ -71,12 +71,12 @@ export interface NodeOptions {
   readonly platform: Platform;
   readonly settings: Settings;
   readonly listeners: readonly ListenerConfig[];
-  /** Only brokers with test helpers have one. */
+  /** Set only if the broker runs with test helpers. */
   readonly interceptor?: RequestInterceptor | undefined;
   readonly createObserver?: ((node: ObservedNode) => ClientObserver) | undefined;
   /** Gets the node before its start, to watch `whyNotReady`. */
   readonly onCreated?: ((node: KafkaNode) => void) | undefined;
-  /** Runs when the node works, before it opens its fixed ports for clients. */
+  /** Runs once the node is running, before it opens its fixed ports for clients. */
   readonly beforeClients?: ((node: KafkaNode) => Promise<void>) | undefined;
   /** Overwrites buffers when they are released, so that tests find code that still reads them. */
   readonly poisonsReleasedBuffers?: boolean;
@@ -501,7 +501,7 @@ export class KafkaNode implements TestableNode {
     this.#brokerRole?.stopCoordinators();
     this.#quorum?.controller?.deactivate();
     const stopped = [this.#server.close(), this.#brokerRole?.stopReplication()];
-    // The error that matters has been logged.
+    // The root cause has already been logged.
     Promise.all(stopped).catch(() => undefined);
     this.#failure.reject(error);
   }

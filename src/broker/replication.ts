@@ -51,7 +51,7 @@ export interface FetcherManagerContext extends ReplicationContext {
   readonly clients: ClientFactory;
   readonly replicas: ReplicaManager;
   readonly image: () => MetadataImage;
-  /** Called for a bug. */
+  /** Called on an unexpected error, which is a bug. */
   readonly failed: (error: unknown) => void;
 }
 

@@ -14,13 +14,13 @@ export interface StartNodeOptions {
   readonly properties: Properties;
   /** The address to advertise for a listener that is bound to all interfaces. */
   readonly localHost: () => string;
-  /** Only brokers with test helpers have one. */
+  /** Set only if the broker runs with test helpers. */
   readonly interceptor?: RequestInterceptor | undefined;
   /** Without an observer, `explain` and the console learn nothing about this node's clients. */
   readonly createObserver?: NodeOptions['createObserver'];
   /** Gets the node before its start, to watch `whyNotReady`. */
   readonly onCreated?: ((node: KafkaNode) => void) | undefined;
-  /** Runs when the node works, before it opens its fixed ports for clients. */
+  /** Runs once the node is running, before it opens its fixed ports for clients. */
   readonly beforeClients?: ((node: KafkaNode) => Promise<void>) | undefined;
   /** Overwrites buffers when they are released, so that tests find code that still reads them. */
   readonly poisonsReleasedBuffers?: boolean;

@@ -70,7 +70,7 @@ export class ChannelCounters {
 }
 
 const DEFAULT_MAX_RESPONSE_BYTES = 256 * 1024 * 1024;
-/** When to authenticate again, as a fraction of the session lifetime. */
+/** When to re-authenticate, as a fraction of the session lifetime. */
 const REAUTHENTICATE_AFTER = 0.85;
 export const SOFTWARE = { clientSoftwareName: 'ottla', clientSoftwareVersion: '0' };
 
@@ -286,7 +286,7 @@ export class Channel {
     });
   }
 
-  /** Closes the channel if it fails. Authenticates again before the session ends (KIP-368). */
+  /** Closes the channel if it fails. Re-authenticates before the session ends (KIP-368). */
   async #authenticate(createClient: () => SaslClient): Promise<void> {
     this.#authentication = authenticate(createClient, (...request) => this.#request(...request))
       .then((lifetimeMs) => {

@@ -220,8 +220,8 @@ export class RaftClient<R> {
   }
 
   /**
-   * If this node leads: the longest time since the majority that sustains it may last have heard
-   * from it. Otherwise 0. A leader that is cut off resigns only later.
+   * If this node leads: an upper bound for the time since a majority of voters last heard from it.
+   * Otherwise 0. A leader that is cut off resigns only later.
    */
   get leaderSilenceMs(): number {
     const { nodeId, platform } = this.#options;
@@ -511,7 +511,7 @@ function createCore<R>(options: RaftClientOptions<R>, log: MetadataLog): Raft {
   );
 }
 
-/** Without this node. Servers whose ids are unknown get the ids -2, -3, … as in Kafka. */
+/** Excludes this node. Servers whose ids are unknown get the ids -2, -3, … as in Kafka. */
 function bootstrapServers<R>(options: RaftClientOptions<R>): readonly Destination[] {
   if (options.bootstrapServers.length === 0) {
     return options.staticVoters.filter(({ id }) => id !== options.nodeId);

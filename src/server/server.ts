@@ -37,7 +37,7 @@ const CLOSING_TIMEOUT_MS = 1_000;
 const RESPONSE_BYTES = 64 * 1024 * 1024;
 const MAX_RESPONSE_BYTES_PER_CONNECTION = 1024 * 1024;
 const MIN_RESPONSE_BYTES_PER_CONNECTION = 16 * 1024;
-/** One response can exceed the share. Clients that have stopped reading may keep this together. */
+/** One response can exceed a connection's share. This limits the total for stalled clients. */
 const MAX_UNREAD_BYTES = 128 * 1024 * 1024;
 const UNREAD_TIMEOUT_MS = 2_000;
 const IDLE_CHECK_INTERVAL_MS = 1_000;
@@ -68,7 +68,7 @@ export interface ServerOptions {
   readonly observer?: ClientObserver | undefined;
   /** Undefined if all clients get the registered address, and nobody checks that it works. */
   readonly addresses?: ClientAddresses;
-  /** Only brokers with test helpers have one. */
+  /** Set only if the broker runs with test helpers. */
   readonly interceptor?: RequestInterceptor | undefined;
   /** Overwrites buffers when they are released, so that tests find code that still reads them. */
   readonly poisonsReleasedBuffers?: boolean;

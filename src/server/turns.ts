@@ -1,4 +1,4 @@
-/** Spreads the work for a large request over several turns, so that other clients get theirs. */
+/** Spreads the work for a large request over several turns, so that other clients can run. */
 import { nextTurn } from '../base/next-turn';
 import { isPromise, whenReady } from '../base/when-ready';
 import type { Clock } from '../platform/platform';

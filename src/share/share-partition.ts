@@ -291,7 +291,7 @@ export class SharePartition {
     this.expireLocks(rules, -Infinity);
   }
 
-  /** Returns how many records have lost their lock. That holds even if its write fails. */
+  /** Returns how many records have lost their lock. They stay unlocked even if the write fails. */
   expireLocks(rules: ShareRules, nowMs: number): number {
     let count = 0;
     this.#ranges.forEach((range) => {

@@ -95,9 +95,9 @@ export class StorageContext {
     const brokerTimeOf = this.brokerTimeIn(log);
     if (shift === undefined || !countsRetentionFromAppend) return brokerTimeOf;
     return (offset, timestamp, modifiedAt) => {
-      // A log does not store the time of an append, so this takes the better of two upper bounds.
+      // A log does not store the time of an append, so this takes the lower of two upper bounds.
       const appendedAt = Math.min(modifiedAt, shift.latestAppendTimeOf(log, offset));
-      // A record from the future must stay as long as it does in Kafka.
+      // A record with a future timestamp must be retained as long as it is in Kafka.
       return Math.max(appendedAt, brokerTimeOf(offset, timestamp));
     };
   }

@@ -35,7 +35,7 @@ export class LogTable {
     return this.#countsByDir.get(dir) ?? 0;
   }
 
-  /** Whether a log has this path, or one that differs only in upper and lower case. */
+  /** Whether a log has this path, or one that differs only in case. */
   hasPathLike(path: string): boolean {
     return this.#countsByPath.has(path.toLowerCase());
   }

@@ -121,7 +121,7 @@ export class ControllerClient implements ControllerAccess {
       principal: formatPrincipal(session.principal),
       partitionQuota,
       isDirect,
-      // A node's own requests are not forwarded. It relies on the wait, also if it is strict.
+      // A node's own requests are not forwarded. They rely on the wait, even in strict mode.
       skipsVisibility: session.isForwarded && !settings.isLenient('changes-visible-at-once'),
     };
     const response = await this.#handleAsController(api, request, client);

@@ -72,7 +72,7 @@ export class GroupCoordinatorService extends CoordinatorRuntime<
     super.close();
   }
 
-  /** Works in parts, until none are left or another broker coordinates the partition. */
+  /** Removes them in chunks, until none are left or another broker coordinates the partition. */
   async #removeOffsets(
     partition: number,
     topics: readonly { readonly name: string; readonly id: Uuid }[],

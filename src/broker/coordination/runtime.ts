@@ -43,7 +43,7 @@ export interface CoordinatorContext {
   readonly scheduler: TaskScheduler;
   /** The newest published metadata image. */
   readonly image: () => MetadataImage;
-  /** Called for a bug: the node must stop. */
+  /** Called on an unexpected error, which is a bug. The node must stop. */
   readonly failed: (error: unknown) => void;
 }
 
@@ -86,7 +86,7 @@ export class CoordinatorRuntime<
   readonly #terms = new Map<number, Term<D, RecordOf<Table>, S, N>>();
   readonly #stopListening: () => void;
 
-  /** It takes over the partitions that are open, and learns of the others when they are opened. */
+  /** Adopts the partitions that are already open. The others are added when they are opened. */
   constructor(options: CoordinatorRuntimeOptions<D, Table, S, N>) {
     const { topic, table, context } = options;
     this.#options = options;

@@ -27,7 +27,7 @@ export interface BrokerLifecycleOptions {
   readonly metadata: MetadataCache;
   readonly nodeId: NodeId;
   readonly clusterId: string;
-  /** A new one for each start of the process. */
+  /** Changes with each start of the process. */
   readonly incarnationId: Uuid;
   readonly rack: string | null;
   readonly listeners: readonly {
@@ -48,7 +48,7 @@ export interface BrokerLifecycleOptions {
   readonly timeoutMs: number;
   /** See `RaftClient.leaderSilenceMs`. */
   readonly leaderSilenceMs: () => number;
-  /** Called for a bug. */
+  /** Called on an unexpected error, which is a bug. */
   readonly failed: (error: unknown) => void;
 }
 
@@ -64,7 +64,7 @@ export class BrokerLifecycleManager {
   /** Something changed during a heartbeat: send the next one immediately after it. */
   #isHeartbeatDue = false;
   #acceptedHeartbeats = 0;
-  /** When the last of them was sent. Wall time, because it also passes while a process hangs. */
+  /** When the last accepted heartbeat was sent. Wall time advances even while a process hangs. */
   #acceptedAtMs = -Infinity;
   #isStopped = false;
   /** Completes the controlled shutdown. */

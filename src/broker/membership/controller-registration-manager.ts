@@ -20,11 +20,11 @@ export interface ControllerRegistrationOptions {
   readonly controller: ControllerClient;
   readonly quorum: MetadataQuorum;
   readonly nodeId: NodeId;
-  /** A new one for each start of the process. */
+  /** Changes with each start of the process. */
   readonly incarnationId: Uuid;
   /** The listeners of this controller, with their real ports. */
   readonly listeners: readonly ListenerConfig[];
-  /** Called for a bug. */
+  /** Called on an unexpected error, which is a bug. */
   readonly failed: (error: unknown) => void;
 }
 

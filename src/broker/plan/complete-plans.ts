@@ -33,7 +33,7 @@ export interface ClusterLayout {
   readonly login?: { readonly user: string; readonly password: string } | undefined;
   /** Tells each node where the controllers are: at `host`. For nodes that start together. */
   readonly quorum?: 'static' | 'dynamic';
-  /** The cluster has an unknown number of other brokers, so Kafka's replication stays. */
+  /** The cluster has an unknown number of other brokers, so Kafka's defaults apply. */
   readonly hasOthers?: boolean;
 }
 

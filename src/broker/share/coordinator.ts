@@ -30,7 +30,7 @@ export class ShareCoordinatorService
   /** Undefined once the service is closed. */
   #pruning: Timer | undefined;
 
-  /** `onReplaced` learns of each request that initializes or deletes a state. */
+  /** Calls `onReplaced` for each request that initializes or deletes a share partition's state. */
   constructor(
     context: CoordinatorContext,
     settings: Settings,

@@ -41,7 +41,7 @@ import { withRetries } from './retries';
 export const PRODUCE_TIMEOUT_MS = 12_000;
 /** Meanwhile the start offset cannot pass the records, so the group may stall. */
 const RETRY_FOR_MS = 60_000;
-/** This many dead letters without copies take about 5 ms to build. */
+/** Building this many dead letters without keys and values takes about 5 ms. */
 const DEAD_LETTERS_PER_BATCH = 500;
 const SOURCE_READ_BYTES = 256 * 1024;
 const ENABLED_ON_TOPIC = 'errors.deadletterqueue.group.enable';

@@ -328,7 +328,7 @@ function isReserved(directory: Uuid): boolean {
 function checkFeatures(context: ControllerContext, request: Registration, quorum: Quorum): void {
   const finalized = new Map(context.image.features);
   if (request.brokerId === context.settings.nodeId) {
-    // With such features, this node runs only if it is alone.
+    // With unsupported features, this node can only run as a single-node cluster.
     for (const name of unsupportedFeatures(finalized)) finalized.delete(name);
   }
   const reason = singleNodeOnlyReason(finalized);

@@ -1,4 +1,4 @@
-/** The settings in force for one group: its own, or else those of the broker. */
+/** The effective settings of one group: its overrides, or else the broker's defaults. */
 import type { MetadataImage } from '../../metadata/image/image';
 import { groupFlag, groupNumber } from '../../settings/group-values';
 import type { Settings } from '../../settings/settings';

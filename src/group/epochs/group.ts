@@ -33,7 +33,7 @@ export abstract class EpochGroup<Member extends EpochMember = EpochMember, Targe
   /** When they were computed, in wall time; 0 if the next computation need not wait. */
   assignmentTimestampMs: number;
 
-  /** These two are by member id. */
+  /** `members` and `targets` are keyed by member id. */
   readonly members: OverlayMap<Member>;
   readonly targets: OverlayMap<Target>;
   readonly #memberIdsByInstance: OverlayMap<string>;

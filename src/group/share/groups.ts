@@ -59,8 +59,8 @@ export class ShareGroups extends EpochGroups<ShareGroupUpdate> implements GroupT
   }
 
   /**
-   * Runs a function of `state-changes.ts`. Responds with its result, or with an `ApiError`. Unless
-   * the step `mayCreate` the group, that must exist.
+   * Runs a function of `state-changes.ts`. Responds with its result, or with an `ApiError`. The
+   * group must exist unless `mayCreate` is set.
    */
   changeState<Result>(
     groupId: string,

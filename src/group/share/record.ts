@@ -13,7 +13,7 @@ export type Assignment = Omit<ValueOf<'ShareGroupCurrentMemberAssignment'>, 'sta
 /** What the share coordinator has stored for one topic of a group. */
 export interface KnownTopic {
   readonly topicName: string;
-  /** These partitions have state. Members get no others. */
+  /** These partitions have state. Only they are assigned to members. */
   readonly initialized: readonly number[];
   /** These may have state, because their initialization has begun. */
   readonly initializing: readonly number[];

@@ -18,7 +18,7 @@ export interface ChangedTopic {
 export interface StateChange {
   readonly id: string;
   readonly kind: 'initialize' | 'delete';
-  /** Higher than that of all earlier initializations, so that a late request of those fails. */
+  /** Higher than the epoch of all earlier initializations, so that their late requests fail. */
   readonly stateEpoch: number;
   /** `isNew`: the group has no state for any partition of the topic. */
   readonly topics: readonly (ChangedTopic & { readonly isNew: boolean })[];

@@ -38,7 +38,7 @@ export function describeGroup(update: StreamsGroupUpdate): DescribedStreamsGroup
   };
 }
 
-/** Internal topics have their real size if the group is ready, and otherwise the one as sent. */
+/** Shows the actual partition counts once the group is ready, and otherwise the requested ones. */
 function describeTopology({ group: { topology }, layout, env }: StreamsGroupUpdate) {
   const sized = (topics: readonly InternalTopic[]): InternalTopic[] =>
     topics

@@ -166,7 +166,7 @@ function acceptTopology(update: StreamsGroupUpdate, { topology }: StreamsHeartbe
   if (problem instanceof ApiError) throw problem;
 }
 
-/** A task that the member was given is fine, even if its topic is now a new and smaller one. */
+/** An assigned task stays valid, even if its topic was recreated with fewer partitions. */
 function checkOwnedTasks(update: StreamsGroupUpdate, request: StreamsHeartbeatRequest): void {
   const { problem, taskCounts } = update.layout;
   if (problem !== undefined) return;

@@ -187,7 +187,7 @@ const copartitionGroupsOf = (one: Subtopology): string[][] =>
     ...group.repartitionSourceTopics.flatMap((at) => one.repartitionSourceTopics[at]?.name ?? []),
   ]);
 
-/** Source topics decide, or else repartition topics with a fixed size, or else the largest. */
+/** Uses the size of the source topics, else a fixed repartition size, else the largest size. */
 function commonSize(
   group: readonly string[],
   repartitions: ReadonlySet<string>,

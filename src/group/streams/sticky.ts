@@ -204,7 +204,7 @@ class StickyAssignor {
     thread.process.tasks.add(task);
   }
 
-  /** All threads of a process report the same state on disk. Among equals, the load decides. */
+  /** All threads of a process report the same state on disk. The load breaks ties. */
   #bestHolder(task: Task, minClaim: number): Thread | undefined {
     let best: Holder | undefined;
     for (const holder of this.#holders.get(task) ?? []) {

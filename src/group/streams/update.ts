@@ -83,7 +83,7 @@ export class StreamsGroupUpdate extends RevokingGroupUpdate<StreamsGroup, Stream
       metadataHash,
       validatedTopologyEpoch: this.layout.problem === undefined ? topology.epoch : -1,
       lastAssignmentConfigs: this.#assignmentConfigs(),
-      // A Kafka with a plug-in for topology descriptions needs these when it gets the group back.
+      // Kafka needs these for its topology description plug-in if the group moves back to it.
       storedDescriptionTopologyEpoch: metadata?.storedDescriptionTopologyEpoch ?? -1,
       failedDescriptionTopologyEpoch: metadata?.failedDescriptionTopologyEpoch ?? -1,
     };

@@ -144,10 +144,9 @@ const SAFE_VARLONG_BYTES = 7;
 
 /** The base for the timestamps of the records, or the log append time. */
 const baseOf = (whole: Uint8Array): number =>
-  isLogAppendTime(whole) ? batch.maxTimestamp(whole, 0) : batch.baseTimestamp(whole, 0);
+  isStamped(whole) ? batch.maxTimestamp(whole, 0) : batch.baseTimestamp(whole, 0);
 
-const isLogAppendTime = (whole: Uint8Array): boolean =>
-  batch.timestampType(whole, 0) === 'LogAppendTime';
+const isStamped = (whole: Uint8Array): boolean => batch.timestampType(whole, 0) === 'LogAppendTime';
 
 /** Reads timestamps as numbers. This works for all except those at the ends of the int64 range. */
 class FastTimestamps implements Timestamps {
@@ -155,7 +154,7 @@ class FastTimestamps implements Timestamps {
   indexOfMax = 0;
   greatest = batch.NO_TIMESTAMP;
   readonly #base: number;
-  readonly #isLogAppendTime: boolean;
+  readonly #isStamped: boolean;
   readonly #oldest: number;
   readonly #newest: number;
 
@@ -165,7 +164,7 @@ class FastTimestamps implements Timestamps {
 
   private constructor(whole: Uint8Array, range: TimestampRange | undefined) {
     this.#base = baseOf(whole);
-    this.#isLogAppendTime = isLogAppendTime(whole);
+    this.#isStamped = isStamped(whole);
     // Rounded limits are greater than all timestamps here, so the result is the same.
     this.#oldest = range === undefined ? -Infinity : range.now - int64ToNumber(range.beforeMaxMs);
     this.#newest = range === undefined ? Infinity : range.now + int64ToNumber(range.afterMaxMs);
@@ -181,7 +180,7 @@ class FastTimestamps implements Timestamps {
       raw += (byte & 0x7f) * scale;
     }
     const delta = ((bytes[position] as number) & 1) === 0 ? raw / 2 : -(raw + 1) / 2;
-    const timestamp = this.#isLogAppendTime ? this.#base : this.#base + delta;
+    const timestamp = this.#isStamped ? this.#base : this.#base + delta;
     this.isInRange =
       (timestamp >= this.#oldest && timestamp <= this.#newest) || timestamp === batch.NO_TIMESTAMP;
     if (timestamp > this.greatest) {
@@ -198,12 +197,12 @@ class ExactTimestamps implements Timestamps {
   indexOfMax = 0;
   #greatest = BigInt(batch.NO_TIMESTAMP);
   readonly #base: bigint;
-  readonly #isLogAppendTime: boolean;
+  readonly #isStamped: boolean;
   readonly #range: TimestampRange | undefined;
 
   constructor(whole: Uint8Array, range: TimestampRange | undefined) {
-    this.#isLogAppendTime = isLogAppendTime(whole);
-    this.#base = this.#isLogAppendTime
+    this.#isStamped = isStamped(whole);
+    this.#base = this.#isStamped
       ? batch.exactMaxTimestamp(whole, 0)
       : batch.exactBaseTimestamp(whole, 0);
     this.#range = range;
@@ -216,7 +215,7 @@ class ExactTimestamps implements Timestamps {
 
   read(bytes: Uint8Array, position: number, index: number): number {
     const delta = readVarlong(bytes, position);
-    const timestamp = this.#isLogAppendTime ? this.#base : BigInt.asIntN(64, this.#base + delta);
+    const timestamp = this.#isStamped ? this.#base : BigInt.asIntN(64, this.#base + delta);
     this.isInRange = timestamp === BigInt(batch.NO_TIMESTAMP) || this.#allows(timestamp);
     if (timestamp > this.#greatest) {
       this.#greatest = timestamp;

@@ -1,6 +1,6 @@
 /**
  * Authenticates the client of one connection with SASL, like Kafka's SaslServerAuthenticator: which
- * requests it may send when, and when it must authenticate again (KIP-368).
+ * requests it may send when, and when it must re-authenticate (KIP-368).
  */
 
 import { invariant } from '../../base/invariant';
@@ -18,7 +18,7 @@ import type { SaslListener } from '../../security/sasl/sasl-listener';
 import { SaslError, type SaslServer } from '../../security/sasl/sasl-server';
 import { CloseConnection } from '../close-connection';
 
-/** A client can start to authenticate again at most once in this time, as in Kafka. */
+/** A client can start to re-authenticate at most once in this time, as in Kafka. */
 const MIN_REAUTH_INTERVAL_MS = 1_000;
 
 const AUTHENTICATION_TIMEOUT_MS = 30_000;
@@ -63,7 +63,7 @@ export class SaslAuthenticator {
   #exchange: Exchange | undefined;
   /** The last successful authentication. */
   #authenticated: { readonly mechanism: string; readonly principal: Principal } | undefined;
-  /** When the client must have authenticated again. */
+  /** When the client must have re-authenticated. */
   #expiresAtMs: MonotonicMs | undefined;
   #lastReauthMs: MonotonicMs | undefined;
   readonly #connectedAtMs: MonotonicMs;
@@ -79,7 +79,7 @@ export class SaslAuthenticator {
     return this.#authenticated !== undefined;
   }
 
-  /** The client has not authenticated yet, or is doing it again. It may send only little. */
+  /** The client is not authenticated yet, or is re-authenticating. Its requests must be small. */
   get isLoggingIn(): boolean {
     return !this.hasAuthenticated || this.isAuthenticating;
   }

@@ -38,7 +38,7 @@ export interface GroupStatesOptions {
   readonly image: () => MetadataImage;
   readonly persister: Persister;
   readonly endOffsets: EndOffsets;
-  /** Called for a bug: the node must stop. */
+  /** Called on an unexpected error, which is a bug. The node must stop. */
   readonly failed: (error: unknown) => void;
 }
 

@@ -40,7 +40,7 @@ export interface SharePartitionContext extends StateStoreContext {
   rulesOf(groupId: string): ShareRules;
   onClosed(partition: LeaderSharePartition): void;
   onGivenUp(key: SharePartitionKey, records: OffsetRange): void;
-  /** Called for a bug. */
+  /** Called on an unexpected error, which is a bug. */
   failed(error: unknown): void;
 }
 
@@ -141,7 +141,7 @@ export class LeaderSharePartition {
     this.#closeIfUnused();
   }
 
-  /** Delivers nothing until the coordinator has said whether the stored state is still ours. */
+  /** Delivers nothing until the coordinator has confirmed that the stored state is unchanged. */
   confirm(): void {
     if (this.records === undefined || this.#store.confirmation === 'asking') return;
     this.#run(this.#confirm());

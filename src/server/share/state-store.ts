@@ -89,9 +89,9 @@ export class StateStore {
   }
 
   /**
-   * A broker may not know yet that another one leads, and has confirmed acknowledgements. But the
-   * coordinator rejects its writes by then. So a fetch gets records only after a write that has
-   * started after its arrival at `tick`. That of its own acknowledgements counts.
+   * A deposed leader may not know yet that its successor has confirmed acknowledgements, but the
+   * coordinator already rejects its writes. So a fetch that arrived at `tick` gets records only
+   * after a later write has succeeded. The write of its own acknowledgements counts.
    */
   isLeadershipProven(tick: number): boolean {
     return this.#stored.tick > tick || !this.context.hasOtherBrokers();
@@ -101,7 +101,7 @@ export class StateStore {
     return this.#sentTick > tick;
   }
 
-  /** A write shows just as well as a read whether the stored state is still ours. */
+  /** A write detects a replaced state just as well as a read does. */
   hasContactedSince(tick: number): boolean {
     return this.#readTick > tick || this.hasSentSince(tick);
   }
@@ -130,7 +130,7 @@ export class StateStore {
     return state;
   }
 
-  /** Asks the coordinator whether the stored state is still ours. */
+  /** Asks the coordinator whether the stored state still matches the copy in memory. */
   confirm(): Promise<Failure | undefined> {
     this.#confirmation = 'asking';
     return this.#compareWithStored();
@@ -140,8 +140,8 @@ export class StateStore {
   async write(change: RecordChanges): Promise<Failure | undefined> {
     const tick = this.context.nextTick();
     this.#sentTick = tick;
-    // The coordinator would accept this write for a new group with the same id. If it runs on this
-    // broker, it has called `confirm` for that group.
+    // The coordinator would accept this write for a new group with the same id. A local coordinator
+    // has called `confirm` for that group.
     if (this.isConfirmationOld && this.context.hasOtherBrokers()) {
       const failure = await this.#compareWithStored();
       if (failure !== undefined) return failure;

@@ -28,7 +28,7 @@ export class WaitingFetches {
     this.#fetches.delete(fetch);
   }
 
-  /** Lets the fetches acquire records, but only as many as there are records for. */
+  /** Wakes the fetches in order, and stops when no records are left. */
   wake(): void {
     let served = 0;
     for (const fetch of this.#fetches) {

@@ -199,7 +199,7 @@ export class ClientMetricsManager {
 }
 
 /**
- * Not if the client's value is too long for the budget, or if Kafka's controller has accepted a
+ * False if the client's value is too long for the budget, or if Kafka's controller has accepted a
  * pattern that is not in RE2 syntax. The client then only sends fewer metrics.
  */
 function isMet(condition: Condition, value: string, budget: PatternBudget): boolean {

@@ -46,8 +46,8 @@ export const isTemporaryFile = (name: string): boolean =>
   /(-checkpoint|^partition\.metadata|^\.kafka_cleanshutdown)\.(tmp|new)$/.test(name);
 
 /**
- * Kafka's name for the directory of a partition. Where upper and lower case are the same, another
- * topic may have taken it: then it gets a suffix such as `+1`. Undefined if that is too long.
+ * Kafka's name for the directory of a partition. On a case-insensitive file system, another topic
+ * may have taken it: then it gets a suffix such as `+1`. Undefined if that is too long.
  */
 export function partitionDirName(
   { topic, partition }: TopicPartition,

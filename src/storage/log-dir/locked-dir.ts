@@ -111,7 +111,7 @@ export class LockedDir {
     const startOffsets = this.checkpoints.read(START_OFFSET_FILE);
     const highWatermarks = this.checkpoints.read(HIGH_WATERMARK_FILE);
     const firstDirtyOffsets = this.checkpoints.read(CLEANER_OFFSET_FILE);
-    // The file of the cleaner exists only after a compaction, and that writes lines into both.
+    // The cleaner checkpoint exists only after a compaction, which writes lines into both files.
     const areBothEmpty = recoveryPoints?.size === 0 && firstDirtyOffsets?.size === 0;
     const isCheckpointMissing = recoveryPoints === undefined || areBothEmpty;
     return ({ topic, partition, path }) => {

@@ -124,7 +124,7 @@ export class LogDir {
   }
 
   /**
-   * The path for a new log. Windows and macOS usually ignore upper and lower case in names, but the
+   * The path for a new log. File names are usually case-insensitive on Windows and macOS, but the
    * topics `a` and `A` must not share a directory. Throws StorageError if the name is too long.
    */
   pathFor(

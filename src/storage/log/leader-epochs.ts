@@ -14,7 +14,7 @@ export interface EpochEntry {
 /** Kafka's LeaderEpochFileCache. Both epochs and offsets increase from entry to entry. */
 export class LeaderEpochCache {
   #entries: EpochEntry[] = [];
-  /** The checkpoint is right about the offsets below this one. */
+  /** The checkpoint is up to date for the offsets below this one. */
   #firstUnsavedOffset = Number.POSITIVE_INFINITY;
 
   constructor(entries: Iterable<EpochEntry> = []) {

@@ -197,7 +197,7 @@ export class LogSegments {
     if (this.active.writeIndexes()) this.hasUnsyncedNames = true;
   }
 
-  /** The same, if more of the active segment is durable than at the last call. */
+  /** Like `writeIndexes`, but only if more records were flushed since the last call. */
   writeFlushedIndexes(flushedEndOffset: Offset): void {
     const indexed = Math.max(this.#indexedOffset, this.active.baseOffset);
     if (flushedEndOffset <= indexed) return;

@@ -131,8 +131,8 @@ function chooseOwners({ pool, racks, partitions }: MovableSet): void {
   const byRack = new Map(
     Array.from(racks, (rack) => [rack, shares.filter(({ member }) => member.rackId === rack)]),
   );
-  // Members keep the partitions that come first. So those that are close to a growing member come
-  // last. The order by index spreads each topic over the members.
+  // Members keep the partitions that come first. So those in the rack of a member that gains
+  // partitions come last. The order by index spreads each topic over the members.
   const growing = new Set(
     shares.filter((one) => one.quota > one.previous).map(({ member }) => member.rackId),
   );

@@ -159,7 +159,7 @@ function respond(
   };
 }
 
-/** Not for topics that the client may not describe, or whose id is unknown. */
+/** Adds the authorized operations, unless the topic id is unknown or access is denied. */
 function withOperations(topic: TopicResponse, session: Session): TopicResponse {
   const { name = null, errorCode } = topic;
   if (name === null || errorCode === Errors.TOPIC_AUTHORIZATION_FAILED) return topic;

@@ -154,7 +154,7 @@ class PartitionsFetch {
       // Consumers may read from followers from version 11 on (KIP-392).
       isLeaderRequired: replicaId >= 0 || (isConsumer && apiVersion < 11),
       usesTopicIds: apiVersion >= 13,
-      // Clients before version 3 never put another partition first.
+      // Clients before version 3 never rotate the order of their partitions.
       isOneBatchOfEach: apiVersion < 3,
       redirect: request.rackId === '' ? undefined : this.#redirect.bind(this),
     });

@@ -178,7 +178,7 @@ class AppendResult {
     this.#errorCode = draft.errorCode;
   }
 
-  /** Whether the records are as safe as `acks` requires, or an error has prevented it. */
+  /** Whether the records are as durable as `acks` requires, or an error has prevented it. */
   isAcknowledged(acks: number, { replicas }: Services): boolean {
     if (this.appended === undefined) return true;
     const { partition, lastOffset } = this.appended;

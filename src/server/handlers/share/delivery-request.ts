@@ -85,7 +85,7 @@ export class DeliveryRequest {
     return this.services.share.leader.rulesOf(this.groupId);
   }
 
-  /** The name of the topic, or an error code if the client cannot have the partition. */
+  /** The name of the topic, or an error code if the client cannot access the partition. */
   topicOf({ topicId, partition }: TopicIdPartition): string | ErrorCode {
     const topic = this.services.image().topicById(topicId);
     if (topic === undefined) return Errors.UNKNOWN_TOPIC_ID;

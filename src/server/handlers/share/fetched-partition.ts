@@ -47,7 +47,7 @@ export class FetchedPartition {
     return undefined;
   }
 
-  /** Finds the share partition, or the reason why the member cannot have it. */
+  /** Finds the share partition, or the reason why the member cannot access it. */
   open(): void {
     const topic = this.checkTopic();
     if (topic === undefined) return;

@@ -1,6 +1,6 @@
 /**
  * StreamsGroupHeartbeat 0–1: a stream thread joins a streams group, gets its tasks, or leaves
- * (KIP-1071). The broker creates the internal topics of the topology on the way.
+ * (KIP-1071). The broker also creates the internal topics of the topology.
  */
 import { isInternalTopic } from '../../../base/ids';
 import { nextTurn } from '../../../base/next-turn';
@@ -73,7 +73,7 @@ async function prepare(value: TopologyValue, { clock, image }: Services): Promis
   await nextTurn(clock);
 }
 
-/** Adds to the status about missing internal topics why they were not created. */
+/** Appends the reason why the creation failed to the status about missing internal topics. */
 function withReason(response: StreamsHeartbeatResponse, reason: string | undefined) {
   if (reason === undefined) return response;
   const status = (response.status ?? []).map((one) =>
