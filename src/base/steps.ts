@@ -9,7 +9,7 @@ export interface StepClock {
   nextTurn(callback: () => void): void;
 }
 
-/** Far below the limit of 10 ms, because the garbage collector adds its pauses. */
+/** Far below the 10 ms that a turn may take, because garbage collection adds its own pauses. */
 const TURN_MS = 2;
 /** Work with few steps finishes in the caller's turn, without reading the clock. */
 const FREE_STEPS = 16;

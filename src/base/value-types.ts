@@ -72,7 +72,7 @@ export function typesAt(types: readonly ValueType[], step: string | number | nul
     if (form.kind !== 'record') return [];
     return form.fields.filter(([name]) => step === null || name === step).map(([, row]) => row);
   };
-  // With repeated rows, a recursive type would multiply with each step.
+  // Deduplicate the rows, or a recursive type would multiply them with each step.
   const byTable = new Map<ValueType['table'], Form[]>();
   for (const type of types) for (const form of formsOf(type)) addTo(byTable, type.table, form);
   const inner = [...byTable].flatMap(([table, forms]) =>
@@ -156,7 +156,7 @@ function violatedLimit(form: ScalarForm, number: string): string {
   return isOutside ? ` from ${range.join(' to ')}` : '';
 }
 
-/** What a string of these types is. Undefined if it can be several things, or anything. */
+/** The kind of string that these types hold. Undefined if several kinds, or any, are possible. */
 export function kindOfStrings(types: readonly ValueType[]): LogicalKind | 'string' | undefined {
   const all = types.flatMap(formsOf).map(({ kind }) => (kind === 'enum' ? 'string' : kind));
   const [kind, other] = new Set(all.filter((next) => next === 'string' || isLogical(next)));

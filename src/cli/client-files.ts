@@ -31,7 +31,7 @@ import { readProperties, writePrivate, writeProperties } from './shared/properti
 type Certificates = typeof import('../platform/generate-certificate');
 
 export interface ClientFiles {
-  /** By user name. */
+  /** The path of each user's properties file, by user name. */
   readonly clientProperties: Readonly<Record<string, string>>;
   readonly caCertificate?: string;
 }

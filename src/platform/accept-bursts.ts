@@ -11,8 +11,8 @@ const { setImmediate } = timers;
 export const MAX_BURST_CONNECTIONS = 128;
 const MAX_BURST_CPU_MS = 50;
 /**
- * The TLS handshakes of a burst run in one turn after it, and each takes up to 5 ms. With even
- * smaller bursts, 100 new clients need more than 10 round trips of an old one to log in.
+ * The TLS handshakes of a burst run in one turn after it, and each takes up to 5 ms. With a higher
+ * weight, 100 new clients would need more than 10 round trips of an established client to log in.
  */
 export const TLS_CONNECTION_WEIGHT = 2;
 

@@ -120,7 +120,7 @@ function loggerWith(
   };
 }
 
-/** A problem that was not reported for this long has ended. All retries are more frequent. */
+/** A problem has ended if it is not reported for this long. Every retry interval is shorter. */
 const QUIET_MS = 30_000;
 const MUTED_MS = 60_000;
 /** Clients control the kinds, for example user names. An event gets this many lines per minute. */
@@ -128,7 +128,7 @@ const MAX_MUTED_KINDS = 100;
 
 /** Clients control many subjects. Above this number, all new ones of an event count as one. */
 const MAX_SUBJECTS = 1_000;
-/** Subjects and kinds that start with this many equal characters count as one. */
+/** Subjects and kinds are compared only by their first characters, up to this length. */
 const MAX_KEY_LENGTH = 500;
 
 /** One request can cause a line for each of its elements. Debug lines have no limit. */

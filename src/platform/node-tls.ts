@@ -90,7 +90,7 @@ export class TlsAcceptor {
         return;
       }
       if (certificate !== undefined) link.peerName = distinguishedName(certificate.subject);
-      // During the handshake the socket had to close when the client did.
+      // Half-open was off during the handshake, so that the socket closed with the client.
       socket.allowHalfOpen = true;
       // OpenSSL only declines each attempt. This makes the first one an error.
       socket.disableRenegotiation();

@@ -294,7 +294,7 @@ export interface TlsSettings {
   readonly maxVersion?: TlsVersion;
   /** Names of cipher suites, separated by colons. */
   readonly ciphers?: string;
-  /** Whether the server requests a client certificate. If they have one, it must be valid. */
+  /** Whether the server requests a client certificate. If a client sends one, it must be valid. */
   readonly requestCert?: boolean;
   /** With `requestCert`, whether clients must have a certificate. */
   readonly rejectUnauthorized?: boolean;

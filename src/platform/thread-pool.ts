@@ -7,7 +7,7 @@ const MIN_BACKGROUND_BYTES = 32 * 1024;
 const BUSY_IDLE_SHARE = 0.35;
 /**
  * A single client that waits for each response can keep the event loop busy too, but a thread only
- * delays it. So after a few writes without overlap, many writes stay on the event loop.
+ * adds latency for it. So after a few writes in a row that overlap no other, the pool is bypassed.
  */
 const MAX_SOLO_WRITES = 4;
 export const WRITES_AFTER_SOLO_LIMIT = 200;

@@ -52,7 +52,7 @@ function withoutLimits(settings: TlsSettings): TlsSettings {
   return {
     ...settings,
     ciphers: ciphers + (hasOnlyTls13 ? ':HIGH' : '') + NO_LIMITS,
-    // Old settings often list TLS 1.0 and 1.1. Only the limits kept OpenSSL from using them.
+    // Old settings often list TLS 1.0 and 1.1, which only OpenSSL's security level disabled.
     minVersion: hasOnlyTls13 || minVersion === 'TLSv1.3' ? 'TLSv1.3' : 'TLSv1.2',
   };
 }

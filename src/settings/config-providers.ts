@@ -107,7 +107,7 @@ export class ConfigProviders {
   }
 
   /**
-   * The same for all values. Call it once: a secret can contain text that looks like a placeholder.
+   * Resolves all values. Call it once: a secret can contain text that looks like a placeholder.
    * `isUsed` selects the settings; by default, those of brokers.
    */
   resolveAll(properties: Properties, isUsed = isUsedByBrokers): Map<string, string> {

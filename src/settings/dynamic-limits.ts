@@ -110,7 +110,7 @@ export class DynamicLimits {
   }
 }
 
-/** The same for all causes, so that a client does not learn which variables and files exist. */
+/** All causes get the same error, so that a client cannot probe for variables and files. */
 const WITHOUT_VALUE =
   'has a placeholder without a value: check that ottla.dynamic.allowed.providers of the node ' +
   'contains its provider, and that the provider has the value and may read it.';

@@ -119,7 +119,7 @@ export class FieldReader {
       const place = `the ${part} at offset ${offset} of ${this.args.topic}-${partition}`;
       const problem = `${place} cannot be decoded. ${cell(why)}`;
       this.#problems.set(part, problem);
-      // Many binary keys start with a zero, so they get no warning.
+      // Many binary keys start with a zero byte like a schema id, so they get no warning.
       if (part === 'value') printError(`ottla: ${problem}`);
     }
   }

@@ -119,7 +119,7 @@ function lineOf(message: Printed, { topic, table, encoding }: ConsumeArgs, isJso
   const rest = JSON.stringify({
     headers: headersByName(headers, textOf),
     deliveryCount,
-    // Without these two, an import would mistake the base64 or the fields for the payload.
+    // Without these, `produce` would mistake base64 or decoded fields for the raw payload.
     encoding: encoding === 'utf8' ? undefined : encoding,
     base64: encoding || !message.decoded ? undefined : inBase64(message),
   });

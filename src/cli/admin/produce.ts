@@ -123,12 +123,12 @@ function forSchemas(message: NewMessage, choices: SchemaChoices, line?: string):
     if (choices[part] === undefined) continue;
     if (line && JSON.parse(line).encoding)
       throw new Error('it contains raw bytes, which a schema cannot encode');
-    // An id in a header would override the new one.
+    // A schema id in a header would override the new id.
     result.headers = result.headers.filter(({ key }) => key !== schemaHeaderOf(part));
     const json = line && [...jsonAt(line, [part])].at(-1)?.text;
     const given = result[part]?.toString();
     if (json) result[part] = json === 'null' ? null : Buffer.from(json);
-    // A word needs no quotes.
+    // Input that does not look like JSON is a string without quotes.
     else if (given !== undefined && !/^\s*([[{"]|(true|false|null|-?[\d.]+)\s*$)/.test(given)) {
       result[part] = Buffer.from(JSON.stringify(given));
     }

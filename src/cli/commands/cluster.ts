@@ -84,7 +84,7 @@ export async function clusterCommand(options: ClusterOptions): Promise<void> {
     portsFrom(flag, first, cluster.nodes.length + 1, taken, platform);
   const hasHttp =
     !disablesHttpPort(settings) && (enablesHttpPort(settings) || isInteractive(options));
-  // Each node keeps its ports when it restarts. An extra port of each type survives them.
+  // Each node keeps its ports across restarts. One more port of each type is for a relay.
   const httpPorts = hasHttp ? await portsOf('--http-port', settings.get(HTTP_PORT)) : [];
   const [registryPort, ...registryPorts] = settings.has(REGISTRY_PORT)
     ? await portsOf('--registry-port', settings.get(REGISTRY_PORT))
@@ -107,7 +107,7 @@ export async function clusterCommand(options: ClusterOptions): Promise<void> {
     await format(nodePlatform());
     files.push(file);
   }
-  // All nodes have the same token, also after a restart, and it is in no file.
+  // All nodes share one token, which survives their restarts and is never written to a file.
   const token = process.env.OTTLA_CONSOLE_TOKEN || platform.random.bytes(24).toString('hex');
   const variables = { ...process.env, OTTLA_CONSOLE_TOKEN: token };
   const supervisor = new Supervisor(options['log-level'] ?? 'warn', variables);
@@ -130,7 +130,7 @@ export async function clusterCommand(options: ClusterOptions): Promise<void> {
 const addressesOf = ({ nodes }: LocalCluster): string =>
   nodes.map(({ host, port }) => `${host}:${port}`).join(',');
 
-/** The ports from `text` on, or free ones for 0. Adds them to `taken`. */
+/** Consecutive ports that start at `text`, or free ports if it is 0. Adds them to `taken`. */
 async function portsFrom(
   flag: string,
   text: string,

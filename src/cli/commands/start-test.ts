@@ -96,7 +96,7 @@ async function end(running: Started | undefined): Promise<void> {
     printError(`ottla: ${errorMessage(error)}`);
     exitCode = FAILED;
   });
-  // A count of 0 is no failure, because this broker may have served only some of the tests.
+  // A count of 0 is not a failure, because this broker may have served only some tests.
   if (duplicate !== undefined) printDuplicates(duplicate);
   process.exit(exitCode);
 }

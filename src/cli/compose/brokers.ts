@@ -22,7 +22,7 @@ import type { Variables } from './variables';
 export interface ComposeNode {
   readonly service: Service;
   readonly variables: Variables;
-  /** As it is in the container, but without its data directories. */
+  /** The node's plan inside the container, but without its data directories. */
   readonly plan: NodePlan;
   /** The controllers, ZooKeeper servers or seeds that it names. */
   readonly peers: readonly string[];

@@ -29,9 +29,9 @@ export interface Compose {
 export interface ComposeOptions {
   /** The values for `${NAME}`. */
   readonly shell: Variables;
-  /** They override the variables of each broker. */
+  /** Environment variables that override those of each broker. */
   readonly overriding: Variables;
-  /** They override those of the file. */
+  /** Topics that override those of the file. */
   readonly topics: readonly PlannedTopic[];
 }
 
@@ -111,7 +111,7 @@ export async function inFile<T>(file: string, work: () => T | Promise<T>): Promi
   }
 }
 
-/** If all brokers belong to profiles that are not chosen, the first of these profiles counts. */
+/** If no broker is in an active profile, the first profile that has a broker is activated. */
 function activeServices(file: string, shell: Variables): Service[] {
   let all: Service[];
   try {

@@ -33,7 +33,7 @@ export function placeRegistries(nodes: readonly PlacedNode[], services: readonly
   return { nodes: placed, notes };
 }
 
-/** Adds the broker that serves it to `hosted`, and returns notes. Throws OperatorError. */
+/** Records in `hosted` which broker serves the registry. Returns notes. Throws OperatorError. */
 function assign(service: Service, nodes: readonly PlacedNode[], hosted: Map<PlacedNode, Pairs>) {
   const { listeners, client, topic, compatibility, notes } = registryService(service.variables);
   const servers = client.get('bootstrap.servers') ?? client.get('connection.url') ?? '';

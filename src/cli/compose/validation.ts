@@ -52,7 +52,7 @@ function serviceError(service: Service, error: unknown): OperatorError {
 export const explainStartupError = (service: Service, error: unknown): unknown =>
   error instanceof OperatorError ? serviceError(service, error) : error;
 
-/** Throws if a setting is invalid without its `${NAME}`. Returns a note for each other one. */
+/** Throws if an unset `${NAME}` makes a setting invalid. Returns a note for other unset ones. */
 export function checkUnset({ variables, unset }: Service): string[] {
   return [...unset].flatMap(([variable, missing]) => {
     const definition = findBrokerSetting(settingOf(variable) ?? '');

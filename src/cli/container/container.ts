@@ -44,7 +44,7 @@ export function readText(variable: string, path: string): string {
   }
 }
 
-/** Removes a name that Kafka 4 does not know. Returns its value, or undefined if it is empty. */
+/** Removes a setting that Kafka 4 does not have. Returns its value, or undefined if empty. */
 export function take(properties: Map<string, string>, name: string): string | undefined {
   const value = properties.get(name);
   properties.delete(name);

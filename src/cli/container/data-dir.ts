@@ -41,19 +41,19 @@ export function dataDir(properties: Properties, mounts: Mounts): string {
 }
 
 /**
- * People mount `/var/lib/kafka`, but the image's anonymous volume hides `data` in it. Returns the
- * directory to use instead of one in that volume, or else the directory itself.
+ * Users mount `/var/lib/kafka`, but the image's anonymous volume hides its `data` subdirectory.
+ * Returns a replacement if `given` is in that anonymous volume, and otherwise `given` itself.
  */
 export function inUserVolume(given: string, mounts: Mounts, log: Logger): string {
   if (!mounts.ofImage.includes(KAFKA_VOLUME)) return given;
   const path = posix.resolve(given);
-  // A new data directory must be empty, and nobody can remove the volume from this one.
+  // A new data directory must be empty, but this one contains the anonymous volume's mount point.
   const isAround = path === dirname(KAFKA_VOLUME) && !existsSync(`${path}/meta.properties`);
   const dir = isAround ? KAFKA_VOLUME : path;
   if (mountOf(dir, [...mounts.ofUser, KAFKA_VOLUME]) !== KAFKA_VOLUME) return given;
   const volume = mountOf(dir, mounts.ofUser);
   if (volume === undefined) return dir;
-  // Compose passes on the anonymous volume of the image that the service had before.
+  // Compose reuses the anonymous volume from the service's previous image.
   if (existsSync(`${dir}/meta.properties`)) {
     log.warn('the data is not stored in the volume, but in an anonymous volume inside it', {
       volume,
@@ -63,7 +63,7 @@ export function inUserVolume(given: string, mounts: Mounts, log: Logger): string
   }
   const beside = `${KAFKA_VOLUME}-ottla${dir.slice(KAFKA_VOLUME.length)}`;
   if (whyNotWritable(beside) === undefined) return beside;
-  // cp-kafka never writes to such a volume, so files for it work with any owner.
+  // cp-kafka never writes to such a volume, so its compose files work whoever owns the volume.
   log.warn('the data is not stored in the volume, because this user cannot write to it', {
     volume,
     fix: `mount a named volume at ${KAFKA_VOLUME}`,
@@ -71,7 +71,7 @@ export function inUserVolume(given: string, mounts: Mounts, log: Logger): string
   return dir;
 }
 
-/** Creates the data directories, and names those the node can use. Throws like `usableDirs`. */
+/** Creates the data directories, and chooses those the node can use. Throws like `usableDirs`. */
 export function prepareDataDirs(
   properties: Map<string, string>,
   mounts: Mounts,

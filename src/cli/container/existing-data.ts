@@ -10,7 +10,7 @@ import type { Logger } from '../../platform/platform';
 import { KAFKA_VOLUME, mountOf, readMountSources } from './volumes';
 
 const PARTITION = /-\d+$/;
-/** wurstmeister/kafka has a directory `kafka-logs-HOSTNAME` beside it for each container. */
+/** wurstmeister/kafka creates a sibling directory `kafka-logs-HOSTNAME` for each container. */
 const IN_WURSTMEISTER_VOLUME = /\/kafka\/kafka-logs[-\d]*$/;
 
 /**

@@ -49,7 +49,7 @@ export function httpVariables(variables: NodeJS.ProcessEnv): Properties {
   return properties;
 }
 
-/** The settings that open the port. There are none if it is off, or if a listener has it. */
+/** The settings that open the port. Empty if the port is disabled, or a listener uses it. */
 export function httpDefaults(plan: NodePlan): Properties {
   const given = toSettings(plan);
   const isTaken = !given.has(HTTP_PORT) && plan.listeners.some(({ port }) => port === DEFAULT_PORT);

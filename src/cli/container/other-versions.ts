@@ -25,7 +25,7 @@ export function translateOtherVersions(
   const zookeeper = properties.has('process.roles')
     ? undefined
     : take(properties, 'zookeeper.connect')?.trim();
-  // -1 asked ZooKeeper for an id.
+  // In ZooKeeper mode, -1 meant a generated broker id.
   if (properties.has('node.id') || properties.get('broker.id')?.trim() === '-1') {
     properties.delete('broker.id');
   }
@@ -52,7 +52,7 @@ export function translateOtherVersions(
     if (!has(`oauthbearer.expected.${claim}`) && !has(optOut)) properties.set(optOut, 'true');
   }
 
-  // With only ACLs it has Kafka's rules. With roles it stays, and the node refuses to start.
+  // With only ACLs, Confluent's authorizer equals Kafka's. With RBAC, the node refuses to start.
   const rules =
     variables.KAFKA_CONFLUENT_AUTHORIZER_ACCESS_RULE_PROVIDERS ??
     properties.get('confluent.authorizer.access.rule.providers');

@@ -16,7 +16,7 @@ import { ZooKeeperSubstitute } from './zookeeper/substitute';
 export interface TopologyOptions extends Omit<ZooKeeperBrokerOptions, 'connect'> {
   /** The value of `zookeeper.connect`. */
   readonly zookeeper: string | undefined;
-  /** Whether something other than a setting shows that the container is not meant as ZooKeeper. */
+  /** True if the container is known to be a broker, even if it has no settings. */
   readonly isBroker: boolean;
 }
 

@@ -40,8 +40,8 @@ const NOT_IN_BITNAMI = /^KAFKA_(ADVERTISED_)?(HOST_NAME|PORT)$/;
 const MAY_BE_EMPTY = /_(IDENTIFICATION_ALGORITHM|KEYSTORE_PASSWORD)$/;
 
 /**
- * The main variables of bitnami/kafka that are set, and whether the node needs each one. It does
- * not if a variable without `CFG_` sets the same for another image.
+ * The core variables of bitnami/kafka that are set, and whether the node needs each one. One is not
+ * needed if a variable without `CFG_` provides the same setting for another image.
  */
 function bitnamiCoreVariables(variables: Variables): { name: string; isNeeded: boolean }[] {
   const has = (name: string): boolean => Boolean(variables[`KAFKA_${name}`]?.trim());

@@ -5,10 +5,10 @@ import { readProperties } from '../shared/properties-file';
 import type { Arguments } from './arguments';
 import type { Terminal } from './tool';
 
-/** The name that Kafka 4.2 gave to an option, and the one before. */
+/** The name of an option since Kafka 4.2, and its deprecated name. */
 export type Renamed = readonly [current: string, deprecated: string];
 
-/** Those of the options whose old name is used. Throws a UsageError if both names are used. */
+/** The options that are given by their old name. Throws a UsageError if both names are used. */
 export function deprecatedAmong(args: Arguments, ...options: readonly Renamed[]): Renamed[] {
   for (const [current, deprecated] of options) args.forbid(current, deprecated);
   return options.filter(([, deprecated]) => args.has(deprecated));

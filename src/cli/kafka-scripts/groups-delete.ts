@@ -46,7 +46,7 @@ export async function deletionErrors(
   return new Map(hindered.map((group) => [group, obstacleOf(group)]));
 }
 
-/** Deletes the groups without an obstacle, prints the result, and returns those that are gone. */
+/** Deletes the groups that are not in `errors`, prints the result, and returns the deleted ones. */
 export async function deleteGroups(
   client: ClusterClient,
   kind: Kind,

@@ -35,7 +35,7 @@ export async function describeGroups(
   }
 }
 
-/** The partitions of the member that has most come first, and those without a member last. */
+/** The member with the most partitions comes first, and unassigned partitions come last. */
 async function offsetTable(found: GroupDescription, isVerbose: boolean, client: ClusterClient) {
   const { group } = found;
   const members = [...found.members].sort((a, b) => b.assignment.length - a.assignment.length);
@@ -62,7 +62,7 @@ async function offsetTable(found: GroupDescription, isVerbose: boolean, client: 
     ...when<(typeof rows)[0]>(isVerbose, ['LEADER-EPOCH', 15, ({ epoch }) => epoch]),
     ['CURRENT-OFFSET', 15, ({ committed }) => committed],
     ['LOG-END-OFFSET', 15, ({ end }) => end],
-    // Unlike `lag`, the figure of the original can be negative.
+    // Unlike `lag`, the value that Kafka's tool prints can be negative.
     [
       'LAG',
       15,

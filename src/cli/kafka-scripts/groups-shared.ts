@@ -142,7 +142,7 @@ export async function stateOf(client: ClusterClient, kind: 'share' | 'streams', 
   }
 }
 
-/** A number is a fixed width, which long values exceed. With `least`, the column grows. */
+/** A number is a fixed width, which long values exceed. With `min`, the column grows to fit. */
 type Column<Row> = readonly [
   heading: string,
   width: number | { readonly least: number },

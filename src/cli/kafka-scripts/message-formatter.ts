@@ -40,7 +40,7 @@ export function formatterOf(properties: Properties): (message: Printed) => Buffe
     partition: ({ partition }) => [`Partition:${partition}`],
     offset: ({ record }) => [`Offset:${record.offset}`],
     delivery: ({ deliveryCount }) => [`Delivery:${deliveryCount ?? 'NOT_PRESENT'}`],
-    // The originals do not pass the epoch on.
+    // Kafka's console consumers do not pass the leader epoch to the formatter.
     epoch: () => ['Epoch:NOT_PRESENT'],
     headers({ record }) {
       const parts = record.headers.flatMap((one) => [

@@ -271,7 +271,7 @@ async function remove(
   }
 }
 
-/** Those that Kafka Streams has named. A topology can also use the topics of others. */
+/** The internal topics that Kafka Streams has named. A topology can also use other topics. */
 async function internalTopics(client: ClusterClient, group: string, print: Print) {
   const { topology } = await client.retry(() => describeGroupOfType(client, group, 'streams'));
   const parts = topology?.subtopologies ?? [];

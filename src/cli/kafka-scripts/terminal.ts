@@ -11,7 +11,7 @@ export function processTerminal(): Terminal {
       if (!isClosedPipe(error)) process.exit(reportFailure(error));
     });
   }
-  // Every tool needs a handler, because the first process of a container has no default one.
+  // Every tool needs a signal handler, because PID 1 in a container has no default handler.
   onStop((exitCode) => process.exit(exitCode));
   let isOutputClosed = false;
   const write: Terminal['write'] = (data) =>

@@ -27,8 +27,8 @@ async function startInForeground({ env }: ToolContext, file?: string): Promise<v
 
 function startDaemon(file: string | undefined): void {
   const args = [process.argv[1] ?? '', 'zookeeper-server-start', ...(file ? [file] : [])];
-  // Whatever stays in the foreground determines the health of the container. Next to a broker,
-  // the substitute leaves that file alone anyway, and needs its name to share the secret.
+  // The foreground process determines the container's health, so the daemon gets no ready file.
+  // Next to a broker it never writes that file, but needs its path to share the secret.
   const env = { ...process.env, ...(!hasBrokerVariables(process.env) && { OTTLA_READY_FILE: '' }) };
   spawn(process.execPath, args, { detached: true, stdio: ['ignore', 1, 2], env }).unref();
 }
@@ -76,7 +76,7 @@ async function list(connect: string, line: string, context: ToolContext) {
   }
   const listing = substitute && (await listBrokers(substitute, connect, context.env));
   const hasBrokers = listing !== undefined && (listing.clusterId || listing.brokers.length > 0);
-  // Of a real ZooKeeper, ottla knows only the node that each one has.
+  // For a real ZooKeeper, ottla lists only `/zookeeper`, which always exists.
   if (path === '') return hasBrokers ? ['brokers', 'zookeeper'] : ['zookeeper'];
   if (path === undefined || !/^\/brokers(\/ids|\/topics)?$/.test(path)) {
     throw new ToolError(`ottla has no ZooKeeper data, so it cannot run '${line}'`);

@@ -58,7 +58,7 @@ const DECODERS: ReadonlyMap<string, Decoder> = new Map([
 ]);
 
 export interface DecodedBatch {
-  /** As many as can be read. */
+  /** The records that could be decoded. */
   readonly records: readonly DecodedRecord[];
   /** Continues the sentence "The batch …". */
   readonly problem: string | undefined;

@@ -18,10 +18,10 @@ import { ProducerCheck } from './verify-producers';
 interface LogToVerify {
   readonly path: string;
   readonly topic: string;
-  /** Infinity after a clean shutdown. From here on, indexes and epochs need not be written yet. */
+  /** The recovery point; Infinity after a clean shutdown. Past it, indexes and epochs can lag. */
   readonly recoveryPoint: Offset;
   readonly startOffset: Offset;
-  /** Then offsets may be missing. */
+  /** A compacted log can have gaps in its offsets. */
   readonly mayBeCompacted: boolean;
   readonly onRecord: (record: DecodedRecord) => void;
 }

@@ -32,7 +32,7 @@ export const write = (data: string | Buffer): Promise<void> =>
     process.stdout.write(data, (error) => (error ? reject(error) : resolve()));
   });
 
-/** Windows has the second code. */
+/** Windows reports a closed pipe with the second error code. */
 export const isClosedPipe = (error: unknown): boolean =>
   /^(EPIPE|EOF)$/.test(systemErrorCode(error) ?? '');
 

@@ -38,7 +38,7 @@ import {
   type Sources,
 } from './setup';
 
-/** These describe one node, or would generate secrets the file's own security does not know. */
+/** These flags describe one node, or generate secrets that the file's security settings lack. */
 const SINGLE_NODE_FLAGS = [
   'host',
   'advertised-host',
@@ -86,7 +86,7 @@ export async function composeSetups(
   return setups;
 }
 
-/** The brokers of a file must also start if the registry of that file cannot. */
+/** The brokers of a compose file must start even if its schema registry cannot. */
 function checkRegistry(given: NodePlan, options: StartOptions) {
   const isAskedFor = registryFlags(options).size > 0;
   if (isAskedFor || !given.settings.has(REGISTRY_PORT)) return { plan: given, notes: [] };

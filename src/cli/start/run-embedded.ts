@@ -26,7 +26,7 @@ export interface RunningNode extends Pick<KafkaNode, 'nodeId' | 'clusterId' | 'l
 
 export interface Running extends Pick<KafkaNode, 'failed' | 'stop'> {
   readonly clusters: readonly (readonly RunningNode[])[];
-  /** Those of the first cluster. */
+  /** The test helpers of the first cluster. */
   readonly helpers?: (WithHelpers & { readonly bootstrapServers: string }) | undefined;
   /** Undefined if clients need neither a password nor TLS. */
   readonly access: StoredAccess | undefined;
@@ -84,7 +84,7 @@ async function start(
   setups: readonly NodeSetup[],
 ): Promise<RunningNode[]> {
   await cluster.openHttpPorts(enablesHttpPort);
-  // `start` joins these starts. They reject first, and know where their settings are from.
+  // `cluster.start` awaits the same starts, but these reject first and name the settings' source.
   const starts = cluster.nodes.map((node, at) =>
     node.restart().catch((error: unknown) => Promise.reject(setups[at]?.explain?.(error) ?? error)),
   );

@@ -137,7 +137,7 @@ export async function readSources(
   const {
     adaptToHost,
   }: typeof import('../container/adapt-to-host') = require('../container/adapt-to-host');
-  // No port is published here, so the old settings for one listener mean the advertised port.
+  // No port mapping exists here, so the legacy `port` setting must be the advertised port.
   const own = { ...variables, KAFKA_PORT: variables.KAFKA_ADVERTISED_PORT };
   const container = { variables: own, locate: (path: string) => path, file: inFile };
   const { plan } = translate(container, log, providers);

@@ -14,7 +14,7 @@ export function linesToDelete(file: string): string {
       const [, name = '', value = ''] = /^\s*([\w.]+)[\s=:]*(.*)$/.exec(line) ?? [];
       const start = `  line ${index + 1}: ${name}`;
       if (OLD_ADDRESS.test(name)) return [`${start} (use --port, --host or --advertised-host)`];
-      // -1 asked ZooKeeper for an id.
+      // In ZooKeeper mode, -1 meant a generated broker id.
       const isGeneratedId = name === 'broker.id' && value.trim() === '-1';
       return isGeneratedId || REMOVED.some((pattern) => pattern.test(name)) ? [start] : [];
     });

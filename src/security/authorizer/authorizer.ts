@@ -56,7 +56,7 @@ export class StandardAuthorizer implements Authorizer {
     const user = formatPrincipal(principal);
     if (superUsers.has(user)) return true;
     if (!this.#hasLoadedAcls) {
-      // Any ACL may exist. Only what nodes need to elect a controller and load the ACLs is allowed.
+      // The ACLs are unknown, so allow only what nodes need to elect a controller and load them.
       const isNode = areNodesAnonymous === true && user === formatPrincipal(ANONYMOUS);
       return allowsWithoutAcl && isNode && operation === 'clusterAction';
     }

@@ -109,7 +109,7 @@ export class ListenerTls {
       files: { readFile: (path: string) => this.#readStore(path) },
       mayRevealCause: (path: string) => allSettings.limits.isOwnStore(path),
     };
-    // First, so that a file that changes now is read again by the next `reload`.
+    // Hash first, so that the next `reload` notices a file that changes during this read.
     const hash = this.#hash(settings);
     const entry = readKeyStore(context);
     const trusted = readTrustStore(context);

@@ -87,7 +87,7 @@ export function readTrustStore(context: StoreContext): readonly X509Certificate[
   });
 }
 
-/** The same for all causes, so that a client learns nothing about the files of this machine. */
+/** All causes get the same error, so that a client learns nothing about this machine's files. */
 const GENERIC_CAUSE =
   'it is missing, invalid or has another password, or it is neither in the directory of a ' +
   'store in the properties nor in ottla.dynamic.allowed.paths';

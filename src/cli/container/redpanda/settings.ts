@@ -13,7 +13,7 @@ import { type Endpoint, isWildcardAddress } from '../../../settings/listeners';
 import type { Container } from '../container';
 
 export interface RedpandaNode {
-  /** It says nothing about other nodes. `node.id` is missing if Redpanda would choose it. */
+  /** The plan has no settings about other nodes, and no `node.id` if Redpanda would choose it. */
   readonly plan: NodePlan;
   /** The nodes that this one joins. */
   readonly seeds: readonly Endpoint[];

@@ -12,7 +12,7 @@ import { variablesAsSettings } from '../variables';
 import { hasBrokerVariables } from '../zookeeper/role';
 
 export interface RegistryService {
-  /** Those without TLS. */
+  /** Only the listeners without TLS. */
   readonly listeners: readonly Endpoint[];
   /** The settings of its Kafka client. Without `bootstrap.servers`, `connection.url` is set. */
   readonly client: Properties;
@@ -28,13 +28,13 @@ export interface RegistryService {
 type Variables = NodeJS.ProcessEnv;
 
 const PREFIX = 'SCHEMA_REGISTRY_';
-/** Applications have others with this prefix, such as `SCHEMA_REGISTRY_URL`. */
+/** Applications use other variables with this prefix, such as `SCHEMA_REGISTRY_URL`. */
 const REGISTRY_VARIABLE = /^SCHEMA_REGISTRY_(KAFKASTORE_\w+|HOST_NAME|LISTENERS)$/;
 const CLIENT_SETTING = /^KAFKASTORE_(BOOTSTRAP_SERVERS$|CONNECTION_URL$|SECURITY_|SASL_|SSL_)/;
 const USED = /^(LISTENERS|KAFKASTORE_TOPIC|(SCHEMA|AVRO)_COMPATIBILITY_LEVEL)$/;
 /** These are for Java, for the election among Confluent's instances, or for clients. */
 const HARMLESS = /^(HOST_NAME|DEBUG|URL)$|^(LOG4J|CUB)_|OPTS$|GROUP_ID$|INTER_INSTANCE|_MS$/;
-/** As `name=value`. */
+/** Patterns for the settings that secure the registry. They match `name=value`. */
 const SECURITY_SETTINGS = [
   /^AUTHENTICATION_METHOD=(?!NONE$)/i,
   /^(\w+_AUTHORIZER_CLASS|REST_SERVLET_INITIALIZOR_CLASSES)=/,

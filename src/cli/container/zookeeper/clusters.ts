@@ -178,7 +178,7 @@ export class Clusters {
     return this.#enqueue(async () => {
       for (const cluster of clusters) {
         const own = this.#clusters.get(cluster.chroot);
-        // An attacker's cluster would then look like one that always had the secret.
+        // Otherwise an attacker could plant a cluster that later looks protected by the secret.
         if (this.secret === undefined && cluster.certificate) throw new OperatorError(SET_SECRET);
         if (own === undefined || isNewer(cluster, own)) await this.#store(cluster);
       }
@@ -196,12 +196,12 @@ export class Clusters {
     return `${this.dir}/clusters.json`;
   }
 
-  /** Whether the cluster is from before this server had a secret. Its controller does not run. */
+  /** Whether the cluster was created before the secret was set. Its controller does not run. */
   #awaitsSecret({ certificate }: Cluster): boolean {
     return this.secret !== undefined && certificate === undefined;
   }
 
-  /** It is not stored, so a new secret locks out anyone who knew the old password. */
+  /** The password is derived, not stored, so changing the secret revokes the old password. */
   #passwordOf({ id }: Cluster): string {
     return keyFor(`nodes of ${id}`, this.secret ?? '').toString('base64url');
   }

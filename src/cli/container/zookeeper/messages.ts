@@ -55,7 +55,7 @@ export interface Cluster {
 
 export interface Join {
   readonly chroot: string;
-  /** Missing if the broker asks for an id. */
+  /** Missing if the broker needs a generated id. */
   readonly brokerId?: number | undefined;
   /** The cluster to which the broker's data belongs. Missing if it has no data. */
   readonly clusterId?: string | undefined;
@@ -84,7 +84,7 @@ export type JoinResponse =
 export interface RunningBroker {
   readonly id: number;
   readonly address: string;
-  /** It is its own controller. */
+  /** The broker runs standalone, as its own controller. */
   readonly isAlone: boolean;
   /** The listener for other brokers comes first. The substitute fills in empty hosts. */
   readonly listeners: readonly (Address & { readonly protocol: SecurityProtocol })[];

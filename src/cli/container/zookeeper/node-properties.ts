@@ -64,7 +64,7 @@ function inQuorum(
       [`${listenerPrefix(LISTENER)}ssl.endpoint.identification.algorithm`]: '',
     }),
   });
-  // Without TLS, anyone at a controller's address would get the password and the brokers.
+  // Without TLS, an impostor controller would get the password, and control over the brokers.
   const protocol = authority === undefined ? 'SASL_PLAINTEXT' : 'SASL_SSL';
   const member = { ...plan, controllerNames: [LISTENER], voters };
   return withSettings(withProtocol(member, LISTENER, protocol), settings);

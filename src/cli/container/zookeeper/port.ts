@@ -8,13 +8,13 @@ const TLS_HANDSHAKE = 0x16;
 export interface PortOptions {
   readonly maxConnections: number;
   readonly maxRequestBytes: number;
-  /** With it, the port also accepts TLS from peers that know it. */
+  /** If this is set, the port also accepts TLS from peers that know the secret. */
   readonly secret: string | undefined;
   /** `text` is a line, or else a four-letter command. Must not reject. */
   readonly respond: (text: string, socket: Socket, hasSecret: boolean) => string | Promise<string>;
 }
 
-/** The server does not listen yet. */
+/** Returns a server that is not listening yet. */
 export function createRequestServer({
   maxConnections,
   maxRequestBytes,

@@ -180,7 +180,7 @@ export function dataDirOf({ dataDir }: Role, log: Logger, mounts = readMounts())
     log.warn('the metadata stays in this container, not in its volume', { dir, error, fix });
     return spare;
   }
-  // The brokers still need the metadata from before that command.
+  // After the suggested chown, the brokers still need the metadata in the fallback directory.
   const hasClusters = (path: string) => existsSync(`${path}/clusters.json`);
   if (volume !== undefined && hasClusters(spare) && !hasClusters(own)) {
     cpSync(spare, own, { recursive: true });

@@ -37,7 +37,7 @@ export const hasRecords = ({ all }: LogDirs): boolean =>
 export function discardData({ all }: LogDirs): void {
   for (const dir of all) {
     const names = readdirSync(dir).filter((name) => name !== 'lost+found');
-    // After a crash in between, the directory is still formatted, and not just "not empty".
+    // Delete meta.properties last, so that a crash leaves a formatted directory that can start.
     for (const name of [...names.filter((one) => one !== META_PROPERTIES_FILE), ...names]) {
       rmSync(`${dir}/${name}`, { recursive: true, force: true });
     }
