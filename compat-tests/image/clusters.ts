@@ -128,7 +128,7 @@ ${[1, 2].map((id) => zooKeeperBroker(id) + withSasl(secret)).join('')}`;
         (await docker.complete([`--network=${project.network}`], ['sh', '-c', line])).stdout;
       match(await stranger('zookeeper-shell zookeeper:32181 ls /brokers/ids'), /\[1, 2]/);
       const join = '{"kind":"join","chroot":"","address":"a","settings":{}}';
-      match(await stranger(`echo '${join}' | nc -w 60 zookeeper 32181`), /"It has a secret/);
+      match(await stranger(`echo '${join}' | nc -w 60 zookeeper 32181`), /"The service requires/);
     },
   },
   {

@@ -115,8 +115,8 @@ export function ignoredSecurityProblem(
   if (builtIn !== undefined) {
     if (builtIn.some((known) => known.toLowerCase() === value.toLowerCase())) return undefined;
     return (
-      `${name} is ${value}, which ottla does not have. A node must not run without a protection ` +
-      'that you rely on: remove the setting if you do not need it.'
+      `${name} is ${value}, which ottla does not support. Ignoring it could weaken security: ` +
+      'remove the setting if you do not need it.'
     );
   }
   const isKnown = findBrokerSetting(name) !== undefined;

@@ -49,7 +49,7 @@ const HOST_BINDING = 'com.docker.network.bridge.host_binding_ipv4';
 
 /** `shell` has the values for `${NAME}`. Throws an Error that names the service and the field. */
 export function readServices(path: string, shell: Variables, depth = 0): Service[] {
-  if (depth > MAX_DEPTH) throw new Error('its files include each other.');
+  if (depth > MAX_DEPTH) throw new Error('the compose files include each other.');
   const dotEnv = join(dirname(path), '.env');
   const outside = { ...(existsSync(dotEnv) ? readVariables(dotEnv, shell) : {}), ...shell };
   const source = readSource(path, outside);

@@ -45,12 +45,12 @@ function assign(service: Service, nodes: readonly PlacedNode[], hosted: Map<Plac
   const cluster = clustersOf(nodes).find((members) => members.some(isNamed)) ?? [];
   const broker = cluster.find(({ plan }) => isBroker(plan));
   if (broker === undefined) throw new OperatorError(`No broker of the file is at ${servers}.`);
-  if (hosted.has(broker)) throw new OperatorError('Its cluster already has a registry.');
+  if (hosted.has(broker)) throw new OperatorError('The cluster already has a registry.');
   const ports = listeners.map(({ port }) => port);
   const level: Pairs = compatibility === undefined ? [] : [[REGISTRY_COMPATIBILITY, compatibility]];
   hosted.set(broker, [...published(service, ports, true), ...level]);
   const hasOtherTopic = topic !== undefined && topic !== SCHEMAS_TOPIC;
-  return [...notes, ...(hasOtherTopic ? [`Its data is in _schemas, not in ${topic}.`] : [])];
+  return [...notes, ...(hasOtherTopic ? [`Schemas are in _schemas, not in ${topic}.`] : [])];
 }
 
 /** The first port that the file publishes. Without one, a requested registry gets a free port. */

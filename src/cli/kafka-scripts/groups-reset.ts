@@ -27,7 +27,7 @@ const TARGETS = {
 
 /** `kafka-share-groups` does not have these. */
 export const RELATIVE_TARGETS = {
-  'shift-by': string('by this distance, which can be negative'),
+  'shift-by': string('by this number of offsets, which can be negative'),
   'by-duration': string('to this long ago: P1DT2H30M'),
 };
 

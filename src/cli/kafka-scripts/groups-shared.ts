@@ -94,7 +94,7 @@ export function selectedValues(
   return given.split(',').map((word) => {
     const found = all.find((name) => name.toLowerCase() === word.trim().toLowerCase());
     if (found !== undefined) return found;
-    throw new UsageError(`--${option} needs some of ${all.join(',')}, not '${word}'`);
+    throw new UsageError(`--${option} needs one or more of ${all.join(',')}, not '${word}'`);
   });
 }
 

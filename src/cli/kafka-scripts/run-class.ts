@@ -26,6 +26,6 @@ export const runClass = (tools: Readonly<Record<string, () => Tool>>): Tool => (
     const load = tools[name];
     if (load !== undefined) return runTool(name, load(), rest, context);
     const known = [...TOOLS_BY_CLASS.keys()].join(', ');
-    throw new UsageError(`ottla has no Java, and no tool for '${className}'. It has ${known}`);
+    throw new UsageError(`ottla cannot run the Java class '${className}'. It supports ${known}`);
   },
 });

@@ -75,7 +75,7 @@ export const TOPICS: Tool = {
 function actionOf(args: Arguments): Action {
   const [action, other] = args.among(...Object.keys(ACTIONS)) as Action[];
   if (action === undefined || other !== undefined) {
-    throw new UsageError('give exactly one of --list, --describe, --create, --alter and --delete');
+    throw new UsageError('use exactly one of --list, --describe, --create, --alter and --delete');
   }
   if (action === 'alter' && args.has('config')) {
     throw new UsageError('to change settings, use kafka-configs --alter --topic NAME --add-config');

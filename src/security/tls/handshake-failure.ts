@@ -21,7 +21,7 @@ const CLIENT_PROBLEMS: Readonly<Record<string, string>> = {
     'the client and this listener have no TLS version in common: see ssl.enabled.protocols',
   ERR_SSL_NO_SHARED_CIPHER:
     'the client and this listener have no cipher suite in common: see ssl.cipher.suites',
-  CERT_TOO_WEAK: 'the certificate of the client has MD5 or a key of less than 1024 bits',
+  CERT_TOO_WEAK: 'the client certificate has an MD5 signature or a key of less than 1024 bits',
   CERT_HAS_EXPIRED: 'the certificate of the client has expired: replace it',
   CERT_NOT_YET_VALID: 'the certificate of the client is not valid yet: check the clocks',
   INVALID_PURPOSE:

@@ -31,9 +31,7 @@ export function readJavaStore(bytes: Buffer, passwords: StorePasswords): JavaSto
   if (bytes.length >= 4 && bytes.readUInt32BE(0) === JKS_MAGIC) return readJks(bytes, passwords);
   if (bytes[0] === DER_SEQUENCE) return readPkcs12(bytes, passwords);
   const isPem = bytes.includes('-----BEGIN ');
-  throw new Error(
-    isPem ? 'it has the format PEM, so set the type to PEM' : 'it is not a key store',
-  );
+  throw new Error(isPem ? 'it is in PEM format, so set the type to PEM' : 'it is not a key store');
 }
 
 function readJks(bytes: Buffer, passwords: StorePasswords): JavaStore {

@@ -82,10 +82,10 @@ export class ListenerTls {
       this.#material = next;
     } catch (error) {
       if (!(error instanceof OperatorError)) throw error;
-      log.error('new certificates are not used', { listener, reason: error.message });
+      log.error('cannot reload the certificates', { listener, reason: error.message });
       return;
     }
-    log.info('new certificates are used', { listener });
+    log.info('reloaded the certificates', { listener });
     this.#warnIfExpired();
   }
 

@@ -44,7 +44,7 @@ test.each(['md5', 'rsa512'] as const)('a client certificate with %s is rejected'
   // The client can see the end of the handshake, or only that the connection closes.
   const socket = await connect({ ...OLD[name], maxVersion: 'TLSv1.2' }).catch(() => undefined);
   const line = await eventually(() => node.closedConnections[0]).finally(() => socket?.destroy());
-  expect(JSON.stringify(line)).toContain('has MD5 or a key of less than 1024 bits');
+  expect(JSON.stringify(line)).toContain('has an MD5 signature or a key of less than 1024 bits');
 });
 
 test('TLS 1.1 stays off, also if the settings list it', async () => {

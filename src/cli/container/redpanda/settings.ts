@@ -133,7 +133,7 @@ export function redpandaNode(
     notes: [
       "Redpanda's HTTP proxy and admin API are not served.",
       ...(isTooOpen
-        ? ['The schema registry is off: it has no TLS, and no logins without SASL.']
+        ? ['The schema registry is off: TLS is not supported, and HTTP Basic requires SASL.']
         : []),
       ...(ignored.length > 0
         ? [`These Redpanda properties have no effect: ${ignored.join(', ')}.`]

@@ -170,7 +170,7 @@ export class ZooKeeperBroker {
     let patienceMs = this.#needsOthers ? timeouts.needsOthers : timeouts.missing;
     for (;;) {
       const findings = await Promise.all(this.#servers.map((server) => this.#probe(server)));
-      let reason = 'it does not respond';
+      let reason = 'the ZooKeeper service does not respond';
       for (const server of this.#servers.filter((_, index) => findings[index] === 'substitute')) {
         patienceMs = Number.POSITIVE_INFINITY;
         if (this.#lacksSecret()) {
@@ -269,7 +269,7 @@ export class ZooKeeperBroker {
       this.#servers.map(async (server) => {
         if ((await this.#probe(server)) !== 'substitute') return undefined;
         if (this.#isAlone && this.#lacksSecret(this.#node)) {
-          throw new OperatorError(`It is secured, so it runs standalone. ${SET_SECRET}`);
+          throw new OperatorError(`This secured broker has no shared secret. ${SET_SECRET}`);
         }
         return sendRequest(server, 'list', request, this.#secret);
       }),

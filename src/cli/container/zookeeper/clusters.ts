@@ -38,7 +38,7 @@ const MAX_CLUSTER_BYTES = 60 * 1024;
 /** Servers on one host often have adjacent ports. */
 const PORT_STEP = 10;
 const CREATED_WITHOUT_SECRET =
-  'it has a cluster from before it had a secret, which anybody could have changed: start a ' +
+  'the cluster was created without a secret, so anybody could have changed it: start a ' +
   'broker that has data of that cluster, or delete the volume of the ZooKeeper service';
 
 export class Clusters {
@@ -67,7 +67,7 @@ export class Clusters {
       if (!existsSync(this.#file)) return;
       const stored: Cluster[] = JSON.parse(readFileSync(this.#file, 'utf8'));
       if (this.secret === undefined && stored.some(({ certificate }) => certificate)) {
-        throw new OperatorError(`The cluster in ${this.dir} had a secret. ${SET_SECRET}`);
+        throw new OperatorError(`The cluster in ${this.dir} requires its secret. ${SET_SECRET}`);
       }
       for (const cluster of stored) this.#clusters.set(cluster.chroot, cluster);
       for (const cluster of stored) await this.#startController(cluster);
@@ -101,7 +101,7 @@ export class Clusters {
     const [first = self] = ensemble;
     if (!this.#clusters.has(chroot)) await this.sync();
     const known = this.idOf(chroot);
-    if (known === undefined) return { kind: 'wait', reason: 'most servers are not running' };
+    if (known === undefined) return { kind: 'wait', reason: 'the ensemble has no majority' };
     if (clusterId !== undefined && clusterId !== known) return { kind: 'unknown-cluster' };
     const before = this.#clusters.get(chroot);
     if (before !== undefined && this.#awaitsSecret(before) && clusterId === undefined) {
@@ -162,7 +162,7 @@ export class Clusters {
           { clusters: this.all },
           this.secret,
         ).catch((error: unknown) =>
-          this.platform.log.recurring('error', 'another server rejected this one', {
+          this.platform.log.recurring('error', 'cannot sync with another server', {
             reason: errorMessage(error),
           }),
         );
@@ -245,11 +245,11 @@ export class Clusters {
   async #store(cluster: Cluster): Promise<void> {
     const old = this.#clusters.get(cluster.chroot);
     if (old === undefined && this.#clusters.size >= MAX_CLUSTERS) {
-      throw new OperatorError(`It serves at most ${MAX_CLUSTERS} chroot paths.`);
+      throw new OperatorError(`At most ${MAX_CLUSTERS} chroot paths are supported.`);
     }
     if (Buffer.byteLength(JSON.stringify(cluster)) > MAX_CLUSTER_BYTES) {
       throw new OperatorError(
-        'It has too many registered brokers: give each broker a fixed broker.id.',
+        'Too many brokers are registered: give each broker a fixed broker.id.',
       );
     }
     const { settings, certificate } = cluster;

@@ -189,7 +189,7 @@ export async function sendRequest<Kind extends keyof Exchanges>(
     .then((text) => JSON.parse(text))
     .catch(({ code = '' }: NodeJS.ErrnoException) =>
       /^(ERR_SSL_|EPROTO$)/.test(code)
-        ? { error: `It has no secret, or a different one. ${SET_SECRET}` }
+        ? { error: `The service's secret is missing or different. ${SET_SECRET}` }
         : undefined,
     );
   if (response?.error === undefined) return response;

@@ -138,7 +138,7 @@ export class ZooKeeperSubstitute {
         client: plainIp(socket.remoteAddress),
         fix: SET_SECRET,
       });
-      throw new OperatorError(`It has a secret. ${SET_SECRET}`);
+      throw new OperatorError(`The service requires a shared secret. ${SET_SECRET}`);
     }
     if (request.kind === 'sync' && isForServers) {
       await this.#clusters.adopt(request.clusters);

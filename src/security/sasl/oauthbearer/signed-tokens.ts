@@ -82,7 +82,7 @@ function checkSettings({ listener, settings, logger }: SaslContext): void {
   for (const [setting, why, optOut] of optional) {
     if (settings.get(setting)?.length) continue;
     if (!settings.get(optOut)) throw required(setting, why, optOut);
-    logger.warn('part of OAUTHBEARER tokens is not checked', { listener, missing: setting });
+    logger.warn('a claim of OAUTHBEARER tokens is not checked', { listener, missing: setting });
   }
 }
 

@@ -47,7 +47,7 @@ export function tokenClient(source: TokenSource, extensions: readonly string[] =
     mechanism: 'OAUTHBEARER',
     async respond(challenge) {
       if (challenge.length > 0) {
-        throw new Error(`it rejected the token (see its log): ${Buffer.from(challenge)}`);
+        throw new Error(`the broker rejected the token (see its log): ${Buffer.from(challenge)}`);
       }
       if (isSent) return undefined;
       isSent = true;
