@@ -43,12 +43,12 @@ export class ContainerNetwork {
     const routes = this.#currentRoutes();
     // Docker's proxy for published ports connects from the gateway.
     if (client === PODMAN_HOST || routes.some(({ gateway }) => gateway === address)) return 'host';
-    const isNeighbour = routes.some(
+    const isOnSubnet = routes.some(
       ({ destination, gateway, mask }) => gateway === 0 && (address & mask) >>> 0 === destination,
     );
     this.#isDesktop ??= DESKTOP_KERNEL.test(this.#read('/proc/sys/kernel/osrelease'));
     // Nothing outside such a virtual machine has a route to a container.
-    return this.#isDesktop && !isNeighbour ? 'host' : 'network';
+    return this.#isDesktop && !isOnSubnet ? 'host' : 'network';
   }
 
   #currentRoutes(): readonly Route[] {

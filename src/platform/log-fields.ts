@@ -23,7 +23,7 @@ const ENTRY_LENGTH = 10;
 const UNPRINTABLE = /[\p{Cc}\p{Cs}\p{Zl}\p{Zp}\p{Bidi_Control}]/gu;
 
 /** At most `maxLength` characters of the text, with escapes such as `\u000a`, and its length. */
-export function safeText(text: string, maxLength = MAX_TEXT_LENGTH): string {
+export function safeString(text: string, maxLength = MAX_TEXT_LENGTH): string {
   const escaped = text
     .slice(0, maxLength + 1)
     .replace(UNPRINTABLE, (found) => `\\u${found.charCodeAt(0).toString(16).padStart(4, '0')}`);
@@ -69,7 +69,7 @@ class Line {
   }
 
   #text(text: string, maxLength: number): string {
-    const safe = safeText(text, Math.min(maxLength, Math.max(this.#lengthLeft, MIN_TEXT_LENGTH)));
+    const safe = safeString(text, Math.min(maxLength, Math.max(this.#lengthLeft, MIN_TEXT_LENGTH)));
     this.#lengthLeft -= safe.length;
     return safe;
   }

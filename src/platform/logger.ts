@@ -3,7 +3,7 @@
  * Standard output is only for the line that says that the broker is ready. An embedded broker
  * usually logs nothing, so the logging libraries are loaded only when they are needed.
  */
-import { safeFields, safeText } from './log-fields';
+import { safeFields, safeString } from './log-fields';
 import { LogLevels } from './log-levels';
 import type { Clock, LogFields, Logger, LogLevel } from './platform';
 
@@ -85,7 +85,7 @@ function loggerWith(
 ): Logger {
   const writeSafely = (level: LogLevel, event: string, fields?: LogFields): void => {
     try {
-      write(level, safeText(event), safeFields({ ...common, ...fields }));
+      write(level, safeString(event), safeFields({ ...common, ...fields }));
     } catch {
       // Logging must never make the caller fail, for example if the pipe is closed.
     }

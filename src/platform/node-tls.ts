@@ -18,7 +18,7 @@ import {
 } from './node-internals';
 import type { NodeLink } from './node-link';
 import type { ConnectOptions, TlsSettings } from './platform';
-import { hasNoLimits, weakCertificateError } from './weak-tls';
+import { allowsWeakCertificates, weakCertificateError } from './weak-tls';
 
 /** The owners of links close handshakes that take too long, so Node's own limit is long. */
 const HANDSHAKE_TIMEOUT_MS = 600_000;
@@ -78,7 +78,7 @@ export class TlsAcceptor {
       const { authorized, authorizationError } = socket;
       const weakness =
         authorized &&
-        hasNoLimits(settings) &&
+        allowsWeakCertificates(settings) &&
         weakCertificateError(socket.getPeerCertificate(true));
       if (weakness) {
         link.handshakeFailed(weakness);
@@ -159,7 +159,7 @@ export function connectWithTls({ host, port }: ConnectOptions, settings: TlsSett
     servername: isIP(host) === 0 ? host : '',
     ...settings,
     checkServerIdentity: (name, peer) =>
-      (hasNoLimits(settings) ? weakCertificateError(peer) : undefined) ??
+      (allowsWeakCertificates(settings) ? weakCertificateError(peer) : undefined) ??
       (settings.checksHostName === false ? undefined : tls.checkServerIdentity(name, peer)),
     secureContext,
     host,

@@ -37,12 +37,12 @@ class Libc {
 
   /** Brings bytes into the page cache on another thread. Returns false if that failed. */
   async load(file: number, position: number, length: number): Promise<boolean> {
-    const nowhere = fs.openSync('/dev/null', fs.constants.O_WRONLY);
+    const devNull = fs.openSync('/dev/null', fs.constants.O_WRONLY);
     const offset = offsetOf(position);
     try {
-      return (await this.#sendfile(nowhere, file, offset, length, true)) >= 0;
+      return (await this.#sendfile(devNull, file, offset, length, true)) >= 0;
     } finally {
-      fs.closeSync(nowhere);
+      fs.closeSync(devNull);
       // The other thread writes to this buffer, so it must not be collected before now.
       offset.fill(0);
     }

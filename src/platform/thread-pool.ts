@@ -44,8 +44,8 @@ export class ThreadPool {
   async watch<Result>(write: Promise<Result>, appends: number): Promise<Result> {
     const before = this.#largeWrites;
     const result = await write;
-    const isLone = appends === 1 && this.#largeWrites === before;
-    this.#soloWrites = isLone ? this.#soloWrites + 1 : 0;
+    const isSolo = appends === 1 && this.#largeWrites === before;
+    this.#soloWrites = isSolo ? this.#soloWrites + 1 : 0;
     if (this.#soloWrites === MAX_SOLO_WRITES) {
       this.#soloWrites = 0;
       this.#pausedUntil = this.#largeWrites + WRITES_AFTER_SOLO_LIMIT;

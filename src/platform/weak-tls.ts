@@ -58,7 +58,8 @@ function withoutLimits(settings: TlsSettings): TlsSettings {
 }
 
 /** Whether `weakCertificateError` must check the peers of connections with these settings. */
-export const hasNoLimits = ({ ciphers = '' }: TlsSettings): boolean => ciphers.endsWith(NO_LIMITS);
+export const allowsWeakCertificates = ({ ciphers = '' }: TlsSettings): boolean =>
+  ciphers.endsWith(NO_LIMITS);
 
 /** The error for a chain that Java rejects. Without a certificate, Node's `peer` is empty. */
 export function weakCertificateError(

@@ -1,6 +1,6 @@
 /** Warns of clients that work with ottla, but use API versions that Kafka 4 has removed. */
 import { printWarning } from '../platform/host-process';
-import { safeText } from '../platform/log-fields';
+import { safeString } from '../platform/log-fields';
 import type { Logger } from '../platform/platform';
 import type { InFlightRequest } from './connection/in-flight-request';
 
@@ -32,7 +32,7 @@ export class RemovedVersionWarnings {
     }
     // The Python package finds this line by its "(KIP-896)".
     printWarning(
-      `ottla: the client "${safeText(clientId, MAX_PRINTED_ID_LENGTH)}" uses version ` +
+      `ottla: the client "${safeString(clientId, MAX_PRINTED_ID_LENGTH)}" uses version ` +
         `${apiVersion} of ${api.name}, which Kafka 4 has removed (KIP-896): ${fix}.`,
     );
   }

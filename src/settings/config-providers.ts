@@ -11,7 +11,7 @@ import { errorMessage } from '../base/system-error';
 import { allowedFile, existingPath, type NamedFiles } from './allowed-paths';
 import { findBrokerSetting } from './broker-synonyms';
 import { isSettingProblem, parseSetting, readList } from './definition';
-import { textOf } from './text-file';
+import { decodeTextFile } from './text-file';
 
 type Properties = ReadonlyMap<string, string>;
 
@@ -60,10 +60,10 @@ export class ConfigProviders {
   constructor(properties: Properties, sources: SecretSources, only?: readonly string[]) {
     const names = readList(properties.get('config.providers') ?? '');
     this.#names = names;
-    const odd = names.find((name) => name !== '' && !PROVIDER_NAME.test(name));
-    if (odd !== undefined) {
+    const invalid = names.find((name) => name !== '' && !PROVIDER_NAME.test(name));
+    if (invalid !== undefined) {
       throw new OperatorError(
-        `config.providers contains '${odd}': use letters, digits, _, . and -.`,
+        `config.providers contains '${invalid}': use letters, digits, _, . and -.`,
       );
     }
     // As in Kafka, a provider without a class does no harm until a placeholder needs it.
@@ -209,6 +209,6 @@ function textReader(allowedPaths: string | undefined, files: NamedFiles): (path:
   return (path) => {
     const file = allowed.length === 0 ? path : allowedFile(path, allowed, files);
     if (file === undefined) throw new Error('there is no such file inside allowed.paths');
-    return textOf(files.readFile(file));
+    return decodeTextFile(files.readFile(file));
   };
 }

@@ -56,7 +56,7 @@ export function readListeners(settings: Settings, localHost: () => string): List
       );
     }
   }
-  const isTold = (name: string): boolean =>
+  const isAdvertised = (name: string): boolean =>
     controllerNames.includes(name) ||
     !settings.isSet('advertised.listeners') ||
     advertised.has(name);
@@ -64,12 +64,12 @@ export function readListeners(settings: Settings, localHost: () => string): List
     ...endpoint,
     protocol: securityProtocolOf(settings, endpoint.name),
     isForControllers: controllerNames.includes(endpoint.name),
-    isAdvertised: isTold(endpoint.name),
+    isAdvertised: isAdvertised(endpoint.name),
     advertised: derive(advertised.get(endpoint.name) ?? endpoint, localHost),
   }));
   checkBrokerListener(
     settings,
-    endpoints.filter(({ name }) => isTold(name)),
+    endpoints.filter(({ name }) => isAdvertised(name)),
     controllerNames,
   );
   return plans;

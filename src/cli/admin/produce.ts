@@ -85,8 +85,8 @@ export const PRODUCE: AdminCommand<ProduceArgs> = {
 };
 
 function schemaChoices(args: ProduceArgs): SchemaChoices {
-  const choice = (part: string, isAsked?: boolean, given?: string, message?: string) => {
-    if (!isAsked && given === undefined && message === undefined) return undefined;
+  const choice = (part: string, isRequested?: boolean, given?: string, message?: string) => {
+    if (!isRequested && given === undefined && message === undefined) return undefined;
     const [subject = '', version] = (given ?? `${args.topic}-${part}`).split(/:(?=\d+$)/);
     return { subject, version: parseOptionalInteger('the version', version, 1), message };
   };

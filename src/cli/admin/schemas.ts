@@ -4,7 +4,7 @@ import { extname } from 'node:path';
 import { closest } from '../../base/closest';
 import { reasonsIn } from '../../base/incompatibility-reasons';
 import { errorMessage } from '../../base/system-error';
-import { textOf } from '../../settings/text-file';
+import { decodeTextFile } from '../../settings/text-file';
 import { type RegistryClient, RegistryError, subjectPath } from '../../tools/schemas/client';
 import { SCHEMA_TYPES, type SchemaType } from '../../tools/schemas/formats/format';
 import { ExitError, FAILED, USAGE } from '../shared/output';
@@ -128,7 +128,7 @@ export const SCHEMAS = { list, describe, register, check };
 async function bodyOf(client: RegistryClient, { file, type, reference = [] }: FileArgs) {
   let schema: string;
   try {
-    schema = textOf(readFileSync(file));
+    schema = decodeTextFile(readFileSync(file));
   } catch (error) {
     throw new ExitError(USAGE, `ottla: cannot read the schema: ${errorMessage(error)}`);
   }

@@ -11,7 +11,7 @@ import { addressesOf, isThisMachine } from '../../platform/host-names';
 import { type Endpoint, isWildcardAddress } from '../../settings/listeners';
 import type { ComposeNode } from './brokers';
 import type { Service } from './file';
-import { publicationsOf, takesPort } from './ports';
+import { hostBindingsOf, usesHostPort } from './ports';
 import { withServiceContext } from './validation';
 
 export interface PlacedNode extends ComposeNode {
@@ -59,7 +59,7 @@ export async function placeNodes(
       // In a cluster, clients do not expect the container's ports here, and another program may use
       // them.
       const wanted = isForHost ? advertised.port || port : nodes.length === 1 ? port : 0;
-      if (owners.has(wanted) || others.some(({ ports }) => takesPort(ports, wanted))) return 0;
+      if (owners.has(wanted) || others.some(({ ports }) => usesHostPort(ports, wanted))) return 0;
       owners.set(wanted, node.service);
       return wanted;
     };
@@ -73,7 +73,7 @@ function listenersOf({ plan, service }: ComposeNode): Listener[] {
   return withDefaultListener(plan, { host: '', port: 9092 }).listeners.map((one) => {
     const advertised = named(plan.advertised, one.name);
     const isForOthers = advertised !== undefined && !isLocal(advertised.host, [service]);
-    const places = publicationsOf(service.ports, one.port);
+    const places = hostBindingsOf(service.ports, one.port);
     const suitable = places.filter(
       ({ address }) => address === '' || isLoopback(address) !== isForOthers,
     );

@@ -20,7 +20,7 @@ export function listOf(field: string, value: unknown): readonly unknown[] {
 }
 
 /** A missing field is an empty string. */
-export function textOf(field: string, value: unknown): string {
+export function stringOf(field: string, value: unknown): string {
   if (typeof value !== 'object' || value === null) return String(value ?? '');
   throw new Error(
     `${field} must be a string or a number, not ${Array.isArray(value) ? 'a list' : 'a map'}.`,
@@ -29,14 +29,14 @@ export function textOf(field: string, value: unknown): string {
 
 /** For a field that is either a list of names, or a map from names to options. */
 export const namesOf = (field: string, value: unknown): string[] =>
-  isMap(value) ? Object.keys(value) : listOf(field, value).map((name) => textOf(field, name));
+  isMap(value) ? Object.keys(value) : listOf(field, value).map((name) => stringOf(field, name));
 
 /** The field `environment` in either form. A value is null if the file leaves it to the shell. */
 export function environmentOf(environment: unknown): Record<string, string | null> {
   if (!Array.isArray(environment)) {
     const entries = Object.entries(mapOf('environment', environment));
     return Object.fromEntries(
-      entries.map(([name, value]) => [name, value === null ? null : textOf(name, value)]),
+      entries.map(([name, value]) => [name, value === null ? null : stringOf(name, value)]),
     );
   }
   return Object.fromEntries(
@@ -45,7 +45,7 @@ export function environmentOf(environment: unknown): Record<string, string | nul
         const [name] = Object.keys(line);
         throw new Error(`${name} in environment must be \`- ${name}=value\`, or have no dash.`);
       }
-      const [name = '', ...value] = textOf('each item of environment', line).split('=');
+      const [name = '', ...value] = stringOf('each item of environment', line).split('=');
       return [name, value.length === 0 ? null : value.join('=')];
     }),
   );

@@ -3,9 +3,9 @@ import { existsSync, readFileSync } from 'node:fs';
 import { dirname, join, posix, resolve } from 'node:path';
 import { splitList } from '../../base/split-list';
 import { errorMessage } from '../../base/system-error';
-import { environmentOf, type Fields, isMap, listOf, mapOf, namesOf, textOf } from './fields';
+import { environmentOf, type Fields, isMap, listOf, mapOf, namesOf, stringOf } from './fields';
 import { type Mount, readMounts } from './mounts';
-import { ALL_PORTS, type Published, readPorts } from './ports';
+import { ALL_PORTS, type PortMapping, readPorts } from './ports';
 import { splitWords } from './shell-words';
 import { interpolate, readVariables, type Variables } from './variables';
 
@@ -27,7 +27,7 @@ export interface Service {
   readonly hooks: readonly (readonly string[])[];
   readonly healthCheck: readonly string[];
   readonly workingDir: string;
-  readonly ports: readonly Published[];
+  readonly ports: readonly PortMapping[];
   readonly mounts: readonly Mount[];
   readonly dependsOn: readonly string[];
   /** What is missing on this machine, such as an `env_file`. It matters only for brokers. */
@@ -55,7 +55,7 @@ export function readServices(path: string, shell: Variables, depth = 0): Service
   const source = readSource(path, outside);
   const included = listOf('include', source.top.include)
     .flatMap((item) => (isMap(item) ? item.path : item))
-    .map((item) => resolve(dirname(path), interpolate(textOf('include', item), outside)))
+    .map((item) => resolve(dirname(path), interpolate(stringOf('include', item), outside)))
     .flatMap((file) => readServices(file, outside, depth + 1));
   const own = Object.keys(servicesIn(source)).map((name) => {
     try {
@@ -99,15 +99,15 @@ function readService(name: string, source: Source, depth: number): Service {
       if (demand !== undefined) problems.push(`set the variable ${missing}. ${demand}`.trim());
     });
   const fields = fieldsOf(name, source, 0);
-  const text = (field: string): string => expand(textOf(field, fields[field])).trim();
+  const text = (field: string): string => expand(stringOf(field, fields[field])).trim();
   const words = (field: string, value: unknown): string[] =>
     Array.isArray(value)
-      ? value.map((word) => expand(textOf(`each item of ${field}`, word)))
-      : splitWords(expand(textOf(field, value)));
+      ? value.map((word) => expand(stringOf(`each item of ${field}`, word)))
+      : splitWords(expand(stringOf(field, value)));
 
   const variables: Variables = {};
   for (const item of [fields.env_file ?? []].flat()) {
-    const path = resolve(dir, expand(textOf('env_file', isMap(item) ? item.path : item)));
+    const path = resolve(dir, expand(stringOf('env_file', isMap(item) ? item.path : item)));
     if (existsSync(path)) Object.assign(variables, readVariables(path, outside));
     else if (!isMap(item) || item.required !== false) problems.push(`env_file ${path} is missing.`);
   }
@@ -181,8 +181,8 @@ function networksOf({ networks = ['default'] }: Fields, top: Fields) {
     .map((name) => mapOf(name, mapOf('networks', top.networks)[name]))
     .map((network) => mapOf('driver_opts', network.driver_opts)[HOST_BINDING]);
   return {
-    hosts: hosts.map((host) => textOf('networks', host)),
-    address: textOf(HOST_BINDING, addresses.find(Boolean)),
+    hosts: hosts.map((host) => stringOf('networks', host)),
+    address: stringOf(HOST_BINDING, addresses.find(Boolean)),
   };
 }
 
@@ -195,10 +195,10 @@ function fieldsOf(name: string, source: Source, depth: number): Fields {
   const own = mapOf('a service', services[name]);
   if (own.extends === undefined) return own;
   const { service, file } = isMap(own.extends) ? own.extends : { service: own.extends, file: '' };
-  const path = interpolate(textOf('extends', file), source.outside);
+  const path = interpolate(stringOf('extends', file), source.outside);
   const other =
     path === '' ? source : readSource(resolve(dirname(source.path), path), source.outside);
-  const base = fieldsOf(textOf('extends', service), other, depth + 1);
+  const base = fieldsOf(stringOf('extends', service), other, depth + 1);
   // The paths of the other file start in its own directory.
   const moved = (value: unknown, isPath = /^\./): unknown => {
     if (isMap(value))

@@ -2,7 +2,7 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { homedir, tmpdir } from 'node:os';
 import { join, posix, resolve } from 'node:path';
-import { type Fields, isMap, listOf, mapOf, textOf } from './fields';
+import { type Fields, isMap, listOf, mapOf, stringOf } from './fields';
 import type { Variables } from './variables';
 
 export interface Mount {
@@ -47,7 +47,7 @@ export function mountedPath(mounts: readonly Mount[], path: string): string | un
 }
 
 function volumeOf(volume: unknown, { dir, text }: MountSources): Mount {
-  const read = (value: unknown) => text(textOf('volumes', value));
+  const read = (value: unknown) => text(stringOf('volumes', value));
   const [source = '', target = ''] = isMap(volume)
     ? [read(volume.source), read(volume.target)]
     : (SHORT_VOLUME.exec(read(volume))?.slice(1) ?? ['', read(volume)]);
@@ -60,7 +60,7 @@ function volumeOf(volume: unknown, { dir, text }: MountSources): Mount {
 
 function secretOf(kind: 'secrets' | 'configs', item: unknown, sources: MountSources): Mount {
   const { dir, top, outside, text } = sources;
-  const read = (value: unknown) => text(textOf(kind, value));
+  const read = (value: unknown) => text(stringOf(kind, value));
   const name = read(isMap(item) ? item.source : item);
   const { file, content, environment } = mapOf(name, mapOf(kind, top[kind])[name]);
   const target = (isMap(item) && read(item.target)) || name;

@@ -1,8 +1,8 @@
 /** The field `ports` of a service. */
-import { isMap, listOf, textOf } from './fields';
+import { isMap, listOf, stringOf } from './fields';
 
 /** Ports of the container, and where Docker publishes them on this machine. */
-export interface Published {
+export interface PortMapping {
   /** Empty for all interfaces. */
   readonly address: string;
   readonly first: number;
@@ -12,15 +12,15 @@ export interface Published {
 }
 
 /** With `network_mode: host`. */
-export const ALL_PORTS: Published = { address: '', first: 0, last: 65_535, firstOnHost: 0 };
+export const ALL_PORTS: PortMapping = { address: '', first: 0, last: 65_535, firstOnHost: 0 };
 
 /** Only TCP ports. `text` replaces the variables in a value. An Error names the port. */
 export function readPorts(
   ports: unknown,
   defaultAddress: string,
   text: (value: string) => string,
-): Published[] {
-  const read = (value: unknown) => text(textOf('ports', value)).trim();
+): PortMapping[] {
+  const read = (value: unknown) => text(stringOf('ports', value)).trim();
   return listOf('ports', ports).flatMap((port) => {
     const { target, published, address, protocol } = isMap(port)
       ? {
@@ -53,7 +53,7 @@ function rangeOf(text: string, written: string): [first: number, last: number] {
 }
 
 /** The addresses on this machine at which a port of the container is published. */
-export const publicationsOf = (ports: readonly Published[], port: number) =>
+export const hostBindingsOf = (ports: readonly PortMapping[], port: number) =>
   ports
     .filter(({ first, last }) => first <= port && port <= last)
     .map(({ address, first, firstOnHost }) => ({
@@ -62,7 +62,7 @@ export const publicationsOf = (ports: readonly Published[], port: number) =>
     }));
 
 /** Whether one of the entries takes this port of this machine. */
-export const takesPort = (ports: readonly Published[], port: number): boolean =>
+export const usesHostPort = (ports: readonly PortMapping[], port: number): boolean =>
   ports.some(
     ({ first, last, firstOnHost = 0 }) =>
       firstOnHost > 0 && firstOnHost <= port && port <= firstOnHost + last - first,

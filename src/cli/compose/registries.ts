@@ -9,7 +9,7 @@ import { registryService } from '../container/registry/settings';
 import type { PlacedNode } from './addresses';
 import { clustersOf, runsRegistry } from './brokers';
 import type { Service } from './file';
-import { publicationsOf } from './ports';
+import { hostBindingsOf } from './ports';
 
 type Pairs = [setting: string, value: string][];
 
@@ -55,7 +55,7 @@ function assign(service: Service, nodes: readonly PlacedNode[], hosted: Map<Plac
 
 /** The first port that the file publishes. Without one, a requested registry gets a free port. */
 function published(service: Service, ports: readonly number[], isWanted: boolean): Pairs {
-  const [place] = ports.flatMap((port) => publicationsOf(service.ports, port));
+  const [place] = ports.flatMap((port) => hostBindingsOf(service.ports, port));
   if (place === undefined && !isWanted) return [];
   // It may have no authentication, so only a file that names an address opens it to other machines.
   const host: Pairs = place?.address ? [[REGISTRY_HOST, place.address]] : [];

@@ -69,21 +69,21 @@ export async function containerCommand(
   // A closed standard output loses log lines, but must not stop the broker.
   process.stdout.on('error', () => undefined);
   const variables = await withCommandOutputs(environment, log);
-  const containerNow = (): Container => ({
+  const readContainer = (): Container => ({
     variables,
     locate: (path) => path,
     // Kafka reads only a file that its command names, so the variables merely complete it.
     file: file === undefined ? undefined : new Map(),
     overrides: merge(file === undefined ? new Map() : readProperties(file), overrides),
   });
-  if (target !== undefined) return writeSettings(target, containerNow(), log);
+  if (target !== undefined) return writeSettings(target, readContainer(), log);
 
   const { OTTLA_READY_FILE: readyFile } = environment;
   // A container that is restarted can still have the file of its last run.
   if (readyFile) rmSync(readyFile, { force: true });
   await runInitScripts(variables);
   warnOfUnsupportedFeatures(variables, log);
-  const { plan: given, zookeeper } = translate(containerNow(), log);
+  const { plan: given, zookeeper } = translate(readContainer(), log);
   warnOfBitnamiPort(given, variables, log);
   // Startup does not wait for DNS.
   void warnOfClosedPorts(given, log);

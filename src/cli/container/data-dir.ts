@@ -48,8 +48,8 @@ export function inUserVolume(given: string, mounts: Mounts, log: Logger): string
   if (!mounts.ofImage.includes(KAFKA_VOLUME)) return given;
   const path = posix.resolve(given);
   // A new data directory must be empty, but this one contains the anonymous volume's mount point.
-  const isAround = path === dirname(KAFKA_VOLUME) && !existsSync(`${path}/meta.properties`);
-  const dir = isAround ? KAFKA_VOLUME : path;
+  const isParent = path === dirname(KAFKA_VOLUME) && !existsSync(`${path}/meta.properties`);
+  const dir = isParent ? KAFKA_VOLUME : path;
   if (mountOf(dir, [...mounts.ofUser, KAFKA_VOLUME]) !== KAFKA_VOLUME) return given;
   const volume = mountOf(dir, mounts.ofUser);
   if (volume === undefined) return dir;

@@ -57,7 +57,7 @@ function bitnamiCoreVariables(variables: Variables): { name: string; isNeeded: b
     CFG_LISTENERS: has('LISTENERS') || (hasAddress && !has('PROCESS_ROLES')),
   })
     .filter(([name]) => has(name))
-    .map(([name, isTold]) => ({ name: `KAFKA_${name}`, isNeeded: !isTold }));
+    .map(([name, isOverridden]) => ({ name: `KAFKA_${name}`, isNeeded: !isOverridden }));
 }
 
 /**

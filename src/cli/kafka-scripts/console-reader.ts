@@ -9,7 +9,7 @@ import { type Arguments, string, UsageError } from './arguments';
 import { CONNECTION_OPTIONS } from './connection';
 import { deprecatedAmong, fileOf, pairsOf, type Renamed } from './console-options';
 import { ToolError } from './java-errors';
-import { formatterOf, type Printed } from './message-formatter';
+import { formatterOf, type PrintableMessage } from './message-formatter';
 import type { ToolContext } from './tool';
 
 const PROPERTY: Renamed = ['command-property', 'consumer-property'];
@@ -72,7 +72,7 @@ export function groupOf(args: Arguments, properties: Properties): string | undef
 }
 
 /** As in the originals, the exit code is 0 after a timeout, and after an error response. */
-export async function printMessages<Message extends Printed>(
+export async function printMessages<Message extends PrintableMessage>(
   args: Arguments,
   { print, write, isOutputClosed, warn, onStop, open }: ToolContext,
   consumer: Consumer<Message>,
@@ -155,7 +155,7 @@ function formatOf(args: Arguments, skipsErrors: boolean, warn: ToolContext['warn
       ...pairsOf(args, FORMATTER_PROPERTY),
     ]),
   );
-  return (message: Printed): Buffer | undefined => {
+  return (message: PrintableMessage): Buffer | undefined => {
     try {
       return format(message);
     } catch (error) {

@@ -7,10 +7,10 @@ import { deleteOffsets } from '../../tools/admin/offsets';
 import { partitionsOf } from '../../tools/admin/partitions';
 import type { topicSelections } from '../shared/values';
 import {
+  AUTO_WIDTH,
   asResponseError,
   columns,
   errorLine,
-  GROWING,
   groupsOfType,
   type Kind,
 } from './groups-shared';
@@ -32,7 +32,7 @@ export async function deletionErrors(
   const states = new Map(
     (await groupsOfType(client, kind)).map(({ group, state }) => [group, state]),
   );
-  const obstacleOf = (group: string): string => {
+  const errorOf = (group: string): string => {
     if (states.has(group)) {
       const name = kind === 'share' ? 'Share' : 'Streams';
       return `${ERRORS}.GroupNotEmptyException: ${name} group '${group}' is not EMPTY.`;
@@ -42,8 +42,8 @@ export async function deletionErrors(
       : `java.lang.IllegalArgumentException: Group '${group}' does not exist ` +
           'or is not a streams group.';
   };
-  const hindered = groups.filter((group) => states.get(group) !== 'Empty');
-  return new Map(hindered.map((group) => [group, obstacleOf(group)]));
+  const undeletable = groups.filter((group) => states.get(group) !== 'Empty');
+  return new Map(undeletable.map((group) => [group, errorOf(group)]));
 }
 
 /** Deletes the groups that are not in `errors`, prints the result, and returns the deleted ones. */
@@ -52,12 +52,12 @@ export async function deleteGroups(
   kind: Kind,
   groups: readonly string[],
   print: ToolContext['print'],
-  obstacles = new Map<string, string>(),
+  errors = new Map<string, string>(),
 ): Promise<string[]> {
   const deleted: string[] = [];
   const failures: string[] = [];
   for (const group of inHashOrder(groups)) {
-    const reason = obstacles.get(group) ?? (await failureToDelete(client, group));
+    const reason = errors.get(group) ?? (await failureToDelete(client, group));
     if (reason === undefined) deleted.push(group);
     else failures.push(`* Group '${group}' could not be deleted due to: ${reason}`);
   }
@@ -120,7 +120,7 @@ export async function deleteCommittedOffsets(
     summary,
     '',
     ...columns(rows, [
-      ['TOPIC', GROWING, ({ topic }) => topic],
+      ['TOPIC', AUTO_WIDTH, ({ topic }) => topic],
       ['PARTITION', 10, ({ partition }) => partition],
       ['STATUS', 15, ({ error }) => (error ? `Error: ${javaException(error, '')}` : 'Successful')],
     ]),

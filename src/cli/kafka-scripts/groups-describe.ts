@@ -5,7 +5,7 @@ import { progressOf } from '../../tools/admin/group-progress';
 import { describeAnyGroup, type GroupDescription, type Member } from '../../tools/admin/groups';
 import { committedOffsets } from '../../tools/admin/offsets';
 import type { Arguments } from './arguments';
-import { assignmentText, columns, consumerGroup, GROWING, hostOf, when } from './groups-shared';
+import { AUTO_WIDTH, assignmentText, columns, consumerGroup, hostOf, when } from './groups-shared';
 import { byCodeUnits } from './java-order';
 import type { ToolContext } from './tool';
 
@@ -56,8 +56,8 @@ async function offsetTable(found: GroupDescription, isVerbose: boolean, client: 
     .sort((a, b) => a.rank - b.rank || byCodeUnits(a.topic, b.topic) || a.partition - b.partition);
   if (rows.length === 0) return [];
   return columns(rows, [
-    ['GROUP', GROWING, () => group],
-    ['TOPIC', GROWING, ({ topic }) => topic],
+    ['GROUP', AUTO_WIDTH, () => group],
+    ['TOPIC', AUTO_WIDTH, ({ topic }) => topic],
     ['PARTITION', 10, ({ partition }) => partition],
     ...when<(typeof rows)[0]>(isVerbose, ['LEADER-EPOCH', 15, ({ epoch }) => epoch]),
     ['CURRENT-OFFSET', 15, ({ committed }) => committed],
@@ -68,8 +68,8 @@ async function offsetTable(found: GroupDescription, isVerbose: boolean, client: 
       15,
       ({ committed, end }) => (committed === null || end === null ? null : end - committed),
     ],
-    ['CONSUMER-ID', GROWING, ({ member }) => member?.memberId],
-    ['HOST', GROWING, ({ member }) => member && hostOf(member)],
+    ['CONSUMER-ID', AUTO_WIDTH, ({ member }) => member?.memberId],
+    ['HOST', AUTO_WIDTH, ({ member }) => member && hostOf(member)],
     ['CLIENT-ID', 0, ({ member }) => member?.clientId],
   ]);
 }
@@ -77,21 +77,21 @@ async function offsetTable(found: GroupDescription, isVerbose: boolean, client: 
 function memberTable({ group, members, assignmentEpoch }: GroupDescription, isVerbose: boolean) {
   const isMigrating = [true, false].every((kind) => members.some((one) => one.isClassic === kind));
   return columns(members, [
-    ['GROUP', GROWING, () => group],
-    ['CONSUMER-ID', GROWING, ({ memberId }) => memberId],
+    ['GROUP', AUTO_WIDTH, () => group],
+    ['CONSUMER-ID', AUTO_WIDTH, ({ memberId }) => memberId],
     ...when<Member>(
       members.some(({ instanceId }) => instanceId),
-      ['GROUP-INSTANCE-ID', { least: 17 }, ({ instanceId }) => instanceId ?? ''],
+      ['GROUP-INSTANCE-ID', { min: 17 }, ({ instanceId }) => instanceId ?? ''],
     ),
-    ['HOST', GROWING, hostOf],
-    ['CLIENT-ID', GROWING, ({ clientId }) => clientId],
+    ['HOST', AUTO_WIDTH, hostOf],
+    ['CLIENT-ID', AUTO_WIDTH, ({ clientId }) => clientId],
     ['#PARTITIONS', isVerbose ? 15 : 16, ({ assignment }) => assignment.length],
     ...when<Member>(
       isVerbose,
       ['CURRENT-EPOCH', 15, ({ epoch }) => epoch],
-      ['CURRENT-ASSIGNMENT', { least: 20 }, ({ assignment }) => assignmentText(assignment)],
+      ['CURRENT-ASSIGNMENT', { min: 20 }, ({ assignment }) => assignmentText(assignment)],
       ['TARGET-EPOCH', 15, () => assignmentEpoch],
-      ['TARGET-ASSIGNMENT', { least: 20 }, (one) => assignmentText(one.targetAssignment)],
+      ['TARGET-ASSIGNMENT', { min: 20 }, (one) => assignmentText(one.targetAssignment)],
     ),
     ...when<Member>(isVerbose && isMigrating, ['UPGRADED', 0, ({ isClassic }) => !isClassic]),
   ]);
@@ -102,8 +102,8 @@ async function stateTable(found: GroupDescription, isVerbose: boolean, client: C
   return columns(
     [found],
     [
-      ['GROUP', GROWING, ({ group }) => group],
-      ['COORDINATOR (ID)', { least: 25 }, () => `${host}:${port}  (${id})`],
+      ['GROUP', AUTO_WIDTH, ({ group }) => group],
+      ['COORDINATOR (ID)', { min: 25 }, () => `${host}:${port}  (${id})`],
       ['ASSIGNMENT-STRATEGY', 20, ({ assignor }) => assignor || null],
       ['STATE', 20, ({ state }) => state],
       ...when<GroupDescription>(

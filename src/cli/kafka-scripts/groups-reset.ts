@@ -11,7 +11,7 @@ import { committedOffsets, planOffsets } from '../../tools/admin/offsets';
 import { type PartitionState, type Position, partitionsOf } from '../../tools/admin/partitions';
 import { topicSelections } from '../shared/values';
 import { type Arguments, flag, integerOf, string, UsageError } from './arguments';
-import { columns, errorLine, GROWING, type Kind } from './groups-shared';
+import { AUTO_WIDTH, columns, errorLine, type Kind } from './groups-shared';
 import { javaMessage, ToolError } from './java-errors';
 import { inHashOrder, partitionHash } from './java-order';
 import type { ToolContext } from './tool';
@@ -87,7 +87,7 @@ export function resetTable(rows: readonly ResetRow[], groups: readonly string[],
   const widest = groups.reduce((width, { length }) => Math.max(width, length), 15);
   const table = columns(rows, [
     ['GROUP', isFixed ? 30 : widest, ({ group }) => group],
-    ['TOPIC', isFixed ? 30 : GROWING, ({ topic }) => topic],
+    ['TOPIC', isFixed ? 30 : AUTO_WIDTH, ({ topic }) => topic],
     ['PARTITION', 10, ({ partition }) => partition],
     ['NEW-OFFSET', isFixed ? 15 : 0, ({ newOffset }) => newOffset],
   ]);

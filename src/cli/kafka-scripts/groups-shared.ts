@@ -112,7 +112,7 @@ export function listOf(
     const rows = groups.filter(({ state }) => states.includes(state));
     await print(
       ...columns(rows, [
-        ['GROUP', GROWING, ({ group }) => group],
+        ['GROUP', AUTO_WIDTH, ({ group }) => group],
         ['STATE', 0, ({ state }) => state],
       ]),
     );
@@ -145,7 +145,7 @@ export async function stateOf(client: ClusterClient, kind: 'share' | 'streams', 
 /** A number is a fixed width, which long values exceed. With `min`, the column grows to fit. */
 type Column<Row> = readonly [
   heading: string,
-  width: number | { readonly least: number },
+  width: number | { readonly min: number },
   cellOf: (row: Row) => string | number | boolean | null | undefined,
 ];
 
@@ -156,7 +156,7 @@ export function columns<Row>(rows: readonly Row[], all: readonly Column<Row>[]):
     const length =
       typeof width === 'number'
         ? width
-        : values.reduce((widest, value) => Math.max(widest, value.length), width.least);
+        : values.reduce((widest, value) => Math.max(widest, value.length), width.min);
     return [heading, ...values].map((value) => value.padEnd(length));
   });
   return Array.from({ length: rows.length + 1 }, (_line, at) =>
@@ -164,7 +164,7 @@ export function columns<Row>(rows: readonly Row[], all: readonly Column<Row>[]):
   );
 }
 
-export const GROWING = { least: 15 };
+export const AUTO_WIDTH = { min: 15 };
 
 export const when = <Row>(isShown: boolean, ...some: Column<Row>[]) => (isShown ? some : []);
 

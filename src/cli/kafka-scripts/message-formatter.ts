@@ -6,7 +6,7 @@ import { isTrue } from './console-options';
 import { ToolError } from './java-errors';
 
 /** Only share groups count deliveries. */
-export type Printed = Received & { readonly deliveryCount?: number };
+export type PrintableMessage = Received & { readonly deliveryCount?: number };
 
 type Part = Buffer | string;
 type Deserializer = (bytes: Buffer) => Part;
@@ -28,14 +28,14 @@ const DESERIALIZERS = new Map<string, Deserializer>([
 ]);
 
 /** Throws a UsageError. The function throws a ToolError if deserialization fails. */
-export function formatterOf(properties: Properties): (message: Printed) => Buffer {
+export function formatterOf(properties: Properties): (message: PrintableMessage) => Buffer {
   const [key, value, header] = [
     deserializerOf(properties, 'key.deserializer'),
     deserializerOf(properties, 'value.deserializer'),
     deserializerOf(properties, 'headers.deserializer'),
   ];
   const betweenHeaders = properties.get('headers.separator') ?? ',';
-  const all: Readonly<Record<string, (message: Printed) => Part[]>> = {
+  const all: Readonly<Record<string, (message: PrintableMessage) => Part[]>> = {
     timestamp: ({ record }) => [`${record.timestampType}:${record.exactTimestamp}`],
     partition: ({ partition }) => [`Partition:${partition}`],
     offset: ({ record }) => [`Offset:${record.offset}`],

@@ -11,6 +11,7 @@ import { type Arguments, string } from './arguments';
 import { deleteGroups, deletionErrors } from './groups-delete';
 import { ALL_TOPICS_OPTION, csvOf, RESET_OPTIONS, resetTable, resetterOf } from './groups-reset';
 import {
+  AUTO_WIDTH,
   asResponseError,
   assignmentText,
   checkGroupOptions,
@@ -18,7 +19,6 @@ import {
   errorLine,
   failureLine,
   GROUP_OPTIONS,
-  GROWING,
   type GroupAction,
   hostOf,
   listOf,
@@ -111,8 +111,8 @@ async function offsetTable({ group }: GroupDescription, isVerbose: boolean, clie
   const known = (name: 'leaderEpoch' | 'offset' | 'lag') => (row: Row) =>
     Math.min(row.offset, row[name]) < 0 ? null : row[name];
   return columns(rows, [
-    ['GROUP', GROWING, () => group],
-    ['TOPIC', GROWING, ({ topic }) => topic],
+    ['GROUP', AUTO_WIDTH, () => group],
+    ['TOPIC', AUTO_WIDTH, ({ topic }) => topic],
     ['PARTITION', 10, ({ partition }) => partition],
     ...when<Row>(isVerbose, ['LEADER-EPOCH', 13, known('leaderEpoch')]),
     ['START-OFFSET', 13, known('offset')],
@@ -124,10 +124,10 @@ function memberTable({ group, members }: GroupDescription, isVerbose: boolean) {
   if (members.length === 0) return [];
   const rows = [...members].sort((a, b) => byCodeUnits(a.memberId, b.memberId));
   return columns(rows, [
-    ['GROUP', GROWING, () => group],
-    ['CONSUMER-ID', GROWING, ({ memberId }) => memberId],
-    ['HOST', GROWING, hostOf],
-    ['CLIENT-ID', GROWING, ({ clientId }) => clientId],
+    ['GROUP', AUTO_WIDTH, () => group],
+    ['CONSUMER-ID', AUTO_WIDTH, ({ memberId }) => memberId],
+    ['HOST', AUTO_WIDTH, hostOf],
+    ['CLIENT-ID', AUTO_WIDTH, ({ clientId }) => clientId],
     ['#PARTITIONS', 12, ({ assignment }) => assignment.length],
     ...when<Member>(isVerbose, ['MEMBER-EPOCH', 13, ({ epoch }) => epoch]),
     ['ASSIGNMENT', 0, ({ assignment }) => assignmentText(assignment) ?? ''],
@@ -139,8 +139,8 @@ async function stateTable(found: GroupDescription, isVerbose: boolean, client: C
   return columns(
     [found],
     [
-      ['GROUP', GROWING, ({ group }) => group],
-      ['COORDINATOR (ID)', { least: 25 }, () => `${host}:${port}  (${id})`],
+      ['GROUP', AUTO_WIDTH, ({ group }) => group],
+      ['COORDINATOR (ID)', { min: 25 }, () => `${host}:${port}  (${id})`],
       ['STATE', 15, ({ state }) => state],
       ...when<GroupDescription>(
         isVerbose,
@@ -166,7 +166,7 @@ async function deleteOffsets(client: ClusterClient, group: string, given: readon
     return error ? `Error: ${javaMessage(error, '')}` : 'Successful';
   };
   const table = columns(topics, [
-    ['TOPIC', GROWING, (topic) => topic],
+    ['TOPIC', AUTO_WIDTH, (topic) => topic],
     ['STATUS', 0, statusOf],
   ]);
   const summary = results instanceof ResponseError ? [errorLine(javaMessage(results, ''))] : [];

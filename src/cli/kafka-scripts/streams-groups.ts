@@ -30,12 +30,12 @@ import {
   resetterOf,
 } from './groups-reset';
 import {
+  AUTO_WIDTH,
   checkGroupOptions,
   columns,
   errorLine,
   failureLine,
   GROUP_OPTIONS,
-  GROWING,
   type GroupAction,
   listOf,
   runOnGroups,
@@ -149,8 +149,8 @@ async function offsetTable(found: GroupDescription, isVerbose: boolean, client: 
     return { ...range, offset, epoch: leaderEpoch < 0 ? null : leaderEpoch };
   });
   return columns(inHashOrder(rows, partitionHash), [
-    ['GROUP', GROWING, () => found.group],
-    ['TOPIC', GROWING, ({ topic }) => topic],
+    ['GROUP', AUTO_WIDTH, () => found.group],
+    ['TOPIC', AUTO_WIDTH, ({ topic }) => topic],
     ['PARTITION', 10, ({ partition }) => partition],
     ...when<(typeof rows)[number]>(
       isVerbose,
@@ -164,20 +164,20 @@ async function offsetTable(found: GroupDescription, isVerbose: boolean, client: 
 
 function memberTable(found: GroupDescription, isVerbose: boolean) {
   return columns(found.members, [
-    ['GROUP', GROWING, () => found.group],
+    ['GROUP', AUTO_WIDTH, () => found.group],
     ...when<Member>(
       isVerbose,
       ['TARGET-ASSIGNMENT-EPOCH', 25, () => found.assignmentEpoch],
       ['TOPOLOGY-EPOCH', 14, () => found.topology?.epoch],
     ),
-    ['MEMBER', GROWING, ({ memberId }) => memberId],
+    ['MEMBER', AUTO_WIDTH, ({ memberId }) => memberId],
     ...when<Member>(
       isVerbose,
       ['MEMBER-PROTOCOL', 15, ({ isClassic }) => (isClassic ? 'classic' : 'streams')],
       ['MEMBER-EPOCH', 15, ({ epoch }) => epoch],
     ),
-    ['PROCESS', GROWING, ({ processId }) => processId],
-    ['CLIENT-ID', GROWING, ({ clientId }) => clientId],
+    ['PROCESS', AUTO_WIDTH, ({ processId }) => processId],
+    ['CLIENT-ID', AUTO_WIDTH, ({ clientId }) => clientId],
     [
       'ASSIGNMENTS',
       0,
@@ -205,9 +205,9 @@ async function stateTable(found: GroupDescription, isVerbose: boolean, client: C
   return columns(
     [found],
     [
-      ['GROUP', GROWING, ({ group }) => group],
-      ['COORDINATOR (ID)', { least: 25 }, () => `${host}:${port} (${id})`],
-      ['ASSIGNOR', GROWING, ({ assignor }) => assignor],
+      ['GROUP', AUTO_WIDTH, ({ group }) => group],
+      ['COORDINATOR (ID)', { min: 25 }, () => `${host}:${port} (${id})`],
+      ['ASSIGNOR', AUTO_WIDTH, ({ assignor }) => assignor],
       ['STATE', 25, ({ state }) => state],
       ...when<GroupDescription>(
         isVerbose,
@@ -250,12 +250,12 @@ async function remove(
   args: Arguments,
   print: Print,
 ): Promise<void> {
-  const obstacles = await deletionErrors(client, 'streams', groups);
+  const errors = await deletionErrors(client, 'streams', groups);
   const topicsByGroup = new Map<string, readonly string[]>();
   for (const group of args.has(ALL_INTERNAL) ? groups : []) {
-    if (!obstacles.has(group)) topicsByGroup.set(group, await internalTopics(client, group, print));
+    if (!errors.has(group)) topicsByGroup.set(group, await internalTopics(client, group, print));
   }
-  const deleted = await deleteGroups(client, 'streams', groups, print, obstacles);
+  const deleted = await deleteGroups(client, 'streams', groups, print, errors);
   const owners = deleted.filter((group) => topicsByGroup.get(group)?.length);
   const failures: string[] = [];
   for (const group of owners) {

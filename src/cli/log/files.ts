@@ -21,8 +21,8 @@ export const disk = nodeDisk();
 /** Returns the message of an error that a corrupt or unreadable file caused. Throws all others. */
 export function problemOf(error: unknown): string {
   const kinds = [OperatorError, CorruptRecordError, MalformedFrameError, SyntaxError];
-  const isDamage = kinds.some((kind) => error instanceof kind);
-  if (!isDamage && systemErrorCode(error) === undefined) throw error;
+  const isCorruption = kinds.some((kind) => error instanceof kind);
+  if (!isCorruption && systemErrorCode(error) === undefined) throw error;
   return (error as Error).message;
 }
 

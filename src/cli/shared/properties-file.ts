@@ -2,7 +2,7 @@
 import { readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { errorMessage } from '../../base/system-error';
 import type { Properties } from '../../settings/settings';
-import { textOf } from '../../settings/text-file';
+import { decodeTextFile } from '../../settings/text-file';
 import { ExitError, USAGE } from './output';
 
 const PATH_SETTING = /\.(dirs?|location|paths)$/;
@@ -10,7 +10,7 @@ const PATH_SETTING = /\.(dirs?|location|paths)$/;
 export function readProperties(file: string): Properties {
   let text: string;
   try {
-    text = textOf(readFileSync(file));
+    text = decodeTextFile(readFileSync(file));
   } catch (error) {
     throw new ExitError(USAGE, `ottla: cannot read the properties file: ${errorMessage(error)}`);
   }

@@ -75,10 +75,10 @@ export interface Signals {
 export function stopOnSignals(): Signals {
   let running: Pick<KafkaNode, 'stop'> | undefined;
   let endOfStart: NodeJS.Timeout | undefined;
-  let isAsked = false;
+  let isRequested = false;
   const requestStop = (exitCode: number): void => {
-    if (isAsked) return;
-    isAsked = true;
+    if (isRequested) return;
+    isRequested = true;
     if (running !== undefined) void stop(running);
     // The node has not accepted any data, so a crash loses nothing.
     else endOfStart = setTimeout(() => process.exit(exitCode), START_MS).unref();
@@ -89,7 +89,7 @@ export function stopOnSignals(): Signals {
     onNodeStarted(broker) {
       running = broker;
       clearTimeout(endOfStart);
-      if (isAsked) void stop(broker);
+      if (isRequested) void stop(broker);
     },
   };
 }

@@ -112,7 +112,7 @@ export function redpandaNode(
   const security = securityOf(config, listeners, variables);
   const registries = addresses('schema-registry-addr', DEFAULT_REGISTRY_PORT);
   const hasLogins = security.protocols.some(({ protocol }) => protocol !== 'PLAINTEXT');
-  const isTooOpen =
+  const losesSecurity =
     hasTls(config.schema_registry_api_tls) ||
     registries.some(({ authentication }) => authentication === 'http_basic' && !hasLogins);
   const ignored = Object.keys(config).filter(
@@ -129,10 +129,10 @@ export function redpandaNode(
     rpcPort: addresses('rpc-addr', RPC_PORT)[0]?.port ?? RPC_PORT,
     advertisedRpc: addresses('advertise-rpc-addr', RPC_PORT)[0],
     admin: addressesIn(config.admin ?? {}).map((text) => parseAddress('admin', text, ADMIN_PORT)),
-    registries: isTooOpen ? [] : registries,
+    registries: losesSecurity ? [] : registries,
     notes: [
       "Redpanda's HTTP proxy and admin API are not served.",
-      ...(isTooOpen
+      ...(losesSecurity
         ? ['The schema registry is off: TLS is not supported, and HTTP Basic requires SASL.']
         : []),
       ...(ignored.length > 0

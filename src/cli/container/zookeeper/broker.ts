@@ -167,12 +167,12 @@ export class ZooKeeperBroker {
     };
     const mayRunAlone = stored?.was !== 'one-of-several';
     const startMs = clock.monotonicMs();
-    let patienceMs = this.#needsOthers ? timeouts.needsOthers : timeouts.missing;
+    let maxWaitMs = this.#needsOthers ? timeouts.needsOthers : timeouts.missing;
     for (;;) {
-      const findings = await Promise.all(this.#servers.map((server) => this.#probe(server)));
+      const probes = await Promise.all(this.#servers.map((server) => this.#probe(server)));
       let reason = 'the ZooKeeper service does not respond';
-      for (const server of this.#servers.filter((_, index) => findings[index] === 'substitute')) {
-        patienceMs = Number.POSITIVE_INFINITY;
+      for (const server of this.#servers.filter((_, index) => probes[index] === 'substitute')) {
+        maxWaitMs = Number.POSITIVE_INFINITY;
         if (this.#lacksSecret()) {
           throw new OperatorError(
             'With authentication or ACLs, a broker needs a shared secret to join the cluster at ' +
@@ -188,13 +188,13 @@ export class ZooKeeperBroker {
         if (mayRunAlone) return undefined;
         throw this.#withoutController('has lost the metadata of that cluster');
       }
-      if (findings.includes('zookeeper') && !findings.includes('substitute')) {
+      if (probes.includes('zookeeper') && !probes.includes('substitute')) {
         if (mayRunAlone) return undefined;
         throw this.#withoutController('is a real ZooKeeper');
       }
-      if (findings.includes('silent')) patienceMs = Math.max(patienceMs, timeouts.silent);
+      if (probes.includes('silent')) maxWaitMs = Math.max(maxWaitMs, timeouts.silent);
       const waitedMs = clock.monotonicMs() - startMs;
-      if (mayRunAlone && waitedMs >= patienceMs) return undefined;
+      if (mayRunAlone && waitedMs >= maxWaitMs) return undefined;
       if (waitedMs > timeouts.silent) {
         log.recurring('warn', 'waiting for the controller', { connect, reason });
       }
@@ -203,9 +203,9 @@ export class ZooKeeperBroker {
   }
 
   async #probe(server: Address) {
-    const finding = await probe(server);
-    if (finding === 'zookeeper') this.#real.add(server);
-    return finding;
+    const result = await probe(server);
+    if (result === 'zookeeper') this.#real.add(server);
+    return result;
   }
 
   #withoutController(problem: string): OperatorError {

@@ -129,11 +129,11 @@ export class ZooKeeperSubstitute {
 
   async #respond(text: string, socket: Socket, isForServers: boolean, hasSecret: boolean) {
     // Only other servers send large requests, and untrusted ones must be cheap to parse.
-    const isStranger = this.secret !== undefined && !hasSecret;
-    const request: Request | undefined = isStranger && isForServers ? undefined : JSON.parse(text);
+    const isUntrusted = this.secret !== undefined && !hasSecret;
+    const request: Request | undefined = isUntrusted && isForServers ? undefined : JSON.parse(text);
     // As in ZooKeeper, everybody may read the addresses of the brokers.
     const onlyReads = request?.kind === 'list' && request.self === undefined;
-    if (request === undefined || (isStranger && !onlyReads)) {
+    if (request === undefined || (isUntrusted && !onlyReads)) {
       this.platform.log.warnOncePerMinute('rejected a request without the secret', {
         client: plainIp(socket.remoteAddress),
         fix: SET_SECRET,
