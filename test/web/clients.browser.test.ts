@@ -120,7 +120,7 @@ describeInBrowser('the Clients view', () => {
     await page.reload();
     const failure = pane.getByRole('listitem').filter({ hasText: 'UNKNOWN_TOPIC_OR_PARTITION' });
     await failure.getByRole('link', { name: 'odrers' }).waitFor();
-    await pane.getByText('It produces with acks=1').waitFor();
+    await pane.getByText('With acks=1, records can be lost').waitFor();
     await expectAccessible(page);
     await screenshots(page, 'clients-errors');
   });

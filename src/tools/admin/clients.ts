@@ -128,14 +128,14 @@ function hintsOf(connections: readonly ConnectionSummary[]): string[] {
   const uses = (acks: number) => connections.some((one) => one.acks === acks);
   const batches = sumOf(connections, 'batches');
   return [
-    uses(0) && 'It produces with acks=0, so it does not learn of lost records. Set acks=all.',
-    uses(1) && 'It produces with acks=1, so records can be lost when a leader fails. Set acks=all.',
+    uses(0) && 'With acks=0, the producer cannot detect lost records. Set acks=all.',
+    uses(1) && 'With acks=1, records can be lost when a leader fails. Set acks=all.',
     sumOf(connections, 'batchesWithoutProducerId') > 0 &&
-      'It produces without idempotence, so a retry can write a record twice. ' +
+      'The producer is not idempotent, so a retry can write a record twice. ' +
         'Set enable.idempotence=true.',
     batches >= BATCHES_FOR_HINT &&
       sumOf(connections, 'records') === batches &&
-      'Each of its batches has only one record. ' +
+      'The producer sends only one record per batch. ' +
         'For more throughput, raise linger.ms, or do not wait for each record.',
   ].filter((hint) => hint !== false);
 }

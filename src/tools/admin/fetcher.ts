@@ -168,7 +168,7 @@ export class Fetcher {
       const end = this.#cursors.get(partitionName(result))?.end ?? 0;
       // Without this check, the reader would wait forever for an end that no longer exists.
       if (!this.options.follows && (isReadCommitted ? lastStableOffset : highWatermark) < end) {
-        throw new ApiError(Errors.OFFSET_NOT_AVAILABLE, `${name} has become shorter`);
+        throw new ApiError(Errors.OFFSET_NOT_AVAILABLE, `${name} was truncated`);
       }
     }
     return results;

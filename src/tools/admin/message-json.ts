@@ -129,7 +129,7 @@ function int64(digits: string): bigint {
   if (/^-?\d{1,19}$/.test(digits) && BigInt.asIntN(64, BigInt(digits)) === BigInt(digits)) {
     return BigInt(digits);
   }
-  throw new Error('"timestamp" must be milliseconds');
+  throw new Error('"timestamp" must be in milliseconds since the epoch');
 }
 
 const MAX_HEADERS = 1000;

@@ -124,7 +124,7 @@ export class Subscriber {
   async #commit(): Promise<void> {
     if (this.#commitIntervalMs === undefined) return;
     if (!(await this.#member?.commit(this.#fetcher?.cursors.values() ?? []))) {
-      this.options.warn('the group has changed, so another member may read some messages again');
+      this.options.warn('the group rebalanced, so another member may read some messages again');
     }
     this.#commitAtMs = this.client.platform.clock.monotonicMs() + this.#commitIntervalMs;
   }

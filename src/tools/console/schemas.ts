@@ -80,7 +80,7 @@ export const readRegistry = read('/schemas/read', async (context, { query }) => 
   const data = await withRegistry(context, (registry) => registry.request<unknown>('GET', path));
   const items = Array.isArray(data) ? data : [];
   if (items.reduce((sum, item) => sum + String(item).length, 0) <= MAX_LIST_LENGTH) return data;
-  throw new OperatorError('The subjects are too many to show. Use `ottla schemas list`.');
+  throw new OperatorError('There are too many subjects to show. Use `ottla schemas list`.');
 });
 
 /** Whether the subject would accept this schema as its next version, and why not. */

@@ -64,7 +64,7 @@ async function authenticate(
   const encoded = /^Basic +(\S+)$/i.exec(String(headers.authorization))?.[1] ?? '';
   const [, name, password] = /^([^:]+):(.+)$/s.exec(`${Buffer.from(encoded, 'base64')}`) ?? [];
   if (name === undefined || password === undefined) {
-    const message = 'This broker has logins. Send one of its users and passwords with HTTP Basic.';
+    const message = 'Authentication is required. Send a SASL user and password with HTTP Basic.';
     throw new HttpError(401, message, CHALLENGE);
   }
   const attempt = { user: name, clientHost, signal };
@@ -73,8 +73,8 @@ async function authenticate(
   if (signal.aborted) throw new HttpError(400, 'The client has disconnected.');
   const event =
     isValid === false
-      ? 'a client of the schema registry has a wrong user or password'
-      : 'a client of the schema registry tries too many passwords at once';
+      ? 'a schema registry client sent a wrong user or password'
+      : 'a schema registry client has too many concurrent login attempts';
   platform.log.recurring('warn', event, { clientHost }, clientHost);
   await platform.clock.sleep(node.settings.get('connection.failed.authentication.delay.ms'));
   if (isValid === false) throw new HttpError(401, 'The user or the password is wrong.', CHALLENGE);

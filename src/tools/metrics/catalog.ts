@@ -40,7 +40,7 @@ const BROKER = {
     ...PARTITION),
   kafka_cluster_partition_replicascount: gauge(
     'Replicas of the partition. 0 on followers.', ...PARTITION),
-  kafka_log_log_size: gauge('Bytes of this replica.', ...PARTITION),
+  kafka_log_log_size: gauge('Size of this replica in bytes.', ...PARTITION),
   ottla_topic_size_bytes: gauge("Bytes of the topic's replicas on this broker.", 'topic'),
   kafka_log_logmanager_offlinelogdirectorycount: gauge('Log directories that have failed.'),
   kafka_server_brokertopicmetrics_bytesin_total: counter(
@@ -184,7 +184,7 @@ const NODE = {
   kafka_server_raftchannelmetrics_incoming_byte_total: counter(
     'Bytes of the responses from the quorum.'),
   process_cpu_seconds_total: counter('CPU time of the process.'),
-  process_resident_memory_bytes: gauge('Memory of the process.'),
+  process_resident_memory_bytes: gauge('Resident memory of the process.'),
   process_start_time_seconds: gauge('When the process started, in seconds since 1970.'),
   process_open_fds: gauge('Open files and connections. Only on Linux.'),
   process_max_fds: gauge('The limit of open files and connections. Only on Linux.'),

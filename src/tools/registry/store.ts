@@ -393,7 +393,7 @@ function firstBatchOf(changes: readonly Change[]): readonly Change[] {
 
 function tooLarge({ length }: Buffer, otherFix: string) {
   const fix = `Split it with references${otherFix}`;
-  return registryError('tooLarge', `The schema takes ${length} bytes, too many. ${fix}.`);
+  return registryError('tooLarge', `The schema is too large (${length} bytes). ${fix}.`);
 }
 
 /**

@@ -166,7 +166,7 @@ export function updateConfig(state: State, scope: Scope, body: Body) {
     throw registryError('invalidLevel', `Invalid compatibility level. Use ${LEVELS.join(', ')}.`);
   }
   if ((stringIn(body, 'compatibilityPolicy')?.toUpperCase() ?? 'STRICT') !== 'STRICT') {
-    throw unsupported('other compatibility policies than STRICT');
+    throw unsupported('compatibility policies other than STRICT');
   }
   if (stringIn(body, 'validateNewSchemas')?.toLowerCase() === 'false') {
     throw unsupported("turning 'validateNewSchemas' off");

@@ -56,7 +56,7 @@ export async function checkTopic(client: ClusterClient, topic: string, log: Logg
   const ranges = [...(await offsetRanges(client, partitions)).values()];
   const used = ranges.filter(({ start, end }) => start < end);
   if (used.some(({ partition }) => partition !== 0)) {
-    const problem = `The topic ${topic} has records in other partitions than the first`;
+    const problem = `The topic ${topic} has records in partitions other than the first`;
     throw registryError(
       'storeFailed',
       `${problem}. The registry needs one partition. Delete the topic.`,

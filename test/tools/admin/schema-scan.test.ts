@@ -152,7 +152,7 @@ test('a chosen format overrules the schema', async () => {
   const key = Buffer.from('0000019b00000000', 'hex');
   const { rows } = await scan([{ key, value: 'a' }], { formats: ['t:key=long', 't:value=schema'] });
   expect(rows).toMatchObject([
-    { key: { text: '1765231558656' }, value: { decodeError: 'it names no schema' } },
+    { key: { text: '1765231558656' }, value: { decodeError: 'it has no schema id' } },
   ]);
   expect(state.paths).toEqual([]);
 });
@@ -193,7 +193,7 @@ test('a small record that decodes to more than 4 MiB stays bytes', async () => {
   // An array of 8,192 symbols.
   const value = withSchemaId(6, Buffer.concat([Buffer.of(0x80, 0x80, 1), Buffer.alloc(8192 + 1)]));
   const { lines } = await setUp().exported([{ value }]);
-  expect(JSON.parse(lines).valueSchema.problem).toBe('Its fields have more than 4 MiB.');
+  expect(JSON.parse(lines).valueSchema.problem).toBe('The decoded data exceeds 4 MiB.');
 });
 
 test('an export has the fields, and an import of it the same bytes', async () => {

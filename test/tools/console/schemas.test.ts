@@ -57,7 +57,7 @@ test.each([
 
 test('a list of subjects that would fill the memory is rejected', async () => {
   const { read } = setUp(200, JSON.stringify(new Array(1100).fill('s'.repeat(4000))));
-  await expect(read({ resource: 'subjects' })).rejects.toThrow('too many to show');
+  await expect(read({ resource: 'subjects' })).rejects.toThrow('too many subjects to show');
 });
 
 test('without a registry, the console loads none of its code', () => {

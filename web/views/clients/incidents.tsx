@@ -118,7 +118,7 @@ function Remedy({ denial: { remedy, operation, resourceType } }: { denial: Denia
               {pattern} <Name text={acl.name} />
             </>
           )}
-          . It wins over all ACLs that allow. {remedy.args && 'To delete it:'}
+          . A deny ACL overrides all allow ACLs. {remedy.args && 'To delete it:'}
         </p>
       ) : (
         <p>No ACL allows this. {remedy.args && 'To add one:'}</p>

@@ -100,7 +100,7 @@ function Settings({ node }: { node: number }) {
             rows={settings.filter(isShown)}
             keyOf={({ name }) => name}
             maxRows={16}
-            empty="No setting has that in its name."
+            empty="No setting matches."
           />
         )}
       </Loaded>

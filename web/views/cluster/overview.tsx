@@ -210,7 +210,7 @@ function PartitionList({ listed, wanted }: Partitions) {
         rows={listed}
         keyOf={({ topic, partition }) => `${topic} ${partition}`}
         maxRows={12}
-        empty={filter ? 'No topic has that in its name.' : 'There are no topics yet.'}
+        empty={filter ? 'No topic matches.' : 'There are no topics yet.'}
       />
       {wanted > listed.length && (
         <small>

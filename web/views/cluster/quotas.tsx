@@ -171,7 +171,12 @@ function NewQuota() {
           <Field label="Applies to">
             <Select value={type} options={TYPES} onChange={setType} />
           </Field>
-          <TextField label="Name" hint="Empty sets the default." value={who} onInput={setWho} />
+          <TextField
+            label="Name"
+            hint="Leave empty for the default quota."
+            value={who}
+            onInput={setWho}
+          />
         </div>
         <div class="row">
           <Field label="Quota">

@@ -14,7 +14,7 @@ const EFFECTS = {
   latency: ['Latency', 'Delays the response to % by $ ms.', 'Milliseconds', '500'],
   throttle: ['Throttle', 'Throttles the client for $ ms after %.', 'Milliseconds', '500'],
   loseResponse: ['Lose the response', 'Handles %, and closes the connection without a response.'],
-  truncateResponse: ['Cut the response', 'Handles %, and closes the connection mid-response.'],
+  truncateResponse: ['Truncate the response', 'Handles %, and closes the connection mid-response.'],
   resetConnection: ['Reset the connection', 'Resets the connection instead of handling %.'],
   staleMetadata: [
     'Stale metadata',

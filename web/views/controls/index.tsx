@@ -43,9 +43,9 @@ export default function Controls() {
             <Loaded read={status}>{({ faults }) => <FaultList faults={faults} />}</Loaded>
           </Section>
           {status.data && status.data.events.length > 0 && (
-            <Section title="Latest hits and moves">
+            <Section title="Recent fault hits and leader moves">
               <Table
-                label="Latest hits and moves"
+                label="Recent fault hits and leader moves"
                 columns={[
                   { title: 'Time', width: 140, cell: (one) => <Time ms={one.timestamp} isShort /> },
                   { title: 'What happened', cell: (one) => <Name text={one.description} /> },

@@ -30,7 +30,7 @@ export function Topology({ group: { topology } }: { group: Group }) {
         ))}
       </ul>
       <small>
-        The topology has the epoch {epoch}.
+        The topology epoch is {epoch}.
         {subtopologies.length < subtopologyCount &&
           ` These are the first ${subtopologies.length} of ${plural(subtopologyCount, 'part')}.`}
       </small>

@@ -44,7 +44,7 @@ const OUTCOMES = {
   open: ['open transaction', 'Consumers with read_committed wait here until it ends.'],
   unknown: [
     'outcome unknown',
-    'Its transaction has ended. Kafka says how when all earlier ones have ended too.',
+    'The transaction has ended, but its outcome is unknown until all earlier ones end.',
   ],
 } as const;
 

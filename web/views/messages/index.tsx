@@ -100,7 +100,7 @@ export default function Messages() {
       {undecoded > 0 && (
         <Notice tone="warning">
           <strong>The search could not check {plural(undecoded, 'record')}.</strong> The key or the
-          value names a schema, but cannot be decoded.{' '}
+          value has a schema id, but cannot be decoded.{' '}
           {example && <a href={hrefWith({ record: idOf(example), pane: undefined })}>See why</a>}
         </Notice>
       )}

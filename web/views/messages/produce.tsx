@@ -240,7 +240,8 @@ function ProduceForm(props: { topic: string; partition: string; like?: RecordDet
     const isPlain = drafts.every(
       (draft) => draft.format === 'text' || draft.format === 'null' || needsEncoding(draft),
     );
-    if (!isPlain && drafts.some(needsEncoding)) throw new Error('A line has fields or bytes.');
+    if (!isPlain && drafts.some(needsEncoding))
+      throw new Error('One line cannot mix schema fields and raw bytes.');
     const textOf = (name: string, draft: Draft) =>
       isPlain && draft.format === 'text' ? draft.text : base64Of(name, draft);
     const jsonOf = (name: string, draft: Draft) =>

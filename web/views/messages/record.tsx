@@ -156,7 +156,7 @@ function useCommits({ topic, partition, offset }: Found) {
     );
   return {
     'Committed by': (!error && names(true)) || none,
-    'Not yet by': !error && names(false),
+    'Not committed by': !error && names(false),
     'Not checked': Boolean(data?.unknown) && plural(data?.unknown ?? 0, 'group'),
   };
 }

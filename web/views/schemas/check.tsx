@@ -46,7 +46,7 @@ export function Check({ like, level = '' }: { like: Version; level: string | und
           label="New schema"
           rows={14}
           isRequired
-          hint={`${MEANINGS[level] ?? ''} The check registers nothing.`}
+          hint={`${MEANINGS[level] ?? ''} The check does not register the schema.`}
           value={draft.schema}
           onInput={(schema) => setDraft({ ...draft, schema })}
         />

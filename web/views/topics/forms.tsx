@@ -96,8 +96,8 @@ export function AddPartitions(props: { topic: string; current: number; onClose: 
       onSubmit={grow}
       onCancel={onClose}
       effect={
-        'Partitions cannot be removed again. New messages may go to another partition than ' +
-        'older ones with the same key, so their order is no longer certain.'
+        'Partitions cannot be removed later. New messages may go to a different partition than ' +
+        'older ones with the same key, so their order is no longer guaranteed.'
       }
       command={ottlaCommand(['topics', 'alter', topic, '--partitions', partitions])}
     >

@@ -186,7 +186,7 @@ function columnsFor(readers: Readers | undefined, hasTraffic: boolean): (Column<
     },
     {
       title: 'Messages',
-      hint: 'The records of a small topic are counted. A large one shows its offsets',
+      hint: 'The record count of a small topic, or the number of offsets of a large one',
       width: 150,
       isNumber: true,
       cell: (topic) => <Messages {...topic} />,

@@ -191,7 +191,7 @@ function* find(input: Batches, matcher: Matcher | undefined, progress: Progress)
     const outcome = outcomes.get(at);
     try {
       if (batch.baseOffset(bytes, at) < to) {
-        if (isOld) throw new CorruptRecordError('it has the format of Kafka before 0.11');
+        if (isOld) throw new CorruptRecordError('it uses a message format older than Kafka 0.11');
         for (const record of candidates(at)) {
           if (record.offset >= to) break;
           if (record.offset < from || matcher?.matches(record) === false) continue;

@@ -68,7 +68,7 @@ const short = (text: string): string =>
 
 function limitedText(text: string): string {
   if (text.length <= MAX_PRINTED_LENGTH) return text;
-  throw new SchemaError(`As it is printed, it has over ${MAX_PRINTED_LENGTH} characters.`);
+  throw new SchemaError(`The printed schema has over ${MAX_PRINTED_LENGTH} characters.`);
 }
 
 /** By their sources as JSON. The oldest is first. */

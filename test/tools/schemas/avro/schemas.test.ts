@@ -41,7 +41,7 @@ describe('references', () => {
 });
 
 test.each([
-  [record('R', { a: record('R', { a: 'R' }) }), 'The record R is defined in itself.'],
+  [record('R', { a: record('R', { a: 'R' }) }), 'The record R is redefined inside itself.'],
   [record('R', { a: 'Nope' }), 'The type Nope is not defined.'],
   [record('R', { a: 'int' }, { a: 'x' }), 'The field a of R has the default "x", which does not'],
   [record('R', { 'a-b': 'int' }), 'The record R uses the name "a-b".'],

@@ -182,10 +182,10 @@ export class TopicFormats {
     if (schemas === undefined)
       return { ...plain(bytes), format, decodeError: 'there is no registry' };
     const frame = source === 'header' ? undefined : schemas.frameOf(record, source as Part);
-    if (frame === undefined) return { ...plain(bytes), format, decodeError: 'it names no schema' };
+    if (frame === undefined) return { ...plain(bytes), format, decodeError: 'it has no schema id' };
     const { schema, ...result } = schemas.decode(frame, source as Part);
     if ('problem' in result || result.json.length > MAX_DECODED_BYTES) {
-      const decodeError = 'problem' in result ? result.problem : 'Its fields have more than 4 MiB.';
+      const decodeError = 'problem' in result ? result.problem : 'The decoded data exceeds 4 MiB.';
       return { ...plain(bytes), format, schema, decodeError };
     }
     return {
@@ -225,7 +225,7 @@ function uuidOf(bytes: Buffer): string {
 /** What the serializers of Confluent's schema registry write. Only JSON needs no schema. */
 function withSchemaId(bytes: Buffer): string {
   if (bytes.length < SCHEMA_PREFIX_BYTES || bytes[0] !== 0) {
-    throw new FormatError('it does not start with a zero and an id of 4 bytes');
+    throw new FormatError('it does not start with a zero byte and a 4-byte schema id');
   }
   const payload = bytes.subarray(SCHEMA_PREFIX_BYTES);
   const withPayload = (json: string) => `{"schemaId":${bytes.readInt32BE(1)},"payload":${json}}`;

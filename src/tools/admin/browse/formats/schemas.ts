@@ -30,7 +30,7 @@ const MAX_IDS = 1000;
 /** A batch can have a million different ids. */
 const MAX_COUNTED_IDS = 100 * MAX_IDS;
 const TOO_MANY_IDS = {
-  problem: 'The records name so many schemas that ottla did not fetch this one.',
+  problem: 'The records have too many schema ids, so ottla did not fetch this schema.',
 };
 const TOO_SLOW = { problem: 'Decoding this record and its neighbours took too long.' };
 

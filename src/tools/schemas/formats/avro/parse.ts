@@ -110,7 +110,7 @@ export class Parser {
     const earlier = this.#defined.get(name);
     const fields = list.map((field) => this.#field(field, name));
     if (this.#defined.get(name) !== earlier)
-      throw new SchemaError(`${where} is defined in itself.`);
+      throw new SchemaError(`${where} is redefined inside itself.`);
     const names = fields.map((field) => field.name);
     this.#checkNames(names, where);
     rejectDuplicates(names, `${where} has the field`);

@@ -300,7 +300,7 @@ export class Rules {
       const location = { step: `dependencies/${name}`, member: `.${name}` };
       if (before) yield* this.below(child, before, { step: location.step });
       else
-        yield this.differs('DEPENDENCY_SCHEMA_ADDED', 'brings more conditions', 'none', location);
+        yield this.differs('DEPENDENCY_SCHEMA_ADDED', 'has a dependent schema', 'none', location);
     }
   }
 

@@ -113,7 +113,7 @@ export function problemsReading(reader: Side, writer: Side, roles: Roles): Incom
           pair,
           moved.length > 1 ? 'MULTIPLE_FIELDS_MOVED_TO_ONEOF' : 'FIELD_MOVED_TO_EXISTING_ONEOF',
           [name],
-          `In ${roles.reader}, the oneof ${localName(pair.reader)}.${name} takes in ` +
+          `In ${roles.reader}, the oneof ${localName(pair.reader)}.${name} also contains ` +
             `${moved.map((field) => field.name).join(' and ')}, so it has fields that ` +
             `${roles.writer} can set at the same time.`,
         );

@@ -372,7 +372,7 @@ class Decoder {
 
   private bodyOf(occurrence: Occurrence, wireType: WireType, path: string): Uint8Array {
     if (occurrence.wireType === wireType) return occurrence.body;
-    throw new DataError(`${fieldAt(path)} has another type in the record than in the schema.`);
+    throw new DataError(`${fieldAt(path)} has a different type in the record than in the schema.`);
   }
 
   private scalar(type: ScalarType | DescEnum, reader: BinaryReader, path: string): Json {

@@ -77,7 +77,7 @@ class ProtobufSchema implements Schema {
     this.names = namesWith(file);
     this.#normalized = normalize(file, this.names);
     if (this.names.foundLength > MAX_LENGTH_OF_FULL_NAMES) {
-      throw new SchemaError('The schema uses long names too often.');
+      throw new SchemaError('The fully qualified names in the schema are too long in total.');
     }
   }
 

@@ -110,7 +110,7 @@ describe('records in Protobuf', () => {
   test.each([
     ['0a0208', 'The value is cut off'],
     ['0a01081001', 'The field a is cut off'],
-    ['0801', 'The field a has another type in the record'],
+    ['0801', 'The field a has a different type in the record'],
     ['1201ff', 'The field s is a string, but is not UTF-8.'],
     ['00', 'The value is cut off, or is not Protobuf.'],
   ])('the bytes %s are rejected', (hex, message) => {
