@@ -138,7 +138,7 @@ export function withoutContext(name: string): string {
 }
 
 /** For a scope that a request stores something in. */
-export function valid<Name extends Scope>(scope: Name): Name {
+export function validScope<Name extends Scope>(scope: Name): Name {
   if (scope === null) return scope;
   const fits = scope.length > 0 && scope.length <= MAX_SUBJECT_LENGTH;
   if (fits && !/\p{Cc}/u.test(scope) && !RESERVED_SUBJECTS.includes(scope)) return scope;

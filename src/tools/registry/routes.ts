@@ -6,7 +6,7 @@ import { HttpError } from '../http/types';
 import { type Form, SCHEMA_TYPES, SchemaError } from '../schemas/formats/format';
 import { registryError, unsupported } from './errors';
 import type { Registrations } from './registrations';
-import { type Body, schemaRequestOf, valid, versionOf, withoutContext } from './requests';
+import { type Body, schemaRequestOf, validScope, versionOf, withoutContext } from './requests';
 import type { Schemas } from './schemas';
 import {
   guidOf,
@@ -272,7 +272,7 @@ async function listReferrers(call: Call) {
 }
 
 async function register(call: Call) {
-  const [request, subject] = [requestIn(call), valid(subjectIn(call))];
+  const [request, subject] = [requestIn(call), validScope(subjectIn(call))];
   const { store, schemas, mayRead } = call;
   if (!mayRead && request.schema.trim() === '') {
     throw new HttpError(
@@ -331,7 +331,7 @@ async function getConfig(call: Call) {
 }
 
 async function putConfig(call: Call) {
-  const scope = valid(scopeIn(call));
+  const scope = validScope(scopeIn(call));
   const config = await call.store.write((state) => updateConfig(state, scope, call.body));
   return call.mayRead ? config : call.body;
 }
@@ -355,7 +355,7 @@ async function getMode(call: Call) {
 }
 
 function putMode(call: Call) {
-  const scope = valid(scopeIn(call));
+  const scope = validScope(scopeIn(call));
   return call.store.write((state) =>
     inTurns(call.clock, updateMode(state, scope, call.body, flag(call, 'force'))),
   );

@@ -5,8 +5,8 @@ import { nextTurn } from '../../base/next-turn';
 import type { StepClock } from '../../base/steps';
 import {
   type Form,
-  type Identified,
   SchemaError,
+  type SchemaIdentity,
   type SchemaSource,
 } from '../schemas/formats/format';
 import { type Reference, sourceOf } from '../schemas/references';
@@ -39,7 +39,7 @@ const MAX_QUOTED_LENGTH = 10_000;
 const [NEW, OLD] = ['the new schema', 'the old schema'];
 
 /** The schema of a request. One whose text the subject already has is not parsed. */
-type Parsed = Content & Partial<Pick<Identified, 'identity' | 'validationError'>>;
+type Parsed = Content & Partial<Pick<SchemaIdentity, 'identity' | 'validationError'>>;
 
 /** The results of `#keyOf`, so that each version is parsed once. */
 const keys = new WeakMap<Version, string | undefined>();

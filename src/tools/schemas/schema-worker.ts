@@ -30,9 +30,9 @@ export const schemaTask: OffloadTask<
     return sourceLength(input[0] as SchemaSource) > MAX_SMALL_LENGTH;
   },
   work({ job, input }) {
-    const { JOBS, withinTime }: typeof Work = require('./formats/jobs');
+    const { JOBS, withTimeLimit }: typeof Work = require('./formats/jobs');
     try {
-      return { output: withinTime(() => Reflect.apply(JOBS[job], undefined, input)) };
+      return { output: withTimeLimit(() => Reflect.apply(JOBS[job], undefined, input)) };
     } catch (error) {
       // An error loses its class on the way to another process.
       if (error instanceof SchemaError) return { invalid: error.message };

@@ -3,7 +3,7 @@ import { GROUP_RECORDS } from '../../../src/group/records';
 import { buildBatch, type RecordIn } from '../../../src/protocol/records/builder';
 import { recordCodec } from '../../../src/state-machine/record-codec';
 import { parseFormatChoice } from '../../../src/tools/admin/browse/formats/formats';
-import { type Reader, runOn } from '../../../src/tools/admin/browse/read';
+import { type Reader, runScanTask } from '../../../src/tools/admin/browse/read';
 import { type Row, scanTask } from '../../../src/tools/admin/browse/scan';
 
 interface Query {
@@ -257,7 +257,7 @@ test('all readers together use one worker thread, also after a task has failed',
   const bytes = buildBatch([{ timestamp: 0, value: 'a' }], { compression: 'gzip' });
   const readers = [1, 2, 3].map(() => ({ ...shared, filter: { conditions: [] }, formats: [] }));
   const scans = readers.map((reader) =>
-    runOn(reader as unknown as Reader, scanTask, { bytes } as never),
+    runScanTask(reader as unknown as Reader, scanTask, { bytes } as never),
   );
   const results = await Promise.allSettled(scans);
   expect(results).toMatchObject(Array(3).fill({ reason: { message: 'the worker is lost' } }));

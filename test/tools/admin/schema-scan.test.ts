@@ -6,7 +6,7 @@ import type { Clock, OffloadTask, Requester } from '../../../src/platform/platfo
 import { WorkerCrashError } from '../../../src/platform/worker-lost-error';
 import { buildBatch, type RecordIn } from '../../../src/protocol/records/builder';
 import { parseFormatChoice } from '../../../src/tools/admin/browse/formats/formats';
-import { type Reader, runOn } from '../../../src/tools/admin/browse/read';
+import { type Reader, runScanTask } from '../../../src/tools/admin/browse/read';
 import { exportTask, scanTask } from '../../../src/tools/admin/browse/scan';
 import { SchemaLookup } from '../../../src/tools/admin/browse/schema-lookup';
 import { messageFromJson } from '../../../src/tools/admin/message-json';
@@ -17,7 +17,7 @@ import { withSchemaId } from '../../../src/tools/schemas/frame';
 
 jest.mock('../../../src/tools/schemas/formats/jobs', () => {
   const actual = jest.requireActual('../../../src/tools/schemas/formats/jobs');
-  return { ...actual, withinTime: jest.fn(actual.withinTime) };
+  return { ...actual, withTimeLimit: jest.fn(actual.withTimeLimit) };
 });
 
 const GUID = '00112233-4455-6677-8899-aabbccddeeff';
@@ -77,11 +77,11 @@ function setUp() {
     state,
     scan(records: Omit<RecordIn, 'timestamp'>[], query: Query = {}) {
       const [reader, input] = argumentsOf(records, query);
-      return runOn(reader, scanTask, { ...input, limit: query.limit ?? 100, keeps: 'last' });
+      return runScanTask(reader, scanTask, { ...input, limit: query.limit ?? 100, keeps: 'last' });
     },
     exported(records: Omit<RecordIn, 'timestamp'>[]) {
       const [reader, input] = argumentsOf(records, {});
-      return runOn(reader, exportTask, input);
+      return runScanTask(reader, exportTask, input);
     },
   };
 }
@@ -170,7 +170,7 @@ test('an unresponsive registry is queried once, and again ten seconds later', as
 });
 
 test('records whose decoding exceeds the time limit are listed as bytes', async () => {
-  jest.mocked(work.withinTime).mockImplementationOnce(() => {
+  jest.mocked(work.withTimeLimit).mockImplementationOnce(() => {
     throw new SchemaError('Too slow.');
   });
   const { rows } = await setUp().scan([{ value: order(0) }]);

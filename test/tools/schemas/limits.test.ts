@@ -4,7 +4,7 @@ import { nodeClock } from '../../../src/platform/node-clock';
 import { WorkerCrashError } from '../../../src/platform/worker-lost-error';
 import { RegistryClient } from '../../../src/tools/schemas/client';
 import type { SchemaType } from '../../../src/tools/schemas/formats/format';
-import { withinTime } from '../../../src/tools/schemas/formats/jobs';
+import { withTimeLimit } from '../../../src/tools/schemas/formats/jobs';
 import { RecordCodec } from '../../../src/tools/schemas/records';
 import { MAX_REFERENCES, sourceOf } from '../../../src/tools/schemas/references';
 import { SchemaWorker } from '../../../src/tools/schemas/schema-worker';
@@ -31,7 +31,7 @@ const codecOf = (schema: unknown, threads = offload) => {
 
 test('a job that overflows the stack rejects the schema', () => {
   const endless = (): number => endless() + 1;
-  expect(() => withinTime(endless)).toThrow('The schema is too complex');
+  expect(() => withTimeLimit(endless)).toThrow('The schema is too complex');
 });
 
 test('a worker without memory rejects the schema, and ends the decoding', async () => {

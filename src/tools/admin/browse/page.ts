@@ -11,7 +11,7 @@ import {
   type Undecoded,
   undecodedIn,
 } from './merge';
-import { fetchBatches, MAX_FETCH_BYTES, type Reader, runOn } from './read';
+import { fetchBatches, MAX_FETCH_BYTES, type Reader, runScanTask } from './read';
 import { exportTask, type Row } from './scan';
 import { hasRecords, lookUp, problemsIn, type Source } from './sources';
 
@@ -198,7 +198,7 @@ export async function* exportLines(reader: Reader, sources: readonly Source[]) {
       const batches = await fetchBatches(reader.client, source, from, MAX_FETCH_BYTES);
       if (batches.aborted === undefined) break;
       const input = { ...batches, topic, partition, from, to, filter, formats };
-      const { lines, next, problem, undecoded } = await runOn(reader, exportTask, input);
+      const { lines, next, problem, undecoded } = await runScanTask(reader, exportTask, input);
       yield { lines, undecoded };
       if (problem !== undefined) throw unreadable(`${name} near offset ${next - 1}`, problem);
       from = Math.max(next, from + 1);

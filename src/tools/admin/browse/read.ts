@@ -63,7 +63,7 @@ export async function fetchBatches(
 }
 
 /** Runs a task for those of the batches that start before `to`, in its own event loop turn. */
-export function runOn<Input extends Batches, Output extends Progress>(
+export function runScanTask<Input extends Batches, Output extends Progress>(
   reader: Reader,
   task: OffloadTask<Input, Output>,
   input: Input,
@@ -157,7 +157,7 @@ export async function readRows(
   const firstOffset = first === undefined ? range.from : batch.baseOffset(bytes, first);
   const from = Math.max(floor, Math.min(firstOffset, range.from));
   const input = { topic, partition, bytes, aborted, from, to, filter, formats, columns, ...wanted };
-  const scanned = await runOn(reader, scanTask, input);
+  const scanned = await runScanTask(reader, scanTask, input);
   await markOpen(client, target, scanned.rows);
   const isEmpty = first === undefined || batch.magic(bytes, first) < 2;
   return {

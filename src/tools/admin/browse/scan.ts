@@ -165,7 +165,7 @@ function taskOf<Input extends Batches, Output extends Progress>(
       schemas && new (require('./formats/schemas') as typeof WithSchemas).SchemaDecoder(schemas);
     const formats = new TopicFormats(topic, input.formats, decoder);
     const run = () => scan(input, new Matcher(filter, partition, formats));
-    const output = decoder?.withinTime(run) ?? run();
+    const output = decoder?.withTimeLimit(run) ?? run();
     if (!decoder?.needsSchemas) return output;
     // With more schemas, the filter can reach records and parts that it has not read this time.
     return { ...output, needed: decoder.idsIn(allRecords(input)) };

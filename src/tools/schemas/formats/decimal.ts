@@ -68,7 +68,7 @@ export function isMultiple(value: Decimal, divisor: Decimal): boolean {
 }
 
 /** `bytes` are the unscaled value in two's complement, with the highest byte first. */
-export function shownDecimal(bytes: Buffer, scale: number): string | undefined {
+export function formatDecimalBytes(bytes: Buffer, scale: number): string | undefined {
   if (bytes.length === 0 || 2 * bytes.length + Math.abs(scale) > MAX_DIGITS) return undefined;
   const unscaled = BigInt.asIntN(8 * bytes.length, BigInt(`0x${bytes.toString('hex')}`));
   return scale < 0 ? `${unscaled}E+${-scale}` : plainText({ unscaled, scale });

@@ -47,7 +47,7 @@ export interface Incompatibility {
 }
 
 /** What a lookup needs to know about a schema. */
-export interface Identified {
+export interface SchemaIdentity {
   /** In the requested form. */
   readonly text: string;
   /** Equal for the schemas that a lookup treats as the same. */
@@ -60,7 +60,7 @@ export interface Identified {
 export interface Schema {
   print(form: Form): string;
   /** Also throws a SchemaError if ottla can read the schema, but Confluent's registry cannot. */
-  identify(form: Form): Identified;
+  identify(form: Form): SchemaIdentity;
   /** Why this schema cannot read all data of `writer`, which has the same format. */
   problemsReading(writer: this, roles: Roles): Incompatibility[];
   /**
@@ -90,7 +90,7 @@ export class DataError extends Error {
 }
 
 /** Each name inside a namespace or a URI repeats it, so a long one could fill the memory. */
-export function limitedName(name: string): string {
+export function checkedName(name: string): string {
   if (name.length <= MAX_NAME_LENGTH) return name;
   throw new SchemaError(`The name ${name.slice(0, 40)}… has over ${MAX_NAME_LENGTH} characters.`);
 }

@@ -10,10 +10,10 @@ import type { ValueType } from '../../../base/value-types';
 import {
   DataError,
   type Form,
-  type Identified,
   type Roles,
   type Schema,
   SchemaError,
+  type SchemaIdentity,
   type SchemaSource,
   type SchemaType,
 } from './format';
@@ -48,7 +48,7 @@ const context = createContext();
  * V8 interrupts the code wherever it is, also inside a regular expression. Throws a SchemaError
  * then, and if the stack overflows or a string gets too long.
  */
-export function withinTime<Result>(work: () => Result): Result {
+export function withTimeLimit<Result>(work: () => Result): Result {
   try {
     return call.runInContext(Object.assign(context, { work }), { timeout: TIME_LIMIT_MS });
   } catch (error) {
@@ -93,7 +93,7 @@ function schemaOf(source: SchemaSource): Schema {
   return schema;
 }
 
-/** Call it, and its result, inside `withinTime`. */
+/** Call it, and its result, inside `withTimeLimit`. */
 export function decoderOf(source: SchemaSource): (payload: Uint8Array) => Decoded {
   const problemOf = (error: unknown) => {
     if (error instanceof SchemaError || error instanceof DataError) return short(error.message);
@@ -115,14 +115,14 @@ export function decoderOf(source: SchemaSource): (payload: Uint8Array) => Decode
   }
 }
 
-/** Call them inside `withinTime`. */
+/** Call them inside `withTimeLimit`. */
 export const JOBS = {
   print(source: SchemaSource, form: Form) {
     return limitedText(schemaOf(source).print(form));
   },
 
   /** The identity is a hash, because the registry keeps one for each version. */
-  identify(source: SchemaSource, form: Form): Identified {
+  identify(source: SchemaSource, form: Form): SchemaIdentity {
     const { text, identity, validationError } = schemaOf(source).identify(form);
     return {
       text: limitedText(text),

@@ -2,7 +2,7 @@
 import { DataError } from './format';
 import { type Json, JsonNumber } from './json';
 
-export const SAMPLE_TEXT = 'text';
+export const SAMPLE_STRING = 'text';
 export const SAMPLE_NUMBER = new JsonNumber('1');
 
 /** Beyond these, a sample has only what the schema requires. */

@@ -25,8 +25,8 @@ export const membersOf = (
 ): [string, Json][] => (isSorted ? [...object].sort(([a], [b]) => (a < b ? -1 : 1)) : [...object]);
 
 /** A copy with other values for its numbers, and perhaps with sorted keys. */
-export function rewritten(json: Json, number: (old: JsonNumber) => Json, isSorted: boolean): Json {
-  const copy = (child: Json) => rewritten(child, number, isSorted);
+export function mapNumbers(json: Json, number: (old: JsonNumber) => Json, isSorted: boolean): Json {
+  const copy = (child: Json) => mapNumbers(child, number, isSorted);
   if (json instanceof JsonNumber) return number(json);
   if (Array.isArray(json)) return json.map(copy);
   if (!isObject(json)) return json;

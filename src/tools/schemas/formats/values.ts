@@ -47,7 +47,7 @@ export function floatOfJson(value: Json, kind: 'float' | 'double'): number | und
 }
 
 /** Like `2026-12-27T10:00:00`, in UTC. Undefined outside the range of a Date. */
-export function timeText(seconds: number): string | undefined {
+export function isoTime(seconds: number): string | undefined {
   const ms = seconds * 1000;
   return Math.abs(ms) <= MAX_TIME_MS ? toDate(wallMs(ms)).toISOString().slice(0, -5) : undefined;
 }
@@ -59,7 +59,7 @@ export function timeOfJson(value: Json) {
   const local = `${start}${end}`;
   const seconds = Date.parse(local + (zone || 'Z')) / 1000;
   // Date.parse takes February 30 for a day in March.
-  if (Number.isNaN(seconds) || timeText(Date.parse(`${local}Z`) / 1000) !== local) return undefined;
+  if (Number.isNaN(seconds) || isoTime(Date.parse(`${local}Z`) / 1000) !== local) return undefined;
   return { seconds, fraction: `0.${digits}`, zone };
 }
 

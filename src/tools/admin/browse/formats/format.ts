@@ -21,6 +21,7 @@ export class FormatError extends Error {
 export const bytesAsJson = (bytes: Uint8Array): string =>
   `{"$hex":"${Buffer.from(bytes).toString('hex')}"}`;
 
-export const doubleText = (value: number): string => (Object.is(value, -0) ? '-0' : String(value));
+export const formatDouble = (value: number): string =>
+  Object.is(value, -0) ? '-0' : String(value);
 
-export const floatText = (value: number): string => doubleText(shortestFloat(value));
+export const formatFloat = (value: number): string => formatDouble(shortestFloat(value));

@@ -13,7 +13,7 @@ import type { BatchRecord } from '../../../../protocol/records/record';
 import type { Part } from '../../../schemas/frame';
 import { searchInChunks } from '../../chunked-search';
 import { isText } from '../../message-json';
-import { bytesAsJson, doubleText, type Format, FormatError, floatText } from './format';
+import { bytesAsJson, type Format, FormatError, formatDouble, formatFloat } from './format';
 import type * as Internal from './internal-topics';
 import { messagePackAsJson } from './message-pack';
 import type { SchemaDecoder, SchemaName } from './schemas';
@@ -46,8 +46,8 @@ const FORMATS = {
   short: number('Short', 2, (bytes) => String(bytes.readInt16BE())),
   integer: number('Integer', 4, (bytes) => String(bytes.readInt32BE())),
   long: number('Long', 8, (bytes) => String(bytes.readBigInt64BE())),
-  float: number('Float', 4, (bytes) => floatText(bytes.readFloatBE())),
-  double: number('Double', 8, (bytes) => doubleText(bytes.readDoubleBE())),
+  float: number('Float', 4, (bytes) => formatFloat(bytes.readFloatBE())),
+  double: number('Double', 8, (bytes) => formatDouble(bytes.readDoubleBE())),
   uuid: { title: 'UUID', decode: uuidOf },
   messagepack: { title: 'MessagePack', isJson: true, decode: messagePackAsJson },
   'schema-id': { title: 'Schema id and payload', isJson: true, decode: withSchemaId },

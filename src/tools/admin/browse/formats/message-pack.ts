@@ -5,7 +5,7 @@
 import { isUtf8 } from 'node:buffer';
 import { wallMs } from '../../../../base/times';
 import { toDate } from '../../../../platform/to-date';
-import { bytesAsJson, doubleText, FormatError, floatText } from './format';
+import { bytesAsJson, FormatError, formatDouble, formatFloat } from './format';
 
 const MAX_DEPTH = 100;
 /** One byte can become six characters. */
@@ -64,8 +64,8 @@ export function messagePackAsJson(bytes: Buffer): string {
     if (type <= 0xc3) return String(type === 0xc3);
     if (type <= 0xc6) return bytesAsJson(slice(unsigned(sizeOf(type, 0xc4))));
     if (type <= 0xc9) return extension(unsigned(sizeOf(type, 0xc7)));
-    if (type === 0xca) return number(floatText(bytes.readFloatBE(take(4))));
-    if (type === 0xcb) return number(doubleText(bytes.readDoubleBE(take(8))));
+    if (type === 0xca) return number(formatFloat(bytes.readFloatBE(take(4))));
+    if (type === 0xcb) return number(formatDouble(bytes.readDoubleBE(take(8))));
     if (type <= 0xce) return String(unsigned(sizeOf(type, 0xcc)));
     if (type === 0xcf) return String(bytes.readBigUInt64BE(take(8)));
     if (type <= 0xd2) return String(bytes.readIntBE(take(sizeOf(type, 0xd0)), sizeOf(type, 0xd0)));

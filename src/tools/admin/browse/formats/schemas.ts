@@ -46,10 +46,10 @@ export class SchemaDecoder {
   constructor(private readonly schemas: Schemas) {}
 
   /** A few bytes can decode to megabytes. If `scan` takes too long, it reruns without decoding. */
-  withinTime<Result>(scan: () => Result): Result {
+  withTimeLimit<Result>(scan: () => Result): Result {
     if (this.schemas.known.size === 0) return scan();
     try {
-      return work().withinTime(scan);
+      return work().withTimeLimit(scan);
     } catch (error) {
       if (!(error instanceof SchemaError)) throw error;
       this.#isTooSlow = true;

@@ -3,7 +3,7 @@
 import { type Incompatibility, type Roles, SchemaError } from '../format';
 import { MAX_DEPTH } from '../json';
 import { listed } from '../values';
-import { described, isNamed, PairMap, type RecordType, shortName, type Type } from './types';
+import { describeType, isNamed, PairMap, type RecordType, shortName, type Type } from './types';
 
 /** A type that is used again and again would repeat its problems exponentially often. */
 const MAX_PROBLEMS = 50;
@@ -40,11 +40,11 @@ export function problemsReading(readerRoot: Type, writerRoot: Type, roles: Roles
         if (first === undefined) return [];
         cause = first.reason;
       }
-      return problem('MISSING_UNION_BRANCH', '', cause || `${lacks(described(writer))}.`);
+      return problem('MISSING_UNION_BRANCH', '', cause || `${lacks(describeType(writer))}.`);
     }
     if (reader.kind !== writer.kind) {
       if (isPromoted(reader, writer)) return [];
-      return problem('TYPE_MISMATCH', '', differs(described(reader), described(writer)));
+      return problem('TYPE_MISMATCH', '', differs(describeType(reader), describeType(writer)));
     }
     if ('of' in reader && 'of' in writer) {
       const step = reader.kind === 'array' ? 'item' : 'value';

@@ -8,7 +8,7 @@ import { bytesOfJson, floatOfJson, listed, mismatch, pathTo, utf8Of } from '../v
 import { isUuidString, logicalOfBytes, logicalOfInteger } from './logical';
 import { varint } from './numbers';
 import {
-  described,
+  describeType,
   type Field,
   PairMap,
   type RecordType,
@@ -223,7 +223,7 @@ function expectedOf(type: Type): string {
     bytes: 'bytes as {"$base64":"…"}',
     record: `a record ${type.name}`,
   };
-  return words[type.kind] ?? `${type.kind === 'array' ? 'an' : 'a'} ${described(type)}`;
+  return words[type.kind] ?? `${type.kind === 'array' ? 'an' : 'a'} ${describeType(type)}`;
 }
 
 const wrong = (type: Type, json: Json | undefined, { path }: Location): Mismatch => ({

@@ -1,7 +1,7 @@
 /** Decides which Avro schemas are the same in a lookup. */
 import { type Json, printJson } from '../json';
-import { rewritten } from '../schema-json';
-import { asJava } from './print';
+import { mapNumbers } from '../schema-json';
+import { toJavaNumber } from './print';
 import { type Field, isNamed, type NamedType, type Type } from './types';
 
 /**
@@ -12,7 +12,7 @@ import { type Field, isNamed, type NamedType, type Type } from './types';
 export function identityOf(root: Type): string {
   // Definitions follow each other, so that a long chain of references needs no deep recursion.
   const named = new Map<string, NamedType>();
-  const value = (json: Json) => printJson(rewritten(json, asJava, true));
+  const value = (json: Json) => printJson(mapNumbers(json, toJavaNumber, true));
   const attributes = ({ name, doc, aliases, custom }: Field | NamedType) => [
     name,
     doc,

@@ -2,10 +2,10 @@
 import { tableOf, type ValueType } from '../../../../base/value-types';
 import {
   type Form,
-  type Identified,
   type Roles,
   type Schema,
   SchemaError,
+  type SchemaIdentity,
   type SchemaSource,
 } from '../format';
 import type { Json } from '../json';
@@ -50,7 +50,7 @@ class AvroSchema implements Schema {
     return text;
   }
 
-  identify(form: Form): Identified {
+  identify(form: Form): SchemaIdentity {
     if (this.#confluentError !== undefined) throw new SchemaError(this.#confluentError);
     const text = print(this.#type, this.#referenced, form === 'normalized' ? form : 'stored');
     // This also keeps schemas that could not be parsed again out of the registry.

@@ -9,12 +9,12 @@ import {
   bytesOfDecimal,
   decimalOf,
   digitsOf,
+  formatDecimalBytes,
   MAX_DIGITS,
-  shownDecimal,
   unscaledOf,
 } from '../decimal';
 import { isObject, type Json } from '../json';
-import { timeOfJson, timeText } from '../values';
+import { isoTime, timeOfJson } from '../values';
 import { integerOf, varint, varintAt } from './numbers';
 import type { Type } from './types';
 
@@ -37,7 +37,7 @@ function timestamp(digits: number, zone: 'Z' | ''): Logical<bigint> {
     expected: `a time like "2026-12-27T10:00:00.${'0'.repeat(digits)}${zone}"`,
     show(raw) {
       const fraction = ((raw % perSecond) + perSecond) % perSecond;
-      const seconds = timeText(Number((raw - fraction) / perSecond));
+      const seconds = isoTime(Number((raw - fraction) / perSecond));
       return seconds && `${seconds}.${String(fraction).padStart(digits, '0')}${zone}`;
     },
     read(value) {
@@ -69,7 +69,7 @@ const SECONDS = timestamp(0, '');
 const date: Logical<bigint> = {
   form: { kind: 'date' },
   expected: 'a date like "2026-12-27"',
-  show: (raw) => timeText(Number(raw) * 86_400)?.split('T')[0],
+  show: (raw) => isoTime(Number(raw) * 86_400)?.split('T')[0],
   read(value) {
     if (typeof value !== 'string') return undefined;
     const seconds = SECONDS.read(value.includes('T') ? value : `${value}T00:00`);
@@ -95,7 +95,7 @@ function decimal({ custom }: Type, size: number | undefined): Logical<Buffer> | 
   return {
     form: { kind: 'decimal', scale, wholeDigits: precision - scale },
     expected: `a decimal with at most ${precision} digits, ${scale} of them after the point`,
-    show: (raw) => shownDecimal(raw, scale),
+    show: (raw) => formatDecimalBytes(raw, scale),
     read(value) {
       const unscaled = unscaledOf(value, scale);
       if (unscaled === undefined || (size ?? 0) > MAX_DIGITS) return undefined;
@@ -115,7 +115,7 @@ const bigDecimal: Logical<Buffer> = {
     const end = length.end + Number(length.value);
     const scale = varintAt(raw, end, 32);
     if (scale?.end !== raw.length) return undefined;
-    return shownDecimal(raw.subarray(length.end, end), Number(scale.value));
+    return formatDecimalBytes(raw.subarray(length.end, end), Number(scale.value));
   },
   read(value) {
     const given = decimalOf(value);

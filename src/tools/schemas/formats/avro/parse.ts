@@ -1,12 +1,12 @@
 /** Reads and checks Avro schemas as Apache Avro 1.12 for Java does. */
 
-import { limitedName, SchemaError } from '../format';
+import { checkedName, SchemaError } from '../format';
 import { isObject, type Json, JsonNumber, type JsonObject, MAX_DEPTH, printJson } from '../json';
 import { parseSchemaJson } from '../schema-json';
 import { integerOf } from './numbers';
 import { shapeOf } from './print';
 import {
-  described,
+  describeType,
   type Field,
   type NamedType,
   namespaceOf,
@@ -134,7 +134,7 @@ export class Parser {
       if (value === undefined || this.validationError !== undefined || this.#fits(type, value, 0))
         return;
       const shown = printJson(value).slice(0, 60);
-      const problem = `has the default ${shown}, which does not fit ${described(type)}`;
+      const problem = `has the default ${shown}, which does not fit ${describeType(type)}`;
       this.validationError = `${where} ${problem}.`;
     };
     // Java checks twice. The first time, it takes a type that comes later for an empty record.
@@ -247,7 +247,7 @@ function textOf(json: JsonObject, key: string): string | undefined {
 }
 
 const fullName = (name: string, space: string): string =>
-  limitedName(space === '' || name.includes('.') ? name : `${space}.${name}`);
+  checkedName(space === '' || name.includes('.') ? name : `${space}.${name}`);
 const isStringArray = (json: Json | undefined): json is string[] =>
   Array.isArray(json) && json.every((item) => typeof item === 'string');
 const without = (json: JsonObject, keys: readonly string[]): JsonObject =>

@@ -3,7 +3,7 @@
 import { shortestFloat } from '../../../../base/shortest-float';
 import { SchemaError } from '../format';
 import { isObject, type Json, JsonNumber, MAX_DEPTH } from '../json';
-import { membersOf, printSchemaJson, rewritten } from '../schema-json';
+import { mapNumbers, membersOf, printSchemaJson } from '../schema-json';
 import { isUuidString, logicalOfBytes, logicalOfInteger } from './logical';
 import { integerOf } from './numbers';
 import { isNamed, type NamedType, namespaceOf, PRIMITIVES, shortName, type Type } from './types';
@@ -20,7 +20,7 @@ export const shapeOf = (type: NamedType): string => print(type, [], 'shape');
 export function print(root: Type, known: readonly string[], style: Style): string {
   const printed = new Set(known);
   const isSorted = style !== 'stored';
-  const value = (json: Json | undefined) => json && rewritten(json, asJava, isSorted);
+  const value = (json: Json | undefined) => json && mapNumbers(json, toJavaNumber, isSorted);
   const unlessShape = (json: Json | undefined) => (style === 'shape' ? undefined : json);
   const members = (custom: ReadonlyMap<string, Json>): Member[] =>
     membersOf(custom, isSorted).map(([key, json]) => [key, value(json)]);
@@ -98,7 +98,7 @@ function logicalMembers(type: Type): Member[] {
 }
 
 /** Java reads a number with a point or an exponent as a double, and prints that. */
-export function asJava(json: JsonNumber): Json {
+export function toJavaNumber(json: JsonNumber): Json {
   if (/^-?\d+$/.test(json.text)) return json.text === '-0' ? new JsonNumber('0') : json;
   return javaDouble(Number(json.text));
 }

@@ -1,7 +1,7 @@
 /** A sample value, in the form that decoding gives. */
 import { exampleOf, isLogical } from '../../../../base/value-types';
 import { type Json, type JsonObject, parseJson } from '../json';
-import { SAMPLE_NUMBER, SAMPLE_TEXT, type SampleLimits } from '../sample';
+import { SAMPLE_NUMBER, SAMPLE_STRING, type SampleLimits } from '../sample';
 import { bytesAsJson } from '../values';
 import { isUuidString, type Logical, logicalOfBytes, logicalOfInteger } from './logical';
 import type { RecordType, Type, Union } from './types';
@@ -25,7 +25,7 @@ export function sample(type: Type, limits: SampleLimits): Json | undefined {
     case 'boolean':
       return true;
     case 'string':
-      return isUuidString(type) ? exampleOf('UUID') : SAMPLE_TEXT;
+      return isUuidString(type) ? exampleOf('UUID') : SAMPLE_STRING;
     case 'bytes':
     case 'fixed': {
       const zeros = Buffer.alloc(limits.count(type.kind === 'fixed' ? type.size : 1));

@@ -45,21 +45,21 @@ export const namespaceOf = (name: string): string =>
   name.slice(0, Math.max(0, name.lastIndexOf('.')));
 
 /** For a sentence, for example `int`, `array of shop.Item` or `null or string`. */
-export function described(type: Type): string {
-  if (type.kind === 'union') return listed(type.branches.map(described), ' or ') || 'nothing';
-  return 'of' in type ? `${type.kind} of ${described(type.of)}` : type.name;
+export function describeType(type: Type): string {
+  if (type.kind === 'union') return listed(type.branches.map(describeType), ' or ') || 'nothing';
+  return 'of' in type ? `${type.kind} of ${describeType(type.of)}` : type.name;
 }
 
 /** Recursive types would take exponential time without memoizing the results for pairs. */
 export class PairMap<First, Second, Value> {
   readonly #rows = new Map<First, Map<Second, Value>>();
 
-  /** While `compute` runs, the same pair has the value `meanwhile`. */
-  memoize(first: First, second: Second, meanwhile: Value, compute: () => Value): Value {
+  /** While `compute` runs, the same pair has the value `provisional`. */
+  memoize(first: First, second: Second, provisional: Value, compute: () => Value): Value {
     const row = this.#rows.get(first) ?? new Map<Second, Value>();
     const known = row.get(second);
     if (known !== undefined) return known;
-    this.#rows.set(first, row.set(second, meanwhile));
+    this.#rows.set(first, row.set(second, provisional));
     const value = compute();
     row.set(second, value);
     return value;

@@ -5,15 +5,15 @@ import { ANY_TYPE, type ValueType } from '../../../../base/value-types';
 import {
   DataError,
   type Form,
-  type Identified,
   type Roles,
   type Schema,
   SchemaError,
+  type SchemaIdentity,
   type SchemaSource,
 } from '../format';
 import { type Json, printJson } from '../json';
 import { SampleLimits } from '../sample';
-import { printSchemaJson, rewritten } from '../schema-json';
+import { mapNumbers, printSchemaJson } from '../schema-json';
 import { incompatibilities } from './compatibility';
 import { Documents } from './documents';
 import { asStored, load, type Node } from './nodes';
@@ -34,10 +34,10 @@ class JsonSchema implements Schema {
   }
 
   print(form: Form): string {
-    return printSchemaJson(rewritten(this.root().json, asStored, form === 'normalized'));
+    return printSchemaJson(mapNumbers(this.root().json, asStored, form === 'normalized'));
   }
 
-  identify(form: Form): Identified {
+  identify(form: Form): SchemaIdentity {
     // Printing loads the schema, which finds most of the errors.
     const text = this.print(form);
     const { confluentError } = this.documents;

@@ -6,7 +6,7 @@
 import { type Decimal, parseDecimal, printDecimal } from '../decimal';
 import { SchemaError } from '../format';
 import { isObject, type Json, JsonNumber, type JsonObject, printJson } from '../json';
-import { rewritten } from '../schema-json';
+import { mapNumbers } from '../schema-json';
 import { dynamicRefError, keywordError } from './confluent-errors';
 import type { Documents } from './documents';
 import { Pattern } from './pattern';
@@ -30,7 +30,7 @@ export const LIMITS = {
   minContains: 'contains',
 } as const;
 export type Limit = keyof typeof LIMITS;
-export const isUpper = (limit: Limit): boolean => /max/i.test(limit);
+export const isUpperLimit = (limit: Limit): boolean => /max/i.test(limit);
 
 export const COMBINED = ['allOf', 'anyOf', 'oneOf'] as const;
 export type Rest = `${'additional' | 'unevaluated'}${'Properties' | 'Items'}`;
@@ -62,7 +62,7 @@ export interface Node extends Subschemas {
 }
 
 /** A keyword as it was written. */
-export const written = ({ json }: Node, key: string): Json | undefined =>
+export const rawKeyword = ({ json }: Node, key: string): Json | undefined =>
   isObject(json) ? json.get(key) : undefined;
 
 /** Confluent's registry reads numbers as Java's BigDecimal, so it keeps 1e-2 as 0.01. */
@@ -72,11 +72,11 @@ export function asStored(json: JsonNumber): Json {
 }
 
 /** The same string for values that are equal in Java, where 1 and 1.0 are not. */
-export const comparedText = (json: Json): string => printJson(rewritten(json, asStored, true));
+export const equalityKey = (json: Json): string => printJson(mapNumbers(json, asStored, true));
 
 /** The same string for equal values, such as 1 and 1.0. */
 export const canonical = (json: Json): string =>
-  printJson(rewritten(json, ({ text }) => new JsonNumber(shortest(text)), true));
+  printJson(mapNumbers(json, ({ text }) => new JsonNumber(shortest(text)), true));
 
 function shortest(text: string): string {
   const number = parseDecimal(text);
@@ -187,7 +187,7 @@ export function load(documents: Documents): Node {
   };
 
   const root = schema(documents.root, '#');
-  const declared = written(root, '$schema');
+  const declared = rawKeyword(root, '$schema');
   if (declared !== undefined) text(declared, '#/$schema');
   for (const [node, json, path] of open) {
     const { draft } = node;

@@ -5,7 +5,7 @@
  */
 import { type Decimal, isMultiple, printDecimal } from '../decimal';
 import type { Roles } from '../format';
-import { isUpper, LIMITS, type Limit, type Node, type Rest, written } from './nodes';
+import { isUpperLimit, LIMITS, type Limit, type Node, type Rest, rawKeyword } from './nodes';
 import { familyOf, type Shape, shapeOf, valuesOf } from './shapes';
 
 export interface Pair {
@@ -35,9 +35,9 @@ const IS_REQUIRED = 'is required without a default';
 const constantOf = (keyword: string) => keyword.replace(/[A-Z]/g, '_$&').toUpperCase();
 /** Confluent's registry drops a default beside only a `$ref`, and from draft 2019 on also null. */
 const hasDefault = (node: Node) =>
-  written(node, 'default') !== undefined &&
+  rawKeyword(node, 'default') !== undefined &&
   shapeOf(node).kind !== 'ref' &&
-  (node.draft < 2019 || written(node, 'default') !== null);
+  (node.draft < 2019 || rawKeyword(node, 'default') !== null);
 const isAny = (node: Node) => shapeOf(node).kind === 'any';
 const followed = (shape: Shape) =>
   shape.kind === 'ref' && shape.node.$ref ? shapeOf(shape.node.$ref) : shape;
@@ -134,7 +134,7 @@ export class Rules {
   private *otherKinds(reader: Shape, writer: Shape): Findings {
     if (writer.kind === 'nothing' || reader.kind === 'any') return;
     // Kafka Connect has changed how it writes decimals.
-    if ([reader, writer].every(({ node }) => written(node, 'connect.type') === 'bytes')) return;
+    if ([reader, writer].every(({ node }) => rawKeyword(node, 'connect.type') === 'bytes')) return;
     const { branches, count } = reader.branches ? reader : writer;
     const isOneEnough =
       count === 1 || (reader.branches ? reader.kind !== 'allOf' : writer.kind === 'allOf');
@@ -217,7 +217,7 @@ export class Rules {
         continue;
       }
       const [a, b] = [asCompared(step, limit), asCompared(step, before)];
-      if (isUpper(step) ? a >= b : a <= b) continue;
+      if (isUpperLimit(step) ? a >= b : a <= b) continue;
       const errorType = `${constantOf(step)}_${a < b ? 'DECREASED' : 'INCREASED'}`;
       yield this.differs(errorType, has, printDecimal(before), { step });
     }

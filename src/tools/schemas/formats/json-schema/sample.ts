@@ -5,8 +5,8 @@
 import { exampleOf } from '../../../../base/value-types';
 import { printDecimal } from '../decimal';
 import { isObject, type Json, JsonNumber, type JsonObject, parseJson } from '../json';
-import { SAMPLE_TEXT, type SampleLimits } from '../sample';
-import { canonical, LIMITS, type Limit, type Node, type Type, written } from './nodes';
+import { SAMPLE_STRING, type SampleLimits } from '../sample';
+import { canonical, LIMITS, type Limit, type Node, rawKeyword, type Type } from './nodes';
 import { sampleMatch } from './sample-match';
 import { isValid } from './validate';
 
@@ -70,7 +70,7 @@ function* combinations(done: Parts, open: Parts, limits: SampleLimits): Generato
 
 function* candidates(parts: Parts, limits: SampleLimits): Generator<Json> {
   for (const part of parts) {
-    const examples = written(part, 'examples');
+    const examples = rawKeyword(part, 'examples');
     if (Array.isArray(examples)) yield* examples;
     for (const text of part.const === undefined ? (part.enum ?? []) : [part.const]) {
       yield parseJson(text);
@@ -84,7 +84,7 @@ function* candidates(parts: Parts, limits: SampleLimits): Generator<Json> {
     else if (type !== 'null') yield* numbers(parts);
   }
   for (const part of parts) {
-    const fallback = written(part, 'default');
+    const fallback = rawKeyword(part, 'default');
     if (fallback !== undefined) yield fallback;
   }
 }
@@ -162,7 +162,7 @@ function* strings(parts: Parts, limits: SampleLimits): Generator<Json> {
       yield sampleMatch(text, repeats, limits).padEnd(min, 'x');
     }
   }
-  for (const text of [SAMPLE_TEXT, 'other', 'more']) yield text.padEnd(min, 'x').slice(0, max);
+  for (const text of [SAMPLE_STRING, 'other', 'more']) yield text.padEnd(min, 'x').slice(0, max);
 }
 
 /** Small numbers, then those around the limits. */

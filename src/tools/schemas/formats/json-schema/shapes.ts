@@ -4,7 +4,7 @@
  */
 import { parseDecimal } from '../decimal';
 import { isObject, JsonNumber } from '../json';
-import { COMBINED, comparedText, LIMITS, type Node, type Type, written } from './nodes';
+import { COMBINED, equalityKey, LIMITS, type Node, rawKeyword, type Type } from './nodes';
 
 export interface Shape {
   readonly kind:
@@ -87,7 +87,7 @@ export const familyOf = ({ kind }: Pick<Shape, 'kind'>) => (kind === 'integer' ?
  */
 function kindsBesideList(node: Node, listed: readonly string[]): string[] {
   if (node.draft < 2019 || !Array.isArray(node.type)) return [];
-  const kinds = READING_ORDER.filter((key) => written(node, key) !== undefined).map((key) =>
+  const kinds = READING_ORDER.filter((key) => rawKeyword(node, key) !== undefined).map((key) =>
     key === 'format' ? key : (KINDS.get(key) ?? key),
   );
   const at = kinds.indexOf('type');
@@ -103,7 +103,7 @@ function textOf({ kind, node, branches }: Shape): string {
   const own = [...(isObject(node.json) ? node.json : [])].filter(
     ([key]) => key !== 'format' && KINDS.get(key) === familyOf({ kind }),
   );
-  return kind + comparedText(new Map(own));
+  return kind + equalityKey(new Map(own));
 }
 
 /** Branches count as one if they differ only in what Confluent's registry drops. */
@@ -113,7 +113,7 @@ function branchText({ json, draft, format = '' }: Node): string {
     draft < 2019
       ? key === 'format' && !KEPT_FORMATS.has(format)
       : key === 'format' || key === 'readOnly' || key === 'writeOnly';
-  return comparedText(new Map([...json].filter(([key]) => !isDropped(key))));
+  return equalityKey(new Map([...json].filter(([key]) => !isDropped(key))));
 }
 
 /** From draft 2019 on, each part of a branch counts as a branch, also in `anyOf` and `oneOf`. */
@@ -168,7 +168,7 @@ function asCompared(node: Node): Node {
   const { unevaluatedItems, unevaluatedProperties, ...rest } = node;
   const limits = new Map(node.limits);
   for (const key of ['minContains', 'maxContains'] as const) {
-    const json = written(node, key);
+    const json = rawKeyword(node, key);
     const limit = isOld && json instanceof JsonNumber && parseDecimal(json.text);
     if (limit) limits.set(key, limit);
     else limits.delete(key);
@@ -180,9 +180,9 @@ const values = new WeakMap<Shape, Set<string>>();
 
 /** The values of an `enum` or a `const`. They are cached, because many comparisons need them. */
 export function valuesOf(shape: Shape): Set<string> {
-  const json = written(shape.node, shape.kind) ?? null;
+  const json = rawKeyword(shape.node, shape.kind) ?? null;
   const all = shape.kind === 'enum' && Array.isArray(json) ? json : [json];
-  const strings = values.get(shape) ?? new Set(all.map(comparedText));
+  const strings = values.get(shape) ?? new Set(all.map(equalityKey));
   values.set(shape, strings);
   return strings;
 }

@@ -3,7 +3,7 @@ import { aligned, atScale, type Decimal, isMultiple, parseDecimal, printDecimal 
 import { DataError, SchemaError } from '../format';
 import { isObject, type Json, JsonNumber, type JsonObject, MAX_DEPTH } from '../json';
 import { fieldAt, listed, mismatch, pathTo } from '../values';
-import { canonical, isUpper, LIMITS, type Node, type Type, written } from './nodes';
+import { canonical, isUpperLimit, LIMITS, type Node, rawKeyword, type Type } from './nodes';
 
 /** Most failures are those of branches that are never reported, so the message is built lazily. */
 interface Failure {
@@ -96,7 +96,10 @@ class Validation {
   }
 
   private *checks(node: Node, value: Json, path: string, evaluated: Evaluated): Checks {
-    if (node.draft >= 2019 && (written(node, '$dynamicRef') ?? written(node, '$recursiveRef'))) {
+    if (
+      node.draft >= 2019 &&
+      (rawKeyword(node, '$dynamicRef') ?? rawKeyword(node, '$recursiveRef'))
+    ) {
       throw new SchemaError('Values cannot be checked against $dynamicRef and $recursiveRef.');
     }
     yield* simpleChecks(node, value, path);
@@ -230,10 +233,10 @@ function* limitChecks(
     // Draft 4 has a flag beside `maximum` and `minimum`.
     const isExclusive =
       keyword.startsWith('exclusive') ||
-      (node.draft === 4 && written(node, `exclusiveM${keyword.slice(1)}`) === true);
-    const [lower, upper] = isUpper(keyword) ? aligned(actual, limit) : aligned(limit, actual);
+      (node.draft === 4 && rawKeyword(node, `exclusiveM${keyword.slice(1)}`) === true);
+    const [lower, upper] = isUpperLimit(keyword) ? aligned(actual, limit) : aligned(limit, actual);
     if (isExclusive ? lower < upper : lower <= upper) continue;
-    const [inclusive, exclusive] = isUpper(keyword)
+    const [inclusive, exclusive] = isUpperLimit(keyword)
       ? ['at most', 'less than']
       : ['at least', 'more than'];
     const bound = `${isExclusive ? exclusive : inclusive} ${printDecimal(limit)}`;

@@ -5,10 +5,10 @@ import type { ValueType } from '../../../../base/value-types';
 import {
   DataError,
   type Form,
-  type Identified,
   type Roles,
   type Schema,
   SchemaError,
+  type SchemaIdentity,
   type SchemaSource,
 } from '../format';
 import type { Json } from '../json';
@@ -95,7 +95,7 @@ class ProtobufSchema implements Schema {
     return Buffer.from(toBinary(FileDescriptorProtoSchema, proto)).toString('base64');
   }
 
-  identify(form: Form): Identified {
+  identify(form: Form): SchemaIdentity {
     if (this.file.confluentError !== undefined) throw new SchemaError(this.file.confluentError);
     const text = this.print(form);
     return { text, identity: text };

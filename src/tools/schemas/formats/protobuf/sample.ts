@@ -9,7 +9,7 @@ import {
 import { FeatureSet_FieldPresence as Presence } from '@bufbuild/protobuf/wkt';
 import { exampleOf, isLogical } from '../../../../base/value-types';
 import type { Json, JsonObject } from '../json';
-import { SAMPLE_NUMBER, SAMPLE_TEXT, type SampleLimits } from '../sample';
+import { SAMPLE_NUMBER, SAMPLE_STRING, type SampleLimits } from '../sample';
 import { bytesAsJson } from '../values';
 import { SHORT_FORMS } from './well-known';
 
@@ -17,7 +17,7 @@ export function sample(
   type: ScalarType | DescEnum | DescMessage,
   limits: SampleLimits,
 ): Json | undefined {
-  if (type === ScalarType.STRING) return SAMPLE_TEXT;
+  if (type === ScalarType.STRING) return SAMPLE_STRING;
   if (type === ScalarType.BYTES) return bytesAsJson(Buffer.of(0));
   if (type === ScalarType.BOOL) return true;
   if (typeof type === 'number') return SAMPLE_NUMBER;
@@ -26,7 +26,8 @@ export function sample(
   // Readers could not resolve the type `text`.
   if (type.typeName === 'google.protobuf.Any') return new Map();
   const short = SHORT_FORMS.get(type.typeName);
-  if (short?.kind !== undefined) return isLogical(short.kind) ? exampleOf(short.kind) : SAMPLE_TEXT;
+  if (short?.kind !== undefined)
+    return isLogical(short.kind) ? exampleOf(short.kind) : SAMPLE_STRING;
   return limits.inside(type, () => {
     const members = membersOf(type, limits);
     return short && members ? short.shorten(members) : members;

@@ -4,9 +4,9 @@
  */
 import { protoCamelCase, protoSnakeCase } from '@bufbuild/protobuf/reflect';
 import type { LogicalKind } from '../../../../base/value-types';
-import { bytesOfDecimal, decimalOf, digitsOf, shownDecimal, unscaledOf } from '../decimal';
+import { bytesOfDecimal, decimalOf, digitsOf, formatDecimalBytes, unscaledOf } from '../decimal';
 import { type Json, JsonNumber, type JsonObject } from '../json';
-import { bytesAsJson, bytesOfJson, timeOfJson, timeText } from '../values';
+import { bytesAsJson, bytesOfJson, isoTime, timeOfJson } from '../values';
 
 export interface ShortForm {
   /** Without it, the form is that of the only field. */
@@ -39,7 +39,7 @@ const timestamp: ShortForm = {
   shorten(fields) {
     const [seconds, nanos] = [numberIn(fields, 'seconds'), numberIn(fields, 'nanos')];
     const isValid = isInRange(seconds) && nanos >= 0 && nanos < 1e9;
-    return isValid ? `${timeText(seconds)}${fractionOf(nanos)}Z` : undefined;
+    return isValid ? `${isoTime(seconds)}${fractionOf(nanos)}Z` : undefined;
   },
   expand(value) {
     const time = timeOfJson(value);
@@ -90,7 +90,7 @@ const decimal: ShortForm = {
     const bytes = bytesOfJson(fields.get('value') ?? null);
     const scale = numberIn(fields, 'scale');
     if (bytes === undefined || Number.isNaN(scale)) return undefined;
-    return shownDecimal(bytes.length === 0 ? Buffer.of(0) : bytes, scale);
+    return formatDecimalBytes(bytes.length === 0 ? Buffer.of(0) : bytes, scale);
   },
   expand(value) {
     const number = decimalOf(value);
