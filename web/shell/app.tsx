@@ -66,7 +66,7 @@ function Console() {
   );
 }
 
-/** The arrow down leads into the list, unless the focus is already somewhere in the view. */
+/** The Down key focuses the list, unless the focus is already somewhere in the view. */
 function enterList(event: KeyboardEvent): void {
   if (event.key !== 'ArrowDown' || (event.target as Element).closest('main')) return;
   const list = document.querySelector<HTMLElement>('.table.fills table');

@@ -113,7 +113,7 @@ interface SearchProps {
   onEnter?: () => void;
 }
 
-/** The key `/` goes to the first one on the page, and the arrow down from there to the list. */
+/** The `/` key focuses the page's first search box, and the Down key moves on to the list. */
 export function Search({ label, value, onInput, onEnter }: SearchProps) {
   const input = useRef<HTMLInputElement>(null);
   useKey('/', () => {

@@ -199,7 +199,7 @@ function Title<Row>({ column, sortParam }: { column: Column<Row>; sortParam: str
   const order = sortParam && param(sortParam);
   const direction =
     order === title ? 'ascending' : order === `-${title}` ? 'descending' : undefined;
-  // Of numbers, the largest are the most interesting.
+  // Numeric columns sort in descending order first.
   const isDescendingNext = direction === undefined ? isNumber : direction === 'ascending';
   const next = isDescendingNext ? `-${title}` : title;
   return (

@@ -29,7 +29,7 @@ export function Name({ text }: { text: string }) {
   );
 }
 
-/** A name that leads somewhere. The label keeps screen readers from reading it in two parts. */
+/** A name as a link. The label keeps screen readers from reading it in two parts. */
 export const NameLink = ({ text, to }: { text: string; to: string }) => (
   <a class="name-link" href={to} aria-label={text === '' ? undefined : shown(text)}>
     <Name text={text} />

@@ -43,7 +43,7 @@ export interface Clients {
 }
 
 const MAX_VALUES = 5;
-/** Fewer batches say nothing about a producer. */
+/** With fewer batches, the sample is too small for a hint about batching. */
 const BATCHES_FOR_HINT = 100;
 
 export async function listClients(client: ClusterClient): Promise<Clients> {
@@ -96,7 +96,7 @@ export async function requestsOf(
   };
 }
 
-/** Metadata leaves them out. */
+/** A Metadata response omits fenced brokers. */
 async function fencedBrokers(client: ClusterClient): Promise<NodeId[]> {
   const { brokers } = await client.toAny(DescribeCluster, (version) => ({
     includeClusterAuthorizedOperations: false,

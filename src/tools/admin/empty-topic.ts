@@ -18,9 +18,9 @@ const HIGH_WATERMARK = -1n;
 /**
  * Empties all partitions, or `only` this one (KIP-107). Waits for leaders.
  *
- * Only ottla's own console may do that to a compacted topic. For other callers, three settings
- * change temporarily, all in one request. If they are never restored, the topic still behaves
- * as before. `beforeChange` gets the commands that restore them, and an error names them too.
+ * Only ottla's own console may empty a compacted topic directly. For other callers, three settings
+ * change temporarily, all in one request. If they are never restored, the topic still behaves as
+ * before. `beforeChange` gets the commands that restore them, and an error names them too.
  */
 export async function emptyTopic(
   client: ClusterClient,

@@ -109,7 +109,7 @@ export class Fetcher {
 
   /**
    * Finishes the partitions whose remaining offsets compaction has removed. If an open transaction
-   * follows them, only a Fetch of uncommitted records shows that.
+   * follows them, only a `read_uncommitted` Fetch shows that.
    */
   async skipFinalGaps(): Promise<void> {
     for (const { records, ...result } of await this.fetch(false, false)) {

@@ -162,8 +162,8 @@ export async function setOffsets(
 }
 
 /**
- * Each partition for which a share group has a state, also those that it has not read yet. A value
- * is -1 if it is unknown. `offset` is the start offset.
+ * Each partition for which a share group has state, including unread ones. A value is -1 if it is
+ * unknown. `offset` is the start offset.
  */
 export async function sharePartitions(client: ClusterClient, group: string) {
   const request = { groups: [{ groupId: group, topics: null }] };

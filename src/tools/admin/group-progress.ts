@@ -46,7 +46,7 @@ export interface GroupProgress {
   readonly description: GroupDescription;
   /** All partitions of the topics that have a subscriber or an offset in the group. */
   readonly partitions: readonly PartitionLag[];
-  /** Members subscribe to them, but they do not exist. */
+  /** Subscribed topics that do not exist. */
   readonly missingTopics: readonly string[];
 }
 
@@ -180,7 +180,7 @@ export class ProgressReader {
           errorCode === Errors.UNKNOWN_TOPIC_OR_PARTITION ||
           errorCode === Errors.INVALID_TOPIC_EXCEPTION;
         const partitions = partitionsInTopic(topic);
-        // Each topic has this partition. It keeps a hidden topic from counting as read.
+        // Every topic has partition 0. This placeholder keeps a hidden topic from looking read.
         const hidden = { topic: name ?? '', partition: 0, leader: -1, replicas: [], isr: [] };
         if (partitions.length === 0) partitions.push(hidden);
         this.#topics.set(name ?? '', isMissing ? null : partitions);

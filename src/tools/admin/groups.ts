@@ -156,7 +156,7 @@ export function subscriptionOf({ members }: GroupDescription): Set<string> {
   return topics;
 }
 
-/** In all other states, a group is not ready or rebalances. */
+/** In all other states, a group is rebalancing or not ready. */
 export const SETTLED_STATES = ['Stable', 'Empty'];
 
 const HOW_TO_ENABLE: Partial<Record<GroupType, string>> = {

@@ -23,7 +23,7 @@ export interface Contents {
   readonly aborted: number;
   /** The records of transactions that are still open. */
   readonly open: number;
-  /** The offsets that were not read. Each of them can be a record. */
+  /** The number of offsets that were not read. Each may hold a record. */
   readonly unseen: number;
 }
 

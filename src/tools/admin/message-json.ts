@@ -64,8 +64,8 @@ export function exactJsonOf(
 }
 
 /**
- * Reads such a line. A key or value that is not a string stands for its own JSON text. The headers
- * of `defaults` follow those of the line. Throws if the line is invalid.
+ * Parses a line of `exactJsonOf`. A key or value that is not a string stands for its own JSON text.
+ * The headers of `defaults` follow those of the line. Throws if the line is invalid.
  */
 export function messageFromJson(
   line: string,

@@ -40,10 +40,7 @@ export interface OffsetRange extends TopicPartition {
 /** The timestamps that stand for the ends of a log in ListOffsets. */
 export const LATEST = -1;
 export const EARLIEST = -2;
-/**
- * The replica id and isolation level for ListOffsets. The replica id of debugging tools also sees
- * unreplicated records.
- */
+/** Parameters for ListOffsets. The debugging replica id also sees unreplicated records. */
 const READERS = {
   committed: { replicaId: -1, isolationLevel: 1 },
   uncommitted: { replicaId: -1, isolationLevel: 0 },

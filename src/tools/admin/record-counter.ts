@@ -61,7 +61,7 @@ export const POLLING_BUDGET: Budget = { bytes: 8 * MIB, requests: 256, rangeByte
 /** Reads as much as it takes to tell whether a range is empty. */
 export const EXACT_ZERO_BUDGET: Budget = { bytes: Infinity, requests: Infinity, rangeBytes: MIB };
 
-/** Most ranges are short, or so long that their first bytes are all that is worth reading. */
+/** The first fetch is small: most ranges are either short or too long to read completely. */
 const FIRST_BYTES = 16 * 1024;
 const RESPONSE_BYTES = 512 * 1024;
 const RANGES_PER_REQUEST = 25;

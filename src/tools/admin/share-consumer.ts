@@ -40,7 +40,7 @@ interface Range extends Source {
 }
 
 interface Session {
-  /** Of the next request. */
+  /** The share session epoch of the next request. */
   epoch: number;
   sources: readonly Source[];
 }
@@ -105,7 +105,7 @@ export class ShareConsumer {
       this.#busyAtMs = clock.monotonicMs();
       return [];
     }
-    // Each lock uses up an attempt. So the leaders share `max`, and rotate if it is too small.
+    // Each lock costs a delivery attempt, so split `max` among the leaders, in rotation.
     this.#turn += 1;
     const results = await Promise.all(
       leaders.map(([leader, sources], at) => {

@@ -25,7 +25,7 @@ export async function partitionDetails(
   pageSize = 2000,
 ): Promise<Map<string, PartitionDetails[]>> {
   const details = new Map<string, PartitionDetails[]>(names.map((name) => [name, []]));
-  // For a broker, no names mean all topics.
+  // A broker treats an empty list as all topics.
   if (names.length === 0) return details;
   const parts = await pagesOf(client, names, pageSize).catch(async (error: unknown) => {
     if (!isUnsupported(error)) throw error;
@@ -58,7 +58,7 @@ async function pagesOf(client: ClusterClient, names: readonly string[], pageSize
 
 type Page = ResponseOf<typeof DescribeTopicPartitions>;
 
-/** Those in progress, by `partitionName`. None if the user may not describe the cluster. */
+/** Ongoing reassignments, by `partitionName`. None if the user may not describe the cluster. */
 export async function reassignments(client: ClusterClient) {
   const response = await client.toController(ListPartitionReassignments, {
     timeoutMs: client.timeoutMs,

@@ -101,7 +101,7 @@ export async function transactionAt(
     : describeTransaction(client, listed.transactionalId);
 }
 
-/** Does what a new producer with the same id does, so it also fences the current producer. */
+/** Sends InitProducerId as a new producer would, so it also fences the current producer. */
 export async function abortTransaction(
   client: ClusterClient,
   { transactionalId: id, timeoutMs }: Transaction,

@@ -8,7 +8,7 @@ export type Source = URLSearchParams | Body;
 export const isBody = (value: unknown): value is Body =>
   Object.prototype.toString.call(value) === '[object Object]';
 
-/** Undefined for null, too. */
+/** Treats null as a missing argument. */
 function rawValue(source: Source, name: string): unknown {
   if (!isBody(source)) return source.get(name) ?? undefined;
   return Object.hasOwn(source, name) ? (source[name] ?? undefined) : undefined;
@@ -28,7 +28,7 @@ export function optional<Rest extends unknown[], Value>(
   return rawValue(source, name) === undefined ? undefined : required(source, name, ...rest);
 }
 
-/** It can be empty. By default, it can be as long as a string in Kafka's protocol. */
+/** Accepts an empty string. The default limit is that of a Kafka protocol string. */
 export function string(source: Source, name: string, maxLength = 32_767): string {
   const value = rawValue(source, name);
   if (typeof value === 'string' && value.length <= maxLength) return value;

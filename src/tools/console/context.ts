@@ -7,7 +7,7 @@ import type { LagHistory } from './groups/lag-history';
 export interface ConsoleContext {
   /** For short requests. All endpoints share it. */
   readonly client: ClusterClient;
-  /** For requests that wait, because they would delay all others. The caller closes it. */
+  /** Opens a client for long polls, which would block the shared one. The caller closes it. */
   newClient(): ClusterClient;
   readonly platform: Platform;
   /** The broker's time in milliseconds since 1970, which `advanceTime` moves. */

@@ -102,7 +102,7 @@ export function portSettings({ platform, properties, node, embedded }: HttpPortO
     ...address,
     /** If the user has set a port, its code loads at startup, where it delays no client. */
     isEager: staticSetting(properties, 'ottla.http.port') !== null,
-    /** Null leaves it to `isProtected`. */
+    /** If null, `isProtected` decides. */
     hasConsole: staticSetting(properties, 'ottla.console.enable'),
     isReadOnly: staticSetting(properties, 'ottla.console.read.only'),
     consoleToken: consoleToken ?? embedded?.token ?? platform.random.bytes(24).toString('hex'),
@@ -123,7 +123,7 @@ export function externalRegistry(platform: Platform, properties: Properties) {
   };
 }
 
-/** Whether the node has logins or ACLs. Dynamic settings can change that while it runs. */
+/** Whether the node uses authentication or ACLs. Dynamic settings can change that. */
 export const isProtected = (node: Pick<KafkaNode, 'settings' | 'listeners'>): boolean =>
   node.settings.get('authorizer.class.name').trim() !== '' || listenersWithLogin(node).length > 0;
 

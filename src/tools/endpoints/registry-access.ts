@@ -1,4 +1,4 @@
-/** Puts the schema registry of a node behind the logins and ACLs of that node. */
+/** Protects a node's schema registry with the node's authentication and ACLs. */
 import { SCHEMAS_TOPIC } from '../../base/ids';
 import { OperatorError } from '../../base/operator-error';
 import type { KafkaNode } from '../../broker/node';
@@ -25,7 +25,7 @@ export function requirePasswords(settings: Settings): void {
   throw new OperatorError(`${NO_PASSWORDS} (ottla.registry.port).`);
 }
 
-/** The result rejects with an HttpError if the client may not do this. */
+/** The returned function rejects with an HttpError if the client is not authorized. */
 export function accessCheck(options: HttpPortOptions) {
   const passwords = new Passwords();
   return async (request: RequestHead, operation: 'read' | 'write'): Promise<Login> => {

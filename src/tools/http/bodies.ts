@@ -7,7 +7,7 @@ import { HttpError } from './types';
 
 /** A route needs several times as much, because it parses its body. */
 const MAX_TOTAL_BYTES = 16 * 1024 * 1024;
-/** Such a body is always accepted, so that large ones cannot keep ordinary requests out. */
+/** A body up to this size is always accepted, so large ones cannot starve ordinary requests. */
 const MAX_SMALL_BYTES = 16 * 1024;
 /** After this time without data, a body is rejected if another one needs its memory. */
 const STALLED_MS = 2_000;

@@ -28,7 +28,7 @@ const SHARE_OF_DESCRIPTORS = 1 / 8;
 /** These limit how long a client may take to send its request. A route may take longer. */
 const TIMEOUTS = { headersTimeout: 60_000, requestTimeout: 300_000 };
 const MAX_HELD_BYTES = 64 * 1024 * 1024;
-/** Node's limit of 16 KiB admits thousands of tiny ones, which take far more memory. */
+/** Node's limit of 16 KiB admits thousands of tiny headers or parameters, which cost memory. */
 const MAX_HEADERS = 100;
 const MAX_PARAMETERS = 100;
 

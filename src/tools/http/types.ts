@@ -22,7 +22,7 @@ export interface Mount {
 /** Throws an HttpError if the request is not allowed. */
 export type Guard = (headers: RequestHeaders) => void;
 
-/** By their names in lower case. */
+/** Keyed by the lower-case header name. */
 export type RequestHeaders = Readonly<Record<string, string | string[] | undefined>>;
 
 export interface Route {

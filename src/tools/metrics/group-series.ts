@@ -16,7 +16,7 @@ import { type GroupPosition, lagIn, unreadIn } from '../admin/lag';
 import type { Exposition } from './exposition';
 import type { ReadPartition } from './leaders';
 
-/** Each has its series from the start, so that an alert sees the first group enter it. */
+/** Each state has a series from startup, so that an alert sees the first group enter it. */
 const STATES: Readonly<Record<GroupType, readonly string[]>> = {
   classic: ['Empty', 'PreparingRebalance', 'CompletingRebalance', 'Stable'],
   consumer: ['Empty', 'Assigning', 'Reconciling', 'Stable'],

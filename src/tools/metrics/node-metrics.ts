@@ -81,7 +81,7 @@ export class NodeMetrics {
     addDeliveries(out, node);
     await run(replicaSeries(out, node, image, hasSession));
     await run(trafficSeries(out, node, image));
-    // The others have replaced a broker without a session, and report what it would.
+    // Without a session, other brokers have taken over and report the remaining series.
     if (!hasSession) return out.finish();
 
     await run(clusterSeries(out, node.nodeId, image));

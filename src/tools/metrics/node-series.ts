@@ -149,7 +149,7 @@ const TOPIC_METRICS = TOPIC_COUNTERS.map(
   ([name, field]) => [`kafka_server_brokertopicmetrics_${name}_total`, field] as const,
 );
 
-/** A topic has its counters as soon as it has a replica here, so that its first use is a rise. */
+/** A topic has its counters as soon as it has a replica here, so `rate()` sees its first use. */
 export function* trafficSeries(out: Exposition, node: KafkaNode, image: MetadataImage): Steps {
   const { counters } = node;
   const add = (topic: string, counts: Readonly<TopicCounters>): void => {

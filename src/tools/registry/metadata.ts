@@ -5,7 +5,7 @@ export interface Metadata {
   /** By the path of a field. */
   readonly tags?: Readonly<Record<string, readonly string[]>>;
   readonly properties?: Readonly<Record<string, string>>;
-  /** Names of properties. Confluent's registry encrypts their values only if it has a secret. */
+  /** Property names. Confluent's registry encrypts their values only if a secret is configured. */
   readonly sensitive?: readonly string[];
 }
 

@@ -1,6 +1,6 @@
 /**
- * Registers schemas. Writes wait for each other, and a check can take many seconds. So a
- * registration decides before its write, and starts again if what it has read changes meanwhile.
+ * Registers schemas. Writes are serialized, and a compatibility check can take many seconds. So the
+ * check runs before the write, and is retried if its inputs change meanwhile.
  */
 import { Mutex } from '../../base/mutex';
 import type { SchemaRequest } from './requests';

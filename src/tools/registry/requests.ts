@@ -12,7 +12,7 @@ import { type Content, isNumber, isReference, MAX_SUBJECT_LENGTH, type Scope } f
 const MAX_VALUES = 10 * MAX_REFERENCES;
 /** Inherited metadata and the references of a version must fit into MAX_VALUES together. */
 const MAX_METADATA_STRINGS = MAX_VALUES / 2;
-/** JSON.stringify would run out of stack. */
+/** Deeper nesting would overflow the stack in JSON.stringify. */
 const MAX_LEVELS = 500;
 const TOKENS_PER_STEP = 4096;
 const RESERVED_SUBJECTS = ['__GLOBAL', '__EMPTY'];
@@ -137,7 +137,7 @@ export function withoutContext(name: string): string {
   throw registryError('invalidSubject', `${problem}. Use a subject that does not start with ':.'.`);
 }
 
-/** For a scope that a request stores something in. */
+/** Validates the subject of a write request. Null is the global scope. */
 export function validScope<Name extends Scope>(scope: Name): Name {
   if (scope === null) return scope;
   const fits = scope.length > 0 && scope.length <= MAX_SUBJECT_LENGTH;

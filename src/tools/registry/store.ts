@@ -45,7 +45,7 @@ const FIRST_PRODUCER_ID = 2 ** 52;
  * records from replacing it when the log is compacted.
  */
 const RECEIPT_KEY = '{"keytype":"NOOP", "magic":0}';
-/** A decision with more is written in several batches. */
+/** A decision that exceeds these limits is written in several batches. */
 const MAX_KEYS_LENGTH = 32 * 1024;
 const MAX_VALUES_LENGTH = 256 * 1024;
 const MAX_FETCH_BYTES = 256 * 1024;
@@ -54,7 +54,7 @@ const MAX_RECORD_BYTES = 4 * 1024 * 1024;
 const MAX_BATCH_BYTES = 32 * 1024 * 1024;
 /** Ten times what librdkafka sends by default. Skipping a million one by one takes seconds. */
 const MAX_BATCH_RECORDS = 100_000;
-/** gzip reaches 1,032. With zstd, 1 MiB of the topic could delay each startup by minutes. */
+/** gzip's highest ratio is 1,032. With zstd, 1 MiB could delay each startup by minutes. */
 const MAX_COMPRESSION_RATIO = 1100;
 const SEARCH_STEP_BYTES = 64 * 1024;
 /** The leader and one follower, so that the crash of another follower delays no read. */
@@ -118,7 +118,7 @@ export class Store {
     this.#replay = newReplay(undefined, new State(0, maxBytes));
   }
 
-  /** It may lack what other registries have written. */
+  /** The cached state, which may lack recent writes of other registries. */
   get known(): State {
     return this.#replay.state;
   }
@@ -281,7 +281,7 @@ export class Store {
       await this.#readTo(end, old);
       if (!old.hasGaps) return;
     }
-    // A gap can have been a tombstone, so only a replay from the start is right.
+    // Compaction may have removed a tombstone in the gap, so replay from the start.
     const replay = newReplay(topicId, old.state, start);
     await this.#readTo(end, replay);
     this.#replay = { ...replay, hasGaps: false };
@@ -380,7 +380,7 @@ export class Store {
   }
 }
 
-/** It has at least the first change. Tombstones can follow a schema of any size. */
+/** Returns at least one change. Tombstones can follow a schema of any size. */
 function firstBatchOf(changes: readonly Change[]): readonly Change[] {
   let [keys, values] = [0, 0];
   const end = changes.findIndex(({ key, value }, at) => {

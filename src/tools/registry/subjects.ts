@@ -53,7 +53,7 @@ export function versionIn(state: State, subject: string, number: number, withDel
   throw unknownVersion(subject, number);
 }
 
-/** Soft-deleted schemas stay readable, so they keep their references from a hard delete. */
+/** Soft-deleted schemas stay readable, so the schemas they reference cannot be hard-deleted. */
 function* checkUnreferenced(state: State, target: Version, isHard: boolean, except?: string) {
   for (const { subject, version, deleted } of state.referrers.get(targetOf(target)) ?? []) {
     yield;

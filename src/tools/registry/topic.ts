@@ -101,7 +101,7 @@ export async function findLeader(
       }
       if (--missing === 0) resolve(found);
     });
-    // One failure decides nothing while other brokers may still confirm.
+    // Ignore a single failure, because other brokers may still confirm.
     Promise.allSettled(results)
       .then(() => Promise.all(results))
       .catch(reject);

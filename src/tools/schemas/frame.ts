@@ -1,4 +1,4 @@
-/** How a record names its schema, in the format of Confluent's serializers. */
+/** Confluent's wire format: the schema id in front of a payload, or in a header. */
 import { formatUuid } from '../../base/format-uuid';
 
 const ID_PREFIX_BYTES = 5;
@@ -18,8 +18,8 @@ export interface Frame {
 }
 
 /**
- * Undefined if the key or value names no schema. A result proves little, because the number 7
- * as a Long also starts with a zero: only a successful decoding does.
+ * Undefined if the key or value has no schema id. A result can be a false positive, because the
+ * Long 7 also starts with a zero byte. Only successful decoding confirms it.
  */
 export function framed(
   bytes: Buffer | null,

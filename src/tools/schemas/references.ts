@@ -1,10 +1,10 @@
 /** Collects everything that a schema refers to, for both the server and the client. */
 import { SchemaError, type SchemaSource, type SchemaType } from './formats/format';
 
-/** Of one schema, with the references of references. */
+/** The limit per schema, including transitive references. */
 export const MAX_REFERENCES = 1000;
 const MAX_LEVELS = 100;
-/** Of a schema with its references, which the event loop copies for the worker process. */
+/** Limits a schema with its references, because the event loop copies them to the worker. */
 const MAX_LENGTH = 2 * 1024 * 1024;
 
 export interface Reference {

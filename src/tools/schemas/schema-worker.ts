@@ -13,7 +13,7 @@ import type * as Work from './formats/jobs';
 
 type Jobs = typeof Work.JOBS;
 
-/** Of the input of one job, which the event loop has to copy. */
+/** Limits the input of one job, because the event loop has to copy it. */
 const MAX_JOB_LENGTH = 1024 * 1024;
 const MAX_JOB_ITEMS = 1000;
 /** A larger schema would use up its time slice, and so delay others for nothing. */

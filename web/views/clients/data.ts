@@ -12,8 +12,8 @@ export type Connection = ClientRequests['connections'][number];
 export type Request = ClientRequests['requests'][number];
 
 /**
- * While the user holds a list, its rows change, but none is added, removed or moved. `filter` names
- * what the user has chosen to see: if it changes, so do the rows.
+ * While a list is paused, its rows update, but none is added, removed or moved. `filter` names what
+ * the user has chosen to see: if it changes, so do the rows.
  */
 export function useStableRows<Row>(rows: readonly Row[], keyOf: (row: Row) => string, filter = '') {
   const [isHeld, onHold] = useState(false);

@@ -154,7 +154,7 @@ function widthFor(lengths: readonly number[], min: number, max: number): number 
   return Math.min(max, Math.max(min, Math.ceil(7.3 * characters) + 24));
 }
 
-/** The columns leave as much as they can to the value. The key says more than the position. */
+/** The columns leave as much as they can to the value. The key outranks the position. */
 function columnsOf(
   rows: readonly Row[],
   hasPane: boolean,
@@ -181,7 +181,7 @@ function columnsOf(
   const keyLengths = rows.map(({ key }) =>
     key?.encoding === 'bytes' || key?.decodeError ? 24 : (key?.text.length ?? 0),
   );
-  // In the internal topics, the key says most.
+  // In the internal topics, the key is the most informative part.
   const hasDecodedKeys = rows.some(({ key }) => key?.isDecoded && !key.schema);
   const schemas = rows.flatMap(({ key, value }) => value?.schema ?? key?.schema ?? []);
   const topicLengths = lengths(({ topic }) => topic);

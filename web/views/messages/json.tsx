@@ -19,7 +19,7 @@ interface JsonProps {
   /** What the whole text is. */
   field: Field;
   maxLines: number;
-  /** Of one key or value. */
+  /** The limit for one key or value. */
   maxCharacters: number;
   onMore: () => void;
 }

@@ -2,13 +2,13 @@
 import type { ComponentChildren } from 'preact';
 import { visible } from '../../lib/format';
 
-/** Each has its first character and the one after its last. They are in order. */
+/** Sorted ranges of characters, each with an exclusive end. */
 export type Marks = readonly (readonly number[])[];
 
 interface MarkedProps {
   text: string;
   marks: Marks | undefined;
-  /** Where `text` starts in the text that the marks count in. */
+  /** The offset of `text` in the full string to which the marks refer. */
   at?: number;
   keepLines?: boolean;
 }

@@ -92,7 +92,7 @@ export function ProducePane(props: { topic: string | undefined }) {
   );
 }
 
-/** Text only if the field keeps it as it is: fields change line ends. */
+/** Use text only if the input would preserve it: inputs normalize line endings. */
 function draftOf(part: Part, changed: RegExp): Draft {
   if (part === null) return { format: 'null', text: '' };
   const bytes = fromBase64(part.base64);
@@ -221,7 +221,7 @@ function ProduceForm(props: { topic: string; partition: string; like?: RecordDet
   const { like } = props;
   const target = useTarget(props.topic);
   const [typedPartition, setPartition] = useState<string>();
-  // The number of a partition means nothing in another topic. There, the key chooses.
+  // The number of a partition means nothing in another topic. There, partition by key.
   const partition = typedPartition ?? (target.topic === props.topic ? props.partition : '');
   const subjects = useRegistry('subjects');
   const keyPart = usePart('key', target.topic, subjects, like);

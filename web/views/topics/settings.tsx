@@ -155,7 +155,7 @@ function Change({ topic, setting }: { topic: string; setting: Setting }) {
   );
 }
 
-/** Says so if a change can delete messages. `next` is undefined for the value of the broker. */
+/** Warns if a change can delete messages. `next` is undefined for the value of the broker. */
 function lossFrom({ name, value }: Setting, next: string | undefined): string | undefined {
   if (!['retention.ms', 'retention.bytes', 'cleanup.policy'].includes(name) || next === value)
     return undefined;

@@ -27,13 +27,13 @@ export interface Filter {
   readonly conditions: readonly Condition[];
 }
 
-/** The first character that matches, and the one after the last. For bytes, it counts bytes. */
+/** The start and the exclusive end of a match, in characters, or in bytes for binary data. */
 export type Mark = readonly [number, number];
 
 export interface Marked extends Content {
-  /** In bytes, before any format. */
+  /** The size of the raw bytes, before decoding. */
   readonly size: number;
-  /** They are in order, and do not overlap. */
+  /** The marks are sorted and do not overlap. */
   readonly marks: readonly Mark[];
 }
 
@@ -89,7 +89,7 @@ export class Matcher {
     return isMatch;
   }
 
-  /** Undefined unless the key or the value names a schema. */
+  /** Undefined unless the key or the value has a schema id. */
   withSchema(record: BatchRecord, source: 'key' | 'value'): Content | undefined {
     const bytes = record[source];
     const hasSchema = bytes && this.formats.formatOf({ source }, bytes, record) === 'schema';

@@ -49,9 +49,9 @@ const ROUND_BYTES = 16 * 1024 * 1024;
 const isPending = (outcome: Outcome | undefined) => outcome === 'open' || outcome === 'unknown';
 
 export class LiveTail {
-  /** By name. `start` is the first offset that the tail has not passed yet. */
+  /** Keyed by partition name. `start` is the next offset to read. */
   #sources: Map<string, Source>;
-  /** By name. The last one has the latest rows. */
+  /** Keyed by partition name. The last entry has the latest rows. */
   readonly #shown = new Map<string, Shown>();
   #rounds = 0;
   #sweepAtRound = 0;

@@ -1,7 +1,4 @@
-/**
- * Reads many partitions as one list, forward or backward. Each partition keeps the order of its
- * offsets, and partitions are merged by timestamp.
- */
+/** Merges partitions by timestamp, forward or backward, and keeps the offset order of each. */
 import type { Offset } from '../../../base/ids';
 import { eachInTurns } from '../../../base/steps';
 import { MAX_FETCH_BYTES, type Reader, readRows } from './read';
@@ -33,7 +30,7 @@ export class PartitionScanner {
   constructor(
     readonly source: Source,
     private readonly direction: Direction,
-    /** Between two offsets: `older` starts with the one below, and `newer` with this one. */
+    /** The start position. `newer` includes this offset, and `older` begins just below it. */
     readonly origin: Offset,
     /** Where reading stops. */
     private readonly bound: Offset,
@@ -43,7 +40,7 @@ export class PartitionScanner {
     this.#position = origin;
   }
 
-  /** Between the offsets that were taken or did not match, and the others. */
+  /** The boundary of the offsets that were already taken or did not match. */
   get boundary(): Offset {
     const next = this.#rows.at(-1);
     if (next === undefined) return this.#position;

@@ -36,7 +36,7 @@ export interface PageProgress {
   readonly offsetsRead: number;
   /** How many offsets there are in the direction of the page. */
   readonly offsets: number;
-  /** Without compression. */
+  /** The uncompressed size. */
   readonly bytesRead: number;
   readonly undecoded: Undecoded;
 }
@@ -54,7 +54,7 @@ export interface PageEnd {
 
 const MAX_TIMESTAMP = -3;
 const PROGRESS_MS = 100;
-/** With more partitions, their newest timestamps say which ones need not be read. */
+/** Above this many partitions, their max timestamps are used to skip some of them. */
 const FEW_PARTITIONS = 16;
 /** A cursor has to fit into a URL. */
 const MAX_CURSOR_CHARACTERS = 4000;

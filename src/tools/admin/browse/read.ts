@@ -50,7 +50,7 @@ export async function fetchBatches(
     const { responses } = await client.toBroker(target.leader, Fetch, request);
     return checked(responses[0]?.partitions[0], `partition ${partitionName(target)}`);
   };
-  // Only a Fetch of committed records lists the aborted transactions.
+  // Only a `read_committed` Fetch lists the aborted transactions.
   const stable = await fetch(1).catch(async (error: unknown) => {
     if (!isTemporary(error)) throw error;
     target.leader = (await partitionsOf(client, topic, partition))[0]?.leader ?? -1;

@@ -23,7 +23,7 @@ export interface Preview extends Omit<Content, 'text'> {
   readonly marks?: readonly Mark[];
 }
 
-/** `unknown`: the transaction has ended, but an earlier one is open, so Kafka does not say how. */
+/** `unknown`: the transaction has ended, but an earlier one is open, so the outcome is hidden. */
 export type Outcome = 'committed' | 'aborted' | 'open' | 'unknown';
 
 export interface Row extends TopicPartition {
@@ -92,7 +92,7 @@ const MAX_BATCH_BYTES = 32 * 1024 * 1024;
 const PREVIEW_CHARACTERS = 200;
 const PREVIEW_BYTES = 32;
 const PREVIEW_MARKS = 10;
-/** Of the key, the value and the headers together. */
+/** The limit for the key, the value and the headers together. */
 const DETAIL_BYTES = 2 * 1024 * 1024;
 const DETAIL_DECODED_CHARACTERS = 2 * DETAIL_BYTES;
 const DETAIL_HEADERS = 1000;

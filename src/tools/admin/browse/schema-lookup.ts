@@ -8,7 +8,7 @@ import type { NeededIds, Schemas } from './formats/schemas';
 
 /** For each part of a topic. Binary keys that start with a zero can look like a million ids. */
 const MAX_FAILURES = 20;
-/** Of the schemas of one scan, which the event loop copies to the worker process. */
+/** Limits the schemas of one scan, which the event loop copies to the worker process. */
 const MAX_LENGTH = 8 * 1024 * 1024;
 /** Cached results expire after this time, because a live list outlasts a registry outage. */
 const CACHE_MS = 10_000;

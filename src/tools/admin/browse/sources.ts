@@ -28,7 +28,7 @@ export interface Selection {
 }
 
 export interface Source extends TopicPartition {
-  /** As from `partitionName`. */
+  /** The result of `partitionName`. */
   readonly name: string;
   readonly topicId: Uuid;
   leader: NodeId;
@@ -45,7 +45,7 @@ const NO_SUCH_TOPIC: readonly number[] = [
   Errors.TOPIC_AUTHORIZATION_FAILED,
   Errors.INVALID_TOPIC_EXCEPTION,
 ];
-/** How many partitions one request names. A search for a time reads from each log. */
+/** Limits the partitions per request, because a lookup by timestamp reads each log. */
 const PARTITIONS_PER_REQUEST = { ends: 250, times: 50 };
 
 /** The sources have no offsets yet. `listed` counts the partitions in the Metadata response. */

@@ -126,7 +126,7 @@ async function readBrokers({ client, controls }: ConsoleContext, query: Partitio
 }
 
 async function readQuorum(context: ConsoleContext): Promise<QuorumState> {
-  // Without an active controller, a broker holds this request, and all that follow it.
+  // Without an active controller, this request blocks its connection to the broker.
   const client = context.newClient();
   try {
     const { clock } = context.platform;

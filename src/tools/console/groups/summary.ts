@@ -6,10 +6,10 @@ import { type Count, lagOfAll, sumOf } from '../../admin/lag';
 
 /** The list shows at most this many topics per group. */
 const MAX_TOPICS = 10;
-/** A consumer that keeps up with a transactional producer always waits for a short one. */
+/** A consumer that keeps up with a transactional producer often waits for a brief transaction. */
 const LONG_TRANSACTION_MS = 5_000;
 
-/** More unread offsets than this are hardly ever only markers. */
+/** More unread offsets than this almost certainly include records, not only markers. */
 export const MAX_MARKERS = 20;
 
 export interface Summary {

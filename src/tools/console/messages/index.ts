@@ -35,7 +35,7 @@ const MAX_GROUPS = 1000;
 const MAX_LINES = 1000;
 /** Each export keeps its last chunk in memory until the client has read it. */
 const MAX_EXPORTS = 2;
-/** So does the response with a large record, which can have 20 MB. */
+/** A response with a large record also stays in memory, and can take 20 MB. */
 const MAX_LARGE_RECORDS = 4;
 const LARGE_RECORD_CHARACTERS = 256 * 1024;
 /** A record of 2 MiB in base64, and the rest of its line. */

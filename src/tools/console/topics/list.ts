@@ -11,7 +11,7 @@ import { stream } from '../endpoint';
 import { failureOf } from '../failures';
 import { summaryOf } from './summary';
 
-/** What has passed through a topic since its nodes started. */
+/** The traffic counters of a topic since its nodes started. */
 type Traffic = Record<'messagesIn' | 'bytesIn' | 'bytesOut', number>;
 const NO_TRAFFIC: Traffic = { messagesIn: 0, bytesIn: 0, bytesOut: 0 };
 

@@ -31,7 +31,7 @@ export const sourceLength = ({ text, references }: SchemaSource): number =>
  */
 export type Form = 'stored' | 'normalized' | 'serialized' | 'resolved' | 'ignore_extensions';
 
-/** How a sentence names the two schemas, for example `the new schema` and `the old schema`. */
+/** What messages call the two schemas, for example `the new schema` and `the old schema`. */
 export interface Roles {
   readonly reader: string;
   readonly writer: string;

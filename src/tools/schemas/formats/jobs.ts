@@ -21,7 +21,7 @@ import { parseJson, printJson } from './json';
 
 /** Ordinary schemas need milliseconds. The limit leaves room for a very busy machine. */
 const TIME_LIMIT_MS = 10_000;
-/** Of the sources of all cached schemas. A parsed schema needs many times as much memory. */
+/** Limits the total source length of cached schemas. Parsed, they take far more memory. */
 const MAX_CACHED_LENGTH = 512 * 1024;
 /** The event loop must be able to take the result of one job at once. */
 const MAX_RESULT_LENGTH = 1024 * 1024;
@@ -62,7 +62,7 @@ export function withTimeLimit<Result>(work: () => Result): Result {
   }
 }
 
-/** Sentences and paths quote names, which can have any length. */
+/** Messages and paths quote names, which can have any length. */
 const short = (text: string): string =>
   text.length > MAX_SENTENCE_LENGTH ? `${text.slice(0, MAX_SENTENCE_LENGTH)}…` : text;
 
@@ -71,7 +71,7 @@ function limitedText(text: string): string {
   throw new SchemaError(`The printed schema has over ${MAX_PRINTED_LENGTH} characters.`);
 }
 
-/** By their sources as JSON. The oldest is first. */
+/** Keyed by the source as JSON, oldest first. */
 const cache = new Map<string, Schema>();
 let cachedLength = 0;
 

@@ -1,4 +1,4 @@
-/** How Avro and Protobuf write in JSON what JSON does not have, and how errors name a field. */
+/** JSON encodings of bytes, floats and times for Avro and Protobuf, and field paths for errors. */
 import { compareNumbers } from '../../../base/json-tokens';
 import { wallMs } from '../../../base/times';
 import { toDate } from '../../../platform/to-date';
@@ -69,7 +69,7 @@ export function pathTo(path: string, step: string | number): string {
   return path === '' ? step : `${path}.${step}`;
 }
 
-/** Starts a sentence. */
+/** The subject of an error message. */
 export const fieldAt = (path: string): string => (path === '' ? 'The value' : `The field ${path}`);
 
 export const listed = (words: readonly string[], between = ', '): string =>

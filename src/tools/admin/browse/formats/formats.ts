@@ -105,7 +105,7 @@ export interface Content {
   readonly isDecoded?: boolean;
   /** Why the bytes do not fit the format. They are then read without a format. */
   readonly decodeError?: string;
-  /** The schema that the bytes name. With it, `decodeError` is a complete sentence. */
+  /** The schema that the bytes refer to. If it is set, `decodeError` is a complete sentence. */
   readonly schema?: SchemaName;
   /** The field types from that schema. Only filters use them. */
   readonly type?: ValueType;
@@ -156,7 +156,7 @@ export class TopicFormats {
     if (name === undefined)
       return this.#ofTopic ?? (this.schemas?.frameOf(record, source as Part) && 'schema');
     const known = HEADER_FORMATS.get(name);
-    // Other libraries use Spring's names, but write digits.
+    // Other libraries use Spring's header names, but write the numbers as strings.
     return known && !isText(bytes) ? known : undefined;
   }
 
@@ -222,7 +222,7 @@ function uuidOf(bytes: Buffer): string {
   throw new FormatError('it is neither 16 bytes nor the 36 characters of a UUID');
 }
 
-/** What the serializers of Confluent's schema registry write. Only JSON needs no schema. */
+/** Decodes Confluent's wire format. Only a JSON payload is readable without its schema. */
 function withSchemaId(bytes: Buffer): string {
   if (bytes.length < SCHEMA_PREFIX_BYTES || bytes[0] !== 0) {
     throw new FormatError('it does not start with a zero byte and a 4-byte schema id');

@@ -1,5 +1,5 @@
 /**
- * Decodes keys and values that name a schema. A scan cannot query the registry, so it gets the
+ * Decodes keys and values that have a schema id. A scan cannot query the registry, so it gets the
  * schemas from `SchemaLookup`, and reports the ids that it still needs.
  */
 import type { BatchRecord } from '../../../../protocol/records/record';

@@ -81,7 +81,7 @@ export function problemsReading(readerRoot: Type, writerRoot: Type, roles: Roles
       if (old === undefined) {
         const reason = `${what} has no default in ${roles.reader}, and ${roles.writer} lacks it.`;
         if (field.default !== undefined) return [];
-        // Java has another name for it if the type has a default, which does not help.
+        // Java reports a different error type if the type has a default, but still rejects it.
         const hasOwn = field.type.kind === 'enum' && field.type.default !== undefined;
         if (hasOwn) return problem('TYPE_MISMATCH', `${path}/type`, reason);
         return problem('READER_FIELD_MISSING_DEFAULT_VALUE', path, reason);

@@ -31,7 +31,7 @@ export class Parser {
   /** The first of the bad names that Confluent's registry rejects in a lookup too. */
   confluentError: string | undefined;
   readonly #defined = new Map<string, NamedType>();
-  /** Types that are used before their definition ends. It then fills the same object. */
+  /** Forward references to types. The definition later fills in the same object. */
   readonly #awaited = new Map<string, NamedType>();
   #checks: (() => void)[] = [];
   #fitting = new PairMap<Type, Json, boolean>();

@@ -47,7 +47,7 @@ function record({ fields }: RecordType, limits: SampleLimits): Json | undefined 
   return members;
 }
 
-/** Null says least about the field, so it is the last choice. */
+/** Null is the least useful sample, so it is the last choice. */
 function union({ branches }: Union, limits: SampleLimits): Json | undefined {
   const others = branches.filter(({ kind }) => kind !== 'null');
   const isOptional = others.length < branches.length;

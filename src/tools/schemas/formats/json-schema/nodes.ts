@@ -223,7 +223,7 @@ export function load(documents: Documents): Node {
       node.dependentRequired = mapOf(names)(only(true), at);
       node.dependentSchemas = mapOf(schema)(only(false), at);
     }
-    // It says nothing beside one schema for all items.
+    // `additionalItems` has no effect if `items` is a single schema.
     if (node.items && node.additionalItems?.json === false) delete node.additionalItems;
     if (draft < 2019) continue;
     documents.report(dynamicRefError(documents, json, path));

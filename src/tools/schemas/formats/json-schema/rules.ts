@@ -20,7 +20,7 @@ interface Location {
   readonly member?: string;
 }
 
-/** A problem, or a pair below that has problems, or a problem with a pair that explains it. */
+/** An incompatibility, a nested pair that is incompatible, or both if the pair is the cause. */
 export interface Finding extends Location {
   readonly errorType?: string;
   /** Continues a sentence that starts with the property. */

@@ -34,7 +34,7 @@ type Parts = readonly Node[];
 export function sample(parts: Parts, limits: SampleLimits, taken?: Set<string>): Json | undefined {
   return limits.inside(parts[0] ?? {}, () => {
     const isGood = (value: Json) => fits(parts, value) && !taken?.has(canonical(value));
-    // Null says least about the field, so it is the last choice while the sample is small.
+    // Null is the least useful sample, so it is the last choice while the sample is small.
     const isNullable = isGood(null);
     if (isNullable && !limits.includesOptional) return null;
     const tried: Json[] = [];

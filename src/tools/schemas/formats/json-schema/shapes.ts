@@ -48,7 +48,7 @@ const IMPLYING = {
   ref: ['$ref'],
 } as const;
 
-/** From draft 2019 on, Confluent's registry ignores some keywords that say nothing alone. */
+/** From draft 2019 on, Confluent's registry ignores some keywords that have no effect alone. */
 function counts(node: Node, key: keyof Node): boolean {
   if (node.draft < 2019) return key in node;
   if (key === 'properties') return Boolean(node.properties?.size);

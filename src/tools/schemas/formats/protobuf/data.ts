@@ -56,7 +56,7 @@ const NULL_VALUE = 'google.protobuf.NullValue';
 const MAX_MESSAGE_DEPTH = MAX_DEPTH / 2 - 2;
 /** Allows a million occurrences of fields in a record. */
 const OCCURRENCE_COST = 16;
-/** Reads as the default of every type of number. */
+/** These bytes decode to the default value of every numeric type. */
 const ZEROS = new Uint8Array(8);
 const SCALAR_KINDS: { [name in ScalarName]?: 'number' | 'float' | 'boolean' | 'string' | 'bytes' } =
   { double: 'number', float: 'float', bool: 'boolean', string: 'string', bytes: 'bytes' };

@@ -25,7 +25,7 @@ import { sample } from './sample';
 import { descriptorOf, OWN_PATH, registryOf } from './to-descriptor';
 import type { File } from './tree';
 
-/** No .proto file is like this, because each statement has a semicolon or braces. */
+/** No .proto file matches this, because each statement has a semicolon or braces. */
 const BASE64 = /^[A-Za-z\d+/]+={0,2}$/;
 /** The normalized text and the descriptor have the full name wherever the text has a short one. */
 const MAX_LENGTH_OF_FULL_NAMES = 16 * 1024 * 1024;

@@ -23,10 +23,10 @@ export interface FieldType {
 export class Names {
   readonly #types = new Map<string, Definition>();
   readonly #extensions = new Map<string, Field>();
-  /** Of all full names that were looked up. */
+  /** The total length of all full names that were looked up. */
   foundLength = 0;
 
-  /** `files` has them by their paths. */
+  /** `files` is keyed by import path. */
   constructor(
     private readonly files: ReadonlyMap<string, File>,
     private readonly outer?: Names,
@@ -62,7 +62,7 @@ export class Names {
     );
   }
 
-  /** Gives the same for both ways to write a map. */
+  /** Returns the same type for `map<K, V>` and for an explicit map entry message. */
   typeOfField(user: Block, field: Field): FieldType {
     const type = this.type(user, field.type);
     const entry = type.definition?.block;

@@ -295,7 +295,7 @@ class Parser {
     return Buffer.concat(parts);
   }
 
-  /** A minus sign is a token of its own only if a gap follows it. */
+  /** A minus sign is a token of its own only if white space or a comment follows it. */
   #sign(): string {
     if (this.#token === '-') this.#report(REJECTED.gapInNumber);
     return this.#any('-');
@@ -313,7 +313,7 @@ class Parser {
     return checkedName(this.#take(/^[a-z_][\w-]*$/i, 'a name'));
   }
 
-  /** There may be gaps around the dots. */
+  /** White space and comments may surround the dots. */
   #dottedName(): string {
     let name = checkedName(this.#take(WORD, 'a name'));
     while (this.#token.startsWith('.') || (name.endsWith('.') && WORD.test(this.#token))) {
