@@ -29,9 +29,9 @@ const IS_PLUMBING: Record<keyof Plumbing, true> = {
 };
 
 /** A broker object before `hidePlumbing`. */
-export type Unhidden<Broker> = Omit<Broker, typeof PLUMBING> & Plumbing;
+export type FlatBroker<Broker> = Omit<Broker, typeof PLUMBING> & Plumbing;
 
-export function hidePlumbing<Broker extends WithPlumbing>(all: Unhidden<Broker>): Broker {
+export function hidePlumbing<Broker extends WithPlumbing>(all: FlatBroker<Broker>): Broker {
   const entries = Object.entries(all).filter(([name]) => name in IS_PLUMBING);
   const broker = { ...all, [PLUMBING]: Object.fromEntries(entries) };
   for (const [name] of entries) Reflect.deleteProperty(broker, name);

@@ -14,7 +14,7 @@ import { faultHandle, holdHandle } from './helpers/fault-handle';
 import type { LocalHelpers } from './helpers/local-helpers';
 import { HELPER_METHODS } from './helpers/methods';
 import type { TestHelpers } from './helpers/types';
-import { hidePlumbing, type Unhidden, type WithPlumbing } from './plumbing';
+import { type FlatBroker, hidePlumbing, type WithPlumbing } from './plumbing';
 import type { StateHelpers } from './state/types';
 import { STRICT_WAIT_TIMEOUT_MS, WAIT_TIMEOUT_MS } from './wait-timeout';
 
@@ -105,7 +105,7 @@ export async function withHelpers<Broker extends { readonly bootstrapServers: st
       });
   const forwarded = Object.fromEntries(
     Object.keys(HELPER_METHODS).map((name): [string, unknown] => [name, forward(name)]),
-  ) as Pick<Unhidden<WithHelpers>, keyof typeof HELPER_METHODS>;
+  ) as Pick<FlatBroker<WithHelpers>, keyof typeof HELPER_METHODS>;
 
   let state: StateHelpers | undefined;
   const loadState = (): StateHelpers => {
@@ -142,7 +142,7 @@ export async function withHelpers<Broker extends { readonly bootstrapServers: st
     throw error;
   }
   const { registryUrl } = cluster;
-  const added: Unhidden<WithHelpers> = {
+  const added: FlatBroker<WithHelpers> = {
     ...forwarded,
     inject: (fault) => faultHandle(load().inject(fault), added),
     hold: (filter) => holdHandle(load().hold(filter), added),

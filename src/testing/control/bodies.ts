@@ -8,7 +8,7 @@ import type { Decoded } from '../../tools/schemas/formats/jobs';
 import { jsonIn } from '../../tools/schemas/messages';
 import { BOOLEAN, check, isObject, OBJECT, oneOf, rule } from '../helpers/arguments';
 import type { ReadMessage } from '../helpers/decoded';
-import { JsonText, parseExactly, parseWithBigInts, stringifyExactly } from '../helpers/exact-json';
+import { parseExactly, parseWithBigInts, RawJson, stringifyExactly } from '../helpers/exact-json';
 import { KEEP_BYTES, mapContents } from '../helpers/messages';
 import type { MethodName } from './methods';
 
@@ -75,8 +75,8 @@ export function* jsonOf(name: MethodName, fields: Fields, result: unknown): Step
     return stringifyExactly({
       ...message,
       ...mapContents(message, encode),
-      ...(as === 'json' && key !== undefined && { key: new JsonText(key) }),
-      ...(as === 'json' && value !== undefined && { value: new JsonText(value) }),
+      ...(as === 'json' && key !== undefined && { key: new RawJson(key) }),
+      ...(as === 'json' && value !== undefined && { value: new RawJson(value) }),
       ...(fields[WITH_DECODED] === true &&
         decoded && { decoded: Object.fromEntries(Object.entries(decoded).map(compact)) }),
     });
@@ -121,7 +121,7 @@ function produceFields(json: string): Fields {
   let exact: Fields | undefined;
   /** This is slow, so it is skipped for messages that have only strings. */
   const withExactNumbers = (index: number): object => {
-    exact ??= parse('produce', () => parseExactly(json, (text) => new JsonText(text)));
+    exact ??= parse('produce', () => parseExactly(json, (text) => new RawJson(text)));
     return (exact.messages as object[])[index] as object;
   };
   const messages = fields.messages.map((message: unknown, index) => {

@@ -18,8 +18,8 @@ import {
   toJson,
 } from '../helpers/arguments';
 import type { ReadMessage } from '../helpers/decoded';
-import { encodeMessages, schemaChoices, schemaText } from '../helpers/encoding';
-import { JsonText, stringifyExactly } from '../helpers/exact-json';
+import { encodeMessages, schemaChoices, stringifySchema } from '../helpers/encoding';
+import { RawJson, stringifyExactly } from '../helpers/exact-json';
 import { faultHandle, holdHandle } from '../helpers/fault-handle';
 import { checkFilter, waitForIdleOptions } from '../helpers/filters';
 import {
@@ -33,7 +33,7 @@ import {
 } from '../helpers/messages';
 import type { ExpectOptions, MessagesOptions, TestHelpers } from '../helpers/types';
 import { NotReadyError, TimeoutError } from '../helpers/wait';
-import { hidePlumbing, type Unhidden, type WithPlumbing } from '../plumbing';
+import { type FlatBroker, hidePlumbing, type WithPlumbing } from '../plumbing';
 import type { StateHelpers } from '../state/types';
 import type { ClientSecurity, TopicOptions } from '../types';
 import { API_VERSION, METHODS, type MethodName, OPTIONS, STATUS } from './methods';
@@ -114,7 +114,7 @@ export async function connect(
   };
   const names = Object.keys(METHODS).filter((name) => name !== 'info') as MethodName[];
   const methods = names.map((name) => [name, (...values: unknown[]) => call(name, ...values)]);
-  const plain: Unhidden<RemoteBroker> = {
+  const plain: FlatBroker<RemoteBroker> = {
     ...info,
     waitTimeout,
     ...Object.fromEntries(methods),
@@ -171,13 +171,13 @@ export async function connect(
       const sent = encodeMessages(messages, choices).map((message) => ({
         ...message,
         ...mapContents(message, toText),
-        ...(choices.key && { key: new JsonText(String(message.key)) }),
-        ...(choices.value && { value: new JsonText(String(message.value)) }),
+        ...(choices.key && { key: new RawJson(String(message.key)) }),
+        ...(choices.value && { value: new RawJson(String(message.value)) }),
       }));
       return await call('produce', topic, sent, { ...options, as: 'base64' });
     },
     registerSchema: async (subject, schema, options) =>
-      await plain.registerSchema(subject, schemaText(schema), options),
+      await plain.registerSchema(subject, stringifySchema(schema), options),
     waitForIdle: async (...args: unknown[]) => await call('waitForIdle', waitForIdleOptions(args)),
     inject: (fault) => faultHandle(plain.inject(fault), plain),
     hold: (filter) => holdHandle(plain.hold(filter), plain),

@@ -307,7 +307,7 @@ export class CheckPhase implements Stage {
     const writes = this.writes.map((write) => ({ ...write }));
     const atMs = this.nowMs;
     this.activeMs = atMs;
-    this.log(`${this.options.group} committed ${positionsText(positions)}`);
+    this.log(`${this.options.group} committed ${formatPositions(positions)}`);
     const response = await next();
     if (hasSucceeded(call, response)) {
       // The coordinator completes the commits of a group in the order of their arrival.
@@ -327,13 +327,13 @@ export class CheckPhase implements Stage {
 export const isUnfinished = ({ state }: Write): boolean => state === 'sent' || state === 'open';
 
 /** The records of a topic that are acknowledged, and committed if they are in a transaction. */
-export const written = (writes: readonly Write[], topic: string): number =>
+export const countWritten = (writes: readonly Write[], topic: string): number =>
   sum(writes.filter((write) => write.topic === topic && write.state === 'done'));
 
 export const sum = (writes: readonly Write[]): number =>
   writes.reduce((total, { count }) => total + count, 0);
 
-export const positionsText = (positions: readonly Position[]): string =>
+export const formatPositions = (positions: readonly Position[]): string =>
   formatList(positions.map((one) => `offset ${one.offset} of ${partitionName(one)}`));
 
 interface Batch {

@@ -7,7 +7,7 @@ import type { RequestOf, ResponseDraft } from '../../protocol/api';
 import type { ShareFetch } from '../../protocol/apis/share-fetch';
 import { Errors } from '../../protocol/errors';
 import type { ClientRequest, Stage } from '../traffic/traffic';
-import type { RepeatContext } from './lost-commits';
+import type { RedeliveryContext } from './lost-commits';
 
 const [ACCEPT, RELEASE, REJECT] = [1, 2, 3];
 /** A request that names more records passes unchanged, so that it cannot stall the broker. */
@@ -24,7 +24,7 @@ export class ExpiredLocks implements Stage {
    */
   readonly #offsets = new Map<string, Record<'later' | 'released', Set<number>>>();
 
-  constructor(private readonly context: RepeatContext) {}
+  constructor(private readonly context: RedeliveryContext) {}
 
   clear(): void {
     this.#offsets.clear();

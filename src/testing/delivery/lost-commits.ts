@@ -79,7 +79,7 @@ interface DeliveryTimes {
 /** A commit has these fields. */
 type Committer = MemberIds & { readonly generationIdOrMemberEpoch?: number };
 
-export interface RepeatContext {
+export interface RedeliveryContext {
   /** Whether the next records of this group must be redelivered. */
   isSelected(groupId: string): boolean;
   onRepeated(groupId: string, count: number): void;
@@ -97,7 +97,7 @@ export class LostCommits implements Stage {
 
   constructor(
     private readonly cluster: TestCluster,
-    private readonly context: RepeatContext,
+    private readonly context: RedeliveryContext,
   ) {
     this.#nodes = new Nodes(cluster);
   }

@@ -11,7 +11,7 @@ import { formatList, groupSummary } from '../helpers/wait';
 import { REJOIN_TIMEOUT_MS } from '../idle/inputs';
 import { type CoordinatedGroup, findGroup } from '../state/coordinated-groups';
 import { ExpiredLocks } from './expired-locks';
-import { commitTimeoutMs, LostCommits, type Repeat, type RepeatContext } from './lost-commits';
+import { commitTimeoutMs, LostCommits, type RedeliveryContext, type Repeat } from './lost-commits';
 
 /** The output of one group can be the input of the next. Traffic that never ends must not block. */
 const MAX_ROUNDS = 5;
@@ -19,7 +19,7 @@ const MAX_ROUNDS = 5;
 const RESTART_MS = 10_000;
 const POLL_MS = 10;
 
-export class Redeliveries implements RepeatContext {
+export class Redeliveries implements RedeliveryContext {
   /** The groups whose next records must be redelivered. */
   readonly selected = new Set<string>();
   /** The groups under a check, which controls their redelivery itself. */
@@ -138,7 +138,7 @@ export class Redeliveries implements RepeatContext {
         this.#stuck.set(groupId, state);
         if (due.length > 0) {
           throw new OperatorError(
-            `${groupId} had to process ${rangesText(due)} a second time, but has not committed ` +
+            `${groupId} had to process ${formatRanges(due)} a second time, but has not committed ` +
               `that within ${timeout} ms. Look for an error in its log. ` +
               `The ${groupSummary(group)}.`,
           );
@@ -213,8 +213,10 @@ function warnOfStop(groupId: string, due: readonly Repeat[]): void {
   }
   const fetched = due.filter(({ phase }) => phase === 'fetched');
   if (fetched.length === 0) return;
-  printWarning(`ottla: ${groupId} got ${rangesText(fetched)} again, and stopped without a commit.`);
+  printWarning(
+    `ottla: ${groupId} got ${formatRanges(fetched)} again, and stopped without a commit.`,
+  );
 }
 
-const rangesText = (repeats: readonly Repeat[]): string =>
+const formatRanges = (repeats: readonly Repeat[]): string =>
   formatList(repeats.map((one) => `${partitionName(one)} from offset ${one.from}`));

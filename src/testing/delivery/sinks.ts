@@ -3,10 +3,10 @@ import type { Callbacks } from './callbacks';
 import {
   type CheckPhase,
   type Commit,
+  countWritten,
   isUnfinished,
   sum,
   type Write,
-  written,
 } from './check-phase';
 import type { Client, Defect } from './suggested-fixes';
 
@@ -85,15 +85,15 @@ export class TopicSink implements CheckedSink {
   constructor(readonly name: string) {}
 
   async count({ writes }: CheckPhase): Promise<number> {
-    return written(writes, this.name);
+    return countWritten(writes, this.name);
   }
 
   async countRepeats({ writes, inputs }: CheckPhase): Promise<number> {
-    return Math.max(0, written(writes, this.name) - inputs.length * this.perInput);
+    return Math.max(0, countWritten(writes, this.name) - inputs.length * this.perInput);
   }
 
   async countAt({ writes }: Commit): Promise<number> {
-    return written(writes, this.name);
+    return countWritten(writes, this.name);
   }
 
   async block(phase: CheckPhase): Promise<void> {

@@ -4,10 +4,10 @@ import { pluralize } from '../helpers/wait';
 import {
   type CheckPhase,
   type Commit,
+  countWritten,
+  formatPositions,
   isUnfinished,
-  positionsText,
   type Write,
-  written,
 } from './check-phase';
 import type { InputTopics } from './input-topics';
 import type { Baseline, CheckedSink } from './sinks';
@@ -67,7 +67,7 @@ export class Verdicts {
     for (const sink of sinks) {
       if ((await sink.countAt(commit, phase)) >= Math.floor(inputs * sink.perInput)) continue;
       throw this.inconclusive(
-        `it committed ${positionsText(commit.positions)} with fewer effects in ${sink.name} ` +
+        `it committed ${formatPositions(commit.positions)} with fewer effects in ${sink.name} ` +
           'than usual, so it may have lost one. Make produce write only one message',
       );
     }
@@ -102,9 +102,11 @@ export class Verdicts {
   deadLetters(writes: readonly Write[]): number {
     // Such a topic may also get messages when nothing fails.
     const usual = (topic: string) =>
-      this.phase.inputs.length * written(this.baseline.writes, topic);
+      this.phase.inputs.length * countWritten(this.baseline.writes, topic);
     return total(
-      this.options.deadLetters.map((topic) => Math.max(0, written(writes, topic) - usual(topic))),
+      this.options.deadLetters.map((topic) =>
+        Math.max(0, countWritten(writes, topic) - usual(topic)),
+      ),
     );
   }
 
@@ -119,7 +121,7 @@ export class Verdicts {
   /** Missing effects alone prove no loss, because a service may filter or merge its input. */
   async #loss(commit: Commit, sink: CheckedSink, required: number): Promise<Error> {
     const { phase, options, baseline } = this;
-    const committed = `it committed ${positionsText(commit.positions)}`;
+    const committed = `it committed ${formatPositions(commit.positions)}`;
     const loses = `${options.group} loses messages: ${committed}`;
     const store = phase.otherTopics(commit).find((topic) => !baseline.usualTopics.has(topic));
     if (store !== undefined) {

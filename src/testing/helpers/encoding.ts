@@ -14,10 +14,10 @@ import {
   rule,
   WAIT_OPTIONS,
 } from './arguments';
-import { JsonText, stringifyExactly } from './exact-json';
+import { RawJson, stringifyExactly } from './exact-json';
 import { type EncodedMessage, mapContents } from './messages';
 import type { NewMessage, Payload, ProduceOptions } from './types';
-import { asInJson } from './where';
+import { applyToJson } from './where';
 
 const MAX_DEPTH = 500;
 
@@ -103,10 +103,10 @@ function payloadJson(name: string, content: Payload): string {
 /** A value for `stringifyExactly`, with bytes and times as the registry's formats take them. */
 function forSchema(method: string, path: string, given: unknown, depth = 0): unknown {
   if (depth > MAX_DEPTH) throw new ArgumentError(`${method}: a value contains itself.`);
-  if (given instanceof JsonText || typeof given === 'bigint') return given;
+  if (given instanceof RawJson || typeof given === 'bigint') return given;
   if (types.isUint8Array(given)) return { $base64: Buffer.from(given).toString('base64') };
   check(method, path, given, NESTED_PAYLOAD);
-  const value = asInJson(given);
+  const value = applyToJson(given);
   // JSON has 2^60 as 1152921504606847000, which is another 64-bit number.
   const size = typeof value === 'number' ? Math.abs(value) : 0;
   if (method === 'produce' && size >= 2 ** 53 && size < 2 ** 64) return BigInt(value as number);
@@ -118,7 +118,7 @@ function forSchema(method: string, path: string, given: unknown, depth = 0): unk
 }
 
 /** For `registerSchema`. A Buffer is what `readFileSync` returns. */
-export function schemaText(schema: unknown): string {
+export function stringifySchema(schema: unknown): string {
   if (typeof schema === 'string' || Buffer.isBuffer(schema)) return String(schema);
   const isJson = isObject(schema) || Array.isArray(schema);
   check(

@@ -5,7 +5,7 @@
 import { isObject } from './arguments';
 
 /** `stringifyExactly` writes this text as it is. */
-export class JsonText {
+export class RawJson {
   constructor(readonly text: string) {}
 }
 
@@ -41,9 +41,9 @@ function withQuotedNumbers(json: string): string {
   });
 }
 
-/** Like `JSON.stringify`, for JSON values, for a bigint and for `JsonText`. */
+/** Like `JSON.stringify`, for JSON values, for a bigint and for `RawJson`. */
 export function stringifyExactly(value: unknown): string {
-  if (value instanceof JsonText) return value.text;
+  if (value instanceof RawJson) return value.text;
   if (typeof value === 'bigint') return String(value);
   if (Array.isArray(value)) return `[${value.map(stringifyExactly).join()}]`;
   if (!isObject(value)) return JSON.stringify(value);

@@ -26,7 +26,7 @@ import { isObject } from './arguments';
 import { fieldsOf, isNumber, isSameLogicalValue, type ReadMessage } from './decoded';
 import type { Decoding, Message, MessagePattern, MessagesOptions } from './types';
 import {
-  asInJson,
+  applyToJson,
   describeDecodeFailure,
   differences,
   formatValue,
@@ -256,7 +256,7 @@ function* findSchemaMistake(
   const forms = schemas.flatMap(formsOf);
   if (forms.some(({ kind }) => kind === 'any'))
     return yield* findValueMistake(path, given, all, warn);
-  const expected = asInJson(partsOf(given) ?? given);
+  const expected = applyToJson(partsOf(given) ?? given);
   if (!forms.some((form) => fits(form, expected))) {
     // A record can have values that its schema does not list, such as a new enum number.
     if ((yield* finding(all, (value) => isMatch(value, given))) !== undefined) return undefined;

@@ -12,14 +12,19 @@ import { Errors } from '../../protocol/errors';
 import { coordinatorTopic } from '../../server/handlers/topics/auto-topic-creation';
 import type { Services } from '../../server/services';
 import { partitionName } from '../../tools/admin/cluster-client';
-import { explainAll, explainGroup, linesOf, withoutParts } from '../../tools/explain/explain';
+import {
+  explainAll,
+  explainGroup,
+  formatExplanation,
+  withoutParts,
+} from '../../tools/explain/explain';
 import { NAME_FIELDS } from '../../tools/observer/request-names';
 import type { TestCluster } from '../cluster';
 import type { Delivery } from '../delivery/delivery';
 import type { HoldFilter } from '../delivery/types';
 import { IdleWaits } from '../idle/idle-waits';
 import { RunningNodes } from '../state/running-nodes';
-import { Duplicates, ofFirstCopies } from '../traffic/duplicates';
+import { Duplicates, firstCopyPositions } from '../traffic/duplicates';
 import { EFFECTS, Faults } from '../traffic/faults';
 import {
   check,
@@ -170,7 +175,7 @@ export class LocalHelpers implements MessageSource {
     if (messages.length > 0) producedTopics.add(topic);
     pendingWrites.add(pending);
     const positions = await write.finally(() => pendingWrites.delete(pending));
-    return this.#duplicates.appliesTo(topic) ? ofFirstCopies(positions) : positions;
+    return this.#duplicates.appliesTo(topic) ? firstCopyPositions(positions) : positions;
   }
 
   async registerSchema(subject: string, schema: string | object, options: SchemaOptions = {}) {
@@ -444,7 +449,7 @@ export class LocalHelpers implements MessageSource {
     const lines: string[] = [];
     for (const groupId of groupIds) {
       const explanations = await this.explain(groupId, { timeout: 0 }).catch(noneIfUnavailable);
-      lines.push(...explanations.flatMap((main) => linesOf(main)));
+      lines.push(...explanations.flatMap((main) => formatExplanation(main)));
     }
     return [...lines.map((line) => `\n${line}`), ...(await testContext(this))];
   }

@@ -41,7 +41,7 @@ import {
   differences,
   formatValue,
   positionOf,
-  readable,
+  stringOrBytes,
 } from './where';
 
 const CLOSEST_COUNT = 3;
@@ -199,7 +199,7 @@ function decoded(topic: string, read: ReadMessage, as: Decoding = 'buffer'): Mes
       `The ${describeDecodeFailure(topic, message, 'value', parts.value.problem)}.`,
     );
   }
-  const value = readable(message.value as Buffer);
+  const value = stringOrBytes(message.value as Buffer);
   try {
     // No JSON is empty, so a binary value fails too.
     return {
@@ -265,7 +265,7 @@ function lineOf(topic: string, message: Message<Decoding> & Pick<ReadMessage, 'd
     if (json !== undefined) return fieldsOf(json);
     // A Buffer with a schema id prints its own fields.
     const isPlain = Buffer.isBuffer(content) && !Object.hasOwn(content, inspect.custom);
-    return isPlain ? readable(content) : content;
+    return isPlain ? stringOrBytes(content) : content;
   });
   return `  ${positionOf(topic, message)}: key ${formatValue(key)}, value ${formatValue(value)}`;
 }

@@ -13,7 +13,7 @@ import { SCHEMA_TYPES } from '../../tools/schemas/formats/format';
 import type { SchemaChoices } from '../../tools/schemas/messages';
 import { RecordCodec } from '../../tools/schemas/records';
 import { check, checkFields, integer, NAME, oneOf, rule } from './arguments';
-import { schemaText } from './encoding';
+import { stringifySchema } from './encoding';
 import type { EncodedMessage } from './messages';
 import type { SchemaOptions } from './types';
 
@@ -61,7 +61,7 @@ export class Schemas {
       check(method, `${name}.name`, reference.name, NAME);
       check(method, `${name}.subject`, reference.subject, NAME);
     }
-    const schema = schemaText(given);
+    const schema = stringifySchema(given);
     const client = this.#client(REGISTER_TIMEOUT_MS);
     try {
       const body = { schema, schemaType, references: await client.pinned(references) };

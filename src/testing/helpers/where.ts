@@ -54,7 +54,7 @@ const isText = (value: unknown): value is string | Uint8Array =>
   typeof value === 'string' || types.isUint8Array(value);
 
 /** A Date, for example, stands for the string that `produce` writes for it. */
-export const asInJson = (value: unknown): unknown =>
+export const applyToJson = (value: unknown): unknown =>
   !isText(value) && typeof (value as Date | null)?.toJSON === 'function'
     ? (value as Date).toJSON()
     : value;
@@ -77,7 +77,7 @@ const EXACT_NUMBER = rule(
   (value) => typeof value === 'number' && Math.abs(value) <= Number.MAX_SAFE_INTEGER,
 );
 /** JSON has null for an invalid one. */
-const VALID_DATE = rule('a valid Date', (date) => asInJson(date) !== null);
+const VALID_DATE = rule('a valid Date', (date) => applyToJson(date) !== null);
 const FIELDS_OF_JSON = rule(
   'a string, a Buffer, a JSON value, a RegExp or a matcher like expect.any(String)',
   // An instance of a class may keep all its fields private. It would then match every object.
@@ -97,7 +97,7 @@ const CONTENT_CLASS = anyOf(...JSON_CLASSES, 'Buffer', 'Uint8Array');
 const IN_MATCHER = rule(
   'a plain JSON value inside a matcher (write the fields without the matcher)',
   (value) =>
-    Object.is(asInJson(value), value) &&
+    Object.is(applyToJson(value), value) &&
     typeof value !== 'bigint' &&
     !types.isRegExp(value) &&
     !types.isUint8Array(value),
@@ -125,7 +125,7 @@ export function checkPattern(method: string, pattern: MessagePattern): void {
     if (isInMatcher) check(method, path, given, IN_MATCHER);
     if (types.isRegExp(given)) return;
     if (types.isDate(given)) check(method, path, given, VALID_DATE);
-    const part = asInJson(given);
+    const part = applyToJson(given);
     check(method, path, part, DEFINED);
     if (part === null || typeof part === 'boolean' || typeof part === 'bigint') return;
     if (isText(part)) return;
@@ -157,7 +157,7 @@ export function differences(message: ReadMessage, pattern: MessagePattern, as?: 
 
 /** A key or a value with a schema id stands for its fields, unless the pattern is for bytes. */
 function comparePart(path: 'key' | 'value', message: ReadMessage, given: unknown, as?: Decoding) {
-  const [bytes, decoded, expected] = [message[path], message.decoded?.[path], asInJson(given)];
+  const [bytes, decoded, expected] = [message[path], message.decoded?.[path], applyToJson(given)];
   if (decoded === undefined || expected === null) return compareBytes(path, bytes, given, as);
   const kind = kindOf(expected, as);
   const isForBytes = kind === 'bytes' || (kind === 'text' && as === 'base64');
@@ -184,7 +184,7 @@ function compareHeaders(headers: Message['headers'], pattern: object, as?: Decod
   const strings = (value: Content | Content[]): unknown =>
     Array.isArray(value)
       ? value.map(strings)
-      : value && (as === 'base64' ? textOf(value, as) : readable(value));
+      : value && (as === 'base64' ? textOf(value, as) : stringOrBytes(value));
   if (isMatcher(pattern)) {
     const entries = Object.entries(headers).map(([name, value]) => [name, strings(value)]);
     return compare('headers', Object.fromEntries(entries), pattern);
@@ -209,7 +209,7 @@ const textOf = (bytes: Buffer, as?: Decoding): string =>
 
 /** The pattern decides whether the bytes are compared as they are, as a string, or as JSON. */
 function compareBytes(path: string, bytes: Content, given: unknown, as?: Decoding): Difference[] {
-  const expected = asInJson(given);
+  const expected = applyToJson(given);
   if (bytes === null || bytes === undefined) return compare(path, bytes, expected);
   const kind = kindOf(expected, as);
   if (kind === 'bytes') return compare(path, bytes, expected);
@@ -263,7 +263,7 @@ function compare(
   given: unknown,
   schema: readonly ValueType[] = [],
 ): Difference[] {
-  const expected = asInJson(given);
+  const expected = applyToJson(given);
   const unless = (isEqual: boolean) => (isEqual ? [] : [{ path, expected, actual }]);
   const kind = typeof actual === 'string' ? kindOfStrings(schema) : undefined;
   if (isSameLogicalValue(kind, actual, expected)) return [];
@@ -319,7 +319,8 @@ function bySchema(part: unknown, schema: readonly ValueType[]): unknown {
 }
 
 /** The text, or the bytes if a string would have replacement characters in their place. */
-export const readable = (bytes: Buffer): string | Buffer => (isUtf8(bytes) ? String(bytes) : bytes);
+export const stringOrBytes = (bytes: Buffer): string | Buffer =>
+  isUtf8(bytes) ? String(bytes) : bytes;
 
 export const positionOf = (topic: string, { partition, offset }: MessagePosition): string =>
   `offset ${offset} of ${topic}-${partition}`;

@@ -113,7 +113,11 @@ function withTime<Term>({ services }: TestableNode, terms: ReadonlyMap<number, T
  * Each time the timer `name` fires, a coordinator checks some of its entries for expiry. This
  * function fires the timer until the search is complete, or its `position` no longer changes.
  */
-export function finishSearch(timers: NamedTimers, name: string, position: () => unknown): void {
+export function finishExpirationScan(
+  timers: NamedTimers,
+  name: string,
+  position: () => unknown,
+): void {
   let before: unknown;
   do {
     before = position();

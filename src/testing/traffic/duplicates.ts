@@ -39,7 +39,7 @@ export class Duplicates {
 }
 
 /** Corrects the offsets of a producer, which assumes that those of a batch are consecutive. */
-export function ofFirstCopies(positions: readonly MessagePosition[]): MessagePosition[] {
+export function firstCopyPositions(positions: readonly MessagePosition[]): MessagePosition[] {
   const nextOffsets = new Map<number, number>();
   return positions.map(({ partition, offset: assumed }) => {
     const offset = Math.max(assumed, nextOffsets.get(partition) ?? 0);

@@ -129,7 +129,7 @@ function describeLastDeparture(facts: Facts): Phrase {
 }
 
 /** Records that arrived after the last Fetch do not count: a scheduled job gets them next time. */
-export async function leftWithRecord(facts: Facts): Promise<Finding | undefined> {
+export async function leftWithoutCommit(facts: Facts): Promise<Finding | undefined> {
   const { commits, description } = facts;
   const found = description.state === 'Dead' ? undefined : await firstUncommittedFetch(facts);
   if (found === undefined) return undefined;

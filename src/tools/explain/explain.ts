@@ -9,7 +9,7 @@ import { Errors } from '../../protocol/errors';
 import { type ClusterClient, isRequestError, orError } from '../admin/cluster-client';
 import { findGroup, type GroupDescription, listGroupsUnsorted } from '../admin/groups';
 import * as errors from './client-errors';
-import { leftWithRecord, manualAssignment, missingPartition, noMembers } from './empty-groups';
+import { leftWithoutCommit, manualAssignment, missingPartition, noMembers } from './empty-groups';
 import { collectClientFacts, collectFacts, type Facts, isOutdated } from './facts';
 import * as members from './members';
 import { describeState, observations } from './observations';
@@ -45,7 +45,7 @@ export const withoutParts = ({ parts, others, ...rest }: Explanation): PlainExpl
 });
 
 /** For a terminal. The facts are left out if a problem is proven, unless `hasFacts`. */
-export const linesOf = (main: PlainExplanation, hasFacts = !main.isProblem): string[] => [
+export const formatExplanation = (main: PlainExplanation, hasFacts = !main.isProblem): string[] => [
   ...[main, ...main.others].map(({ sentence }) => sentence),
   ...(hasFacts ? main.facts.map((fact) => `  ${fact}`) : []),
 ];
@@ -88,11 +88,11 @@ const POSITION_CHECKS = chain(
   positions.throttled,
   positions.openTransaction,
   positions.startsAtLatest,
-  positions.movedAhead,
-  positions.waitsForBytes,
+  positions.skippedBySeek,
+  positions.waitsForMinBytes,
   progress.repeats,
   members.unassigned,
-  positions.onlyAborted,
+  positions.onlyAbortedRecords,
 );
 
 /** Positions are meaningful only while the assignment is stable. */
@@ -139,7 +139,7 @@ const WITHOUT_MEMBERS = [
     members.failedRequests,
     checkTopology,
     progress.repeats,
-    leftWithRecord,
+    leftWithoutCommit,
     missingPartition,
     noMembers,
   ),
@@ -150,7 +150,7 @@ const MANUAL_POSITION_CHECKS = chain(
   positions.throttled,
   positions.openTransaction,
   positions.startsAtLatest,
-  positions.onlyAborted,
+  positions.onlyAbortedRecords,
 );
 const MANUAL_ASSIGNMENT: Check[] = [
   members.offlinePartition,

@@ -344,8 +344,8 @@ export function idleMembers({ description, states, isPartial }: Facts): Finding 
     return undefined;
   const names = fmt.listOf(idle, (one) => memberName(one, description));
   const who = msg`${names} ${idle.length === 1 ? 'gets' : 'get'} nothing`;
-  const size = msg`The group ${fmt.group(group)} has ${fmt.counted(members.length, 'member')}`;
-  const partitions = fmt.counted(states.length, 'partition');
+  const size = msg`The group ${fmt.group(group)} has ${fmt.pluralize(members.length, 'member')}`;
+  const partitions = fmt.pluralize(states.length, 'partition');
   return newFinding(
     'idle-members',
     false,

@@ -7,7 +7,7 @@ import type { Facts, PartitionFacts } from './facts';
 import { describeGroup } from './members';
 import { lagOf } from './progress';
 import * as fmt from './sentence';
-import { ago, counted, type Finding, msg, newFinding, type Phrase } from './sentence';
+import { ago, type Finding, msg, newFinding, type Phrase, pluralize } from './sentence';
 
 const MAX_LINES = 5;
 
@@ -18,7 +18,7 @@ const CHECKED_CLIENTS = ', and the logins, addresses, errors, fetches and commit
 /** One line for each of the first few items. */
 function lines<Item>(items: readonly Item[], noun: string, lineOf: (item: Item) => Phrase) {
   const rest = items.length - MAX_LINES;
-  const more = rest > 0 ? [msg`Not shown: ${counted(rest, `more ${noun}`)}.`] : [];
+  const more = rest > 0 ? [msg`Not shown: ${pluralize(rest, `more ${noun}`)}.`] : [];
   return [...items.slice(0, MAX_LINES).map(lineOf), ...more];
 }
 
@@ -55,7 +55,7 @@ export function observations(facts: Facts): Phrase[] {
   const seen: (Phrase | false | null | undefined)[] = [
     state !== 'Dead' &&
       msg`The ${type} group ${fmt.group(group)} is ${state}, with
-        ${counted(members.length, 'member')}.`,
+        ${pluralize(members.length, 'member')}.`,
     ...lines(members, 'member', memberLine),
     timeline &&
       rebalance &&

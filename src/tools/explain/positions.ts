@@ -156,7 +156,7 @@ function skippedRange({ connections, description }: Facts, at: PartitionFacts) {
   return hasReconnected || read.hasRestarted ? undefined : { from, to: read.first };
 }
 
-export async function movedAhead(facts: Facts): Promise<Finding | undefined> {
+export async function skippedBySeek(facts: Facts): Promise<Finding | undefined> {
   for (const at of facts.all.slice(0, MAX_READ_PARTITIONS)) {
     const range = skippedRange(facts, at);
     if (!at.member || !range || !(await hasMessages(facts, at, range.from, range.to))) continue;
@@ -171,7 +171,7 @@ export async function movedAhead(facts: Facts): Promise<Finding | undefined> {
   return undefined;
 }
 
-export function waitsForBytes(facts: Facts): Finding | undefined {
+export function waitsForMinBytes(facts: Facts): Finding | undefined {
   for (const at of facts.all) {
     const waiting = at.read?.connection.waitingFetch;
     if (!waiting || waiting.minBytes <= 1) continue;
@@ -186,7 +186,7 @@ export function waitsForBytes(facts: Facts): Finding | undefined {
   return undefined;
 }
 
-export async function onlyAborted(facts: Facts): Promise<Finding | undefined> {
+export async function onlyAbortedRecords(facts: Facts): Promise<Finding | undefined> {
   const { all } = facts;
   const firstOf = ({ read, end }: PartitionFacts) => read?.first ?? end;
   // A single offset is the marker of a transaction that the group has read before.

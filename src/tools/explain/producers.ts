@@ -30,7 +30,7 @@ export async function notReplicated(facts: Facts): Promise<Finding | undefined> 
   if (at?.logEnd === undefined) return undefined;
   const { topic, isr, replicas, end, logEnd, leader } = at;
   const hidden = msg`${describeGroup(facts)} cannot read the last
-    ${fmt.counted(logEnd - end, 'record')} of ${fmt.partition(at)}`;
+    ${fmt.pluralize(logEnd - end, 'record')} of ${fmt.partition(at)}`;
   const name = 'min.insync.replicas';
   const missing = replicas.filter((id) => !isr.includes(id));
   const configs =
@@ -40,7 +40,7 @@ export async function notReplicated(facts: Facts): Promise<Finding | undefined> 
   const settings = isRequestError(configs) ? [] : configs;
   const min = Number(settings.find((setting) => setting.name === name)?.value);
   if (isr.length < min) {
-    const parts = msg`${hidden}, because it has ${fmt.counted(isr.length, 'in-sync replica')} and
+    const parts = msg`${hidden}, because it has ${fmt.pluralize(isr.length, 'in-sync replica')} and
       ${fmt.code(name)} is ${min}: start the brokers that are out of sync
       (${fmt.listOf(missing, String)}), or lower that setting.`;
     return newFinding('under-min-isr', true, parts);

@@ -63,7 +63,9 @@ export async function backlog(
   if (at === undefined) return undefined;
   const verb = facts.description.type === 'share' ? 'acknowledged' : 'committed';
   const record = await describeRecord(facts, at, processedUpTo(at));
-  const lag = facts.isPartial ? 'unknown' : `up to ${fmt.counted(sum(open.map(lagOf)), 'record')}`;
+  const lag = facts.isPartial
+    ? 'unknown'
+    : `up to ${fmt.pluralize(sum(open.map(lagOf)), 'record')}`;
   const parts = msg`${describeGroup(facts)} has not ${verb} ${record}, and its lag is ${lag}.
     ${describeAge(ages.get(at))} ${describeReader(at)}`;
   return newFinding('backlog', false, parts);

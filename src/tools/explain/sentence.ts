@@ -115,7 +115,7 @@ export const partition = (one: TopicPartition): Phrase =>
 export const topicsOf = (partitions: readonly TopicPartition[]): Phrase =>
   listOf([...new Set(partitions.map((one) => one.topic))], topic);
 
-export const counted = (count: number, noun: string): string =>
+export const pluralize = (count: number, noun: string): string =>
   `${count} ${noun}${count === 1 ? '' : 's'}`;
 
 export function duration(ms: number): string {

@@ -121,7 +121,7 @@ function archivedRecords(facts: ShareFacts): Finding | undefined {
     'archived-records',
     false,
     msg`${describeGroup(facts)} is at the end of ${fmt.topicsOf(facts.all)}, but it gave up on
-      ${fmt.counted(count, 'record')}, including offset ${failed.lastOffset} in
+      ${fmt.pluralize(count, 'record')}, including offset ${failed.lastOffset} in
       ${fmt.partition(failed)}: check why its members reject records, or do not accept them in any
       of their attempts.`,
   );
