@@ -140,7 +140,7 @@ def kafka_session(pytestconfig: pytest.Config, ottla_options: dict[str, Any]) ->
         yield early
         early._check_faults()
     elif pytestconfig.getini("ottla_early"):
-        raise pytest.UsageError("ottla_early comes before ottla_options. Use ottla_args instead.")
+        raise pytest.UsageError("ottla_options cannot be used with ottla_early. Use ottla_args.")
     else:
         with _broker(pytestconfig, ottla_options) as broker:
             yield broker

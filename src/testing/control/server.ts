@@ -68,7 +68,7 @@ export async function openControlPort(
     }
     // The response to `info` contains passwords.
     if (name === 'info' || !Object.hasOwn(METHODS, name)) {
-      throw new HttpError(STATUS.invalidArgument, 'The console has no such control.');
+      throw new HttpError(STATUS.invalidArgument, 'The console cannot call this method.');
     }
     // `1e999` is Infinity by now. As null, it would count as missing instead of being rejected.
     const json = JSON.stringify(args, (_, value) =>

@@ -42,7 +42,7 @@ export function moveLeader(
     if (nodes.isSingle) to ??= replicas[0];
     else if (replicas.length === 1) {
       throw new OperatorError(
-        `${wait.call}: ${name} has only one replica. Create the topic with more.`,
+        `${wait.call}: ${name} has only one replica. Use a higher replication factor.`,
       );
     }
     const isReady = (id: number) =>

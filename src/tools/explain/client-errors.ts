@@ -139,7 +139,7 @@ const REMEDIES: Readonly<Record<string, string>> = {
   MESSAGE_TOO_LARGE: 'send smaller records, or raise max.message.bytes of the topic',
   INVALID_RECORD: 'correct the records or the settings of the topic',
   CORRUPT_MESSAGE: 'correct the records or the settings of the topic',
-  INVALID_TIMESTAMP: 'send milliseconds since 1970, or change the limits of the topic',
+  INVALID_TIMESTAMP: 'send milliseconds since 1970, or change the timestamp limits of the topic',
   NOT_ENOUGH_REPLICAS: 'start the brokers that are out of sync, or lower min.insync.replicas',
   UNKNOWN_TOPIC_OR_PARTITION: 'use a topic and partition that exist',
   NOT_LEADER_OR_FOLLOWER: 'check that each advertised address leads to its own broker',
@@ -151,11 +151,11 @@ const REMEDIES: Readonly<Record<string, string>> = {
   PRODUCER_FENCED: FENCED_PRODUCER,
   INVALID_PRODUCER_EPOCH: FENCED_PRODUCER,
   CLUSTER_AUTHORIZATION_FAILED: 'an idempotent producer needs Write on a topic',
-  TRANSACTIONAL_ID_AUTHORIZATION_FAILED: 'allow it to Write its transactional id',
+  TRANSACTIONAL_ID_AUTHORIZATION_FAILED: 'grant it Write on its transactional id',
   INCONSISTENT_GROUP_PROTOCOL: 'configure an assignor that all members of the group support',
   INVALID_SESSION_TIMEOUT:
     'keep session.timeout.ms between group.min.session.timeout.ms and group.max.session.timeout.ms',
-  UNKNOWN_MEMBER_ID: 'only members may commit while a group has any',
+  UNKNOWN_MEMBER_ID: 'while a group has members, only they may commit offsets',
   GROUP_ID_NOT_FOUND: 'a group of another type has this id, so choose another id or delete it',
 };
 

@@ -329,7 +329,8 @@ export function unassigned(facts: Facts) {
     true,
     msg`No member of the group ${fmt.group(description.group)} is assigned ${fmt.partition(one)},
       although it has records: consumers notice a new partition only after
-      ${fmt.code('metadata.max.age.ms')}, so restart them, and otherwise check their assignor.`,
+      ${fmt.code('metadata.max.age.ms')}, so restart them. If that does not help, check their
+      assignor.`,
   );
 }
 

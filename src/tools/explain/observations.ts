@@ -35,7 +35,8 @@ function partitionLine(at: PartitionFacts): Phrase {
   const { start, stable, end, committed, read, member, areFetchesKnown } = at;
   const range = start === end ? `is empty at offset ${end}` : `has offsets ${start} to ${end - 1}`;
   const open = stable < end ? `, with an open transaction from ${stable}` : '';
-  const commit = committed === undefined ? 'Nothing is committed' : `The group is at ${committed}`;
+  const commit =
+    committed === undefined ? 'Nothing is committed' : `The group is at offset ${committed}`;
   const unseen = areFetchesKnown
     ? ', and its member does not fetch it'
     : ', and its fetches are unknown';
@@ -87,7 +88,7 @@ export function observations(facts: Facts): Phrase[] {
     members.length > 0 &&
       msg`${CHECKED}${connections.whyIncomplete === undefined ? CHECKED_CLIENTS : ''}.`,
     connections.whyIncomplete !== undefined &&
-      msg`Not checked: what clients do, because
+      msg`Not checked: client activity, because
       ${connections.whyIncomplete}.`,
     ...lines(
       facts.changelogs,
@@ -139,7 +140,7 @@ export async function describeState(facts: Facts): Promise<Finding> {
     : '';
   const { length } = description.members;
   const shared = length > 1 ? ` Each record goes to only one of its ${length} members.` : '';
-  const seen = msg`is at the end of ${topics}: if it misses a record, ${check}, and what the handler
-    does with it.${hasResumed}${shared}${hints}`;
+  const seen = msg`is at the end of ${topics}: if a record is missing, ${check}, and that the
+    handler does not drop the record.${hasResumed}${shared}${hints}`;
   return state('all-consumed', seen);
 }

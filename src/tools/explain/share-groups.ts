@@ -122,8 +122,8 @@ function archivedRecords(facts: ShareFacts): Finding | undefined {
     false,
     msg`${describeGroup(facts)} is at the end of ${fmt.topicsOf(facts.all)}, but it gave up on
       ${fmt.pluralize(count, 'record')}, including offset ${failed.lastOffset} in
-      ${fmt.partition(failed)}: check why its members reject records, or do not accept them in any
-      of their attempts.`,
+      ${fmt.partition(failed)}: check why its members reject records, or why records reach the
+      delivery limit.`,
   );
 }
 

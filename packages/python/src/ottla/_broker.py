@@ -602,7 +602,7 @@ class Broker:
         finally:
             timer.cancel()
         every = read("messages", is_filtered=False)
-        lines = [f"{len(found)} of {count} messages match 'where'. The last of all {len(every)}:"]
+        lines = [f"{len(found)} of {count} messages match 'where'. Latest ({len(every)} in total):"]
         lines += [f"  {one!r:.500}" for one in every[-3:]]
         lines += [in_python(one.sentence) for one in self.explain() if one.is_problem]
         raise WaitTimeoutError(f"{call} timed out after {seconds:g} s: " + "\n".join(lines))

@@ -81,7 +81,7 @@ final class BrokerProcess {
                 throw new IOException(error.getCause().getMessage(), error.getCause());
             } catch (InterruptedException error) {
                 Thread.currentThread().interrupt();
-                throw new IOException("Its thread was interrupted.", error);
+                throw new IOException("The thread that starts the broker was interrupted.", error);
             }
         }
         return command;
@@ -114,7 +114,7 @@ final class BrokerProcess {
 
     /** For error messages. Waits briefly for the exit code and the log of an exiting process. */
     String describe() {
-        if (isStopped) return "It has been closed.";
+        if (isStopped) return "The broker has been closed.";
         CompletableFuture.allOf(process.onExit(), endOfOutput).completeOnTimeout(null, 2, SECONDS).join();
         String state = process.isAlive() ? "Its process is running." : "It exited with code " + process.exitValue() + ".";
         return state + (log.isEmpty() ? " Its log is empty." : " Its log ends with:\n" + String.join("\n", log));

@@ -76,7 +76,7 @@ final class Cache {
                 problems.append("- " + root + ": " + error.getMessage() + "\n");
                 continue;
             } catch (IOException error) {
-                problems.append("- " + root + ": It cannot be written: " + error + "\n");
+                problems.append("- " + root + ": The directory is not writable: " + error + "\n");
                 continue;
             }
             try {
@@ -90,7 +90,7 @@ final class Cache {
             }
             return directory;
         }
-        throw new IOException("It has no usable cache.\n" + problems + ADVICE);
+        throw new IOException("There is no usable cache directory.\n" + problems + ADVICE);
     }
 
     private void publish(Path fresh, Path directory) throws IOException {
@@ -100,7 +100,7 @@ final class Cache {
             Files.writeString(checksum, checksum(fresh));
             install(fresh, directory);
         } catch (IOException error) {
-            throw new IOException("It cannot write " + directory + ": " + error + "\nDelete that directory. " + ADVICE, error);
+            throw new IOException("Cannot write to " + directory + ": " + error + "\nDelete that directory. " + ADVICE, error);
         }
     }
 

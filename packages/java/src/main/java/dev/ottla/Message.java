@@ -99,9 +99,9 @@ public final class Message {
         String json = text(part, decoded == null ? fields.get(part) : decoded.get("json"));
         try {
             // Gson would return null, which stands for a tombstone.
-            if (json != null && json.isBlank()) throw new JsonParseException("It is empty.");
+            if (json != null && json.isBlank()) throw new JsonParseException("The content is empty.");
             // It would also take a list of pairs, or an empty list, for a map.
-            if (json != null && type == Map.class && json.strip().startsWith("[")) throw new JsonParseException("It is a list.");
+            if (json != null && type == Map.class && json.strip().startsWith("[")) throw new JsonParseException("The content is a JSON array.");
             return Json.VALUES.fromJson(json, type);
         } catch (RuntimeException error) {
             throw new AssertionError("Cannot read the " + part + " as " + type.getName() + " in " + this + ": " + error.getMessage(), error);

@@ -73,7 +73,7 @@ final class MessageReader {
             if (found.size() >= count) return found;
             if (isLast) {
                 throw new AssertionError(call + " timed out after " + timeoutMs() + " ms: the predicate matches " + found.size()
-                        + " of " + candidates.size() + " messages. They end with:" + lastLines(candidates) + likelyCauses());
+                        + " of " + candidates.size() + " messages. The last messages are:" + lastLines(candidates) + likelyCauses());
             }
             sleep(POLL_INTERVAL_MS);
         }

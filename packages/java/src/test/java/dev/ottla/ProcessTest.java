@@ -58,7 +58,7 @@ class ProcessTest {
         var jvm = builder.redirectErrorStream(true).start();
         jvm.getOutputStream().close();
         String output = new String(jvm.getInputStream().readAllBytes());
-        assertTrue(output.contains("ottla cannot start. It has no usable cache."), output);
+        assertTrue(output.contains("ottla cannot start. There is no usable cache directory."), output);
     }
 
     @Test

@@ -156,7 +156,7 @@ final class TestBroker {
         int[] ports = ports(settings);
         for (int port : ports) {
             if (RUNNING.stream().anyMatch(other -> (other.ottla.bootstrapServers() + ",").contains(":" + port + ","))) {
-                replaceWithFreePort(port, settings, ports, "the broker of another test context has that one");
+                replaceWithFreePort(port, settings, ports, "the broker of another test context uses that port");
             }
         }
         while (true) {
