@@ -5,7 +5,7 @@
 import type { DeliveryCalls } from './delivery/types';
 import type { HelperCalls } from './helpers/types';
 
-/** It is registered, because the library and the presets each have a copy of this module. */
+/** Uses `Symbol.for`, because the library and the presets each have a copy of this module. */
 export const PLUMBING = Symbol.for('ottla.plumbing');
 
 export type Plumbing = HelperCalls & DeliveryCalls;
@@ -28,7 +28,7 @@ const IS_PLUMBING: Record<keyof Plumbing, true> = {
   checkRedelivered: true,
 };
 
-/** A broker object before `hidePlumbing`. */
+/** A broker object before `hidePlumbing`, with the internal methods at its top level. */
 export type FlatBroker<Broker> = Omit<Broker, typeof PLUMBING> & Plumbing;
 
 export function hidePlumbing<Broker extends WithPlumbing>(all: FlatBroker<Broker>): Broker {

@@ -21,7 +21,7 @@ import {
   partitionsOfAll,
   topicsWithPartitions,
 } from '../../tools/admin/partitions';
-import { explainGroup, formatExplanation, withoutParts } from '../../tools/explain/explain';
+import { explainGroup, formatLines, withoutParts } from '../../tools/explain/explain';
 import { ExitError, FAILED, USAGE } from '../shared/output';
 import { topicSelections } from '../shared/values';
 import {
@@ -119,7 +119,7 @@ const explain: AdminCommand<{ group: string; follow?: boolean }> = {
     const { state = null, members = [], lastRebalance = null } = found ?? {};
     await print(
       { ...withoutParts(explanation), names, state, members: members.length, lastRebalance },
-      ...formatExplanation(explanation, true),
+      ...formatLines(explanation, true),
       found === undefined ? '' : (lastRebalanceOf(found) ?? NO_LAST_REBALANCE),
     );
     if (follow !== true) return;

@@ -1,4 +1,4 @@
-/** Says which client is the reason that a topic exists, although a test has tried to delete it. */
+/** Reports which client caused a topic to exist although a test has tried to delete it. */
 import { BoundedMap } from '../../base/bounded-map';
 import type { Uuid } from '../../base/ids';
 import { whenReady } from '../../base/when-ready';

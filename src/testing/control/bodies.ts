@@ -37,7 +37,7 @@ export function fieldsOf(name: MethodName, body: Buffer): Fields {
   // A setting or a number in `where` can need all 64 bits.
   const fields = parse(name, () => parseWithBigInts(json));
   if (name === 'registerSchema' && isObject(fields.schema)) {
-    // As a string, it keeps the default `1.0` and the order of its keys.
+    // As a string, the schema keeps a default like `1.0` and the order of its keys.
     return { ...fields, schema: [...jsonAt(json, ['schema'])].at(-1)?.text };
   }
   if (!returnsMessages(name)) return fields;

@@ -80,7 +80,7 @@ class NoResponseError extends Error {
 
 /** The methods that have a `timeout`. */
 const WAITS = /^(produce|messages|groups|explain|wait|move)/;
-/** The calls of users whose arguments are sent to a method with another name. */
+/** The public helpers whose arguments are sent to a method with a different name. */
 const CALLED_AS: Partial<Record<MethodName, string>> = {
   waitForHeld: 'waitForRequests',
   startCheck: 'checkGuarantee',

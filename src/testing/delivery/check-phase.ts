@@ -208,7 +208,7 @@ export class CheckPhase implements Stage {
         if (isAcknowledged(call, response, write))
           write.state = write.transactionalId ? 'open' : 'done';
       }
-      // As in Kafka, that is how a producer with acks=0 sees an error.
+      // As in Kafka, a producer with acks=0 sees an error only as a closed connection.
       if (error && all[0]?.acks === 0) {
         throw new CloseConnection('checkGuarantee failed this write');
       }

@@ -187,7 +187,7 @@ export class Check {
     }
   }
 
-  /** Confirms that number with several inputs at once. */
+  /** Confirms the number of effects per input with several inputs at once. */
   async #observeBatch(): Promise<void> {
     const phase = await this.#startPhase();
     const messages = total(await this.#produceBatch());

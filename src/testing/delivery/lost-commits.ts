@@ -280,7 +280,7 @@ export class LostCommits implements Stage {
     };
   }
 
-  /** Whether a commit is a seek, and not a report of processed records. */
+  /** Whether a commit only sets a position, instead of marking records as processed. */
   #setsPosition(by: Committer, { offset }: Position, repeat: Repeat | undefined): boolean {
     // An operator, or a consumer that assigns its partitions itself, has no session that could end.
     // But aiokafka commits once more without a member id when its session has ended.
@@ -326,7 +326,7 @@ export class LostCommits implements Stage {
     if (await this.#isBusy(group)) return;
     const due = this.of(ids.groupId).filter(isDue);
     for (const repeat of due) repeat.phase = 'ended';
-    // If the member is unknown, each member may be the one.
+    // If the committing member is unknown, it may be any of them.
     const memberIds = due.every(({ memberId }) => memberId) ? [ids.memberId] : group.running;
     await Promise.all(
       memberIds.map((memberId) => removeMember(group.coordinator, { ...ids, memberId })),

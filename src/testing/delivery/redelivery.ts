@@ -125,7 +125,7 @@ export class Redeliveries implements RedeliveryContext {
       if (this.#stuck.get(groupId) === state) return hasWaited;
       if (state !== progress) [progress, progressMs] = [state, clock.monotonicMs()];
       const idleMs = clock.monotonicMs() - progressMs;
-      // A test may stop its own consumer, but hardly during a wait, so assume that it crashed.
+      // A test may stop its own consumer, but rarely during a wait, so assume that it crashed.
       const mayRestart = ({ aborts, phase }: Repeat) =>
         phase === 'fetched' || (aborts > 0 && idleMs < Math.min(RESTART_MS, timeout / 2));
       if (!this.isRunning(groupId) && !(wasRunning && due.some(mayRestart))) {
@@ -138,7 +138,7 @@ export class Redeliveries implements RedeliveryContext {
         this.#stuck.set(groupId, state);
         if (due.length > 0) {
           throw new OperatorError(
-            `${groupId} had to process ${formatRanges(due)} a second time, but has not committed ` +
+            `${groupId} had to process ${listRanges(due)} a second time, but has not committed ` +
               `that within ${timeout} ms. Look for an error in its log. ` +
               `The ${groupSummary(group)}.`,
           );
@@ -213,10 +213,8 @@ function warnOfStop(groupId: string, due: readonly Repeat[]): void {
   }
   const fetched = due.filter(({ phase }) => phase === 'fetched');
   if (fetched.length === 0) return;
-  printWarning(
-    `ottla: ${groupId} got ${formatRanges(fetched)} again, and stopped without a commit.`,
-  );
+  printWarning(`ottla: ${groupId} got ${listRanges(fetched)} again, and stopped without a commit.`);
 }
 
-const formatRanges = (repeats: readonly Repeat[]): string =>
+const listRanges = (repeats: readonly Repeat[]): string =>
   formatList(repeats.map((one) => `${partitionName(one)} from offset ${one.from}`));

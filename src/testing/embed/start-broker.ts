@@ -1,7 +1,4 @@
-/**
- * `startBroker`: a broker inside the process of a test. By default it keeps its data in memory and
- * uses a free port.
- */
+/** `startBroker`: a broker in the process of a test, by default in memory and on a free port. */
 import { resolve } from 'node:path';
 import { warnOfUnknownHosts } from '../../broker/advertised-hosts';
 import { nodeIdOf } from '../../broker/format/existing-dir';
@@ -115,7 +112,7 @@ async function start(options: StartBrokerOptions): Promise<RunningBroker> {
   return withHelpers(cluster, options, runningBroker(cluster, clientSecurity(access)));
 }
 
-/** The broker of a cluster of one, without the test helpers. */
+/** The broker of a single-node cluster, without the test helpers. */
 export function runningBroker(
   cluster: EmbeddedCluster,
   security: ClientSecurity,

@@ -107,7 +107,7 @@ function forSchema(method: string, path: string, given: unknown, depth = 0): unk
   if (types.isUint8Array(given)) return { $base64: Buffer.from(given).toString('base64') };
   check(method, path, given, NESTED_PAYLOAD);
   const value = applyToJson(given);
-  // JSON has 2^60 as 1152921504606847000, which is another 64-bit number.
+  // JSON has 2^60 as 1152921504606847000, which is a different 64-bit number.
   const size = typeof value === 'number' ? Math.abs(value) : 0;
   if (method === 'produce' && size >= 2 ** 53 && size < 2 ** 64) return BigInt(value as number);
   const inner = (step: string, part: unknown) => forSchema(method, path + step, part, depth + 1);

@@ -4,7 +4,7 @@
  */
 import { isObject } from './arguments';
 
-/** `stringifyExactly` writes this text as it is. */
+/** Serialized JSON that `stringifyExactly` writes unchanged. */
 export class RawJson {
   constructor(readonly text: string) {}
 }

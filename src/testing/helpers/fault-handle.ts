@@ -5,7 +5,7 @@ import type { TestHelpers } from './types';
 
 type Helpers = Plumbing & Pick<TestHelpers, 'removeFaults'>;
 
-/** A preset sets the global, so that it finds the faults of a test on whichever broker they are. */
+/** A preset sets this global, so that it can check a test's faults on any broker. */
 export const afterTest = (run: () => unknown): void =>
   Reflect.get(globalThis, Symbol.for('ottla.checkAfterTest'))?.(run);
 

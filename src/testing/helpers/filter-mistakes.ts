@@ -63,7 +63,7 @@ export function* findUndecodable(
   return undefined;
 }
 
-/** Then the keys have no schema, and a binary one only happens to start with a zero. */
+/** If so, the keys have no schema, and a binary key starts with a zero byte only by chance. */
 const hasTextKeys = (messages: readonly ReadMessage[]): boolean =>
   messages.some(({ key, decoded }) => key !== null && !decoded?.key && !isBinary(key));
 
@@ -334,7 +334,7 @@ function fits(form: Form, expected: unknown): boolean {
   return kind === (expected === null ? 'null' : typeof expected);
 }
 
-/** A field that no message has can be what the test expects. So only a similar name counts. */
+/** A test may expect that no message has the field, so this warns only of a similar name. */
 function checkName(path: string, name: string, names: readonly string[], warn: Warn): void {
   const meant = similarName(name, names);
   if (meant !== undefined) warn(`no message has ${path}, and some have '${meant}'`);
@@ -342,7 +342,7 @@ function checkName(path: string, name: string, names: readonly string[], warn: W
 
 function similarName(name: string, names: readonly string[]): string | undefined {
   const letters = (word: string) => [...word.toLowerCase()].sort().join();
-  // Short words that differ in a letter are often two words, like `card` and `cart`.
+  // Short names that differ in one letter are often not typos, like `card` and `cart`.
   const isOtherWord = (other: string) =>
     name.length <= 5 && other.length === name.length && letters(other) !== letters(name);
   return [...new Set(names)].find((other) => isTypo(name, other) && !isOtherWord(other));
@@ -436,12 +436,12 @@ function readsFields(where: Predicate, message: Message, part: Part): boolean {
   return asks;
 }
 
-/** `present` is what `where` was compared with, if the test has not chosen that itself. */
+/** `present` is the default decoding that was used, if the test did not set the option `as`. */
 const wouldMatch = (other: Decoding, present?: Decoding): string =>
   `one would match with { as: '${other}' }` +
   (present === undefined ? '' : `. If where is meant for { as: '${present}' }, pass that option`);
 
-/** A function that turns the value into a string is not meant for JSON. It then fails. */
+/** Makes a predicate throw if it stringifies the value, because it is not meant for JSON. */
 function withoutToString(message: Message<Decoding>): Message<Decoding> {
   const { value } = message;
   if (isObject(value) || Array.isArray(value)) {

@@ -12,12 +12,7 @@ import { Errors } from '../../protocol/errors';
 import { coordinatorTopic } from '../../server/handlers/topics/auto-topic-creation';
 import type { Services } from '../../server/services';
 import { partitionName } from '../../tools/admin/cluster-client';
-import {
-  explainAll,
-  explainGroup,
-  formatExplanation,
-  withoutParts,
-} from '../../tools/explain/explain';
+import { explainAll, explainGroup, formatLines, withoutParts } from '../../tools/explain/explain';
 import { NAME_FIELDS } from '../../tools/observer/request-names';
 import type { TestCluster } from '../cluster';
 import type { Delivery } from '../delivery/delivery';
@@ -444,12 +439,12 @@ export class LocalHelpers implements MessageSource {
     return to;
   }
 
-  /** What a timeout adds about these groups. */
+  /** The details about these groups that a timeout error includes. */
   async #diagnose(groupIds: readonly string[]): Promise<string[]> {
     const lines: string[] = [];
     for (const groupId of groupIds) {
       const explanations = await this.explain(groupId, { timeout: 0 }).catch(noneIfUnavailable);
-      lines.push(...explanations.flatMap((main) => formatExplanation(main)));
+      lines.push(...explanations.flatMap((main) => formatLines(main)));
     }
     return [...lines.map((line) => `\n${line}`), ...(await testContext(this))];
   }

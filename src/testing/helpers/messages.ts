@@ -201,7 +201,7 @@ function decoded(topic: string, read: ReadMessage, as: Decoding = 'buffer'): Mes
   }
   const value = stringOrBytes(message.value as Buffer);
   try {
-    // No JSON is empty, so a binary value fails too.
+    // An empty string is not valid JSON, so a binary value fails too.
     return {
       ...message,
       ...strings,

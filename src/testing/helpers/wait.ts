@@ -52,7 +52,7 @@ export async function waitFor<T>(
   }
 }
 
-/** A fact that starts with a line break is a sentence, and gets a line for itself. */
+/** A fact that starts with a line break is a sentence, and goes on its own line. */
 export function timedOut({ call, timeout }: Wait, facts: readonly string[]) {
   const text = facts.reduce((all, fact, at) => {
     if (fact.startsWith('\n')) return all + fact;

@@ -53,7 +53,7 @@ const hasParts = (matcher: AsymmetricMatcher) =>
 const isText = (value: unknown): value is string | Uint8Array =>
   typeof value === 'string' || types.isUint8Array(value);
 
-/** A Date, for example, stands for the string that `produce` writes for it. */
+/** Calls `toJSON`, so that a Date, for example, becomes the string that `produce` writes. */
 export const applyToJson = (value: unknown): unknown =>
   !isText(value) && typeof (value as Date | null)?.toJSON === 'function'
     ? (value as Date).toJSON()
@@ -76,7 +76,7 @@ const EXACT_NUMBER = rule(
   'a number below 2^53, a bigint, or a string or RegExp that matches the whole value',
   (value) => typeof value === 'number' && Math.abs(value) <= Number.MAX_SAFE_INTEGER,
 );
-/** JSON has null for an invalid one. */
+/** `toJSON` returns null for an invalid Date. */
 const VALID_DATE = rule('a valid Date', (date) => applyToJson(date) !== null);
 const FIELDS_OF_JSON = rule(
   'a string, a Buffer, a JSON value, a RegExp or a matcher like expect.any(String)',
@@ -318,7 +318,7 @@ function bySchema(part: unknown, schema: readonly ValueType[]): unknown {
   );
 }
 
-/** The text, or the bytes if a string would have replacement characters in their place. */
+/** Returns a string if the bytes are valid UTF-8, and otherwise the bytes. */
 export const stringOrBytes = (bytes: Buffer): string | Buffer =>
   isUtf8(bytes) ? String(bytes) : bytes;
 

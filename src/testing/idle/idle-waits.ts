@@ -1,4 +1,4 @@
-/** The three waits for idle: that of `waitForIdle()`, of an assertion, and of a reset. */
+/** Waits until the services are idle: for `waitForIdle()`, for assertions, and for resets. */
 import { BoundedMap } from '../../base/bounded-map';
 import { isTypo } from '../../base/closest';
 import { printWarning } from '../../platform/host-process';

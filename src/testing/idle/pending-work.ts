@@ -1,6 +1,4 @@
-/**
- * The definition of idle: `findPendingWork` finds nothing. docs/decisions/idle.md has the reasons.
- */
+/** The definition of idle: `findPendingWork` finds nothing. See docs/decisions/idle.md. */
 import { isSystemTopic, OFFSETS_TOPIC, type Offset } from '../../base/ids';
 import type { Log } from '../../storage/log/log';
 import { type ClusterClient, partitionName } from '../../tools/admin/cluster-client';

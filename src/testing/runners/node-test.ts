@@ -46,7 +46,7 @@ export async function useBroker(
   return starting;
 }
 
-/** node:test keeps only the first error of a test, so the sentence is a diagnostic below it. */
+/** node:test keeps only the first error of a test, so this is printed as a diagnostic. */
 async function reportUnfinishedWork(test: TestContext): Promise<void> {
   const { error } = test as { readonly error?: (Error & { failureType?: string }) | null };
   if (!error || error.failureType === 'subtestsFailed') return;

@@ -102,6 +102,6 @@ export async function unfinishedWork(): Promise<string | undefined> {
   }
 }
 
-/** The errors of the helpers already contain that sentence. A test can throw any value. */
+/** The errors of the helpers already contain `unfinishedWork`. A test can throw any value. */
 export const mentions = (errors: readonly unknown[], sentence: string): boolean =>
   errors.some((error) => String((error as Error | undefined)?.message).includes(sentence));

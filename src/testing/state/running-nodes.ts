@@ -111,13 +111,9 @@ function withTime<Term>({ services }: TestableNode, terms: ReadonlyMap<number, T
 
 /**
  * Each time the timer `name` fires, a coordinator checks some of its entries for expiry. This
- * function fires the timer until the search is complete, or its `position` no longer changes.
+ * function fires the timer until the scan is complete, or its `position` no longer changes.
  */
-export function finishExpirationScan(
-  timers: NamedTimers,
-  name: string,
-  position: () => unknown,
-): void {
+export function finishExpiry(timers: NamedTimers, name: string, position: () => unknown): void {
   let before: unknown;
   do {
     before = position();

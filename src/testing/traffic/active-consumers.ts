@@ -10,10 +10,7 @@ import type { PartitionProgress } from '../../tools/observer/partition-progress'
 import type { ClientConnection } from './client-connection';
 
 export class ActiveConsumers {
-  /**
-   * By client id, the topics and members of dropped connections. Each stays until that client uses
-   * it again.
-   */
+  /** The topics and members of dropped connections by client id, until they are used again. */
   readonly #reconnecting = new Map<string, Record<'topics' | 'members', Set<string>>>();
 
   constructor(

@@ -38,7 +38,7 @@ export class Duplicates {
   }
 }
 
-/** Corrects the offsets of a producer, which assumes that those of a batch are consecutive. */
+/** Skips the duplicates, because a producer assumes that a batch's offsets are consecutive. */
 export function firstCopyPositions(positions: readonly MessagePosition[]): MessagePosition[] {
   const nextOffsets = new Map<number, number>();
   return positions.map(({ partition, offset: assumed }) => {

@@ -151,7 +151,7 @@ export class Faults implements Stage {
       .sort((one, other) => one.id - other.id);
   }
 
-  /** A test with one of these proves nothing. */
+  /** A test whose fault never hit a request proves nothing. */
   get #unused(): ActiveFault[] {
     return [...this.#byId.values()].filter(
       ({ fault, hitCount, isChecked }) => hitCount === 0 && !isChecked && fault.optional !== true,
@@ -336,7 +336,7 @@ class ActiveFault {
         break;
       case 'truncateResponse':
         if (hasResponse) {
-          // Now, so that no response to a later request follows the truncated one.
+          // Close now, so that no response to a later request follows the truncated one.
           call.traffic.consumers.onDropped(call.connection);
           request.closeAfterResponse();
           return truncated(call, await respond());

@@ -191,7 +191,7 @@ const TRANSIENT_ERRORS: readonly number[] = [
 const MIN_ATTEMPTS = 3;
 const MIN_DURATION_MS = 2000;
 const MAX_BACKOFF_MS = 10_000;
-/** After this time, nothing suggests that a client without a group is the one that is missed. */
+/** After this time, a failed client without a group is unlikely to be the missing consumer. */
 const MAX_HINT_AGE_MS = 2 * 60_000;
 const MAX_HINTS = 2;
 
@@ -214,7 +214,7 @@ function neverConnected({ activeOrigins }: ClientFacts, advertised: AdvertisedAd
   const { nodeId, listener, host, localAddress, count, firstAgoMs } = advertised;
   if (activeOrigins.get(nodeId)?.includes(`${listener} ${host}`) !== false) return false;
   const [isRepeated, isLong] = [count >= MIN_ATTEMPTS, firstAgoMs >= MIN_DURATION_MS];
-  // Only for the broker's own address do we know that the client used a different one.
+  // We know which address the client used only if the advertised broker is this one.
   return localAddress === null ? isRepeated && isLong : isRepeated || isLong;
 }
 

@@ -45,7 +45,7 @@ export const withoutParts = ({ parts, others, ...rest }: Explanation): PlainExpl
 });
 
 /** For a terminal. The facts are left out if a problem is proven, unless `hasFacts`. */
-export const formatExplanation = (main: PlainExplanation, hasFacts = !main.isProblem): string[] => [
+export const formatLines = (main: PlainExplanation, hasFacts = !main.isProblem): string[] => [
   ...[main, ...main.others].map(({ sentence }) => sentence),
   ...(hasFacts ? main.facts.map((fact) => `  ${fact}`) : []),
 ];
@@ -106,11 +106,11 @@ const checkPositions: Check = async (facts) => {
 const checkBacklog: Check = (facts) =>
   facts.description.type === 'share' ? shareGroups().shareBacklog(facts) : progress.backlog(facts);
 
-/** One names its record itself, and the other could delay the Fetch that reads its key. */
+/** `no-members` already names the record, and a fault could delay the Fetch for its key. */
 const replacesBacklog = ({ cause, isProblem }: Finding): boolean =>
   isProblem && (cause === 'no-members' || cause === 'injected-fault');
 
-/** These can all hold at once. The most important comes first. */
+/** Several of these checks can have a finding at once. The most important comes first. */
 const WITH_MEMBERS = [
   members.duplicateInstanceId,
   chain(members.differentSubscriptions, members.idleMembers),

@@ -123,7 +123,7 @@ export async function collectClientFacts(
   };
 }
 
-/** The order matters on a busy cluster: each offset is read after those that it cannot be below. */
+/** The order matters on a busy cluster: each offset is read after its lower bounds. */
 export async function collectFacts(
   client: ClusterClient,
   description: GroupDescription,
@@ -285,7 +285,7 @@ async function topicsAndClientsOf(
 export const processedUpTo = ({ start, committed, read }: PartitionFacts): Offset =>
   Math.max(start, committed ?? read?.first ?? start, read?.jump?.to ?? start);
 
-/** Whether a member that is known to fetch, or known not to, has records left to fetch. */
+/** Whether records are left after the member's latest Fetch, or else after the committed offset. */
 export const isBehind = ({ read, committed, start, stable, end }: PartitionFacts): boolean =>
   (read?.offset ?? committed ?? start) < (read?.connection.isReadCommitted ? stable : end);
 

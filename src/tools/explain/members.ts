@@ -31,7 +31,7 @@ const STEPS = {
   revoke: 'to revoke partitions',
 };
 
-/** By its client id. If other members have the same, also by its member id. */
+/** Names a member by its client id, and adds its member id if the client id is not unique. */
 export function memberName(
   { clientId, memberId }: Pick<Member, 'clientId' | 'memberId'>,
   { members }: GroupDescription,
@@ -87,7 +87,7 @@ export async function disconnectedMember(facts: Facts): Promise<Finding | undefi
   const { description, connections } = facts;
   if (connections.whyIncomplete !== undefined) return undefined;
   const isFetching = (member: Member) => facts.all.some((at) => at.member === member && at.read);
-  // A client that looks up the coordinator is that member, unless it can be another one.
+  // A client that looks up the coordinator is that member, unless members share its client id.
   const isReconnecting = (own: Trace) =>
     description.members.filter(({ clientId }) => clientId === own.clientId).length === 1 &&
     connections.ofSameClient(own).some((trace) => isOpen(trace) && trace.namedGroup === own.group);

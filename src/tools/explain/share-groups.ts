@@ -80,7 +80,7 @@ async function openTransaction(facts: ShareFacts): Promise<Finding | undefined> 
   return one && blockedByTransaction(facts, one, who);
 }
 
-/** Nothing stores where a group started. Only brokers that have seen its whole life can be sure. */
+/** Nothing stores where a group started, so only brokers that ran since its creation know. */
 function skipped(facts: ShareFacts): Finding | undefined {
   const { description, connections, settings, all } = facts;
   const { group } = description;

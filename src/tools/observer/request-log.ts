@@ -19,7 +19,7 @@ import type { ConnectionSummary, LoggedRequest } from './reports/client-activity
 import type { NamedTopic, Names } from './request-names';
 import * as requestNames from './request-names';
 
-// In the lazy half of the bundle, each use of an import would call a getter.
+// In the lazily loaded part of the bundle, each use of an import would call a getter.
 const { shorten } = incidents;
 const { groupsOf, topicName, topicsOf } = requestNames;
 

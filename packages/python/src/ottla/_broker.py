@@ -763,7 +763,7 @@ def _awaitable(
 
         async def wait() -> T:
             future.set_running_or_notify_cancel()
-            # In the loop's own small pool of threads, waits could block the service.
+            # Waits could exhaust the loop's small default executor and block the service.
             threading.Thread(target=work, daemon=True).start()
             return await asyncio.wrap_future(future)
 

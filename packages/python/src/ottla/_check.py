@@ -77,7 +77,7 @@ class Check:
         elif action == "undo":
             await self._undo()
         elif self._is_async:
-            # If it were interrupted, it could have had its effect without returning the undo.
+            # An interrupted call could take effect without returning its undo function.
             await _despite_cancellation(self._block_or_fail(action), _GRACE_SECONDS)
         else:
             await self._block_or_fail(action)

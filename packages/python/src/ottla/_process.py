@@ -28,7 +28,7 @@ def is_advice(line: str) -> bool:
 
 @atexit.register
 def _print_advice() -> None:
-    """Until now, a test runner may capture the output. A warning would fail with `-W error`."""
+    """Runs at exit, when no test runner captures output. A warning would fail with `-W error`."""
     for line in _advice:
         print(line, file=sys.stderr)
 
@@ -121,6 +121,6 @@ class Process:
             self._read_log()
             self._reader.close()
         for line in filter(is_advice, self._log.splitlines()):
-            # Equal advice is needed only once, but each broker has its own count.
+            # Print repeated advice only once, except for each broker's count of duplicates.
             if line not in _advice or line.startswith("ottla: duplicated "):
                 _advice.append(line)

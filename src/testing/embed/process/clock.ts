@@ -5,7 +5,7 @@ import type { VirtualProcess } from './virtual-process';
 
 export class ProcessClock implements Clock {
   readonly #gapListeners = new Set<(gapMs: number) => void>();
-  /** On the base clock, they would keep a killed process in memory until they are due. */
+  /** On the base clock, timers would keep a killed process in memory until they are due. */
   readonly #timers = new Set<Timer>();
   #pausedAtMs: MonotonicMs | undefined;
   #skippedMs = 0;

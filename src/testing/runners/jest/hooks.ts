@@ -20,8 +20,8 @@ beforeEach(() => prepareTest(currentBroker() as RemoteBroker, options), RESET_TI
 afterEach(checks.afterEach, RESET_TIMEOUT_MS);
 afterAll(checks.afterAll, RESET_TIMEOUT_MS);
 
-// The user's `afterEach` hooks run after ours and can still fail a test. So the sentence is added
-// at the end of the file.
+// The user's `afterEach` hooks run after ours and can still fail a test. So `unfinishedWork` is
+// added at the end of the file.
 const afterUnfinishedWork = new Map<RunningTest, string>();
 afterEach(async () => {
   const test = runningTest();

@@ -22,7 +22,7 @@ import {
   removeMember,
 } from '../coordinated-groups';
 import type { StatePart } from '../part';
-import { finishExpirationScan, type RunningNodes } from '../running-nodes';
+import { finishExpiry, type RunningNodes } from '../running-nodes';
 import { isInTransaction } from './logs';
 
 /** Keeps each batch far below `max.message.bytes`. */
@@ -99,7 +99,7 @@ export const groupsPart = (nodes: RunningNodes, cluster: TestCluster): StatePart
 
   runDueTasks() {
     for (const { decider, runner } of nodes.groupCoordinators) {
-      finishExpirationScan(runner.timers, EXPIRATION_TIMER, () => decider.expiration);
+      finishExpiry(runner.timers, EXPIRATION_TIMER, () => decider.expiration);
     }
   },
 });

@@ -66,7 +66,8 @@ export function shareStatePart(nodes: RunningNodes, cluster: TestCluster): State
       for (const { share } of inUse()) {
         share.leader.givenUp.clear();
         for (const led of share.leader.partitions) {
-          // In an emptied log it moves to the start by itself, and accepts old acknowledgements.
+          // If its log was emptied, a share partition moves to the log start by itself, and still
+          // accepts old acknowledgements.
           const continues = running.has(led.key.groupId) && emptyLogs.has(partitionKey(led.key));
           if (!continues) led.close(Errors.NONE);
         }

@@ -10,7 +10,7 @@ import { isEnding, NO_PARTITIONS, type Transaction } from '../../../transaction/
 import { TransactionUpdate } from '../../../transaction/update';
 import type { TestCluster } from '../../cluster';
 import type { StatePart } from '../part';
-import { type Blocker, finishExpirationScan, type RunningNodes } from '../running-nodes';
+import { type Blocker, finishExpiry, type RunningNodes } from '../running-nodes';
 
 /** The reset removes the records of the transaction, so it needs no abort markers. */
 const ABORTED = { status: 'CompleteAbort', partitions: NO_PARTITIONS, clientVersion: 0 } as const;
@@ -72,7 +72,7 @@ export const transactionsPart = (
 function expire(nodes: RunningNodes): Blocker {
   for (const { decider, runner, nowMs } of nodes.transactionCoordinators) {
     const { live } = decider.context;
-    finishExpirationScan(runner.timers, EXPIRATION_TIMER, () => live.expiration);
+    finishExpiry(runner.timers, EXPIRATION_TIMER, () => live.expiration);
     runner.timers.expireNow(TIMEOUT_CHECK_TIMER);
     for (const [transactionalId, atMs] of live.deadlines) {
       if (atMs < nowMs) return `the transaction of ${transactionalId} cannot be aborted`;

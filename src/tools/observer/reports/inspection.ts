@@ -78,7 +78,7 @@ export type InspectionKind = keyof Inspections;
 export type Query<Kind extends InspectionKind> = { kind: Kind } & Inspections[Kind]['query'];
 export type QueryResult<Kind extends InspectionKind> = Inspections[Kind]['result'];
 
-/** Two of these give rates. The totals start at 0 again when the broker restarts or is reset. */
+/** Rates are computed from two samples. A restart or a reset sets the totals back to 0. */
 export interface TopicTotals {
   /** Topics that nobody has used on this broker are missing. */
   readonly topics: readonly {

@@ -23,7 +23,7 @@ import java.util.zip.ZipInputStream;
 
 /**
  * Directories that are filled once, and then shared by all builds of a user. A checksum finds what a
- * power loss, a killed build or a cleanup tool has corrupt, so nothing needs a lock or an fsync.
+ * power loss, a killed build or a cleanup tool has corrupted, so nothing needs a lock or an fsync.
  */
 final class Cache {
     interface Filler {

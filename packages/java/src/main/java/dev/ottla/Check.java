@@ -23,7 +23,7 @@ final class Check {
     GuaranteeReport run(JsonObject options) throws Exception {
         if (sink != null) options.add("sink", Json.object("canFail", sink.fail() != null));
         Step step = request("startCheck", options);
-        // As a resource, an undo that fails does not hide the verdict.
+        // With try-with-resources, an undo that fails does not hide the verdict.
         try (AutoCloseable cleanup = this::undo) {
             while (step.action != null) {
                 Long count = perform(step);

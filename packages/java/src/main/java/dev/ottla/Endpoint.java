@@ -48,7 +48,7 @@ record Endpoint(URL url, String login) implements Serializable {
         return url.getProtocol() + "://" + url.getHost() + (port() == url.getDefaultPort() ? "" : ":" + port());
     }
 
-    /** It is safe to show. Some registries have a token in the path, and redirects often have one in the query. */
+    /** The result is safe to log. Some registries have a token in the path, and redirects often have one in the query. */
     @Override
     public String toString() { return origin(); }
 }

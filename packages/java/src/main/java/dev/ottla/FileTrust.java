@@ -38,7 +38,7 @@ final class FileTrust {
     private static final Set<PosixFilePermission> DATA = PosixFilePermissions.fromString("rw-r--r--");
 
     int userId;
-    /** Root has another id in the user namespace of a sandbox. */
+    /** Root has a different id in the user namespace of a sandbox. */
     private int rootId;
 
     FileTrust() throws IOException {

@@ -128,7 +128,7 @@ record HttpGet(Endpoint target, String authorization, Endpoint proxy, File file)
         }
     }
 
-    /** It answers only once. Java would try a wrong password 20 times, which can lock the account. */
+    /** Provides the credentials only once. Java would try a wrong password 20 times, which can lock the account. */
     private static final class ProxyLogin extends Authenticator {
         private final String[] userAndPassword;
         private boolean isUsed;

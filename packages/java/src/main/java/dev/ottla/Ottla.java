@@ -65,7 +65,7 @@ public final class Ottla implements AutoCloseable {
         /** Whether the broker behaves as strictly, and rebalances as slowly, as Apache Kafka. */
         public Builder strict(boolean isOn) { return isOn ? arguments("--strict") : this; }
 
-        /** Groups that no wait for idle waits for, such as one that never commits. A name can contain {@code *}. */
+        /** Groups that waits for idle ignore, such as one that never commits. A name can contain {@code *}. */
         public Builder ignoreGroups(String... groups) { return list("--ignore-groups", groups); }
 
         /** The same for the records of these topics. */
@@ -235,7 +235,7 @@ public final class Ottla implements AutoCloseable {
     }
 
     /**
-     * Waits until these groups, or without any all running groups, have committed all their records. Call it before you
+     * Waits until these groups (by default, all running groups) have committed all their records. Call it before you
      * check an effect outside Kafka. It fails if the test's messages have reached no topic of the groups.
      */
     public void waitForIdle(String... groups) {
@@ -367,7 +367,7 @@ public final class Ottla implements AutoCloseable {
         return one(Integer.class, "moveLeader", timed("topic", topic, "partition", partition));
     }
 
-    /** The same to the node with this id. */
+    /** Moves the leadership to the node with this id. */
     public int moveLeader(String topic, int partition, int to) {
         return one(Integer.class, "moveLeader", timed("topic", topic, "partition", partition, "to", to));
     }

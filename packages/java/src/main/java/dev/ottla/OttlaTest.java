@@ -35,7 +35,7 @@ public @interface OttlaTest {
     /** Whether the broker behaves as strictly, and rebalances as slowly, as Apache Kafka. */
     boolean strict() default false;
 
-    /** Groups that no wait for idle waits for, such as one that never commits. A name can contain {@code *}. */
+    /** Groups that waits for idle ignore, such as one that never commits. A name can contain {@code *}. */
     String[] ignoreGroups() default {};
 
     /** The same for the records of these topics. */

@@ -1,7 +1,7 @@
 package dev.ottla;
 
 /**
- * What the annotations do before and after each test. Call it yourself only for a broker that you got from
+ * The hooks that the annotations run before and after each test. Call them yourself only for a broker that you got from
  * {@link Ottla#builder()} or {@link Ottla#connect()}.
  */
 public final class TestLifecycle {

@@ -76,7 +76,7 @@ public @interface EmbeddedOttla {
     /** Turns off the defaults that make tests fast, and all else in which ottla is more lenient than Kafka. */
     boolean strict() default false;
 
-    /** Groups that no wait for idle waits for, such as one that never commits. A name can contain {@code *} and placeholders. */
+    /** Groups that waits for idle ignore, such as one that never commits. A name can contain {@code *} and placeholders. */
     String[] ignoreGroups() default {};
 
     /** The same for the records of these topics. */

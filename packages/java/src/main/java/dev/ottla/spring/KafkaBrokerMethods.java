@@ -103,7 +103,7 @@ record KafkaBrokerMethods(TestBroker broker) {
         return create(newTopics(names));
     }
 
-    /** Spring rejects a NewTopic that it knows with an IllegalArgumentException, but leaves a name to the broker. */
+    /** Spring throws an IllegalArgumentException for a duplicate NewTopic, but lets the broker reject a duplicate name. */
     Map<String, Exception> addTopicsWithResults(NewTopic... topics) {
         for (NewTopic topic : topics) {
             boolean isNew = broker.topics.add(topic.name());

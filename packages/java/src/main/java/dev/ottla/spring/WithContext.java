@@ -58,7 +58,7 @@ final class WithContext implements ContextCustomizerFactory, TestExecutionListen
             beans.registerSingleton("ottla", broker.ottla);
             for (Class<?> type : TestBroker.KAFKA_TYPES) {
                 if (type == TestBroker.KAFKA_TYPES.get(0)) beans.registerSingleton("embeddedKafka", broker.as(type));
-                // The implementations load much of Kafka's server, so they wait until a test asks for one.
+                // The implementations load much of Kafka's server, so they are created only when a test asks for one.
                 else beans.registerResolvableDependency(type, (ObjectFactory<?>) () -> broker.as(type));
             }
         }
