@@ -14,7 +14,7 @@ import { metadataFrame } from './frames';
 import { installCopy, removeCaches } from './installed-copy';
 import { LoadProcess } from './load';
 import { median } from './median';
-import { cpuSeconds, residentMebibytes, roundOn } from './resource-usage';
+import { cpuSeconds, measureRound, residentMebibytes } from './resource-usage';
 import { prepareSmallRequests } from './small-requests';
 import { formatWarmUp, warmUp } from './warm-up';
 
@@ -136,7 +136,7 @@ async function measureRequests(repetitions: number): Promise<void> {
         return ((cpuSeconds([pid]) - before) * 1e6) / requests;
       };
       const warmed = async (side: string, port: number, pid: number): Promise<string> => {
-        const round = () => roundOn([pid], () => cpuMicros(port, pid, WARM_UP_ROUND_SECONDS));
+        const round = () => measureRound([pid], () => cpuMicros(port, pid, WARM_UP_ROUND_SECONDS));
         // A quick run, such as that of CI, also gives up sooner.
         const limits = { periodSeconds: WARM_UP_PERIOD_SECONDS, maxSeconds: 1 + repetitions };
         return formatWarmUp(side, await warmUp(round, limits));

@@ -3,7 +3,7 @@ import {
   formatKafka,
   missingKafka,
   startKafka,
-  untilOpen,
+  waitForPort,
 } from '../compat-tests/support/apache-kafka';
 import { LocalCluster, type LocalNode } from '../compat-tests/support/local-cluster';
 import { formatOttla, startOttlaNode, temporaryDir } from '../compat-tests/support/ottla';
@@ -30,7 +30,7 @@ export const KAFKA_NODES: NodeKind = {
   format: formatKafka,
   launch: async ({ propertiesFile, port }) => {
     const server = startKafka(propertiesFile, KAFKA_JVM_OPTIONS);
-    await untilOpen(port, server);
+    await waitForPort(port, server);
     return server;
   },
 };

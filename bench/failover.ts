@@ -11,7 +11,7 @@ import { formatCluster, KAFKA_NODES, type NodeKind, OTTLA_NODES, pidsOf } from '
 import { FailoverAdmin, partitionLedBy } from './failover-admin';
 import { kafkajsWriter, lengthMs, type Writer, wireWriter } from './failover-writers';
 import type { FailoverCommand, Fault } from './options';
-import { roundOn } from './resource-usage';
+import { measureRound } from './resource-usage';
 import { type WarmUp, warmUp } from './warm-up';
 
 const SIGNALS = { kill: 'SIGKILL', stop: 'SIGTERM', freeze: 'SIGSTOP' } as const;
@@ -116,10 +116,13 @@ async function round(
     for (const writer of writers) writer.start();
     await Promise.all(writers.map((writer) => writer.next()));
     // Before each fault, because the node that failed last is a new process.
-    const warmedUp = await warmUp(() => roundOn(pidsOf(cluster), () => recordsOfRound(writers)), {
-      periodSeconds: WARM_UP_PERIOD_SECONDS,
-      maxSeconds: maxWarmUpSeconds,
-    });
+    const warmedUp = await warmUp(
+      () => measureRound(pidsOf(cluster), () => recordsOfRound(writers)),
+      {
+        periodSeconds: WARM_UP_PERIOD_SECONDS,
+        maxSeconds: maxWarmUpSeconds,
+      },
+    );
     await pause(Math.random() * SPREAD_MS);
     for (const writer of writers) writer.watch();
     const server = cluster.server(victim);

@@ -24,7 +24,7 @@ import { measurePackageStarts } from './package-starts';
 import { measureRegistry } from './registry';
 import { replayRow } from './replay-row';
 import { printGoals, printLine, Result } from './report';
-import { roundOn } from './resource-usage';
+import { measureRound } from './resource-usage';
 import { type Row, replicatedRows, rows, tlsRows } from './rows';
 import { measureScrape, SCRAPE_ROW } from './scrape';
 import { measureFirstRecord, shareRows } from './share-rows';
@@ -156,7 +156,7 @@ async function measureAll(
         // The row itself is the warm-up. So it runs the same code.
         const rate = async () => (await row.run(target, load))[0]?.value ?? Number.NaN;
         warmUps.push(
-          formatWarmUp(target.name, await warmUp(() => roundOn(target.pids, rate), limits)),
+          formatWarmUp(target.name, await warmUp(() => measureRound(target.pids, rate), limits)),
         );
       }
       const result = new Result(row, row.noWarmUp ?? warmUps.join(', '));

@@ -40,7 +40,7 @@ export const resetPeakMemory = (pid: number): void => writeFileSync(`/proc/${pid
 export const mainThreadSeconds = (pid: number): number => threadSeconds(pid, pid);
 
 /** Runs one round of a warm-up on these processes. `load` returns the rate that it reached. */
-export async function roundOn(
+export async function measureRound(
   pids: readonly number[],
   load: () => Promise<number>,
 ): Promise<Round> {

@@ -9,7 +9,7 @@ import { segmentPath } from '../src/storage/files/names';
 import { batchOf, produceErrorAt, produceFrame } from './frames';
 import { LoadProcess } from './load';
 import type { StorageCommand } from './options';
-import { cpuSeconds, residentMebibytes, roundOn } from './resource-usage';
+import { cpuSeconds, measureRound, residentMebibytes } from './resource-usage';
 import { formatWarmUp, warmUp } from './warm-up';
 
 const MIB = 1024 * 1024;
@@ -98,7 +98,7 @@ async function produce(dir: string, flags: readonly string[]): Promise<void> {
         const { requests, seconds } = await load.run({ ...job, connections, seconds: 1 });
         return requests / seconds;
       };
-      const warmedUp = await warmUp(() => roundOn([ottla.server.pid], rate), WARM_UP);
+      const warmedUp = await warmUp(() => measureRound([ottla.server.pid], rate), WARM_UP);
       const { requests, seconds, latency } = await load.run({ ...job, connections });
       const latencies = `p50 ${latency.p50.toFixed(2)} ms, p99 ${latency.p99.toFixed(2)} ms`;
       row(`${connections} at a time`, `${Math.round(requests / seconds)} requests/s, ${latencies}`);

@@ -7,7 +7,7 @@ import {
   kafkaProperties,
   missingKafka,
   startKafka,
-  untilOpen,
+  waitForPort,
 } from '../compat-tests/support/apache-kafka';
 import { freePort } from '../compat-tests/support/free-port';
 import { startOttla, temporaryDir } from '../compat-tests/support/ottla';
@@ -88,7 +88,7 @@ export const KAFKA: TargetKind = {
     return async () => {
       const server = startKafka(file, KAFKA_JVM_OPTIONS);
       // The time until here is Kafka's startup time, so this polls every 5 ms.
-      await untilOpen(port, server, 5);
+      await waitForPort(port, server, 5);
       return target('kafka', port, [server.pid], [logs], async () => {
         await server.stop();
         dir.end();

@@ -8,7 +8,7 @@ import {
   formatKafka,
   kafkaProperties,
   startKafka,
-  untilOpen,
+  waitForPort,
 } from '../compat-tests/support/apache-kafka';
 import { freePort } from '../compat-tests/support/free-port';
 import { formatOttla, startOttlaNode, temporaryDir } from '../compat-tests/support/ottla';
@@ -35,7 +35,7 @@ export const withTls = (kind: TargetKind): TargetKind => ({
     return async () => {
       const server: Server =
         kind === KAFKA ? startKafka(file, KAFKA_JVM_OPTIONS) : await startOttlaNode(file);
-      await untilOpen(port, server);
+      await waitForPort(port, server);
       const plain = await target(kind.name, port, [server.pid], [node.dir], () =>
         server.stop().then(dir.end),
       );

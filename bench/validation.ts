@@ -2,7 +2,7 @@
 import { wallMs } from '../src/base/times';
 import { type ValidationSettings, validateAppend } from '../src/protocol/records/validate';
 import { batchOf } from './frames';
-import { roundOn } from './resource-usage';
+import { measureRound } from './resource-usage';
 import { formatWarmUp, warmUp } from './warm-up';
 
 const SECONDS = 0.5;
@@ -23,7 +23,7 @@ const SETTINGS: ValidationSettings = {
 export async function measureValidation(printLine: (line: string) => void): Promise<void> {
   for (const recordBytes of [100, 1024, 10 * 1024]) {
     const batch = batchOf(recordBytes, 16 * 1024);
-    const round = () => roundOn([process.pid], async () => microsPerBatch(batch));
+    const round = () => measureRound([process.pid], async () => microsPerBatch(batch));
     const warmedUp = formatWarmUp('warm-up', await warmUp(round, WARM_UP));
     const micros = microsPerBatch(batch);
     const perRecord = (micros * 1000) / batch.readInt32BE(57);

@@ -8,7 +8,7 @@ import type { Job, JobReport } from '../job';
 import { LoadProcess } from '../load';
 import { median } from '../median';
 import type { CurvesCommand } from '../options';
-import { roundOn } from '../resource-usage';
+import { measureRound } from '../resource-usage';
 import { KAFKA, OTTLA, type Target } from '../targets';
 import { formatWarmUp, warmUp } from '../warm-up';
 import { drawChart, type Measurement } from './chart';
@@ -77,7 +77,7 @@ async function measurePoint(
     return requests / seconds;
   };
   const limits = { periodSeconds: WARM_UP_PERIOD_SECONDS, maxSeconds: maxWarmUpSeconds };
-  const warmedUp = await warmUp(() => roundOn(target.pids, maximum), limits);
+  const warmedUp = await warmUp(() => measureRound(target.pids, maximum), limits);
   const rates: number[] = [];
   while (rates.length < repetitions) rates.push(await maximum());
   const rate = median(rates);

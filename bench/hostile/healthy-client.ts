@@ -47,17 +47,17 @@ async function write({ port, pid, topic }: Exclude<ClientCommand, 'stop'>): Prom
   const waits: number[] = [];
   let [longestMs, longestCpuMs] = [0, 0];
   let failure: string | undefined;
-  let patience: NodeJS.Timeout | undefined;
+  let lastWriteTimer: NodeJS.Timeout | undefined;
   const stopped = new Promise<void>((resolve) => {
     stop = () => {
-      patience = setTimeout(() => {
+      lastWriteTimer = setTimeout(() => {
         failure = 'was still waiting at the end';
         connection.close();
       }, LAST_WRITE_TIMEOUT_MS);
       resolve();
     };
   });
-  while (patience === undefined && failure === undefined) {
+  while (lastWriteTimer === undefined && failure === undefined) {
     const [startMs, startCpu] = [performance.now(), mainThreadSeconds(pid)];
     const response = await connection.request(frames[waits.length % frames.length] as Buffer);
     const waitMs = performance.now() - startMs;
@@ -70,7 +70,7 @@ async function write({ port, pid, topic }: Exclude<ClientCommand, 'stop'>): Prom
     await sleep(PAUSE_MS);
   }
   await stopped;
-  clearTimeout(patience);
+  clearTimeout(lastWriteTimer);
   connection.close();
   return { medianMs: median(waits), longestMs, longestCpuMs, failure };
 }

@@ -5,7 +5,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { Channel, channelBuffers } from '../../src/client/channel';
 import { nodePlatform } from '../../src/platform/node';
 import { prepareZstd } from '../../src/protocol/records/compression/zstd';
-import { formatKafka, kafkaProperties, startKafka, untilOpen } from '../support/apache-kafka';
+import { formatKafka, kafkaProperties, startKafka, waitForPort } from '../support/apache-kafka';
 import { freePort } from '../support/free-port';
 import { startOttla } from '../support/ottla';
 import type { Server } from '../support/process';
@@ -90,6 +90,6 @@ async function runKafka(dir: string, port: number): Promise<Server> {
   writeFileSync(file, kafkaProperties(node) + SETTINGS.join('\n'));
   if (isNew) await formatKafka(file);
   const server = startKafka(file);
-  await untilOpen(port, server);
+  await waitForPort(port, server);
   return server;
 }

@@ -8,8 +8,8 @@ import {
   type ScramMechanism,
   saltedPassword,
 } from '../../src/security/sasl/scram-credentials';
-import { untilOpen } from '../support/apache-kafka';
-import { batchOf, checked, Node, nameOf, type Properties, until } from './client';
+import { waitForPort } from '../support/apache-kafka';
+import { batchOf, errorNameOf, Node, type Properties, requireNoError, until } from './client';
 import type { Claim, Probe } from './probe';
 import type { Target } from './target';
 
@@ -22,13 +22,13 @@ async function createByMetadata(node: Node, name: string, version: number, after
   if (after !== undefined) await connection.ask(apis.ApiVersions, software, after);
   const { topics } = await connection.ask(apis.Metadata, { topics: [{ name }] }, version);
   await until(async () => (await node.describe(name))?.errorCode === 0);
-  return nameOf(topics[0]);
+  return errorNameOf(topics[0]);
 }
 
 /** `starts`, or `refuses` if the process ends with this reason. */
 async function startOf(target: Target, settings: Properties, reason: RegExp): Promise<string> {
   const { server, port } = await target.launch(settings);
-  return untilOpen(port, server).then(
+  return waitForPort(port, server).then(
     () => 'starts',
     () => server.ended.then(() => (reason.test(server.output) ? 'refuses' : server.output)),
   );
@@ -61,7 +61,7 @@ async function untilRetentionRan(node: Node, name: string): Promise<void> {
 
 async function login(sasl: Node, mechanism: string) {
   const connection = await sasl.connect();
-  checked(await connection.ask(apis.SaslHandshake, { mechanism }));
+  requireNoError(await connection.ask(apis.SaslHandshake, { mechanism }));
   return (text: string) => connection.ask(apis.SaslAuthenticate, { authBytes: Buffer.from(text) });
 }
 
@@ -149,7 +149,7 @@ export const BROKER_CLAIMS: readonly Claim[] = [
       row: 'removed-topic-settings',
       claim: `a topic cannot have ${setting}`,
       observe: async (target, name) =>
-        nameOf(await (await target.node()).tryToCreate(name, [[1]], { [setting]: value })),
+        errorNameOf(await (await target.node()).tryToCreate(name, [[1]], { [setting]: value })),
       kafka: 'INVALID_CONFIG',
       ottla: 'NONE',
     }),
@@ -166,7 +166,7 @@ export const BROKER_CLAIMS: readonly Claim[] = [
       const commit = (version: number) =>
         until(async () => {
           const { topics } = await node.ask(apis.TxnOffsetCommit, request, version);
-          const error = nameOf(topics[0]?.partitions[0]);
+          const error = errorNameOf(topics[0]?.partitions[0]);
           return !error.includes('COORDINATOR') && error;
         });
       return [await commit(2), await commit(3), (await node.offsets(name))?.topics.length];
@@ -194,7 +194,7 @@ export const BROKER_CLAIMS: readonly Claim[] = [
       async observe(target) {
         const node = await target.node();
         const featureUpdates = [{ feature, maxVersionLevel }];
-        const error = nameOf(await node.ask(apis.UpdateFeatures, { featureUpdates }));
+        const error = errorNameOf(await node.ask(apis.UpdateFeatures, { featureUpdates }));
         const software = { clientSoftwareName: 'probe', clientSoftwareVersion: '1' };
         const { finalizedFeatures } = await node.ask(apis.ApiVersions, software);
         const level = finalizedFeatures.find(({ name }) => name === feature)?.maxVersionLevel;
@@ -225,14 +225,14 @@ export const BROKER_CLAIMS: readonly Claim[] = [
       const salt = Buffer.from('salt');
       const salted = saltedPassword(SCRAM_MECHANISMS[0] as ScramMechanism, 'secret', salt, 4096);
       const upsertions = [{ name, mechanism: 1, iterations: 4096, salt, saltedPassword: salted }];
-      checked((await node.ask(apis.AlterUserScramCredentials, { upsertions })).results[0]);
+      requireNoError((await node.ask(apis.AlterUserScramCredentials, { upsertions })).results[0]);
       await node.caughtUp();
       const loginWith = async (prefix: string) => {
         const say = await login(sasl, 'SCRAM-SHA-256');
         const first = Buffer.from((await say(`n,,n=${name},r=own`)).authBytes).toString();
         const final = `c=biws,r=${prefix}${first.slice(2, first.indexOf(','))}`;
         const proof = clientProof('sha256', salted, `n=${name},r=own,${first},${final}`);
-        return nameOf(await say(`${final},p=${proof.toString('base64')}`));
+        return errorNameOf(await say(`${final},p=${proof.toString('base64')}`));
       };
       return [await loginWith(''), await loginWith('own')];
     },
@@ -252,7 +252,7 @@ export const BROKER_CLAIMS: readonly Claim[] = [
       await node.coordinator(1, 'a');
       await node.caughtUp();
       await node.caughtUp();
-      return nameOf(await node.coordinator(1, 'a'));
+      return errorNameOf(await node.coordinator(1, 'a'));
     },
     kafka: 'COORDINATOR_NOT_AVAILABLE',
     ottla: 'NONE',
@@ -284,7 +284,7 @@ export const BROKER_CLAIMS: readonly Claim[] = [
           };
           const response = await connection.ask(apis.AddPartitionsToTxn, request, 3);
           const result = response.resultsByTopicV3AndBelow[0]?.resultsByPartition[0];
-          errors.add(nameOf({ errorCode: result?.partitionErrorCode ?? -1 }));
+          errors.add(errorNameOf({ errorCode: result?.partitionErrorCode ?? -1 }));
         });
         await Promise.all(added);
       }
@@ -347,7 +347,7 @@ export const BROKER_CLAIMS: readonly Claim[] = [
       const valuesOf = (node: Node) => Promise.all(names.map((name) => node.setting(name)));
       if (target.kind === 'kafka') return valuesOf(await target.node());
       const { server, port } = await target.launch({});
-      await untilOpen(port, server);
+      await waitForPort(port, server);
       return valuesOf(new Node(port));
     },
     kafka: ['3000', '5000'],
@@ -361,7 +361,7 @@ export const BROKER_CLAIMS: readonly Claim[] = [
       await node.createTopic(name, [[1]], { 'max.decompressed.message.bytes': '1000' });
       await node.caughtUp();
       const records = [{ timestamp: Date.now(), value: Buffer.alloc(2000) }];
-      return nameOf(await node.tryToWrite(name, buildBatch(records, { compression: 'gzip' })));
+      return errorNameOf(await node.tryToWrite(name, buildBatch(records, { compression: 'gzip' })));
     },
     kafka: 'INVALID_RECORD',
     ottla: 'INVALID_RECORD',

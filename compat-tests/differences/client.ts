@@ -22,12 +22,12 @@ export function closeConnections(): void {
   for (const channel of channels.splice(0)) channel.close();
 }
 
-export const nameOf = (answer?: { readonly errorCode: number }): string =>
+export const errorNameOf = (answer?: { readonly errorCode: number }): string =>
   answer === undefined ? 'no answer' : errorName(answer.errorCode);
 
-export function checked<T extends { readonly errorCode: number }>(answer: T | undefined): T {
+export function requireNoError<T extends { readonly errorCode: number }>(answer: T | undefined): T {
   if (answer?.errorCode === 0) return answer;
-  throw new Error(`a request got ${nameOf(answer)}`);
+  throw new Error(`a request got ${errorNameOf(answer)}`);
 }
 
 /** Repeats `attempt` until it returns something other than undefined or false. */
@@ -47,7 +47,7 @@ export function stopwatch(): () => number {
 }
 
 /** Whether `step` takes at least `ms`. Timers of brokers can be a few milliseconds early. */
-export async function takes(ms: number, step: () => Promise<unknown>): Promise<boolean> {
+export async function takesAtLeast(ms: number, step: () => Promise<unknown>): Promise<boolean> {
   const elapsedMs = stopwatch();
   await step();
   return elapsedMs() >= ms - 50;
@@ -116,7 +116,7 @@ export class Node {
 
   /** Returns the id of the topic when this node leads all its partitions. */
   async createTopic(name: string, replicas: number[][] = [[this.id]], settings: Properties = {}) {
-    const { topicId } = checked(await this.tryToCreate(name, replicas, settings));
+    const { topicId } = requireNoError(await this.tryToCreate(name, replicas, settings));
     const partitions = replicas.map((_, partitionIndex) => ({ partitionIndex, timestamp: -1n }));
     await until(async () => {
       const request = { replicaId: -1, topics: [{ name, partitions }] };
@@ -134,7 +134,7 @@ export class Node {
   }
 
   async write(topic: string, records = batchOf(200), index = 0): Promise<void> {
-    checked(await this.tryToWrite(topic, records, index));
+    requireNoError(await this.tryToWrite(topic, records, index));
   }
 
   /** The value of a setting of this broker. */
@@ -147,7 +147,7 @@ export class Node {
   async setForGroup(resourceName: string, name: string, value: string): Promise<void> {
     const group = { resourceType: 32, resourceName };
     const resources = [{ ...group, configs: [{ name, value, configOperation: 0 }] }];
-    checked((await this.ask(apis.IncrementalAlterConfigs, { resources })).responses[0]);
+    requireNoError((await this.ask(apis.IncrementalAlterConfigs, { resources })).responses[0]);
     await this.caughtUp();
   }
 

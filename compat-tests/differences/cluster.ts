@@ -1,6 +1,6 @@
 /** Claims about three nodes. These probes take turns, and the crash comes last. */
 import * as apis from '../../src/protocol/apis';
-import { checked, Node, nameOf, stopwatch, takes, until } from './client';
+import { errorNameOf, Node, requireNoError, stopwatch, takesAtLeast, until } from './client';
 import type { Claim, Probe } from './probe';
 import { Queue } from './share';
 import {
@@ -33,7 +33,7 @@ async function moveTo(node: Node, name: string): Promise<void> {
   await until(async () => (await node.describe(name))?.errorCode === 0);
   const topics = [{ name, partitions: [{ partitionIndex: 0, replicas: [node.id] }] }];
   const { responses } = await node.ask(apis.AlterPartitionReassignments, { topics });
-  checked(responses[0]?.partitions[0]);
+  requireNoError(responses[0]?.partitions[0]);
   await until(async () => {
     const partition = (await node.describe(name))?.partitions[0];
     return partition?.leaderId === node.id && partition.replicaNodes.length === 1;
@@ -83,7 +83,7 @@ export const CLUSTER_CLAIMS: readonly Claim[] = [
     claim: 'on three nodes, a topic has one replica, and one must be in sync',
     observe: (target, name) =>
       inTurn(target, async ([node]) => {
-        const { replicationFactor, configs } = checked(await node.tryToCreate(name, []));
+        const { replicationFactor, configs } = requireNoError(await node.tryToCreate(name, []));
         const minIsr = configs?.find((setting) => setting.name === 'min.insync.replicas');
         return [replicationFactor, minIsr?.value];
       }),
@@ -96,8 +96,8 @@ export const CLUSTER_CLAIMS: readonly Claim[] = [
     observe: (target, name) =>
       inTurn(target, async ([, node, paused]) => {
         paused.signal('pause');
-        const create = async () => checked(await node.tryToCreate(name));
-        return takes(VISIBLE_TIMEOUT_MS, create).finally(() => paused.signal('resume'));
+        const create = async () => requireNoError(await node.tryToCreate(name));
+        return takesAtLeast(VISIBLE_TIMEOUT_MS, create).finally(() => paused.signal('resume'));
       }),
     kafka: false,
     ottla: true,
@@ -111,7 +111,7 @@ export const CLUSTER_CLAIMS: readonly Claim[] = [
         await connection.ask(apis.Heartbeat, { groupId, memberId: 'A', generationId: 1 });
         await move();
         const groups = [{ groupId, topics: null }];
-        return nameOf((await connection.ask(apis.OffsetFetch, { groups }, 8)).groups[0]);
+        return errorNameOf((await connection.ask(apis.OffsetFetch, { groups }, 8)).groups[0]);
       };
       if (target.kind !== 'kafka') {
         const broker = await target.startBroker();
@@ -146,7 +146,7 @@ export const CLUSTER_CLAIMS: readonly Claim[] = [
         await queue.member.leave();
         if ((await queue.alter(0n)) !== 'NONE') throw new Error('the reset has failed');
         await (await queue.session()).untilFetched();
-        return checked(await queue.describe()).leaderEpoch === 0;
+        return requireNoError(await queue.describe()).leaderEpoch === 0;
       }),
     kafka: true,
     ottla: false,
@@ -159,7 +159,7 @@ export const CLUSTER_CLAIMS: readonly Claim[] = [
         const replicas = [[leader.id, follower.id]];
         await leader.createTopic(name, replicas);
         await leader.write(name);
-        return takes(FOLLOWER_WAIT_MS - 1000, async () => {
+        return takesAtLeast(FOLLOWER_WAIT_MS - 1000, async () => {
           await leader.createTopic(`${name}new`, replicas);
           await leader.write(`${name}new`);
         });

@@ -1,7 +1,7 @@
 /** Claims about how long a Fetch waits. */
 import { Fetch } from '../../src/protocol/apis';
 import { buildBatch } from '../../src/protocol/records/builder';
-import { batchOf, checked, type Draft, type Node, takes, until } from './client';
+import { batchOf, type Draft, type Node, requireNoError, takesAtLeast, until } from './client';
 import type { Claim, Probe } from './probe';
 
 export const MAX_WAIT_MS = 8000;
@@ -17,9 +17,9 @@ async function waits(node: Node, topic: string, offsets: bigint[], limits: Draft
   }));
   const request = { minBytes: 1, maxWaitMs: MAX_WAIT_MS, topics: [{ topic, partitions }] };
   const connection = await node.connect();
-  return takes(MAX_WAIT_MS, async () => {
+  return takesAtLeast(MAX_WAIT_MS, async () => {
     const { responses } = await connection.ask(Fetch, { ...request, ...limits }, 12);
-    checked(responses[0]?.partitions[0]);
+    requireNoError(responses[0]?.partitions[0]);
   });
 }
 

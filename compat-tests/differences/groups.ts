@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import * as apis from '../../src/protocol/apis';
 import { encodeAssignment, encodeSubscription } from '../../src/protocol/consumer-protocol';
-import { checked, nameOf, stopwatch, takes, until } from './client';
+import { errorNameOf, requireNoError, stopwatch, takesAtLeast, until } from './client';
 import { Consumer, intervalProbes } from './members';
 import type { Claim } from './probe';
 
@@ -28,8 +28,9 @@ export const GROUP_CLAIMS: readonly Claim[] = [
     async observe(target, name) {
       const node = await target.node();
       const connection = await node.connect();
-      const join = async () => checked(await connection.ask(apis.JoinGroup, classicJoin(name), 3));
-      return [await node.setting(this.row), await takes(3000, join)];
+      const join = async () =>
+        requireNoError(await connection.ask(apis.JoinGroup, classicJoin(name), 3));
+      return [await node.setting(this.row), await takesAtLeast(3000, join)];
     },
     kafka: ['3000', true],
     ottla: ['0', false],
@@ -83,7 +84,7 @@ export const GROUP_CLAIMS: readonly Claim[] = [
       const acl = { resourceType: 2, resourceName: name, resourcePatternType: 3, host: '*' };
       const allow = async (principal: string) => {
         const creations = [{ ...acl, principal, operation: 3, permissionType: 3 }];
-        checked((await node.ask(apis.CreateAcls, { creations })).results[0]);
+        requireNoError((await node.ask(apis.CreateAcls, { creations })).results[0]);
       };
       const isVisible = async () => (await node.describe(name))?.errorCode === 0;
       await allow('User:other');
@@ -114,7 +115,7 @@ export const GROUP_CLAIMS: readonly Claim[] = [
         const { results } = await node.ask(apis.DeleteGroups, { groupsNames: [name] });
         return results[0]?.errorCode === 0;
       });
-      return nameOf(await member.tryHeartbeat());
+      return errorNameOf(await member.tryHeartbeat());
     },
     kafka: 'GROUP_ID_NOT_FOUND',
     ottla: 'UNKNOWN_MEMBER_ID',
@@ -125,7 +126,7 @@ export const GROUP_CLAIMS: readonly Claim[] = [
     async observe(target, name) {
       const node = await target.node();
       const join = async (id: string) =>
-        nameOf(await new Consumer(node, name, id).tryHeartbeat({ instanceId: 'i' }));
+        errorNameOf(await new Consumer(node, name, id).tryHeartbeat({ instanceId: 'i' }));
       return [await join('A'), await join('A'), await join('B')];
     },
     kafka: ['NONE', 'UNRELEASED_INSTANCE_ID', 'UNRELEASED_INSTANCE_ID'],
@@ -137,9 +138,9 @@ export const GROUP_CLAIMS: readonly Claim[] = [
     async observe(target, groupId) {
       const node = await target.node();
       const join = { ...classicJoin(groupId), rebalanceTimeoutMs: 500 };
-      const { memberId, generationId } = checked(await node.ask(apis.JoinGroup, join, 3));
+      const { memberId, generationId } = requireNoError(await node.ask(apis.JoinGroup, join, 3));
       await sleep(4000);
-      return nameOf(await node.ask(apis.SyncGroup, { groupId, memberId, generationId }, 3));
+      return errorNameOf(await node.ask(apis.SyncGroup, { groupId, memberId, generationId }, 3));
     },
     kafka: 'UNKNOWN_MEMBER_ID',
     ottla: 'NONE',
@@ -151,11 +152,13 @@ export const GROUP_CLAIMS: readonly Claim[] = [
       const connection = await (await target.node()).connect();
       const request = { ...classicJoin(groupId), sessionTimeoutMs: 12_000 };
       const join = (fields = {}) => connection.ask(apis.JoinGroup, { ...request, ...fields }, 5);
-      return takes(request.sessionTimeoutMs, async () => {
+      return takesAtLeast(request.sessionTimeoutMs, async () => {
         await join();
         const { memberId } = await join();
-        checked(await join({ memberId }));
-        checked(await join({ memberId, protocols: [{ name: 'p', metadata: Buffer.from('new') }] }));
+        requireNoError(await join({ memberId }));
+        requireNoError(
+          await join({ memberId, protocols: [{ name: 'p', metadata: Buffer.from('new') }] }),
+        );
       });
     },
     kafka: true,
@@ -181,7 +184,7 @@ export const GROUP_CLAIMS: readonly Claim[] = [
       const { memberId, generationId } = await node.ask(apis.JoinGroup, classicJoin(groupId), 3);
       const assignments = [{ memberId, assignment: Buffer.alloc(1_500_000) }];
       const request = { groupId, memberId, generationId, assignments };
-      return nameOf(await node.ask(apis.SyncGroup, request, 3));
+      return errorNameOf(await node.ask(apis.SyncGroup, request, 3));
     },
     kafka: 'UNKNOWN_SERVER_ERROR',
     ottla: 'NONE',
@@ -195,15 +198,15 @@ export const GROUP_CLAIMS: readonly Claim[] = [
       const metadata = encodeSubscription({ topics: [name], ownedPartitions: [] });
       const protocols = [{ name: 'cooperative-sticky', metadata }];
       const join = { ...classicJoin(name), protocolType: 'consumer', protocols };
-      const { memberId, generationId } = checked(await node.ask(apis.JoinGroup, join, 3));
+      const { memberId, generationId } = requireNoError(await node.ask(apis.JoinGroup, join, 3));
       const assignment = encodeAssignment({
         assignedPartitions: [{ topic: name, partitions: [0] }],
         userData: Buffer.alloc(8),
       });
       const assignments = [{ memberId, assignment }];
       const sync = { groupId: name, memberId, generationId, assignments };
-      checked(await node.ask(apis.SyncGroup, sync, 3));
-      return nameOf(await new Consumer(node, name).tryHeartbeat());
+      requireNoError(await node.ask(apis.SyncGroup, sync, 3));
+      return errorNameOf(await new Consumer(node, name).tryHeartbeat());
     },
     kafka: 'GROUP_ID_NOT_FOUND',
     ottla: 'NONE',

@@ -1,7 +1,7 @@
 /** Members of consumer, share and streams groups, in which the broker assigns the partitions. */
 import type { ResponseOf } from '../../src/protocol/api';
 import * as apis from '../../src/protocol/apis';
-import { checked, type Draft, type Node, until } from './client';
+import { type Draft, type Node, requireNoError, until } from './client';
 import type { Probe } from './probe';
 
 export type GroupKind = 'consumer' | 'share' | 'streams';
@@ -31,7 +31,7 @@ abstract class Member<Response extends Heartbeat = Heartbeat, Fields = never> {
   }
 
   async heartbeat(fields?: Fields): Promise<Response> {
-    return checked(await this.tryHeartbeat(fields));
+    return requireNoError(await this.tryHeartbeat(fields));
   }
 
   async untilAssigned(): Promise<void> {

@@ -6,11 +6,11 @@ import { buildBatch } from '../../src/protocol/records/builder';
 import {
   batchOf,
   type Connection,
-  checked,
   type Draft,
+  errorNameOf,
   type Node,
-  nameOf,
-  takes,
+  requireNoError,
+  takesAtLeast,
   until,
 } from './client';
 import { MAX_WAIT_MS } from './fetch';
@@ -51,14 +51,14 @@ export class Queue {
   async describe() {
     const groups = [{ groupId: this.name, topics: [{ topicName: this.name, partitions: [0] }] }];
     const response = await this.node.ask(apis.DescribeShareGroupOffsets, { groups });
-    return checked(response.groups[0]).topics[0]?.partitions[0];
+    return requireNoError(response.groups[0]).topics[0]?.partitions[0];
   }
 
   async alter(startOffset: bigint): Promise<string> {
     const topics = [{ topicName: this.name, partitions: [{ partitionIndex: 0, startOffset }] }];
     const request = { groupId: this.name, topics };
     const response = await this.node.ask(apis.AlterShareGroupOffsets, request);
-    return nameOf(response.responses[0]?.partitions[0] ?? response);
+    return errorNameOf(response.responses[0]?.partitions[0] ?? response);
   }
 }
 
@@ -105,7 +105,7 @@ class Session {
   async tryToAccept(first: bigint, last: bigint): Promise<string> {
     const request = this.#fields([0], [first, last]);
     const response = await this.connection.ask(apis.ShareAcknowledge, request);
-    return nameOf(checked(response).responses[0]?.partitions[0]);
+    return errorNameOf(requireNoError(response).responses[0]?.partitions[0]);
   }
 
   async accept(first: bigint, last: bigint): Promise<void> {
@@ -114,7 +114,7 @@ class Session {
 
   async close(): Promise<void> {
     const request = { ...this.#fields([]), shareSessionEpoch: -1 };
-    checked(await this.connection.ask(apis.ShareAcknowledge, request));
+    requireNoError(await this.connection.ask(apis.ShareAcknowledge, request));
   }
 }
 
@@ -131,7 +131,7 @@ const withMinBytes = (expected: 'waits' | 'returns', full: number[]): Probe => (
     }
     for (const index of full) await queue.node.write(name, batchOf(3000), index);
     const limits = { minBytes: 1500, maxBytes: 2000, maxWaitMs: MAX_WAIT_MS };
-    return takes(MAX_WAIT_MS, () => session.fetch(limits, [0, 1]));
+    return takesAtLeast(MAX_WAIT_MS, () => session.fetch(limits, [0, 1]));
   },
   kafka: expected === 'waits',
   ottla: expected === 'waits',
@@ -210,7 +210,7 @@ export const SHARE_CLAIMS: readonly Claim[] = [
       await queue.write(9);
       const topics = [{ name, partitions: [{ partitionIndex: 0, offset: 5n }] }];
       const deleted = await queue.node.ask(apis.DeleteRecords, { topics, timeoutMs: 60_000 });
-      checked(deleted.topics[0]?.partitions[0]);
+      requireNoError(deleted.topics[0]?.partitions[0]);
       return session.untilFetched();
     },
     kafka: '1-9',
@@ -232,7 +232,7 @@ export const SHARE_CLAIMS: readonly Claim[] = [
       const entity = [{ entityType: 'client-id', entityName: name }];
       const ops = [{ key: 'consumer_byte_rate', value: 600, remove: false }];
       const quotas = await queue.node.ask(apis.AlterClientQuotas, { entries: [{ entity, ops }] });
-      checked(quotas.entries[0]);
+      requireNoError(quotas.entries[0]);
       await queue.node.caughtUp();
       await queue.node.write(name, batchOf(8000));
       return (await (await queue.session('A', name)).fetch()) + (await other.fetch());

@@ -1,5 +1,5 @@
 /** Claims about streams groups. */
-import { type Node, nameOf, stopwatch, until } from './client';
+import { errorNameOf, type Node, stopwatch, until } from './client';
 import { intervalProbes, NO_TASKS, StreamsMember, topologyOf } from './members';
 import type { Claim } from './probe';
 
@@ -31,7 +31,7 @@ export const STREAMS_CLAIMS: readonly Claim[] = [
     async observe(target, name) {
       const node = await target.node();
       const join = async (id: string) =>
-        nameOf(await new StreamsMember(node, name, id).tryHeartbeat({ instanceId: 'i' }));
+        errorNameOf(await new StreamsMember(node, name, id).tryHeartbeat({ instanceId: 'i' }));
       return [await join('A'), await join('A'), await join('B')];
     },
     kafka: ['NONE', 'UNRELEASED_INSTANCE_ID', 'UNRELEASED_INSTANCE_ID'],
@@ -128,7 +128,7 @@ export const STREAMS_CLAIMS: readonly Claim[] = [
       const member = await promptMember(await target.node(), name);
       const first = await member.tryHeartbeat(endpoint(1));
       const again = { ...endpoint(1), endpointInformationEpoch: -1 };
-      return nameOf(first.errorCode === 0 ? await member.tryHeartbeat(again) : first);
+      return errorNameOf(first.errorCode === 0 ? await member.tryHeartbeat(again) : first);
     },
     kafka: 'UNKNOWN_SERVER_ERROR',
     ottla: 'NONE',

@@ -4,11 +4,11 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type * as Ottla from '../../src';
 import { InitProducerId } from '../../src/protocol/apis';
-import { BROKER_JVM, formatKafka, startKafka, untilOpen } from '../support/apache-kafka';
+import { BROKER_JVM, formatKafka, startKafka, waitForPort } from '../support/apache-kafka';
 import { freePort, freePorts } from '../support/free-port';
 import { COMMAND, temporaryDir } from '../support/ottla';
 import { Server } from '../support/process';
-import { Node, nameOf, type Properties, stopwatch } from './client';
+import { errorNameOf, Node, type Properties, stopwatch } from './client';
 import { KeyServer } from './key-server';
 
 export interface ClusterNode extends Node {
@@ -70,7 +70,11 @@ export class Target {
     const coordinators = [await node.coordinator(0, 'a'), await node.coordinator(1, 'a')];
     const producerId = await node.ask(InitProducerId, { transactionalId: null });
     await node.groupsLoaded();
-    return { node, coordinators: coordinators.map(nameOf), producerId: nameOf(producerId) };
+    return {
+      node,
+      coordinators: coordinators.map(errorNameOf),
+      producerId: errorNameOf(producerId),
+    };
   });
 
   readonly node = async (): Promise<Node> => (await this.newNode()).node;
@@ -209,7 +213,7 @@ export class Target {
     await formatKafka(file, clusterId);
     const server = startKafka(file, [...BROKER_JVM, ...java]);
     this.#stops.push(() => server.stop('SIGKILL'));
-    await untilOpen(port, server);
+    await waitForPort(port, server);
     return server;
   }
 

@@ -7,7 +7,7 @@ import {
   kafkaProperties,
   missingKafka,
   startKafka,
-  untilOpen,
+  waitForPort,
 } from '../support/apache-kafka';
 import { freePort } from '../support/free-port';
 import { startOttla, temporaryDir } from '../support/ottla';
@@ -100,7 +100,7 @@ async function withOttla(body: (setup: Setup) => Promise<void>): Promise<void> {
       const node = { dir, port, controllerPort: await freePort(), hasStaticVoters: false };
       writeFileSync(file, kafkaProperties(node) + SETTINGS.join('\n'));
       const kafka = startKafka(file);
-      await untilOpen(port, kafka);
+      await waitForPort(port, kafka);
       return kafka;
     },
   };

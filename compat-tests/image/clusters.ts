@@ -124,11 +124,14 @@ ${[1, 2].map((id) => zooKeeperBroker(id) + withSasl(secret)).join('')}`;
       match(await refused.logs(), /OTTLA_ZOOKEEPER_SECRET .* ZooKeeper services, on all brokers/);
       const project = docker.compose(file('sixteen or more characters'));
       await project.run('up', '--wait');
-      const stranger = async (line: string) =>
+      const runWithoutSecret = async (line: string) =>
         (await docker.complete([`--network=${project.network}`], ['sh', '-c', line])).stdout;
-      match(await stranger('zookeeper-shell zookeeper:32181 ls /brokers/ids'), /\[1, 2]/);
+      match(await runWithoutSecret('zookeeper-shell zookeeper:32181 ls /brokers/ids'), /\[1, 2]/);
       const join = '{"kind":"join","chroot":"","address":"a","settings":{}}';
-      match(await stranger(`echo '${join}' | nc -w 60 zookeeper 32181`), /"The service requires/);
+      match(
+        await runWithoutSecret(`echo '${join}' | nc -w 60 zookeeper 32181`),
+        /"The service requires/,
+      );
     },
   },
   {

@@ -1,6 +1,6 @@
 /** Compose files that were written for Redpanda. */
 import { deepStrictEqual, match } from 'node:assert';
-import { registering } from './registry';
+import { registerSchemaCommand } from './registry';
 import type { ImageCase } from './support/docker';
 import { missingCompose } from './support/docker';
 import { exchange } from './support/kafkajs';
@@ -49,7 +49,7 @@ export const cases: readonly ImageCase[] = [
       const [first, init] = [await project.container('first'), await project.container('init')];
       deepStrictEqual(await init.exitCode(), 0);
       match(await first.logs(), /Redpanda's HTTP proxy and admin API are not served/);
-      match(await first.sh(registering('localhost:18081')), /"id":1\b/);
+      match(await first.sh(registerSchemaCommand('localhost:18081')), /"id":1\b/);
       for (const address of ['first:8081', 'second:8081']) {
         deepStrictEqual(await first.sh(`curl -fsS ${address}/subjects`), '["orders-value"]');
       }

@@ -33,7 +33,7 @@ services:
 `;
 
 /** A command that registers a schema for `orders-value`. */
-export const registering = (address: string): string =>
+export const registerSchemaCommand = (address: string): string =>
   `curl -fsS -H 'content-type: application/json' -d '{"schema":"\\"int\\""}' ` +
   `${address}/subjects/orders-value/versions`;
 
@@ -47,7 +47,7 @@ export const cases: readonly ImageCase[] = [
       const registry = await project.container('registry');
       const get = (url: string) => registry.sh(`curl -fsS ${url}`);
       match(await registry.logs(), /Server started, listening for requests/);
-      match(await registry.sh(registering('registry:8085')), /"id":1\b/);
+      match(await registry.sh(registerSchemaCommand('registry:8085')), /"id":1\b/);
       await project.run('restart', 'registry');
       await registry.untilHealth();
       deepStrictEqual(await get('registry:8085/subjects'), '["orders-value"]');

@@ -21,7 +21,7 @@ import org.apache.kafka.common.serialization.StringSerializer;
  */
 public final class TransactionSteps {
     private static final Duration POLL = Duration.ofMillis(100);
-    private static final long PATIENCE_MS = 30_000;
+    private static final long TIMEOUT_MS = 30_000;
 
     private static final Map<String, KafkaProducer<String, String>> producers = new HashMap<>();
     private static final Map<String, Reader> readers = new HashMap<>();
@@ -112,7 +112,7 @@ public final class TransactionSteps {
 
         /** Prints the values of this number of records, one per line. */
         void print(int count) {
-            long endMs = System.currentTimeMillis() + PATIENCE_MS;
+            long endMs = System.currentTimeMillis() + TIMEOUT_MS;
             for (int seen = 0; seen < count; ) {
                 if (System.currentTimeMillis() > endMs) {
                     throw new IllegalStateException("only " + seen + " of " + count + " records");

@@ -2,7 +2,7 @@
 import { deepStrictEqual, match, ok, rejects } from 'node:assert';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { kafkaProperties, startKafka, untilOpen } from '../support/apache-kafka';
+import { kafkaProperties, startKafka, waitForPort } from '../support/apache-kafka';
 import { freePort } from '../support/free-port';
 import { startOttla, temporaryDir } from '../support/ottla';
 import type { SharedBrokerCase } from '../support/suite';
@@ -39,7 +39,7 @@ export async function withKafka(
   writeFileSync(file, kafkaProperties({ dir, port, controllerPort, hasStaticVoters: false }));
   const kafka = startKafka(file);
   try {
-    await untilOpen(port, kafka);
+    await waitForPort(port, kafka);
     // Kafka's port is open before it leads the partition. Clients would print warnings if they
     // used it too early.
     await tool('GetOffsetShell', `localhost:${port}`, '--topic', topic);

@@ -21,7 +21,7 @@ import {
   kafkaProperties,
   missingKafka,
   startKafka,
-  untilOpen,
+  waitForPort,
 } from '../support/apache-kafka';
 import { freePort } from '../support/free-port';
 import { startOttlaNode, temporaryDir } from '../support/ottla';
@@ -88,7 +88,7 @@ async function compare(root: string, servers: Server[]): Promise<void> {
   const start = async ({ file, port }: (typeof nodes)[0], isKafka: boolean) => {
     const server = isKafka ? startKafka(file) : await startOttlaNode(file);
     servers.push(server);
-    await untilOpen(port, server);
+    await waitForPort(port, server);
     return new TopicClient(`localhost:${port}`, 't', 2);
   };
   const stopAll = () => Promise.all(servers.splice(0).map((server) => server.stop()));

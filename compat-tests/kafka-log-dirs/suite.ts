@@ -9,7 +9,7 @@ import {
   kafkaTool,
   missingKafka,
   startKafka,
-  untilOpen,
+  waitForPort,
 } from '../support/apache-kafka';
 import { freePort } from '../support/free-port';
 import { withoutEarlyRegistrations } from '../support/kafka-log';
@@ -64,7 +64,7 @@ async function handOver(root: string, { quorum, signal, isLong }: Scenario, serv
   const runKafka = async (): Promise<Server> => {
     const server = startKafka(file);
     servers.push(server);
-    await untilOpen(port, server);
+    await waitForPort(port, server);
     return server;
   };
 

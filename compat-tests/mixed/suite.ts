@@ -9,7 +9,7 @@ import {
   kafkaTool,
   missingKafka,
   startKafka,
-  untilOpen,
+  waitForPort,
 } from '../support/apache-kafka';
 import { freePort } from '../support/free-port';
 import { formatOttla, startOttlaNode, temporaryDir } from '../support/ottla';
@@ -127,7 +127,7 @@ class MixedCluster {
     await formatKafka(this.#file(1), clusterId);
     const kafka = startKafka(this.#file(1));
     this.#servers.set(1, kafka);
-    await untilOpen(port, kafka);
+    await waitForPort(port, kafka);
   }
 
   #properties(id: number, controllerPort: number): string {

@@ -3,7 +3,7 @@ import { ok } from 'node:assert';
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { delimiter, join, resolve } from 'node:path';
 import { BROKER_JVM, javaArguments } from '../support/apache-kafka';
-import { COMMAND, watched } from '../support/ottla';
+import { COMMAND, watchForCrash } from '../support/ottla';
 import { runOrThrow, Server } from '../support/process';
 
 /** The blocks of the page, in their order. */
@@ -68,7 +68,7 @@ export class Guide {
   start(step: Step, variables: Variables): Server {
     const script = this.#block(step).replace(/.*$/, 'exec $&');
     const env = { ...variables, PATH: this.#path };
-    return watched(new Server('sh', ['-ec', script], env, this.dir));
+    return watchForCrash(new Server('sh', ['-ec', script], env, this.dir));
   }
 
   #block(step: Step): string {

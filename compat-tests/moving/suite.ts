@@ -6,7 +6,7 @@
 import { match, strictEqual } from 'node:assert';
 import { join } from 'node:path';
 import { missingStreams } from '../streams/counter';
-import { compileWithKafka, formatKafka, untilOpen } from '../support/apache-kafka';
+import { compileWithKafka, formatKafka, waitForPort } from '../support/apache-kafka';
 import { freePort } from '../support/free-port';
 import { LocalCluster } from '../support/local-cluster';
 import { temporaryDir } from '../support/ottla';
@@ -84,7 +84,7 @@ class Move {
       await guide.run('stop', { PID: `${node.server?.pid}` });
       await this.progress();
       node.server = this.keep(guide.start(`start ${kind}`, { CONFIG: node.propertiesFile }));
-      await untilOpen(node.port, node.server);
+      await waitForPort(node.port, node.server);
       await guide.run('catch up', { BROKERS });
       const controllers = await guide.run('show controllers', { BROKERS });
       strictEqual(controllers.match(/Leader|Follower/g)?.length, nodes.length, controllers);
@@ -131,7 +131,7 @@ async function clusterOfKafka(move: Move): Promise<void> {
     settings: { 'default.replication.factor': '3', 'min.insync.replicas': '2', ...FEW_PARTITIONS },
     launch: async ({ port, propertiesFile }) => {
       const server = move.keep(guide.start('start Kafka', { CONFIG: propertiesFile }));
-      await untilOpen(port, server);
+      await waitForPort(port, server);
       return server;
     },
   });
@@ -147,7 +147,7 @@ async function singleNode(move: Move): Promise<void> {
   const start = async (kind: Kind): Promise<Server> => {
     const variables = { DATA: join(move.dir, 'data') };
     const server = move.keep(guide.start(`start a single ${kind}`, variables));
-    await untilOpen(port, server);
+    await waitForPort(port, server);
     return server;
   };
   let server = await start('ottla');

@@ -12,8 +12,8 @@ import {
   needs,
   type Project,
   part,
-  untilEnded,
   VERSION,
+  waitForExit,
 } from './support';
 
 let unpacked: Promise<string> | undefined;
@@ -74,7 +74,7 @@ const archive = part(
       const { pid, version } = JSON.parse((await parent.until(READY_LINE))[0]);
       const [, child] = await parent.until(/child (\d+)\n/);
       parent.signal('SIGKILL');
-      await untilEnded(pid);
+      await waitForExit(pid);
       deepEqual([pid, version], [Number(child), VERSION]);
     },
   ),

@@ -171,7 +171,7 @@ export function replaceIn(file: string, old: string | RegExp, text: string): voi
 }
 
 /** Resolves when a process has ended. After a minute, it kills the process and rejects. */
-export async function untilEnded(pid: number): Promise<void> {
+export async function waitForExit(pid: number): Promise<void> {
   const deadline = Date.now() + 60_000;
   while (await isRunning(pid)) {
     if (Date.now() > deadline) {

@@ -14,7 +14,7 @@ import { temporaryDir } from '../support/ottla';
 import { sample } from '../support/sample';
 import type { OwnBrokersSuite, SuiteOptions } from '../support/suite';
 import { IMPORTED, Samples } from './protobuf-samples';
-import { compile, googleFiles, meaningOf, missingProtoc, protoc } from './protoc';
+import { compile, googleFiles, missingProtoc, normalizeDescriptor, protoc } from './protoc';
 
 const references = Object.entries(IMPORTED).map(([name, text]) => ({ name, text }));
 const parse = (text: string) => parseProtobuf({ type: 'PROTOBUF', text, references });
@@ -42,7 +42,7 @@ function withSchemas(
 
 function checkForms(dir: string, text: string): void {
   const { proto, registry } = compile(dir, 'main.proto');
-  const expected = meaningOf(proto, registry);
+  const expected = normalizeDescriptor(proto, registry);
   const serialized = (schema: Schema) =>
     fromBinary(FileDescriptorProtoSchema, Buffer.from(schema.print('serialized'), 'base64'));
   const compiled = (printed: string) => {
@@ -61,7 +61,7 @@ function checkForms(dir: string, text: string): void {
     // The stored text of a descriptor has the entries of maps, which protoc does not take.
     compiled(ofDescriptor.print('normalized')),
   ]) {
-    assert.deepEqual(meaningOf(actual, registry), expected);
+    assert.deepEqual(normalizeDescriptor(actual, registry), expected);
   }
 }
 
@@ -94,8 +94,11 @@ function checkRecords(dir: string, text: string, samples: Samples): void {
 function checkBuiltIn(dir: string): void {
   for (const name of readdirSync(join(googleFiles, 'google/type'))) {
     const { proto, registry } = compile(dir, `google/type/${name}`);
-    const expected = meaningOf({ ...proto, options: undefined }, registry);
-    assert.deepEqual(meaningOf(descriptorOf(proto.name, builtInNames()), registry), expected);
+    const expected = normalizeDescriptor({ ...proto, options: undefined }, registry);
+    assert.deepEqual(
+      normalizeDescriptor(descriptorOf(proto.name, builtInNames()), registry),
+      expected,
+    );
   }
 }
 

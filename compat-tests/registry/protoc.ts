@@ -57,7 +57,7 @@ const UNORDERED =
   /^(dependency|field|nestedType|oneofDecl|value|extension|extensionRange|reserved(Range|Name))$/;
 
 /** A descriptor as plain data, without what may differ between two of the same meaning. */
-export function meaningOf(proto: FileDescriptorProto, registry: Registry): unknown {
+export function normalizeDescriptor(proto: FileDescriptorProto, registry: Registry): unknown {
   const text = JSON.stringify(toJson(FileDescriptorProtoSchema, proto, { registry }));
   const file = JSON.parse(text, (key, value) => {
     if (value?.label !== undefined && value.number !== undefined) {

@@ -17,7 +17,7 @@ import { CreateTopics } from '../../src/protocol/apis/create-topics';
 import { errorName } from '../../src/protocol/errors';
 import { passwordClient, type SaslClient } from '../../src/security/sasl/sasl-client';
 import { eventually } from '../../test/support/eventually';
-import { kafkaTool, startKafka, untilOpen } from '../support/apache-kafka';
+import { kafkaTool, startKafka, waitForPort } from '../support/apache-kafka';
 import { createCa, createCertificate, openssl } from '../support/certificates';
 import { freePort } from '../support/free-port';
 import { formatOttla, startOttlaNode } from '../support/ottla';
@@ -114,7 +114,7 @@ async function runKafka(file: string, port: number): Promise<Server> {
     timeoutMs: TIMEOUT_MS,
   });
   const server = startKafka(file);
-  await untilOpen(port, server);
+  await waitForPort(port, server);
   return server;
 }
 

@@ -14,7 +14,7 @@ import org.apache.kafka.common.serialization.*;
 /** The clients of one scenario. Its share group and its first topic have the same name. */
 class Scenario implements AutoCloseable {
     static final Duration POLL = Duration.ofMillis(200);
-    private static final Duration PATIENCE = Duration.ofMinutes(2);
+    private static final Duration WAIT_TIMEOUT = Duration.ofMinutes(2);
     static String servers;
     static Admin admin;
 
@@ -147,7 +147,7 @@ class Scenario implements AutoCloseable {
     }
 
     static void until(String what, Callable<Boolean> condition) throws Exception {
-        long deadline = System.nanoTime() + PATIENCE.toNanos();
+        long deadline = System.nanoTime() + WAIT_TIMEOUT.toNanos();
         for (; System.nanoTime() < deadline; Thread.sleep(50)) {
             try {
                 if (condition.call()) return;
@@ -218,7 +218,7 @@ class Scenario implements AutoCloseable {
          * starts while a response arrives makes the client acquire more records in the background.
          */
         String take() {
-            if (!poll(PATIENCE)) throw new AssertionError("timed out until a member gets records");
+            if (!poll(WAIT_TIMEOUT)) throw new AssertionError("timed out until a member gets records");
             return deliveries(held);
         }
 

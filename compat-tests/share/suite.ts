@@ -11,7 +11,7 @@ import {
   kafkaProperties,
   missingKafka,
   startKafka,
-  untilOpen,
+  waitForPort,
 } from '../support/apache-kafka';
 import { freePort } from '../support/free-port';
 import { LocalCluster } from '../support/local-cluster';
@@ -168,7 +168,7 @@ async function oneKafka(dir: string): Promise<Brokers> {
   // After SIGKILL, Kafka would wait until the session of its previous process has timed out.
   return oneNode(port, 'SIGTERM', async () => {
     const kafka = startKafka(file);
-    await untilOpen(port, kafka);
+    await waitForPort(port, kafka);
     return kafka;
   });
 }

@@ -75,7 +75,7 @@ async function createArchives(): Promise<void> {
   const { file, port } = await formatNewKafka(dir.path, '');
   const server = new Server('java', saving('broker', 'kafka.Kafka', file));
   try {
-    await untilOpen(port, server);
+    await waitForPort(port, server);
     const create = ['--bootstrap-server', `localhost:${port}`, '--create', '--topic', 'orders'];
     await runOrThrow('java', saving('client', 'org.apache.kafka.tools.TopicCommand', ...create));
   } finally {
@@ -207,7 +207,7 @@ export async function withNewKafka(
   const { file, port } = await formatNewKafka(dir.path, settings);
   const server = startKafka(file);
   try {
-    await untilOpen(port, server);
+    await waitForPort(port, server);
     await use(`localhost:${port}`);
   } finally {
     await server.stop('SIGKILL');
@@ -225,7 +225,7 @@ async function formatNewKafka(dir: string, settings: string) {
 }
 
 /** Resolves when the port accepts connections. Rejects if the server ends before that. */
-export async function untilOpen(port: number, server: Server, intervalMs = 100): Promise<void> {
+export async function waitForPort(port: number, server: Server, intervalMs = 100): Promise<void> {
   for (;;) {
     const isOpen = await new Promise<boolean>((resolve) => {
       const socket = connect(port, '127.0.0.1');

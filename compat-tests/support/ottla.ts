@@ -32,7 +32,7 @@ const crashes: string[] = [];
 export const takeCrashes = (): string[] => crashes.splice(0);
 
 /** Reports the process to `takeCrashes` if it crashes. */
-export function watched(server: Server): Server {
+export function watchForCrash(server: Server): Server {
   void server.ended.then(() => {
     const { exitCode, signalCode, output } = server;
     if (exitCode !== BUG && !FATAL_SIGNALS.includes(signalCode ?? '')) return;
@@ -56,7 +56,7 @@ export async function startOttla(
   args: readonly string[] = [],
   port = 0,
 ): Promise<OttlaProcess> {
-  const server = watched(
+  const server = watchForCrash(
     new Server(
       process.execPath,
       [
@@ -111,7 +111,7 @@ export interface OttlaCluster {
 export async function startOttlaCluster(dir: string, ...settings: string[]): Promise<OttlaCluster> {
   const args = [COMMAND, 'cluster', '--data', dir, '--port', '0', '--json'];
   args.push(...commonOptions, ...settings.flatMap((setting) => ['--set', setting]));
-  const server = watched(new Server(process.execPath, args, { NODE_EXTRA_CA_CERTS: '' }));
+  const server = watchForCrash(new Server(process.execPath, args, { NODE_EXTRA_CA_CERTS: '' }));
   const [line] = await server.until(/^\{"ready":true.*\}$/m);
   const { clusterId, bootstrapServers } = JSON.parse(line) as Ready;
   return { servers: bootstrapServers.split(','), clusterId, dir, stop: () => server.stop() };
@@ -123,7 +123,9 @@ export async function startOttlaNode(
   options: readonly string[] = [],
 ): Promise<Server> {
   const args = [COMMAND, 'start', propertiesFile, '--json', '--log-level', 'warn'];
-  const server = watched(new Server(process.execPath, [...args, ...commonOptions, ...options]));
+  const server = watchForCrash(
+    new Server(process.execPath, [...args, ...commonOptions, ...options]),
+  );
   await server.until(/^\{"ready":true.*\}$/m);
   return server;
 }

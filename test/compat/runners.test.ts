@@ -8,7 +8,7 @@ import * as kafkajs from '../../compat-tests/kafkajs/results';
 import * as librdkafka from '../../compat-tests/librdkafka/build';
 import { neededSettings } from '../../compat-tests/support/docs';
 import { freePorts, reserve } from '../../compat-tests/support/free-port';
-import { watched } from '../../compat-tests/support/ottla';
+import { watchForCrash } from '../../compat-tests/support/ottla';
 import { Server } from '../../compat-tests/support/process';
 import { runSuites } from '../../compat-tests/support/runner';
 import type { AnySuite, Counts, OwnBrokersSuite } from '../../compat-tests/support/suite';
@@ -132,7 +132,7 @@ describe('npm run compat', () => {
     ['process.exit(0)', counts(1, 0, 0)],
     ['process.kill(process.pid, "SIGKILL")', counts(1, 0, 0)],
   ])('fails a test only if a node crashes meanwhile: %s', async (code, expected) => {
-    const body = () => watched(new Server(process.execPath, ['-e', code])).ended;
+    const body = () => watchForCrash(new Server(process.execPath, ['-e', code])).ended;
     const cases = [{ name: 'test', run: body }];
     expect(await run([suite('s', { cases })], true)).toMatchObject(expected);
   });

@@ -26,10 +26,10 @@ export const HOSTILE_PATTERNS = {
 };
 
 /** Makes most of the patterns backtrack. */
-export const HOSTILE_TEXT = `${'a'.repeat(1000)}!`;
+export const HOSTILE_STRING = `${'a'.repeat(1000)}!`;
 
 /** Comparing `second` with `first` runs the pattern on the name of a property. */
-export const schemasThatRun = (pattern: string) => ({
+export const schemasWithPattern = (pattern: string) => ({
   first: JSON.stringify({ type: 'object', patternProperties: { [pattern]: {} } }),
-  second: JSON.stringify({ type: 'object', properties: { [HOSTILE_TEXT]: {} } }),
+  second: JSON.stringify({ type: 'object', properties: { [HOSTILE_STRING]: {} } }),
 });

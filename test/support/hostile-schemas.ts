@@ -1,6 +1,6 @@
 /** Schemas that fit into a request, but need as much memory, time or stack as possible. */
 import type { SchemaType } from '../../src/tools/schemas/formats/format';
-import { HOSTILE_PATTERNS, HOSTILE_TEXT, schemasThatRun } from './hostile-patterns';
+import { HOSTILE_PATTERNS, HOSTILE_STRING, schemasWithPattern } from './hostile-patterns';
 
 export interface HostileSchema {
   readonly name: string;
@@ -86,8 +86,8 @@ export const HOSTILE_SCHEMAS: readonly HostileSchema[] = [
     ([name, pattern]): HostileSchema => ({
       name: `JSON Schema: a pattern with ${name}`,
       schemaType: 'JSON',
-      text: (variant) => schemasThatRun(pattern)[variant === 1 ? 'first' : 'second'],
-      payload: Buffer.from(JSON.stringify({ [HOSTILE_TEXT]: 1 })),
+      text: (variant) => schemasWithPattern(pattern)[variant === 1 ? 'first' : 'second'],
+      payload: Buffer.from(JSON.stringify({ [HOSTILE_STRING]: 1 })),
     }),
   ),
 

@@ -18,13 +18,13 @@ export async function identityProvider(keyId = 'key-1'): Promise<IdentityProvide
   return {
     jwks: JSON.stringify({ keys: [key] }),
     token: (claims) =>
-      new SignJWT({ ...usualClaims(), ...claims })
+      new SignJWT({ ...defaultClaims(), ...claims })
         .setProtectedHeader({ alg: 'ES256', kid: keyId })
         .sign(privateKey),
   };
 }
 
-export function usualClaims() {
+export function defaultClaims() {
   const iat = Math.floor(Date.now() / 1000);
   return { sub: 'alice', iss: ISSUER, aud: 'kafka', iat, exp: iat + 3600 };
 }

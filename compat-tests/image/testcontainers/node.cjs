@@ -84,9 +84,9 @@ async function main() {
   await check('default', new KafkaContainer(image));
   const waiting = new KafkaContainer(image).withKraft().withWaitStrategy(Wait.forHealthCheck());
   await check('withKraft, and a wait for the health check', waiting, async (kafka) => {
-    const impatient = clientOf(kafka, 9093, { retry: { retries: 0 } }).admin();
-    await impatient.connect();
-    await impatient.disconnect();
+    const adminWithoutRetries = clientOf(kafka, 9093, { retry: { retries: 0 } }).admin();
+    await adminWithoutRetries.connect();
+    await adminWithoutRetries.disconnect();
     await producesAndConsumes(clientOf(kafka));
     const list = 'kafka-topics --bootstrap-server localhost:9092 --list';
     match((await kafka.exec(list)).stdout, /^orders$/m);

@@ -11,11 +11,11 @@ import {
 } from '../../../src/security/sasl/sasl-server';
 import { testSettings } from '../../support/settings';
 import {
+  defaultClaims,
   type IdentityProvider,
   ISSUER,
   identityProvider,
   unsignedToken,
-  usualClaims,
 } from '../../support/tokens';
 
 const URL = 'https://identity.test/keys';
@@ -91,20 +91,20 @@ beforeAll(async () => {
 describe('a signed token', () => {
   test('authenticates its user until it expires', async () => {
     const server = oauthBearer(world(SIGNED, provider.jwks)).createServer();
-    const claims = usualClaims();
+    const claims = defaultClaims();
     expect(await authenticate(server, await provider.token(claims))).toBe('User:alice');
     expect(server.expiresAtMs).toBe(claims.exp * 1000);
   });
 
   test.each<[string, () => Promise<string> | string]>([
-    ['the token has expired', () => provider.token({ exp: usualClaims().iat - 31 })],
+    ['the token has expired', () => provider.token({ exp: defaultClaims().iat - 31 })],
     ['the token is for another audience', () => provider.token({ aud: 'other' })],
     ['the token is from another issuer', () => provider.token({ iss: 'https://other' })],
     ['the signature of the token is invalid', () => stranger.token()],
     ['the token has no claim sub', () => provider.token({ sub: '' })],
     ['the claim scope of the token is invalid', () => provider.token({ scope: ['a', 'a'] })],
     ['missing required "iat" claim', () => provider.token({ iat: undefined })],
-    ['the token is not signed, or not with a public key', () => unsignedToken(usualClaims())],
+    ['the token is not signed, or not with a public key', () => unsignedToken(defaultClaims())],
     ['Invalid Compact JWS', () => 'secret'],
   ])('is rejected: %s', async (reason, token) => {
     const server = oauthBearer(world(SIGNED, provider.jwks)).createServer();
@@ -189,18 +189,18 @@ describe('an unsecured token', () => {
   });
 
   test.each([
-    ['the token has expired', { exp: usualClaims().iat - 1, iat: undefined }],
+    ['the token has expired', { exp: defaultClaims().iat - 1, iat: undefined }],
     ['the token has no expiration time', { exp: undefined }],
-    ['the token is not valid yet', { iat: usualClaims().iat + 600 }],
+    ['the token is not valid yet', { iat: defaultClaims().iat + 600 }],
     ['the token has no claim sub', { sub: ' ' }],
   ])('is rejected: %s', async (reason, claims) => {
-    expect(await validate(unsignedToken({ ...usualClaims(), ...claims }))).toBe(reason);
+    expect(await validate(unsignedToken({ ...defaultClaims(), ...claims }))).toBe(reason);
   });
 
   test('must have the scopes that the login module requires', async () => {
     const options = 'unsecuredValidatorRequiredScope="read write"';
     const settings = { 'sasl.jaas.config': `${LOGIN_MODULE} ${options};` };
-    const claims = { ...usualClaims(), scope: ['read'] };
+    const claims = { ...defaultClaims(), scope: ['read'] };
     expect(await validate(unsignedToken(claims), settings)).toBe('the token lacks the scope write');
     expect(await validate(unsignedToken({ ...claims, scope: ['read', 'write'] }), settings)).toBe(
       'User:alice',
@@ -210,7 +210,7 @@ describe('an unsecured token', () => {
   test('is not one with a signature', async () => {
     const reason = 'the token is not an unsigned JWT';
     expect(await validate(await provider.token())).toBe(reason);
-    expect(await validate(unsignedToken(usualClaims(), 'HS256'))).toBe(reason);
+    expect(await validate(unsignedToken(defaultClaims(), 'HS256'))).toBe(reason);
   });
 });
 
@@ -224,7 +224,7 @@ describe('the first message', () => {
       return error instanceof SaslError ? error.message : String(error);
     }
   };
-  const token = unsignedToken(usualClaims());
+  const token = unsignedToken(defaultClaims());
 
   test('can contain extensions and the name of the user', async () => {
     expect(await respond(firstMessage(token, 'traceId=123\x01'))).toBe('alice');

@@ -6,11 +6,11 @@ import { SaslAuthenticate } from '../../../../src/protocol/apis/sasl-authenticat
 import { Errors } from '../../../../src/protocol/errors';
 import { type RunningBroker, startBroker } from '../../../../src/testing/embed/start-broker';
 import {
+  defaultClaims,
   type IdentityProvider,
   ISSUER,
   identityProvider,
   unsignedToken,
-  usualClaims,
 } from '../../../support/tokens';
 import { startSaslNode } from '../../support/sasl-node';
 
@@ -68,13 +68,13 @@ describe('KafkaJS', () => {
   });
 
   test('authenticates with an unsecured token where the listener accepts them', async () => {
-    const token = unsignedToken(usualClaims());
+    const token = unsignedToken(defaultClaims());
     expect(await topicsSeenWith(token, 'unsecured')).toEqual(['orders']);
   });
 
   test.each([
-    ['an unsigned token', () => unsignedToken(usualClaims())],
-    ['an expired token', () => provider.token({ exp: usualClaims().iat - 60 })],
+    ['an unsigned token', () => unsignedToken(defaultClaims())],
+    ['an expired token', () => provider.token({ exp: defaultClaims().iat - 60 })],
     ['a token for another audience', () => provider.token({ aud: 'other' })],
   ])('is rejected with %s', async (_what, token) => {
     await expect(topicsSeenWith(await token(), 'signed')).rejects.toThrow();
