@@ -1,4 +1,4 @@
-/** Which module may import which (ARCHITECTURE.md, "Modules"). Type-only imports count. */
+/** Which module may import which (ARCHITECTURE.md, "The tree"). Type-only imports count. */
 const allowed = {
   base: [],
   settings: ['base'],

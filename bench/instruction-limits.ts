@@ -1,4 +1,4 @@
-/** Decides which counts of instructions make `npm run bench -- --instructions` fail. */
+/** Decides which instruction counts make `npm run bench -- --instructions` fail. */
 
 /** Instructions, by the name of the request or start. */
 export type Counts = Readonly<Record<string, number>>;

@@ -1,4 +1,4 @@
-/** The first start and later ones of the wheel and the jar in release/. */
+/** Measures cold and warm starts of the wheel and the jar in release/. */
 import { execFileSync, spawnSync } from 'node:child_process';
 import { existsSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { delimiter, join } from 'node:path';

@@ -1,4 +1,4 @@
-/** What a consumer that reads old records from the disk costs a producer. */
+/** Measures how much a consumer that reads old records from disk delays a producer. */
 import { execFileSync, spawnSync } from 'node:child_process';
 import { existsSync, statfsSync } from 'node:fs';
 import { tmpdir } from 'node:os';

@@ -1,4 +1,4 @@
-/** Claims about three nodes. These probes take turns, and the crash comes last. */
+/** Claims about three nodes. These probes run one at a time, and the crash comes last. */
 import * as apis from '../../src/protocol/apis';
 import { errorNameOf, Node, requireNoError, stopwatch, takesAtLeast, until } from './client';
 import type { Claim, Probe } from './probe';

@@ -1,4 +1,4 @@
-/** What the suite knows about one claim of docs/reference/differences.md. */
+/** The types that describe how the suite checks a claim of docs/reference/differences.md. */
 import type { Leniency, PermanentDifference } from '../../src/settings/differences';
 import type { Target } from './target';
 

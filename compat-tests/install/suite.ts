@@ -1,4 +1,4 @@
-/** The ways into a CI job besides the image: the npm package, and the GitHub action. */
+/** Tests how a CI job installs ottla without the image: from npm, or with the GitHub action. */
 import { doesNotMatch, ok } from 'node:assert';
 import { existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

@@ -13,11 +13,11 @@ import org.apache.kafka.common.utils.internals.Exit;
 
 /**
  * Runs Kafka's command line tools one after another in one virtual machine, since starting one for
- * each takes longer than what it does. Requests come in on standard input, answers go out on
- * standard output; numbers are 4 bytes, texts have their length in bytes before them.
+ * each takes longer than what it does. It reads requests from standard input, and responds on
+ * standard output. Numbers are 4 bytes, and strings are prefixed with their length in bytes.
  *
  * <p>Request: class name, number of arguments, arguments, standard input.
- * Answer: exit code, standard output, standard error.
+ * Response: exit code, standard output, standard error.
  */
 public final class ToolRunner {
     private static final class ExitError extends Error {

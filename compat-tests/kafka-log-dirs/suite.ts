@@ -1,4 +1,4 @@
-/** Apache Kafka formats and fills a data directory. Then ottla gets nothing but `--data`. */
+/** Apache Kafka formats and fills a data directory. Then ottla starts on it with only `--data`. */
 import { deepStrictEqual, doesNotMatch, match, strictEqual } from 'node:assert';
 import { readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

@@ -1,4 +1,4 @@
-/** ottla's versions of Kafka's scripts print the same, and end with the same exit code. */
+/** Checks that ottla's versions of Kafka's scripts have the same output and exit codes. */
 import { missingKafka } from '../support/apache-kafka';
 import type { OwnBrokersSuite } from '../support/suite';
 import { ACLS } from './acls';

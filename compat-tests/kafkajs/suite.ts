@@ -1,4 +1,4 @@
-/** The tests that kafkajs's own project has, unchanged. */
+/** Runs kafkajs's own test suite, unchanged. */
 
 import { mkdirSync, readFileSync, realpathSync } from 'node:fs';
 import { createServer } from 'node:net';

@@ -1,4 +1,4 @@
-/** The tests that librdkafka's own project has. */
+/** Runs librdkafka's own tests. */
 import { join } from 'node:path';
 import { createCertificate, openssl } from '../support/certificates';
 import { neededSettings, writeResults } from '../support/docs';

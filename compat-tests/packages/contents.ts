@@ -1,4 +1,4 @@
-/** What the files of a release contain: one version, all licenses, and all that ottla loads. */
+/** Checks that the release artifacts have one version, all licenses, and every file ottla loads. */
 import { deepEqual, doesNotMatch, equal, match, ok } from 'node:assert';
 import { cpSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';

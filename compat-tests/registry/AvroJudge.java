@@ -34,7 +34,7 @@ import org.apache.avro.io.BinaryEncoder;
 import org.apache.avro.io.DecoderFactory;
 import org.apache.avro.io.EncoderFactory;
 
-/** Answers each line of JSON on standard input with one line. avro.ts has the questions. */
+/** Responds to each line of JSON on standard input with one line. avro.ts defines the requests. */
 public final class AvroJudge {
     private static final ObjectMapper JSON = new ObjectMapper();
     private static final GenericData DATA = new GenericData().setFastReaderEnabled(false);

@@ -1,4 +1,4 @@
-/** Random Avro schemas, changes of them, and values. The same seed gives the same ones. */
+/** Random Avro schemas, mutations of them, and values. A seed determines all of them. */
 import { seededRandom } from '../../test/support/seeded-random';
 
 /** A schema, and ways to make values of it. */

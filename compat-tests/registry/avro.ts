@@ -1,6 +1,6 @@
 /**
- * Apache Avro for Java, which Confluent's registry uses, judges generated schemas, pairs of
- * schemas, and records. `--rounds N` tries N times as many seeds.
+ * Compares ottla with Apache Avro for Java, which Confluent's registry uses, on generated schemas,
+ * pairs of schemas, and records. `--rounds N` tries N times as many seeds.
  */
 import { deepStrictEqual, ok } from 'node:assert';
 import { join } from 'node:path';

@@ -1,4 +1,4 @@
-/** protoc judges ottla's descriptors, texts and records, for generated schemas. */
+/** Checks ottla's descriptors, printed schemas and records with protoc, for generated schemas. */
 
 import assert from 'node:assert/strict';
 import { mkdirSync, readdirSync, writeFileSync } from 'node:fs';

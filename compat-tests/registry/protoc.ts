@@ -56,7 +56,7 @@ export function compile(dir: string, path: string) {
 const UNORDERED =
   /^(dependency|field|nestedType|oneofDecl|value|extension|extensionRange|reserved(Range|Name))$/;
 
-/** A descriptor as plain data, without what may differ between two of the same meaning. */
+/** Returns a descriptor as plain data, without what may differ between equivalent ones. */
 export function normalizeDescriptor(proto: FileDescriptorProto, registry: Registry): unknown {
   const text = JSON.stringify(toJson(FileDescriptorProtoSchema, proto, { registry }));
   const file = JSON.parse(text, (key, value) => {

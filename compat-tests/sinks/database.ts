@@ -1,4 +1,4 @@
-/** The tables of one service, and the functions that make one of them a sink. */
+/** The tables of one service, and the functions that turn one of them into a sink. */
 import { Client } from 'pg';
 import type { Postgres } from '../support/postgres';
 import { unique } from '../support/suite';

@@ -1,4 +1,4 @@
-/** What frameworks do with their default settings. Each row becomes checks and a row in a guide. */
+/** What frameworks do with their default settings. Each row is tested, and listed in a guide. */
 import { readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
 import type { Check, Verdict } from './check';

@@ -1,4 +1,4 @@
-/** Waits that return a group's figures. */
+/** Helpers that wait for a group and return its state. */
 import type { Group, TestHelpers } from '../../src';
 import { eventually } from './eventually';
 

@@ -1,5 +1,5 @@
 /**
- * What a `MachineRunner` needs, in a version in which only the test moves time and commits records.
+ * A fake context for a `MachineRunner`. Only the test advances the time and commits records.
  */
 import type { Offset } from '../../src/base/ids';
 import { type MonotonicMs, monotonicMs, type WallMs, wallMs } from '../../src/base/times';

@@ -1,6 +1,6 @@
 /**
  * A Jest reporter. At the end, it names the files that took more than their share of the time, and
- * prints `N passed, N failed, N skipped`. A long file is no failure, because the machine may be
+ * prints `N passed, N failed, N skipped`. A slow file does not fail, because the machine may be
  * busy.
  */
 const { relative } = require('node:path');

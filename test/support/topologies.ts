@@ -1,4 +1,4 @@
-/** Topologies of Kafka Streams in a few characters. */
+/** A short notation for Kafka Streams topologies. */
 import type { TopologyValue } from '../../src/group/streams/record';
 
 /**

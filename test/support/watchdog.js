@@ -1,5 +1,5 @@
 /**
- * Jest's timeout is a timer, so it cannot end a test that never lets its thread go. Such a test
+ * Jest's timeout is a timer, so it cannot end a test that blocks its thread. Such a test
  * would keep a whole run waiting forever. This watches from another thread.
  */
 const { writeSync } = require('node:fs');

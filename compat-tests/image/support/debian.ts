@@ -1,4 +1,4 @@
-/** What the suite takes from Debian on a machine that has no engine or cannot pull images. */
+/** Installs Docker or a base image from Debian, for machines without an engine or a registry. */
 import { cpSync, mkdirSync, readdirSync, rmSync, symlinkSync } from 'node:fs';
 import { machine } from 'node:os';
 import { join } from 'node:path';

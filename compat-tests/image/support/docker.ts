@@ -1,4 +1,4 @@
-/** What a case can do with the engine. All that it creates is removed after the case. */
+/** Docker helpers for a test case. Everything that a case creates is removed afterwards. */
 import { randomUUID } from 'node:crypto';
 import { chmodSync, mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';

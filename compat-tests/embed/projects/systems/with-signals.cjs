@@ -1,4 +1,4 @@
-/** Runs the command `ottla`. On Windows only the console sends signals, so messages stand in. */
+/** Runs the command `ottla`. On Windows only the console sends signals, so IPC replaces them. */
 const { dirname, join } = require('node:path');
 
 process.on('message', (signal) => process.emit(signal, signal));
