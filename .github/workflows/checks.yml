@@ -63,7 +63,7 @@ jobs:
         with:
           go-version: stable
           cache: false
-      - uses: mamba-org/setup-micromamba@v2
+      - uses: mamba-org/setup-micromamba@v3
       - run: sudo bash .ci/install
       - run: npm ci
       - run: npm run compat -- ${{ matrix.suites }}

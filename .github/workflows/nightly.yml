@@ -24,6 +24,6 @@ jobs:
         with:
           go-version: stable
           cache: false
-      - uses: mamba-org/setup-micromamba@v2
+      - uses: mamba-org/setup-micromamba@v3
       - run: sudo bash .ci/install --all
       - run: bash .ci/run --all --full
