@@ -1,4 +1,7 @@
 /** Which module may import which (ARCHITECTURE.md, "The tree"). Type-only imports count. */
+const { readFileSync } = require('node:fs');
+const { posix } = require('node:path');
+
 const allowed = {
   base: [],
   settings: ['base'],
@@ -114,12 +117,20 @@ const oneWay = [
   to: { path: to },
 }));
 
-/** The files that `handlers/index.ts` imports. Other files there hold code that handlers share. */
-const handlerFiles = [
-  ...require('node:fs')
-    .readFileSync(`${__dirname}/src/server/handlers/index.ts`, 'utf8')
-    .matchAll(/from '\.\/(.+)'/g),
-].map(([, name]) => `^src/server/handlers/${name}\\.ts$`);
+/** The files in `server/handlers/` that one of them names. Throws if the pattern finds none. */
+function handlersIn(file, pattern) {
+  const source = readFileSync(`${__dirname}/src/server/handlers/${file}.ts`, 'utf8');
+  const names = [...source.matchAll(pattern)].map(([, name]) => posix.join(file, '..', name));
+  if (names.length === 0) throw new Error(`${pattern} matches nothing in handlers/${file}.ts.`);
+  return names;
+}
+
+/** The files that `index.ts` does not lead to hold code that handlers share. */
+const handlers = handlersIn('index', /from '\.\/(.+)'/g);
+/** These only declare APIs, and load their handlers on the first request. */
+const declarations = handlers.filter((name) => name.endsWith('apis'));
+const lazyHandlers = declarations.flatMap((name) => handlersIn(name, /require\('\.\/(.+)'\)/g));
+const handlerPath = (name) => `^src/server/handlers/${name}\\.ts$`;
 
 module.exports = {
   forbidden: [
@@ -150,12 +161,15 @@ module.exports = {
         pathNot: '^src/group/$1/',
       },
     },
-    {
+    ...[
+      [['index'], handlers],
+      [declarations, lazyHandlers],
+    ].map(([importers, imported]) => ({
       name: 'handlers-never-import-each-other',
       severity: 'error',
-      from: { path: '^src/server/handlers/(?!index\\.ts$)' },
-      to: { path: handlerFiles },
-    },
+      from: { path: '^src/server/handlers/', pathNot: importers.map(handlerPath) },
+      to: { path: imported.map(handlerPath) },
+    })),
     {
       name: 'the-package-exports-only-testing',
       severity: 'error',

@@ -32,7 +32,7 @@ module.exports = {
   'src/metadata/': 'test/broker test/simulation simulation cluster mixed api',
   'src/tools/metrics/': 'test/tools/metrics test/tools/endpoints prometheus',
   'src/tools/observer/': 'test/tools test/server test/testing simulation fuzzer diagnoses',
-  'src/broker/plan/': 'test/broker/plan test/cli test/testing/embed image',
+  'src/broker/plan/': 'test/cli test/testing/embed image',
   'src/platform/': 'slow chaos disks node',
   'src/protocol/': 'test/protocol test/server fuzzer kcat old-clients java',
   'src/raft/': 'test/raft test/broker simulation chaos cluster mixed',

@@ -21,6 +21,7 @@ test('each alternative of a pattern is checked', () => {
   );
   expect(sourceMatcher(/^(base|cli)\//)('cli/main.ts')).toBe(true);
   expect(() => sourceMatcher(/^(base|moved)\//)).toThrow('moved');
+  expect(() => sourceMatcher(/^base\/|^moved\//)).toThrow('moved');
   expect(() => sourceMatcher('moved/')).toThrow('moved');
 });
 
@@ -33,6 +34,7 @@ test('each path in a layer rule matches a file', () => {
     // The others name packages, or refer to a group of the rule's first pattern.
     .filter((pattern) => !/node[:_]|\$1/.test(pattern));
   expect(patterns).toContain('^src/base/');
+  expect(patterns).toContain('^src/server/handlers/share/share-fetch\\.ts$');
   expect([...new Set(patterns)].flatMap(alternativesOf).filter(matchesNothing)).toEqual([]);
 });
 

@@ -60,6 +60,15 @@ test('the table names only paths that exist', () => {
   expect(paths.filter((path) => !existsSync(join(ROOT, path)))).toEqual([]);
 });
 
+test('each test directory in the table has a slow test', () => {
+  const words = new Set(Object.values(TABLE).flatMap((row) => row.split(' ')));
+  const hasSlowTest = (dir: string) =>
+    readdirSync(join(ROOT, dir), { recursive: true, encoding: 'utf8' }).some((path) =>
+      path.endsWith('.slow.test.ts'),
+    );
+  expect([...words].filter((word) => word.includes('/') && !hasSlowTest(word))).toEqual([]);
+});
+
 test('changes are the commits, edits and new files of this branch, but not those of its base', () => {
   const cwd = mkdtempSync(join(tmpdir(), 'ottla-check-'));
   const identity = [

@@ -23,10 +23,11 @@ export function sourceMatcher(...patterns: (string | RegExp)[]): (path: string) 
   return (path) => patterns.some((pattern) => matches(pattern, path));
 }
 
-/** Turns `a/(b|c)` into `a/b` and `a/c`. Groups that begin with `?`, such as lookaheads, stay. */
+/** Turns `a/(b|c)|d` into `a/b`, `a/c` and `d`. Groups such as lookaheads, with a `?`, stay. */
 export function alternativesOf(pattern: string): string[] {
   const group = /\((?!\?)([^()]*\|[^()]*)\)/.exec(pattern);
-  if (group === null) return [pattern];
+  // A bar that a closing parenthesis follows before any opening one is inside a group.
+  if (group === null) return pattern.split(/\|(?![^(]*\))/);
   const choices = (group[1] ?? '').split('|');
   const all = choices.flatMap((choice) => alternativesOf(pattern.replace(group[0], () => choice)));
   return [...new Set(all)];

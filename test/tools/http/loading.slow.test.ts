@@ -1,6 +1,7 @@
 import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
 import { build } from 'esbuild';
+import { sourceMatcher } from '../../support/source-patterns';
 
 const NAMED_PORT = { settings: { 'ottla.http.port': 0 } };
 
@@ -57,8 +58,8 @@ test.each(['src/index.ts', 'src/cli/main.ts', 'src/cli/commands/index.ts'])(
       }
     }
     expect(loaded).toContain('src/broker/node.ts');
-    const unwanted = /^src\/tools\/(http|endpoints|console|metrics|registry|schemas)\//;
-    expect([...loaded].filter((path) => unwanted.test(path))).toEqual([
+    const isUnwanted = sourceMatcher(/^tools\/(http|endpoints|console|metrics|registry|schemas)\//);
+    expect([...loaded].filter((path) => isUnwanted(path.replace('src/', '')))).toEqual([
       'src/tools/endpoints/node-host.ts',
     ]);
   },
