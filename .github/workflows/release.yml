@@ -188,8 +188,8 @@ jobs:
           name: package
       - run: node scripts/release/publish.js npm
 
-  # It first waits until npm has scanned the package, so that no other registry gets a version that
-  # npm blocks.
+  # It first waits until npm has scanned the package, so that this job and those after it never
+  # publish a version that npm blocks.
   pypi:
     needs: npm
     runs-on: ubuntu-24.04

@@ -52,7 +52,8 @@ export class NodeListeners {
 
   /** Why the listeners could not work with these dynamic settings; undefined if they can. */
   problemOf(next: Settings): string | undefined {
-    const isChanged = (name: string) => next.currentText(name) !== this.settings.currentText(name);
+    const isChanged = (name: string) =>
+      next.currentString(name) !== this.settings.currentString(name);
     try {
       this.tls.check(next);
       if (DYNAMIC_LISTENERS.some(isChanged)) {
@@ -97,7 +98,7 @@ export class NodeListeners {
   #changes(settings: Settings) {
     const properties = new Map(settings.properties);
     for (const name of DYNAMIC_LISTENERS) {
-      const text = settings.currentText(name);
+      const text = settings.currentString(name);
       if (text !== undefined) properties.set(name, text);
     }
     const wanted = readListeners(new Settings(properties), () => 'localhost');

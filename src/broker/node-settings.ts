@@ -39,7 +39,7 @@ export function controllerSettings(settings: Settings, clusterId: string): Contr
       expiryCheckIntervalMs: settings.get('delegation.token.expiry.check.interval.ms'),
     },
     given: settings.propertiesAndOldDefaults,
-    brokerValue: (name) => settings.staticText(name),
+    brokerValue: (name) => settings.staticString(name),
     isLenient: (difference) => settings.isLenient(difference),
   };
 }

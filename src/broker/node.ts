@@ -393,7 +393,7 @@ export class KafkaNode implements TestableNode {
     await this.#options.beforeClients?.(this);
     await this.#listeners.bind(clientListeners.filter(({ port }) => port !== 0));
     this.#hasStarted = true;
-    const areDynamic = settings.currentText('listeners') !== settings.properties.get('listeners');
+    const areDynamic = settings.currentString('listeners') !== settings.properties.get('listeners');
     if (areDynamic) await this.#listeners.update();
   }
 

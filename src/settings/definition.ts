@@ -69,7 +69,7 @@ export interface SettingOptions {
    * changed while the broker runs. If absent, a change takes effect after a restart.
    */
   readonly update?: 'per-broker' | 'cluster-wide';
-  /** `Settings.get` keeps the value from startup. Only `currentText` has the dynamic one. */
+  /** `Settings.get` keeps the value from startup. Only `currentString` has the dynamic one. */
   readonly ignoresUpdates?: true;
   /** Kafka has this setting; ottla accepts any value and ignores it. */
   readonly isIgnored?: true;

@@ -30,7 +30,7 @@ export function settingOfListener(name: string): string | undefined {
 
 interface AllSettings {
   get<N extends BrokerSettingName>(name: N): BrokerSettingValue<N>;
-  currentText(name: string): string | undefined;
+  currentString(name: string): string | undefined;
   isLenient(difference: Leniency): boolean;
 }
 
@@ -45,7 +45,7 @@ export class ScopedSettings {
   get<N extends BrokerSettingName>(name: N): BrokerSettingValue<N> {
     const definition = BROKER_SETTINGS.get(name) as SettingDefinition;
     for (const prefix of this.prefixes) {
-      const text = this.all.currentText(prefix + name);
+      const text = this.all.currentString(prefix + name);
       if (text === undefined || isSettingProblem(parseSetting(definition, text))) continue;
       return readSetting(definition, text) as BrokerSettingValue<N>;
     }
@@ -58,7 +58,7 @@ export class ScopedSettings {
 
   /** Whether the setting has a value for this listener alone. */
   isOverridden(name: BrokerSettingName): boolean {
-    return this.prefixes.some((prefix) => this.all.currentText(prefix + name) !== undefined);
+    return this.prefixes.some((prefix) => this.all.currentString(prefix + name) !== undefined);
   }
 
   /** Also reads settings with the mechanism's prefix: `listener.name.<name>.plain.<setting>`. */

@@ -109,12 +109,12 @@ export class Settings {
   }
 
   /** The text of a setting that was set dynamically or in the properties, with any prefix. */
-  currentText(name: string): string | undefined {
+  currentString(name: string): string | undefined {
     return this.#dynamicText(name) ?? this.properties.get(name);
   }
 
   /** The text in the properties, or else the default, of any setting that Kafka has. */
-  staticText(name: string): string | null {
+  staticString(name: string): string | null {
     return this.propertiesAndOldDefaults.get(name) ?? BROKER_SETTINGS.get(name)?.default ?? null;
   }
 
@@ -181,7 +181,7 @@ export class Settings {
   }
 
   #staticValue(definition: SettingDefinition): SettingValue {
-    return readSetting(definition, this.staticText(definition.name));
+    return readSetting(definition, this.staticString(definition.name));
   }
 
   #checkProperty(definition: SettingDefinition): void {

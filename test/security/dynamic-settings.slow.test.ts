@@ -216,7 +216,7 @@ describe('placeholders', () => {
     );
     await target.store(withPassword('${env:SHARED}'));
     expect(target.hasNewListener).toBe(true);
-    expect(target.node.services.settings.currentText(JAAS)).toContain('"hunter2"');
+    expect(target.node.services.settings.currentString(JAAS)).toContain('"hunter2"');
     const resources = [{ resourceType: 4, resourceName: '1', configurationKeys: null }];
     shown.push(
       await target.ask(BROKER_PORT, DescribeConfigs, 4, { resources, includeSynonyms: true }),

@@ -17,7 +17,7 @@ import { UNKNOWN_DIRECTORY_ID } from '../../storage/log-dir/log-dir';
 import type { LogManager } from '../../storage/log-manager';
 
 const SETTING = 'ottla.lost.log.dirs';
-/** A value of SETTING: a missing directory may start empty if its records are replicated. */
+/** A value of SETTING: a missing directory may start empty if others have all its records. */
 const REPLICATED = 'replicated';
 
 interface MissingReplicas {
@@ -111,7 +111,10 @@ function missingDirs(
   emptyDirs: readonly string[],
 ): OperatorError {
   const places = missing.map(([id, names]) => {
-    const dir = id === '*' ? 'an unknown directory' : `the directory with directory.id=${id}`;
+    const dir =
+      id === '*'
+        ? 'an unknown directory'
+        : `the directory with directory.id=${id} in meta.properties`;
     return `${some(names)} ${names.length === 1 ? 'is' : 'are'} in ${dir}`;
   });
   const advice =

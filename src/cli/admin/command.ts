@@ -55,7 +55,7 @@ export const cell = (value: unknown): string =>
 export const timeOf = (ms: number): string | null => (ms < 0 ? null : new Date(ms).toJSON());
 
 export const POSITIONS =
-  'earliest, latest, an offset (42), a distance (-10), a time (2026-01-31T12:00Z) or an age (15m)';
+  'earliest, latest, an offset (42), a shift (-10), a time (2026-01-31T12:00Z) or an age (15m)';
 
 /** Parses one of `POSITIONS`. Throws ExitError. */
 export function positionOf(name: string, value: string): Position {

@@ -141,7 +141,7 @@ function levelsOf(command: string, args: Arguments): Map<string, number> {
 /** The levels of a new cluster of that release. The first is that of metadata.version. */
 function levelsOfRelease(release: string): (readonly [string, number])[] {
   const { level } = parseMetadataVersion(release) ?? {};
-  if (level === undefined) throw new UsageError(`unknown Kafka release '${release}'`);
+  if (level === undefined) throw new UsageError(`'${release}' is not a Kafka release up to 4.4`);
   const others = FEATURES.map((feature) => [feature.name, defaultLevel(feature, level)] as const);
   return [[METADATA_VERSION, level], ...others];
 }

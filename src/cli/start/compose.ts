@@ -93,7 +93,7 @@ function checkRegistry(given: NodePlan, options: StartOptions) {
   const { loginsOf }: typeof Access = require('../../tools/endpoints/registry-access');
   const logins = loginsOf({ settings: new Settings(toSettings(given)), listeners: [] });
   if (logins?.length === 0) {
-    const note = 'The schema registry is not served, because no listener accepts passwords.';
+    const note = 'The schema registry is not served: no listener accepts just a password.';
     return { plan: withoutSettings(given, [REGISTRY_PORT]), notes: [note] };
   }
   return {

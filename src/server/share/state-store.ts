@@ -91,7 +91,7 @@ export class StateStore {
   /**
    * A deposed leader may not know yet that its successor has confirmed acknowledgements, but the
    * coordinator already rejects its writes. So a fetch that arrived at `tick` gets records only
-   * after a later write has succeeded. The write of its own acknowledgements counts.
+   * after a write that started later has succeeded. The write of its own acknowledgements counts.
    */
   isLeadershipProven(tick: number): boolean {
     return this.#stored.tick > tick || !this.context.hasOtherBrokers();

@@ -83,7 +83,7 @@ export class Delivery implements DeliveryCalls {
     for (const id of this.#checks.keys()) this.#endCheck(id);
   }
 
-  async afterRepeats<T>(read: () => Promise<T>): Promise<T> {
+  async afterRedeliveries<T>(read: () => Promise<T>): Promise<T> {
     const result = await this.#redeliveries.after(read, DELIVERY_TIMEOUT_MS);
     this.#redeliveries.unawaited.clear();
     return result;

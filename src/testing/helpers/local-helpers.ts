@@ -100,7 +100,7 @@ export class LocalHelpers implements MessageSource {
       waitTimeout,
       isServiceBlocked: () =>
         cluster.hasOutage || this.#faults.isHolding || this.#faults.isFailingAll,
-      afterRepeats: (read) => this.#afterRepeats(read),
+      afterRedeliveries: (read) => this.#afterRedeliveries(read),
       diagnose: (groupIds) => this.#diagnose(groupIds),
     });
     const send = cluster.registry();
@@ -122,8 +122,8 @@ export class LocalHelpers implements MessageSource {
   }
 
   /** While redelivery is on, reads of topics and groups first wait for pending redeliveries. */
-  #afterRepeats<T>(read: () => Promise<T>): Promise<T> {
-    return this.#delivery?.afterRepeats(read) ?? read();
+  #afterRedeliveries<T>(read: () => Promise<T>): Promise<T> {
+    return this.#delivery?.afterRedeliveries(read) ?? read();
   }
 
   onReset(): void {
@@ -180,7 +180,7 @@ export class LocalHelpers implements MessageSource {
   read(topic: string, options: ReadOptions) {
     this.idle.onTestActivity();
     const codec = this.#schemas?.codec ?? NO_REGISTRY;
-    return this.#afterRepeats(() => readMessages(this.#nodes, codec, topic, options));
+    return this.#afterRedeliveries(() => readMessages(this.#nodes, codec, topic, options));
   }
 
   async messages(topic: string, options: MessagesOptions = {}) {

@@ -25,7 +25,7 @@ interface Helpers {
   /** Whether a hold, a fault or an outage of the test can keep a service from finishing. */
   isServiceBlocked(): boolean;
   /** Runs `read` when no redelivery is pending. */
-  afterRepeats<T>(read: () => Promise<T>): Promise<T>;
+  afterRedeliveries<T>(read: () => Promise<T>): Promise<T>;
   /** Details for a timeout that concerns these groups. */
   diagnose(groupIds: readonly string[]): Promise<string[]>;
 }
@@ -56,7 +56,7 @@ export class IdleWaits {
   async waitForIdle(wait: Wait & WaitForIdleOptions): Promise<void> {
     const progress = this.#track(wait);
     await waitFor(this.#withDiagnosis(wait, progress), async () => {
-      await this.helpers.afterRepeats(() => progress.update());
+      await this.helpers.afterRedeliveries(() => progress.update());
       const problem = wait.allowNoInput ? undefined : describeMissingInput(progress);
       // A service may still join or pass the test's messages on, and then needs all rounds.
       if (problem !== undefined) progress.rounds = 0;
@@ -71,7 +71,7 @@ export class IdleWaits {
     const progress = this.#track(wait);
     await waitFor(this.#withDiagnosis(wait, progress), async () => {
       if (this.helpers.isServiceBlocked()) return;
-      await this.helpers.afterRepeats(() => progress.update());
+      await this.helpers.afterRedeliveries(() => progress.update());
       progress.checkDone();
     });
     this.#warnIfStillBusy(progress);

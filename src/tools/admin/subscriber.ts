@@ -14,7 +14,7 @@ export interface SubscriberOptions {
   /** A pattern never matches internal topics. */
   readonly topics: string | RegExp;
   readonly mayCreate: boolean;
-  /** Reads this partition instead of joining a group. */
+  /** The group to join, or one partition to read without a group. */
   readonly source: GroupSource | { readonly partition: number; readonly offset: Start };
   /** Where to start without a valid offset. With `none`, that is a NotFoundError. */
   readonly reset: 'earliest' | 'latest' | 'none';

@@ -20,8 +20,8 @@ const ENTRY_BYTES = 300;
 /**
  * When the state has this multiple of `maxBytes`, the replay skips records that need more memory.
  * Other producers get half, so that they cannot prevent registrations. The registry's own records
- * may exceed it: after a compaction, a replay can accept records of other producers that it skipped
- * before, and acknowledged schemas must still fit.
+ * may exceed `maxBytes`: after a compaction, a replay can accept records of other producers that it
+ * skipped before, and acknowledged schemas must still fit.
  */
 const REPLAY_LIMITS = { other: 0.5, registry: 1.5 };
 

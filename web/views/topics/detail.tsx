@@ -99,7 +99,7 @@ export function TopicDetail({ topic, listed, onClose }: Props) {
             <Facts
               facts={{
                 Messages: <Messages {...summary} />,
-                'Aborted records': Boolean(summary.aborted) && <Num value={summary.aborted} />,
+                'Of which aborted': Boolean(summary.aborted) && <Num value={summary.aborted} />,
                 Size: <Bytes value={summary.bytes} />,
                 Partitions: (
                   <span class="cell">

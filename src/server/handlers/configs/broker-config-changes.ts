@@ -205,9 +205,9 @@ function applyProblem(
     : image().configOf({ type: 'broker', name: String(nodeId) });
   const ofCluster = isOneBroker ? image().configOf({ type: 'broker', name: '' }) : changes;
   const after = (name: string): string =>
-    ofBroker.get(name) ?? ofCluster.get(name) ?? settings.staticText(name) ?? '';
+    ofBroker.get(name) ?? ofCluster.get(name) ?? settings.staticString(name) ?? '';
   const before = (name: string): string =>
-    settings.currentText(name) ?? settings.staticText(name) ?? '';
+    settings.currentString(name) ?? settings.staticString(name) ?? '';
   // A comparison with a password in the properties would let the client guess it.
   const stored = image().configOf({ type: 'broker', name: isOneBroker ? String(nodeId) : '' });
   const isUnchanged = (name: string): boolean =>
