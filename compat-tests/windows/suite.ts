@@ -14,6 +14,11 @@ import type { OwnBrokersSuite } from '../support/suite';
 
 const NODE_DIR = cacheDir('node-22-windows');
 const TIMEOUT_MS = 300_000;
+/**
+ * Debian's Wine has no preloader that reserves the fixed addresses of Windows. With address space
+ * randomization, the heap covers one of them in about one process of 4,000, which then cannot start.
+ */
+const WITHOUT_ASLR = 'setarch --addr-no-randomize';
 const FILES = {
   memory: 'kafkajs works with a broker and a cluster in memory, with every compression',
   disk: 'a directory is locked, recovered and compacted, and topics with any name are deleted',
@@ -29,6 +34,9 @@ export const suites: readonly OwnBrokersSuite[] = [
     missing: async () => {
       if (process.arch !== 'x64') return 'Node.js for Windows needs an x64 processor';
       if (!(await isInstalled('wine'))) return 'Wine is missing (Debian: wine and wine64)';
+      if ((await run('sh', ['-c', `${WITHOUT_ASLR} true`])).exitCode !== 0) {
+        return `Wine needs \`${WITHOUT_ASLR}\`, which is missing or not permitted here`;
+      }
       const options = ['--platform', 'win-64', '--no-deps'];
       return installFromCondaForge('Node.js for Windows', NODE_DIR, ['nodejs=22', ...options]);
     },
@@ -71,7 +79,7 @@ async function install(): Promise<string> {
 /** Returns the output. It goes through a file, because Node.js cannot use a pipe of Linux. */
 async function wine(dir: string, ...command: readonly string[]): Promise<string> {
   const file = join(dir, 'output.txt');
-  const args = ['-c', 'exec wine "$@" >"$0" 2>&1 </dev/null', file, ...command];
+  const args = ['-c', `exec ${WITHOUT_ASLR} wine "$@" >"$0" 2>&1 </dev/null`, file, ...command];
   const options = { cwd: join(dir, 'project'), env: wineEnv(dir), timeoutMs: TIMEOUT_MS };
   const { exitCode } = await run('sh', args, options).catch((error: Error) => {
     throw new Error(`${error.message}\n${readFileSync(file, 'utf8')}`);
