@@ -32,7 +32,7 @@ export async function sourceOf(
     length += parent.schema.length;
     if (names.size > MAX_REFERENCES || level > MAX_LEVELS || length > MAX_LENGTH) {
       const limits = `${MAX_REFERENCES} references in ${MAX_LEVELS} levels`;
-      throw new SchemaError(`A schema may have ${limits} and ${MAX_LENGTH} characters.`);
+      throw new SchemaError(`A schema may have ${limits}, with ${MAX_LENGTH} characters in total.`);
     }
     for (const reference of parent.references ?? []) {
       if (names.has(reference.name)) continue;
