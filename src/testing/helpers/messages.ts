@@ -236,10 +236,14 @@ function addFieldInspector(bytes: Buffer | null, json: string | undefined): void
 /** Shows the messages that differ least from `where`. In a tie, the later message wins. */
 function* closestMessages(topic: string, others: readonly ReadMessage[], options: MessagesOptions) {
   const { as, where = {} } = options;
-  const describe = ({ path, expected, actual, isNotJson }: Difference) => [
-    `    - ${path}: ${formatValue(expected)}`,
-    `    + ${path}: ${formatValue(actual)}${isNotJson ? ' (not JSON)' : ''}`,
-  ];
+  const describe = ({ path, expected, actual, isNotJson }: Difference) => {
+    const areStrings = [expected, actual].every((one) => Buffer.isBuffer(one) && !isBinary(one));
+    const format = (value: unknown) => formatValue(areStrings ? String(value) : value);
+    return [
+      `    - ${path}: ${format(expected)}`,
+      `    + ${path}: ${format(actual)}${isNotJson ? ' (not JSON)' : ''}`,
+    ];
+  };
   let closest: { message: ReadMessage; all: Difference[]; distance: number }[] = [];
   for (const message of others) {
     const all = typeof where === 'function' ? [] : differences(message, where, as);
@@ -485,7 +489,7 @@ export async function testContext(source: MessageSource): Promise<string[]> {
   const events = (await source.faults()).map(({ description }) => description);
   const unfinished = await source.unfinishedWork();
   return [
-    ...(events.length > 0 ? [`injected faults:\n  ${formatList(events, '\n  ')}`] : []),
+    ...(events.length > 0 ? [`\ninjected faults:\n  ${formatList(events, '\n  ')}`] : []),
     ...(unfinished ? [`\n${unfinished}`] : []),
   ];
 }

@@ -203,7 +203,8 @@ export class Faults implements Stage {
       observerOf(services).consumers.onFault(call.request, fault);
       const names = [...entry.groups, ...entry.topics].slice(0, 10).join(', ');
       const request = `${entry.api} #${fault.matchCount}${names && ` (${names})`}`;
-      const description = `${fault.name}: ${request} from ${entry.clientId} on node ${entry.node}`;
+      const client = entry.clientId || 'a client without an id';
+      const description = `${fault.name}: ${request} from ${client} on node ${entry.node}`;
       this.record({ timestamp: services.clock.wallMs(), id: fault.id, description });
     }
     return wrapped(services);

@@ -95,8 +95,11 @@ test('an error for one topic skips the others in the same request', async () => 
   ]);
   expect(await broker.messages('other', { where: { value: 'other' } })).toEqual([]);
   await expect(broker.waitForMessages(topic, 2, ONCE)).rejects.toThrow(
-    /1 of 2 messages.*injected faults:\n {2}error /s,
+    /1 of 2 messages.*\ninjected faults:\n {2}error /s,
   );
+  await expect(
+    broker.waitForMessages(topic, 1, { where: { value: 'none' }, ...ONCE }),
+  ).rejects.toThrow(/\n1 more did not match 'where'/);
 });
 
 test('a fetch session gets errors for topics that it no longer names, and loses nothing', async () => {

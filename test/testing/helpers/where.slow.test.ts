@@ -171,6 +171,14 @@ describe.each(['in this process', 'over the control port'])('%s', (place) => {
     );
   });
 
+  test.each([
+    [Buffer.from('alicia'), "- key: 'alicia'"],
+    [Buffer.of(0, 1), '- key: <Buffer 00 01>'],
+  ])('a timeout shows bytes in hex only if they are binary: %p', async (key, line) => {
+    const wait = helpers.waitForMessages('orders', 1, { where: { key }, ...ONCE });
+    await expect(wait).rejects.toThrow(line);
+  });
+
   test('repeated headers come back, and can be written again', async () => {
     const [bob] = await helpers.messages('orders', { where: { key: 'bob' } });
     const [position] = await helpers.produce('copies', [{ value: '', headers: bob?.headers }]);
