@@ -13,6 +13,9 @@ const { changedFiles, defaultBase, rowsOf, stepsOf } = require('../../scripts/ch
   stepsOf(rows: object[], slowTests: readonly string[]): { command: string[] }[];
 };
 
+const TEST_DIRS = new Set(
+  Object.values(TABLE).flatMap((row) => row.split(' ').filter((word) => word.includes('/'))),
+);
 const SLOW_TESTS = ['cli/kafka-scripts', 'group', 'tools/endpoints'].map(
   (name) => `test/${name}/a.slow.test.ts`,
 );
@@ -55,18 +58,16 @@ test('the table has a row for every module, and for every directory of compat-te
 });
 
 test('the table names only paths that exist', () => {
-  const words = Object.values(TABLE).flatMap((row) => row.split(' '));
-  const paths = [...Object.keys(TABLE), ...words.filter((word) => word.includes('/'))];
+  const paths = [...Object.keys(TABLE), ...TEST_DIRS];
   expect(paths.filter((path) => !existsSync(join(ROOT, path)))).toEqual([]);
 });
 
 test('each test directory in the table has a slow test', () => {
-  const words = new Set(Object.values(TABLE).flatMap((row) => row.split(' ')));
   const hasSlowTest = (dir: string) =>
     readdirSync(join(ROOT, dir), { recursive: true, encoding: 'utf8' }).some((path) =>
       path.endsWith('.slow.test.ts'),
     );
-  expect([...words].filter((word) => word.includes('/') && !hasSlowTest(word))).toEqual([]);
+  expect([...TEST_DIRS].filter((dir) => !hasSlowTest(dir))).toEqual([]);
 });
 
 test('changes are the commits, edits and new files of this branch, but not those of its base', () => {
