@@ -7,7 +7,7 @@ const MIN_BACKGROUND_BYTES = 32 * 1024;
 const BUSY_IDLE_SHARE = 0.35;
 /**
  * A single client that waits for each response can keep the event loop busy too, but a thread only
- * adds latency for it. So a few writes in a row that overlap no other pause the use of the pool.
+ * adds latency for it. So after a few writes without overlap, we bypass the pool for a while.
  */
 const MAX_SOLO_WRITES = 4;
 export const WRITES_AFTER_SOLO_LIMIT = 200;

@@ -16,7 +16,7 @@ import { imageOf, level, partition, registered, topic, uuid } from '../metadata/
 import { testCaller } from './group-story';
 import { testSettings } from './settings';
 
-export type Decide = (groups: Groups, now: GroupEnv) => GroupDecision;
+export type Decide = (groups: Groups, env: GroupEnv) => GroupDecision;
 export type MemberOptions = Partial<ConsumerHeartbeatRequest>;
 
 interface Client {

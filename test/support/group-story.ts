@@ -19,7 +19,7 @@ import {
 import { testSettings } from './settings';
 import type { StoryRunner } from './stories';
 
-type Decide = (groups: Groups, ticket: Ticket, now: GroupEnv) => GroupDecision;
+type Decide = (groups: Groups, ticket: Ticket, env: GroupEnv) => GroupDecision;
 
 /** The state that a real client would keep. */
 interface Client {

@@ -1,7 +1,7 @@
 /**
  * A Jest reporter. At the end, it names the files that took more than their share of the time, and
- * prints `N passed, N failed, N skipped`. A slow file does not fail, because the machine may be
- * busy.
+ * prints `N passed, N failed, N skipped`. A slow file does not fail the run, because the machine may
+ * be busy.
  */
 const { relative } = require('node:path');
 

@@ -23,10 +23,10 @@ export function sourceMatcher(...patterns: (string | RegExp)[]): (path: string) 
   return (path) => patterns.some((pattern) => matches(pattern, path));
 }
 
-/** Turns `a/(b|c)|d` into `a/b`, `a/c` and `d`. Groups such as lookaheads, with a `?`, stay. */
+/** Turns `a/(b|c)|d` into `a/b`, `a/c` and `d`. It does not expand groups that begin with `(?`. */
 export function alternativesOf(pattern: string): string[] {
   const group = /\((?!\?)([^()]*\|[^()]*)\)/.exec(pattern);
-  // A bar that a closing parenthesis follows before any opening one is inside a group.
+  // Split only at the top level: inside a group, the next parenthesis is a closing one.
   if (group === null) return pattern.split(/\|(?![^(]*\))/);
   const choices = (group[1] ?? '').split('|');
   const all = choices.flatMap((choice) => alternativesOf(pattern.replace(group[0], () => choice)));

@@ -176,7 +176,7 @@ export class TransactionModel {
 
   /** Sends a request to the coordinator. Undefined if there was no response. */
   async ask<T>(
-    decide: (ids: Transactions, ticket: Ticket, now: TransactionEnv) => TransactionDecision,
+    decide: (ids: Transactions, ticket: Ticket, env: TransactionEnv) => TransactionDecision,
   ): Promise<T | undefined> {
     const { runner, machine } = this.story;
     const result = await runner.request<T>((ticket, now) => decide(machine.decider, ticket, now));

@@ -34,7 +34,7 @@ import type { StoryRunner } from './stories';
 type TransactionDecide = (
   ids: Transactions,
   ticket: Ticket,
-  now: TransactionEnv,
+  env: TransactionEnv,
 ) => TransactionDecision;
 
 /** The state that a real producer would keep. */

@@ -17,7 +17,7 @@ import { UNKNOWN_DIRECTORY_ID } from '../../storage/log-dir/log-dir';
 import type { LogManager } from '../../storage/log-manager';
 
 const SETTING = 'ottla.lost.log.dirs';
-/** A value of SETTING: a missing directory may start empty if others have all its records. */
+/** A value of SETTING: a lost directory may start empty if other brokers have all its records. */
 const REPLICATED = 'replicated';
 
 interface MissingReplicas {

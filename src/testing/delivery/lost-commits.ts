@@ -41,7 +41,7 @@ const REDELIVERY_TIME_FACTOR = 1.5;
 const UNMEASURED_MS = 1000;
 
 /** The records of a partition that a group has processed once, and that must be redelivered. */
-export interface Repeat extends TopicPartition {
+export interface RepeatedRange extends TopicPartition {
   from: Offset;
   /** The first offset after them. */
   to: Offset;
@@ -89,7 +89,7 @@ export interface RedeliveryContext {
 export class LostCommits implements Stage {
   readonly type = 'redelivery';
   /** By group id and `partitionName`. */
-  readonly #repeats = new Map<string, Map<string, Repeat>>();
+  readonly #repeats = new Map<string, Map<string, RepeatedRange>>();
   /** The commits that have no response yet. */
   readonly #running = new Map<ClientRequest, Promise<unknown>>();
   readonly #times = new Map<string, DeliveryTimes>();
@@ -102,7 +102,7 @@ export class LostCommits implements Stage {
     this.#nodes = new Nodes(cluster);
   }
 
-  of(groupId: string): Repeat[] {
+  of(groupId: string): RepeatedRange[] {
     return [...(this.#repeats.get(groupId)?.values() ?? [])];
   }
 
@@ -139,11 +139,11 @@ export class LostCommits implements Stage {
   }
 
   /** Rolls back the member's commit of the records from `from` up to the position. */
-  lose(by: Committer, { offset: to, ...id }: Position, from: Offset): Repeat {
+  lose(by: Committer, { offset: to, ...id }: Position, from: Offset): RepeatedRange {
     const { groupId, memberId, generationIdOrMemberEpoch: generation } = by;
-    const repeats = this.#repeats.get(groupId) ?? new Map<string, Repeat>();
+    const repeats = this.#repeats.get(groupId) ?? new Map<string, RepeatedRange>();
     const lostMs = this.#nodes.clock.monotonicMs();
-    const repeat: Repeat = {
+    const repeat: RepeatedRange = {
       ...id,
       from,
       to,
@@ -281,7 +281,7 @@ export class LostCommits implements Stage {
   }
 
   /** Whether a commit only sets a position, instead of marking records as processed. */
-  #setsPosition(by: Committer, { offset }: Position, repeat: Repeat | undefined): boolean {
+  #setsPosition(by: Committer, { offset }: Position, repeat: RepeatedRange | undefined): boolean {
     // An operator, or a consumer that assigns its partitions itself, has no session that could end.
     // But aiokafka commits once more without a member id when its session has ended.
     if (!by.memberId) return repeat?.phase !== 'ended' || offset < repeat.to;
@@ -319,7 +319,7 @@ export class LostCommits implements Stage {
 
   /** A client learns only from a heartbeat that its session has ended. */
   async #endSessionIfDue(ids: MemberIds): Promise<void> {
-    const isDue = ({ memberId, phase }: Repeat) =>
+    const isDue = ({ memberId, phase }: RepeatedRange) =>
       phase === 'lost' && (!memberId || memberId === ids.memberId);
     const group = this.context.find(ids.groupId);
     if (!group?.running.includes(ids.memberId) || !this.of(ids.groupId).some(isDue)) return;
@@ -450,7 +450,7 @@ export class LostCommits implements Stage {
     this.#timesOf(groupId).firstStartMs ??= this.#nodes.clock.monotonicMs();
   }
 
-  #startSecondDelivery(groupId: string, repeat: Repeat): void {
+  #startSecondDelivery(groupId: string, repeat: RepeatedRange): void {
     repeat.phase = 'fetched';
     const times = this.#timesOf(groupId);
     const firstMs = times.progressMs - (times.firstStartMs ?? times.progressMs);
@@ -474,7 +474,7 @@ export class LostCommits implements Stage {
 /** What a commit means for one partition. */
 interface CommitEffect {
   readonly position: Position;
-  readonly repeat: Repeat | undefined;
+  readonly repeat: RepeatedRange | undefined;
   /** The group has not committed anything from this offset on. */
   readonly from: Offset;
   /** It covers records that were delivered only once. */

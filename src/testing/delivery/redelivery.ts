@@ -11,7 +11,12 @@ import { formatList, groupSummary } from '../helpers/wait';
 import { REJOIN_TIMEOUT_MS } from '../idle/inputs';
 import { type CoordinatedGroup, findGroup } from '../state/coordinated-groups';
 import { ExpiredLocks } from './expired-locks';
-import { commitTimeoutMs, LostCommits, type RedeliveryContext, type Repeat } from './lost-commits';
+import {
+  commitTimeoutMs,
+  LostCommits,
+  type RedeliveryContext,
+  type RepeatedRange,
+} from './lost-commits';
 
 /** The output of one group can be the input of the next. Traffic that never ends must not block. */
 const MAX_ROUNDS = 5;
@@ -126,7 +131,7 @@ export class Redeliveries implements RedeliveryContext {
       if (state !== progress) [progress, progressMs] = [state, clock.monotonicMs()];
       const idleMs = clock.monotonicMs() - progressMs;
       // A test may stop its own consumer, but rarely during a wait, so assume that it crashed.
-      const mayRestart = ({ aborts, phase }: Repeat) =>
+      const mayRestart = ({ aborts, phase }: RepeatedRange) =>
         phase === 'fetched' || (aborts > 0 && idleMs < Math.min(RESTART_MS, timeout / 2));
       if (!this.isRunning(groupId) && !(wasRunning && due.some(mayRestart))) {
         if (due.length > 0) this.#stuck.set(groupId, state);
@@ -202,7 +207,7 @@ export class Redeliveries implements RedeliveryContext {
   }
 }
 
-function warnOfStop(groupId: string, due: readonly Repeat[]): void {
+function warnOfStop(groupId: string, due: readonly RepeatedRange[]): void {
   // Otherwise a wait for its output would time out without mentioning the rejection.
   if (due.some(({ aborts, phase }) => aborts > 0 && phase !== 'fetched')) {
     printWarning(
@@ -216,5 +221,5 @@ function warnOfStop(groupId: string, due: readonly Repeat[]): void {
   printWarning(`ottla: ${groupId} got ${listRanges(fetched)} again, and stopped without a commit.`);
 }
 
-const listRanges = (repeats: readonly Repeat[]): string =>
+const listRanges = (repeats: readonly RepeatedRange[]): string =>
   formatList(repeats.map((one) => `${partitionName(one)} from offset ${one.from}`));

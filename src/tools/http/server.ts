@@ -136,7 +136,8 @@ async function respond(
   if (mount === undefined) throw new HttpError(404, `There is no ${path}.`);
   for (const guard of mount.guards) guard(headers);
   const method = request.method === 'HEAD' ? 'GET' : (request.method as Route['method']);
-  if (method === 'GET' && isChunked(request)) throw new HttpError(400, 'A GET must have no body.');
+  if (method === 'GET' && isChunked(request))
+    throw new HttpError(400, 'A GET must not have a body.');
   // Otherwise a client could escape an ACL that denies its address.
   if (socket.remoteAddress === undefined) throw new HttpError(400, 'The client has disconnected.');
   const left = new AbortController();

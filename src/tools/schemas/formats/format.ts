@@ -90,7 +90,7 @@ export class DataError extends Error {
 }
 
 /** Each name inside a namespace or a URI repeats it, so a long one could fill the memory. */
-export function checkedName(name: string): string {
+export function checkNameLength(name: string): string {
   if (name.length <= MAX_NAME_LENGTH) return name;
   throw new SchemaError(`The name ${name.slice(0, 40)}… has over ${MAX_NAME_LENGTH} characters.`);
 }

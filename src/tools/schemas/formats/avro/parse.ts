@@ -1,6 +1,6 @@
 /** Reads and checks Avro schemas as Apache Avro 1.12 for Java does. */
 
-import { checkedName, SchemaError } from '../format';
+import { checkNameLength, SchemaError } from '../format';
 import { isObject, type Json, JsonNumber, type JsonObject, MAX_DEPTH, printJson } from '../json';
 import { parseSchemaJson } from '../schema-json';
 import { integerOf } from './numbers';
@@ -247,7 +247,7 @@ function textOf(json: JsonObject, key: string): string | undefined {
 }
 
 const fullName = (name: string, space: string): string =>
-  checkedName(space === '' || name.includes('.') ? name : `${space}.${name}`);
+  checkNameLength(space === '' || name.includes('.') ? name : `${space}.${name}`);
 const isStringArray = (json: Json | undefined): json is string[] =>
   Array.isArray(json) && json.every((item) => typeof item === 'string');
 const without = (json: JsonObject, keys: readonly string[]): JsonObject =>

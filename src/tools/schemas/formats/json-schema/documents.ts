@@ -6,7 +6,7 @@
  */
 
 import { unescape as decodePercents } from 'node:querystring';
-import { checkedName, type SchemaSource } from '../format';
+import { checkNameLength, type SchemaSource } from '../format';
 import { isObject, type Json, type JsonObject, parseJson } from '../json';
 import { parseSchemaJson } from '../schema-json';
 import { isUri, notUri, resolved } from './uri';
@@ -74,7 +74,7 @@ export class Documents {
       if (this.draft < 2019 && !isObject(root))
         this.report(`The reference ${name} must be an object.`);
       const uri = this.draft < 2019 ? resolved(name, base) : name;
-      this.add(root, checkedName(uri.replace(/#.*/s, '')));
+      this.add(root, checkNameLength(uri.replace(/#.*/s, '')));
       this.byName.set(name, root);
       this.known.set(uri, root);
     }
@@ -167,7 +167,8 @@ export class Documents {
     const isModern = document.draft >= 2019;
     const id = textAt(json, document.draft === 4 ? 'id' : '$id');
     const [name = '', idAnchor] = id?.split('#') ?? [];
-    const scope = name === '' ? outer : { base: checkedName(resolved(name, outer.base)), document };
+    const scope =
+      name === '' ? outer : { base: checkNameLength(resolved(name, outer.base)), document };
     this.scopes.set(json, scope);
 
     const anchor = textAt(json, '$anchor');

@@ -1,5 +1,5 @@
 /** URIs as `java.net.URI` treats them (RFC 2396). `URL` would repair what Java rejects. */
-import { checkedName } from '../format';
+import { checkNameLength } from '../format';
 
 const PARTS = /^([^:/?#]*:)?(\/\/[^/?#]*)?([^?#]*)(\?[^#]*)?(#.*)?$/s;
 const ILLEGAL = /[\p{Cc}\p{Z}"<>\\^`{|}]|%(?![\da-f]{2})/iu;
@@ -34,7 +34,9 @@ export function resolved(uri: string, base: string): string {
   if (uri.startsWith('#')) return start + parent.path + parent.query + uri;
   if (uri.startsWith('/')) return start + uri;
   const directory = parent.path.slice(0, parent.path.lastIndexOf('/') + 1) || (start && '/');
-  return checkedName(start + withoutDots(directory + child.path)) + child.query + child.fragment;
+  return (
+    checkNameLength(start + withoutDots(directory + child.path)) + child.query + child.fragment
+  );
 }
 
 function withoutDots(path: string): string {

@@ -6,7 +6,7 @@
  * parser reads those too, because descriptors and stored schemas need that. It only sets
  * `confluentError`.
  */
-import { checkedName, SchemaError } from '../format';
+import { checkNameLength, SchemaError } from '../format';
 import { plainNumber, quote, unquote } from './literals';
 import {
   addValue,
@@ -72,7 +72,7 @@ function newBlock(kind: Block['kind'], name: string): Block {
 /** Runs last, because the package may follow the messages. */
 function setScopes(block: Block, outer: string): void {
   const hasOwnScope = block.kind !== 'oneof' && block.kind !== 'extend' && block.name !== '';
-  block.scope = hasOwnScope ? checkedName(`${outer}.${block.name}`) : outer;
+  block.scope = hasOwnScope ? checkNameLength(`${outer}.${block.name}`) : outer;
   for (const inner of innerBlocks(block)) setScopes(inner, block.scope);
 }
 
@@ -161,7 +161,7 @@ class Parser {
       this.#services.add(this.#token);
     }
     const name = kind === 'extend' ? this.#dottedName() : this.#take(/^\w[\w-]*$/, 'a name');
-    const block = newBlock(kind, checkedName(name));
+    const block = newBlock(kind, checkNameLength(name));
     if (kind !== 'rpc') return this.#body(block);
     block.fields.push(this.#argument('request'));
     this.#expect('returns');
@@ -243,7 +243,7 @@ class Parser {
       const part = this.#skip('(')
         ? `(${this.#dottedName()}${this.#expect(')')}`
         : this.#take(WORD, 'a name');
-      name = checkedName(name + part);
+      name = checkNameLength(name + part);
     } while (name.endsWith('.') || this.#token.startsWith('.'));
     const [first, ...rest] = name.match(/\(.*?\)|[^.(]+/g) ?? [];
     if (first === undefined) this.#fail('the name of an option');
@@ -279,7 +279,7 @@ class Parser {
   /** A key in square brackets is an extension, or the type in an `Any`. */
   #key(): string {
     let key = this.#any('[');
-    do key = checkedName(key + this.#dottedName() + this.#any('/'));
+    do key = checkNameLength(key + this.#dottedName() + this.#any('/'));
     while (key.endsWith('/'));
     if (key.includes('/')) this.#report(REJECTED.typeUrl);
     if (key.startsWith('[')) key += this.#expect(']');
@@ -310,15 +310,15 @@ class Parser {
   }
 
   #name(): string {
-    return checkedName(this.#take(/^[a-z_][\w-]*$/i, 'a name'));
+    return checkNameLength(this.#take(/^[a-z_][\w-]*$/i, 'a name'));
   }
 
   /** White space and comments may surround the dots. */
   #dottedName(): string {
-    let name = checkedName(this.#take(WORD, 'a name'));
+    let name = checkNameLength(this.#take(WORD, 'a name'));
     while (this.#token.startsWith('.') || (name.endsWith('.') && WORD.test(this.#token))) {
       this.#report(REJECTED.gapInName);
-      name = checkedName(name + this.#next());
+      name = checkNameLength(name + this.#next());
     }
     return name;
   }
