@@ -215,7 +215,7 @@ async function buildTests(): Promise<void> {
     '-no-pie',
     '-Wl,--unresolved-symbols=ignore-in-object-files',
     '-Wl,--wrap=test_sub_start,--wrap=SSL_connect,--wrap=sleep,--wrap=test_consumer_subscribe',
-    '-Wl,--wrap=rd_kafka_topic_metadata_update2',
+    '-Wl,--wrap=rd_kafka_topic_metadata_update2,--wrap=rd_kafka_destroy_flags',
     '-Wl,--wrap=rd_kafka_subscribe,--wrap=rd_kafka_unsubscribe',
   ];
   const libraries = ['-L../src-cpp', '-L../src', '-lrdkafka++', '-lrdkafka'];

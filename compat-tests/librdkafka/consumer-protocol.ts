@@ -23,13 +23,7 @@ const AT_ONCE = 10;
 /** It gives some requests only 1.5 seconds, so it has a cluster of its own. */
 const ADMIN = '0081';
 
-/**
- * This part of 0113 takes almost as long as all its others, so it runs beside them.
- *
- * On a busy machine, it has hung once: all members had left, but a consumer of librdkafka 2.15.1
- * kept spinning in `rd_kafka_destroy`. We have not found the cause. librdkafka's issues 4362, 4674
- * and 5434 report hangs in that function too.
- */
+/** This part of 0113 takes almost as long as all its others, so it runs beside them. */
 const SUBSCRIPTION_CHANGES = { test: '0113', subtest: 'u_multiple_subscription_changes' };
 /** Each of these runs with and without a rebalance callback. */
 const VARIATIONS = [0, 1, 2].map((number) => `subscription_variation: ${number}`);

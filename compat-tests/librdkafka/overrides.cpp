@@ -1,4 +1,4 @@
-// Leaves out the part of librdkafka's tests that needs Java, and removes five races.
+// Leaves out the part of librdkafka's tests that needs Java, and removes six races.
 #include <cstdarg>
 #include <cstdio>
 #include <cstdlib>
@@ -64,6 +64,17 @@ rd_kafka_resp_err_t __wrap_rd_kafka_unsubscribe(rd_kafka_t *consumer) {
 }
 }
 
+// This part of 0113 closes every second consumer, and only deletes the others. Each one that closes
+// leaves the group, so the next one can get new partitions just before it is deleted. librdkafka
+// 2.15.1 then discards the pending rebalance callback, but waits for it forever in the state
+// `wait-assign-call`, with any broker. So if the consumers have that callback, all of them close.
+static thread_local bool closes_before_destroy = false;
+extern "C" void __real_rd_kafka_destroy_flags(rd_kafka_t *, int);
+extern "C" void __wrap_rd_kafka_destroy_flags(rd_kafka_t *client, int flags) {
+  if (closes_before_destroy) flags &= ~RD_KAFKA_DESTROY_F_NO_CONSUMER_CLOSE;
+  __real_rd_kafka_destroy_flags(client, flags);
+}
+
 // OMITTED_SUBTESTS lists the functions that are not in the sample, separated by commas.
 static bool is_omitted(const std::string &function) {
   const char *list = getenv("OMITTED_SUBTESTS");
@@ -71,7 +82,7 @@ static bool is_omitted(const std::string &function) {
   return ("," + std::string(list) + ",").find("," + function + ",") != std::string::npos;
 }
 
-// Notes when those parts of 0081 and 0045 run. The linker replaces test_sub_start with this function.
+// Notes when the parts above run. The linker replaces test_sub_start with this function.
 extern "C" int __real_test_sub_start(const char *, int, int, const char *, ...);
 extern "C" int __wrap_test_sub_start(const char *function, int line, int is_quick,
                                      const char *format, ...) {
@@ -83,6 +94,8 @@ extern "C" int __wrap_test_sub_start(const char *function, int line, int is_quic
   va_start(arguments, format);
   vsnprintf(text, sizeof(text), format, arguments);
   va_end(arguments);
+  closes_before_destroy = strcmp(function, "u_multiple_subscription_changes") == 0 &&
+                          strstr(text, "use_rebalance_cb: 1") != nullptr;
   return __real_test_sub_start(function, line, is_quick, "%s", text);
 }
 
