@@ -5,8 +5,7 @@
 const { createHash } = require('node:crypto');
 const fs = require('node:fs');
 const { join } = require('node:path');
-const { setTimeout } = require('node:timers/promises');
-const { current, POLL_INTERVAL_MS, read, root, run, successful, variable } = require('./support');
+const { current, poll, read, root, run, successful, variable } = require('./support');
 
 const { version } = current;
 const [, group] = /<groupId>(.+?)</.exec(read('packages/java/pom.xml'));
@@ -33,17 +32,16 @@ async function isPublished() {
   return published;
 }
 
-/** Returns a deployment's state once it is one of `states`. The job's timeout ends the wait. */
-async function waitForState(id, states) {
-  for (;;) {
+/** Returns a deployment's state once it is one of `states`. */
+function waitForState(id, states) {
+  return poll(async () => {
     const response = await portal('POST', `status?id=${id}`);
     const { deploymentState, errors } = await response.json();
-    if (states.includes(deploymentState)) return deploymentState;
     if (deploymentState === 'FAILED') {
       throw new Error(`Maven Central rejects the jar: ${JSON.stringify(errors, null, 2)}`);
     }
-    await setTimeout(POLL_INTERVAL_MS);
-  }
+    return states.includes(deploymentState) ? deploymentState : undefined;
+  });
 }
 
 /** Returns a zip file with the signed files and their checksums, laid out as a Maven repository. */

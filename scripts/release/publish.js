@@ -6,19 +6,9 @@
 const { createHash } = require('node:crypto');
 const { readFileSync } = require('node:fs');
 const { basename, join } = require('node:path');
-const { setTimeout } = require('node:timers/promises');
 const { publishJar, validateJar } = require('./central');
 const { majorTag } = require('./documents');
-const {
-  current,
-  git,
-  POLL_INTERVAL_MS,
-  root,
-  run,
-  runScript,
-  successful,
-  variable,
-} = require('./support');
+const { current, git, poll, root, run, runScript, successful, variable } = require('./support');
 
 const { version } = current;
 const TARBALL = join(root, `release/ottla-${version}.tgz`);
@@ -41,13 +31,11 @@ async function isOnNpm() {
 
 /**
  * npm scans a version after `npm publish` has succeeded, and may hold or block it. Until then, it
- * answers 404. The job's timeout ends the wait.
+ * answers 404.
  */
 async function waitForNpm() {
-  if (await isOnNpm()) return;
   console.log(`Waiting for ${version} to appear on npm. If it never does, release a higher one.`);
-  do await setTimeout(POLL_INTERVAL_MS);
-  while (!(await isOnNpm()));
+  await poll(isOnNpm);
 }
 
 /** Exchanges the job's identity for a token: https://docs.pypi.org/trusted-publishers/. */

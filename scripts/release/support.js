@@ -5,6 +5,7 @@
 const { spawnSync } = require('node:child_process');
 const fs = require('node:fs');
 const { join, resolve } = require('node:path');
+const { setTimeout } = require('node:timers/promises');
 const manifest = require('../../package.json');
 
 const POLL_INTERVAL_MS = 3000;
@@ -40,11 +41,34 @@ function variable(name) {
   throw new Error(`${name} is not set. See "Release" in CONTRIBUTING.md.`);
 }
 
-/** Returns the response if it reports success, and otherwise throws its text. */
+/** Returns the response if it reports success, and otherwise throws its text and its `status`. */
 async function successful(response, advice = '') {
   if (response.ok) return response;
   const text = await response.text();
-  throw new Error(`${response.url} answered ${response.status}: ${text}\n${advice}`.trim());
+  const { url, status } = response;
+  throw Object.assign(new Error(`${url} answered ${status}: ${text}\n${advice}`.trim()), {
+    status,
+  });
+}
+
+const messageOf = (error) => (error.cause ? `${error.message}: ${error.cause}` : error.message);
+
+/**
+ * Calls `check` until it returns a truthy value, and returns that. The job's timeout ends the wait.
+ * A wait can take hundreds of requests, so it continues if a registry is briefly unavailable.
+ */
+async function poll(check) {
+  for (;;) {
+    try {
+      const result = await check();
+      if (result) return result;
+    } catch (error) {
+      const isNetworkError = error instanceof TypeError && error.message === 'fetch failed';
+      if (!(isNetworkError || error.status === 429 || error.status >= 500)) throw error;
+      console.log(`Trying again: ${messageOf(error)}`);
+    }
+    await setTimeout(POLL_INTERVAL_MS);
+  }
 }
 
 /** Calls `main` with the command's arguments, and prints its error without a stack trace. */
@@ -52,7 +76,7 @@ async function runScript(main) {
   try {
     await main(...process.argv.slice(2));
   } catch (error) {
-    console.error(error.cause ? `${error.message}: ${error.cause}` : error.message);
+    console.error(messageOf(error));
     process.exitCode = 1;
   }
 }
@@ -60,7 +84,7 @@ async function runScript(main) {
 module.exports = {
   current,
   git,
-  POLL_INTERVAL_MS,
+  poll,
   read,
   repositoryOf,
   root,

@@ -12,8 +12,8 @@ import { ROOT } from '../support/root';
 const TARBALL = 'the package';
 const [NPM_PAGE, PYPI_PAGE] = ['/ottla/0.1.0', '/simple/ottla/'];
 
-/** Runs the step `pypi` while npm hides the version from the first request, as during its scan. */
-async function publishWheel(contentsOnNpm: string) {
+/** Runs the step `pypi`. By default, npm hides the version at first, as it does during its scan. */
+async function publishWheel(contentsOnNpm: string, firstResponse: number | 'reset' = 404) {
   const cwd = resolve(fs.mkdtempSync('repository-'));
   for (const path of ['scripts/release', 'packages/java/pom.xml']) {
     fs.cpSync(join(ROOT, path), join(cwd, path), { recursive: true });
@@ -28,8 +28,9 @@ async function publishWheel(contentsOnNpm: string) {
     requests.push(url);
     response.setHeader('connection', 'close');
     if (url === PYPI_PAGE) response.end('ottla-0.1.0-py3-none-any.whl');
-    else if (requests.length === 1) response.writeHead(404).end();
-    else response.end(JSON.stringify({ dist: { integrity } }));
+    else if (requests.length > 1) response.end(JSON.stringify({ dist: { integrity } }));
+    else if (firstResponse === 'reset') response.socket?.resetAndDestroy();
+    else response.writeHead(firstResponse).end();
   });
   await once(server.listen(0, '127.0.0.1'), 'listening');
   const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
@@ -51,5 +52,16 @@ test('the release stops before PyPI if npm shows other contents', async () => {
   expect(await publishWheel('another package')).toEqual({
     requests: [NPM_PAGE, NPM_PAGE],
     error: expect.stringContaining('different contents'),
+  });
+});
+
+test.each([429, 503, 'reset'] as const)('the wait for npm continues after a %s', async (first) => {
+  expect(await publishWheel(TARBALL, first)).toEqual({ requests: [NPM_PAGE, NPM_PAGE, PYPI_PAGE] });
+});
+
+test('the wait for npm ends with an error that waiting does not fix', async () => {
+  expect(await publishWheel(TARBALL, 403)).toEqual({
+    requests: [NPM_PAGE],
+    error: expect.stringContaining('answered 403'),
   });
 });
