@@ -31,6 +31,10 @@ export class LeftoverTopics implements Stage {
     this.#readers.setNewest(topicId, readers.slice(0, MAX_LISTED).join(', ') + more);
   }
 
+  wasKept(topicId: Uuid): boolean {
+    return this.#readers.has(topicId);
+  }
+
   /** Undefined unless a client is known to be the reason that the topic exists. */
   explain(name: string): string | undefined {
     for (const { services } of this.running()) {

@@ -141,11 +141,13 @@ export class LocalHelpers implements MessageSource {
   async startTest() {
     this.idle.onTestStart();
     this.#delivery?.onNextTest();
-    const { traffic, running } = this.cluster;
+    const { traffic, running, leftoverTopics } = this.cluster;
     traffic.onNextTest();
     // During an outage, we cannot tell which topics exist.
     if (running.length === 0) return;
-    traffic.topicsBeforeTest = new Set(Array.from(this.#nodes.image.topics(), ({ name }) => name));
+    // A topic that only its consumer has kept must still be deleted once that consumer has closed.
+    const topics = [...this.#nodes.image.topics()].filter(({ id }) => !leftoverTopics.wasKept(id));
+    traffic.topicsBeforeTest = new Set(topics.map(({ name }) => name));
     const logs = new RunningNodes(() => running, this.clock).usedTopicLogs;
     traffic.endsBeforeTest = new Map(logs.map((log) => [partitionName(log), log.endOffset]));
   }

@@ -65,7 +65,7 @@ export class Traffic implements RequestInterceptor {
   readonly lastMemberRequests = new BoundedMap<string, { timeMs: number; session: Session }>(
     MAX_GROUPS,
   );
-  /** The topics that existed at the last `startTest()`. A reset does not change this. */
+  /** The topics at the last `startTest()`, except leftovers. A reset does not change this. */
   topicsBeforeTest: ReadonlySet<string> = new Set();
   /** By `partitionName`, where the partitions ended at the last `startTest()`. */
   endsBeforeTest: ReadonlyMap<string, number> = new Map();

@@ -1,5 +1,6 @@
 /** What a test learns if it creates a topic that a client has kept or has created again. */
 import { CreateTopics, Fetch, Metadata } from '../../../src/protocol/apis';
+import { PLUMBING } from '../../../src/testing/plumbing';
 import { channelTo, fetchOf } from '../helpers/support';
 import {
   adminOf,
@@ -69,6 +70,21 @@ describe.each(TARGETS)('on %s', (_name, start) => {
     await consumer.disconnect();
     await target.reset();
     await expectReason(target, 'still open (client "kafkajs", group "g"). Close');
+  });
+
+  test('a topic that a consumer has kept is deleted after the test that closes it', async () => {
+    const target = await start(NO_TOPICS);
+    await target[PLUMBING].startTest();
+    const consumer = await openConsumer(target);
+    await target.reset({ deleteTopics: 'new' });
+    await target[PLUMBING].startTest();
+    await target.reset({ deleteTopics: 'new' });
+    await expect(target.createTopics(['t'])).rejects.toThrow('still open');
+
+    await target[PLUMBING].startTest();
+    await consumer.disconnect();
+    await target.reset({ deleteTopics: 'new' });
+    await target.createTopics(['t']);
   });
 
   test('the client that has created a deleted topic again is named', async () => {
