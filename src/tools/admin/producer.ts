@@ -34,6 +34,8 @@ interface OpenOptions {
 /** How long to wait for the automatic creation of a topic. Brokers do not say whether it is on. */
 const AUTO_CREATION_MS = 5_000;
 const MESSAGES_PER_BATCH = 2_000;
+/** With default settings, a broker would reject a larger batch and log a warning. */
+const MAX_BATCH_BYTES = 1024 * 1024;
 const SIZE_ERRORS: readonly number[] = [Errors.MESSAGE_TOO_LARGE, Errors.RECORD_LIST_TOO_LARGE];
 /** With these errors, the messages can be in the log. */
 const UNCERTAIN_ERRORS: readonly number[] = [
@@ -131,6 +133,7 @@ export class Producer {
     const baseSequence = incrementSequence(0, before?.messages ?? 0);
     const identity = this.identity && { ...this.identity, baseSequence };
     const batch = buildBatch(messages, { ...identity, compression: this.compression });
+    if (batch.length > MAX_BATCH_BYTES && messages.length > 1) return 'too large';
     try {
       const offset = await this.#produce(partition, batch);
       this.#written.set(partition, {

@@ -165,6 +165,18 @@ test('more messages than fit into a batch or a read stay in order', async () => 
   );
 });
 
+test('messages that are too large for one batch cause no warning with default settings', async () => {
+  const lines: string[] = [];
+  const own = await startBroker({ logLevel: 'warn', onLog: (line) => void lines.push(line) });
+  try {
+    const values = Array.from({ length: 3 }, () => 'x'.repeat(600_000));
+    expect(await own.produce(topic, withValues(...values))).toHaveLength(3);
+  } finally {
+    await own.stop();
+  }
+  expect(lines.filter((line) => line.includes('too large'))).toEqual([]);
+});
+
 test('a stable group has its assignment, and gets what is produced next', async () => {
   await broker.createTopics([{ topic, partitions: 2 }]);
   const both = await Promise.all([1, 2].map(() => consume(broker, topic, topic)));
