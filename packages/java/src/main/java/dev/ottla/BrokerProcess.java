@@ -102,13 +102,22 @@ final class BrokerProcess {
                 if (log.size() > KEPT_LINES) log.remove();
                 // Such a line is advice for the author of the tests, even if they pass.
                 if (line.startsWith("ottla: ")) UNCAPTURED_ERR.println(line);
-                else Log.forward(line);
+                else forward(line);
             }
         } catch (IOException error) {
             log.add("The rest of the log cannot be read: " + error);
         } finally {
             readyLine.complete(null);
             endOfOutput.complete(null);
+        }
+    }
+
+    /** An exception from the user's logging framework must not end the thread that reads the broker's output. */
+    private static void forward(String line) {
+        try {
+            Log.forward(line);
+        } catch (RuntimeException error) {
+            UNCAPTURED_ERR.println("ottla: The logger dev.ottla threw " + error + " for this line: " + line);
         }
     }
 

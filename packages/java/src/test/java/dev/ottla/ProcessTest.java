@@ -88,6 +88,21 @@ class ProcessTest {
     }
 
     @Test
+    void theLogContinuesAfterTheLoggerHasThrown() {
+        try (var log = new CapturedLog()) {
+            log.logger.setLevel(Level.FINE);
+            log.logger.setFilter(record -> {
+                if (!record.getLevel().equals(Level.INFO)) return false;
+                log.lines.add(record.getMessage());
+                if (log.lines.size() == 1) throw new IllegalStateException("a broken logger");
+                return false;
+            });
+            Ottla.builder().start().close();
+            assertTrue(log.lines.size() > 1, log.lines.toString());
+        }
+    }
+
+    @Test
     void aLogLineKeepsItsLevelAndItsFieldsAndOtherOutputIsAWarning() {
         try (var log = new CapturedLog()) {
             Log.forward("{\"level\":\"error\",\"time\":\"now\",\"topic\":\"a\",\"event\":\"it failed\"}");
