@@ -7,6 +7,7 @@ import java.io.Serializable;
 import java.net.MalformedURLException;
 import java.net.URL;
 import java.net.URLDecoder;
+import java.util.Locale;
 import java.util.regex.Pattern;
 
 /**
@@ -45,7 +46,8 @@ record Endpoint(URL url, String login) implements Serializable {
     }
 
     String origin() {
-        return url.getProtocol() + "://" + url.getHost() + (port() == url.getDefaultPort() ? "" : ":" + port());
+        String host = url.getHost().toLowerCase(Locale.ROOT);
+        return url.getProtocol() + "://" + host + (port() == url.getDefaultPort() ? "" : ":" + port());
     }
 
     /** The result is safe to log. Some registries have a token in the path, and redirects often have one in the query. */

@@ -121,6 +121,8 @@ record HttpGet(Endpoint target, String authorization, Endpoint proxy, File file)
         var input = new ObjectInputStream(System.in);
         System.getProperties().putAll((Properties) input.readObject());
         System.setProperty("jdk.http.auth.tunneling.disabledSchemes", "");
+        // npm uses Basic, so that is what the login is for. Java would spend its only attempt on NTLM if a proxy offers both.
+        System.getProperties().putIfAbsent("http.auth.preference", "Basic");
         var request = (HttpGet) input.readObject();
         Authenticator.setDefault(new ProxyLogin(request.proxy.login()));
         try (var output = new ObjectOutputStream(System.out)) {

@@ -105,6 +105,7 @@ final class NpmConfig {
     /** Like {@link #get}, but leaves a variable that is not set in the value, as npm does. */
     String lookUp(String key) {
         String variable = settings.apply("npm_config_" + (key.startsWith("//") ? key : key.replace('-', '_')));
+        if (variable == null) variable = settings.apply("npm_config_" + key);
         String value = expand(variable == null ? entries.getOrDefault(key, "") : variable);
         return List.of("", "null", "false").contains(value) ? null : value;
     }
@@ -162,6 +163,8 @@ final class NpmConfig {
         var found = new HashMap<String, String>();
         // Editors on Windows may start the file with a byte order mark.
         for (String line : new String(Files.readAllBytes(file), UTF_8).replace("\uFEFF", "").split("\\R")) {
+            // npm does not use the entries of a section, and a section ends only at the next one.
+            if (line.matches("\\[[^]]*]\\s*")) break;
             var entry = ENTRY.matcher(line.strip());
             if (!entry.matches()) continue;
             String key = expand(unquote(entry.group(1)));

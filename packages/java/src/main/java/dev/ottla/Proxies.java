@@ -46,9 +46,13 @@ record Proxies(UnaryOperator<String> settings, NpmConfig npm) {
     }
 
     private static Endpoint parse(String text, String source) throws IOException {
+        // Java cannot use TLS to a proxy.
+        if (text.matches("(?is)\\s*(https|socks\\w*)://.*")) {
+            throw new IOException(source + " must begin with http://, because the jar supports no other kind of proxy.");
+        }
         var proxy = Endpoint.parse(text.contains("://") ? text : "http://" + text.strip(), source);
-        // Java cannot use TLS to a proxy. A path would be the rest of a password with a slash.
-        if (!proxy.url().getProtocol().equals("http") || proxy.url().getFile().length() > 1) throw Endpoint.invalid(source);
+        // A path would be the rest of a password with a slash.
+        if (proxy.url().getFile().length() > 1) throw Endpoint.invalid(source);
         return proxy;
     }
 

@@ -194,6 +194,36 @@ class DownloadTest {
         assertEquals(1, proxy.requests.stream().filter(head -> head.contains("Basic")).count());
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"NTLM", "Negotiate", "Digest realm=\"test\", nonce=\"1\""})
+    void theLoginIsSentWithBasicIfTheProxyAlsoOffersAnotherScheme(String other) throws IOException {
+        proxy.login = "me:secret";
+        proxy.schemes = List.of(other, proxy.schemes.get(0));
+        set("https_proxy", "me:secret@PROXY");
+        set("ottla.mirror", "https://SECURE");
+        assertEquals("/node.tgz []", download());
+    }
+
+    @Test
+    void theCaseOfTheRegistrysHostDoesNotMatterForItsCredentials() throws IOException {
+        set("https_proxy", "PROXY");
+        npmrc("", "registry=https://NPM.invalid:" + secure.getAddress().getPort(), "//SECURE/:_authToken=secret");
+        assertEquals("/node.tgz [Bearer secret]", download());
+    }
+
+    @Test
+    void entriesInASectionOfNpmrcAreIgnored() throws IOException {
+        npmrc("", "registry=http://PLAIN/top", "[other]", "registry=http://PLAIN/section");
+        assertEquals("/top/node.tgz []", download());
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"npm_config_https_proxy", "npm_config_https-proxy"})
+    void aVariableOfNpmCanHaveAnUnderscoreOrAHyphen(String name) throws IOException {
+        set(name, "http://gateway:1");
+        assertEquals("gateway", proxyFor("https://npm.invalid"));
+    }
+
     @Test
     void theJvmPropertiesCanHaveALogin() throws IOException {
         proxy.login = "me:secret";
@@ -212,7 +242,14 @@ class DownloadTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"socks5://me:secret@a", "https://me:secret@a", "me:secret/1@a", "secret:1/2@a", "http://me:secret"})
+    @ValueSource(strings = {"socks5://me:secret@a", "https://me:secret@a", " HTTPS://a"})
+    void aProxyWithAnotherProtocolIsRejectedWithoutItsPassword(String value) {
+        set("https_proxy", value);
+        assertFails("HTTPS_PROXY must begin with http://");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"ftp://me:secret@a", "me:secret/1@a", "secret:1/2@a", "http://me:secret"})
     void anUnusableProxyIsRejectedWithoutItsPassword(String value) {
         set("https_proxy", value);
         assertFails("HTTPS_PROXY must be a URL like");

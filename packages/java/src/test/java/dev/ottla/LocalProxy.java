@@ -13,6 +13,7 @@ final class LocalProxy implements AutoCloseable {
     final List<String> requests = new CopyOnWriteArrayList<>();
     /** The user:password that it demands, or null. */
     volatile String login;
+    volatile List<String> schemes = List.of("Basic realm=\"test\"");
     private final ServerSocket server = new ServerSocket(0, 0, InetAddress.getByName("127.0.0.1"));
     private final ExecutorService threads = Executors.newCachedThreadPool();
 
@@ -35,7 +36,9 @@ final class LocalProxy implements AutoCloseable {
             while (!head.endsWith("\r\n\r\n")) head += (char) input.readByte();
             requests.add(head);
             if (login != null && !head.contains("Basic " + Base64.getEncoder().encodeToString(login.getBytes(UTF_8)))) {
-                output.write("HTTP/1.0 407 Log in\r\nProxy-Authenticate: Basic realm=\"test\"\r\n\r\n".getBytes(UTF_8));
+                String response = "HTTP/1.0 407 Log in\r\n";
+                for (String scheme : schemes) response += "Proxy-Authenticate: " + scheme + "\r\n";
+                output.write((response + "\r\n").getBytes(UTF_8));
                 return null;
             }
             boolean isTunnel = head.startsWith("CONNECT");
