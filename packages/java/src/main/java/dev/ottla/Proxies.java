@@ -47,7 +47,7 @@ record Proxies(UnaryOperator<String> settings, NpmConfig npm) {
 
     private static Endpoint parse(String text, String source) throws IOException {
         // Java cannot use TLS to a proxy.
-        if (text.matches("(?is)\\s*(https|socks\\w*)://.*")) {
+        if (text.strip().matches("(?is)(https|socks\\w*)://.*")) {
             throw new IOException(source + " must begin with http://, because the jar supports no other kind of proxy.");
         }
         var proxy = Endpoint.parse(text.contains("://") ? text : "http://" + text.strip(), source);

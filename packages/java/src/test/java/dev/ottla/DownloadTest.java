@@ -242,7 +242,7 @@ class DownloadTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"socks5://me:secret@a", "https://me:secret@a", " HTTPS://a"})
+    @ValueSource(strings = {"socks5://me:secret@a", "https://me:secret@a", " HTTPS://a", "\u2003https://a"})
     void aProxyWithAnotherProtocolIsRejectedWithoutItsPassword(String value) {
         set("https_proxy", value);
         assertFails("HTTPS_PROXY must begin with http://");
