@@ -31,6 +31,7 @@ export class LeftoverTopics implements Stage {
     this.#readers.setNewest(topicId, readers.slice(0, MAX_LISTED).join(', ') + more);
   }
 
+  /** Whether a reset or a restore could not delete the topic, because a consumer was open. */
   wasKept(topicId: Uuid): boolean {
     return this.#readers.has(topicId);
   }

@@ -145,7 +145,7 @@ export class LocalHelpers implements MessageSource {
     traffic.onNextTest();
     // During an outage, we cannot tell which topics exist.
     if (running.length === 0) return;
-    // A topic that only its consumer has kept must still be deleted once that consumer has closed.
+    // A leftover topic belongs to an earlier test, so a reset deletes it once its consumer closes.
     const topics = [...this.#nodes.image.topics()].filter(({ id }) => !leftoverTopics.wasKept(id));
     traffic.topicsBeforeTest = new Set(topics.map(({ name }) => name));
     const logs = new RunningNodes(() => running, this.clock).usedTopicLogs;

@@ -33,7 +33,8 @@ export interface StateHelpers {
 export interface ResetOptions {
   /**
    * Deletes the topics that are not in the option `topics`, unless a running client reads them.
-   * With `'new'`, those stay too that existed when a preset last began a test.
+   * `'new'` also keeps those that existed when a preset last began a test, except topics that an
+   * earlier reset could not delete because of an open consumer.
    */
   readonly deleteTopics?: boolean | 'new' | undefined;
   /**
