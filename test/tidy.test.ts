@@ -27,11 +27,11 @@ const read = (path: string): string => readFileSync(join(ROOT, path), 'utf8');
 /** Directories that builds, brokers and package managers create. */
 const NO_SOURCES = new Set(['node_modules', 'dist', 'target', 'ottla-data', '.venv']);
 
-/** Returns the paths of all files in a directory of the project. */
+/** Returns the paths of all files in a directory of the project, with forward slashes. */
 function filesBelow(dir: string): string[] {
   return readdirSync(join(ROOT, dir), { withFileTypes: true }).flatMap((entry) => {
     if (NO_SOURCES.has(entry.name)) return [];
-    const path = join(dir, entry.name);
+    const path = `${dir}/${entry.name}`;
     return entry.isDirectory() ? filesBelow(path) : [path];
   });
 }
@@ -173,6 +173,13 @@ describe('the sources of the page', () => {
   });
 });
 
+test('tests skip only through test/support/skip.ts, which asks for the reason', () => {
+  const skipping = filesBelow('test').filter((path) =>
+    /\b(test|it|describe)\.skip\b/.test(read(path)),
+  );
+  expect(skipping).toEqual(['test/support/skip.ts']);
+});
+
 test('every API of Kafka has a handler', () => {
   const served = new Set(handlers.map(({ api }) => api.name));
   expect(APIS.map(({ name }) => name).filter((name) => !served.has(name))).toEqual([]);
@@ -264,7 +271,7 @@ test('the README has at most 140 lines', () => {
 test('the index of the documentation names every page', () => {
   const pages = ['docs/guides', 'docs/reference']
     .flatMap(filesBelow)
-    .map((path) => relative('docs', path));
+    .map((path) => path.replace('docs/', ''));
   expect(pages.filter((name) => !read('docs/README.md').includes(`](${name})`))).toEqual([]);
 });
 

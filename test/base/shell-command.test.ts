@@ -1,8 +1,9 @@
 import { execFileSync } from 'node:child_process';
 import { shellCommand } from '../../src/base/shell-command';
 import { command } from '../../src/tools/explain/sentence';
+import { skipOnWindows } from '../support/skip';
 
-const testWithShell = process.platform === 'win32' ? test.skip : test;
+const testWithShell = skipOnWindows('Windows has no POSIX shell').test;
 const run = (shell: string, words: readonly string[]) =>
   execFileSync(shell, ['-c', shellCommand(['printf', '%s|', ...words])], { encoding: 'utf8' });
 

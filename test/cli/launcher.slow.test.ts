@@ -19,6 +19,7 @@ import {
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
+import { skipIf, skipOnWindows } from '../support/skip';
 
 let dir: string;
 beforeEach(() => {
@@ -100,7 +101,7 @@ test('parallel first starts leave one cache that works', async () => {
   expect([start(), caches().length]).toEqual(['a', 1]);
 });
 
-(process.platform === 'win32' ? describe.skip : describe)('where files have owners', () => {
+skipOnWindows('Windows has no user ids').describe('where files have owners', () => {
   function link(path: string): void {
     renameSync(path, `${path}.target`);
     symlinkSync(`${path}.target`, path);
@@ -118,8 +119,8 @@ test('parallel first starts leave one cache that works', async () => {
     ['it is a pipe', pipe],
   ])('a cache does not run, and is replaced, if %s', (_, spoil) => expectReplaced(spoil));
 
-  // Only root can give a file away.
-  (process.getuid?.() === 0 ? test : test.skip)("another user's cache is replaced", () =>
+  const testAsRoot = skipIf(process.getuid?.() !== 0, 'only root can give a file away').test;
+  testAsRoot("another user's cache is replaced", () =>
     expectReplaced((path) => chownSync(path, 12345, 0)),
   );
 

@@ -14,6 +14,7 @@ import { UpdateFeatures } from '../../src/protocol/apis';
 import { ShareGroupHeartbeat } from '../../src/protocol/apis/share-group-heartbeat';
 import { checked } from '../../src/tools/admin/cluster-client';
 import { eventually } from '../support/eventually';
+import { skipOnWindows } from '../support/skip';
 import { GroupClient, LONG_SESSIONS } from '../tools/console/groups-support';
 import { COMMAND, ENV, Sandbox } from './command';
 
@@ -114,7 +115,7 @@ test('it continues with the new leader, and loses nothing that the old one had l
   expect(await describeGroup('moving')).toMatchObject({ lag: 0 });
 });
 
-(process.platform === 'win32' ? test.skip : test)('Ctrl-C accepts and leaves', async () => {
+skipOnWindows('Windows has no signals').test('Ctrl-C accepts and leaves', async () => {
   await queue('stopped', 1, 3);
   const words = ['consume', 'stopped', '--share-group', 'stopped', '-f'];
   const command = [COMMAND, ...words, '-b', cluster.bootstrapServers];

@@ -3,6 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { lockFile } from '../../src/platform/dir-lock';
+import { skipIf } from '../support/skip';
 
 const JAVA_LOCKER = `
   import java.io.RandomAccessFile;
@@ -66,7 +67,9 @@ test('a lock of another process is released when that process is killed', async 
 
 const hasJava = spawnSync('java', ['-version']).status === 0;
 
-(hasJava ? test : test.skip)('our lock and that of a Java process exclude each other', async () => {
+const testWithJava = skipIf(!hasJava, 'Java is not installed').test;
+
+testWithJava('our lock and that of a Java process exclude each other', async () => {
   const source = join(dir, 'Locker.java');
   writeFileSync(source, JAVA_LOCKER);
   expect(await locker('java', [source, path])).toBe('held');

@@ -1,10 +1,11 @@
-import { existsSync, mkdtempSync, rmSync } from 'node:fs';
+import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { silentLogger } from '../../src/platform/logger';
 import { memoryDisk } from '../../src/platform/memory-disk';
 import { nodeDisk } from '../../src/platform/node-disk';
 import { Machine } from '../simulation/engine/machine';
+import { skipWithoutProc } from '../support/skip';
 import { WindowsMachine } from '../support/windows-machine';
 import { TestWorld } from '../support/world';
 import { diskContract } from './disk-contract';
@@ -44,8 +45,7 @@ diskContract('the simulated disk', () => {
   return { disk, root: '/data', wait: (promise) => world.outcome(promise), close: () => undefined };
 });
 
-const hasProc = existsSync('/proc/self');
-(hasProc ? test : test.skip)(
+skipWithoutProc.test(
   'creating a directory fails immediately if the system does not allow it',
   () => {
     expect(() => nodeDisk().makeDir('/proc/no-such-directory')).toThrow('ENOENT');

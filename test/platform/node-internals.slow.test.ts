@@ -17,10 +17,11 @@ import { nodeNetwork } from '../../src/platform/node-network';
 import type { FileSender, Link, TlsSettings } from '../../src/platform/platform';
 import { AUTHORITY, CLIENT, SERVER } from '../support/certificates';
 import { eventually } from '../support/eventually';
+import { skipOnWindows, skipUnlessLinux } from '../support/skip';
 
 const HOST = '127.0.0.1';
-const onUnix = process.platform === 'win32' ? test.skip : test;
-const onLinux = process.platform === 'linux' ? test : test.skip;
+const onUnix = skipOnWindows('sockets have no descriptors on Windows').test;
+const onLinux = skipUnlessLinux('ottla uses sendfile only on Linux').test;
 
 let cleanUps: (() => unknown)[] = [];
 afterEach(async () => {

@@ -8,8 +8,9 @@ import { WorkerCrashError } from '../../src/platform/worker-lost-error';
 import { TIME_SLICE_MS, WorkerPool } from '../../src/platform/worker-pool';
 import { eventually } from '../support/eventually';
 import { ROOT } from '../support/root';
+import { skipWithoutProc } from '../support/skip';
 
-const testOnLinux = process.platform === 'linux' ? test : test.skip;
+const testOnLinux = skipWithoutProc.test;
 const IDLE_MS = 123_456;
 const TASKS = `
   import { appendFileSync, existsSync } from 'node:fs';

@@ -1,7 +1,7 @@
 /**
- * A Jest reporter. At the end, it names the files that took more than their share of the time, and
- * prints `N passed, N failed, N skipped`. A slow file does not fail the run, because the machine may
- * be busy.
+ * A Jest reporter. At the end, it names the files that took more than their share of the time, says
+ * why tests were skipped, and prints `N passed, N failed, N skipped`. A slow file does not fail the
+ * run, because the machine may be busy.
  */
 const { relative } = require('node:path');
 
@@ -27,8 +27,19 @@ function longFiles(testResults) {
     });
 }
 
+/** One line for each file and reason. skip.ts puts the reasons into the names of the tests. */
+function skipReasons(files) {
+  const lines = files.flatMap(({ testFilePath, testResults }) =>
+    testResults
+      .flatMap(({ fullName }) => /\[skipped: (.+?)\]/.exec(fullName)?.[1] ?? [])
+      .map((reason) => `Skipped in ${relative(process.cwd(), testFilePath)}: ${reason}`),
+  );
+  return [...new Set(lines)].sort();
+}
+
 module.exports = class Reporter {
   static longFiles = longFiles;
+  static skipReasons = skipReasons;
 
   onRunComplete(_contexts, results) {
     const broken = results.testResults.filter((file) => file.testExecError).length;
@@ -37,7 +48,8 @@ module.exports = class Reporter {
     const skipped = results.numPendingTests + results.numTodoTests;
     // Let the other reporters print first.
     process.once('exit', () => {
-      for (const line of longFiles(results.testResults)) process.stdout.write(`${line}\n`);
+      const lines = [...longFiles(results.testResults), ...skipReasons(results.testResults)];
+      for (const line of lines) process.stdout.write(`${line}\n`);
       process.stdout.write(`${passed} passed, ${failed} failed, ${skipped} skipped\n`);
     });
   }

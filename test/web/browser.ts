@@ -4,6 +4,7 @@ import { delimiter, join, resolve } from 'node:path';
 import axe from 'axe-core';
 import { type Browser, type BrowserContext, chromium, type Page } from 'playwright-core';
 import { ROOT } from '../support/root';
+import { skipIf } from '../support/skip';
 
 /** Only for tests that hang. */
 const TIMEOUT_MS = Number(process.env.BROWSER_TIMEOUT_MS ?? 120_000);
@@ -34,8 +35,7 @@ export function describeInBrowser(name: string, tests: () => void): void {
   if (executablePath === undefined) {
     const remedy = 'Chromium was not found. Install it, or set CHROMIUM to its path.';
     if (process.env.CI) throw new Error(remedy);
-    process.stderr.write(`Skipping "${name}": ${remedy}\n`);
-    describe.skip(name, tests);
+    skipIf(true, remedy).describe(name, tests);
     return;
   }
   describe(name, () => {

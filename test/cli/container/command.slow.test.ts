@@ -5,6 +5,7 @@ import { runInitScripts, withCommandOutputs } from '../../../src/cli/container/s
 import { readProperties } from '../../../src/cli/shared/properties-file';
 import { silentLogger } from '../../../src/platform/logger';
 import { eventually } from '../../support/eventually';
+import { skipOnWindows } from '../../support/skip';
 import { COMMAND, ENV, Sandbox } from '../command';
 
 let place: Sandbox;
@@ -102,8 +103,7 @@ test('--write accepts the placeholders of a container that only runs tools', asy
   expect(readProperties(file).get('security.protocol')).toBe('SSL');
 });
 
-// Only containers of Linux run these.
-(process.platform === 'win32' ? describe.skip : describe)('the scripts of users', () => {
+skipOnWindows('Windows has no POSIX shell').describe('the scripts of users', () => {
   const resultsOf = (own: NodeJS.ProcessEnv) =>
     withCommandOutputs({ PATH: process.env.PATH, ...own }, silentLogger);
 

@@ -2,6 +2,7 @@
 import { existsSync, mkdirSync, readdirSync, rmSync } from 'node:fs';
 import { chownCommand, usableDirs } from '../../../src/cli/container/existing-data';
 import { nodePlatform } from '../../../src/platform/node';
+import { skipOnWindows } from '../../support/skip';
 import { Sandbox } from '../command';
 
 const ID = '0123456789ab';
@@ -38,8 +39,7 @@ function usable(...dirs: string[]): string[] {
   );
 }
 
-// Only containers of Linux have these.
-(process.platform === 'win32' ? describe.skip : describe)('in a volume', () => {
+skipOnWindows('volumes have POSIX paths and user ids').describe('in a volume', () => {
   test('of a broker with ZooKeeper that had no topic, the node starts beside its files', () => {
     oldData('data', '__consumer_offsets-0');
     expect(usable('data')).toEqual([place.path('data/ottla')]);

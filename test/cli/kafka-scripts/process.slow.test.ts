@@ -3,6 +3,7 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { Server } from '../../../compat-tests/support/process';
 import { startBroker } from '../../../src';
+import { skipOnWindows } from '../../support/skip';
 import { COMMAND, ENV, Sandbox } from '../command';
 
 jest.setTimeout(180_000);
@@ -55,8 +56,7 @@ test('a consumer that cannot print leaves its group, and commits nothing', async
   expect((await place.run(...wordsOf(`${consume} --max-messages 1`))).stdout).toBe('tea\n');
 });
 
-// Windows has no signals that a process can handle.
-(process.platform === 'win32' ? test.skip : test).each([
+skipOnWindows('Windows has no signals').test.each([
   'cub kafka-ready -b 127.0.0.1:1 1 3600',
   'kafka-console-producer --bootstrap-server 127.0.0.1:1 --topic t --max-block-ms 3600000',
 ])('`%s` says why it waits, and handles Ctrl-C', async (line) => {
@@ -90,7 +90,7 @@ test('an address without a host means this machine', async () => {
   expect((await place.run('cub', 'kafka-ready', '-b', address, '1', '100')).exitCode).toBe(0);
 });
 
-(process.platform === 'win32' ? test.skip : test)('zkServer stops cleanly on SIGTERM', async () => {
+skipOnWindows('Windows has no signals').test('zkServer stops cleanly on SIGTERM', async () => {
   const file = `clientPort=0\nadmin.enableServer=false\ndataDir=${place.path('zookeeper')}\n`;
   place.write('zoo.cfg', file);
   const command = [COMMAND, 'zkServer', 'start-foreground', 'zoo.cfg'];

@@ -23,6 +23,7 @@ import { DataFile } from '../../../src/storage/segment/data-file';
 import { PageCache } from '../../../src/storage/segment/page-cache';
 import { ReadBuffer } from '../../../src/storage/segment/read-buffer';
 import { Recorder } from '../../platform/network-contract';
+import { skipIf } from '../../support/skip';
 import { TestWorld } from '../../support/world';
 
 const HOST = '127.0.0.1';
@@ -204,8 +205,9 @@ test('nothing is sent to a file that has the descriptor of a closed socket', asy
 type Libc = ReturnType<typeof systemLibc>;
 const TMPFS = 0x01021994;
 const hasUsualDisk = process.platform === 'linux' && statfsSync(dir).type !== TMPFS;
+const testWithSendfile = skipIf(!hasUsualDisk, 'sendfile needs Linux and a real disk').test;
 
-(hasUsualDisk ? test : test.skip)('Linux is told once that a file is replayed', async () => {
+testWithSendfile('Linux is told once that a file is replayed', async () => {
   const told = jest.spyOn(systemLibc() as NonNullable<Libc>, 'expectSequentialReads');
   const file = new TestFile(new OpenFiles(disk, 1));
   await file.data.load(0, 65_536);
@@ -216,10 +218,7 @@ const hasUsualDisk = process.platform === 'linux' && statfsSync(dir).type !== TM
   file.remove();
 });
 
-(hasUsualDisk ? test : test.skip)(
-  'Linux sends without a copy, and leaves no file behind',
-  async () => {
-    expect(await canSendFiles()).toBe(true);
-    expect(disk.list(dir).filter(({ name }) => name.endsWith('.deleted'))).toEqual([]);
-  },
-);
+testWithSendfile('Linux sends without a copy, and leaves no file behind', async () => {
+  expect(await canSendFiles()).toBe(true);
+  expect(disk.list(dir).filter(({ name }) => name.endsWith('.deleted'))).toEqual([]);
+});

@@ -11,12 +11,13 @@ import { startBroker } from '../../../src';
 import { tokenIn } from '../../../src/tools/console/link';
 import { COMMAND, ENV, Sandbox } from '../../cli/command';
 import { eventually } from '../../support/eventually';
+import { skipOnWindows, skipUnlessLinux } from '../../support/skip';
 import { bearer, sendRequest, statusOf } from './requests';
 
 const LINK = /http:\/\/\S+#token=\w+/;
 const IN_MEMORY = ['--memory', '--port=0'];
-const testOnUnix = process.platform === 'win32' ? test.skip : test;
-const testOnLinux = process.platform === 'linux' ? test : test.skip;
+const testOnUnix = skipOnWindows('Windows has no signals').test;
+const testOnLinux = skipUnlessLinux('only Linux has /proc and 127.0.0.2').test;
 
 let place: Sandbox;
 let servers: Server[];

@@ -1,0 +1,36 @@
+/** The only way to skip a test. The reporter prints the reasons at the end of a run. */
+import { existsSync } from 'node:fs';
+
+interface Definitions {
+  readonly test: jest.It;
+  readonly describe: jest.Describe;
+}
+
+/**
+ * Returns `test` and `describe`, also with `each`, which skip if `condition` is true. The reason
+ * says what this machine lacks: `skipIf(!hasJava, 'Java is not installed').test(…)`.
+ */
+export function skipIf(condition: boolean, reason: string): Definitions {
+  if (!condition) return { test, describe };
+  return {
+    test: addReason(test.skip, reason) as jest.It,
+    describe: addReason(describe.skip, reason) as jest.Describe,
+  };
+}
+
+export const skipOnWindows = (reason: string): Definitions =>
+  skipIf(process.platform === 'win32', reason);
+
+export const skipUnlessLinux = (reason: string): Definitions =>
+  skipIf(process.platform !== 'linux', reason);
+
+/** Only Linux has /proc, and a sandbox can hide it there too. */
+export const skipWithoutProc = skipIf(!existsSync('/proc/self'), 'this system has no /proc');
+
+/** Jest has no field for the reason, so it becomes a part of the name. */
+function addReason(skip: jest.It | jest.Describe, reason: string) {
+  const wrap =
+    (define: (name: string, body: () => void) => void) => (name: string, body: () => void) =>
+      define(`${name} [skipped: ${reason}]`, body);
+  return Object.assign(wrap(skip), { each: (table: unknown[]) => wrap(skip.each(table)) });
+}
