@@ -202,8 +202,8 @@ export class Log implements LogDirListener {
   /**
    * Appends batches of format 2 whose sizes and CRCs were checked. It writes base offsets and
    * leader epoch into `batches`, then writes all of them to the file at once. With origin `client`,
-   * `batches` is exactly one batch, and another thread may write it. Later batches of any origin
-   * then wait behind it. They all count only when `reportedEndOffset` includes them.
+   * at most one has a producer id, and another thread may write them. Later batches of any origin
+   * then wait behind them. They all count only when `reportedEndOffset` includes them.
    */
   appendAsLeader(
     batches: Buffer,
@@ -212,8 +212,8 @@ export class Log implements LogDirListener {
     options?: AppendOptions,
   ): AppendResult {
     this.#assertUsable();
-    const { segmentBytes } = this.#settings;
-    if (batches.length > segmentBytes) return recordListTooLarge(batches.length, segmentBytes);
+    const maxBytes = options?.maxBytes ?? this.#settings.segmentBytes;
+    if (batches.length > maxBytes) return recordListTooLarge(batches.length, maxBytes);
     const producers = new ProducerAppendInfo(this.producers, origin, options);
     const info = analyzeAsLeader(batches, this.#endOffset, producers);
     if ('outcome' in info) return info;

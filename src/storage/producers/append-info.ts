@@ -24,6 +24,8 @@ import type { VerificationGuard, VerificationRequest } from './verification';
 export type ProducerOrigin = 'client' | 'coordinator' | 'follower';
 
 export interface AppendOptions {
+  /** A larger append is rejected with RECORD_LIST_TOO_LARGE. The default is `segment.bytes`. */
+  readonly maxBytes?: number;
   /**
    * For markers: the transaction version of the producer, 0 if unknown. From version 2 on a marker
    * must have a higher epoch than the records (KIP-890).

@@ -26,15 +26,16 @@ export class Duplicates {
     const { topic } = partition;
     if (!this.appliesTo(topic) || batch.isTransactional(bytes, 0)) return undefined;
     if (!isNextInSequence(partition, bytes)) return undefined;
-    const [firstHalf, secondHalf] = withEachRecordTwice(bytes);
-    const first = partition.appendAsLeader(firstHalf, isAllAcks);
-    if (first.kind === 'rejected') return first;
-    const second = partition.appendAsLeader(secondHalf, isAllAcks);
-    if (second.kind === 'rejected') return second;
+    if (bytes.length > partition.settings.log.segmentBytes) return undefined;
+    // A single append writes all or nothing. It may exceed `segment.bytes`, because the fault must
+    // not reject a batch that the log would accept without it.
+    const copies = withEachRecordTwice(bytes);
+    const outcome = partition.appendAsLeader(copies, isAllAcks, { maxBytes: copies.length });
+    if (outcome.kind === 'rejected') return outcome;
     const count = batch.recordCount(bytes, 0);
     this.faults.onDuplicated(topic, count, this.wallMs());
     reportDuplicates(this.flags, topic, count);
-    return { ...second, baseOffset: first.baseOffset };
+    return outcome;
   }
 }
 
@@ -59,7 +60,7 @@ function isNextInSequence({ log }: Partition, bytes: Buffer): boolean {
  * has exactly the sequence numbers that the producer has sent. If the first one had it, a new
  * leader with only that half would ignore the producer's retry, and `c` would be lost.
  */
-function withEachRecordTwice(bytes: Buffer): [Buffer, Buffer] {
+function withEachRecordTwice(bytes: Buffer): Buffer {
   const records = readAllRecords(bytes).flatMap(({ exactTimestamp, key, value, headers }) => {
     const record = { timestamp: exactTimestamp, key, value, headers };
     return [record, record];
@@ -75,8 +76,8 @@ function withEachRecordTwice(bytes: Buffer): [Buffer, Buffer] {
     baseSequence: batch.baseSequence(bytes, 0),
   };
   const half = records.length / 2;
-  return [
+  return Buffer.concat([
     buildBatch(records.slice(0, half), options),
     buildBatch(records.slice(half), { ...options, ...producer }),
-  ];
+  ]);
 }

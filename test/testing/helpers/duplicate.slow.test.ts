@@ -164,3 +164,45 @@ test.each<[Fault, string]>([
   const broker = await oneBroker();
   await expect(broker.inject(fault)).rejects.toThrow(word);
 });
+
+describe('with segments of 1 MiB', () => {
+  const settings = { 'log.segment.bytes': 2 ** 20, 'message.max.bytes': 2 ** 22 };
+  const valuesOf = (sizesInKib: number[]) =>
+    sizesInKib.map((size, index) => String(index).repeat(size * 1024));
+  const firstCharacters = async (broker: Target) => {
+    const messages = await broker.messages('t', { as: 'string', ...LONG_TIMEOUT });
+    return messages.map(({ value }) => value?.[0]).join('');
+  };
+
+  test.each([
+    { sizesInKib: [1, 600], errorCode: Errors.NONE, expected: '0011' },
+    { sizesInKib: [600, 1], errorCode: Errors.NONE, expected: '0011' },
+    { sizesInKib: [300, 300, 300], errorCode: Errors.NONE, expected: '001122' },
+    { sizesInKib: [1, 1100], errorCode: Errors.RECORD_LIST_TOO_LARGE, expected: '' },
+    { sizesInKib: [1100, 1], errorCode: Errors.RECORD_LIST_TOO_LARGE, expected: '' },
+  ])(
+    'records of $sizesInKib KiB are all duplicated, or all rejected as without the fault',
+    async ({ sizesInKib, errorCode, expected }) => {
+      const broker = await oneBroker(withDir({ settings }));
+      const fault = await broker.inject({ ...DUPLICATE, optional: true });
+      for (let attempt = 0; attempt < 2; attempt++) {
+        const send = await senderTo(broker);
+        const response = await send(valuesOf(sizesInKib), inSequence(0));
+        expect(await firstCharacters(broker)).toBe(expected);
+        expect(response?.errorCode).toBe(errorCode);
+        await broker.kill();
+        await broker.restart();
+      }
+      expect(await fault.hits()).toBe(expected.length / 2);
+    },
+  );
+
+  test('followers get copies that are larger than a segment', async () => {
+    const cluster = await threeBrokers({ settings });
+    await cluster.inject(DUPLICATE);
+    const producer = await producerOf(cluster);
+    await producer.send({ topic: 't', messages: valuesOf([1, 600]).map((value) => ({ value })) });
+    await cluster.moveLeader('t', 0, LONG_TIMEOUT);
+    expect(await firstCharacters(cluster)).toBe('0011');
+  });
+});
