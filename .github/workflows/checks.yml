@@ -1,4 +1,5 @@
-# The steps of `.ci/run`, the fuzzer and the image as separate jobs, with lint and types first.
+# The steps of `.ci/run`, the fuzzer, the image and kafkajs's own tests as separate jobs, with lint
+# and types first. release.yml calls this workflow before it publishes.
 name: checks
 
 on:
@@ -49,7 +50,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        suites: [--load waits, --load computes, --load timed, image --short]
+        suites: [--load waits, --load computes, --load timed, image --short, kafkajs]
     runs-on: ubuntu-24.04
     timeout-minutes: 30
     steps:

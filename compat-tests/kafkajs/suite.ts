@@ -1,6 +1,6 @@
 /** Runs kafkajs's own test suite, unchanged. */
 
-import { mkdirSync, readFileSync, realpathSync } from 'node:fs';
+import { mkdirSync, readFileSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { delimiter, join } from 'node:path';
 import { neededSettings, writeResults } from '../support/docs';
@@ -9,7 +9,7 @@ import { isInstalled } from '../support/process';
 import { sample } from '../support/sample';
 import { NODE_IDS, startSecureCluster } from '../support/secure-cluster';
 import type { ClientTestsSuite, SuiteOptions } from '../support/suite';
-import { kafkajsCheckout } from './checkout';
+import { missingCheckout, prepareCheckout } from './checkout';
 import {
   countsOf,
   isSameTest,
@@ -45,14 +45,10 @@ export const suite: ClientTestsSuite = {
   missing: async ({ checkout }) => {
     if (!(await isInstalled('openssl'))) return 'openssl is not installed';
     const ports = await portsInUse();
-    if (ports.length > 0) return `other programs use the ports ${ports.join(', ')}`;
-    try {
-      await kafkajsCheckout(checkout);
-      return undefined;
-    } catch (error) {
-      const reason = error instanceof Error ? error.message.trim().split('\n').at(-1) : error;
-      return `kafkajs could not be fetched (${reason}). Use --checkout if you have a clone`;
+    if (ports.length > 0) {
+      return `its tests need the ports ${ports.join(', ')}. Stop the broker or program that uses them`;
     }
+    return missingCheckout(checkout);
   },
   runTests,
 };
@@ -143,8 +139,7 @@ async function runRounds(
   args: readonly string[],
   options: SuiteOptions,
 ): Promise<JestRun[]> {
-  // Jest reports real paths.
-  const checkout = realpathSync(await kafkajsCheckout(options.checkout));
+  const checkout = await prepareCheckout(options.checkout);
   mkdirSync(dir);
   const cluster = await startSecureCluster(dir, {
     settingsFile: SETTINGS_FILE,
