@@ -6,6 +6,7 @@
 import { groupBy } from '../base/group-by';
 import type { Uuid } from '../base/ids';
 import { errorMessage } from '../base/system-error';
+import { supports } from '../metadata/features';
 import { crashOnBug } from '../platform/crash';
 import type { RequestDraft, ResponseOf } from '../protocol/api';
 import { AssignReplicasToDirs } from '../protocol/apis/assign-replicas-to-dirs';
@@ -28,6 +29,7 @@ export class AssignmentsManager {
   readonly #pending = new Map<string, Assignment>();
   readonly #requests: ControllerRequests;
   #failures = 0;
+  #isSupported = true;
 
   constructor(options: ControllerSenderOptions) {
     this.#options = options;
@@ -36,6 +38,13 @@ export class AssignmentsManager {
       send: () => this.#send(),
       failed: (error) => this.#failed(error),
     });
+  }
+
+  /** Below 3.7-IV2, the controller rejects assignments. They then wait for an upgrade. */
+  setMetadataVersion(level: number): void {
+    const wasSupported = this.#isSupported;
+    this.#isSupported = supports.directories(level);
+    if (this.#isSupported && !wasSupported) this.#requests.schedule();
   }
 
   /** The replica is in that directory, but the metadata image names another one. */
@@ -55,6 +64,7 @@ export class AssignmentsManager {
   }
 
   async #send(): Promise<boolean> {
+    if (!this.#isSupported) return false;
     const assignments = [...this.#pending.values()].slice(0, MAX_PER_REQUEST);
     if (assignments.length === 0) return false;
     const { controller, nodeId, brokerEpoch } = this.#options;

@@ -6,6 +6,7 @@
 import { BoundedMap } from '../base/bounded-map';
 import { type BrokerEpoch, type NodeId, SHARE_STATE_TOPIC } from '../base/ids';
 import { invariant } from '../base/invariant';
+import { supports } from '../metadata/features';
 import { isActive } from '../metadata/image/brokers';
 import { resourceKey } from '../metadata/image/config-resources';
 import type { MetadataDelta } from '../metadata/image/delta';
@@ -191,8 +192,15 @@ export class ReplicaManager {
       const errorCode = this.missingPartitionError(topic, index);
       return errorCode === Errors.NOT_LEADER_OR_FOLLOWER ? Errors.REPLICA_NOT_AVAILABLE : errorCode;
     }
-    // The partition could have another log in an offline directory.
     const needsCopy = partition.log?.dir !== dir;
+    // A move ends only when the controller has recorded the new directory.
+    if (needsCopy && !supports.directories(this.#image?.metadataVersion ?? 0)) {
+      const event = 'cannot move a replica to another log directory';
+      const fix = 'upgrade metadata.version to 3.7-IV2 or later';
+      this.options.logger.recurring('warn', event, { topic, partition: index, fix });
+      return Errors.UNSUPPORTED_VERSION;
+    }
+    // The partition could have another log in an offline directory.
     if (needsCopy && this.dirs.some(({ isOffline }) => isOffline))
       return Errors.KAFKA_STORAGE_ERROR;
     try {
@@ -224,6 +232,7 @@ export class ReplicaManager {
   /** The metadata image changed. */
   apply(image: MetadataImage, delta: MetadataDelta): void {
     this.#image = image;
+    this.#assignmentsManager.setMetadataVersion(image.metadataVersion);
     this.#toOpen.beginChange();
     this.#toDelete.beginChange();
     for (const topic of delta.deletedTopics.values()) this.#removeTopic(topic);
