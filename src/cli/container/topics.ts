@@ -12,9 +12,10 @@ const RETRY_MS = 250;
 
 /**
  * Parses a list of `name:partitions:replicas:cleanup.policy`. That image passes the policy to a
- * shell, so people add `--config name=value` after it. Throws ExitError.
+ * shell, so people add `--config name=value` after it. It ignores any further field. Throws
+ * ExitError if a number is invalid.
  */
-export function topicsToCreate(variables: NodeJS.ProcessEnv): PlannedTopic[] {
+export function topicsToCreate(variables: NodeJS.ProcessEnv, log: Logger): PlannedTopic[] {
   const { KAFKA_CREATE_TOPICS: text = '', KAFKA_CREATE_TOPICS_SEPARATOR: given } = variables;
   // As in a shell, each of its characters is a separator.
   const separators = [...(given || ',')];
@@ -24,8 +25,16 @@ export function topicsToCreate(variables: NodeJS.ProcessEnv): PlannedTopic[] {
   );
   return items.flatMap((item) => {
     if (item.trim() === '') return [];
-    const [name = '', partitions, replicas, ...rest] = item.split(':').map((part) => part.trim());
-    const [policy, ...more] = rest.join(':').split(/\s*--config[=\s]\s*/);
+    const fields = item.split(':').map((field) => field.trim());
+    const [name = '', partitions, replicas, policyAndSettings = '', ...ignored] = fields;
+    if (ignored.some((field) => field !== '')) {
+      log.warn('KAFKA_CREATE_TOPICS ignores the fields after the cleanup policy', {
+        topic: name,
+        ignored,
+        fix: "to add a setting, write ' --config name=value' after the policy",
+      });
+    }
+    const [policy, ...more] = policyAndSettings.split(/\s*--config[=\s]\s*/);
     const pairs = [...(policy ? [`cleanup.policy=${policy}`] : []), ...more];
     const settings = Object.fromEntries(pairs.map((pair) => pair.split(/=(.*)/s)));
     const flag = `KAFKA_CREATE_TOPICS ${name}:`;

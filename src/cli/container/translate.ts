@@ -91,7 +91,7 @@ export function translate(
       variables: stray,
     });
   }
-  return { plan: planOf(properties, topicsToCreate(variables)), zookeeper };
+  return { plan: planOf(properties, topicsToCreate(variables, log)), zookeeper };
 }
 
 /** The variables override a mounted `server.properties`, except in the volume of bitnami/kafka. */

@@ -7,6 +7,7 @@ import { logLevelIn, warnOfUnsupportedFeatures } from '../../../src/cli/containe
 import { topicsToCreate } from '../../../src/cli/container/topics';
 import { translate } from '../../../src/cli/container/translate';
 import { createLogger } from '../../../src/platform/logger';
+import { nodePlatform } from '../../../src/platform/node';
 import { parseJaasConfig } from '../../../src/security/sasl/jaas';
 import { Sandbox } from '../command';
 
@@ -312,17 +313,39 @@ describe('the users of bitnami/kafka', () => {
 });
 
 test('KAFKA_CREATE_TOPICS has replicas, a policy, more settings and a separator', () => {
-  const topics = topicsToCreate({
-    KAFKA_CREATE_TOPICS: 'a:2:3:compact,delete --config=retention.ms=5\n b\n',
-    KAFKA_CREATE_TOPICS_SEPARATOR: "$'\n'",
-  });
+  const { log } = nodePlatform();
+  const topics = topicsToCreate(
+    {
+      KAFKA_CREATE_TOPICS: 'a:2:3:compact,delete --config=retention.ms=5\n b\n',
+      KAFKA_CREATE_TOPICS_SEPARATOR: "$'\n'",
+    },
+    log,
+  );
   const settings = { 'cleanup.policy': 'compact,delete', 'retention.ms': '5' };
   expect(topics).toEqual([
     { topic: 'a', partitions: 2, replicationFactor: 3, settings, ifNotExists: true },
     { topic: 'b', partitions: 1, settings: {}, ifNotExists: true },
   ]);
-  expect(() => topicsToCreate({ KAFKA_CREATE_TOPICS: 'a:b' })).toThrow('KAFKA_CREATE_TOPICS a:');
+  expect(() => topicsToCreate({ KAFKA_CREATE_TOPICS: 'a:b' }, log)).toThrow(
+    'KAFKA_CREATE_TOPICS a:',
+  );
 });
+
+test.each([
+  { text: 'a:1:1:delete:500', settings: { 'cleanup.policy': 'delete' }, warnings: 1 },
+  { text: 'a:1:1::500:more', settings: {}, warnings: 1 },
+  { text: 'a:1:1:compact:', settings: { 'cleanup.policy': 'compact' }, warnings: 0 },
+])(
+  'KAFKA_CREATE_TOPICS=$text uses only four fields, as the original does',
+  ({ text, settings, warnings }) => {
+    const write = jest.fn();
+    const { log } = nodePlatform({ level: 'warn', write });
+    expect(topicsToCreate({ KAFKA_CREATE_TOPICS: text }, log)).toEqual([
+      { topic: 'a', partitions: 1, replicationFactor: 1, settings, ifNotExists: true },
+    ]);
+    expect(write).toHaveBeenCalledTimes(warnings);
+  },
+);
 
 test.each<[Variables, string]>([
   [{}, 'warn'],

@@ -7,6 +7,7 @@ import { bootstrapServersBehind } from '../../../src/cli/container/zookeeper/fin
 import { sendRequest, VERSION_LINE } from '../../../src/cli/container/zookeeper/messages';
 import { queuePasswords } from '../../../src/cli/container/zookeeper/pending-passwords';
 import { createLocalSecret } from '../../../src/cli/container/zookeeper/secret';
+import { isProtected } from '../../../src/tools/endpoints/options';
 import { AUTHORITY, SERVER } from '../../support/certificates';
 import { eventually } from '../../support/eventually';
 import {
@@ -34,6 +35,7 @@ import {
 
 const OTHER_SECRET = { OTTLA_ZOOKEEPER_SECRET: 'another text that is long' };
 const FIX = /OTTLA_ZOOKEEPER_SECRET.* on the ZooKeeper services, on all brokers/;
+const OPEN_ACLS = { ...ACLS, 'allow.everyone.if.no.acl.found': 'true' };
 const JOIN = { kind: 'join', chroot: '', address: 'stranger', settings: {} };
 
 describe('the secret', () => {
@@ -44,6 +46,9 @@ describe('the secret', () => {
     ['SASL', protocol('SASL_PLAINTEXT'), {}],
     ['certificates of clients', { ...protocol('SSL'), 'ssl.client.auth': 'required' }, {}],
     ['a secured ZooKeeper', {}, { KAFKA_ZOOKEEPER_SET_ACL: 'true' }],
+    ['open ACLs and SASL', { ...OPEN_ACLS, ...protocol('SASL_PLAINTEXT') }, {}],
+    ['open ACLs and TLS', { ...OPEN_ACLS, ...protocol('SSL') }, {}],
+    ['open ACLs and a secured ZooKeeper', OPEN_ACLS, { KAFKA_ZOOKEEPER_SET_ACL: 'true' }],
   ])('is needed by a broker with %s, which joins once it has it', async (_what, settings, own) => {
     const open = await substitute();
     next.variables = own;
@@ -53,6 +58,25 @@ describe('the secret', () => {
     await substitute();
     expect(brokersOf(await broker('a'))).toBe('1001');
   });
+
+  test.each([
+    { variables: {}, warnings: 2 },
+    { variables: SECRET, warnings: 0 },
+  ])(
+    'is optional if anonymous clients may do everything: two brokers with $variables log $warnings warnings',
+    async ({ variables, warnings }) => {
+      next.variables = variables;
+      await substitute();
+      // Many files map protocols that no listener uses.
+      const settings = { ...OPEN_ACLS, ...protocol('PLAINTEXT,SSL:SSL,SASL_SSL:SASL_SSL') };
+      await broker('a', settings);
+      const second = await broker('b', settings);
+      await createTopic(second, 'orders', 2);
+      expect(events.filter((event) => event.includes('bypass'))).toHaveLength(warnings);
+      // The console and the metrics still ask for their tokens.
+      expect(isProtected(second.node)).toBe(true);
+    },
+  );
 
   test('is needed if ZooKeeper has SASL or TLS, and must be long', async () => {
     next.securedBy = ['ZOO_ENABLE_AUTH'];

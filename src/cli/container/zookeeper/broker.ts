@@ -14,7 +14,12 @@ import { idOf, type NodePlan, toSettings } from '../../../broker/plan/node-plan'
 import { addressesOf } from '../../../platform/host-names';
 import { nodePlatform } from '../../../platform/node';
 import type { Platform } from '../../../platform/platform';
-import { type Address, interBrokerListenerName } from '../../../settings/listeners';
+import {
+  type Address,
+  interBrokerListenerName,
+  parseEndpoint,
+  securityProtocolOf,
+} from '../../../settings/listeners';
 import { type Properties, Settings } from '../../../settings/settings';
 import { isProtected } from '../../../tools/endpoints/options';
 import { CLUSTER_DEFAULTS } from '../cluster-node';
@@ -37,6 +42,8 @@ import { discardData, hasRecords, readStoredData, type StoredData } from './stor
 
 const RETRY_MS = 100;
 const FIX = "for a cluster of several brokers, use ottla's image for the ZooKeeper service too";
+
+type NodeSecurity = Pick<KafkaNode, 'settings' | 'listeners'>;
 
 export interface ZooKeeperBrokerOptions {
   /** The value of `zookeeper.connect`. */
@@ -132,6 +139,11 @@ export class ZooKeeperBroker {
     this.#node = await start(this.#properties);
     this.#node.failed.catch(this.#fail);
     this.#isAlone = admission === undefined;
+    if (!this.#isAlone && this.#secret === undefined && isProtected(this.#node)) {
+      log.warn('anyone who can reach the ZooKeeper service can bypass the ACLs', {
+        fix: SET_SECRET,
+      });
+    }
     const isUnused = this.#isAlone && stored === undefined;
     await storeQueuedPasswords(this.#node, platform);
     this.#unusedOffset = isUnused ? this.#node.quorum.raftClient.endOffset : undefined;
@@ -148,11 +160,10 @@ export class ZooKeeperBroker {
   }
 
   /** Without a secret, anyone can pose as the controller, or use it to bypass security. */
-  #lacksSecret(
-    node: Parameters<typeof isProtected>[0] = { settings: this.#settings, listeners: [] },
-  ) {
-    const ofZooKeeper = zooKeeperSecurity(Object.entries(this.#options.platform.variables));
-    return this.#secret === undefined && (isProtected(node) || ofZooKeeper.length > 0);
+  #lacksSecret(node: NodeSecurity = { settings: this.#settings, listeners: [] }): boolean {
+    if (this.#secret !== undefined) return false;
+    if (zooKeeperSecurity(Object.entries(this.#options.platform.variables)).length > 0) return true;
+    return isProtected(node) && !allowsEveryone(node);
   }
 
   /** Undefined if the broker should run standalone. Rejects if its data needs a lost controller. */
@@ -313,6 +324,22 @@ export class ZooKeeperBroker {
     })();
     return this.#restarted;
   }
+}
+
+/**
+ * Whether all clients are anonymous, and may do whatever no ACL covers. That includes changing the
+ * ACLs, so the authorizer keeps nobody out. Many compose files have it only to try ACLs.
+ */
+function allowsEveryone({ settings, listeners }: NodeSecurity): boolean {
+  const controllerListeners = settings.get('controller.listener.names');
+  const configured = settings.get('listeners').map((text) => {
+    const { name } = parseEndpoint('listeners', text);
+    return { name, protocol: securityProtocolOf(settings, name) };
+  });
+  const hasOnlyPlaintext = [...configured, ...listeners]
+    .filter(({ name }) => !controllerListeners.includes(name))
+    .every(({ protocol }) => protocol === 'PLAINTEXT');
+  return hasOnlyPlaintext && settings.get('allow.everyone.if.no.acl.found');
 }
 
 /**
