@@ -9,72 +9,92 @@ import { clientOf } from './shared/connect';
 
 type Broker = TestHelpers & { readonly bootstrapServers: string };
 
-const MAX_FAULTS = 20;
-
-/**
- * `log` contains JSON lines, and `security` what a client needs to connect. Never rejects:
- * the command may have left the broker in any state.
- */
-export async function failureReport(
-  broker: Broker,
-  log: readonly string[],
-  security: Properties = new Map(),
-): Promise<string> {
-  const sections = await keepProcessAlive(() =>
-    Promise.all([
-      section("End of the broker's log", async () => log.map(readable).join('\n')),
-      section('Last injected faults', () => faults(broker)),
-      section('Lagging groups', () => laggingGroups(broker)),
-      section('Open transactions', () => transactions(broker, security)),
-    ]),
-  );
-  return sections.join('\n');
+interface FailedRun {
+  readonly broker: Broker;
+  /** The last warnings and errors of the broker's log, as JSON lines. */
+  readonly warnings: readonly string[];
+  /** The value of `--log-file`. */
+  readonly logFile: string | undefined;
+  /** The properties that a client needs to connect. */
+  readonly security: Properties | undefined;
 }
 
-async function section(title: string, describe: () => Promise<string>): Promise<string> {
+/** The report must not push the command's own failures off the screen. `exec` adds two lines. */
+const MAX_LINES = 18;
+const MAX_ROWS_PER_SECTION = 3;
+
+/** Never rejects, although the command may have left the broker in any state. */
+export async function failureReport(run: FailedRun): Promise<string> {
+  const { broker, warnings, logFile, security } = run;
+  const sections = await keepProcessAlive(() =>
+    Promise.all([
+      formatSection('Injected faults', broker.faults(), (faults) =>
+        faults.map(({ description }) => description).join('\n'),
+      ),
+      formatSection('Lagging groups', findLaggingPartitions(broker), (rows) =>
+        table(rows, [
+          'group',
+          'state',
+          'topic',
+          'partition',
+          'committedOffset',
+          'endOffset',
+          'lag',
+          'unread',
+        ]),
+      ),
+      formatSection('Open transactions', findOpenTransactions(broker, security), transactionTable),
+    ]),
+  );
+  const hint =
+    logFile === undefined
+      ? "To get the broker's whole log, add --log-file FILE."
+      : `The broker's whole log is in ${logFile} (--log-file).`;
+  const lines = [...sections.flat(), hint];
+  return [...formatWarnings(warnings, MAX_LINES - lines.length), ...lines].join('\n');
+}
+
+/** Returns the lines of a title and of the last rows, or nothing if there are no rows. */
+async function formatSection<Row>(
+  title: string,
+  query: Promise<readonly Row[]>,
+  formatRows: (rows: Row[]) => string,
+): Promise<string[]> {
   try {
-    const text = await describe();
-    return text === '' ? `${title}: none` : `${title}:\n${text.replace(/^/gm, '  ')}`;
+    const rows = await query;
+    if (rows.length === 0) return [];
+    const shownRows = rows.slice(-MAX_ROWS_PER_SECTION);
+    const count = shownRows.length < rows.length ? ` (${shownRows.length} of ${rows.length})` : '';
+    const lines = formatRows(shownRows).split('\n');
+    return [`${title}${count}:`, ...lines.map((line) => `  ${line}`)];
   } catch (error) {
-    return `${title}: unknown (${errorMessage(error)})`;
+    return [`${title}: unknown (${errorMessage(error).split('\n')[0]})`];
   }
 }
 
-function readable(line: string): string {
-  const { time, level, event, ...fields } = JSON.parse(line) as Record<string, unknown>;
-  return `${time} ${String(level).toUpperCase()} ${event} ${JSON.stringify(fields)}`;
+function formatWarnings(warnings: readonly string[], maxLines: number): string[] {
+  if (warnings.length === 0) return [];
+  const maxWarnings = Math.max(maxLines - 1, 1);
+  const lines = warnings.slice(-maxWarnings).map((line) => {
+    const { time, level, event, ...fields } = JSON.parse(line) as Record<string, unknown>;
+    return `  ${time} ${String(level).toUpperCase()} ${event} ${JSON.stringify(fields)}`;
+  });
+  return ["The broker's last warnings and errors:", ...lines];
 }
 
-async function faults(broker: Broker): Promise<string> {
-  const events = (await broker.faults()).slice(-MAX_FAULTS);
-  return events.map(({ description }) => description).join('\n');
-}
-
-async function laggingGroups(broker: Broker): Promise<string> {
-  const rows = (await broker.groups()).flatMap(({ groupId, state, partitions }) =>
+async function findLaggingPartitions(broker: Broker) {
+  return (await broker.groups()).flatMap(({ groupId, state, partitions }) =>
     partitions
       .filter(({ unread, endOffset }) => (unread ?? endOffset) > 0)
       .map((partition) => ({ group: groupId, state, ...partition })),
   );
-  if (rows.length === 0) return '';
-  return table(rows, [
-    'group',
-    'state',
-    'topic',
-    'partition',
-    'committedOffset',
-    'endOffset',
-    'lag',
-    'unread',
-  ]);
 }
 
-async function transactions(broker: Broker, security: Properties): Promise<string> {
+async function findOpenTransactions(broker: Broker, security: Properties = new Map()) {
   await broker.removeFaults();
   const client = clientOf({ bootstrapServer: broker.bootstrapServers, timeout: '3' }, security);
   try {
-    const open = await openTransactions(client);
-    return open.length === 0 ? '' : transactionTable(open);
+    return await openTransactions(client);
   } finally {
     client.close();
   }

@@ -123,7 +123,9 @@ test.each(['--tls', '--users-file=users', '--user=alice'])(
   async (option) => {
     place.write('users', 'carol=secret');
     const { stderr } = await place.run('exec', option, process.execPath, '-e', 'process.exit(1)');
-    expect(stderr).toContain('Open transactions: none');
+    // A query that fails adds the line `Open transactions: unknown`.
+    expect(stderr).toContain('add --log-file');
+    expect(stderr).not.toContain('Open transactions');
   },
 );
 

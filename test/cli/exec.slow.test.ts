@@ -1,4 +1,4 @@
-import { readFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Kafka, logLevel } from 'kafkajs';
 import { temporaryDir } from '../../compat-tests/support/ottla';
@@ -39,7 +39,7 @@ test('a command fails if one of its faults has never hit a request', async () =>
   });
 });
 
-test('a command gets signals, and its failure shows the log, lag and open transactions', async () => {
+test('a command gets signals, and its failure shows lag and open transactions', async () => {
   const script = `process.on('SIGTERM', () => process.exit(7));
     setInterval(() => {}, 1000);
     console.log(process.env.OTTLA_URL, process.env.OTTLA_TOKEN);`;
@@ -54,17 +54,67 @@ test('a command gets signals, and its failure shows the log, lag and open transa
     await server.stop('SIGTERM');
   }
   expect(server.exitCode).toBe(7);
-  expect(server.stderr).toMatch(/log:\n.* INFO broker is ready .*\n.* INFO /);
+  expect(server.stderr).not.toContain('INFO');
+  expect(server.stderr).toContain('--log-file');
   expect(server.stderr).toMatch(/Lagging groups:\n.*\n +billing +Empty +orders +1 +0 +2 +2 +1\n/);
   expect(server.stderr).toMatch(/Open transactions:\n.*\n +pay +Ongoing .* orders-1\n/);
 });
 
-async function leaveUnfinishedWork(brokers: string[]): Promise<void> {
+test('the report of a failure has at most 20 lines, however much has gone wrong', async () => {
+  const script = `process.on('SIGTERM', () => process.exit(7));
+    setInterval(() => {}, 1000);
+    console.log(process.env.OTTLA_URL, process.env.OTTLA_TOKEN);`;
+  const dir = temporaryDir();
+  const logFile = join(dir.path, 'log');
+  // Each of these has a warning of its own.
+  const file = join(dir.path, 'server.properties');
+  const partitions = Array.from({ length: 30 }, (_, partition) => ({ partition, offset: '0' }));
+  writeFileSync(file, partitions.map(({ partition }) => `unknown.${partition}=1\n`).join(''));
+  const options = [file, '--topics', 'orders:30', '--log-file', logFile];
+  const server = new Server(process.execPath, exec(script, ...options), ENV);
+  try {
+    const [, url = '', token = ''] = await server.until(/^(http\S+) (\S+)\n/);
+    const broker = await connectBroker(url, { token });
+    await broker.produce(
+      'orders',
+      partitions.map(({ partition }) => ({ value: 'a', partition })),
+    );
+    await broker.inject({ api: 'Metadata', latency: 1 });
+    for (let index = 0; index < 5; index++) {
+      await leaveUnfinishedWork(broker.brokers, `pay-${index}`, partitions);
+    }
+    await server.stop('SIGTERM');
+    expect(server.stderr.trimEnd().split('\n')).toHaveLength(20);
+    expect(server.stderr).toMatch(/ WARN .*faults.*groups \(3 of 30\).*transactions \(3 of 5\)/s);
+    expect(server.stderr).toContain(logFile);
+    expect(server.stderr).not.toContain('INFO');
+    expect(readFileSync(logFile, 'utf8')).toContain('"level":"info"');
+  } finally {
+    await server.stop('SIGTERM');
+    dir.end();
+  }
+});
+
+test.each(['info', 'debug'])(
+  '--log-level %s is refused without a file that would show it',
+  async (level) => {
+    expect(await place.run('exec', '--log-level', level, 'unused')).toMatchObject({
+      exitCode: 2,
+      stderr: expect.stringContaining('add --log-file'),
+    });
+  },
+);
+
+async function leaveUnfinishedWork(
+  brokers: string[],
+  transactionalId = 'pay',
+  partitions = [{ partition: 1, offset: '0' }],
+): Promise<void> {
   const kafka = new Kafka({ brokers, logLevel: logLevel.NOTHING });
-  const producer = kafka.producer({ transactionalId: 'pay' });
+  const producer = kafka.producer({ transactionalId });
   await producer.connect();
   const first = await producer.transaction();
-  const topics = [{ topic: 'orders', partitions: [{ partition: 1, offset: '0' }] }];
+  const topics = [{ topic: 'orders', partitions }];
   await first.sendOffsets({ consumerGroupId: 'billing', topics });
   await first.commit();
   const second = await producer.transaction();

@@ -50,7 +50,7 @@ export const EXEC_OPTIONS = {
   },
   'log-level': {
     type: 'string',
-    describe: 'level of the log that is printed after a failure (info)',
+    describe: 'debug, info, warn, error or silent; the first two need --log-file (info)',
   },
   'log-file': { type: 'string', describe: 'also append the whole log to this file' },
 } as const;

@@ -19,8 +19,8 @@ import { logLevelOf } from './start-options';
 
 /** No command has such a name, so it is recognized without `--file`. */
 const SETTINGS_FILE = /\.(ya?ml|properties)$/i;
-/** Only the end of the log is kept. */
-const MAX_LOG_LINES = 100;
+/** The report of a failure shows no more than these. */
+const MAX_WARNINGS = 20;
 /** Forwarded to the command, in addition to the stop signals. Windows does not have them. */
 const FORWARDED = ['SIGHUP', 'SIGQUIT', 'SIGUSR1', 'SIGUSR2'] as const;
 /** The exit codes of a shell. */
@@ -30,12 +30,14 @@ const NOT_FOUND = 127;
 /** `args` are the arguments after `exec`. Sets the process's exit code to the command's. */
 export async function execCommand(args: readonly string[]): Promise<void> {
   const { options, optionWords, command } = parseExec(args);
-  let log: string[] = [];
-  const appendToFile = logFileWriter(options['log-file']);
+  const logFile = options['log-file'];
+  const warnings: string[] = [];
+  const appendToFile = logFileWriter(logFile);
   const platform = nodePlatform({
-    level: logLevelOf(options['log-level'] ?? 'info'),
+    level: chooseLogLevel(options['log-level'], logFile),
     onLog: (line) => {
-      if (log.push(line) > MAX_LOG_LINES) log.shift();
+      if (/"level":"(warn|error)"/.test(line)) warnings.push(line);
+      if (warnings.length > MAX_WARNINGS) warnings.shift();
       appendToFile?.(line);
     },
     workerFile,
@@ -44,10 +46,6 @@ export async function execCommand(args: readonly string[]): Promise<void> {
   const started = await startForTests(options, platform);
   const { broker, failed, access, files, variables, duplicate } = started;
   if (broker.consoleUrl !== undefined) printError(`ottla: the console is at ${broker.consoleUrl}`);
-  // How the quorum elected its leader does not explain why a test failed.
-  log = log.filter((line) => /"level":"(warn|error)"/.test(line));
-  const ready = { level: 'info', event: 'broker is ready', address: broker.bootstrapServers };
-  log.push(JSON.stringify({ time: new Date(), ...ready }));
   let crashCode = 0;
   failed.catch((error: unknown) => {
     crashCode = reportCrash(error);
@@ -69,9 +67,21 @@ export async function execCommand(args: readonly string[]): Promise<void> {
     const user = (access && firstUser(options, access)) ?? '';
     const ca = files?.caCertificate ?? '';
     const security = access && clientProperties(access, user, broker.bootstrapServers, ca);
-    printError(await failureReport(broker, [...log], security));
+    printError(await failureReport({ broker, warnings: [...warnings], logFile, security }));
   }
   if (duplicate !== undefined && printDuplicates(duplicate) === 0) process.exitCode ||= FAILED;
+}
+
+/** Throws ExitError if nobody would see the lines of the given level. */
+function chooseLogLevel(given: string | undefined, logFile: string | undefined) {
+  const level = logLevelOf(given ?? 'info');
+  if (logFile === undefined && (given === 'info' || given === 'debug')) {
+    throw new ExitError(
+      USAGE,
+      `ottla: exec prints only warnings and errors. For --log-level ${given}, add --log-file FILE.`,
+    );
+  }
+  return level;
 }
 
 /** Finds `--help` or `--version`. Options after the user's command belong to that command. */
