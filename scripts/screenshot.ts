@@ -1,4 +1,4 @@
-/** Updates docs/console.png, the screenshot in the README: a real broker with a few records. */
+/** Updates docs/console.png for the guide to the console: a real broker with a few records. */
 import { join } from 'node:path';
 import { chromium } from 'playwright-core';
 import { startBroker } from '../src';

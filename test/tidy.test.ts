@@ -258,9 +258,9 @@ describe('the package', () => {
 });
 
 test.each(['npm ci && npm start', 'npm ci && npm test'])(
-  'the README shows `%s` right after its highlights',
+  'the README shows `%s` right after its first paragraph',
   (command) => {
-    expect(read('README.md').split('\n').slice(0, 30).join('\n')).toContain(command);
+    expect(read('README.md').split('\n').slice(0, 12).join('\n')).toContain(command);
   },
 );
 

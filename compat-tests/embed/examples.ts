@@ -1,5 +1,5 @@
 /** Runs the scripts of examples/package.json with the packed package, and tests Bun and Deno. */
-import { doesNotMatch, equal, match, ok, rejects } from 'node:assert';
+import { doesNotMatch, equal, match, rejects } from 'node:assert';
 import { createHash } from 'node:crypto';
 import { copyFileSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { delimiter, dirname, join } from 'node:path';
@@ -7,6 +7,7 @@ import { cacheDir, installOnce } from '../support/cache';
 import { confluentPython, missingConfluentKafka } from '../support/confluent-kafka';
 import { missingPostgres, startPostgres } from '../support/postgres';
 import { runOrThrow } from '../support/process';
+import { findReadmeBlock } from '../support/readme';
 import { long, type OwnBrokersSuite } from '../support/suite';
 import { missingNode, nodeProgram } from './node-versions';
 import { inCopyOf, inProject, manifestIn, QUIET_ENV, ROOT } from './project';
@@ -163,13 +164,10 @@ async function inGuide(
   }).finally(postgres.stop);
 }
 
-/** Matches the lines of the README's failure message in their order, with any numbers. */
+/** Matches the README's failure message with any numbers. */
 function readmeVerdict(): RegExp {
-  const readme = readFileSync(join(ROOT, 'README.md'), 'utf8');
-  const verdict = /^wallet loses messages.*?(?=\n```)/ms.exec(readme)?.[0];
-  ok(verdict, 'The README shows no verdict on the wallet.');
-  const pattern = verdict.replace(/[.()]/g, '\\$&').replace(/\d+/g, '\\d+');
-  return new RegExp(pattern.replace(/\n */g, '.*'), 's');
+  const verdict = findReadmeBlock('wallet loses messages').trim();
+  return new RegExp(verdict.replace(/[.()]/g, '\\$&').replace(/\d+/g, '\\d+'));
 }
 
 const GUIDE: readonly Case[] = [
@@ -223,6 +221,17 @@ export const suites: readonly OwnBrokersSuite[] = [
           writeFileSync(file, readFileSync(file, 'utf8').replace('.paid', ''));
           const broken = runScript(dir, { script: 'first-test', args: ['billing'] });
           await rejects(broken, /Tests:\s+1 failed/);
+        }),
+    },
+    {
+      name: "the test of the recipe 'first-test' also passes after another test in its file",
+      run: () =>
+        inExamples(async (dir) => {
+          const file = join(dir, 'first-test', 'billing.test.js');
+          const source = readFileSync(file, 'utf8');
+          writeFileSync(file, source + source.slice(source.indexOf('test(')));
+          const output = await runScript(dir, { script: 'first-test', args: ['billing'] });
+          match(output, /Tests:\s+2 passed/);
         }),
     },
     shop({

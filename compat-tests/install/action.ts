@@ -13,6 +13,7 @@ import { parse } from 'yaml';
 import { ROOT } from '../embed/project';
 import { COMMAND, temporaryDir } from '../support/ottla';
 import { type Finished, run, runOrThrow } from '../support/process';
+import { findReadmeBlock } from '../support/readme';
 import type { OwnBrokersSuite } from '../support/suite';
 
 type Strings = Readonly<Record<string, string>>;
@@ -24,6 +25,21 @@ interface Step extends Finished {
 }
 
 export const actionCases: OwnBrokersSuite['cases'] = [
+  {
+    name: 'the steps in the README print and get what their comments say',
+    run: () => {
+      const block = findReadmeBlock('- uses: ');
+      // Another broker may use the default port on this machine.
+      const inputs = { ...parse(block)[0].with, port: '0' };
+      return afterAction(inputs, {}, async (step) => {
+        const servers = step.variables.KAFKA_BOOTSTRAP_SERVERS ?? '';
+        const shown = block.replaceAll('localhost:9092', servers);
+        equal(/# prints: (.*)/.exec(shown)?.[1], step.stdout.trimEnd().split('\n').at(-1));
+        equal(/# gets (.*)/.exec(shown)?.[1], `KAFKA_BOOTSTRAP_SERVERS=${servers}`);
+        match(await ottla(step, 'topics', 'list'), /orders\s+6\b/);
+      });
+    },
+  },
   {
     name: 'the action leaves a broker with its topics and settings for the following steps',
     run: () => {

@@ -48,6 +48,8 @@ export async function followWithNpm(release: Rehearsal): Promise<void> {
   equal(new URL(packages['node_modules/ottla'].resolved).origin, release.npmUrl);
   match(await shell(dir, `${codeIn(readme, /^npx jest/)} --no-watchman`, env), /Tests: +1 passed/);
 
+  // The guide's first test needs no preset.
+  fs.rmSync(join(dir, 'jest.config.js'));
   const test = saveExamples(release.read('docs/guides/node.md'), 'examples/first-test', dir);
   match(await shell(dir, `npx jest --no-watchman ${test}`, env), /Tests: +1 passed/);
 }

@@ -10,6 +10,7 @@ import { neededSettings } from '../../compat-tests/support/docs';
 import { freePorts, reserve } from '../../compat-tests/support/free-port';
 import { watchForCrash } from '../../compat-tests/support/ottla';
 import { Server } from '../../compat-tests/support/process';
+import { findReadmeBlock } from '../../compat-tests/support/readme';
 import { runSuites } from '../../compat-tests/support/runner';
 import type { AnySuite, Counts, OwnBrokersSuite } from '../../compat-tests/support/suite';
 import { ROOT } from '../support/root';
@@ -285,4 +286,13 @@ describe('CI', () => {
       /== durations.*( +\d+){3} {2}first\n.*total.*\| a: FAILED b.*\n4 passed, 1 failed, 2 skipped$/s,
     );
   });
+});
+
+test("the README shows the only counts with which kafkajs's suite passes", () => {
+  const list = readFileSync(join(ROOT, 'compat-tests/kafkajs/expected.tsv'), 'utf8');
+  const tests = kafkajs.parseExpected(list, 'normal');
+  const count = (status: string) => tests.filter(({ expected }) => expected === status).length;
+  expect(findReadmeBlock('npm run compat -- kafkajs')).toContain(
+    `\n${count('passed') + count('slow')} passed, 0 failed, ${count('skipped')} skipped\n`,
+  );
 });

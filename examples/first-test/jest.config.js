@@ -1,0 +1,1 @@
+module.exports = { preset: 'ottla/jest', globals: { ottla: { resetBeforeEach: true } } };
