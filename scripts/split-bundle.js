@@ -8,25 +8,13 @@ const { build } = require('esbuild');
 const { createHash } = require('node:crypto');
 const { readFileSync } = require('node:fs');
 const { basename, relative, resolve, sep } = require('node:path');
+const { bypassMocks } = require('./bypass-mocks');
 
 /** The name of the part that has the modules which every start needs. */
 const MAIN = '';
 
-/**
- * As soon as one of several concurrent tests has ended, Jest refuses to load files for the others.
- * So the library lets Node.js load what Jest refuses. Jest's `Module` extends the real one.
- */
-const IN_JEST = `
-  if ('JEST_WORKER_ID' in process.env) require = new Proxy(require, {
-    apply(jestRequire, _, [name]) {
-      try {
-        return jestRequire(name);
-      } catch (error) {
-        if (!String(error).includes('outside of the scope of the test code')) throw error;
-        return Object.getPrototypeOf(jestRequire('node:module')).createRequire(__filename)(name);
-      }
-    },
-  });`;
+/** The library runs inside the user's tests, so it replaces its `require`. */
+const BYPASS_MOCKS = `require = (${bypassMocks})(require, __filename);`;
 
 /** A broker can run for months before it needs a part. It must not mix the code of two builds. */
 const checkBuild = (hash) => `
@@ -110,7 +98,7 @@ async function namesOfExports(paths, options) {
 function buildPart(part, bundle, inputs, exportsOf, options) {
   const { name, entry, hash, partOf, exposed, lazyParts } = bundle;
   const own = [...exposed].filter((path) => partOf.get(path) === part);
-  const start = `'use strict'; ${name === 'library' ? IN_JEST : ''}`;
+  const start = `'use strict'; ${name === 'library' && part === MAIN ? BYPASS_MOCKS : ''}`;
   const common = {
     ...options,
     outdir: undefined,
@@ -125,7 +113,7 @@ function buildPart(part, bundle, inputs, exportsOf, options) {
       // V8 compiles a function in parentheses at once. Otherwise it would parse the file twice.
       // If the part required the main file, it would get a second copy after `jest.resetModules()`.
       banner: {
-        js: `${start}module.exports = (function (modules, moduleOf, mainHash) {${checkBuild(hash)}`,
+        js: `${start}module.exports = (function (modules, moduleOf, mainHash, require) {${checkBuild(hash)}`,
       },
       footer: { js: '});' },
     });
@@ -139,7 +127,7 @@ function buildPart(part, bundle, inputs, exportsOf, options) {
     const modules = {};
     const parts = { ${loaders} };
     function moduleOf(part, path) {
-      if (modules[path] === undefined) parts[part]()(modules, moduleOf, '${hash}');
+      if (modules[path] === undefined) parts[part]()(modules, moduleOf, '${hash}', require);
       return modules[path]();
     }`;
   return build({

@@ -3,8 +3,7 @@
  * test file of this process. See docs/decisions/startup-time.md.
  */
 import type * as Fs from 'node:fs';
-import { join } from 'node:path';
-import { type Context, runInThisContext, Script } from 'node:vm';
+import type { Context, Script } from 'node:vm';
 import { ownSandbox } from './node-internals';
 
 export interface CacheOptions {
@@ -49,6 +48,7 @@ function realFs() {
  */
 export function loadWithCache(file: string, options: CacheOptions): unknown {
   if (!mayUseCaches()) return undefined;
+  const { runInThisContext } = process.getBuiltinModule('node:vm');
   // Jest runs each test file in a context of its own. The library must run there too, or its arrays
   // and errors would not be instances of the test's classes.
   const isInSandbox = runInThisContext('globalThis') !== globalThis;
@@ -68,7 +68,8 @@ function mayUseCaches(): boolean {
 
 function load(file: string, options: Loading): unknown {
   const { dir, name, sandbox, fs, canSave } = options;
-  const filename = join(dir, file);
+  const vm = process.getBuiltinModule('node:vm');
+  const filename = process.getBuiltinModule('node:path').join(dir, file);
   const { version, platform, arch } = process;
   const path = `${filename}-${name}-${version}-${platform}-${arch}.cache`;
   const cache = fs.existsSync(path) ? ifPossible(() => readCache(path, filename, fs)) : null;
@@ -79,7 +80,7 @@ function load(file: string, options: Loading): unknown {
   const hash = Buffer.from(source.subarray(-HASH_BYTES - AFTER.length, -AFTER.length));
   const isCurrent = cache?.subarray(0, HASH_BYTES).equals(hash) === true;
   // The build checks that the bundle is ASCII. So this needs no decoding and no copy on the heap.
-  const script = new Script(source.toString('latin1'), {
+  const script = new vm.Script(source.toString('latin1'), {
     filename,
     cachedData: isCurrent ? cache.subarray(HEADER_BYTES) : undefined,
   });

@@ -5,7 +5,7 @@
  */
 import { type Server, Socket, type SocketConstructorOpts } from 'node:net';
 import type * as Tls from 'node:tls';
-import { type Context, isContext } from 'node:vm';
+import type { Context } from 'node:vm';
 
 const isNode = (): boolean =>
   process.versions.bun === undefined && process.versions.deno === undefined;
@@ -155,5 +155,5 @@ export function ownSandbox(): Context | undefined {
   Reflect.defineProperty(globalThis, name, { get, configurable: true });
   Reflect.get(globalThis, name);
   Reflect.deleteProperty(globalThis, name);
-  return isContext(owner) ? owner : undefined;
+  return process.getBuiltinModule('node:vm').isContext(owner) ? owner : undefined;
 }
