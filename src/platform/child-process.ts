@@ -1,5 +1,6 @@
 /** Runs a script in another process of Node.js, and exchanges JSON messages with it. */
 import { fork } from 'node:child_process';
+import { childEnvironment, unwrapMessages } from './child-isolation';
 
 export interface Child<Message> {
   send(message: Message): void;
@@ -7,16 +8,10 @@ export interface Child<Message> {
   readonly ended: Promise<string>;
 }
 
-/** Inheriting this process's options could load mocks, wait for a debugger or start a broker. */
-export function childEnvironment(): NodeJS.ProcessEnv {
-  const { NODE_OPTIONS, ...others } = process.env;
-  // Yarn's Plug'n'Play needs NODE_OPTIONS to find packages.
-  return process.versions.pnp === undefined ? others : process.env;
-}
-
 /**
  * The child does not keep this process alive. It gets the event `disconnect` when this process or
- * thread ends, even after SIGKILL, because the operating system then closes the channel.
+ * thread ends, even after SIGKILL, because the operating system then closes the channel. It must
+ * send each message in an `Envelope`.
  */
 export function startChild<Sent extends object, Received>(
   file: string,
@@ -25,7 +20,7 @@ export function startChild<Sent extends object, Received>(
   const env = childEnvironment();
   // The child shares our standard error. A pipe would fill up while this process is blocked.
   const child = fork(file, { env, execArgv: [], stdio: ['ignore', 'ignore', 'inherit', 'ipc'] });
-  child.on('message', (message) => receive(message as Received));
+  child.on('message', unwrapMessages(receive));
   child.unref();
   // Bun has no such method, and needs none.
   child.channel?.unref?.();

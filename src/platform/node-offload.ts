@@ -5,6 +5,7 @@
  */
 import type { Worker } from 'node:worker_threads';
 import { errorMessage } from '../base/system-error';
+import { childEnvironment, unwrapMessages } from './child-isolation';
 import type { OffloadReply, OffloadRequest } from './offload-worker';
 import type { Clock, Offload, OffloadTask, Requester, Timer } from './platform';
 import { WorkerLostError } from './worker-lost-error';
@@ -108,13 +109,24 @@ class NodeOffload implements Offload {
     });
   }
 
-  #start(): Thread {
+  #createWorker(): Worker {
     const { entry, execArgv = [] } = this.#options;
     const threads: typeof import('node:worker_threads') = require('node:worker_threads');
-    const worker = new threads.Worker(entry, {
-      execArgv: [...execArgv],
-      resourceLimits: { maxYoungGenerationSizeMb: YOUNG_GENERATION_MB },
-    });
+    try {
+      return new threads.Worker(entry, {
+        env: childEnvironment(),
+        execArgv: [...execArgv],
+        resourceLimits: { maxYoungGenerationSizeMb: YOUNG_GENERATION_MB },
+      });
+    } catch (cause) {
+      // A pid limit counts threads too. Callers would blame any other error on the task's input.
+      const message = `the worker thread could not start: ${errorMessage(cause)}`;
+      throw new WorkerLostError(message, { cause });
+    }
+  }
+
+  #start(): Thread {
+    const worker = this.#createWorker();
     worker.unref();
     const thread: Thread = { worker };
     const lose = (cause: unknown): void => {
@@ -122,7 +134,10 @@ class NodeOffload implements Offload {
       void this.#end(thread, new WorkerLostError(errorMessage(cause), { cause }));
       this.#assignJobs();
     };
-    worker.on('message', (reply: OffloadReply) => this.#onReply(thread, reply));
+    worker.on(
+      'message',
+      unwrapMessages((reply: OffloadReply) => this.#onReply(thread, reply)),
+    );
     worker.on('error', lose);
     worker.on('exit', (code) => lose(new Error(`the worker exited with code ${code}`)));
     this.#threads.push(thread);

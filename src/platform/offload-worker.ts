@@ -1,6 +1,7 @@
 /** The part of offloading that runs in a worker thread or a worker process. */
-import { parentPort } from 'node:worker_threads';
+import { parentPort, Worker } from 'node:worker_threads';
 import { invariant } from '../base/invariant';
+import type { Envelope } from './child-isolation';
 import type { OffloadTask } from './platform';
 
 export interface OffloadRequest {
@@ -19,6 +20,25 @@ interface Options {
   cleanUp?(): void;
 }
 
+/**
+ * An idle process exits with its parent, because only the channel keeps it alive. A busy one would
+ * not notice, and nobody would be left to end an endless task. So a thread runs this script. On
+ * Windows, where `ppid` never changes, the system ends a child with its parent.
+ */
+const EXIT_WITH_PARENT = `
+  const parentPid = process.ppid;
+  setInterval(() => {
+    if (process.ppid !== parentPid) process.kill(process.pid, 'SIGKILL');
+  }, 500);
+  require('node:worker_threads').parentPort.postMessage('watching');`;
+
+let isServingParentProcess = false;
+
+/** Whether this is a worker process, whose parent enforces the time limit of each task. */
+export const isWorkerProcess = (): boolean => isServingParentProcess;
+
+const wrap = <Message>(message: Message): Envelope<Message> => ({ ottla: message });
+
 /** Runs the tasks that the main thread requests, one after another. */
 export function serveOffload(tasks: Tasks, { rareTasks, cleanUp }: Options = {}): void {
   const byName = new Map(tasks.map((task) => [task.name, task.work]));
@@ -34,10 +54,14 @@ export function serveOffload(tasks: Tasks, { rareTasks, cleanUp }: Options = {})
     }
   }
   if (parentPort !== null) {
-    parentPort.on('message', (request) => parentPort?.postMessage(runTask(request)));
+    parentPort.on('message', (request) => parentPort?.postMessage(wrap(runTask(request))));
     return;
   }
-  // The process exits by itself when its parent does, because only the channel keeps it alive.
-  process.on('message', (request) => process.send?.(runTask(request as OffloadRequest)));
-  process.send?.('ready');
+  isServingParentProcess = true;
+  process.on('message', (request) => process.send?.(wrap(runTask(request as OffloadRequest))));
+  const watchdog = new Worker(EXIT_WITH_PARENT, { eval: true, execArgv: [] });
+  watchdog.once('message', () => {
+    watchdog.unref();
+    process.send?.(wrap('ready'));
+  });
 }

@@ -89,6 +89,8 @@ export class WorkerPool {
       if (error instanceof WorkerCrashError) this.#largeJobs.add(job);
       else job.reject(error);
     }
+    // Under a pid limit, the next process can start only when this one is gone.
+    if (!worker.isAlive) await worker.kill();
     this.#hasSmallJob = false;
     if (worker.isAlive) this.#idleTimer = clock.setTimer(idleMs, () => void worker.kill());
     this.#schedule();

@@ -5,17 +5,22 @@ import { inlineOffload } from '../../src/platform/inline-offload';
 import { nodeClock } from '../../src/platform/node-clock';
 import { nodeOffload } from '../../src/platform/node-offload';
 import type { Offload, OffloadTask } from '../../src/platform/platform';
+import { WorkerLostError } from '../../src/platform/worker-lost-error';
 import { eventually } from '../support/eventually';
 
 /** The tasks of the worker. They are written to a file, because a worker starts from one. */
 const ENTRY = `
   const { serveOffload } = require(${JSON.stringify(require.resolve('../../src/platform/offload-worker'))});
-  const { threadId } = require('node:worker_threads');
+  const { parentPort, threadId } = require('node:worker_threads');
   serveOffload([
     { name: 'sum', work: (numbers) => numbers.reduce((sum, number) => sum + number, 0) },
     { name: 'fail', work: () => { throw new RangeError('too much'); } },
     { name: 'die', work: () => process.exit(3) },
     { name: 'wait', work: (flag) => Atomics.wait(flag, 0, 0) },
+    { name: 'sendForeign', work: () => {
+      for (const message of [{ 'watch:import': [] }, { error: 1 }, null]) parentPort.postMessage(message);
+      return 'result';
+    } },
     { name: 'thread', work: () => threadId },
   ]);
 `;
@@ -112,4 +117,13 @@ test('closing rejects running tasks', async () => {
   const outcome = expect(running).rejects.toThrow('offloading was closed');
   await worker.close();
   await outcome;
+});
+
+test('messages that other code in the thread sends are not taken for results', async () => {
+  expect(await worker.run(task('sendForeign'), null)).toBe('result');
+});
+
+test('a thread that cannot be created is not blamed on the task', async () => {
+  const offload = nodeOffload(nodeClock(), { entry: 'not a path' });
+  await expect(offload.run(SUM, [])).rejects.toThrow(WorkerLostError);
 });

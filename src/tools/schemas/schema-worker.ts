@@ -1,6 +1,6 @@
 /** Parses, compares and applies schemas in a worker process. */
 import type { Offload, OffloadTask, Requester } from '../../platform/platform';
-import { WorkerCrashError } from '../../platform/worker-lost-error';
+import { WorkerCrashError, WorkerTimeoutError } from '../../platform/worker-lost-error';
 import {
   DataError,
   type Form,
@@ -97,6 +97,9 @@ export class SchemaWorker {
   async #run<Job extends keyof Jobs>(job: Job, ...input: Parameters<Jobs[Job]>) {
     const running = this.offload.run(schemaTask, { job, input }, this.requester);
     const result = await running.catch((error: unknown) => {
+      if (error instanceof WorkerTimeoutError) {
+        return { invalid: `The schema is too complex: ${error.message}.` };
+      }
       if (!(error instanceof WorkerCrashError)) throw error;
       return { invalid: 'The schema is too complex: it needs too much memory.' };
     });

@@ -87,6 +87,14 @@ test('if the child dies, failed rejects, and so do the helpers', async () => {
   await expect(starting).rejects.toThrow('got SIGKILL');
 });
 
+test('a message that other code in the child sends does not hide its death', async () => {
+  const broker = await startBroker({ process: true });
+  for (const message of [{ 'watch:require': [] }, 'text', null])
+    lastChild().emit('message', message);
+  lastChild().kill('SIGKILL');
+  await expect(broker.failed).rejects.toThrow('got SIGKILL');
+});
+
 test('the child ignores Ctrl-C, and the options that this process got', async () => {
   process.env.NODE_OPTIONS = '--require ./does-not-exist';
   const broker = await startBroker({ process: true, control: true }).finally(() => {

@@ -3,7 +3,7 @@
 import { OperatorError } from '../../../src/base/operator-error';
 import { parseCondition } from '../../../src/base/record-filter';
 import type { Clock, OffloadTask, Requester } from '../../../src/platform/platform';
-import { WorkerCrashError } from '../../../src/platform/worker-lost-error';
+import { WorkerCrashError, WorkerTimeoutError } from '../../../src/platform/worker-lost-error';
 import { buildBatch, type RecordIn } from '../../../src/protocol/records/builder';
 import { parseFormatChoice } from '../../../src/tools/admin/browse/formats/formats';
 import { type Reader, runScanTask } from '../../../src/tools/admin/browse/read';
@@ -41,7 +41,13 @@ interface Query {
 }
 
 function setUp() {
-  const state = { nowMs: 0, isDown: false, crashes: false, paths: [] as string[], offloaded: 0 };
+  const state = {
+    nowMs: 0,
+    isDown: false,
+    workerError: undefined as Error | undefined,
+    paths: [] as string[],
+    offloaded: 0,
+  };
   const registry = new RegistryClient(async (_method, path) => {
     state.paths.push(path);
     if (state.isDown) throw new OperatorError('Cannot reach the schema registry.');
@@ -60,7 +66,7 @@ function setUp() {
   const offload = {
     async run(task: OffloadTask<unknown, unknown>, input: unknown, requester?: Requester) {
       state.offloaded += 1;
-      if (state.crashes && requester !== undefined) throw new WorkerCrashError('full');
+      if (state.workerError && requester !== undefined) throw state.workerError;
       return task.work(input);
     },
   };
@@ -180,14 +186,20 @@ test('records whose decoding exceeds the time limit are listed as bytes', async 
   });
 });
 
-test('records whose decoding exceeds the memory limit are listed as bytes', async () => {
-  const { state, scan } = setUp();
-  state.crashes = true;
-  expect((await scan([{ value: order(0) }])).rows[0]?.value).toMatchObject({
-    encoding: 'bytes',
-    decodeError: expect.stringContaining('too much memory'),
-  });
-});
+test.each([
+  { error: new WorkerCrashError(), problem: 'too much memory' },
+  { error: new WorkerTimeoutError(), problem: 'too long' },
+])(
+  'records whose worker process takes $problem are listed as bytes',
+  async ({ error, problem }) => {
+    const { state, scan } = setUp();
+    state.workerError = error;
+    expect((await scan([{ value: order(0) }])).rows[0]?.value).toMatchObject({
+      encoding: 'bytes',
+      decodeError: expect.stringContaining(problem),
+    });
+  },
+);
 
 test('a small record that decodes to more than 4 MiB stays bytes', async () => {
   // An array of 8,192 symbols.

@@ -1,7 +1,7 @@
 /** Small schemas and records that would fill the stack, the memory or the event loop. */
 import { inlineOffload } from '../../../src/platform/inline-offload';
 import { nodeClock } from '../../../src/platform/node-clock';
-import { WorkerCrashError } from '../../../src/platform/worker-lost-error';
+import { WorkerCrashError, WorkerTimeoutError } from '../../../src/platform/worker-lost-error';
 import { RegistryClient } from '../../../src/tools/schemas/client';
 import type { SchemaType } from '../../../src/tools/schemas/formats/format';
 import { withTimeLimit } from '../../../src/tools/schemas/formats/jobs';
@@ -40,6 +40,12 @@ test('a worker without memory rejects the schema, and ends the decoding', async 
   const refused = { problem: expect.stringContaining('too much memory') };
   expect(await codecOf('int', { ...offload, run }).decode(frames)).toEqual([refused, refused]);
   expect(run).toHaveBeenCalledTimes(1);
+});
+
+test('a worker that runs out of time rejects the schema', async () => {
+  const run = () => Promise.reject(new WorkerTimeoutError('it took 10 seconds'));
+  const printing = new SchemaWorker({ ...offload, run }).print(source('int'), 'stored');
+  await expect(printing).rejects.toThrow('The schema is too complex: it took 10 seconds.');
 });
 
 test('a schema with too many references is rejected', async () => {

@@ -4,7 +4,7 @@ import { Mutex } from '../../../base/mutex';
 import { nextTurn } from '../../../base/next-turn';
 import type { Field } from '../../../base/record-filter';
 import type { Offload, OffloadTask } from '../../../platform/platform';
-import { WorkerCrashError } from '../../../platform/worker-lost-error';
+import { WorkerCrashError, WorkerTimeoutError } from '../../../platform/worker-lost-error';
 import { DescribeProducers } from '../../../protocol/apis/describe-producers';
 import { Fetch } from '../../../protocol/apis/fetch';
 import * as batch from '../../../protocol/records/batch';
@@ -98,10 +98,11 @@ async function runOnce<Input extends Batches, Output>(
 }
 
 const TOO_LARGE = { problem: 'Decoding this record and its neighbours needs too much memory.' };
+const TOO_SLOW = { problem: 'Decoding this record and its neighbours took too long.' };
 
 /**
- * A task with schemas runs in a worker process, because a schema can need any amount of memory. If
- * it needs too much, a worker thread runs the task again and leaves the records undecoded.
+ * A task with schemas runs in a worker process, because a schema can need any amount of memory or
+ * time. If it needs too much, a worker thread runs the task again and leaves the records undecoded.
  */
 async function runOffloaded<Input extends Batches, Output>(
   offload: Offload,
@@ -113,8 +114,9 @@ async function runOffloaded<Input extends Batches, Output>(
   try {
     return await offload.run(task, input, { client: 'scans' });
   } catch (error) {
-    if (!(error instanceof WorkerCrashError)) throw error;
-    const known = new Map(schemas.map(([id]) => [id, TOO_LARGE]));
+    const isTooSlow = error instanceof WorkerTimeoutError;
+    if (!isTooSlow && !(error instanceof WorkerCrashError)) throw error;
+    const known = new Map(schemas.map(([id]) => [id, isTooSlow ? TOO_SLOW : TOO_LARGE]));
     return offload.run(task, { ...input, schemas: { known, mayFetch: [] } });
   }
 }

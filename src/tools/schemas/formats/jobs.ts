@@ -7,6 +7,8 @@ import { createContext, Script } from 'node:vm';
 import { NotJsonError } from '../../../base/json-tokens';
 import { errorMessage, systemErrorCode } from '../../../base/system-error';
 import type { ValueType } from '../../../base/value-types';
+import { isWorkerProcess } from '../../../platform/offload-worker';
+import { TASK_TIME_LIMIT_MS } from '../../../platform/worker-lost-error';
 import {
   DataError,
   type Form,
@@ -19,8 +21,6 @@ import {
 } from './format';
 import { parseJson, printJson } from './json';
 
-/** Ordinary schemas need milliseconds. The limit leaves room for a very busy machine. */
-const TIME_LIMIT_MS = 10_000;
 /** Limits the total source length of cached schemas. Parsed, they take far more memory. */
 const MAX_CACHED_LENGTH = 512 * 1024;
 /** The event loop must be able to take the result of one job at once. */
@@ -46,18 +46,21 @@ const context = createContext();
 
 /**
  * V8 interrupts the code wherever it is, also inside a regular expression. Throws a SchemaError
- * then, and if the stack overflows or a string gets too long.
+ * then, and if the stack overflows or a string gets too long. A worker process needs no
+ * interruption, because its parent kills it.
  */
 export function withTimeLimit<Result>(work: () => Result): Result {
   try {
-    return call.runInContext(Object.assign(context, { work }), { timeout: TIME_LIMIT_MS });
+    // V8's timeout counts elapsed time, so it also expires on a busy or paused machine.
+    if (isWorkerProcess()) return work();
+    return call.runInContext(Object.assign(context, { work }), { timeout: TASK_TIME_LIMIT_MS });
   } catch (error) {
     const isLate = systemErrorCode(error) === 'ERR_SCRIPT_EXECUTION_TIMEOUT';
     if (!isLate && (error as Error).name !== 'RangeError') throw error;
     // An interrupted schema may be left in any state.
     cache.clear();
     cachedLength = 0;
-    const reason = isLate ? `it took ${TIME_LIMIT_MS / 1000} seconds` : errorMessage(error);
+    const reason = isLate ? `it took ${TASK_TIME_LIMIT_MS / 1000} seconds` : errorMessage(error);
     throw new SchemaError(`The schema is too complex: ${reason}.`);
   }
 }
