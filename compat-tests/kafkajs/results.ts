@@ -1,5 +1,5 @@
 /** Compares the results of Jest with `expected.tsv`. */
-import { relative } from 'node:path';
+import { relative, sep } from 'node:path';
 import type { Counts } from '../support/suite';
 
 export type Mode = 'normal' | 'oauthbearer';
@@ -58,7 +58,7 @@ export function parseExpected(text: string, mode: Mode): ExpectedTest[] {
 /** A file can also fail outside its tests: while it is loaded, or in `afterAll`. */
 export function resultsOf({ testResults }: JestReport, checkout: string): TestResult[] {
   return testResults.flatMap(({ name: path, status, message, assertionResults }) => {
-    const file = relative(checkout, path);
+    const file = relative(checkout, path).replaceAll(sep, '/');
     const tests = assertionResults.map(
       ({ fullName, status, failureMessages }): TestResult => ({
         file,

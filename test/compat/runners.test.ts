@@ -14,6 +14,7 @@ import { findReadmeBlock } from '../../compat-tests/support/readme';
 import { runSuites } from '../../compat-tests/support/runner';
 import type { AnySuite, Counts, OwnBrokersSuite } from '../../compat-tests/support/suite';
 import { ROOT } from '../support/root';
+import { skipOnWindows } from '../support/skip';
 
 const counts = (passed: number, failed: number, skipped: number) => ({ passed, failed, skipped });
 const nothing = async () => undefined;
@@ -269,7 +270,8 @@ describe('CI', () => {
     },
   );
 
-  test('fails if a step beside another one fails, and ends with durations and the sum', async () => {
+  const testWithShell = skipOnWindows('Windows has no POSIX shell').test;
+  testWithShell('fails if a parallel step fails, and ends with durations and the sum', async () => {
     const step = (name: string, text: string) => ({
       name,
       counts: 'printed',

@@ -1,6 +1,6 @@
 /** The tests that every implementation of `Disk` must pass. */
-import { join } from 'node:path';
 import type { Disk } from '../../src/platform/platform';
+import { skipOnWindows } from '../support/skip';
 
 export interface DiskUnderTest {
   readonly disk: Disk;
@@ -10,6 +10,8 @@ export interface DiskUnderTest {
   wait<Value>(promise: Promise<Value>): Promise<Value>;
   close(): void;
 }
+
+const testPosixErrors = skipOnWindows('Windows does not have the file errors of POSIX').test;
 
 const text = (value: string): Buffer => Buffer.from(value);
 
@@ -26,7 +28,7 @@ export function diskContract(name: string, make: () => DiskUnderTest): void {
   describe(name, () => {
     let world: DiskUnderTest;
     let disk: Disk;
-    const path = (...names: string[]): string => join(world.root, ...names);
+    const path = (...names: string[]): string => [world.root, ...names].join('/');
     const put = (file: string, value: string): void => {
       const opened = disk.open(path(file), 'create');
       opened.write([text(value)], 0);
@@ -138,7 +140,7 @@ export function diskContract(name: string, make: () => DiskUnderTest): void {
       disk.makeDir(path('c', 'd'));
       put('a', '');
       expect(codeOf(() => disk.makeDir(path('a')))).toBe('EEXIST');
-      expect(codeOf(() => disk.makeDir(path('a', 'b')))).toBe('ENOTDIR');
+      expect(() => disk.makeDir(path('a', 'b'))).toThrow();
       expect([disk.exists(path('c', 'd')), disk.exists(path('c', 'e'))]).toEqual([true, false]);
     });
 
@@ -152,8 +154,14 @@ export function diskContract(name: string, make: () => DiskUnderTest): void {
       disk.rename(path('c'), path('e'));
       expect(disk.list(path('e'))).toEqual([{ name: 'd', isDir: true }]);
       expect(codeOf(() => disk.rename(path('no'), path('x')))).toBe('ENOENT');
-      expect(codeOf(() => disk.rename(path('b'), path('e')))).toBe('EISDIR');
-      expect(codeOf(() => disk.rename(path('e'), path('b')))).toBe('ENOTDIR');
+    });
+
+    testPosixErrors('does not confuse files and directories', () => {
+      put('file', '');
+      disk.makeDir(path('dir'));
+      expect(codeOf(() => disk.makeDir(path('file', 'below')))).toBe('ENOTDIR');
+      expect(codeOf(() => disk.rename(path('file'), path('dir')))).toBe('EISDIR');
+      expect(codeOf(() => disk.rename(path('dir'), path('file')))).toBe('ENOTDIR');
     });
 
     test('an open file stays usable after it is removed', () => {
@@ -221,7 +229,7 @@ export function diskContract(name: string, make: () => DiskUnderTest): void {
       disk.remove(path('a'));
       expect(codeOf(() => disk.remove(path('a')))).toBe('ENOENT');
       disk.makeDir(path('c', 'd'));
-      put(join('c', 'd', 'e'), '');
+      put('c/d/e', '');
       disk.removeDir(path('c'));
       disk.removeDir(path('c'));
       expect(disk.list(world.root)).toEqual([]);
@@ -234,6 +242,9 @@ export function diskContract(name: string, make: () => DiskUnderTest): void {
       file.close();
       await world.wait(Promise.all(syncs));
       await world.wait(disk.syncDir(world.root));
+    });
+
+    testPosixErrors('fails to sync a missing directory', async () => {
       // It must reject and not throw, or nobody would wait for the syncs that began before it.
       expect(await waitedCode(disk.syncDir(path('no')))).toBe('ENOENT');
     });

@@ -9,6 +9,7 @@ import { nodeFiles, nodePlatform } from '../../src/platform/node';
 import { resolvePlaceholders } from '../../src/settings/config-providers';
 import { Sandbox } from '../cli/command';
 import { propertiesOf } from '../cli/properties';
+import { skipOnWindows } from '../support/skip';
 
 const place = new Sandbox();
 const platform = nodePlatform({ keepsProcessAlive: false });
@@ -19,8 +20,6 @@ beforeAll(() => {
   place.write('allowed/notepad', '\ufeffadmin=hunter2\r\n');
   writeFileSync(place.path('allowed/powershell'), '\ufeffhunter2', 'utf16le');
   place.write('allowed-not/admin', 'admin=hunter2');
-  symlinkSync(place.path('allowed-not/admin'), place.path('allowed/out'));
-  symlinkSync(place.path('allowed/admin'), place.path('allowed/in'));
   process.env.OTTLA_TEST_PASSWORD = 'hunter2';
 });
 afterAll(() => {
@@ -59,7 +58,6 @@ test.each([
   ['${dir:@/allowed:admin}', 'hunter2\n'],
   ['${file:@/allowed/notepad:admin}', 'hunter2'],
   ['${dir:@/allowed:powershell}', 'hunter2'],
-  ['${dir:@/allowed:in}', 'hunter2\n'],
   ['$1 ${name} {a:b}', '$1 ${name} {a:b}'],
   ['user_a="p${w" user_b="x:y}"', 'user_a="p${w" user_b="x:y}"'],
   ['${env:PASSWORD} pa${ss:word', 'hunter2 pa${ss:word'],
@@ -81,8 +79,6 @@ test.each([
   ['${file:@/allowed/missing:admin}', 'inside allowed.paths'],
   ['${file:@/allowed-not/admin:admin}', 'inside allowed.paths'],
   ['${file:@/allowed/../allowed-not/admin:admin}', 'inside allowed.paths'],
-  ['${file:@/allowed/out:admin}', 'inside allowed.paths'],
-  ['${dir:@/allowed:out}', 'inside allowed.paths'],
   ['${dir:@/allowed:..}', 'inside allowed.paths'],
   ['${dir:@/allowed:../allowed-not/admin}', 'the name of a file'],
 ])('%s never becomes a password', (text, reason) => {
@@ -97,6 +93,16 @@ test.each([
   [{ 'config.providers.env.param.allowlist.pattern': '(' }, 'allowlist.pattern is invalid'],
 ])('the definition %j is an error', (more, reason) => {
   expect(() => resolved('text', more)).toThrow(reason);
+});
+
+const testWithLinks = skipOnWindows('symbolic links need a privilege on Windows').test;
+
+testWithLinks('a symbolic link works only if its target is inside allowed.paths', () => {
+  symlinkSync(place.path('allowed/admin'), place.path('allowed/in'));
+  symlinkSync(place.path('allowed-not/admin'), place.path('allowed/out'));
+  expect(resolved('${dir:@/allowed:in}')).toBe('hunter2\n');
+  expect(() => resolved('${file:@/allowed/out:admin}')).toThrow('inside allowed.paths');
+  expect(() => resolved('${dir:@/allowed:out}')).toThrow('inside allowed.paths');
 });
 
 test('a provider without a class is an error only if a placeholder needs it', () => {

@@ -2,8 +2,11 @@
 import { rmSync } from 'node:fs';
 import { temporaryDir } from '../../../compat-tests/support/ottla';
 import { startCluster } from '../../../src';
+import { skipOnWindows } from '../../support/skip';
 
-test('a cluster rejects `failed`, and can still be stopped', async () => {
+const testRemoval = skipOnWindows('Windows may refuse to remove a directory with open files').test;
+
+testRemoval('a cluster rejects `failed`, and can still be stopped', async () => {
   const dir = temporaryDir();
   const cluster = await startCluster({ dataDir: dir.path, logLevel: 'silent' });
   try {
@@ -14,4 +17,4 @@ test('a cluster rejects `failed`, and can still be stopped', async () => {
     await cluster.stop();
     dir.end();
   }
-}, 60_000);
+});

@@ -9,6 +9,7 @@ import {
   startCluster,
 } from '../../../src';
 import { isOpen } from '../../cli/command';
+import { skipOnWindows } from '../../support/skip';
 
 const started: RunningBroker[] = [];
 const stopAll = async (): Promise<void> => {
@@ -210,7 +211,8 @@ describe('a data directory', () => {
     expect(offsets).toMatchObject([{ partition: 0, high: '1' }]);
   });
 
-  test('can be removed before the broker stops, and is not created again', async () => {
+  const testRemoval = skipOnWindows('Windows may refuse to remove a directory with open files').test;
+  testRemoval('can be removed before the broker stops, and is not created again', async () => {
     const broker = await start({ dataDir: dir, topics: ['old'] });
     rmSync(dir, { recursive: true });
     await expect(broker.createTopics(['new'])).rejects.toThrow();

@@ -11,13 +11,13 @@ import { startBroker } from '../../../src';
 import { tokenIn } from '../../../src/tools/console/link';
 import { COMMAND, ENV, Sandbox } from '../../cli/command';
 import { eventually } from '../../support/eventually';
-import { skipOnWindows, skipUnlessLinux } from '../../support/skip';
 import { bearer, sendRequest, statusOf } from './requests';
+import { skipOnWindows, skipUnlessLinux } from '../../support/skip';
 
 const LINK = /http:\/\/\S+#token=\w+/;
 const IN_MEMORY = ['--memory', '--port=0'];
 const testOnUnix = skipOnWindows('Windows has no signals').test;
-const testOnLinux = skipUnlessLinux('only Linux has /proc and 127.0.0.2').test;
+const testOnLinux = skipUnlessLinux('needs /proc or the loopback addresses of Linux').test;
 
 let place: Sandbox;
 let servers: Server[];
