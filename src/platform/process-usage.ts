@@ -2,6 +2,7 @@
 import * as fs from 'node:fs';
 import { monitorEventLoopDelay, performance } from 'node:perf_hooks';
 import { promisify } from 'node:util';
+import { getHeapStatistics } from 'node:v8';
 import { systemErrorCode } from '../base/system-error';
 
 /** Totals count from process startup. Undefined means that the system does not report a value. */
@@ -9,7 +10,7 @@ export interface ProcessUsage {
   /** Milliseconds since 1970. */
   readonly startedAtMs: number;
   readonly cpuMs: number;
-  readonly residentBytes: number;
+  readonly residentBytes: number | undefined;
   readonly heapBytes: number;
   /** How long the event loop has waited for events, and how long it has worked. */
   readonly idleMs: number;
@@ -36,7 +37,9 @@ export class ProcessMonitor {
   }
 
   async read(): Promise<ProcessUsage> {
-    const [openDescriptors, io] = await Promise.all([
+    const [residentBytes, openDescriptors, io] = await Promise.all([
+      // On Linux, Node.js reads this from /proc too.
+      readIfAvailable(async () => process.memoryUsage.rss()),
       onLinux(countDescriptors),
       onLinux(() => readFile('/proc/self/io', 'latin1')),
     ]);
@@ -48,13 +51,12 @@ export class ProcessMonitor {
     const loopDelayMs = Math.max(0, this.#delays.percentile(99) / 1e6 - RESOLUTION_MS);
     this.#delays.reset();
     const { user, system } = process.cpuUsage();
-    const { rss, heapUsed } = process.memoryUsage();
     const { idle, active } = performance.eventLoopUtilization();
     return {
       startedAtMs: performance.timeOrigin,
       cpuMs: (user + system) / 1000,
-      residentBytes: rss,
-      heapBytes: heapUsed,
+      residentBytes,
+      heapBytes: getHeapStatistics().used_heap_size,
       idleMs: idle,
       activeMs: active,
       loopDelayMs,
@@ -77,9 +79,12 @@ async function countDescriptors(): Promise<number> {
   return count;
 }
 
-/** Undefined also if a sandbox hides the file, or if no descriptor is left to read it. */
 async function onLinux<Value>(read: () => Promise<Value>): Promise<Value | undefined> {
-  if (process.platform !== 'linux') return undefined;
+  return process.platform === 'linux' ? readIfAvailable(read) : undefined;
+}
+
+/** Returns undefined if a sandbox hides the file, or if no descriptor is left to read it. */
+async function readIfAvailable<Value>(read: () => Promise<Value>): Promise<Value | undefined> {
   try {
     return await read();
   } catch (error) {
