@@ -2,6 +2,12 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import type { KafkaNode } from '../../src/broker/node';
 
+/** Windows has no SIGTERM. */
+const TERMINATE: { signal: NodeJS.Signals; exitCode: number } =
+  process.platform === 'win32'
+    ? { signal: 'SIGBREAK', exitCode: 149 }
+    : { signal: 'SIGTERM', exitCode: 143 };
+
 let signals: typeof import('../../src/cli/shared/signals');
 let exits: (number | undefined)[];
 beforeEach(() => {
@@ -17,7 +23,7 @@ beforeEach(() => {
 afterEach(() => {
   jest.restoreAllMocks();
   jest.useRealTimers();
-  process.removeAllListeners('SIGTERM').removeAllListeners('SIGINT');
+  process.removeAllListeners(TERMINATE.signal).removeAllListeners('SIGINT');
 });
 
 /** A node that stops when the test calls `stopped`. */
@@ -32,9 +38,9 @@ function slowNode() {
 describe('a signal during startup', () => {
   test('ends the process after a timeout if the start does not finish', () => {
     signals.stopOnSignals();
-    process.emit('SIGTERM');
+    process.emit(TERMINATE.signal);
     jest.advanceTimersByTime(60_000);
-    expect(exits).toEqual([143]);
+    expect(exits).toEqual([TERMINATE.exitCode]);
   });
 
   test('is the same as the end of standard input, with which a cluster stops its nodes', () => {
@@ -45,7 +51,7 @@ describe('a signal during startup', () => {
 
   test('stops the node cleanly if the start finishes, without a timeout', async () => {
     const starting = signals.stopOnSignals();
-    process.emit('SIGTERM');
+    process.emit(TERMINATE.signal);
     const { broker, stopped } = slowNode();
     starting.onNodeStarted(broker);
     jest.advanceTimersByTime(60_000);
@@ -83,7 +89,7 @@ describe('after the first signal', () => {
 
   test.each([
     ['a later one', 'SIGINT', 60_000, 130],
-    ['another one', 'SIGTERM', 0, 143],
+    ['another one', TERMINATE.signal, 0, TERMINATE.exitCode],
   ] as const)('%s ends the process', (_what, signal, laterMs, exitCode) => {
     jest.advanceTimersByTime(laterMs);
     process.emit(signal);

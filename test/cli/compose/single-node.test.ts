@@ -272,13 +272,14 @@ describe('mounted files', () => {
     '%s gives settings, but neither it nor a volume gives the data directory',
     async (path, fields) => {
       place.file(
-        `num.partitions=7\nlog.dirs=${place.path('real')}\nmetadata.log.dir=/data`,
+        `num.partitions=7\nlog.dirs=/not-for-data\nmetadata.log.dir=/data`,
         'a.properties',
       );
       const volumes = [`./a.properties:${path}`, './real:/data', './real:/var/lib/kafka/data'];
       const { properties } = await place.singleNode(withKafka({ volumes, ...fields }));
       expect(properties.get('num.partitions')).toBe('7');
       expect([...properties.values()].join()).not.toContain(place.path('real'));
+      expect([...properties.values()].join()).not.toContain('not-for-data');
       expect(properties.has('metadata.log.dir')).toBe(false);
     },
   );

@@ -10,6 +10,7 @@ import {
   readRole,
 } from '../../../src/cli/container/zookeeper/role';
 import { silentLogger } from '../../../src/platform/logger';
+import { skipOnWindows } from '../../support/skip';
 
 test.each([
   [{ ZOOKEEPER_CLIENT_PORT: '2181', KAFKA_OPTS: '-Dx=y' }, true],
@@ -96,7 +97,7 @@ test('if its directory is unusable, the metadata goes where people mount no volu
   expect(dirname(dataDirOf(role, silentLogger))).toBe(tmpdir());
 });
 
-test.each([
+skipOnWindows('volumes have POSIX paths').test.each([
   ['/data', [], '/var/lib/zookeeper/data/ottla'],
   [__dirname, [__dirname], `${__dirname}/ottla`],
   [`${__filename}/data`, [__dirname], '/var/lib/zookeeper/data/ottla-zookeeper'],
