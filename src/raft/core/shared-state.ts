@@ -277,8 +277,16 @@ export function appendControlRecords(
   return baseOffset + records.length - 1;
 }
 
-/** Between one and two election timeouts, so that elections rarely start at the same time. */
+/**
+ * Between one and two election timeouts, so that elections rarely start at the same time. A timeout
+ * below the maximum backoff doubles with each epoch that had no leader. Otherwise no election could
+ * succeed on a disk that needs longer than the timeout to save the votes.
+ */
 export const randomElectionTimeoutMs = (core: Core): number => {
-  const { electionTimeoutMs } = core.settings;
-  return electionTimeoutMs + (electionTimeoutMs > 0 ? core.below(electionTimeoutMs) : 0);
+  const { electionTimeoutMs, electionBackoffMaxMs } = core.settings;
+  if (electionTimeoutMs === 0) return 0;
+  const epochsWithoutLeader = core.state.epoch - core.log.end.epoch;
+  const backoffMs = Math.min(electionTimeoutMs * 2 ** epochsWithoutLeader, electionBackoffMaxMs);
+  const timeoutMs = Math.max(electionTimeoutMs, backoffMs);
+  return timeoutMs + core.below(timeoutMs);
 };
