@@ -24,8 +24,8 @@ const PROJECT = ['src', 'web', 'test', 'compat-tests', 'bench', 'scripts', 'docs
 
 const read = (path: string): string => readFileSync(join(ROOT, path), 'utf8');
 
-/** Directories that builds, brokers and package managers create. */
-const NO_SOURCES = new Set(['node_modules', 'dist', 'target', 'ottla-data', '.venv']);
+/** What builds, brokers, package managers and the Finder of macOS create. */
+const NO_SOURCES = new Set(['node_modules', 'dist', 'target', 'ottla-data', '.venv', '.DS_Store']);
 
 /** Returns the paths of all files in a directory of the project, with forward slashes. */
 function filesBelow(dir: string): string[] {

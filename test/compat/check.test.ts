@@ -1,9 +1,10 @@
 /** `npm run check` finds the changed files, and picks their tests. */
-import { execFileSync } from 'node:child_process';
+import { execFileSync, spawnSync } from 'node:child_process';
 import { existsSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { ROOT } from '../support/root';
+import { skipIf } from '../support/skip';
 
 const TABLE = require('../../scripts/check-table') as Readonly<Record<string, string>>;
 const { changedFiles, defaultBase, rowsOf, stepsOf } = require('../../scripts/check') as {
@@ -50,9 +51,9 @@ test.each(['src/new/a.ts', 'src/groups/a.ts', 'compat-tests/new/suite.ts', 'Dock
 
 test('the table has a row for every module, and for every directory of compat-tests', () => {
   const paths = ['src', 'compat-tests'].flatMap((dir) =>
-    readdirSync(join(ROOT, dir), { withFileTypes: true }).map(
-      (entry) => `${dir}/${entry.name}${entry.isDirectory() ? '/' : ''}`,
-    ),
+    readdirSync(join(ROOT, dir), { withFileTypes: true })
+      .filter(({ name }) => name !== '.DS_Store')
+      .map((entry) => `${dir}/${entry.name}${entry.isDirectory() ? '/' : ''}`),
   );
   expect(() => rowsOf(paths)).not.toThrow();
 });
@@ -70,7 +71,10 @@ test('each test directory in the table has a slow test', () => {
   expect([...TEST_DIRS].filter((dir) => !hasSlowTest(dir))).toEqual([]);
 });
 
-test('changes are the commits, edits and new files of this branch, but not those of its base', () => {
+const hasGit = spawnSync('git', ['--version']).status === 0;
+const testWithGit = skipIf(!hasGit, 'Git is not installed').test;
+
+testWithGit('changes are the commits, edits and new files of this branch, not of its base', () => {
   const cwd = mkdtempSync(join(tmpdir(), 'ottla-check-'));
   const identity = [
     '-c',

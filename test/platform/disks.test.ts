@@ -5,10 +5,10 @@ import { silentLogger } from '../../src/platform/logger';
 import { memoryDisk } from '../../src/platform/memory-disk';
 import { nodeDisk } from '../../src/platform/node-disk';
 import { Machine } from '../simulation/engine/machine';
+import { skipWithoutProc } from '../support/skip';
 import { WindowsMachine } from '../support/windows-machine';
 import { TestWorld } from '../support/world';
 import { diskContract } from './disk-contract';
-import { skipWithoutProc } from '../support/skip';
 
 // The code for Windows works on every system, but Windows needs it.
 for (const isWindows of process.platform === 'win32' ? [true] : [false, true]) {

@@ -34,7 +34,9 @@ function goldenFrames(file: string): readonly Golden[] {
     });
 }
 
-describe.each(readdirSync(DIR))('frames between an Apache Kafka node and %s', (file) => {
+const files = readdirSync(DIR).filter((name) => name.endsWith('.txt'));
+
+describe.each(files)('frames between an Apache Kafka node and %s', (file) => {
   const frames = goldenFrames(file);
   const rows = frames.map(
     (golden) => [golden.side, golden.api.name, golden.version, golden] as const,

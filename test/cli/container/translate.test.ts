@@ -1,5 +1,6 @@
+import dns from 'node:dns/promises';
 import { mkdirSync, writeFileSync } from 'node:fs';
-import { hostname } from 'node:os';
+import { isIP } from 'node:net';
 import { dirname } from 'node:path';
 import { planOf, toSettings } from '../../../src/broker/plan/node-plan';
 import { warnOfBitnamiPort, warnOfClosedPorts } from '../../../src/cli/container/closed-ports';
@@ -15,6 +16,7 @@ type Variables = NodeJS.ProcessEnv;
 
 const place = new Sandbox();
 afterAll(() => place.end());
+afterEach(() => jest.restoreAllMocks());
 
 let warnings: object[] = [];
 const log = createLogger((_level, event, fields) => warnings.push({ event, ...fields }));
@@ -123,12 +125,15 @@ test('a warning names the stray variables, and the port that bitnami/kafka would
 });
 
 test.each([
-  [`${hostname()}:9093`, 1],
-  [`${hostname()}:9092`, 0],
+  ['this-machine:9093', 1],
+  ['this-machine:9092', 0],
   // Docker may publish the port under this number.
   ['localhost:9093', 0],
   ['192.0.2.99:9093', 0],
 ])('a node on port 9092 that advertises %s gets %d warnings', async (address, count) => {
+  // The real name of a machine may not resolve, which is common on macOS.
+  const lookup = async (host: string) => [{ address: isIP(host) ? host : '127.0.0.1' }];
+  jest.spyOn(dns, 'lookup').mockImplementation(lookup as never);
   const settings = read({ KAFKA_CFG_ADVERTISED_LISTENERS: `PLAINTEXT://${address}` });
   await warnOfClosedPorts(planOf(new Map(Object.entries(settings))), log);
   expect(warnings).toMatchObject(Array(count).fill({ advertised: address, listensOn: 9092 }));

@@ -211,7 +211,9 @@ describe('a data directory', () => {
     expect(offsets).toMatchObject([{ partition: 0, high: '1' }]);
   });
 
-  const testRemoval = skipOnWindows('Windows may refuse to remove a directory with open files').test;
+  const testRemoval = skipOnWindows(
+    'Windows may refuse to remove a directory with open files',
+  ).test;
   testRemoval('can be removed before the broker stops, and is not created again', async () => {
     const broker = await start({ dataDir: dir, topics: ['old'] });
     rmSync(dir, { recursive: true });

@@ -11,8 +11,8 @@ import { startBroker } from '../../../src';
 import { tokenIn } from '../../../src/tools/console/link';
 import { COMMAND, ENV, Sandbox } from '../../cli/command';
 import { eventually } from '../../support/eventually';
-import { bearer, sendRequest, statusOf } from './requests';
 import { skipOnWindows, skipUnlessLinux } from '../../support/skip';
+import { bearer, sendRequest, statusOf } from './requests';
 
 const LINK = /http:\/\/\S+#token=\w+/;
 const IN_MEMORY = ['--memory', '--port=0'];
