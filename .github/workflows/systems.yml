@@ -1,5 +1,5 @@
 # Installs the packed package and the archive on Linux, macOS and Windows and uses them there.
-# `npm test` sends signals and reads /proc, so it runs only on Linux. checks.yml has the other checks.
+# portability.yml runs `npm test` on macOS and Windows. checks.yml has the other checks.
 name: systems
 
 on:
