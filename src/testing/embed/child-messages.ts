@@ -1,4 +1,5 @@
 /** The IPC messages between `broker-in-child.ts` and its child, `runners/broker-process.ts`. */
+import type { Envelope } from '../../platform/child-isolation';
 
 export type ToChild =
   | { readonly type: 'start'; readonly options: object; readonly sendsLog: boolean }
@@ -12,6 +13,8 @@ export type FromChild =
   | { readonly type: 'failed'; readonly error: SentError }
   /** The last message. It has an error if startup or shutdown failed. */
   | { readonly type: 'ending'; readonly error?: SentError };
+
+export type ChildEnvelope = Envelope<FromChild>;
 
 export interface StartedFields {
   readonly controlUrl: string | undefined;

@@ -1,7 +1,6 @@
 /** The entry point of the child process of `startBroker({ process: true })`. */
 import { type RunningBroker, startBroker } from '../../index';
-import type { Envelope } from '../../platform/child-isolation';
-import type { FromChild, SentError, ToChild } from '../embed/child-messages';
+import type { ChildEnvelope, FromChild, SentError, ToChild } from '../embed/child-messages';
 
 let broker: RunningBroker | undefined;
 
@@ -32,7 +31,7 @@ async function handleMessage(message: ToChild): Promise<void> {
 
 /** This fails only if the parent is gone. The event `disconnect` then follows. */
 function send(message: FromChild, afterwards = (): void => undefined): void {
-  process.send?.({ ottla: message } satisfies Envelope<FromChild>, afterwards);
+  process.send?.({ ottla: message } satisfies ChildEnvelope, afterwards);
 }
 
 function end(result: { readonly error?: SentError }): void {
