@@ -25,7 +25,7 @@ const INSTALL = {
   counts: 'never',
   command: ['bash', '.ci/install', ...ifAll],
 };
-/** `npm test` beside the broker of `npm start`. */
+/** `npm test` beside the broker of `npm start`, and never as root. */
 const README = script('tests', 'printed', 'test:readme');
 const PREPARE = script('downloads and builds for suites', 'never', 'compat', '--prepare', ...ifAll);
 /**

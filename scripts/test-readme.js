@@ -1,6 +1,7 @@
 /**
  * Does what a newcomer does with the README: runs `npm start`, writes a record, and runs `npm test`
  * while that broker is still running. The broker must have exactly that record afterwards.
+ * Newcomers are not root, so root runs this as another user.
  */
 const assert = require('node:assert/strict');
 const { execFileSync, spawn } = require('node:child_process');
@@ -10,6 +11,7 @@ const { createServer } = require('node:net');
 const { tmpdir } = require('node:os');
 const { join } = require('node:path');
 const { createInterface } = require('node:readline');
+const { runWithoutRoot } = require('./without-root');
 
 const root = join(__dirname, '..');
 const DEFAULT_DATA = join(root, 'ottla-data');
@@ -45,6 +47,10 @@ async function testBeside(address) {
 }
 
 async function main() {
+  if (process.getuid?.() === 0) {
+    process.exitCode = await runWithoutRoot(root, 'test:readme');
+    return;
+  }
   // A developer's own data and broker stay untouched. The tests must pass beside those too.
   const data = existsSync(DEFAULT_DATA) ? mkdtempSync(join(tmpdir(), 'ottla-data-')) : DEFAULT_DATA;
   const hasPorts = (await Promise.all(DEFAULT_PORTS.map(isFree))).every(Boolean);
