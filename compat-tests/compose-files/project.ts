@@ -2,6 +2,7 @@
 import { chmodSync, existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { dockerArgsToEmpty } from '../support/mounted-dir';
 import { run, runOrThrow } from '../support/process';
 import { eventually, type Outcome, type Task, useClusters } from './client';
 import {
@@ -255,6 +256,7 @@ export class Project {
 
   async remove(): Promise<void> {
     await this.#compose(['down', '--volumes', '--timeout', '0']);
+    await runOrThrow('docker', dockerArgsToEmpty(this.#dir, this.#setup.image));
   }
 
   get #name(): string {

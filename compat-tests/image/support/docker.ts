@@ -1,9 +1,10 @@
 /** Docker helpers for a test case. Everything that a case creates is removed afterwards. */
 import { randomUUID } from 'node:crypto';
-import { chmodSync, mkdirSync, writeFileSync } from 'node:fs';
+import { chmodSync, mkdirSync, readdirSync, rmdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { cacheDir, installFromCondaForge } from '../../support/cache';
+import { dockerArgsToEmpty } from '../../support/mounted-dir';
 import { temporaryDir } from '../../support/ottla';
 import { type Finished, type RunOptions, requireSuccess, run } from '../../support/process';
 import type { Engine } from './engine';
@@ -140,7 +141,10 @@ export class Docker {
       const names = await this.#created(kind);
       if (names.length > 0) await this.run(kind, 'rm', ...names);
     }
-    this.#dir.end();
+    const { path } = this.#dir;
+    if (readdirSync(path).length > 0) await this.run(...dockerArgsToEmpty(path, this.image));
+    // This is not recursive, so that a leftover also fails the case if the tests run as root.
+    rmdirSync(path);
   }
 
   async #created(kind: string, ...options: string[]): Promise<string[]> {
