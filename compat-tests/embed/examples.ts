@@ -11,10 +11,12 @@ import { findReadmeBlock } from '../support/readme';
 import { long, type OwnBrokersSuite } from '../support/suite';
 import { missingNode, nodeProgram } from './node-versions';
 import { inCopyOf, inProject, manifestIn, QUIET_ENV, ROOT } from './project';
+import { spreadOverWorkers, WORKERS } from './workers';
 
 type Case = OwnBrokersSuite['cases'][number];
 
 const EXAMPLES = join(ROOT, 'examples');
+const MAX_WORKERS = `--maxWorkers=${WORKERS}`;
 /** @platformatic/kafka and the latest Vitest do not run on Node 20. */
 export const NEW_NODE = 24;
 
@@ -83,16 +85,14 @@ interface ShopTests extends Script {
 
 /** Each round is a copy of the test file, so that the test runner starts only once. */
 const shop = (tests: ShopTests): Case => ({
-  name: `the ten tests of the shop pass with ${tests.script}`,
+  name: `the ten tests of the shop pass with ${tests.script} on ${WORKERS} workers`,
   run: ({ rounds }) =>
     inExamples(async (dir) => {
-      const path = (file: string): string => join(dir, tests.script, file);
-      for (let round = 2; round <= rounds; round++) {
-        copyFileSync(path(tests.file), path(tests.file.replace('shop', `shop${round}`)));
-      }
+      const fileCount = Math.max(rounds, WORKERS);
+      spreadOverWorkers(join(dir, tests.script, tests.file), fileCount);
       const output = await runScript(dir, tests, rounds);
       const results = [...output.matchAll(tests.result)];
-      equal(results.length, 10 * rounds, output);
+      equal(results.length, 10 * fileCount, output);
       if (rounds > 1) printTimes(results);
     }),
 });
@@ -126,12 +126,13 @@ const NESTJS = join(EXAMPLES, 'nestjs');
 export const nestPackages = Object.entries(manifestIn(NESTJS).devDependencies);
 
 async function checkNestjs(dir: string): Promise<void> {
-  const script = { script: 'test', args: ['--runInBand', '--testTimeout=60000'] };
-  match(await runScript(dir, script), /Tests:\s+2 passed/);
+  const script = { script: 'test', args: [MAX_WORKERS, '--testTimeout=60000'] };
+  spreadOverWorkers(join(dir, 'billing.spec.ts'));
+  match(await runScript(dir, script), RegExp(`Tests: +${2 * WORKERS} passed`));
   const file = join(dir, 'billing.ts');
   const broken = readFileSync(file, 'utf8').replace('amount === 0', 'amount !== 0');
   writeFileSync(file, broken);
-  await rejects(runScript(dir, script), /Tests:\s+2 failed/);
+  await rejects(runScript(dir, script), RegExp(`Tests: +${2 * WORKERS} failed`));
 }
 
 const AVRO = join(EXAMPLES, 'avro');
@@ -140,11 +141,12 @@ const avroPackages = Object.entries(manifestIn(AVRO).devDependencies).filter(
 );
 
 async function checkAvro(dir: string): Promise<void> {
-  const script = { script: 'test', args: ['--runInBand', '--testTimeout=60000'] };
-  match(await runScript(dir, script), /Tests:\s+2 passed/);
+  const script = { script: 'test', args: [MAX_WORKERS, '--testTimeout=60000'] };
+  spreadOverWorkers(join(dir, 'billing.test.js'));
+  match(await runScript(dir, script), RegExp(`Tests: +${2 * WORKERS} passed`));
   const file = join(dir, 'billing.js');
   writeFileSync(file, readFileSync(file, 'utf8').replace('cents === 0', 'cents !== 0'));
-  await rejects(runScript(dir, script), /Tests:\s+2 failed/);
+  await rejects(runScript(dir, script), RegExp(`Tests: +${2 * WORKERS} failed`));
 }
 
 /** Runs a script of the guide about lost messages with its broken service, or the repaired one. */
@@ -160,7 +162,7 @@ async function inGuide(
     copyFileSync(path(service), path('wallet.js'));
     const tests = readFileSync(path('wallet.test.js'), 'utf8');
     writeFileSync(path('wallet.test.js'), tests.replace('exactly-once', guarantee));
-    return runScript(dir, { script, env, args: ['--runInBand'] });
+    return runScript(dir, { script, env, args: [MAX_WORKERS] });
   }).finally(postgres.stop);
 }
 
@@ -236,7 +238,7 @@ export const suites: readonly OwnBrokersSuite[] = [
     },
     shop({
       script: 'jest',
-      args: ['--runInBand', '--verbose', '--reporters=default'],
+      args: [MAX_WORKERS, '--verbose', '--reporters=default'],
       file: 'shop.test.js',
       result: /✓ (?<test>[^:\n]+):.* \((?<ms>\d+) ms\)/g,
     }),
@@ -252,7 +254,24 @@ export const suites: readonly OwnBrokersSuite[] = [
           match(await runScript(dir, script), RegExp(`Tests: +${blocks.length - 1} passed`));
         }),
     },
-    recipe('node-test', /pass 1\n/),
+    {
+      name: `the recipe 'first-test' works on ${WORKERS} workers`,
+      run: () =>
+        inExamples(async (dir) => {
+          spreadOverWorkers(join(dir, 'first-test', 'billing.test.js'));
+          const output = await runScript(dir, { script: 'first-test', args: [MAX_WORKERS] });
+          match(output, RegExp(`Test Suites: +${WORKERS + 1} passed`));
+        }),
+    },
+    {
+      name: `the recipe 'node-test' works on ${WORKERS} workers`,
+      run: () =>
+        inExamples(async (dir) => {
+          spreadOverWorkers(join(dir, 'node-test', 'orders.test.mjs'));
+          const script = { script: 'node-test', args: [`--test-concurrency=${WORKERS}`] };
+          match(await runScript(dir, script), RegExp(`pass ${WORKERS}\n`));
+        }),
+    },
     recipe('mocha', /1 passing/, '--timeout=60000'),
     long(recipe('mocha-shared', /1 passing/, '--timeout=60000')),
     long(recipe('playwright', /1 passed/)),
@@ -266,7 +285,7 @@ export const suites: readonly OwnBrokersSuite[] = [
     () => missingNode(NEW_NODE),
     shop({
       script: 'vitest',
-      args: ['--maxWorkers=1', '--no-isolate', '--reporter=verbose'],
+      args: [MAX_WORKERS, '--no-isolate', '--reporter=verbose'],
       program: nodeProgram(NEW_NODE),
       file: 'shop.test.mjs',
       result: /✓ .* > (?<test>[^:\n]+):.* (?<ms>\d+)ms/g,

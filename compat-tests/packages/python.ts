@@ -1,7 +1,8 @@
 /** The wheel: the example for pytest, and the tests of packages/python. */
-import { match, ok } from 'node:assert';
+import { equal, match, ok } from 'node:assert';
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { WORKERS } from '../embed/workers';
 import { cacheDir, installOnce } from '../support/cache';
 import { runOrThrow } from '../support/process';
 import { long } from '../support/suite';
@@ -75,11 +76,14 @@ export const parts = [
   part(
     missing,
     {
-      name: 'the example for pytest passes, and fails if its service is broken',
+      name: `the example for pytest passes on ${WORKERS} workers, and fails if its service is broken`,
       run: () =>
         inProject('examples/pytest', async (project) => {
           const pytest = ['-m', 'pytest', '-o', 'ottla_wait_timeout=60'];
-          match((await project.runOrThrow(await python(), pytest)).stdout, /13 passed/);
+          const inParallel = [...pytest, '--verbose', `--numprocesses=${WORKERS}`];
+          const { stdout } = await project.runOrThrow(await python(), inParallel);
+          match(stdout, /13 passed/);
+          equal(new Set(stdout.match(/^\[gw\d+\](?=.* PASSED)/gm)).size, WORKERS, stdout);
           const file = join(project.dir, 'shop.py');
           writeFileSync(file, readFileSync(file, 'utf8').replace('* 100', '* 10'));
           const broken = await project.run(await python(), [...pytest, '-k', 'schema_change']);
