@@ -1,12 +1,18 @@
 /** The contents of a file in memory, in chunks that are allocated when they are needed. */
 
-const CHUNK_BYTES = 256 * 1024;
+/** Each partition leaves a part of its last chunk unused, and there can be thousands of them. */
+const CHUNK_BYTES = 32 * 1024;
 const SMALLEST_CHUNK_BYTES = 512;
 
 /** Growable bytes; bytes that were never written are zero. */
 export class ChunkedBuffer {
   readonly #chunks: Uint8Array[] = [];
   #length = 0;
+  #allocatedBytes = 0;
+
+  get allocatedBytes(): number {
+    return this.#allocatedBytes;
+  }
 
   get length(): number {
     return this.#length;
@@ -42,7 +48,8 @@ export class ChunkedBuffer {
   /** Shortens or extends the contents to `length`; new bytes are zero. */
   truncate(length: number): void {
     if (length < this.#length) {
-      this.#chunks.length = Math.min(this.#chunks.length, Math.ceil(length / CHUNK_BYTES));
+      const removed = this.#chunks.splice(Math.ceil(length / CHUNK_BYTES));
+      for (const chunk of removed) this.#allocatedBytes -= chunk.byteLength;
       this.#chunks[Math.floor(length / CHUNK_BYTES)]?.fill(0, length % CHUNK_BYTES);
     }
     this.#length = length;
@@ -58,6 +65,7 @@ export class ChunkedBuffer {
     if (chunk !== undefined) grown.set(chunk);
     while (this.#chunks.length < index) this.#chunks.push(new Uint8Array(0));
     this.#chunks[index] = grown;
+    this.#allocatedBytes += grown.byteLength - (chunk?.byteLength ?? 0);
     return grown;
   }
 }

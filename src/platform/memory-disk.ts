@@ -6,11 +6,21 @@ import { posix } from 'node:path';
 import { invariant } from '../base/invariant';
 import { ChunkedBuffer } from './chunked-buffer';
 import { diskError } from './disk-error';
+import type { MemoryAccount } from './memory-account';
 import type { Disk, DiskEntry, DiskFile, DiskLock, DiskSpace, OpenMode } from './platform';
 
-/** Writes fail with ENOSPC if all files together would exceed `capacityBytes`. */
-export function memoryDisk(capacityBytes = Number.POSITIVE_INFINITY): Disk {
-  return new MemoryDisk(capacityBytes);
+/** Roughly what the objects of a file take on the heap. It matters if segments are tiny. */
+const FILE_OVERHEAD_BYTES = 1024;
+
+export interface MemoryDiskOptions {
+  /** Writes fail with ENOSPC if all files together would exceed it. */
+  readonly capacityBytes?: number;
+  /** Counts the memory that the files take. */
+  readonly account?: MemoryAccount;
+}
+
+export function memoryDisk(options: MemoryDiskOptions = {}): Disk {
+  return new MemoryDisk(options);
 }
 
 interface Dir {
@@ -27,14 +37,37 @@ interface Contents {
 
 type Inode = Dir | Contents;
 
-class MemoryDisk implements Disk {
+export class MemoryDisk implements Disk {
+  readonly memory: MemoryAccount | undefined;
   readonly descriptorLimit = Number.POSITIVE_INFINITY;
   readonly #root: Dir = { kind: 'directory', entries: new Map() };
   readonly #locked = new Set<string>();
   readonly #space: Space;
 
-  constructor(capacityBytes: number) {
-    this.#space = new Space(capacityBytes);
+  constructor({ capacityBytes = Number.POSITIVE_INFINITY, account }: MemoryDiskOptions) {
+    this.memory = account;
+    this.#space = new Space(capacityBytes, account);
+  }
+
+  /** The memory of the files directly in each directory, in bytes, by the directory's base name. */
+  dirSizes(): ReadonlyMap<string, number> {
+    const sizes = new Map<string, number>();
+    const visit = (dirName: string, dir: Dir): void => {
+      let bytes = 0;
+      for (const [name, inode] of dir.entries) {
+        if (inode.kind === 'directory') visit(name, inode);
+        else bytes += memoryOf(inode);
+      }
+      sizes.set(dirName, bytes);
+    };
+    visit('', this.#root);
+    return sizes;
+  }
+
+  /** Removes all files and directories. */
+  clear(): void {
+    this.#space.release(this.#root);
+    this.#root.entries.clear();
   }
 
   resolve(path: string): string {
@@ -55,6 +88,7 @@ class MemoryDisk implements Disk {
       if (mode !== 'create') throw diskError('ENOENT', 'open', path);
       contents = { kind: 'file', bytes: new ChunkedBuffer(), refCount: 1 };
       dir.entries.set(name, contents);
+      this.memory?.add(memoryOf(contents));
     }
     if (contents.kind === 'directory') throw diskError('EISDIR', 'open', path);
     return new MemoryFile(path, mode, contents, this.#space);
@@ -205,7 +239,9 @@ class MemoryFile implements DiskFile {
     let at = position;
     for (const part of parts) {
       this.#grow(at + part.byteLength, 'write');
+      const bytesBefore = memoryOf(this.contents);
       this.contents.bytes.write(part, at);
+      this.space.account?.add(memoryOf(this.contents) - bytesBefore);
       at += part.byteLength;
     }
   }
@@ -214,7 +250,9 @@ class MemoryFile implements DiskFile {
     this.#assertWritable('ftruncate');
     this.#grow(length, 'ftruncate');
     this.space.usedBytes -= Math.max(this.contents.bytes.length - length, 0);
+    const bytesBefore = memoryOf(this.contents);
     this.contents.bytes.truncate(length);
+    this.space.account?.add(memoryOf(this.contents) - bytesBefore);
   }
 
   length(): number {
@@ -254,7 +292,10 @@ class MemoryFile implements DiskFile {
 class Space {
   usedBytes = 0;
 
-  constructor(readonly capacityBytes: number) {}
+  constructor(
+    readonly capacityBytes: number,
+    readonly account: MemoryAccount | undefined,
+  ) {}
 
   release(inode: Inode): void {
     if (inode.kind === 'directory') {
@@ -262,9 +303,15 @@ class Space {
       return;
     }
     inode.refCount -= 1;
-    if (inode.refCount === 0) this.usedBytes -= inode.bytes.length;
+    if (inode.refCount > 0) return;
+    this.usedBytes -= inode.bytes.length;
+    this.account?.add(-memoryOf(inode));
+    // A reference to a closed file must not keep its chunks alive.
+    inode.bytes.truncate(0);
   }
 }
+
+const memoryOf = ({ bytes }: Contents): number => FILE_OVERHEAD_BYTES + bytes.allocatedBytes;
 
 function assertReplaceable(moved: Inode, replaced: Inode, to: string): void {
   if (replaced.kind === 'file') {

@@ -6,6 +6,7 @@
 import type { Offset, Uuid } from '../base/ids';
 import { type MonotonicMs, type WallMs, wallMs } from '../base/times';
 import type { LogLevels } from './log-levels';
+import type { MemoryAccount } from './memory-account';
 import type { SyncDurations } from './sync-durations';
 
 export interface Platform {
@@ -102,6 +103,8 @@ export interface Disk {
   readonly descriptorLimit: number;
   /** Whether a read can have to wait for the disk. Then the files have `load`. */
   readonly hasPageCache?: boolean | undefined;
+  /** Counts the files of a broker that keeps its data in memory. */
+  readonly memory?: MemoryAccount | undefined;
   /** The durations of fsyncs. Only real disks have it. */
   readonly syncDurations?: Readonly<SyncDurations> | undefined;
   /**

@@ -34,7 +34,10 @@ export interface Services {
   readonly logger: Logger;
   /** Runs long computations on another thread. */
   readonly offload: Offload;
-  readonly disk: Pick<Disk, 'space' | 'descriptorLimit' | 'syncDurations' | 'hasPageCache'>;
+  readonly disk: Pick<
+    Disk,
+    'space' | 'descriptorLimit' | 'syncDurations' | 'hasPageCache' | 'memory'
+  >;
   readonly nodeId: NodeId;
   readonly clusterId: string;
   readonly settings: Settings;

@@ -2,6 +2,7 @@
 import type { TestableNode } from '../broker/testable-node';
 import type { MetadataImage } from '../metadata/image/image';
 import type { Topic } from '../metadata/image/topics';
+import type { MemoryAccount } from '../platform/memory-account';
 import type { Platform } from '../platform/platform';
 import type { Send } from '../tools/schemas/client';
 import type { LeftoverTopics } from './clients/leftover-topics';
@@ -14,6 +15,8 @@ import type { ClusterNode } from './types';
 export interface TestCluster {
   /** The real platform, which no kill, pause or `advanceTime` affects. */
   readonly platform: Platform;
+  /** Undefined if the data is on disk. */
+  readonly memory: MemoryAccount | undefined;
   readonly traffic: Traffic;
   readonly time: BrokerTime;
   readonly clients: LiveClients;

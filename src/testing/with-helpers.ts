@@ -126,6 +126,8 @@ export async function withHelpers<Broker extends { readonly bootstrapServers: st
         await disconnectClients(cluster, dataDir === undefined);
       }
       await Promise.all([cluster.stop(), port?.close()]);
+      // This frees the snapshots.
+      state = undefined;
     });
     return stopped;
   };

@@ -55,7 +55,7 @@ skipWithoutProc.test(
 );
 
 test('a disk in memory has a limited capacity, and removed files free it', () => {
-  const disk = memoryDisk(1000);
+  const disk = memoryDisk({ capacityBytes: 1000 });
   const file = disk.open('/a', 'create');
   file.write([Buffer.alloc(600)], 0);
   expect(() => file.write([Buffer.alloc(600)], 600)).toThrow('ENOSPC');

@@ -58,7 +58,7 @@ export async function startWithControlPort(
   }
   const plan = withDefaults(complete, [JOURNAL_SIZE, [REGISTRY_HOST, ''], ...httpDefaults(given)]);
   const cluster = new EmbeddedCluster(platform, [
-    { plan, disk: platform.disk, localHost: hasTlsListener(plan) ? hostname : localHost },
+    { plan, localHost: hasTlsListener(plan) ? hostname : localHost },
   ]);
   if (hasZooKeeper) {
     // A reset returns to the state at the end of `start`, which must have these passwords.

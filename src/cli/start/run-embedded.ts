@@ -3,7 +3,6 @@ import { invariant } from '../../base/invariant';
 import type { KafkaNode } from '../../broker/node';
 import { interBrokerName, mainListener, named, withDefaults } from '../../broker/plan/node-plan';
 import { localHost } from '../../platform/local-host';
-import { memoryDisk } from '../../platform/memory-disk';
 import type { Platform } from '../../platform/platform';
 import { enablesHttpPort } from '../../settings/http-port';
 import { hostAndPort } from '../../settings/listeners';
@@ -46,11 +45,14 @@ export async function runEmbedded(
   const hasJournal = isSingle ? isExec : hasHelpers;
   const embedded = ({ plan }: NodeSetup) => ({
     plan: withDefaults(plan, hasJournal ? [JOURNAL_SIZE] : []),
-    disk: memory === true ? memoryDisk() : platform.disk,
     localHost: isSingle ? localHost : () => 'localhost',
   });
   const all = setups.map(
-    (nodes) => new EmbeddedCluster(platform, nodes.map(embedded), { hasHelpers }),
+    (nodes) =>
+      new EmbeddedCluster(platform, nodes.map(embedded), {
+        hasHelpers,
+        isInMemory: memory === true,
+      }),
   );
   const stop = async () => void (await Promise.all(all.map((cluster) => cluster.stop())));
   try {

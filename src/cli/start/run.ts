@@ -5,6 +5,7 @@ import type { KafkaNode } from '../../broker/node';
 import { withClientAccess } from '../../broker/plan/client-access';
 import { toSettings } from '../../broker/plan/node-plan';
 import { localHost } from '../../platform/local-host';
+import { MEMORY_FULL_EVENT, MemoryAccount } from '../../platform/memory-account';
 import { memoryDisk } from '../../platform/memory-disk';
 import type { Platform } from '../../platform/platform';
 import { enablesHttpPort } from '../../settings/http-port';
@@ -39,7 +40,9 @@ export async function run(
   if (isExec || options.control === true) {
     return embedded().runEmbedded([[setup]], options, platform, { isExec, access });
   }
-  const disk = options.memory === true ? memoryDisk() : platform.disk;
+  const warn = (fix: string) => platform.log.error(MEMORY_FULL_EVENT, { fix });
+  const disk =
+    options.memory === true ? memoryDisk({ account: new MemoryAccount({ warn }) }) : platform.disk;
   return runStandalone(setup, { ...platform, disk }, access).catch((error: unknown) =>
     Promise.reject(setup.explain?.(error) ?? error),
   );

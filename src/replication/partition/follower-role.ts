@@ -12,6 +12,7 @@ import { CorruptRecordError } from '../../protocol/records/corrupt-record-error'
 import { hasValidLegacyCrc } from '../../protocol/records/legacy-checksum';
 import { NO_BYTES } from '../../protocol/schema';
 import { CorruptLogError, OffsetsOutOfOrderError, StorageError } from '../../storage/errors';
+import { deleteRecordsBelow } from '../../storage/log/delete-records';
 import type { EpochAndEndOffset, Log } from '../../storage/log/log';
 import { Change, type Watchers } from '../purgatory';
 
@@ -192,7 +193,7 @@ export class FollowerRole {
       this.#watchers.changed(Change.highWatermark | Change.lastStable);
     }
     if (startOffset > log.startOffset && startOffset <= log.highWatermark) {
-      log.increaseStartOffset(startOffset);
+      deleteRecordsBelow(log, startOffset);
       this.#watchers.changed(Change.logStart);
     }
   }

@@ -3,6 +3,7 @@ import type { BrokerEpoch, LeaderEpoch, Offset } from '../../base/ids';
 import { int64ToNumber } from '../../base/int64';
 import { Errors } from '../../protocol/errors';
 import { CorruptLogError, StorageError } from '../../storage/errors';
+import { deleteRecordsBelow } from '../../storage/log/delete-records';
 import {
   type AbortedTransaction,
   EARLIEST_LOCAL_TIMESTAMP,
@@ -264,7 +265,7 @@ export function deleteRecordsBefore(log: Log, offset: bigint): Result<Offset> {
     return rejected(Errors.OFFSET_OUT_OF_RANGE, 'the offset is above the high watermark');
   }
   try {
-    log.increaseStartOffset(Number(target));
+    deleteRecordsBelow(log, Number(target));
     return ok(Number(target));
   } catch (error) {
     return rejected(storageErrorCode(error), '');

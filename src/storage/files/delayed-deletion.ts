@@ -33,6 +33,12 @@ export class DelayedDeletion {
    */
   schedule(path: string, kind: 'file' | 'directory', delayMs: number): void {
     if (this.#isStopped) return;
+    if (this.#disk.memory !== undefined) {
+      // Producers may need the memory now. This takes no time, and open files stay readable.
+      if (kind === 'directory') this.#attempt(path, () => this.#disk.removeDir(path));
+      else this.#attempt(path, () => this.#disk.exists(path) && this.#disk.remove(path));
+      return;
+    }
     // Each compaction deletes a segment with the same name. The newest file gets its full delay.
     this.#timers.get(path)?.cancel();
     this.#due.delete(path);

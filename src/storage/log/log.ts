@@ -368,18 +368,18 @@ export class Log implements LogDirListener {
   }
 
   /** Applies retention and deletes stray snapshots. Returns the number of deleted segments. */
-  deleteOldSegments(now: WallMs): number {
+  deleteOldSegments(now: WallMs, settings = this.#settings): number {
     this.#assertUsable();
     return this.#attempt('deleting segments of', () => {
       this.segments.snapshots.removeStray(this.segments.list);
       const { startOffset, endOffset, highWatermark } = this;
       const view = { segments: this.segments.list, startOffset, endOffset, highWatermark };
-      const timeOf = this.#context.retentionTimeIn(this, this.#settings);
-      const count = deletableSegments(view, this.#settings, now, timeOf);
+      const timeOf = this.#context.retentionTimeIn(this, settings);
+      const count = deletableSegments(view, settings, now, timeOf);
       if (count === 0 || this.segments.cleaning !== undefined) return 0;
       if (count === this.segmentCount) this.#roll(this.#endOffset);
       this.#increaseStartOffset(this.segments.at(count).baseOffset);
-      this.segments.deleteOldest(count, this.#settings);
+      this.segments.deleteOldest(count, settings);
       const fields = { path: this.path, count, startOffset: this.#startOffset };
       this.#context.log.info('deleted old segments', fields);
       this.#context.clock.nextTurn(() => this.#listener?.startOffsetIncreased?.());

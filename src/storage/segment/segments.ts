@@ -63,6 +63,10 @@ export class LogSegments {
     return this.#list;
   }
 
+  get isInMemory(): boolean {
+    return this.#context.disk.memory !== undefined;
+  }
+
   get count(): number {
     return this.#list.length;
   }

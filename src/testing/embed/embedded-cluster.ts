@@ -7,7 +7,9 @@ import { invariant } from '../../base/invariant';
 import { OperatorError } from '../../base/operator-error';
 import type { KafkaNode } from '../../broker/node';
 import { idOf } from '../../broker/plan/node-plan';
+import { printWarning } from '../../platform/host-process';
 import { keepProcessAlive } from '../../platform/keep-alive';
+import { MEMORY_FULL_EVENT, type MemoryAccount } from '../../platform/memory-account';
 import type { Platform } from '../../platform/platform';
 import { enablesHttpPort, REGISTRY_PORT, REGISTRY_URL } from '../../settings/http-port';
 import { advertisedAddresses } from '../../settings/listeners';
@@ -22,10 +24,19 @@ import type { SavedMetadata, TestCluster } from '../cluster';
 import { BrokerTime } from '../state/broker-time';
 import { Traffic } from '../traffic/traffic';
 import type { TopicOptions } from '../types';
+import { ClusterMemory } from './cluster-memory';
 import { ControlledShutdowns } from './controlled-shutdowns';
 import { EmbeddedNode, type EmbeddedSetup } from './embedded-node';
 import { NetworkPartitions } from './network-partitions';
 import { topicOptions } from './topics';
+
+interface ClusterOptions {
+  readonly hasHelpers?: boolean;
+  /** Each node gets a disk in memory instead of the platform's disk. */
+  readonly isInMemory?: boolean;
+  /** The log is off by default, so the warning about the memory limit goes to standard error. */
+  readonly printsWarnings?: boolean;
+}
 
 export class EmbeddedCluster implements TestCluster {
   readonly nodes: readonly EmbeddedNode[];
@@ -37,6 +48,7 @@ export class EmbeddedCluster implements TestCluster {
   readonly leftoverTopics = new LeftoverTopics(() => this.running);
   controls: TestCluster['controls'];
   readonly #networkPartitions = new NetworkPartitions();
+  readonly #memory: ClusterMemory | undefined;
   #initial: SavedMetadata | undefined;
   #clusterId = '';
   #consoleToken: string | undefined;
@@ -46,8 +58,8 @@ export class EmbeddedCluster implements TestCluster {
   /** `platform` is the real one, which no kill or pause affects. */
   constructor(
     readonly platform: Platform,
-    setups: readonly EmbeddedSetup[],
-    { hasHelpers = true } = {},
+    setups: readonly Omit<EmbeddedSetup, 'disk'>[],
+    { hasHelpers = true, isInMemory, printsWarnings }: ClusterOptions = {},
   ) {
     const { promise, reject: failed } = deferred<never>();
     this.failed = promise;
@@ -66,7 +78,20 @@ export class EmbeddedCluster implements TestCluster {
       isStopped: () => this.isStopped,
     };
     const options = { ...shared, nodeIds, networkPartitions, shutdowns, failed };
-    this.nodes = setups.map((setup) => new EmbeddedNode(setup, options));
+    const warn = (fix: string): void => {
+      if (printsWarnings) printWarning(`ottla: ${MEMORY_FULL_EVENT}. ${fix}`);
+      else platform.log.error(MEMORY_FULL_EVENT, { fix });
+    };
+    const images = () => this.runningQuorums.map(({ metadata }) => metadata.image);
+    this.#memory = isInMemory ? new ClusterMemory(images, warn) : undefined;
+    this.nodes = setups.map((setup) => {
+      const disk = this.#memory?.createDisk(Number(idOf(setup.plan))) ?? platform.disk;
+      return new EmbeddedNode({ ...setup, disk }, options);
+    });
+  }
+
+  get memory(): MemoryAccount | undefined {
+    return this.#memory?.account;
   }
 
   /** Starts all nodes and creates the topics. If it rejects, nothing stays open. */
@@ -222,9 +247,10 @@ export class EmbeddedCluster implements TestCluster {
   async #stop(): Promise<void> {
     this.heal();
     for (const node of this.nodes) node.resume();
-    await Promise.all(this.nodes.map((node) => node.stop())).finally(() =>
-      Promise.all(this.nodes.map(({ nodeHost }) => nodeHost.closePorts())),
-    );
+    await Promise.all(this.nodes.map((node) => node.stop())).finally(() => {
+      this.#memory?.close();
+      return Promise.all(this.nodes.map(({ nodeHost }) => nodeHost.closePorts()));
+    });
     await this.platform.offload.close();
   }
 }

@@ -78,5 +78,10 @@ export interface Running extends WithHelpers {
   createTopics(topics: readonly (string | TopicOptions)[]): Promise<void>;
 }
 
+export const clusterOptionsFor = ({ dataDir, logLevel }: SharedOptions) => ({
+  isInMemory: dataDir === undefined,
+  printsWarnings: logLevel === undefined,
+});
+
 export const platformFor = ({ logLevel = 'silent', onLog }: SharedOptions) =>
   nodePlatform({ level: logLevel, onLog, workerFile, keepsProcessAlive: false });

@@ -6,7 +6,6 @@ import { withClientAccess } from '../../broker/plan/client-access';
 import { completeSingleNode, withDefaultListener } from '../../broker/plan/complete-plans';
 import { planOf } from '../../broker/plan/node-plan';
 import { keepProcessAlive } from '../../platform/keep-alive';
-import { memoryDisk } from '../../platform/memory-disk';
 import { withFastDefaults } from '../../settings/differences';
 import { advertisedAddresses, hostAndPort } from '../../settings/listeners';
 import { BOOLEAN, checkFields, integer, NAME, type OptionNames, rule } from '../helpers/arguments';
@@ -15,7 +14,13 @@ import type { ClientSecurity } from '../types';
 import { JOURNAL_SIZE, type WithHelpers, withHelpers } from '../with-helpers';
 import { clientAccess, clientSecurity } from './client-security';
 import { EmbeddedCluster } from './embedded-cluster';
-import { platformFor, type Running, SHARED_OPTIONS, type SharedOptions } from './shared';
+import {
+  clusterOptionsFor,
+  platformFor,
+  type Running,
+  SHARED_OPTIONS,
+  type SharedOptions,
+} from './shared';
 import { brokerSettings } from './topics';
 
 export interface StartBrokerOptions extends SharedOptions {
@@ -88,7 +93,6 @@ async function start(options: StartBrokerOptions): Promise<RunningBroker> {
     return (await startBrokerInChild(options)) as RunningBroker;
   }
   const platform = platformFor(options);
-  const disk = options.dataDir === undefined ? memoryDisk() : platform.disk;
   const { host = 'localhost', port = 0, dataDir } = options;
   const nodeId = options.nodeId ?? (dataDir === undefined ? 1 : nodeIdOf(platform.disk, dataDir));
   const settings = brokerSettings(platform, options);
@@ -102,9 +106,11 @@ async function start(options: StartBrokerOptions): Promise<RunningBroker> {
   const use = dataDir === undefined ? 'tests with one broker in memory' : 'tests';
   const open = withDefaultListener(planOf(withFastDefaults(given, use)), { host, port });
   const plan = withClientAccess(completeSingleNode(open), access);
-  const cluster = new EmbeddedCluster({ ...platform, disk }, [
-    { plan, disk, localHost: () => 'localhost' },
-  ]);
+  const cluster = new EmbeddedCluster(
+    platform,
+    [{ plan, localHost: () => 'localhost' }],
+    clusterOptionsFor(options),
+  );
   await cluster.start(options.topics ?? []);
   if ((options.logLevel ?? 'silent') !== 'silent') {
     void warnOfUnknownHosts(cluster.runningNode.listeners, platform.log);

@@ -14,7 +14,6 @@ import {
 import { defaultControllerCount } from '../../broker/plan/complete-plans';
 import { planOf, toSettings } from '../../broker/plan/node-plan';
 import { keepProcessAlive } from '../../platform/keep-alive';
-import { memoryDisk } from '../../platform/memory-disk';
 import type { Platform } from '../../platform/platform';
 import { withFastDefaults } from '../../settings/differences';
 import { withOwnHttpPort } from '../../settings/http-port';
@@ -25,7 +24,13 @@ import { JOURNAL_SIZE, type WithHelpers, withHelpers } from '../with-helpers';
 import { clientAccess, clientSecurity, type SecurityOptions } from './client-security';
 import { EmbeddedCluster } from './embedded-cluster';
 import { freePorts } from './free-ports';
-import { platformFor, type Running, SHARED_OPTIONS, type SharedOptions } from './shared';
+import {
+  clusterOptionsFor,
+  platformFor,
+  type Running,
+  SHARED_OPTIONS,
+  type SharedOptions,
+} from './shared';
 import { brokerSettings } from './topics';
 
 export interface StartClusterOptions extends SharedOptions {
@@ -103,10 +108,10 @@ export async function startNodes(
       return {
         plan: withNodesAsSuperUsers(planOf(all), access),
         localHost: () => 'localhost',
-        disk: dataDir === undefined ? memoryDisk() : base.disk,
         format,
       };
     }),
+    clusterOptionsFor(options),
   );
   await cluster.start(topics);
   return withHelpers(cluster, options, running(cluster, clientSecurity(access)));

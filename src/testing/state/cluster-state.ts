@@ -4,7 +4,7 @@
  */
 
 import { ArgumentError } from '../../base/argument-error';
-import { SCHEMAS_TOPIC } from '../../base/ids';
+import { isSystemTopic, SCHEMAS_TOPIC } from '../../base/ids';
 import { nextTurn } from '../../base/next-turn';
 import { OperatorError } from '../../base/operator-error';
 import { keepProcessAlive } from '../../platform/keep-alive';
@@ -21,6 +21,8 @@ import type { AdvanceTimeOptions, ResetOptions, Snapshot, StateHelpers } from '.
 
 const MAX_SNAPSHOTS = 100;
 const MAX_SNAPSHOT_BYTES = 2 ** 30;
+/** A reset keeps the snapshots, so they must leave most of the memory limit to the topics. */
+const SNAPSHOT_MEMORY_SHARE = 1 / 4;
 /** From `socket.end()` of a client in this process until the broker has closed the connection. */
 const TURNS_TO_CLOSE = 4;
 /** By default, librdkafka lets a Fetch wait for 500 ms. Brokers for tests shorten that to 50. */
@@ -35,6 +37,8 @@ interface SavedState {
   readonly byPart: ReadonlyMap<StatePart, unknown>;
   /** The size of the records. */
   readonly sizeInBytes: number;
+  /** Their size on all replicas together. */
+  readonly replicatedBytes: number;
 }
 
 export class ClusterState implements StateHelpers {
@@ -42,6 +46,8 @@ export class ClusterState implements StateHelpers {
   readonly #parts: readonly StatePart[];
   /** The least recently used snapshot comes first. */
   readonly #snapshots = new Map<string, SavedState>();
+  readonly #maxSnapshotBytes: number;
+  #snapshotBytes = 0;
   #previous: Promise<unknown> = Promise.resolve();
 
   constructor(
@@ -50,6 +56,8 @@ export class ClusterState implements StateHelpers {
   ) {
     this.#nodes = new RunningNodes(() => cluster.running, cluster.platform.clock);
     this.#parts = createParts(this.#nodes, cluster);
+    const memoryBytes = SNAPSHOT_MEMORY_SHARE * (cluster.memory?.limitBytes ?? Infinity);
+    this.#maxSnapshotBytes = Math.min(MAX_SNAPSHOT_BYTES, Math.floor(memoryBytes));
   }
 
   async reset(options: ResetOptions = {}): Promise<void> {
@@ -83,7 +91,7 @@ export class ClusterState implements StateHelpers {
     if (saved === undefined) {
       throw new ArgumentError(
         'This broker has no such snapshot: pass the result of `await snapshot()`. Only the last ' +
-          `${MAX_SNAPSHOTS} snapshots are kept, with at most 1 GiB together.`,
+          `${MAX_SNAPSHOTS} snapshots are kept, up to ${this.#maxSnapshotBytes} bytes in all.`,
       );
     }
     this.#keep(snapshot.id, saved);
@@ -112,6 +120,7 @@ export class ClusterState implements StateHelpers {
     traffic.onReset?.();
     await this.#nodes.until(() => fencedNode(this.#nodes) ?? this.#blocker());
     await this.idle.beforeReset(quietPeriodMs);
+    if (snapshot) this.#assertRoom('restore', snapshot.replicatedBytes - this.#replicatedBytes());
     traffic.reset();
     const running = groupsOf(this.#nodes, this.cluster).filter((group) => group.running.length > 0);
     removeReconnectingOnJoin(running, this.cluster);
@@ -165,12 +174,33 @@ export class ClusterState implements StateHelpers {
 
   #save(): SavedState {
     const sizeInBytes = this.#nodes.usedTopicLogs.reduce((sum, log) => sum + log.sizeInBytes, 0);
-    if (sizeInBytes > MAX_SNAPSHOT_BYTES) {
+    if (sizeInBytes > this.#maxSnapshotBytes) {
+      const fix = sizeInBytes > MAX_SNAPSHOT_BYTES ? '' : ' With dataDir, it holds 1 GiB.';
       throw new OperatorError(
-        `The topics have ${sizeInBytes} bytes. A snapshot holds at most ${MAX_SNAPSHOT_BYTES}.`,
+        `The topics have ${sizeInBytes} bytes. ` +
+          `A snapshot holds at most ${this.#maxSnapshotBytes}.${fix}`,
       );
     }
-    return { byPart: new Map(this.#parts.map((part) => [part, part.save()])), sizeInBytes };
+    // Beyond the maximum, older snapshots make room.
+    const remainingBytes = this.#maxSnapshotBytes - this.#snapshotBytes;
+    this.#assertRoom('snapshot', Math.min(sizeInBytes, remainingBytes));
+    const byPart = new Map(this.#parts.map((part) => [part, part.save()]));
+    return { byPart, sizeInBytes, replicatedBytes: this.#replicatedBytes() };
+  }
+
+  #replicatedBytes(): number {
+    let bytes = 0;
+    for (const { topic, log, isLeader, registration } of this.#nodes.replicas) {
+      if (!isLeader || isSystemTopic(topic)) continue;
+      bytes += (log?.sizeInBytes ?? 0) * (registration?.replicas.length ?? 1);
+    }
+    return bytes;
+  }
+
+  #assertRoom(helper: string, addedBytes: number): void {
+    const { memory } = this.cluster;
+    if (memory === undefined || addedBytes <= 0 || memory.hasRoomFor(addedBytes)) return;
+    throw new OperatorError(`${helper}: the records do not fit. ${memory.limitMessage}`);
   }
 
   /** Marks the snapshot as the most recently used, and drops old ones beyond the limits. */
@@ -180,10 +210,12 @@ export class ClusterState implements StateHelpers {
     snapshots.set(id, saved);
     let bytes = [...snapshots.values()].reduce((sum, { sizeInBytes }) => sum + sizeInBytes, 0);
     for (const [oldest, { sizeInBytes }] of snapshots) {
-      if (snapshots.size <= MAX_SNAPSHOTS && bytes <= MAX_SNAPSHOT_BYTES) return;
+      if (snapshots.size <= MAX_SNAPSHOTS && bytes <= this.#maxSnapshotBytes) break;
       snapshots.delete(oldest);
       bytes -= sizeInBytes;
     }
+    this.cluster.memory?.add(bytes - this.#snapshotBytes);
+    this.#snapshotBytes = bytes;
   }
 
   /** Starts `work` when the calls before it have ended, whether they failed or not. */

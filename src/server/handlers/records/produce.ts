@@ -39,6 +39,7 @@ import {
   verifyTransaction,
 } from '../transactions/transaction-verification';
 import { currentLeader, NodeEndpoints } from './current-leader';
+import { MemoryCheck } from './memory-check';
 
 type Request = RequestOf<typeof Produce>;
 type Response = ResponseDraft<typeof Produce>;
@@ -70,6 +71,8 @@ interface AppendRules {
   /** Each partition's share of the invalid records that one response lists. */
   readonly maxRecordErrors: number;
   readonly tasks: SerialQueue;
+  /** Undefined if the logs are on disk. */
+  readonly memoryCheck: MemoryCheck | undefined;
 }
 
 export const produce = serve({
@@ -145,10 +148,12 @@ function appendAll(
   context: RequestContext,
   services: Services,
 ): HandlerResult<Response> {
+  const { memory } = services.disk;
   const rules: AppendRules = {
     isAllAcks: request.acks === ALL,
     maxRecordErrors: Math.ceil(MAX_RECORD_ERRORS / partitions.length),
     tasks: new SerialQueue(),
+    memoryCheck: memory && new MemoryCheck(memory, partitions, services),
   };
   const results = mapInTurns(
     partitions,
@@ -280,6 +285,17 @@ function appendValidated(
       services.logger.warnOncePerMinute('records are too large', fields, `${topic} ${fix}`);
     }
     return invalid(partition, validated, rules);
+  }
+  if (rules.memoryCheck?.accepts(partition, validated.batch, context) === false) {
+    const { account } = rules.memoryCheck;
+    account.reportRejection();
+    countRejection(topic, Errors.POLICY_VIOLATION, services);
+    services.observer?.onInvalidBatch(
+      context.session,
+      Errors.POLICY_VIOLATION,
+      account.limitMessage,
+    );
+    return failed(topic, index, Errors.POLICY_VIOLATION, account.limitMessage);
   }
   const outcome =
     services.interceptor?.append(partition, validated.batch, rules.isAllAcks) ??

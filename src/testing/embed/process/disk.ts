@@ -20,6 +20,7 @@ export function processDisk(disk: Disk, nodeProcess: VirtualProcess): Disk {
   return {
     descriptorLimit: disk.descriptorLimit,
     hasPageCache: disk.hasPageCache,
+    memory: disk.memory,
     syncDurations: disk.syncDurations,
     resolve: (path) => disk.resolve(path),
     onShortage: (relieve) => {

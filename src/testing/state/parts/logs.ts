@@ -82,6 +82,7 @@ export const logsPart = (nodes: RunningNodes, cluster: TestCluster): StatePart<S
       ends.set(key, log.endOffset);
       cluster.clients.removedUpTo.set(key, saved.get(key)?.startOffset ?? log.endOffset);
     }
+    if (cluster.memory !== undefined && saved.size > 0) freeRecords(nodes);
     replaceLogs(
       nodes,
       (replica) => !isSystemTopic(replica.topic) && !ends.has(keyOf(replica)),
@@ -136,6 +137,14 @@ export const logsPart = (nodes: RunningNodes, cluster: TestCluster): StatePart<S
     }
   },
 });
+
+/** The memory may not suffice for the old and the restored records at the same time. */
+function freeRecords({ replicas }: RunningNodes): void {
+  for (const { topic, log } of replicas) {
+    if (log === undefined || isSystemTopic(topic) || log.sizeInBytes === 0) continue;
+    log.truncateFullyAndStartAt(log.endOffset);
+  }
+}
 
 const keyOf = ({ topicId, index }: Partition): string =>
   partitionKey({ topicId, partition: index });

@@ -1,0 +1,57 @@
+/** Decides which records a broker in memory accepts (docs/decisions/memory-limit.md). */
+import { SCHEMAS_TOPIC } from '../../../base/ids';
+import type { MemoryAccount } from '../../../platform/memory-account';
+import { hasProducerId } from '../../../protocol/records/batch';
+import type { Partition } from '../../../replication/partition/partition';
+import { ProducerAppendInfo } from '../../../storage/producers/append-info';
+import type { RequestContext } from '../../context';
+import type { Services } from '../../services';
+
+/** A client can use such an id too, but gains only the reserve. */
+const DEAD_LETTERS_CLIENT_ID = /^broker-\d+-share-letters$/;
+
+interface PartitionRecords {
+  readonly topic: string | undefined;
+  readonly index: number;
+  readonly records: Buffer;
+}
+
+/**
+ * Decides once for a whole Produce request. If one partition fails, KafkaJS reuses the sequence
+ * numbers of all of them, so the other logs would drop its next records as duplicates.
+ */
+export class MemoryCheck {
+  readonly #hasRoom: boolean;
+
+  constructor(
+    readonly account: MemoryAccount,
+    partitions: readonly PartitionRecords[],
+    services: Services,
+  ) {
+    const image = services.image();
+    let bytes = 0;
+    for (const { topic, index, records } of partitions) {
+      if (topic === undefined) continue;
+      const registration = image.topicByName(topic)?.partitions.get(index);
+      bytes += records.length * (registration?.replicas.length ?? 0);
+    }
+    this.#hasRoom = account.hasRoomFor(bytes);
+  }
+
+  /** `batch` is validated. Without its compression, it can be far larger than in the request. */
+  accepts(partition: Partition, batch: Buffer, { clientId }: RequestContext): boolean {
+    const mayWrite =
+      this.#hasRoom ||
+      partition.topic === SCHEMAS_TOPIC ||
+      DEAD_LETTERS_CLIENT_ID.test(clientId ?? '');
+    const bytes = batch.length * (partition.registration?.replicas.length ?? 1);
+    return (mayWrite && this.account.hasReserveFor(bytes)) || isAlreadyAppended(partition, batch);
+  }
+}
+
+/** A producer that has missed the first response must learn that its batch is in the log. */
+function isAlreadyAppended({ log }: Partition, batch: Buffer): boolean {
+  if (log === undefined || !hasProducerId(batch, 0)) return false;
+  const result = new ProducerAppendInfo(log.producers, 'client').add(batch, 0, log.endOffset);
+  return result?.outcome === 'duplicate';
+}
