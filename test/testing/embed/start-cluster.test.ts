@@ -1,4 +1,5 @@
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, writeFileSync } from 'node:fs';
+import { rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { CreateTopics } from '../../../src/protocol/apis/create-topics';
@@ -84,7 +85,8 @@ describe('a cluster in this process', () => {
     try {
       await expect(startCluster({ dataDir })).rejects.toThrow(/node-2/);
     } finally {
-      rmSync(dataDir, { recursive: true });
+      // A killed node closes a file when its fsync ends, and Windows cannot remove it before.
+      await rm(dataDir, { recursive: true, maxRetries: 20 });
     }
   });
 
