@@ -6,6 +6,7 @@ import { delimiter, join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { temporaryDir } from '../../compat-tests/support/ottla';
 import { ROOT } from '../support/root';
+import { skipIf } from '../support/skip';
 
 const SCRIPTS = {
   'test:readme': 'node scripts/test-readme.js',
@@ -47,9 +48,9 @@ async function startReadmeTest(lastStatement: string) {
   throw new Error("The project's test has not run.");
 }
 
-const describeAsRoot = process.getuid?.() === 0 ? describe : describe.skip;
+const describeAsRoot = skipIf(process.getuid?.() !== 0, 'only root can change the user').describe;
 
-describeAsRoot('the README test of root (only root can change the user)', () => {
+describeAsRoot('the README test of root', () => {
   beforeEach(() => {
     project = temporaryDir();
   });

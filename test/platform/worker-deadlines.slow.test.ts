@@ -8,10 +8,10 @@ import { WorkerTimeoutError } from '../../src/platform/worker-lost-error';
 import { WorkerPool } from '../../src/platform/worker-pool';
 import { eventually } from '../support/eventually';
 import { ROOT } from '../support/root';
+import { skipWithoutProc } from '../support/skip';
 
-const HAS_PROC = fs.existsSync('/proc/self/stat');
 /** Without /proc, the pool cannot tell a process that hangs from one that computes. */
-const testWithProc = HAS_PROC ? test : test.skip;
+const testWithProc = skipWithoutProc.test;
 const UNRESPONSIVE = /did not respond for \d+ seconds and was killed/;
 const TASKS = `
   import { existsSync, writeFileSync } from 'node:fs';
