@@ -28,6 +28,7 @@ import { measureRound } from './resource-usage';
 import { type Row, replicatedRows, rows, tlsRows } from './rows';
 import { measureScrape, SCRAPE_ROW } from './scrape';
 import { measureFirstRecord, shareRows } from './share-rows';
+import { measureSoak } from './soak/measure';
 import { measureSpring } from './spring';
 import { startAndMeasure } from './start';
 import { measureStorage } from './storage';
@@ -61,6 +62,8 @@ async function main(): Promise<void> {
       return measureCurves(command);
     case 'embedded':
       return measureEmbedded(command);
+    case 'soak':
+      return measureSoak(command.select);
     case 'registry':
       return measureRegistry(command);
     case 'starts':

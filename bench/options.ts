@@ -14,6 +14,7 @@ npm run bench -- --failover [--fault kill|stop|freeze] [--times 30] [--profile F
 npm run bench -- --curves [--repetitions 3] [--only NAME] [--max-warm-up 300]
 npm run bench -- --groups [--against kafka] [--repetitions 5] [--only TEXT …] [--max-warm-up 300]
 npm run bench -- --embedded [--repetitions 20]
+npm run bench -- --soak [--only TEXT …]
 npm run bench -- --registry [--repetitions 20]
 npm run bench -- --starts [--repetitions 5]
 npm run bench -- --spring [--repetitions 5]
@@ -32,6 +33,7 @@ npm run bench -- --storage [--partitions 10000] [--only partitions|large|durable
   --whole-fuzzer adds a row for each of the fuzzer's requests, not only of the costliest
   --curves       measures how ottla and Kafka scale, and draws charts
   --embedded     how long one embedded node and three take to start and to stop
+  --soak         whether the CPU time of a repeated cycle or the heap grows with a broker's age
   --registry     what the schema registry adds to a start, and how fast it is with 10,000 schemas
   --starts       the first start next to that of Node.js, and its cost for each file in Jest and Vitest
   --spring       a Spring Boot test with @EmbeddedOttla and with @EmbeddedKafka: time and memory
@@ -104,6 +106,11 @@ interface HostileCommand {
   readonly select: Selection;
 }
 
+interface SoakCommand {
+  readonly measures: 'soak';
+  readonly select: Selection;
+}
+
 export interface RowsCommand {
   readonly measures: 'rows' | 'groups' | 'goals';
   readonly comparesWithKafka: boolean;
@@ -147,6 +154,7 @@ type Command =
   | FloorCommand
   | HostileCommand
   | InstructionsCommand
+  | SoakCommand
   | RowsCommand;
 
 /** Parses the command line. Returns undefined for --help, and throws if an option is invalid. */
@@ -155,6 +163,7 @@ export function parseOptions(args: readonly string[]): Command | undefined {
   if (args.includes('--storage')) return storageCommand(args);
   if (args.includes('--hostile')) return hostileCommand(args);
   if (args.includes('--instructions')) return instructionsCommand(args);
+  if (args.includes('--soak')) return soakCommand(args);
   if (args.includes('--curves')) return curvesCommand(args);
   if (args.includes('--starts') || args.includes('--spring')) return startsCommand(args);
   if (args.includes('--embedded') || args.includes('--registry')) return embeddedCommand(args);
@@ -198,6 +207,14 @@ function hostileCommand(args: readonly string[]): HostileCommand {
     isWholeFuzzer: values['whole-fuzzer'] === true,
     select: selectionOf(values.only),
   };
+}
+
+function soakCommand(args: readonly string[]): SoakCommand {
+  const { values } = parseArgs({
+    args: [...args],
+    options: { soak: { type: 'boolean' }, only: ONLY },
+  });
+  return { measures: 'soak', select: selectionOf(values.only) };
 }
 
 function embeddedCommand(args: readonly string[]): EmbeddedCommand {

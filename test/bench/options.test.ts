@@ -14,6 +14,7 @@ describe.each([
   '--groups',
   '--hostile',
   '--curves',
+  '--soak',
   '--instructions',
 ])('the benchmark %s', (mode) => {
   test('measures all rows without --only, and otherwise those that contain one of the filters', () => {
