@@ -1,20 +1,31 @@
 /** Describes groups for the helpers: their members, their lag, and what they have not read. */
-import { OFFSETS_TOPIC } from '../../base/ids';
+import { type NodeId, OFFSETS_TOPIC } from '../../base/ids';
+import { nextTurn } from '../../base/next-turn';
+import { eachInTurns } from '../../base/steps';
 import type { MetadataImage } from '../../metadata/image/image';
 import { ApiError, Errors } from '../../protocol/errors';
-import { byTopic, type ClusterClient } from '../../tools/admin/cluster-client';
-import { offsetsOfGroup } from '../../tools/admin/group-offsets';
-import { describeAnyGroup, listGroups, type Member } from '../../tools/admin/groups';
+import { byTopic, type ClusterClient, sortedBy } from '../../tools/admin/cluster-client';
+import { offsetsOfGroup, offsetsOfGroups } from '../../tools/admin/group-offsets';
+import {
+  DESCRIBE,
+  describeAnyGroup,
+  type GroupType,
+  listGroupsUnsorted,
+  type Member,
+} from '../../tools/admin/groups';
 import { inspectAll } from '../../tools/admin/inspect';
 import { byPartition } from '../../tools/admin/partitions';
-import { unreadOf } from '../../tools/admin/unread-messages';
+import { batchesOf, type ReadingGroup, unreadOfGroups } from '../../tools/admin/unread-messages';
 import type { GroupReads } from '../../tools/observer/group-reads';
 import type { Nodes } from './nodes';
 import { waitForMarkers } from './pending-writes';
 import type { Group, GroupMember } from './types';
 
+/** What the coordinator knows about a group. */
+type StoredGroup = Pick<ReadingGroup, 'description' | 'coordinator' | 'offsets'>;
+
 /** A broker still lists the groups of a type that has been disabled, but does not describe them. */
-function noneIfDisabled(error: unknown): Group[] {
+function noneIfDisabled(error: unknown): StoredGroup[] {
   if (error instanceof ApiError && error.code === Errors.UNSUPPORTED_VERSION) return [];
   throw error;
 }
@@ -39,36 +50,91 @@ export class GroupReader {
       // FindCoordinator would create this topic.
       if (nodes.image.topicByName(OFFSETS_TOPIC) === undefined) return [];
       await waitForMarkers(nodes, client);
-      if (onlyId !== undefined) return this.#describe(client, onlyId);
-      // A list silently leaves out the groups that have no coordinator.
-      nodes.leaders(OFFSETS_TOPIC);
-      const groups: Group[] = [];
-      for (const { group } of await listGroups(client)) {
-        groups.push(...(await this.#describe(client, group).catch(noneIfDisabled)));
-      }
-      return groups;
+      const stored = await (onlyId === undefined
+        ? this.#readAll(client)
+        : readGroup(client, onlyId));
+      // A transaction may just have committed these offsets. Its messages must be visible too.
+      await waitForMarkers(nodes, client);
+      return sortedBy(await this.#addProgress(client, stored), ({ groupId }) => groupId);
     });
   }
 
-  async #describe(client: ClusterClient, groupId: string): Promise<Group[]> {
-    const group = await describeAnyGroup(client, groupId);
-    if (group === undefined) return [];
-    const offsets = await offsetsOfGroup(client, group);
-    // A transaction may just have committed these offsets. Its messages must be visible too.
-    await waitForMarkers(this.nodes, client);
-    const starts = this.reads.of(groupId, this.nodes.image);
-    const reader = { ...group, readsAborted: readsAborted(this.nodes.image, groupId, group.type) };
-    const progress = await unreadOf(client, reader, offsets, starts);
-    const partitions = progress.partitions.map(({ committed, end, ...rest }) => ({
-      ...rest,
-      committedOffset: committed,
-      endOffset: end,
+  async #readAll(client: ClusterClient): Promise<StoredGroup[]> {
+    const { nodes } = this;
+    // A list silently leaves out the groups that have no coordinator.
+    const leaders = nodes.leaders(OFFSETS_TOPIC);
+    const service = nodes.newest.groups;
+    const listed = (await listGroupsUnsorted(client)).map(({ group, type }) => ({
+      groupId: group,
+      type: type as GroupType,
+      coordinator: leaders[service.partitionFor(group) ?? -1]?.registration?.leader ?? -1,
     }));
-    const { type, state, members } = group;
-    const failures = type === 'share' && { archived: await countArchived(client, groupId) };
-    const figures = { ...progress, ...failures, partitions };
-    return [{ groupId, type, state, members: members.map(memberOf), ...figures }];
+    const stored: StoredGroup[] = [];
+    for (const { coordinator, type, groups } of batchesOf(listed, (group) => group.type)) {
+      const groupIds = groups.map(({ groupId }) => groupId);
+      stored.push(...(await readBatch(client, coordinator, type, groupIds)));
+      await nextTurn(nodes.clock);
+    }
+    return stored;
   }
+
+  async #addProgress(client: ClusterClient, stored: readonly StoredGroup[]): Promise<Group[]> {
+    const { image, clock } = this.nodes;
+    const reading = await eachInTurns(clock, stored, ({ description, coordinator, offsets }) => ({
+      description,
+      coordinator,
+      offsets,
+      starts: this.reads.of(description.group, image),
+      readsAborted: readsAborted(image, description.group, description.type),
+    }));
+    const groups: Group[] = [];
+    for (const { description, ...progress } of await unreadOfGroups(client, reading)) {
+      const partitions = progress.partitions.map(({ committed, end, ...rest }) => ({
+        ...rest,
+        committedOffset: committed,
+        endOffset: end,
+      }));
+      const { group: groupId, type, state, members } = description;
+      const failures = type === 'share' && { archived: await countArchived(client, groupId) };
+      const figures = { ...progress, ...failures, partitions };
+      groups.push({ groupId, type, state, members: members.map(memberOf), ...figures });
+    }
+    return groups;
+  }
+}
+
+/** Empty if the group does not exist. */
+async function readGroup(client: ClusterClient, groupId: string): Promise<StoredGroup[]> {
+  const description = await describeAnyGroup(client, groupId);
+  if (description === undefined) return [];
+  const offsets = await offsetsOfGroup(client, description);
+  const { id: coordinator } = await client.coordinatorOf('group', groupId);
+  return [{ description, coordinator, offsets: [...offsets.values()] }];
+}
+
+async function readBatch(
+  client: ClusterClient,
+  coordinator: NodeId,
+  type: GroupType,
+  groupIds: string[],
+): Promise<StoredGroup[]> {
+  const descriptions = await DESCRIBE[type](
+    (api, body) => client.toBroker(coordinator, api, body),
+    groupIds,
+  );
+  const offsets = await offsetsOfGroups(client, coordinator, type, groupIds);
+  const stored: StoredGroup[] = [];
+  for (const groupId of groupIds) {
+    const described = descriptions.find(({ description }) => description.group === groupId);
+    const committed = offsets.find((result) => result.groupId === groupId);
+    if (described?.errorCode === Errors.NONE && committed?.errorCode === Errors.NONE) {
+      stored.push({ description: described.description, coordinator, offsets: committed.offsets });
+    } else {
+      // Since it was listed, the group may have been deleted, moved or converted to another type.
+      stored.push(...(await readGroup(client, groupId).catch(noneIfDisabled)));
+    }
+  }
+  return stored;
 }
 
 async function countArchived(client: ClusterClient, groupId: string): Promise<number> {

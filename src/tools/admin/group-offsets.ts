@@ -111,6 +111,36 @@ export async function offsetsOfGroup(
   return byName;
 }
 
+/**
+ * By group id, the `partitionName` of those given partitions whose next offset is in an open
+ * transaction (KIP-447). The groups must have the same coordinator, with Kafka 3.0 or newer.
+ */
+export async function pendingOffsets(
+  client: ClusterClient,
+  coordinator: NodeId,
+  requested: readonly { groupId: string; partitions: readonly TopicPartition[] }[],
+): Promise<Map<string, Set<string>>> {
+  const groups = requested.map(({ groupId, partitions }) => ({
+    groupId,
+    topics: byTopic(partitions, ({ partition }) => partition).map(({ name, partitions }) => ({
+      name,
+      partitionIndexes: partitions,
+    })),
+  }));
+  const request = { groups, requireStable: true };
+  const response = await client.toBroker(coordinator, OffsetFetch, request, BATCH_VERSION);
+  const pending = new Map<string, Set<string>>();
+  for (const group of response.groups) {
+    const names = checked(group, `group ${group.groupId}`).topics.flatMap(({ name, partitions }) =>
+      partitions
+        .filter(({ errorCode }) => errorCode === Errors.UNSTABLE_OFFSET_COMMIT)
+        .map(({ partitionIndex }) => partitionName({ topic: name, partition: partitionIndex })),
+    );
+    pending.set(group.groupId, new Set(names));
+  }
+  return pending;
+}
+
 /** As `committedOffsets`, but a share group has its start offsets instead, with their lag. */
 export async function currentOffsets(
   client: ClusterClient,

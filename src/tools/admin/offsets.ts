@@ -3,7 +3,6 @@ import type { Offset, TopicPartition } from '../../base/ids';
 import { OffsetCommit } from '../../protocol/apis/offset-commit';
 import { OffsetDelete } from '../../protocol/apis/offset-delete';
 import { OffsetFetch } from '../../protocol/apis/offset-fetch';
-import { Errors } from '../../protocol/errors';
 import { byTopic, type ClusterClient, checked, partitionName } from './cluster-client';
 import { offsetsAt, type PartitionState, type Position, partitionsOfAll } from './partitions';
 
@@ -28,28 +27,6 @@ export async function committedOffsets(
   );
   const committed = offsets.filter(({ offset }) => offset >= 0);
   return new Map(committed.map((one) => [partitionName(one), one]));
-}
-
-/** Those partitions whose next offset is in an open transaction (KIP-447), by `partitionName`. */
-export async function pendingOffsets(
-  client: ClusterClient,
-  group: string,
-  partitions: readonly TopicPartition[],
-): Promise<Set<string>> {
-  const response = await client.toCoordinator('group', group, OffsetFetch, {
-    groupId: group,
-    requireStable: true,
-    topics: byTopic(partitions, ({ partition }) => partition).map(({ name, partitions }) => ({
-      name,
-      partitionIndexes: partitions,
-    })),
-  });
-  const names = checked(response, `group ${group}`).topics.flatMap(({ name, partitions }) =>
-    partitions
-      .filter(({ errorCode }) => errorCode === Errors.UNSTABLE_OFFSET_COMMIT)
-      .map(({ partitionIndex }) => partitionName({ topic: name, partition: partitionIndex })),
-  );
-  return new Set(names);
 }
 
 /**

@@ -2,18 +2,27 @@
  * Counts a group's unread messages for callers that see its fetches and wait until none is left. A
  * count of 0 must be certain, so any uncertainty makes the count unknown.
  */
-import type { Offset, TopicPartition } from '../../base/ids';
+import { chunksOf } from '../../base/chunks-of';
+import { groupBy } from '../../base/group-by';
+import type { NodeId, Offset, TopicPartition } from '../../base/ids';
 import { nextTurn } from '../../base/next-turn';
 import { eachInTurns } from '../../base/steps';
 import { compilePattern } from '../../protocol/patterns';
 import { type ClusterClient, partitionName } from './cluster-client';
-import type { GroupOffset } from './group-offsets';
-import { ProgressReader } from './group-progress';
-import { type GroupDescription, SETTLED_STATES, subscriptionOf } from './groups';
-import { lagOfAll, type Range, unreadIn, unreadRange } from './lag';
-import { pendingOffsets } from './offsets';
+import { type GroupOffset, pendingOffsets } from './group-offsets';
+import { type PartitionLag, ProgressReader } from './group-progress';
+import { type GroupDescription, type GroupType, SETTLED_STATES, subscriptionOf } from './groups';
+import {
+  type Contents,
+  type GroupPosition,
+  lagOfAll,
+  type Range,
+  unreadIn,
+  unreadRange,
+} from './lag';
+import { countRange, countRanges } from './overlapping-ranges';
 import { byPartition, type LeaderPartitionState, logEndOffsets, partitionsOf } from './partitions';
-import { EXACT_ZERO_BUDGET, RecordCounter } from './record-counter';
+import type { LogRange } from './record-counter';
 import { listTopics } from './topics';
 
 export interface PartitionProgress extends TopicPartition {
@@ -35,85 +44,196 @@ export interface ReadStart extends TopicPartition {
   readonly skipped: readonly Range[];
 }
 
-/**
- * The unread and the skipped messages of a group. `offsets` is from `offsetsOfGroup`.
- *
- * The order matters: the caller reads the committed offsets first, and this function then reads the
- * ends. So it also counts what a consumer has written before its commit, such as a retry. Messages
- * count even if consumers cannot see them yet because of a slow follower.
- *
- * `readsAborted` says that the group also gets the messages of open and aborted transactions.
- */
-export async function unreadOf(
-  client: ClusterClient,
-  group: GroupDescription & { readonly readsAborted?: boolean },
-  offsets: ReadonlyMap<string, GroupOffset>,
-  starts: readonly ReadStart[],
-) {
-  const startsByName = new Map(starts.map((start) => [partitionName(start), start]));
-  const patterns = [...new Set(group.members.flatMap((member) => member.subscribedPattern ?? []))];
-  const subscribed = [...subscriptionOf(group), ...(await matchingTopics(client, patterns))];
-  const known = [...offsets.values(), ...starts].map(({ topic }) => topic);
-  const wanted = new Set(subscribed.length > 0 ? subscribed : known);
-  const reader = new ProgressReader(client);
-  const [progress] = await reader.of([
-    { description: group, offsets: offsets.values(), topics: wanted },
-  ]);
-  if (reader.failure !== undefined) throw reader.failure;
-  const all = (progress?.partitions ?? []).filter(
-    (place) => place.leader !== null && (wanted.has(place.topic) || place.committed !== null),
-  );
-  const states = all.map((place) => ({ ...place, leader: place.leader ?? -1 }));
-  const logEnds = await logEndOffsets(client, states);
-  const isShare = group.type === 'share';
-  const pending = isShare ? new Set() : await pendingOffsets(client, group.group, all);
-  const assigned = new Set(group.members.flatMap((member) => member.assignment.map(partitionName)));
+/** A group, and how far it has read. */
+export interface ReadingGroup {
+  readonly description: GroupDescription;
+  readonly coordinator: NodeId;
+  readonly offsets: readonly GroupOffset[];
+  readonly starts: readonly ReadStart[];
+  /** Whether the group also gets the messages of open and aborted transactions. */
+  readonly readsAborted: boolean;
+}
 
-  const partitions: PartitionProgress[] = [];
-  for (const state of states.sort(byPartition)) {
-    const { topic, partition, start, lag } = state;
+/** What to count in one partition for one group. */
+interface CountPlan {
+  readonly row: Omit<PartitionProgress, 'unread' | 'skipped'>;
+  /** False if only earlier members have read the topic. It would stay unread forever. */
+  readonly isWanted: boolean;
+  readonly skipped: readonly LogRange[];
+  /** Undefined if the topic is not wanted, or if the row has an `unknownReason`. */
+  readonly unread?: { readonly position: GroupPosition; readonly range: LogRange };
+}
+
+/** Few enough that a request stays short even if each group has many partitions. */
+const GROUPS_PER_REQUEST = 25;
+
+/** Splits groups into lists that fit into one request: they have the same type and coordinator. */
+export function batchesOf<Group extends { readonly coordinator: NodeId }>(
+  groups: readonly Group[],
+  typeOf: (group: Group) => GroupType,
+) {
+  const similar = groupBy(groups, (group) => `${group.coordinator} ${typeOf(group)}`);
+  return [...similar.values()]
+    .flatMap((list) => chunksOf(list, GROUPS_PER_REQUEST))
+    .map((batch) => {
+      const first = batch[0] as Group;
+      return { coordinator: first.coordinator, type: typeOf(first), groups: batch };
+    });
+}
+
+/**
+ * The unread and the skipped messages of each group, in any order.
+ *
+ * The order of the requests matters: the caller reads the committed offsets first, and this function
+ * then reads the ends. So it also counts what a consumer has written before its commit, such as a
+ * retry. Messages count even if consumers cannot see them yet because of a slow follower.
+ */
+export async function unreadOfGroups(client: ClusterClient, groups: readonly ReadingGroup[]) {
+  const { clock } = client.platform;
+  const located = await readPartitions(client, groups);
+  const logEnds = new Map<string, Offset>();
+  const planned: { description: GroupDescription; readsAborted: boolean; plans: CountPlan[] }[] =
+    [];
+  for (const batch of batchesOf(located, ({ description }) => description.type)) {
+    const partitions = batch.groups.flatMap((group) => group.partitions);
+    await addLogEnds(client, partitions, logEnds);
+    const pending =
+      batch.type === 'share'
+        ? undefined
+        : await pendingOffsets(client, batch.coordinator, batch.groups);
+    for (const group of batch.groups) {
+      const { groupId, description, readsAborted } = group;
+      planned.push({
+        description,
+        readsAborted,
+        plans: planCounts(group, logEnds, pending?.get(groupId)),
+      });
+    }
+    await nextTurn(clock);
+  }
+  const ranges = planned
+    .flatMap(({ plans }) => plans)
+    .flatMap(({ skipped, unread }) => (unread ? [...skipped, unread.range] : skipped));
+  const contents = await countRanges(client, ranges);
+  return eachInTurns(clock, planned, ({ description, readsAborted, plans }) => {
+    const partitions = plans.map((plan) => progressOf(plan, contents, readsAborted));
+    const isKnown =
+      SETTLED_STATES.includes(description.state) &&
+      plans.some(({ isWanted }) => isWanted) &&
+      partitions.every(({ unread }) => unread !== null);
+    const total = (field: 'unread' | 'skipped') =>
+      partitions.reduce((sum, row) => sum + (row[field] ?? 0), 0);
+    const unread = isKnown ? total('unread') : null;
+    return {
+      description,
+      lag: lagOfAll(partitions),
+      unread,
+      skipped: total('skipped'),
+      partitions,
+    };
+  });
+}
+
+interface GroupWithPartitions extends ReadingGroup {
+  readonly groupId: string;
+  /** The subscription or, if there is none, the topics that the group has read. */
+  readonly topics: ReadonlySet<string>;
+  /** Those of `topics`, and those with a commit. */
+  readonly partitions: readonly (PartitionLag & LeaderPartitionState)[];
+}
+
+async function readPartitions(client: ClusterClient, groups: readonly ReadingGroup[]) {
+  const reader = new ProgressReader(client);
+  const located: GroupWithPartitions[] = [];
+  for (const chunk of chunksOf(groups, GROUPS_PER_REQUEST)) {
+    const requested = [];
+    for (const group of chunk)
+      requested.push({ topics: await wantedTopics(client, group), ...group });
+    const progress = await reader.of(requested);
+    if (reader.failure !== undefined) throw reader.failure;
+    for (const [index, group] of requested.entries()) {
+      const partitions = (progress[index]?.partitions ?? [])
+        .filter((state): state is PartitionLag & LeaderPartitionState => state.leader !== null)
+        .filter(({ topic, committed }) => group.topics.has(topic) || committed !== null)
+        .sort(byPartition);
+      located.push({ groupId: group.description.group, partitions, ...group });
+    }
+  }
+  return located;
+}
+
+async function wantedTopics(client: ClusterClient, { description, offsets, starts }: ReadingGroup) {
+  const patterns = new Set(description.members.flatMap((member) => member.subscribedPattern ?? []));
+  const matching = await matchingTopics(client, [...patterns]);
+  const subscribed = new Set([...subscriptionOf(description), ...matching]);
+  if (subscribed.size > 0) return subscribed;
+  return new Set([...offsets, ...starts].map(({ topic }) => topic));
+}
+
+/** Reads the ends that `logEnds` does not have yet, so that all groups count up to the same end. */
+async function addLogEnds(
+  client: ClusterClient,
+  partitions: readonly LeaderPartitionState[],
+  logEnds: Map<string, Offset>,
+): Promise<void> {
+  const byName = new Map(partitions.map((state) => [partitionName(state), state]));
+  const missing = [...byName.values()].filter((state) => !logEnds.has(partitionName(state)));
+  for (const [name, offset] of await logEndOffsets(client, missing)) logEnds.set(name, offset);
+}
+
+/** `logEnds` and `pending` are by `partitionName`. */
+function planCounts(
+  { description, starts, topics, partitions }: GroupWithPartitions,
+  logEnds: ReadonlyMap<string, Offset>,
+  pending: ReadonlySet<string> | undefined,
+): CountPlan[] {
+  const isShare = description.type === 'share';
+  const startsByName = new Map(starts.map((start) => [partitionName(start), start]));
+  const assigned = new Set(
+    description.members.flatMap((member) => member.assignment.map(partitionName)),
+  );
+  return partitions.map((state) => {
+    const { topic, partition, leader, start, lag } = state;
     const name = partitionName(state);
     const committed = state.committed === null ? null : Number(state.committed);
     const row = { topic, partition, committed, end: state.end ?? 0, lag };
-    // A topic that only earlier members have read would stay unread forever.
-    if (!wanted.has(topic)) {
-      partitions.push({ ...row, unread: 0, skipped: 0 });
-      continue;
-    }
+    if (!topics.has(topic)) return { row, isWanted: false, skipped: [] };
     const logEnd = logEnds.get(name) ?? 0;
-    let skipped = 0;
-    for (const { from, to } of startsByName.get(name)?.skipped ?? []) {
-      // A share group can still get everything from its start offset on.
-      const range = {
-        from: Math.max(from, start ?? 0),
-        to: Math.min(to, isShare ? (committed ?? 0) : logEnd),
-      };
-      skipped += await countMessages(client, state, range, logEnd, group.readsAborted);
-    }
-    const unknown = (unknownReason: string) =>
-      partitions.push({ ...row, unread: null, unknownReason, skipped });
+    const rangeOf = (from: Offset, to: Offset) => ({ topic, partition, leader, logEnd, from, to });
+    // A share group can still get everything from its start offset on.
+    const skippedUpTo = isShare ? (committed ?? 0) : logEnd;
+    const skipped = (startsByName.get(name)?.skipped ?? []).map(({ from, to }) =>
+      rangeOf(Math.max(from, start ?? 0), Math.min(to, skippedUpTo)),
+    );
+    const unknown = (unknownReason: string) => ({
+      row: { ...row, unknownReason },
+      isWanted: true,
+      skipped,
+    });
+    if (pending?.has(name)) return unknown('its offset is in an open transaction');
     const from = committed ?? startsByName.get(name)?.offset;
+    if (from === undefined)
+      return unknown(assigned.has(name) ? 'not fetched yet' : 'not assigned yet');
     const shareLag = isShare && lag !== null ? lag + logEnd - row.end : undefined;
-    const place = { committed: from ?? null, start, end: logEnd, shareLag };
-    const range = unreadRange(place);
-    if (pending.has(name)) unknown('its offset is in an open transaction');
-    else if (from === undefined)
-      unknown(assigned.has(name) ? 'not fetched yet' : 'not assigned yet');
-    else if (range === null) unknown(`the offset ${from} is beyond the end`);
-    else {
-      const contents = await contentsOf(client, state, range, logEnd);
-      const unread = unreadIn(place, contents, group.readsAborted)?.count ?? null;
-      partitions.push({ ...row, unread, skipped });
-    }
-  }
-  const isKnown =
-    SETTLED_STATES.includes(group.state) &&
-    all.some(({ topic }) => wanted.has(topic)) &&
-    partitions.every(({ unread }) => unread !== null);
-  const total = (field: 'unread' | 'skipped') =>
-    partitions.reduce((sum, row) => sum + (row[field] ?? 0), 0);
-  const unread = isKnown ? total('unread') : null;
-  return { lag: lagOfAll(partitions), unread, skipped: total('skipped'), partitions };
+    const position = { committed: from, start, end: logEnd, shareLag };
+    const range = unreadRange(position);
+    if (range === null) return unknown(`the offset ${from} is beyond the end`);
+    const unread = { position, range: rangeOf(range.from, range.to) };
+    return { row, isWanted: true, skipped, unread };
+  });
+}
+
+function progressOf(
+  plan: CountPlan,
+  contents: ReadonlyMap<LogRange, Contents>,
+  readsAborted: boolean,
+): PartitionProgress {
+  let skipped = 0;
+  for (const range of plan.skipped) skipped += messagesIn(range, contents.get(range), readsAborted);
+  if (plan.unread === undefined) return { ...plan.row, unread: plan.isWanted ? null : 0, skipped };
+  const { position, range } = plan.unread;
+  const unread = unreadIn(position, contents.get(range), readsAborted)?.count ?? null;
+  return { ...plan.row, unread, skipped };
 }
 
 /** A topic that was created after the last rebalance is subscribed, but not assigned yet. */
@@ -139,8 +259,7 @@ export async function countMessages(
   logEnd: Offset,
   countsAborted = false,
 ): Promise<number> {
-  const place = { committed: range.from, start: range.from, end: range.to };
-  return unreadIn(place, await contentsOf(client, led, range, logEnd), countsAborted)?.count ?? 0;
+  return messagesIn(range, await countRange(client, { ...led, ...range, logEnd }), countsAborted);
 }
 
 /** Like `countMessages`, but looks up the leader. 0 if the topic has no such partition. */
@@ -155,14 +274,6 @@ export async function countMessagesIn(
   return led === undefined ? 0 : countMessages(client, led, range, logEnd, countsAborted);
 }
 
-async function contentsOf(
-  client: ClusterClient,
-  led: LeaderPartitionState,
-  range: Range,
-  logEnd: Offset,
-) {
-  const counter = new RecordCounter(client, EXACT_ZERO_BUDGET);
-  const [contents] = await counter.count([{ ...led, ...range, logEnd }]);
-  if (counter.failure !== undefined) throw counter.failure;
-  return contents;
+function messagesIn({ from, to }: Range, contents: Contents | undefined, countsAborted: boolean) {
+  return unreadIn({ committed: from, start: from, end: to }, contents, countsAborted)?.count ?? 0;
 }
