@@ -88,11 +88,17 @@ export async function withHelpers<Broker extends { readonly bootstrapServers: st
   const first = cluster.running[0] ?? cluster.nodes[0]?.broker;
   invariant(first !== undefined, 'the cluster has started');
   const { settings } = first.services;
+  // The helpers must not keep `settings`, whose listeners refer to the first node after a kill.
+  const idleDefaults = {
+    ignoreGroups: settings.get('ottla.idle.ignore.groups'),
+    ignoreTopics: settings.get('ottla.idle.ignore.topics'),
+    quietPeriodMs: settings.get('ottla.reset.quiet.period.ms'),
+  };
   let local: LocalHelpers | undefined;
   const load = (): LocalHelpers => {
     if (local !== undefined) return local;
     const loaded: typeof import('./helpers/local-helpers') = require('./helpers/local-helpers');
-    local = new loaded.LocalHelpers(cluster, seed, waitTimeout, settings);
+    local = new loaded.LocalHelpers(cluster, seed, waitTimeout, idleDefaults);
     return local;
   };
   cluster.traffic.onReset = () => local?.onReset();

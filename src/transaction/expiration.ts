@@ -7,7 +7,7 @@ import { PART_BYTES } from '../state-machine/machine';
 import { fence } from './end-transaction';
 import type { LiveTransactions, TransactionState } from './state';
 import { EXPIRATION_TIMER } from './timers';
-import type { Transaction } from './transaction';
+import { isUnfinished, type Transaction } from './transaction';
 import { transactionTombstone } from './transaction-record';
 import type { TransactionUpdate } from './update';
 
@@ -83,9 +83,9 @@ function* timedOut(
 
 function isExpired({ context, env }: TransactionUpdate, transaction: Transaction): boolean {
   const { status, updatedAtMs } = transaction;
-  const isIdle = status === 'Empty' || status === 'CompleteCommit' || status === 'CompleteAbort';
   return (
-    isIdle && updatedAtMs <= env.wallMs - context.settings.get('transactional.id.expiration.ms')
+    !isUnfinished(status) &&
+    updatedAtMs <= env.wallMs - context.settings.get('transactional.id.expiration.ms')
   );
 }
 

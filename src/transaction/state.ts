@@ -7,7 +7,7 @@ import type { Offset, ProducerEpoch, TopicPartition } from '../base/ids';
 import { invariant } from '../base/invariant';
 import type { MonotonicMs } from '../base/times';
 import type { ReplayedAt, SoftState, State } from '../state-machine/machine';
-import { NO_PRODUCER_EPOCH, type Transaction } from './transaction';
+import { isUnfinished, NO_PRODUCER_EPOCH, type Transaction } from './transaction';
 import { type TransactionRecord, transactionFromRecord } from './transaction-record';
 
 /** A change to the soft state. */
@@ -73,12 +73,14 @@ interface Stored {
 
 export class TransactionState implements State<TransactionRecord> {
   readonly #stored = new Map<string, Stored>();
+  readonly #unfinished = new Map<string, Transaction>();
   #lastRemoval: Offset = -1;
   #lastOffset: Offset = -1;
 
   replay({ key, value }: TransactionRecord, { offset }: ReplayedAt): void {
     const { transactionalId } = key;
     this.#lastOffset = offset;
+    this.#unfinished.delete(transactionalId);
     if (value === null) {
       this.#stored.delete(transactionalId);
       this.#lastRemoval = offset;
@@ -86,6 +88,7 @@ export class TransactionState implements State<TransactionRecord> {
     }
     const transaction = transactionFromRecord(transactionalId, value);
     this.#stored.set(transactionalId, { transaction, offset });
+    if (isUnfinished(transaction.status)) this.#unfinished.set(transactionalId, transaction);
   }
 
   /** No producer writes to this log, so it contains no markers. */
@@ -107,6 +110,11 @@ export class TransactionState implements State<TransactionRecord> {
 
   transactionalIds(): Iterable<string> {
     return this.#stored.keys();
+  }
+
+  /** The open and the ending transactions. They are few, whereas an unused id stays for days. */
+  unfinished(): Iterable<Transaction> {
+    return this.#unfinished.values();
   }
 
   *all(): Generator<Transaction> {

@@ -61,6 +61,10 @@ export const nextEpoch = (epoch: ProducerEpoch): ProducerEpoch => Math.min(epoch
 export const isEnding = ({ status }: Transaction): boolean =>
   status === 'PrepareCommit' || status === 'PrepareAbort';
 
+/** Whether a transaction has begun, and is not complete yet. */
+export const isUnfinished = (status: string): boolean =>
+  status !== 'Empty' && status !== 'CompleteCommit' && status !== 'CompleteAbort';
+
 /** A transactional id that no producer has used yet. */
 export function newTransaction(transactionalId: string, producerId: ProducerId): Transaction {
   return {

@@ -28,7 +28,13 @@ import { checkInit, type InitRequest, initProducer } from './init-producer-id';
 import { onMarkerResponse, resendMarkers, sendAllMarkers } from './markers';
 import { LiveTransactions, type TransactionChange, TransactionState } from './state';
 import { parseMarkerId, parseTimer } from './timers';
-import { isEnding, type ProducerResponse, type Transaction, withoutProducer } from './transaction';
+import {
+  isEnding,
+  isUnfinished,
+  type ProducerResponse,
+  type Transaction,
+  withoutProducer,
+} from './transaction';
 import type { TransactionRecord } from './transaction-record';
 import {
   type TransactionContext,
@@ -120,7 +126,10 @@ export class Transactions implements Decider<TransactionRecord, TransactionChang
   /** ListTransactions, for this partition. Responds with a list of `ListedTransaction`. */
   list(filter: ListFilter, ticket: Ticket, env: TransactionEnv): TransactionDecision {
     const { state } = this.#context;
-    const listed = [...state.all()].filter((one) => isListed(one, filter, env.wallMs));
+    const wantsOnlyUnfinished =
+      filter.statuses.size > 0 && [...filter.statuses].every(isUnfinished);
+    const candidates = wantsOnlyUnfinished ? state.unfinished() : state.all();
+    const listed = [...candidates].filter((one) => isListed(one, filter, env.wallMs));
     return respond(ticket, listed.map(list), state.lastOffset);
   }
 

@@ -8,12 +8,16 @@ import { deferred } from '../../base/deferred';
 import type { Offset } from '../../base/ids';
 import { whenReady } from '../../base/when-ready';
 import type { Clock, LogId } from '../../platform/platform';
+import type { ResponseDraft } from '../../protocol/api';
+import type { DeleteGroups } from '../../protocol/apis/delete-groups';
 import { Errors } from '../../protocol/errors';
 import type { MemberIds } from '../../tools/observer/consumer-connection';
 import type { Names } from '../../tools/observer/request-names';
 import { partitionKey } from '../state/broker-time';
-import type { ClientConnection } from '../traffic/client-connection';
+import type { ConnectionStatus } from '../traffic/client-connection';
 import type { ClientRequest, Stage, Traffic } from '../traffic/traffic';
+
+type DeletedGroups = ResponseDraft<typeof DeleteGroups>;
 
 /** Beyond this number, the transactional id that was used first is forgotten. */
 const MAX_PRODUCERS = 10_000;
@@ -29,7 +33,7 @@ export class LiveClients implements Stage {
   /** Set by a reset, and called for each request to join a group. */
   onJoin: ((groupId: string) => void) | undefined;
   /** The latest connection of each transactional id to its coordinator. */
-  readonly #producers = new BoundedMap<string, ClientConnection>(MAX_PRODUCERS);
+  readonly #producers = new BoundedMap<string, Readonly<ConnectionStatus>>(MAX_PRODUCERS);
   readonly #shareFetches = new Set<Promise<unknown>>();
 
   constructor(
@@ -40,7 +44,15 @@ export class LiveClients implements Stage {
   isProducerRunning(transactionalId: string): boolean {
     const connection = this.#producers.get(transactionalId);
     if (connection === undefined) return false;
-    return this.traffic.connections.has(connection.session) || connection.wasDropped;
+    return connection.isOpen || connection.wasDropped;
+  }
+
+  /** The transactional ids of the running producers. Forgets the others, to keep this call cheap. */
+  runningProducers(): string[] {
+    for (const transactionalId of this.#producers.keys()) {
+      if (!this.isProducerRunning(transactionalId)) this.#producers.delete(transactionalId);
+    }
+    return [...this.#producers.keys()];
   }
 
   /** Waits for the ShareFetch requests that are running now. */
@@ -82,6 +94,8 @@ export class LiveClients implements Stage {
       case 'ShareGroupHeartbeat':
       case 'StreamsGroupHeartbeat':
         return this.#onMember(call, next);
+      case 'DeleteGroups':
+        return whenReady(next() as DeletedGroups, (response) => this.#onGroupsDeleted(response));
       case 'InitProducerId':
       case 'AddPartitionsToTxn':
       case 'EndTxn':
@@ -103,8 +117,8 @@ export class LiveClients implements Stage {
     const { request, services, entry } = call;
     const body = request.body as MemberIds & { readonly memberEpoch?: number };
     const { groupId, memberEpoch } = body;
-    const { session } = request;
-    this.traffic.lastMemberRequests.set(groupId, { timeMs: this.clock.monotonicMs(), session });
+    const connection = call.connection.status;
+    this.traffic.lastMemberRequests.set(groupId, { timeMs: this.clock.monotonicMs(), connection });
     if (entry.api === 'JoinGroup' || memberEpoch === 0) this.onJoin?.(groupId);
     const result = next();
     return whenReady(result as { errorCode?: number }, (response) => {
@@ -115,9 +129,16 @@ export class LiveClients implements Stage {
     });
   }
 
+  #onGroupsDeleted(response: DeletedGroups): DeletedGroups {
+    for (const { groupId, errorCode } of response.results) {
+      if (!errorCode) this.traffic.lastMemberRequests.delete(groupId);
+    }
+    return response;
+  }
+
   #trackProducer({ request, connection }: ClientRequest): void {
     const body = request.body as { transactionalId?: string; v3AndBelowTransactionalId?: string };
     const transactionalId = body.transactionalId ?? body.v3AndBelowTransactionalId;
-    if (transactionalId) this.#producers.set(transactionalId, connection);
+    if (transactionalId) this.#producers.set(transactionalId, connection.status);
   }
 }

@@ -204,15 +204,17 @@ export class EmbeddedNode implements ClusterNode {
     if (this.#options.isStopped())
       throw new OperatorError('A node cannot be restarted after stop().');
     const nodeProcess = new VirtualProcess(this.#options.base.clock);
-    const former = this.#previous;
+    // The new node keeps the variables of this scope alive, so none may refer to the old process.
+    const portsReleased = this.#previous?.cleanedUp();
     this.#process = nodeProcess;
     try {
       const broker = await nodeProcess.runUnlessKilled(async () => {
-        await former?.cleanedUp();
+        await portsReleased;
         return this.#startNode(nodeProcess);
       }, message);
       if (nodeProcess.isKilled) throw new OperatorError(message);
       this.#broker = broker;
+      if (this.#previous?.isKilled) this.#previous = undefined;
       const { settings } = broker.services;
       this.#options.traffic.journal.limit = settings.get('ottla.request.journal.size');
       this.#listeners = broker.listeners.filter(({ isForControllers }) => !isForControllers);

@@ -10,14 +10,13 @@ import type { Clock } from '../../platform/platform';
 import { APIS } from '../../protocol/apis';
 import { Errors } from '../../protocol/errors';
 import { coordinatorTopic } from '../../server/handlers/topics/auto-topic-creation';
-import type { Services } from '../../server/services';
 import { partitionName } from '../../tools/admin/cluster-client';
 import { explainAll, explainGroup, formatLines, withoutParts } from '../../tools/explain/explain';
 import { NAME_FIELDS } from '../../tools/observer/request-names';
 import type { TestCluster } from '../cluster';
 import type { Delivery } from '../delivery/delivery';
 import type { HoldFilter } from '../delivery/types';
-import { IdleWaits } from '../idle/idle-waits';
+import { type IdleDefaults, IdleWaits } from '../idle/idle-waits';
 import { RunningNodes } from '../state/running-nodes';
 import { Duplicates, firstCopyPositions } from '../traffic/duplicates';
 import { EFFECTS, Faults } from '../traffic/faults';
@@ -87,7 +86,7 @@ export class LocalHelpers implements MessageSource {
     private readonly cluster: TestCluster,
     seed: number,
     readonly waitTimeout: number,
-    settings: Services['settings'],
+    idleDefaults: IdleDefaults,
   ) {
     this.clock = cluster.platform.clock;
     this.#nodes = new Nodes(cluster);
@@ -96,7 +95,7 @@ export class LocalHelpers implements MessageSource {
     const wallMs = () => (cluster.running[0]?.services.clock ?? this.clock).wallMs();
     this.#duplicates = new Duplicates(this.#faults, duplicateFlags(), wallMs);
     cluster.traffic.append = (...args) => this.#duplicates.append(...args);
-    this.idle = new IdleWaits(cluster, settings, {
+    this.idle = new IdleWaits(cluster, idleDefaults, {
       waitTimeout,
       isServiceBlocked: () =>
         cluster.hasOutage || this.#faults.isHolding || this.#faults.isFailingAll,

@@ -2,7 +2,6 @@
 import { BoundedMap } from '../../base/bounded-map';
 import { isTypo } from '../../base/closest';
 import { printWarning } from '../../platform/host-process';
-import type { Services } from '../../server/services';
 import type { TestCluster } from '../cluster';
 import type { IdleOptions, WaitForIdleOptions } from '../helpers/types';
 import { formatList, NotReadyError, type Wait, waitFor } from '../helpers/wait';
@@ -30,6 +29,13 @@ interface Helpers {
   diagnose(groupIds: readonly string[]): Promise<string[]>;
 }
 
+/** The settings of the broker that apply to all waits. */
+export interface IdleDefaults {
+  readonly ignoreGroups: readonly string[];
+  readonly ignoreTopics: readonly string[];
+  readonly quietPeriodMs: number;
+}
+
 export class IdleWaits {
   /** Why the reset before this test stopped waiting, as a sentence. */
   unfinishedWork: string | null = null;
@@ -39,7 +45,7 @@ export class IdleWaits {
 
   constructor(
     private readonly cluster: TestCluster,
-    private readonly settings: Services['settings'],
+    private readonly defaults: IdleDefaults,
     private readonly helpers: Helpers,
   ) {}
 
@@ -78,9 +84,7 @@ export class IdleWaits {
   }
 
   /** Does not reject if the service stays busy, but sets `unfinishedWork`. */
-  async beforeReset(
-    quietPeriodMs = this.settings.get('ottla.reset.quiet.period.ms'),
-  ): Promise<void> {
+  async beforeReset(quietPeriodMs = this.defaults.quietPeriodMs): Promise<void> {
     if (this.#hasTestRun) this.unfinishedWork = null;
     this.#hasTestRun = false;
     if (quietPeriodMs === 0) return;
@@ -124,8 +128,8 @@ export class IdleWaits {
     const scope = {
       groups,
       isReset,
-      ignoresGroup: matcherOf([...this.settings.get('ottla.idle.ignore.groups'), ...ignoreGroups]),
-      ignoresTopic: matcherOf([...this.settings.get('ottla.idle.ignore.topics'), ...ignoreTopics]),
+      ignoresGroup: matcherOf([...this.defaults.ignoreGroups, ...ignoreGroups]),
+      ignoresTopic: matcherOf([...this.defaults.ignoreTopics, ...ignoreTopics]),
     };
     return new Progress(this.cluster, scope, (work) => {
       // The time limit for a rejoin does not apply to a named group, or in a reset.

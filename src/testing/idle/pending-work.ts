@@ -11,7 +11,7 @@ import type { TestCluster } from '../cluster';
 import { readsAborted } from '../helpers/groups';
 import { Nodes } from '../helpers/nodes';
 import { formatList, NotReadyError } from '../helpers/wait';
-import { type CoordinatedGroup, groupsOf } from '../state/coordinated-groups';
+import { type CoordinatedGroup, groupsOf, groupsWithMembers } from '../state/coordinated-groups';
 import { RunningNodes } from '../state/running-nodes';
 import {
   type InputPartition,
@@ -114,28 +114,43 @@ async function watchedGroups(
   scope: Scope,
   previous: readonly WatchedGroup[],
 ): Promise<WatchedGroup[]> {
-  const { traffic, platform } = cluster;
-  const states = new Map(groupsOf(coordinators, cluster).map((state) => [state.groupId, state]));
+  const { traffic } = cluster;
   const manual = manualAssignments(traffic);
-  const existing = [...new Set([...states.keys(), ...manual.keys()])].sort();
-  const missing = scope.groups?.find((groupId) => !existing.includes(groupId));
+  const previousIds = new Set(previous.map(({ groupId }) => groupId));
+  // A named group has no time limit for its return.
+  const mayRejoin = new Set(scope.groups ?? groupsThatMayRejoin(cluster, scope));
+  const candidates =
+    scope.groups ??
+    [
+      ...new Set([
+        ...groupsWithMembers(coordinators),
+        ...manual.keys(),
+        ...mayRejoin,
+        ...previousIds,
+      ]),
+    ]
+      .filter((groupId) => !scope.ignoresGroup(groupId))
+      .sort();
+  const states = new Map(
+    groupsOf(coordinators, cluster, candidates).map((state) => [state.groupId, state]),
+  );
+  const exists = (groupId: string) => states.has(groupId) || manual.has(groupId);
+  const missing = scope.groups?.find((groupId) => !exists(groupId));
   if (missing !== undefined) {
-    const others = formatList(existing) || 'none';
+    const stored = coordinators.groupCoordinators.flatMap(({ decider }) => [
+      ...decider.state.groupIds(),
+    ]);
+    const others = formatList([...new Set([...stored, ...manual.keys()])].sort()) || 'none';
     throw new NotReadyError(`group ${missing} does not exist (groups: ${others})`);
   }
   const groups: WatchedGroup[] = [];
-  for (const groupId of scope.groups ?? existing.filter((id) => !scope.ignoresGroup(id))) {
+  for (const groupId of candidates.filter(exists)) {
     const state = states.get(groupId);
     const hasMembers = state !== undefined && state.running.length > 0;
     const manualAssignment = hasMembers ? undefined : manual.get(groupId);
     const isConnected = hasMembers || manualAssignment !== undefined;
-    const last = traffic.lastMemberRequests.get(groupId);
-    const mayRejoin =
-      last !== undefined &&
-      platform.clock.monotonicMs() - last.timeMs < REJOIN_TIMEOUT_MS &&
-      (!scope.isReset || traffic.connections.has(last.session));
-    const hasStopped = scope.groups === undefined && !isConnected && !mayRejoin;
-    if (hasStopped && (scope.isReset || !previous.some((one) => one.groupId === groupId))) continue;
+    const hasStopped = !isConnected && !mayRejoin.has(groupId);
+    if (hasStopped && (scope.isReset || !previousIds.has(groupId))) continue;
     const topics = manualAssignment?.map(({ topic }) => topic) ?? [
       ...(state ? topicsOf(state, traffic, coordinators.image) : []),
       ...(await matchingTopics(client, state?.patterns ?? [])),
@@ -159,6 +174,13 @@ async function watchedGroups(
     });
   }
   return groups;
+}
+
+function* groupsThatMayRejoin({ traffic, platform }: TestCluster, scope: Scope): Iterable<string> {
+  const nowMs = platform.clock.monotonicMs();
+  for (const [groupId, { timeMs, connection }] of traffic.lastMemberRequests) {
+    if (nowMs - timeMs < REJOIN_TIMEOUT_MS && (!scope.isReset || connection.isOpen)) yield groupId;
+  }
 }
 
 /** A member's first JoinGroup only gets it an id, so its topics are not known yet (KIP-394). */
@@ -250,7 +272,12 @@ function pendingWrites(
     const topic = write.topics.find(counts);
     if (topic !== undefined) work.push({ kind: 'write', id: write, topic });
   }
-  for (const { transactionalId, status, partitions, startedAtMs } of coordinators.transactions) {
+  for (const {
+    transactionalId,
+    status,
+    partitions,
+    startedAtMs,
+  } of coordinators.unfinishedTransactions) {
     const topic = [...partitions.keys()].find(counts);
     // The transaction of a producer that has exited can only abort.
     const mayCommit = ENDING_STATES.includes(status) || clients.isProducerRunning(transactionalId);

@@ -18,23 +18,37 @@ const STREAMS_ASSIGNOR = 'stream';
 /** Only KafkaJS has an assignor with this name. It does not report its own name (KIP-511). */
 const KAFKAJS_ASSIGNOR = 'RoundRobinAssigner';
 
-/** All groups, also those without running members. */
-export function groupsOf(nodes: RunningNodes, { traffic }: TestCluster): CoordinatedGroup[] {
+/** All groups, also those without running members, or only those of `groupIds` that exist. */
+export function groupsOf(
+  nodes: RunningNodes,
+  { traffic }: TestCluster,
+  groupIds?: readonly string[],
+): CoordinatedGroup[] {
   const { connected, reconnecting } = traffic.consumers.members;
   const keys = new Set([...connected, ...reconnecting]);
-  return nodes.groupCoordinators.flatMap((term) =>
-    Array.from(
-      term.decider.state.groupIds(),
-      (groupId) => new CoordinatedGroup(term, groupId, keys),
-    ),
-  );
+  return nodes.groupCoordinators.flatMap((term) => {
+    const { state } = term.decider;
+    const existing = groupIds?.filter((groupId) => state.has(groupId)) ?? state.groupIds();
+    return Array.from(existing, (groupId) => new CoordinatedGroup(term, groupId, keys));
+  });
+}
+
+/** The ids of the groups that have a member, even if it is pending or its client has exited. */
+export function* groupsWithMembers(nodes: RunningNodes): Iterable<string> {
+  for (const { state, live } of nodes.groupCoordinators.map(({ decider }) => decider)) {
+    for (const groupId of state.groupIds()) {
+      const group = live.find(groupId);
+      const pending = group?.type === 'classic' ? (group as ClassicGroup).pendingMembers.size : 0;
+      if (pending > 0 || group?.members.size) yield groupId;
+    }
+  }
 }
 
 /** Undefined if the group does not exist, or if its coordinator is not running. */
 export function findGroup(cluster: TestCluster, groupId: string): CoordinatedGroup | undefined {
   if (cluster.running.length === 0) return undefined;
   const nodes = new RunningNodes(() => cluster.running, cluster.platform.clock);
-  return groupsOf(nodes, cluster).find((group) => group.groupId === groupId);
+  return groupsOf(nodes, cluster, [groupId])[0];
 }
 
 /**

@@ -60,8 +60,17 @@ export class RunningNodes {
     );
   }
 
-  get transactions(): Transaction[] {
-    return this.transactionCoordinators.flatMap(({ decider }) => [...decider.context.state.all()]);
+  get unfinishedTransactions(): Transaction[] {
+    return this.transactionCoordinators.flatMap(({ decider }) => [
+      ...decider.context.state.unfinished(),
+    ]);
+  }
+
+  /** Leaves out the ids that no coordinator has. */
+  findTransactions(transactionalIds: readonly string[]): Transaction[] {
+    return this.transactionCoordinators.flatMap(({ decider }) =>
+      transactionalIds.flatMap((id) => decider.context.state.get(id) ?? []),
+    );
   }
 
   /** Waits until there is no blocker, and calls `act` before anything else can happen. */

@@ -3,15 +3,21 @@
  * counts as running until it closes its connection. If the test dropped the connection, the client
  * is expected to reconnect.
  */
+import { BoundedMap } from '../../base/bounded-map';
 import type { Session } from '../../server/session';
 import { memberKey } from '../../tools/observer/consumer-connection';
 import type { GroupReads } from '../../tools/observer/group-reads';
 import type { PartitionProgress } from '../../tools/observer/partition-progress';
 import type { ClientConnection } from './client-connection';
 
+/** A client that exits during an outage never reconnects. */
+const MAX_RECONNECTING = 10_000;
+
 export class ActiveConsumers {
   /** The topics and members of dropped connections by client id, until they are used again. */
-  readonly #reconnecting = new Map<string, Record<'topics' | 'members', Set<string>>>();
+  readonly #reconnecting = new BoundedMap<string, Record<'topics' | 'members', Set<string>>>(
+    MAX_RECONNECTING,
+  );
 
   constructor(
     private readonly open: ReadonlyMap<Session, ClientConnection>,
@@ -62,12 +68,15 @@ export class ActiveConsumers {
   onDropped(connection: ClientConnection): void {
     const { topics = [], members = [] } = this.#reconnecting.get(connection.clientId) ?? {};
     const isOutsideGroups = (at: PartitionProgress) => this.reads.groupsOf(at).length === 0;
-    this.#reconnecting.set(connection.clientId, {
+    const reconnecting = {
       // A member may leave and never fetch again. Until then, its subscription keeps its topics.
       topics: new Set([...topics, ...topicsOf(connection, isOutsideGroups)]),
       members: new Set([...members, ...membersOf(connection)]),
-    });
-    connection.wasDropped = true;
+    };
+    if (reconnecting.topics.size + reconnecting.members.size > 0) {
+      this.#reconnecting.setNewest(connection.clientId, reconnecting);
+    }
+    connection.status.wasDropped = true;
   }
 
   onRequest(connection: ClientConnection): void {
@@ -80,14 +89,14 @@ export class ActiveConsumers {
   }
 }
 
-const membersOf = ({ consumer, wasDropped }: ClientConnection) =>
-  wasDropped ? [] : (consumer?.membership.recentMembers ?? []);
+const membersOf = ({ consumer, status }: ClientConnection) =>
+  status.wasDropped ? [] : (consumer?.membership.recentMembers ?? []);
 
 const topicsOf = (
-  { consumer, wasDropped }: ClientConnection,
+  { consumer, status }: ClientConnection,
   counts = (_at: PartitionProgress) => true,
 ): string[] =>
-  [...(consumer === undefined || wasDropped ? [] : consumer.topics)].flatMap(
+  [...(consumer === undefined || status.wasDropped ? [] : consumer.topics)].flatMap(
     ([topic, partitions]) =>
       [...partitions.values()].some((at) => at.hasPosition && counts(at)) ? topic : [],
   );

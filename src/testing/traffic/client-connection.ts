@@ -30,11 +30,20 @@ type OffsetTopic = NamedTopic & {
 /** A consumer has one group, but some clients share a connection among their consumers. */
 const MAX_GROUPS = 20;
 
+/**
+ * What outlives a connection must keep this object instead. A connection and its session refer to
+ * their node, and would keep it in memory after a restart.
+ */
+export interface ConnectionStatus {
+  isOpen: boolean;
+  /** An outage or an injected fault dropped the connection. The client did not close it. */
+  wasDropped: boolean;
+}
+
 export class ClientConnection {
   /** By group id, the partitions whose offsets it has read or committed without being a member. */
   readonly usedOffsets = new BoundedMap<string, Set<string>>(MAX_GROUPS);
-  /** An outage or an injected fault dropped the connection. The client did not close it. */
-  wasDropped = false;
+  readonly status: ConnectionStatus = { isOpen: true, wasDropped: false };
   /** A fault has removed partitions from the broker's copy of the share session. */
   isShareSessionTrimmed = false;
   /** The client's copy, by `partitionKey`. */

@@ -18,7 +18,7 @@ import { type Coordinators, GroupReads } from '../../tools/observer/group-reads'
 import { observerOf } from '../../tools/observer/observer';
 import { topicName } from '../../tools/observer/request-names';
 import { ActiveConsumers } from './active-consumers';
-import { ClientConnection } from './client-connection';
+import { ClientConnection, type ConnectionStatus } from './client-connection';
 import { IdleRequests } from './idle-requests';
 import { Journal, newEntry, type OpenEntry } from './journal';
 
@@ -33,6 +33,11 @@ export interface ClientRequest {
   readonly connection: ClientConnection;
   readonly entry: OpenEntry;
   readonly traffic: Traffic;
+}
+
+interface MemberRequest {
+  readonly timeMs: number;
+  readonly connection: Readonly<ConnectionStatus>;
 }
 
 /** The order in which a request passes through the stages. */
@@ -62,9 +67,7 @@ export class Traffic implements RequestInterceptor {
     readonly node?: number;
   }>();
   /** By group id, the latest request of a member. `advanceTime` does not affect its time. */
-  readonly lastMemberRequests = new BoundedMap<string, { timeMs: number; session: Session }>(
-    MAX_GROUPS,
-  );
+  readonly lastMemberRequests = new BoundedMap<string, MemberRequest>(MAX_GROUPS);
   /** The topics at the last `startTest()`, except leftovers. A reset does not change this. */
   topicsBeforeTest: ReadonlySet<string> = new Set();
   /** By `partitionName`, where the partitions ended at the last `startTest()`. */
@@ -119,9 +122,12 @@ export class Traffic implements RequestInterceptor {
   onNextTest(): void {
     this.writtenTopics.clear();
     this.producedTopics.clear();
+    const consumers = new Map(
+      Array.from(this.connections.values(), ({ status, consumer }) => [status, consumer]),
+    );
     // Many tests have their own consumers. The next test must not wait for those to come back.
-    for (const [groupId, { session }] of this.lastMemberRequests) {
-      const memberId = this.connections.get(session)?.consumer?.membership.memberId;
+    for (const [groupId, { connection }] of this.lastMemberRequests) {
+      const memberId = consumers.get(connection)?.membership.memberId;
       const isMember = memberId && this.coordinators.mayHaveMember(groupId, memberId);
       if (!isMember) this.lastMemberRequests.delete(groupId);
     }
@@ -144,7 +150,7 @@ export class Traffic implements RequestInterceptor {
     for (const connection of this.connections.values()) {
       if (connection.nodeId !== nodeId) continue;
       connection.traces.onClosed(connection.session);
-      this.connections.delete(connection.session);
+      this.#remove(connection);
     }
   }
 
@@ -180,8 +186,13 @@ export class Traffic implements RequestInterceptor {
     const { consumers } = observerOf(services);
     const connection = new ClientConnection(session, clientId, services.nodeId, consumers);
     this.connections.set(session, connection);
-    request.onClosed(() => this.connections.delete(session));
+    request.onClosed(() => this.#remove(connection));
     return connection;
+  }
+
+  #remove({ session, status }: ClientConnection): void {
+    this.connections.delete(session);
+    status.isOpen = false;
   }
 
   /** A request in a session names only the partitions that have changed (KIP-227, KIP-932). */

@@ -2,6 +2,7 @@
 import type { Offset } from '../../base/ids';
 import type { MetadataImage } from '../../metadata/image/image';
 import type { ResponseDraft } from '../../protocol/api';
+import type { DeleteGroups } from '../../protocol/apis/delete-groups';
 import type { OffsetFetch } from '../../protocol/apis/offset-fetch';
 import type { ObservedRequest } from '../../server/client-observer';
 import { shorten } from './incident-log';
@@ -53,6 +54,15 @@ export class CommitHistory {
     if (name === 'OffsetCommit' || name === 'TxnOffsetCommit') this.#onCommit(request, nowMs);
     if (name === 'OffsetFetch' && response !== undefined) {
       this.#onOffsetFetch(request, response as ResponseDraft<typeof OffsetFetch>);
+    }
+  }
+
+  /** Call it with each response to DeleteGroups, even if it has errors. */
+  onGroupsDeleted({ results }: ResponseDraft<typeof DeleteGroups>): void {
+    for (const { groupId, errorCode } of results) {
+      if (errorCode) continue;
+      this.#size -= this.#groups.get(groupId)?.size ?? 0;
+      this.#groups.delete(groupId);
     }
   }
 

@@ -69,6 +69,7 @@ interface PartitionOwnership {
 /** One partition in one group. */
 interface Entry extends PartitionId {
   readonly groupId: string;
+  /** Only `#grant` and `#revoke` change it. */
   ownership: PartitionOwnership | undefined;
   /** The lowest offset that the group may have fetched. */
   start: Offset | undefined;
@@ -90,7 +91,9 @@ class Group {
 }
 
 export class GroupReads {
-  readonly #groups = new BoundedMap<string, Group>(MAX_GROUPS);
+  readonly #groups = new BoundedMap<string, Group>(MAX_GROUPS, (group) => this.#revokeAll(group));
+  /** The entries that have an owner, by `keyOf`. Most groups of an old broker have no members. */
+  readonly #owned = new Map<string, Set<Entry>>();
   readonly #fetchers = new WeakMap<PartitionProgress, Fetcher>();
 
   constructor(private readonly coordinators: Coordinators) {}
@@ -154,14 +157,13 @@ export class GroupReads {
 
   /** One item for each partition of a member. `isFetched`: an open connection may fetch it. */
   *assigned(): Generator<MemberIds & { readonly topic: string; readonly isFetched: boolean }> {
-    for (const entry of [...this.#groups.keys()].flatMap((id) => this.#entriesOf(id))) {
+    for (const entry of [...this.#owned.values()].flatMap((entries) => [...entries])) {
+      this.#revokeIfGone(entry);
       const { groupId, topic, ownership } = entry;
       if (ownership === undefined) continue;
       const { memberId, fetchers } = ownership;
       const isFetched = [...fetchers].some(({ consumer }) => consumer.isOpen);
-      if (this.coordinators.mayHaveMember(groupId, memberId))
-        yield { groupId, memberId, topic, isFetched };
-      else entry.ownership = undefined;
+      yield { groupId, memberId, topic, isFetched };
     }
   }
 
@@ -184,7 +186,9 @@ export class GroupReads {
 
   /** Replaces what the groups have read. The members keep their partitions and connections. */
   restore(saved: SavedReads): void {
-    for (const [groupId, { entries, subscriptions, joining }] of this.#groups) {
+    for (const [groupId, group] of this.#groups) {
+      this.#removeGoneMembers(groupId, group);
+      const { entries, subscriptions, joining } = group;
       for (const [key, entry] of entries) {
         Object.assign(entry, { start: undefined, skipped: [] });
         if (entry.ownership === undefined) entries.delete(key);
@@ -247,19 +251,16 @@ export class GroupReads {
   /** The members with this client id that own the partition. */
   #ownersOf(key: string, clientId: string): Owner[] {
     const owners: Owner[] = [];
-    for (const [group, { entries }] of this.#groups) {
-      const entry = entries.get(key);
-      if (entry?.ownership?.consumer.clientId !== clientId) continue;
-      const { topic, partition, ownership } = entry;
-      if (!this.coordinators.mayHaveMember(group, ownership.memberId)) entry.ownership = undefined;
-      else {
-        owners.push({
-          group,
-          lookedUp: ownership.consumer.topics.get(topic)?.get(partition)?.lookups.first ?? null,
-          committed: this.coordinators.committedOffset(group, topic, partition) ?? null,
-          senders: [...ownership.fetchers].filter(({ consumer }) => consumer.isOpen),
-        });
-      }
+    for (const entry of this.#owned.get(key) ?? []) {
+      this.#revokeIfGone(entry);
+      const { groupId: group, topic, partition, ownership } = entry;
+      if (ownership?.consumer.clientId !== clientId) continue;
+      owners.push({
+        group,
+        lookedUp: ownership.consumer.topics.get(topic)?.get(partition)?.lookups.first ?? null,
+        committed: this.coordinators.committedOffset(group, topic, partition) ?? null,
+        senders: [...ownership.fetchers].filter(({ consumer }) => consumer.isOpen),
+      });
     }
     return owners;
   }
@@ -342,7 +343,10 @@ export class GroupReads {
         break;
       case 'DeleteGroups':
         for (const result of (response as ResponseDraft<typeof DeleteGroups>).results) {
-          if (!result.errorCode) this.#groups.delete(result.groupId);
+          const group = this.#groups.get(result.groupId);
+          if (result.errorCode || group === undefined) continue;
+          this.#revokeAll(group);
+          this.#groups.delete(result.groupId);
         }
     }
   }
@@ -351,6 +355,7 @@ export class GroupReads {
   #onLeave(groupId: string): void {
     for (const entry of this.#entriesOf(groupId)) {
       entry.lastFetch &&= { receivedUpTo: entry.lastFetch.receivedUpTo };
+      this.#revokeIfGone(entry);
     }
   }
 
@@ -364,9 +369,14 @@ export class GroupReads {
   ): void {
     const before = new Map<Entry, PartitionOwnership>();
     for (const entry of this.#entriesOf(groupId)) {
-      if (entry.ownership?.memberId !== member.memberId) continue;
-      before.set(entry, entry.ownership);
-      entry.ownership = undefined;
+      if (entry.ownership?.memberId === member.memberId) {
+        before.set(entry, entry.ownership);
+        this.#revoke(entry);
+      }
+      // One group can outlive any number of topics.
+      if (entry.ownership === undefined && image.topicById(entry.topicId ?? '') === undefined) {
+        this.#group(groupId).entries.delete(keyOf(entry));
+      }
     }
     for (const named of topics) {
       const topic = image.topicByName(topicName(named, image));
@@ -375,8 +385,46 @@ export class GroupReads {
         if (topic === undefined || partition < 0 || partition >= topic.partitions.length) continue;
         const entry = this.#entry(groupId, { topic: topic.name, topicId: topic.id, partition });
         const { fetchers, receivedUpTo = 0 } = before.get(entry) ?? {};
-        entry.ownership = { ...member, fetchers: new Set(isRejoin ? [] : fetchers), receivedUpTo };
+        this.#grant(entry, {
+          ...member,
+          fetchers: new Set(isRejoin ? [] : fetchers),
+          receivedUpTo,
+        });
       }
+    }
+  }
+
+  #grant(entry: Entry, ownership: PartitionOwnership): void {
+    const key = keyOf(entry);
+    entry.ownership = ownership;
+    this.#owned.set(key, (this.#owned.get(key) ?? new Set<Entry>()).add(entry));
+  }
+
+  #revoke(entry: Entry): void {
+    const key = keyOf(entry);
+    const owned = this.#owned.get(key);
+    entry.ownership = undefined;
+    owned?.delete(entry);
+    if (owned?.size === 0) this.#owned.delete(key);
+  }
+
+  #revokeAll({ entries }: Group): void {
+    for (const entry of entries.values()) this.#revoke(entry);
+  }
+
+  /** A timeout or a reset removes a member without any request that would show it. */
+  #revokeIfGone(entry: Entry): void {
+    const { groupId, ownership } = entry;
+    if (ownership === undefined) return;
+    if (!this.coordinators.mayHaveMember(groupId, ownership.memberId)) this.#revoke(entry);
+  }
+
+  #removeGoneMembers(groupId: string, group: Group): void {
+    const isMember = (memberId: string) => this.coordinators.mayHaveMember(groupId, memberId);
+    for (const entry of group.entries.values()) this.#revokeIfGone(entry);
+    group.joining = group.joining.filter(isMember);
+    for (const memberId of group.subscriptions.keys()) {
+      if (!isMember(memberId)) group.subscriptions.delete(memberId);
     }
   }
 

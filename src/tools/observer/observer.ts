@@ -2,6 +2,8 @@
 import { BoundedMap } from '../../base/bounded-map';
 import { invariant } from '../../base/invariant';
 import type { ObservedNode } from '../../broker/node';
+import type { ResponseDraft } from '../../protocol/api';
+import type { DeleteGroups } from '../../protocol/apis/delete-groups';
 import { hasProducerId, recordCount } from '../../protocol/records/batch';
 import type { AclOperation, Resource } from '../../security/authorizer/operations';
 import type { ClientObserver, ObservedRequest } from '../../server/client-observer';
@@ -120,6 +122,9 @@ export class Observer implements ClientObserver {
     if (error === undefined && concernsCommits(name)) {
       this.commits ??= this.#createCommitHistory();
       this.commits.onSuccess(request, result, nowMs);
+    }
+    if (name === 'DeleteGroups' && result !== undefined) {
+      this.commits?.onGroupsDeleted(result as ResponseDraft<typeof DeleteGroups>);
     }
     if (request.session.isBootstrapping) this.addresses.onResponse(request, result, nowMs);
     this.#requestLog?.onResponse(request, result, sentBytes, nowMs, error);

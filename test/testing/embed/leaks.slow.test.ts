@@ -1,31 +1,30 @@
-/** A test file can start hundreds of brokers, so nothing may keep one in memory after `stop()`. */
-import { setImmediate } from 'node:timers/promises';
-import { setFlagsFromString } from 'node:v8';
-import { runInNewContext } from 'node:vm';
+/** A test file can start or restart hundreds of nodes, so nothing may keep one that has ended. */
 import { Kafka, logLevel } from 'kafkajs';
-import { startBroker, startCluster } from '../../../src';
+import { type RunningBroker, startBroker, startCluster } from '../../../src';
 import { KafkaNode } from '../../../src/broker/node';
-
-setFlagsFromString('--expose-gc');
-const collectGarbage: () => void = runInNewContext('gc');
+import { observerOf } from '../../../src/tools/observer/observer';
+import { collectGarbage } from '../../support/garbage';
 
 /** A mock of Jest would keep the nodes that it has returned. */
 let nodes: WeakRef<KafkaNode>[] = [];
+/** Each connection refers to one of these. */
+let observers: WeakRef<object>[] = [];
 const { start } = KafkaNode;
 KafkaNode.start = async (options) => {
   const node = await start.call(KafkaNode, options);
   nodes.push(new WeakRef(node));
+  observers.push(new WeakRef(observerOf(node.services)));
   return node;
 };
 
-async function useClients({ brokers }: { brokers: string[] }): Promise<void> {
-  const kafka = new Kafka({ brokers, logLevel: logLevel.NOTHING });
-  const producer = kafka.producer({ transactionalId: 't' });
+async function useClients({ brokers }: { brokers: string[] }, name = 'shop'): Promise<void> {
+  const kafka = new Kafka({ brokers, clientId: name, logLevel: logLevel.NOTHING });
+  const producer = kafka.producer({ transactionalId: name });
   await producer.connect();
   const transaction = await producer.transaction();
   await transaction.send({ topic: 'a', messages: [{ value: 'v' }] });
   await transaction.commit();
-  const consumer = kafka.consumer({ groupId: 'g', maxWaitTimeInMs: 10 });
+  const consumer = kafka.consumer({ groupId: name, maxWaitTimeInMs: 10 });
   await consumer.subscribe({ topic: 'a', fromBeginning: true });
   await new Promise<void>((resolve) => void consumer.run({ eachMessage: async () => resolve() }));
   await Promise.all([producer.disconnect(), consumer.disconnect()]);
@@ -63,11 +62,36 @@ test.each([
   async (_, use, count) => {
     nodes = [];
     await use();
-    // Sockets finish closing in later turns.
-    for (let turn = 0; turn < 10; turn++) await setImmediate();
-    collectGarbage();
+    await collectGarbage();
     const isKept = nodes.map((node) => node.deref() !== undefined);
     expect(isKept).toEqual(new Array(count).fill(false));
+  },
+  60_000,
+);
+
+test.each<[string, (broker: RunningBroker) => Promise<void>]>([
+  ['restart()', (broker) => broker.restart()],
+  ['kill() and restart()', (broker) => broker.kill().then(() => broker.restart())],
+  ['kill() and reset()', (broker) => broker.kill().then(() => broker.reset())],
+])(
+  'a running broker frees its earlier nodes after %s',
+  async (_, restart) => {
+    nodes = [];
+    observers = [];
+    const broker = await startBroker({ topics: ['a'], console: true });
+    try {
+      for (const name of ['first', 'second', 'third']) {
+        await useClients(broker, name);
+        await restart(broker);
+      }
+      await collectGarbage();
+      for (const references of [nodes, observers]) {
+        const isKept = references.map((reference) => reference.deref() !== undefined);
+        expect(isKept).toEqual([false, false, false, true]);
+      }
+    } finally {
+      await broker.stop();
+    }
   },
   60_000,
 );

@@ -65,11 +65,8 @@ export const logsPart = (nodes: RunningNodes, cluster: TestCluster): StatePart<S
     /** The ends of the logs whose offsets must not decrease, by `partitionKey`. */
     const ends = new Map<string, Offset>();
     const producers = new Map<string, readonly ProducerStateEntry[]>();
-    const runningIds = new Set(
-      nodes.transactions.flatMap(({ transactionalId, producerId }) =>
-        cluster.clients.isProducerRunning(transactionalId) ? producerId : [],
-      ),
-    );
+    const running = nodes.findTransactions(cluster.clients.runningProducers());
+    const runningIds = new Set(running.map(({ producerId }) => producerId));
     cluster.clients.removedUpTo.clear();
     for (const log of nodes.usedTopicLogs) {
       const key = partitionKey(log);

@@ -24,7 +24,7 @@ export const transactionsPart = (
   blocker() {
     const loading = nodes.all.find((node) => !node.brokerRole.transactions.coordinator.isLoaded);
     if (loading !== undefined) return `node ${loading.nodeId} is loading its transactions`;
-    const ending = nodes.transactions.find(isEnding);
+    const ending = nodes.unfinishedTransactions.find(isEnding);
     return ending && `the transaction of ${ending.transactionalId} is ending`;
   },
 
@@ -87,22 +87,30 @@ async function change(
   reason: string,
   changed: (before: Transaction) => Transaction | undefined,
 ): Promise<void> {
-  const writes = nodes.transactionCoordinators.flatMap(({ decider: { context }, runner }) =>
-    [...context.state.all()].map(async (before) => {
+  const writes: Promise<void>[] = [];
+  for (const coordinator of nodes.transactionCoordinators) {
+    for (const before of coordinator.decider.context.state.all()) {
       const next = changed(before);
-      if (next === undefined) return;
-      const result = await runner.request((ticket, now) => {
-        const update = new TransactionUpdate(context, now);
-        update.transition(before, next, reason);
-        update.respond(ticket, undefined);
-        return update.decision(-1);
-      });
-      if (result.kind === 'response') return;
-      const { transactionalId } = before;
-      throw new OperatorError(
-        `The coordinator of ${transactionalId} cannot write: ${result.rejection}.`,
-      );
-    }),
-  );
+      if (next !== undefined) writes.push(write(coordinator, before, next, reason));
+    }
+  }
   await nodes.finish(writes);
+}
+
+async function write(
+  { decider, runner }: RunningNodes['transactionCoordinators'][number],
+  before: Transaction,
+  next: Transaction,
+  reason: string,
+): Promise<void> {
+  const result = await runner.request((ticket, now) => {
+    const update = new TransactionUpdate(decider.context, now);
+    update.transition(before, next, reason);
+    update.respond(ticket, undefined);
+    return update.decision(-1);
+  });
+  if (result.kind === 'response') return;
+  throw new OperatorError(
+    `The coordinator of ${before.transactionalId} cannot write: ${result.rejection}.`,
+  );
 }
