@@ -17,6 +17,8 @@ const SLICE_BYTES = 1024 * 1024;
  * two records for each partition, so without this each startup would be slower than the one before.
  */
 const LONG_REPLAY_RECORDS = 20_000;
+/** The same if `metadata.max.retention.bytes` is 0. Then snapshots do not pile up. */
+const LONG_REPLAY_RECORDS_WITHOUT_RETENTION = 100;
 
 export class SnapshotGenerator<R> {
   readonly #options: RaftClientOptions<R>;
@@ -43,7 +45,9 @@ export class SnapshotGenerator<R> {
     this.#lastStartedAtMs = options.platform.clock.monotonicMs();
     this.#lastEnd = raft.log.latestSnapshot?.offset ?? 0;
     const { endOffset } = raft.log;
-    this.#dueAt = endOffset - this.#lastEnd > LONG_REPLAY_RECORDS ? endOffset : Infinity;
+    const hasRetention = options.settings.maxRetentionBytes !== 0;
+    const maxRecords = hasRetention ? LONG_REPLAY_RECORDS : LONG_REPLAY_RECORDS_WITHOUT_RETENTION;
+    this.#dueAt = endOffset - this.#lastEnd > maxRecords ? endOffset : Infinity;
   }
 
   /** Starts a snapshot if one is due: after enough records, or enough time. */
@@ -131,6 +135,8 @@ export class SnapshotGenerator<R> {
   #applyRetention(): void {
     const { maxRetentionBytes, maxRetentionMs } = this.#options.settings;
     const { log: view } = this.#raft;
+    // Only whole segments are deleted, and each startup checks all that remain.
+    if (maxRetentionBytes === 0) this.#metadataLog.log.roll();
     while (view.snapshots.length > 1) {
       const [oldest, next] = view.snapshots as [OffsetAndEpoch, OffsetAndEpoch];
       const isTooMuch = maxRetentionBytes >= 0 && this.#totalBytes() > maxRetentionBytes;

@@ -7,6 +7,7 @@ import { type RunningBroker, startBroker, startCluster } from '../../../src';
 import { nodePlatform } from '../../../src/platform/node';
 import { ConsumerGroupHeartbeat } from '../../../src/protocol/apis/consumer-group-heartbeat';
 import { ShareGroupHeartbeat } from '../../../src/protocol/apis/share-group-heartbeat';
+import { MetadataLog } from '../../../src/raft/log/metadata-log';
 import { ClusterClient, checked } from '../../../src/tools/admin/cluster-client';
 import { deleteGroup } from '../../../src/tools/admin/groups';
 import { commitOffsets } from '../../../src/tools/admin/offsets';
@@ -76,6 +77,22 @@ test.each<[string, () => Promise<unknown>]>([
     operation,
   );
   expect([...callers]).toEqual([]);
+});
+
+test('restarts keep the metadata log short, and lose no topic', async () => {
+  const open = jest.spyOn(MetadataLog, 'open');
+  // Each restart writes metadata records for each partition.
+  await broker.createTopics([{ topic: 'wide', partitions: 60 }]);
+  const topics = Array.from({ length: 12 }, (_, index) => `topic-${index}`);
+  for (const topic of topics) {
+    await broker.produce(topic, [{ value: topic }]);
+    await broker.kill();
+    await broker.restart();
+  }
+  for (const topic of topics) expect(await broker.messages(topic)).toHaveLength(1);
+  const metadataLog: MetadataLog = await open.mock.results.at(-1)?.value;
+  const { log } = metadataLog;
+  expect(log.segments.at(0).baseOffset).toBeGreaterThan(log.endOffset / 2);
 });
 
 describe('no Map keeps a group', () => {
