@@ -47,7 +47,7 @@ export class LiveClients implements Stage {
     return connection.isOpen || connection.wasDropped;
   }
 
-  /** The transactional ids of the running producers. Forgets the others, to keep this call cheap. */
+  /** The transactional ids of the running producers. It forgets the others to stay cheap. */
   runningProducers(): string[] {
     for (const transactionalId of this.#producers.keys()) {
       if (!this.isProducerRunning(transactionalId)) this.#producers.delete(transactionalId);

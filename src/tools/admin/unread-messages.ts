@@ -84,9 +84,9 @@ export function batchesOf<Group extends { readonly coordinator: NodeId }>(
 /**
  * The unread and the skipped messages of each group, in any order.
  *
- * The order of the requests matters: the caller reads the committed offsets first, and this function
- * then reads the ends. So it also counts what a consumer has written before its commit, such as a
- * retry. Messages count even if consumers cannot see them yet because of a slow follower.
+ * The caller must read the committed offsets first, and this function then reads the ends. So it
+ * also counts what a consumer has written before its commit, such as a retry. Messages count even
+ * if consumers cannot see them yet because of a slow follower.
  */
 export async function unreadOfGroups(client: ClusterClient, groups: readonly ReadingGroup[]) {
   const { clock } = client.platform;
