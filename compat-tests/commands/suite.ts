@@ -6,7 +6,7 @@ import { ConsumerGroupHeartbeat } from '../../src/protocol/apis';
 import { checked } from '../../src/tools/admin/cluster-client';
 import { offsetsOfGroup } from '../../src/tools/admin/group-offsets';
 import { describeGroup } from '../../src/tools/admin/groups';
-import { unreadOf } from '../../src/tools/admin/unread-messages';
+import { unreadOfGroups } from '../../src/tools/admin/unread-messages';
 import { missingKafka, withNewKafka } from '../support/apache-kafka';
 import { COMMAND } from '../support/ottla';
 import { runOrThrow } from '../support/process';
@@ -100,8 +100,11 @@ async function expectUnread(address: string, groupId: string, expected: object):
   try {
     const group = await describeGroup(client, groupId);
     assert(group !== undefined);
-    const { lag, unread } = await unreadOf(client, group, await offsetsOfGroup(client, group), []);
-    assert.deepEqual({ lag, unread }, expected);
+    const offsets = [...(await offsetsOfGroup(client, group)).values()];
+    const { id: coordinator } = await client.coordinatorOf('group', groupId);
+    const reading = { description: group, coordinator, offsets, starts: [], readsAborted: false };
+    const [progress] = await unreadOfGroups(client, [reading]);
+    assert.deepEqual({ lag: progress?.lag, unread: progress?.unread }, expected);
   } finally {
     client.close();
   }
