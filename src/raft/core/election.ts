@@ -43,6 +43,7 @@ export function pollElection(
 ): MonotonicMs {
   if (!core.isShuttingDown && nowMs >= state.electionAtMs) {
     logEvent(core, 'info', 'election timed out', { state: state.kind, epoch: state.epoch });
+    core.timedOutElections += 1;
     if (state.kind === 'candidate') transitionToProspective(core, nowMs);
     else endPreVote(core, nowMs);
     return nowMs;

@@ -93,6 +93,7 @@ export class Raft {
       unavailable: new Set(),
       leaderContact: undefined,
       lostElections: 0,
+      timedOutElections: 0,
       state: {
         kind: 'unattached',
         epoch: 0,

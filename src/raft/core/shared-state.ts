@@ -145,6 +145,8 @@ export interface Core {
   leaderContact: LeaderContact | undefined;
   /** The number of consecutive elections in which this node was denied a vote. */
   lostElections: number;
+  /** How many elections and pre-votes have timed out since this node last found a leader. */
+  timedOutElections: number;
   readonly log: LogView;
   readonly history: VoterSetHistory;
   state: EpochState;
@@ -279,14 +281,13 @@ export function appendControlRecords(
 
 /**
  * Between one and two election timeouts, so that elections rarely start at the same time. A timeout
- * below the maximum backoff doubles with each epoch that had no leader. Otherwise no election could
+ * below the maximum backoff doubles each time that it expires. Otherwise no election could
  * succeed on a disk that needs longer than the timeout to save the votes.
  */
 export const randomElectionTimeoutMs = (core: Core): number => {
   const { electionTimeoutMs, electionBackoffMaxMs } = core.settings;
   if (electionTimeoutMs === 0) return 0;
-  const epochsWithoutLeader = core.state.epoch - core.log.end.epoch;
-  const backoffMs = Math.min(electionTimeoutMs * 2 ** epochsWithoutLeader, electionBackoffMaxMs);
+  const backoffMs = Math.min(electionTimeoutMs * 2 ** core.timedOutElections, electionBackoffMaxMs);
   const timeoutMs = Math.max(electionTimeoutMs, backoffMs);
   return timeoutMs + core.below(timeoutMs);
 };

@@ -82,6 +82,8 @@ export function transitionToFollower(
   );
   const { fetchTimeoutMs } = core.settings;
   core.lostElections = 0;
+  // After a failed pre-vote, a node returns to its old leader, which may be dead.
+  if (state.kind !== 'prospective' || epoch > state.epoch) core.timedOutElections = 0;
   transition(core, {
     kind: 'follower',
     epoch,
@@ -142,6 +144,7 @@ export function transitionToLeader(core: Core, nowMs: MonotonicMs): void {
   const leader = newLeader(core, state, nowMs);
   const records = firstRecords(core, voters, state);
   core.lostElections = 0;
+  core.timedOutElections = 0;
   core.leaderContact = undefined;
   transition(core, leader);
   appendControlRecords(core, state.epoch, records);
