@@ -2,7 +2,7 @@
  * Derives how the services of a compose file behave with the original images. It shares no code
  * with ottla's own reading of the variables, so that it does not repeat a bug of that code.
  */
-import { readdirSync, readFileSync, statSync } from 'node:fs';
+import { accessSync, constants, readdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { toPem } from 'jks-js';
 import type { Attempt, Login } from './client';
@@ -45,9 +45,21 @@ export function roleOf(
   return setting(service, 'PROCESS_ROLES') === 'controller' ? 'controller' : 'broker';
 }
 
-/** The paths of all files that a service mounts. */
+function isReadable(path: string): boolean {
+  try {
+    accessSync(path, constants.R_OK);
+    return true;
+  } catch (error) {
+    const { code } = error as NodeJS.ErrnoException;
+    if (code === 'EACCES' || code === 'ENOENT') return false;
+    throw error;
+  }
+}
+
+/** The paths of the files that a service mounts, without those that only its container may read. */
 function mountedFiles({ volumes = [] }: Service): string[] {
   const walk = (path: string): string[] => {
+    if (!isReadable(path)) return [];
     const stats = statSync(path, { throwIfNoEntry: false });
     if (stats?.isDirectory()) return readdirSync(path).flatMap((name) => walk(join(path, name)));
     return stats?.isFile() ? [path] : [];
