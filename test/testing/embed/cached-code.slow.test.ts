@@ -104,9 +104,7 @@ describe('a plain start', () => {
       expect(own).toEqual([`${name}.js`]);
       expect(files).not.toContain('pino.js');
       expect(builtins).toContain('net');
-      const unwanted = ['tls', 'http', 'dns', 'cluster'];
-      // The library must load these before a test can spy on them.
-      if (name === 'command') unwanted.push('child_process', 'worker_threads');
+      const unwanted = ['tls', 'http', 'dns', 'cluster', 'child_process', 'worker_threads'];
       expect(unwanted.filter((module) => builtins.includes(module))).toEqual([]);
     },
   );

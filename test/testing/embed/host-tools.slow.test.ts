@@ -1,4 +1,4 @@
-/** The built package in a process with watch mode, preloaded modules, mocks or spies. */
+/** The built package in a process with watch mode, preloaded modules or mocks. */
 import { readFileSync } from 'node:fs';
 import { Server } from '../../../compat-tests/support/process';
 import { ENV, type Sandbox } from '../../cli/command';
@@ -56,26 +56,6 @@ const MOCKED_MODULES = [
 const formatMocks = (runner: string, factory = ''): string =>
   MOCKED_MODULES.map((name) => `${runner}.mock('${name}', ${factory});`).join('\n');
 
-const formatSpies = (runner: string): string => `
-  const SPIED = {
-    child_process: ['fork', 'spawn', 'execSync'],
-    crypto: ['createHash', 'randomBytes', 'randomUUID'],
-    fs: ['existsSync', 'mkdirSync', 'readdirSync', 'readFileSync', 'writeFileSync'],
-    os: ['networkInterfaces'],
-    worker_threads: ['Worker'],
-    zlib: ['gunzipSync', 'gzipSync'],
-  };
-  beforeEach(() => {
-    for (const [name, functions] of Object.entries(SPIED)) {
-      for (const key of functions) ${runner}.spyOn(process.getBuiltinModule(name), key).mockReturnValue();
-    }
-  });
-  afterEach(() => ${runner}.restoreAllMocks());`;
-
-const EARLY_SPY = `
-  const spy = jest.spyOn(require('node:child_process'), 'fork');
-  beforeEach(() => spy.mockRestore());`;
-
 let project: Sandbox;
 beforeEach(() => {
   project = newProject();
@@ -109,18 +89,14 @@ test.each([
 test.each([
   { kind: 'automatic mocks', setup: formatMocks('jest') },
   { kind: 'mocks with a factory', setup: formatMocks('jest', '() => ({})') },
-  { kind: 'spies', setup: formatSpies('jest') },
-  { kind: 'spies that only existed during the import', setup: EARLY_SPY },
 ])("brokers work with Jest's $kind", async ({ setup }) => {
   project.write('jest.config.json', JSON.stringify({ transform: {} }));
   project.write('a.test.js', `${setup}\nconst { startBroker } = require('ottla');${TEST}`);
   expect((await runIn(project, JEST)).stderr).toMatch(/Tests: +1 passed/);
 });
 
-test.each([
-  { kind: 'mocks', setup: formatMocks('vi', '() => ({})') },
-  { kind: 'spies', setup: formatSpies('vi') },
-])("brokers work with Vitest's $kind", async ({ setup }) => {
+test("brokers work with Vitest's mocks", async () => {
+  const setup = formatMocks('vi', '() => ({})');
   // Vitest would transform the package, because it is only a link here.
   const config = '{ test: { globals: true, server: { deps: { external: [/dist/] } } } }';
   project.write('vitest.config.mjs', `export default ${config};`);
