@@ -70,6 +70,20 @@ export const BROKER_CLAIMS: readonly Claim[] = [
   partitionsOf('transaction.state.log.num.partitions', '__transaction_state', 1),
   partitionsOf('share.coordinator.state.topic.num.partitions', '__share_group_state', 2),
   {
+    row: 'metadata.max.retention.bytes',
+    claim: 'the metadata log keeps 100 MiB',
+    async observe(target) {
+      const node = await target.node();
+      const configurationKeys = ['metadata.max.retention.bytes'];
+      const { brokers } = await node.ask(apis.Metadata, { topics: [] });
+      const broker = { resourceType: 4, resourceName: `${brokers[0]?.nodeId}`, configurationKeys };
+      const { results } = await node.ask(apis.DescribeConfigs, { resources: [broker] });
+      return results[0]?.configs[0]?.value;
+    },
+    kafka: '104857600',
+    ottla: '0',
+  },
+  {
     row: 'new-topic-at-once',
     claim: 'the Metadata request of kafkajs does not get the topic that it creates',
     async observe(target, name) {

@@ -17,7 +17,7 @@ const SLICE_BYTES = 1024 * 1024;
  * two records for each partition, so without this each startup would be slower than the one before.
  */
 const LONG_REPLAY_RECORDS = 20_000;
-/** The same if `metadata.max.retention.bytes` is 0. Then snapshots do not pile up. */
+/** With `metadata.max.retention.bytes=0`, snapshots do not pile up, so they can be frequent. */
 const LONG_REPLAY_RECORDS_WITHOUT_RETENTION = 100;
 
 export class SnapshotGenerator<R> {

@@ -91,6 +91,13 @@ export const FAST_DEFAULTS: readonly FastDefault[] = [
     use: 'tests with one broker in memory',
     kafka: '`__share_group_state` has 50 partitions.',
   },
+  // No other node or tool can read old metadata in memory, and it would slow down each restart.
+  {
+    setting: 'metadata.max.retention.bytes',
+    value: '0',
+    use: 'tests with one broker in memory',
+    kafka: 'The metadata log keeps up to 100 MiB of old records and snapshots.',
+  },
 ];
 
 /** For code that has only the properties of a node. Other code calls `Settings.isLenient`. */

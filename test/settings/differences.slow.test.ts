@@ -414,6 +414,7 @@ describe('the defaults that make tests fast', () => {
     'offsets.topic.num.partitions': '50',
     'transaction.state.log.num.partitions': '50',
     'share.coordinator.state.topic.num.partitions': '50',
+    'metadata.max.retention.bytes': '104857600',
   };
   const FAST = Object.fromEntries(FAST_DEFAULTS.map(({ setting, value }) => [setting, value]));
 
@@ -430,6 +431,7 @@ describe('the defaults that make tests fast', () => {
     expect(await valuesOf(startBroker())).toEqual(FAST);
     expect(await valuesOf(startCluster({ brokers: 1 }))).toEqual({
       ...FAST,
+      'metadata.max.retention.bytes': '104857600',
       'offsets.topic.num.partitions': '50',
       'transaction.state.log.num.partitions': '50',
       'share.coordinator.state.topic.num.partitions': '50',

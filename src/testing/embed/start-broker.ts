@@ -37,9 +37,6 @@ export interface StartBrokerOptions extends SharedOptions {
   readonly process?: boolean;
 }
 
-/** No other node or tool can read old metadata in memory, and it would slow each restart. */
-const NO_METADATA_RETENTION = ['metadata.max.retention.bytes', '0'] as const;
-
 const OPTION_NAMES: OptionNames<StartBrokerOptions> = {
   ...SHARED_OPTIONS,
   port: rule(
@@ -102,7 +99,6 @@ async function start(options: StartBrokerOptions): Promise<RunningBroker> {
   const access = clientAccess(options, host, settings, platform);
   const given = new Map([
     JOURNAL_SIZE,
-    ...(dataDir === undefined ? [NO_METADATA_RETENTION] : []),
     ['node.id', String(nodeId)],
     ['log.dirs', dataDir === undefined ? '/ottla' : resolve(dataDir)],
     ...settings,
