@@ -83,7 +83,7 @@ export async function containerCommand(
   if (readyFile) rmSync(readyFile, { force: true });
   await runInitScripts(variables);
   warnOfUnsupportedFeatures(variables, log);
-  const { plan: given, zookeeper } = translate(readContainer(), log);
+  const { plan: given, zookeeper, isZooKeeperSecured } = translate(readContainer(), log);
   warnOfBitnamiPort(given, variables, log);
   // Startup does not wait for DNS.
   void warnOfClosedPorts(given, log);
@@ -92,7 +92,10 @@ export async function containerCommand(
   const running = await startAndKeepAlive(() => {
     // Kubernetes sets the variable to a URL if there is a service `ottla-control`.
     if (!/^[^:]+$/.test(environment.OTTLA_CONTROL_PORT ?? '')) {
-      return startWithPorts({ zookeeper, isBroker, given, platform }, registryAddresses);
+      return startWithPorts(
+        { zookeeper, isZooKeeperSecured, isBroker, given, platform },
+        registryAddresses,
+      );
     }
     const { startWithControlPort }: typeof import('./control-port') = require('./control-port');
     const plan = withDefaults(given, registryAddresses.slice(0, 1).flatMap(registrySettings));

@@ -38,6 +38,8 @@ export interface Translation {
   readonly plan: NodePlan;
   /** The value of `zookeeper.connect`, which is not in the plan. */
   readonly zookeeper: string | undefined;
+  /** Whether the `zookeeper.*` settings turn on ZooKeeper's ACLs or TLS. */
+  readonly isZooKeeperSecured: boolean;
 }
 
 /** The default of apache/kafka. With it, all nodes of a compose file form one cluster. */
@@ -66,6 +68,9 @@ export function translate(
   const providers = givenProviders ?? new ConfigProviders(all, { files: nodeFiles, variables });
   const given = new Map(providers.resolveAll(all));
 
+  const isZooKeeperSecured = ['zookeeper.set.acl', 'zookeeper.ssl.client.enable'].some(
+    (name) => given.get(name)?.trim().toLowerCase() === 'true',
+  );
   const zookeeper = translateOtherVersions(given, variables, log);
   const usesAdvertisedPorts = ofVariables.has('advertised.listeners') && !isForBitnami(variables);
   const plan = translateListeners(given, usesAdvertisedPorts);
@@ -91,7 +96,11 @@ export function translate(
       variables: stray,
     });
   }
-  return { plan: planOf(properties, topicsToCreate(variables, log)), zookeeper };
+  return {
+    plan: planOf(properties, topicsToCreate(variables, log)),
+    zookeeper,
+    isZooKeeperSecured,
+  };
 }
 
 /** The variables override a mounted `server.properties`, except in the volume of bitnami/kafka. */

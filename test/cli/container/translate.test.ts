@@ -8,7 +8,6 @@ import { logLevelIn, warnOfUnsupportedFeatures } from '../../../src/cli/containe
 import { topicsToCreate } from '../../../src/cli/container/topics';
 import { translate } from '../../../src/cli/container/translate';
 import { createLogger } from '../../../src/platform/logger';
-import { nodePlatform } from '../../../src/platform/node';
 import { parseJaasConfig } from '../../../src/security/sasl/jaas';
 import { Sandbox } from '../command';
 
@@ -318,7 +317,6 @@ describe('the users of bitnami/kafka', () => {
 });
 
 test('KAFKA_CREATE_TOPICS has replicas, a policy, more settings and a separator', () => {
-  const { log } = nodePlatform();
   const topics = topicsToCreate(
     {
       KAFKA_CREATE_TOPICS: 'a:2:3:compact,delete --config=retention.ms=5\n b\n',
@@ -337,18 +335,17 @@ test('KAFKA_CREATE_TOPICS has replicas, a policy, more settings and a separator'
 });
 
 test.each([
-  { text: 'a:1:1:delete:500', settings: { 'cleanup.policy': 'delete' }, warnings: 1 },
-  { text: 'a:1:1::500:more', settings: {}, warnings: 1 },
-  { text: 'a:1:1:compact:', settings: { 'cleanup.policy': 'compact' }, warnings: 0 },
+  { text: 'a:1:1:delete:500', settings: { 'cleanup.policy': 'delete' }, warningCount: 1 },
+  { text: 'a:1:1::500:more', settings: {}, warningCount: 1 },
+  { text: 'a:1:1:compact:', settings: { 'cleanup.policy': 'compact' }, warningCount: 0 },
 ])(
   'KAFKA_CREATE_TOPICS=$text uses only four fields, as the original does',
-  ({ text, settings, warnings }) => {
-    const write = jest.fn();
-    const { log } = nodePlatform({ level: 'warn', write });
+  ({ text, settings, warningCount }) => {
+    warnings = [];
     expect(topicsToCreate({ KAFKA_CREATE_TOPICS: text }, log)).toEqual([
       { topic: 'a', partitions: 1, replicationFactor: 1, settings, ifNotExists: true },
     ]);
-    expect(write).toHaveBeenCalledTimes(warnings);
+    expect(warnings).toHaveLength(warningCount);
   },
 );
 
@@ -376,4 +373,15 @@ test.each([
   ['a path of Windows', 'KAFKA_LOG_DIRS', 'C:\\new\\data', 'C:\\new\\data'],
 ])('backslashes in a variable work as in a properties file: %s', (_, name, given, expected) => {
   expect(Object.values(read({ [name]: given }))).toEqual([expected]);
+});
+
+test.each([
+  ['zookeeper.set.acl', 'true', true],
+  ['zookeeper.ssl.client.enable', 'TRUE', true],
+  ['zookeeper.set.acl', 'false', false],
+])('with %s=%s in a file or an override, isZooKeeperSecured is %s', (name, value, expected) => {
+  const properties = new Map([[name, value]]);
+  for (const source of [{ file: properties }, { overrides: properties }]) {
+    expect(translate({ variables: {}, locate, ...source }, log).isZooKeeperSecured).toBe(expected);
+  }
 });

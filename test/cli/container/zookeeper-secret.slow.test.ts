@@ -78,6 +78,12 @@ describe('the secret', () => {
     },
   );
 
+  test("is needed with open ACLs if only the broker's settings say that ZooKeeper is secured", async () => {
+    await substitute();
+    next.securedBy = ['zookeeper.set.acl'];
+    await expect(broker('a', OPEN_ACLS)).rejects.toThrow(FIX);
+  });
+
   test('is needed if ZooKeeper has SASL or TLS, and must be long', async () => {
     next.securedBy = ['ZOO_ENABLE_AUTH'];
     await expect(substitute()).rejects.toThrow(/ZOO_ENABLE_AUTH.*OTTLA_ZOOKEEPER_SECRET/);

@@ -99,6 +99,7 @@ export async function broker(
   });
   const started = await ZooKeeperBroker.start({
     connect: address,
+    isZooKeeperSecured: next.securedBy.length > 0,
     given: planOf(new Map(given)),
     platform: own,
     timeouts,

@@ -48,6 +48,8 @@ type NodeSecurity = Pick<KafkaNode, 'settings' | 'listeners'>;
 export interface ZooKeeperBrokerOptions {
   /** The value of `zookeeper.connect`. */
   readonly connect: string;
+  /** Whether the `zookeeper.*` settings turn on ZooKeeper's ACLs or TLS. */
+  readonly isZooKeeperSecured: boolean;
   /** What the user has set. */
   readonly given: NodePlan;
   /** Called again if the broker switches between standalone and cluster mode. */
@@ -163,7 +165,7 @@ export class ZooKeeperBroker {
   #lacksSecret(node: NodeSecurity = { settings: this.#settings, listeners: [] }): boolean {
     if (this.#secret !== undefined) return false;
     if (zooKeeperSecurity(Object.entries(this.#options.platform.variables)).length > 0) return true;
-    return isProtected(node) && !allowsEveryone(node);
+    return isProtected(node) && (this.#options.isZooKeeperSecured || !allowsEveryone(node));
   }
 
   /** Undefined if the broker should run standalone. Rejects if its data needs a lost controller. */
@@ -327,8 +329,8 @@ export class ZooKeeperBroker {
 }
 
 /**
- * Whether all clients are anonymous, and may do whatever no ACL covers. That includes changing the
- * ACLs, so the authorizer keeps nobody out. Many compose files have it only to try ACLs.
+ * Whether all clients are anonymous, and may do whatever no ACL covers. In a new cluster, that
+ * includes creating ACLs. Many compose files have such an authorizer only to try them out.
  */
 function allowsEveryone({ settings, listeners }: NodeSecurity): boolean {
   const controllerListeners = settings.get('controller.listener.names');
