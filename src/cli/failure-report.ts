@@ -12,7 +12,9 @@ type Broker = TestHelpers & { readonly bootstrapServers: string };
 interface FailedRun {
   readonly broker: Broker;
   /** The last warnings and errors of the broker's log, as JSON lines. */
-  readonly warnings: readonly string[];
+  readonly logLines: readonly string[];
+  /** One line for each fault that never hit a request. */
+  readonly faultProblems: string | undefined;
   /** The value of `--log-file`. */
   readonly logFile: string | undefined;
   /** The properties that a client needs to connect. */
@@ -25,12 +27,10 @@ const MAX_ROWS_PER_SECTION = 3;
 
 /** Never rejects, although the command may have left the broker in any state. */
 export async function failureReport(run: FailedRun): Promise<string> {
-  const { broker, warnings, logFile, security } = run;
+  const { broker, logLines, logFile, security } = run;
   const sections = await keepProcessAlive(() =>
     Promise.all([
-      formatSection('Injected faults', broker.faults(), (faults) =>
-        faults.map(({ description }) => description).join('\n'),
-      ),
+      formatSection('Injected faults', listFaults(run), (faults) => faults.join('\n')),
       formatSection('Lagging groups', findLaggingPartitions(broker), (rows) =>
         table(rows, [
           'group',
@@ -51,7 +51,7 @@ export async function failureReport(run: FailedRun): Promise<string> {
       ? "To get the broker's whole log, add --log-file FILE."
       : `The broker's whole log is in ${logFile} (--log-file).`;
   const lines = [...sections.flat(), hint];
-  return [...formatWarnings(warnings, MAX_LINES - lines.length), ...lines].join('\n');
+  return [...formatLog(logLines, MAX_LINES - lines.length), ...lines].join('\n');
 }
 
 /** Returns the lines of a title and of the last rows, or nothing if there are no rows. */
@@ -72,14 +72,19 @@ async function formatSection<Row>(
   }
 }
 
-function formatWarnings(warnings: readonly string[], maxLines: number): string[] {
-  if (warnings.length === 0) return [];
-  const maxWarnings = Math.max(maxLines - 1, 1);
-  const lines = warnings.slice(-maxWarnings).map((line) => {
+function formatLog(logLines: readonly string[], maxLines: number): string[] {
+  if (logLines.length === 0) return [];
+  const linesBelowTitle = Math.max(maxLines - 1, 1);
+  const lines = logLines.slice(-linesBelowTitle).map((line) => {
     const { time, level, event, ...fields } = JSON.parse(line) as Record<string, unknown>;
     return `  ${time} ${String(level).toUpperCase()} ${event} ${JSON.stringify(fields)}`;
   });
   return ["The broker's last warnings and errors:", ...lines];
+}
+
+async function listFaults({ broker, faultProblems }: FailedRun): Promise<string[]> {
+  const events = await broker.faults();
+  return [...events.map(({ description }) => description), ...(faultProblems?.split('\n') ?? [])];
 }
 
 async function findLaggingPartitions(broker: Broker) {

@@ -81,11 +81,14 @@ test('the report of a failure has at most 20 lines, however much has gone wrong'
     );
     await broker.inject({ api: 'Metadata', latency: 1 });
     for (let index = 0; index < 5; index++) {
+      await broker.inject({ topic: `unused-${index}`, latency: 1 });
       await leaveUnfinishedWork(broker.brokers, `pay-${index}`, partitions);
     }
     await server.stop('SIGTERM');
     expect(server.stderr.trimEnd().split('\n')).toHaveLength(20);
-    expect(server.stderr).toMatch(/ WARN .*faults.*groups \(3 of 30\).*transactions \(3 of 5\)/s);
+    expect(server.stderr).toMatch(
+      / WARN .*never hit.*groups \(3 of 30\).*transactions \(3 of 5\)/s,
+    );
     expect(server.stderr).toContain(logFile);
     expect(server.stderr).not.toContain('INFO');
     expect(readFileSync(logFile, 'utf8')).toContain('"level":"info"');

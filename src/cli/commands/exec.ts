@@ -19,8 +19,8 @@ import { logLevelOf } from './start-options';
 
 /** No command has such a name, so it is recognized without `--file`. */
 const SETTINGS_FILE = /\.(ya?ml|properties)$/i;
-/** The report of a failure shows no more than these. */
-const MAX_WARNINGS = 20;
+/** For each level. The report of a failure never shows more. */
+const MAX_LOG_LINES = 20;
 /** Forwarded to the command, in addition to the stop signals. Windows does not have them. */
 const FORWARDED = ['SIGHUP', 'SIGQUIT', 'SIGUSR1', 'SIGUSR2'] as const;
 /** The exit codes of a shell. */
@@ -32,12 +32,15 @@ export async function execCommand(args: readonly string[]): Promise<void> {
   const { options, optionWords, command } = parseExec(args);
   const logFile = options['log-file'];
   const warnings: string[] = [];
+  const errors: string[] = [];
   const appendToFile = logFileWriter(logFile);
   const platform = nodePlatform({
     level: chooseLogLevel(options['log-level'], logFile),
     onLog: (line) => {
-      if (/"level":"(warn|error)"/.test(line)) warnings.push(line);
-      if (warnings.length > MAX_WARNINGS) warnings.shift();
+      if (line.includes('"level":"warn"')) warnings.push(line);
+      if (line.includes('"level":"error"')) errors.push(line);
+      if (warnings.length > MAX_LOG_LINES) warnings.shift();
+      if (errors.length > MAX_LOG_LINES) errors.shift();
       appendToFile?.(line);
     },
     workerFile,
@@ -56,18 +59,21 @@ export async function execCommand(args: readonly string[]): Promise<void> {
   const exitCode = await run(command, env, hintIfMissing(command));
   process.exitCode = exitCode || crashCode;
   // The broker needs no shutdown: its data is in memory, and it does not keep the process alive.
+  const faultProblems = await broker[PLUMBING].checkFaults().then(() => undefined, errorMessage);
   if (exitCode === 0) {
-    await broker[PLUMBING].checkFaults().catch((error: unknown) => {
-      printError(`ottla: ${errorMessage(error)}`);
+    if (faultProblems !== undefined) {
+      printError(`ottla: ${faultProblems}`);
       process.exitCode ||= FAILED;
-    });
+    }
   } else {
     const { failureReport }: typeof import('../failure-report') = require('../failure-report');
     printError(`\nottla: ${command[0]} failed with exit code ${exitCode}.`);
     const user = (access && firstUser(options, access)) ?? '';
     const ca = files?.caCertificate ?? '';
     const security = access && clientProperties(access, user, broker.bootstrapServers, ca);
-    printError(await failureReport({ broker, warnings: [...warnings], logFile, security }));
+    // The report shows the last lines, and warnings must not displace an error.
+    const logLines = [...warnings, ...errors];
+    printError(await failureReport({ broker, logLines, faultProblems, logFile, security }));
   }
   if (duplicate !== undefined && printDuplicates(duplicate) === 0) process.exitCode ||= FAILED;
 }
