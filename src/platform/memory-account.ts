@@ -47,7 +47,8 @@ export class MemoryAccount {
   get limitMessage(): string {
     return (
       `ottla keeps at most ${Math.round(this.limitBytes / MIB)} MiB of records in memory. ` +
-      'Set dataDir (ottla start --data) to keep them on disk, delete topics, or call reset().'
+      'Delete topics, call reset(), or keep the records on disk with the option dataDir or ' +
+      'with `ottla start --data DIR`.'
     );
   }
 

@@ -1,6 +1,7 @@
 /** All parts of share groups on this broker, except their members. It is loaded on first use. */
 import type { MetadataDelta } from '../../metadata/image/delta';
 import type { MetadataImage } from '../../metadata/image/image';
+import { DEAD_LETTER_CLIENT } from '../../server/handlers/records/memory-check';
 import type { ShareServices } from '../../server/services';
 import { type EndOffsets, GroupStates } from '../../server/share/group-states';
 import { SharePartitionManager } from '../../server/share/share-partition-manager';
@@ -27,11 +28,11 @@ export class ShareService implements ShareServices {
       this.leader.find(key)?.confirm(),
     );
     const writeTimeoutMs = options.settings.get('share.coordinator.write.timeout.ms');
-    const stateClient = this.#newClient('state', writeTimeoutMs);
+    const stateClient = this.#newClient('share-state', writeTimeoutMs);
     this.persister = new StatePersister(options, this.coordinator, stateClient);
-    const summariesClient = this.#newClient('summaries', writeTimeoutMs);
+    const summariesClient = this.#newClient('share-summaries', writeTimeoutMs);
     this.summaries = new StatePersister(options, this.coordinator, summariesClient);
-    const deadLetterClient = this.#newClient('letters', PRODUCE_TIMEOUT_MS);
+    const deadLetterClient = this.#newClient(DEAD_LETTER_CLIENT, PRODUCE_TIMEOUT_MS);
     this.deadLetters = new DeadLetterWriter(options, deadLetterClient);
     this.leader = new SharePartitionManager({
       ...options,
@@ -64,7 +65,7 @@ export class ShareService implements ShareServices {
   #newClient(purpose: string, replicationTimeoutMs: number): InterBrokerClient {
     const { clients, settings } = this.options;
     const client = clients.toBrokers({
-      clientId: `broker-${settings.nodeId}-share-${purpose}`,
+      clientId: `broker-${settings.nodeId}-${purpose}`,
       // If a broker is frozen or unreachable, there must be time left to try its successor.
       requestTimeoutMs: replicationTimeoutMs + 2_000,
       reconnectBackoffMs: 50,

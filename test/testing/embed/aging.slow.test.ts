@@ -168,7 +168,7 @@ describe('groups()', () => {
     }
   }
 
-  test('sends fewer requests than there are groups', async () => {
+  test('batches its requests for groups that have the same offset', async () => {
     await broker.produce('events', messages);
     await commitAll(broker.brokers, () => 1);
     const spies = (['toAny', 'toBroker'] as const).map((method) =>

@@ -7,8 +7,11 @@ import { ProducerAppendInfo } from '../../../storage/producers/append-info';
 import type { RequestContext } from '../../context';
 import type { Services } from '../../services';
 
-/** A client can use such an id too, but gains only the reserve. */
-const DEAD_LETTERS_CLIENT_ID = /^broker-\d+-share-letters$/;
+/**
+ * Ends the client id with which a broker writes dead letters. Any client can use such an id, but
+ * gains only the reserve.
+ */
+export const DEAD_LETTER_CLIENT = 'share-letters';
 
 interface PartitionRecords {
   readonly topic: string | undefined;
@@ -43,7 +46,7 @@ export class MemoryCheck {
     const mayWrite =
       this.#hasRoom ||
       partition.topic === SCHEMAS_TOPIC ||
-      DEAD_LETTERS_CLIENT_ID.test(clientId ?? '');
+      clientId?.endsWith(DEAD_LETTER_CLIENT) === true;
     const bytes = batch.length * (partition.registration?.replicas.length ?? 1);
     return (mayWrite && this.account.hasReserveFor(bytes)) || isAlreadyAppended(partition, batch);
   }
