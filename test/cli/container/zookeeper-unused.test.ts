@@ -16,6 +16,7 @@ test('a broker keeps its records, even if its metadata has not changed since its
   const own = platform();
   const { servers, chroot } = parseConnect(connect);
   const broker = await ZooKeeperBroker.start({
+    isZooKeeperSecured: false,
     connect,
     given: planOf(
       new Map([
