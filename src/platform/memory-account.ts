@@ -9,6 +9,10 @@ const LIMIT_SHARE = 1 / 2;
 const RESERVE_SHARE = 1 / 8;
 /** Measuring visits every file, so it waits until this share of the limit was added or freed. */
 const MEASURE_SHARE = 1 / 128;
+/** Retention and compaction skip the active segment, and compaction copies whole segments. */
+const SEGMENT_SHARE = 1 / 32;
+/** The cleaner's offset maps do not count as used, so they must be small. */
+const OFFSET_MAP_SHARE = 1 / 16;
 
 interface Totals {
   usedBytes: number;
@@ -34,6 +38,8 @@ export interface MemoryAccountOptions {
  */
 export class MemoryAccount {
   readonly limitBytes = Math.floor(LIMIT_SHARE * processMemoryBytes());
+  readonly maxSegmentBytes = Math.floor(SEGMENT_SHARE * this.limitBytes);
+  readonly maxOffsetMapBytes = Math.floor(OFFSET_MAP_SHARE * this.limitBytes);
   readonly #totals = sharedTotals();
   #allocatedBytes = 0;
   #unreplicatedBytes = 0;

@@ -227,6 +227,8 @@ export interface TransactionVerifier {
 
 /** Lets test helpers change what Produce appends, also for requests without a connection. */
 export interface AppendInterceptor {
+  /** How many times `append` writes each record of the batch, which may be invalid. */
+  countCopies(topic: string, batch: Buffer): number;
   /** Runs instead of `appendAsLeader`, unless it returns undefined. */
   append(partition: Partition, batch: Buffer, isAllAcks: boolean): AppendOutcome | undefined;
 }

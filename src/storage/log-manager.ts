@@ -373,6 +373,11 @@ export class LogManager {
 
   /** For a log that does not belong to a current topic. Renames its directory to `…-stray`. */
   moveToStray(log: Log): void {
+    if (log.segments.isInMemory) {
+      // No operator could inspect or remove the directory.
+      this.delete(log);
+      return;
+    }
     const path = this.#closeAndRename(log, 'stray');
     this.#context.log.warn('log does not belong to this cluster, renamed it', { path });
   }

@@ -6,6 +6,7 @@ import { parseArgs } from 'node:util';
 import { errorMessage, systemErrorCode } from '../../base/system-error';
 import { clientProperties } from '../../broker/plan/client-access';
 import { workerFile } from '../../broker/worker-file';
+import { MEMORY_FULL_EVENT } from '../../platform/memory-account';
 import { nodePlatform } from '../../platform/node';
 import { PLUMBING } from '../../testing/plumbing';
 import { startForTests } from '../exec/broker';
@@ -41,6 +42,7 @@ export async function execCommand(args: readonly string[]): Promise<void> {
       if (line.includes('"level":"error"')) errors.push(line);
       if (warnings.length > MAX_LOG_LINES) warnings.shift();
       if (errors.length > MAX_LOG_LINES) errors.shift();
+      printIfMemoryIsFull(line);
       appendToFile?.(line);
     },
     workerFile,
@@ -76,6 +78,13 @@ export async function execCommand(args: readonly string[]): Promise<void> {
     printError(await failureReport({ broker, logLines, faultProblems, logFile, security }));
   }
   if (duplicate !== undefined && printDuplicates(duplicate) === 0) process.exitCode ||= FAILED;
+}
+
+/** This cannot wait for a failure: with `acks=0`, a command loses records and still succeeds. */
+function printIfMemoryIsFull(logLine: string): void {
+  if (!logLine.includes(`"event":"${MEMORY_FULL_EVENT}"`)) return;
+  const { fix } = JSON.parse(logLine) as { fix: string };
+  printError(`ottla: ${MEMORY_FULL_EVENT}. ${fix}`);
 }
 
 /** Throws ExitError if nobody would see the lines of the given level. */

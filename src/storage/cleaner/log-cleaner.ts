@@ -173,7 +173,8 @@ export class LogCleaner {
     const threads = settings.get('log.cleaner.threads');
     // Half of the buffer is for reading and half for writing.
     const readBytes = Math.floor(settings.get('log.cleaner.io.buffer.size') / threads / 2);
-    const mapBytes = settings.get('log.cleaner.dedupe.buffer.size') / threads;
+    const limitBytes = this.#context.disk.memory?.maxOffsetMapBytes ?? Number.POSITIVE_INFINITY;
+    const mapBytes = Math.min(settings.get('log.cleaner.dedupe.buffer.size'), limitBytes) / threads;
     const tools = {
       context: this.#context,
       offload,

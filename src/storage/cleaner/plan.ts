@@ -58,7 +58,7 @@ export function planCleaning(
 export function groupSegments({ segments, settings }: Log, endOffset: Offset): LogSegment[][] {
   const indexEntries = settings.segmentIndexBytes / TIME_ENTRY_BYTES;
   const indexableBytes = indexEntries * Math.max(settings.indexIntervalBytes, BATCH_OVERHEAD);
-  const maxBytes = Math.min(settings.segmentBytes, indexableBytes);
+  const maxBytes = Math.min(segments.active.rollBytes(settings), indexableBytes);
   const groups: LogSegment[][] = [];
   let group: LogSegment[] = [];
   let bytes = 0;

@@ -498,7 +498,7 @@ export class Log implements LogDirListener {
 
   /** Appends batch by batch if the fetch does not fit into one of this log's segments. */
   #appendFetched(batches: Buffer, info: AppendInfo, producers: ProducerAppendInfo): void {
-    const isSmall = batches.length <= this.#settings.segmentBytes;
+    const isSmall = batches.length <= this.segments.active.rollBytes(this.#settings);
     if (isSmall && info.lastOffset - info.baseOffset <= MAX_RELATIVE_OFFSET) {
       this.#append(batches, info, producers);
       this.#epochs.assignFromBatches(batches);

@@ -47,6 +47,7 @@ export class LogSegment {
   readonly #pageCache: PageCache | undefined;
   readonly #tail: CachedTail | undefined;
   readonly #rollJitterMs: number;
+  readonly #maxRollBytes: number | undefined;
   #createdAt: WallMs;
   /** Undefined while the segment is active. */
   #modifiedAt: WallMs | undefined;
@@ -79,6 +80,7 @@ export class LogSegment {
     this.baseOffset = baseOffset;
     this.#createdAt = context.clock.wallMs();
     this.#rollJitterMs = rollJitterMs(context, settings);
+    this.#maxRollBytes = context.disk.memory?.maxSegmentBytes;
     this.#offsetOfMaxTimestamp = baseOffset;
   }
 
@@ -145,6 +147,11 @@ export class LogSegment {
     return this.#modifiedAt;
   }
 
+  /** The size at which a segment is full. In memory, a single batch may be larger. */
+  rollBytes({ segmentBytes }: LogSettings): number {
+    return Math.min(segmentBytes, this.#maxRollBytes ?? segmentBytes);
+  }
+
   /** Whether the indexes of this segment can store `offset`. */
   canIndex(offset: Offset): boolean {
     return offset >= this.baseOffset && offset - this.baseOffset <= MAX_RELATIVE_OFFSET;
@@ -162,7 +169,7 @@ export class LogSegment {
   ): boolean {
     if (!this.canIndex(incoming.lastOffset)) return true;
     if (this.size === 0) return false;
-    if (this.size > settings.segmentBytes - size) return true;
+    if (this.size > this.rollBytes(settings) - size) return true;
     const waitedMs = this.#waitedMs(incoming.maxTimestamp, clock);
     return waitedMs > settings.segmentMs - this.#rollJitterMs || this.#indexes.areFull(settings);
   }

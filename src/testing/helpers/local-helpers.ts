@@ -95,6 +95,7 @@ export class LocalHelpers implements MessageSource {
     const wallMs = () => (cluster.running[0]?.services.clock ?? this.clock).wallMs();
     this.#duplicates = new Duplicates(this.#faults, duplicateFlags(), wallMs);
     cluster.traffic.append = (...args) => this.#duplicates.append(...args);
+    cluster.traffic.countCopies = (...args) => this.#duplicates.countCopies(...args);
     this.idle = new IdleWaits(cluster, idleDefaults, {
       waitTimeout,
       isServiceBlocked: () =>

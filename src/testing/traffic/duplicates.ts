@@ -21,10 +21,15 @@ export class Duplicates {
     return this.faults.duplicates(topic) || this.flags.some(({ topics }) => topics.includes(topic));
   }
 
+  countCopies(topic: string, bytes: Buffer): number {
+    const isTransactional = bytes.length >= batch.BATCH_OVERHEAD && batch.isTransactional(bytes, 0);
+    return this.appliesTo(topic) && !isTransactional ? 2 : 1;
+  }
+
   /** Returns undefined if the batch has to be appended as usual. */
   append(partition: Partition, bytes: Buffer, isAllAcks: boolean): AppendOutcome | undefined {
     const { topic } = partition;
-    if (!this.appliesTo(topic) || batch.isTransactional(bytes, 0)) return undefined;
+    if (this.countCopies(topic, bytes) === 1) return undefined;
     if (!isNextInSequence(partition, bytes)) return undefined;
     if (bytes.length > partition.settings.log.segmentBytes) return undefined;
     // A single append writes all or nothing. It may exceed `segment.bytes`, because the fault must

@@ -76,6 +76,7 @@ export class Traffic implements RequestInterceptor {
   currentFaults: () => readonly object[] = () => [];
   /** For the fault `duplicate`. */
   append: AppendInterceptor['append'] = () => undefined;
+  countCopies: AppendInterceptor['countCopies'] = () => 1;
   onReset: (() => void) | undefined;
   readonly #idleRequests = new IdleRequests();
   /** Replaced on each change, because requests in flight still use the old list. */

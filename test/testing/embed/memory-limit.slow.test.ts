@@ -1,8 +1,13 @@
 /** Brokers in a container of 32 MiB, which may keep 16 MiB of records in memory. */
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { run } from '../../../compat-tests/support/process';
 import { type RunningBroker, type StartBrokerOptions, startBroker } from '../../../src';
+import { MemoryAccount } from '../../../src/platform/memory-account';
 import { Produce } from '../../../src/protocol/apis';
 import { Errors } from '../../../src/protocol/errors';
 import { type BatchOptions, buildBatch } from '../../../src/protocol/records/builder';
+import { COMMAND, ENV } from '../../cli/command';
 import { channelTo } from '../helpers/support';
 import {
   adminOf,
@@ -220,4 +225,80 @@ test('snapshot() and restore() fail if another broker has taken the room', async
   await expect(broker.snapshot()).rejects.toThrow(/do not fit.*dataDir/);
   await expect(broker.restore(snapshot)).rejects.toThrow(/do not fit.*dataDir/);
   expect(await broker.messages('t')).toHaveLength(2);
+});
+
+test('compaction of a nearly full broker does not exceed the limit', async () => {
+  const broker = await oneBroker({ settings: { 'log.cleanup.policy': 'compact' } });
+  const keys = Array.from({ length: 28 }, (_, index) => `${index % 24}`);
+  for (const key of keys) await broker.produce('t', [{ key, value }]);
+  const { add } = MemoryAccount.prototype;
+  let hasExceeded = false;
+  function addAndCheck(this: MemoryAccount, bytes: number): void {
+    add.call(this, bytes);
+    hasExceeded ||= !this.hasRoomFor(0);
+  }
+  jest.spyOn(MemoryAccount.prototype, 'add').mockImplementation(addAndCheck);
+  await broker.advanceTime('8d');
+  expect(hasExceeded).toBe(false);
+  await expectRoom(await oneBroker(), LIMIT_MIB - 12);
+});
+
+test('the offset map of the cleaner takes at most a sixteenth of the limit', async () => {
+  const broker = await oneBroker({ settings: { 'log.cleanup.policy': 'compact' } });
+  const records = Array(10_000).fill({ key: 'k', value: 'v' });
+  for (let batch = 0; batch < 5; batch++) await broker.produce('t', records);
+  const Original = SharedArrayBuffer;
+  const sizes: number[] = [];
+  jest.spyOn(globalThis, 'SharedArrayBuffer').mockImplementation((bytes = 0) => {
+    sizes.push(bytes);
+    return new Original(bytes);
+  });
+  await broker.advanceTime('8d');
+  expect(await broker.messages('t', LONG_TIMEOUT)).toHaveLength(1);
+  expect(sizes).not.toEqual([]);
+  expect(Math.max(...sizes)).toBeLessThanOrEqual((LIMIT_MIB * MIB) / 16);
+});
+
+test('retention.bytes frees the memory before a segment reaches segment.bytes', async () => {
+  const topics = ['other', { topic: 't', settings: { 'retention.bytes': 1000 } }];
+  const broker = await brokerWith({ topics });
+  await fill(broker);
+  await broker.advanceTime('1h');
+  await expectRoom(broker, LIMIT_MIB - 0.5, 'other');
+});
+
+test('a node frees the memory of a topic that was deleted while it was stopped', async () => {
+  const cluster = await threeBrokers();
+  await cluster.createTopics(['deleted']);
+  await expectRoom(cluster, LIMIT_MIB / 3, 'deleted');
+  await cluster.node(3).stop();
+  await (await adminOf(cluster)).deleteTopics({ topics: ['deleted'], ...LONG_TIMEOUT });
+  await cluster.reset();
+  await expectRoom(await oneBroker(), LIMIT_MIB);
+});
+
+test('a request is rejected as a whole if it fits only without its duplicates', async () => {
+  const broker = await oneBroker({ topics: ['t:24'] });
+  await broker.inject({ topic: 't', duplicate: true });
+  expect(await send(broker, 24)).toEqual(Array(24).fill(Errors.POLICY_VIOLATION));
+  expect(await send(broker, 15)).toEqual(Array(15).fill(Errors.NONE));
+});
+
+test('ottla exec prints and logs the line even if the command succeeds', async () => {
+  const logFile = join(withDir().dataDir as string, 'broker.log');
+  const container = `data:text/javascript,process.constrainedMemory = () => ${2 * LIMIT_MIB * MIB}`;
+  const script = `const { Kafka } = require(${JSON.stringify(require.resolve('kafkajs'))});
+    const producer = new Kafka({ brokers: [process.env.KAFKA_BROKERS], logLevel: 0 }).producer();
+    const value = Buffer.alloc(${value.length});
+    const messages = Array.from({ length: 40 }, (_, partition) => ({ partition, value }));
+    producer.connect()
+      .then(() => producer.send({ topic: 't', messages }))
+      .finally(() => process.exit(0));`;
+  const exec = [COMMAND, 'exec', '--topics', 't:40', '--log-file', logFile];
+  const args = ['--import', container, ...exec, '--', process.execPath, '-e', script];
+  expect(await run(process.execPath, args, { env: ENV })).toMatchObject({
+    exitCode: 0,
+    stderr: expect.stringMatching(/^ottla: rejecting records.*dataDir.*\n$/),
+  });
+  expect(readFileSync(logFile, 'utf8')).toContain('rejecting records');
 });

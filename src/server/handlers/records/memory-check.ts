@@ -36,7 +36,8 @@ export class MemoryCheck {
     for (const { topic, index, records } of partitions) {
       if (topic === undefined) continue;
       const registration = image.topicByName(topic)?.partitions.get(index);
-      bytes += records.length * (registration?.replicas.length ?? 0);
+      const copies = services.interceptor?.countCopies(topic, records) ?? 1;
+      bytes += copies * records.length * (registration?.replicas.length ?? 0);
     }
     this.#hasRoom = account.hasRoomFor(bytes);
   }
