@@ -107,13 +107,16 @@ function buildPart(part, bundle, inputs, exportsOf, options) {
   };
   const stdin = (lines) => ({ contents: lines.join('\n'), resolveDir: options.absWorkingDir });
   if (part !== MAIN) {
+    // Only the library's parts use the `require` of the main file. Such a parameter hides the
+    // packages that a part loads from `package-files.js`, which collects those of the command.
+    const parameters = `modules, moduleOf, mainHash${name === 'library' ? ', require' : ''}`;
     return build({
       ...common,
       stdin: stdin(own.map((path) => `modules['${path}'] = () => require('./${path}');`)),
       // V8 compiles a function in parentheses at once. Otherwise it would parse the file twice.
       // If the part required the main file, it would get a second copy after `jest.resetModules()`.
       banner: {
-        js: `${start}module.exports = (function (modules, moduleOf, mainHash, require) {${checkBuild(hash)}`,
+        js: `${start}module.exports = (function (${parameters}) {${checkBuild(hash)}`,
       },
       footer: { js: '});' },
     });
