@@ -290,7 +290,7 @@ describe('CI', () => {
   });
 });
 
-test("the README shows the only counts with which kafkajs's suite passes", () => {
+test("the README shows the counts that the runner expects of kafkajs's suite", () => {
   const list = readFileSync(join(ROOT, 'compat-tests/kafkajs/expected.tsv'), 'utf8');
   const tests = kafkajs.parseExpected(list, 'normal');
   const count = (status: string) => tests.filter(({ expected }) => expected === status).length;

@@ -219,6 +219,13 @@ test('a container with any setting does not replace ZooKeeper, even without list
   const given = planOf(new Map([['log.dirs', dir]]));
   const start = async () => Promise.reject(new Error(await fourLetterCommand('ruok')));
   await expect(
-    startInTopology({ zookeeper: undefined, isBroker: false, given, platform: platform(), start }),
+    startInTopology({
+      zookeeper: undefined,
+      isZooKeeperSecured: false,
+      isBroker: false,
+      given,
+      platform: platform(),
+      start,
+    }),
   ).rejects.toThrow('ECONNREFUSED');
 });
