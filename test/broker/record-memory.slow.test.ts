@@ -20,7 +20,8 @@ async function run<Input, Output>(task: OffloadTask<Input, Output>, input: Input
   const worker = new Worker(join(__dirname, '../../dist/offload-worker.js'), { resourceLimits });
   try {
     worker.postMessage({ task: task.name, input });
-    const [{ output, error }] = await once(worker, 'message');
+    const [envelope] = await once(worker, 'message');
+    const { output, error } = envelope.ottla;
     if (error !== undefined) throw error;
     return output;
   } finally {

@@ -77,6 +77,8 @@ beforeAll(async () => {
   process.env.npm_config_userconfig = npmrc;
   process.env.npm_config_registry = `http://${address}/npm/`;
   process.env.npm_config_cache = join(dir.path, 'cache');
+  // npm would wait for minutes to download a package with a wrong checksum again.
+  process.env.npm_config_fetch_retries = '0';
 });
 
 afterAll(() => {

@@ -226,10 +226,11 @@ export class ReplicaNode {
   }
 
   #makeServices(purgatory: Purgatory): Services {
-    const { clock, log: logger, random, offload } = this.machine;
+    const { clock, disk, log: logger, random, offload } = this.machine;
     const { settings } = this.cluster;
     return {
       clock,
+      disk,
       logger,
       offload,
       nodeId: this.id,
