@@ -128,7 +128,15 @@ export const isProtected = (node: Pick<KafkaNode, 'settings' | 'listeners'>): bo
   node.settings.get('authorizer.class.name').trim() !== '' || listenersWithLogin(node).length > 0;
 
 /** The listeners on which clients use SASL or certificates. A listener can appear twice. */
-export function listenersWithLogin({
+export function listenersWithLogin(node: Pick<KafkaNode, 'settings' | 'listeners'>) {
+  return listClientListeners(node).filter(({ name, protocol }) => {
+    const asksForCertificate = node.settings.ofListener(name).get('ssl.client.auth') !== 'none';
+    return usesSasl(protocol) || (usesTls(protocol) && asksForCertificate);
+  });
+}
+
+/** The configured and the open listeners, except a broker's controller listeners. */
+export function listClientListeners({
   settings,
   listeners,
 }: Pick<KafkaNode, 'settings' | 'listeners'>) {
@@ -138,11 +146,7 @@ export function listenersWithLogin({
     const { name } = parseEndpoint('listeners', text);
     return { name, protocol: securityProtocolOf(settings, name) };
   });
-  return [...planned, ...listeners].filter(({ name, protocol }) => {
-    if (ofNodes.includes(name)) return false;
-    const asksForCertificate = settings.ofListener(name).get('ssl.client.auth') !== 'none';
-    return usesSasl(protocol) || (usesTls(protocol) && asksForCertificate);
-  });
+  return [...planned, ...listeners].filter(({ name }) => !ofNodes.includes(name));
 }
 
 /** Says what to change if the HTTP port or the port of the schema registry cannot open. */

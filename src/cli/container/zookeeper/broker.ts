@@ -14,14 +14,9 @@ import { idOf, type NodePlan, toSettings } from '../../../broker/plan/node-plan'
 import { addressesOf } from '../../../platform/host-names';
 import { nodePlatform } from '../../../platform/node';
 import type { Platform } from '../../../platform/platform';
-import {
-  type Address,
-  interBrokerListenerName,
-  parseEndpoint,
-  securityProtocolOf,
-} from '../../../settings/listeners';
+import { type Address, interBrokerListenerName } from '../../../settings/listeners';
 import { type Properties, Settings } from '../../../settings/settings';
-import { isProtected } from '../../../tools/endpoints/options';
+import { isProtected, listClientListeners } from '../../../tools/endpoints/options';
 import { CLUSTER_DEFAULTS } from '../cluster-node';
 import { completeNode } from '../complete-node';
 import {
@@ -332,16 +327,9 @@ export class ZooKeeperBroker {
  * Whether all clients are anonymous, and may do whatever no ACL covers. In a new cluster, that
  * includes creating ACLs. Many compose files have such an authorizer only to try them out.
  */
-function allowsEveryone({ settings, listeners }: NodeSecurity): boolean {
-  const controllerListeners = settings.get('controller.listener.names');
-  const configured = settings.get('listeners').map((text) => {
-    const { name } = parseEndpoint('listeners', text);
-    return { name, protocol: securityProtocolOf(settings, name) };
-  });
-  const hasOnlyPlaintext = [...configured, ...listeners]
-    .filter(({ name }) => !controllerListeners.includes(name))
-    .every(({ protocol }) => protocol === 'PLAINTEXT');
-  return hasOnlyPlaintext && settings.get('allow.everyone.if.no.acl.found');
+function allowsEveryone(node: NodeSecurity): boolean {
+  const isPlaintext = listClientListeners(node).every(({ protocol }) => protocol === 'PLAINTEXT');
+  return isPlaintext && node.settings.get('allow.everyone.if.no.acl.found');
 }
 
 /**
