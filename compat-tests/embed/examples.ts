@@ -166,10 +166,22 @@ async function inGuide(
   }).finally(postgres.stop);
 }
 
-/** Matches the README's failure message with any numbers. */
+/** The README shows only the first line of the failure message. */
+const VERDICT_DETAILS = [
+  '0.02 s  the test called sink.fail()',
+  '0.02 s  the test produced input 9',
+  '0.12 s  wallet committed offset 9 of deposits-0',
+  '0.13 s  the test undid sink.fail()',
+  'Suggested fix: await the write, and let its error leave the handler. ' +
+    'If the service skips messages that it has seen, mark each only after its write.',
+  'If it saves failed messages in another table, make that one fail too.',
+];
+
+/** Matches the lines of the README's failure message in their order, with any numbers. */
 function readmeVerdict(): RegExp {
-  const verdict = findReadmeBlock('wallet loses messages').trim();
-  return new RegExp(verdict.replace(/[.()]/g, '\\$&').replace(/\d+/g, '\\d+'));
+  const lines = [findReadmeBlock('wallet loses messages').trim(), ...VERDICT_DETAILS];
+  const patterns = lines.map((line) => line.replace(/[.()]/g, '\\$&').replace(/\d+/g, '\\d+'));
+  return new RegExp(patterns.join('.*'), 's');
 }
 
 const GUIDE: readonly Case[] = [
