@@ -14,7 +14,7 @@ interface FailedRun {
   /** The last warnings and errors of the broker's log, as JSON lines. */
   readonly logLines: readonly string[];
   /** One line for each fault that never hit a request. */
-  readonly faultProblems: string | undefined;
+  readonly unusedFaults: string | undefined;
   /** The value of `--log-file`. */
   readonly logFile: string | undefined;
   /** The properties that a client needs to connect. */
@@ -82,9 +82,9 @@ function formatLog(logLines: readonly string[], maxLines: number): string[] {
   return ["The broker's last warnings and errors:", ...lines];
 }
 
-async function listFaults({ broker, faultProblems }: FailedRun): Promise<string[]> {
+async function listFaults({ broker, unusedFaults }: FailedRun): Promise<string[]> {
   const events = await broker.faults();
-  return [...events.map(({ description }) => description), ...(faultProblems?.split('\n') ?? [])];
+  return [...events.map(({ description }) => description), ...(unusedFaults?.split('\n') ?? [])];
 }
 
 async function findLaggingPartitions(broker: Broker) {

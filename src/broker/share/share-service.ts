@@ -1,7 +1,7 @@
 /** All parts of share groups on this broker, except their members. It is loaded on first use. */
 import type { MetadataDelta } from '../../metadata/image/delta';
 import type { MetadataImage } from '../../metadata/image/image';
-import { DEAD_LETTER_CLIENT } from '../../server/handlers/records/memory-check';
+import { DEAD_LETTER_CLIENT_ID_SUFFIX } from '../../server/handlers/records/memory-check';
 import type { ShareServices } from '../../server/services';
 import { type EndOffsets, GroupStates } from '../../server/share/group-states';
 import { SharePartitionManager } from '../../server/share/share-partition-manager';
@@ -32,7 +32,7 @@ export class ShareService implements ShareServices {
     this.persister = new StatePersister(options, this.coordinator, stateClient);
     const summariesClient = this.#newClient('share-summaries', writeTimeoutMs);
     this.summaries = new StatePersister(options, this.coordinator, summariesClient);
-    const deadLetterClient = this.#newClient(DEAD_LETTER_CLIENT, PRODUCE_TIMEOUT_MS);
+    const deadLetterClient = this.#newClient(DEAD_LETTER_CLIENT_ID_SUFFIX, PRODUCE_TIMEOUT_MS);
     this.deadLetters = new DeadLetterWriter(options, deadLetterClient);
     this.leader = new SharePartitionManager({
       ...options,

@@ -20,7 +20,7 @@ import { logLevelOf } from './start-options';
 
 /** No command has such a name, so it is recognized without `--file`. */
 const SETTINGS_FILE = /\.(ya?ml|properties)$/i;
-/** For each level. The report of a failure never shows more. */
+/** How many warnings, and how many errors, are kept for the report of a failure. */
 const MAX_LOG_LINES = 20;
 /** Forwarded to the command, in addition to the stop signals. Windows does not have them. */
 const FORWARDED = ['SIGHUP', 'SIGQUIT', 'SIGUSR1', 'SIGUSR2'] as const;
@@ -61,10 +61,10 @@ export async function execCommand(args: readonly string[]): Promise<void> {
   const exitCode = await run(command, env, hintIfMissing(command));
   process.exitCode = exitCode || crashCode;
   // The broker needs no shutdown: its data is in memory, and it does not keep the process alive.
-  const faultProblems = await broker[PLUMBING].checkFaults().then(() => undefined, errorMessage);
+  const unusedFaults = await broker[PLUMBING].checkFaults().then(() => undefined, errorMessage);
   if (exitCode === 0) {
-    if (faultProblems !== undefined) {
-      printError(`ottla: ${faultProblems}`);
+    if (unusedFaults !== undefined) {
+      printError(`ottla: ${unusedFaults}`);
       process.exitCode ||= FAILED;
     }
   } else {
@@ -75,7 +75,7 @@ export async function execCommand(args: readonly string[]): Promise<void> {
     const security = access && clientProperties(access, user, broker.bootstrapServers, ca);
     // The report shows the last lines, and warnings must not displace an error.
     const logLines = [...warnings, ...errors];
-    printError(await failureReport({ broker, logLines, faultProblems, logFile, security }));
+    printError(await failureReport({ broker, logLines, unusedFaults, logFile, security }));
   }
   if (duplicate !== undefined && printDuplicates(duplicate) === 0) process.exitCode ||= FAILED;
 }

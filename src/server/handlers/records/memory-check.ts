@@ -8,10 +8,10 @@ import type { RequestContext } from '../../context';
 import type { Services } from '../../services';
 
 /**
- * Ends the client id with which a broker writes dead letters. Any client can use such an id, but
- * gains only the reserve.
+ * The suffix of the client id with which a broker writes dead letters. Any client can use such an
+ * id, but gains only the reserve.
  */
-export const DEAD_LETTER_CLIENT = 'share-letters';
+export const DEAD_LETTER_CLIENT_ID_SUFFIX = 'share-letters';
 
 interface PartitionRecords {
   readonly topic: string | undefined;
@@ -47,7 +47,7 @@ export class MemoryCheck {
     const mayWrite =
       this.#hasRoom ||
       partition.topic === SCHEMAS_TOPIC ||
-      clientId?.endsWith(DEAD_LETTER_CLIENT) === true;
+      clientId?.endsWith(DEAD_LETTER_CLIENT_ID_SUFFIX) === true;
     const bytes = batch.length * (partition.registration?.replicas.length ?? 1);
     return (mayWrite && this.account.hasReserveFor(bytes)) || isAlreadyAppended(partition, batch);
   }
