@@ -83,9 +83,6 @@ func (b *Broker) Use(t *testing.T) {
 	t.Helper()
 	b.Call(t, "reset", Args{})
 	b.Call(t, "startTest", Args{})
-	if note := b.Call(t, "unfinishedWork", Args{}); string(bytes.TrimSpace(note)) != "null" {
-		t.Logf("%s", note) // Go shows it if the test fails.
-	}
 	t.Cleanup(func() {
 		defer b.Call(t, "removeFaults", Args{})
 		b.Call(t, "checkFaults", Args{})

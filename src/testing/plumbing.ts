@@ -20,7 +20,6 @@ const IS_PLUMBING: Record<keyof Plumbing, true> = {
   checkFaults: true,
   startTest: true,
   prepareAssertion: true,
-  unfinishedWork: true,
   waitForHeld: true,
   release: true,
   startCheck: true,

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.ottla.Fault;
+import dev.ottla.Idle;
 import dev.ottla.NewMessage;
 import dev.ottla.Ottla;
 import dev.ottla.spring.EmbeddedOttla;
@@ -72,14 +73,10 @@ class ContextsTest {
         }
 
         void test(Runnable body) throws Exception {
-            test(body, null);
-        }
-
-        void test(Runnable body, Throwable failure) throws Exception {
             var method = Object.class.getMethod("toString");
             manager.beforeTestMethod(this, method);
             body.run();
-            manager.afterTestMethod(this, method, failure);
+            manager.afterTestMethod(this, method, null);
         }
 
         void close() {
@@ -150,24 +147,22 @@ class ContextsTest {
     static class Ignores extends Base {}
 
     @Test
-    void aFailureSaysThatAnEarlierTestLeftWorkUnfinishedUnlessItIsIgnored() throws Exception {
+    void anUncommittedRecordFailsAWaitUnlessItIsIgnored() throws Exception {
         Run run = new Run(Ignores.class);
-        assertThat(failureAfterUncommittedRecord(run, "audit", "a"))
-                .hasStackTraceContaining("An earlier test left work unfinished: group audit");
-        assertThat(failureAfterUncommittedRecord(run, "metrics", "a")).hasNoSuppressedExceptions();
-        assertThat(failureAfterUncommittedRecord(run, "mailer", "b")).hasNoSuppressedExceptions();
+        waitWithUncommittedRecord(run, "metrics", "a");
+        waitWithUncommittedRecord(run, "mailer", "b");
+        assertThatThrownBy(() -> waitWithUncommittedRecord(run, "audit", "a"))
+                .hasMessageContaining("group audit has not committed");
     }
 
-    private static Throwable failureAfterUncommittedRecord(Run run, String group, String topic) throws Exception {
+    private static void waitWithUncommittedRecord(Run run, String group, String topic) throws Exception {
         Map<String, Object> settings = Map.of("bootstrap.servers", run.kafka.bootstrapServers(), "group.id", group,
                 "enable.auto.commit", false, "auto.offset.reset", "earliest", "fetch.max.wait.ms", 10);
         try (var consumer = new KafkaConsumer<>(settings, new StringDeserializer(), new StringDeserializer())) {
             consumer.subscribe(List.of(topic));
             run.test(() -> run.kafka.produce(topic, NewMessage.of("tea")));
             assertThat(consumer.poll(Duration.ofMinutes(1))).hasSize(1);
-            var failure = new IllegalStateException();
-            run.test(() -> {}, failure);
-            return failure;
+            run.kafka.withTimeout(Duration.ZERO).waitForIdle(new Idle().allowNoInput());
         }
     }
 

@@ -19,7 +19,6 @@ _EARLY = pytest.StashKey["Broker"]()
 _RUNNING = pytest.StashKey["Broker"]()
 _LOG_START = pytest.StashKey[int]()
 _USES_KAFKA = pytest.StashKey[bool]()
-_UNFINISHED_WORK = pytest.StashKey["str | None"]()
 
 
 class _WithoutAssertionRewriting:
@@ -204,21 +203,10 @@ def pytest_runtest_call(item: pytest.Item) -> None:
 def pytest_runtest_makereport(
     item: pytest.Item, call: pytest.CallInfo[None]
 ) -> Generator[None, Any, None]:
-    """Adds the broker's log to a failure, and the note that an earlier test may have caused it."""
+    """Adds the broker's log to a failure."""
     stash = item.config.stash
     if _RUNNING in stash:
         log = stash[_RUNNING].log
         item.add_report_section(call.when, "log of ottla", log[stash[_LOG_START] :])
         stash[_LOG_START] = len(log)
-        # The reset in the teardown is about the work of this test, not of an earlier one.
-        uses_broker = "kafka_session" in getattr(item, "fixturenames", ())
-        if call.when != "teardown" and (uses_broker or _USES_KAFKA in item.stash):
-            item.stash[_UNFINISHED_WORK] = stash[_RUNNING]._unfinished_work
-    of_test_case = getattr(getattr(item, "instance", None), "_ottla_unfinished_work", None)
-    note = of_test_case or item.stash.get(_UNFINISHED_WORK, None)
-    report = (yield).get_result()
-    if report.failed and note and note not in report.longreprtext:
-        if hasattr(report.longrepr, "addsection"):
-            report.longrepr.addsection("ottla", note)
-        else:
-            report.longrepr = f"{report.longreprtext}\n{note}"
+    yield

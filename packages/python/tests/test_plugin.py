@@ -251,18 +251,17 @@ NEVER_COMMITS = """
             super().setUpClass()
             cls.addClassCleanup(audit(cls.kafka_class).close)
 """
-UNFINISHED = "An earlier test left work unfinished: group audit"
+GAVE_UP = "a reset gave up waiting, so output may reach later tests: group audit"
 
 
 @pytest.mark.parametrize("runner", ["pytest -k Fixtures -n 1", "pytest -k BaseClass", "unittest"])
-def test_only_the_failure_after_a_reset_that_gave_up_says_so(pytester, runner):
+def test_a_reset_that_gives_up_warns_once(pytester, runner):
     pytester.makeini("[pytest]\nottla_reset_quiet_period = 0.02")
     pytester.makepyfile(NEVER_COMMITS)
     result = pytester.run(sys.executable, "-m", *runner.split())
     lines = result.outlines + result.errlines
-    expected = ["*KeyError: 'second'", f"{UNFINISHED}*reset_quiet_period*", "*KeyError: 'third'"]
-    pytest.LineMatcher(lines).fnmatch_lines(expected)
-    assert "".join(lines).count(UNFINISHED) == 1
+    pytest.LineMatcher(lines).fnmatch_lines([f"*{GAVE_UP}*reset_quiet_period*"])
+    assert "".join(lines).count(GAVE_UP) == 1
 
 
 @pytest.mark.parametrize(
@@ -272,7 +271,7 @@ def test_a_setting_keeps_the_reset_from_waiting_for_a_group(pytester, setting):
     pytester.makepyfile(NEVER_COMMITS)
     result = pytester.runpytest("-k", "Fixtures", "-o", f"ottla_{setting}")
     result.assert_outcomes(failed=3)
-    result.stdout.no_fnmatch_line(f"*{UNFINISHED}*")
+    result.stdout.no_fnmatch_line(f"*{GAVE_UP}*")
 
 
 OLD_CLIENT = """

@@ -32,8 +32,6 @@ export interface ControlApi {
   waitForIdle(body: Helpers.WaitForIdleOptions): void;
   /** The wait for idle of `expectMessages`, for a client that filters messages itself. */
   prepareAssertion(body: { call: string } & Helpers.IdleOptions): void;
-  /** A sentence for the failures of this test if the reset before it gave up waiting, or null. */
-  unfinishedWork(): string | null;
   /** Explains why the consumers of a group, or of all groups, receive nothing. */
   explain(body: { group?: string } & Helpers.WaitOptions): Helpers.Explanation[];
   /** The requests of clients, oldest first. */

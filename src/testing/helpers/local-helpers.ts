@@ -35,13 +35,13 @@ import { checkDuplicate, checkFilter, waitForIdleOptions } from './filters';
 import { GroupReader } from './groups';
 import {
   checkMessagesOptions,
+  describeFaults,
   expectMessages,
   type MessageSource,
   noneIfUnavailable,
   type ReadOptions,
   readOptions,
   selectMessages,
-  testContext,
   waitForMessages,
 } from './messages';
 import { GROUP_APIS, LEADER_APIS, moveLeader, TRANSACTION_APIS } from './move-leader';
@@ -139,7 +139,6 @@ export class LocalHelpers implements MessageSource {
   }
 
   async startTest() {
-    this.idle.onTestStart();
     this.#delivery?.onNextTest();
     const { traffic, running, leftoverTopics } = this.cluster;
     traffic.onNextTest();
@@ -180,7 +179,6 @@ export class LocalHelpers implements MessageSource {
   }
 
   read(topic: string, options: ReadOptions) {
-    this.idle.onTestActivity();
     const codec = this.#schemas?.codec ?? NO_REGISTRY;
     return this.#afterRedeliveries(() => readMessages(this.#nodes, codec, topic, options));
   }
@@ -249,10 +247,6 @@ export class LocalHelpers implements MessageSource {
     check('prepareAssertion', 'call', call, NAME);
     checkFields(call, 'options', options, IDLE_OPTIONS);
     await this.idle.beforeAssertion(this.#wait(call, options));
-  }
-
-  async unfinishedWork() {
-    return this.idle.unfinishedWork;
   }
 
   async explain(groupId?: string, options: WaitOptions = {}) {
@@ -448,7 +442,7 @@ export class LocalHelpers implements MessageSource {
       const explanations = await this.explain(groupId, { timeout: 0 }).catch(noneIfUnavailable);
       lines.push(...explanations.flatMap((main) => formatLines(main)));
     }
-    return [...lines.map((line) => `\n${line}`), ...(await testContext(this))];
+    return [...lines.map((line) => `\n${line}`), ...(await describeFaults(this))];
   }
 
   #waitForGroup(groupId: string, wait: Wait, isDone: (group: Group, isLast: boolean) => boolean) {
@@ -463,7 +457,6 @@ export class LocalHelpers implements MessageSource {
   }
 
   #wait<Options extends WaitOptions>(call: string, options: Options): Wait & Options {
-    this.idle.onTestActivity();
     const { timeout = this.waitTimeout } = options;
     return { ...options, timeout, clock: this.clock, call };
   }

@@ -278,7 +278,7 @@ export type ReadOptions = Pick<MessagesOptions, 'isolation' | 'from'>;
 
 export interface MessageSource
   extends Pick<TestHelpers, 'groups' | 'explain' | 'faults'>,
-    Pick<HelperCalls, 'prepareAssertion' | 'unfinishedWork'> {
+    Pick<HelperCalls, 'prepareAssertion'> {
   messages(topic: string, options: MessagesOptions): Promise<Message<Decoding>[]>;
   readonly clock: Clock;
   readonly waitTimeout: number;
@@ -329,7 +329,7 @@ export async function waitForMessages(
       (await run(findUndecodable(topic, others, options))) ?? mistake,
       ...warnings,
       ...summarize(explanations, SHOWN_EXPLANATIONS).map((sentence) => `\n${sentence}`),
-      ...(await testContext(source)),
+      ...(await describeFaults(source)),
       others.length > 0 ? await run(closestMessages(topic, others, options)) : '',
     ].filter((fact) => fact !== '');
   };
@@ -407,8 +407,7 @@ export async function expectMessages(
   if (found.length === count) return found;
   const title = `Expected ${count} matching messages, but found ${found.length}:`;
   const lines = found.slice(0, SHOWN_MESSAGES).map((message) => lineOf(topic, message));
-  const unfinished = await source.unfinishedWork();
-  throw new WrongCountError([title, ...lines, ...(unfinished ? [unfinished] : [])].join('\n'));
+  throw new WrongCountError([title, ...lines].join('\n'));
 }
 
 /** Reads what was added to a topic since the last time. */
@@ -484,12 +483,8 @@ export function noneIfUnavailable(error: unknown): never[] {
   throw error;
 }
 
-/** For timeout errors: the faults of this test, and what an earlier one has left unfinished. */
-export async function testContext(source: MessageSource): Promise<string[]> {
+/** The faults of this test, for timeout errors. */
+export async function describeFaults(source: MessageSource): Promise<string[]> {
   const events = (await source.faults()).map(({ description }) => description);
-  const unfinished = await source.unfinishedWork();
-  return [
-    ...(events.length > 0 ? [`\ninjected faults:\n  ${formatList(events, '\n  ')}`] : []),
-    ...(unfinished ? [`\n${unfinished}`] : []),
-  ];
+  return events.length > 0 ? [`\ninjected faults:\n  ${formatList(events, '\n  ')}`] : [];
 }

@@ -16,7 +16,6 @@ export const HELPER_METHODS = {
   waitForGroup: ['group', OPTIONS],
   waitForIdle: [OPTIONS],
   prepareAssertion: ['call', OPTIONS],
-  unfinishedWork: [],
   explain: ['group', OPTIONS],
   requests: [OPTIONS],
   inject: [OPTIONS],

@@ -122,8 +122,6 @@ export interface HelperCalls {
   startTest(): Promise<void>;
   /** The wait for idle of `expectMessages`. Its errors start with `call`. */
   prepareAssertion(call: string, options?: IdleOptions): Promise<void>;
-  /** A sentence for the failures of this test if the reset before it gave up waiting, or null. */
-  unfinishedWork(): Promise<string | null>;
 }
 
 export interface WaitOptions {

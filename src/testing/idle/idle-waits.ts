@@ -37,10 +37,6 @@ export interface IdleDefaults {
 }
 
 export class IdleWaits {
-  /** Why the reset before this test stopped waiting, as a sentence. */
-  unfinishedWork: string | null = null;
-  /** Some test runners reset twice between two tests, and `unfinishedWork` must survive that. */
-  #hasTestRun = false;
   readonly #warned = new BoundedMap<string, true>(MAX_WARNED_GROUPS);
 
   constructor(
@@ -48,16 +44,6 @@ export class IdleWaits {
     private readonly defaults: IdleDefaults,
     private readonly helpers: Helpers,
   ) {}
-
-  onTestStart(): void {
-    if (this.#hasTestRun) this.unfinishedWork = null;
-    this.#hasTestRun = true;
-  }
-
-  /** Without a preset, a call of a helper is the only sign that a test has run. */
-  onTestActivity(): void {
-    this.#hasTestRun = true;
-  }
 
   async waitForIdle(wait: Wait & WaitForIdleOptions): Promise<void> {
     const progress = this.#track(wait);
@@ -83,10 +69,8 @@ export class IdleWaits {
     this.#warnIfStillBusy(progress);
   }
 
-  /** Does not reject if the service stays busy, but sets `unfinishedWork`. */
+  /** Does not reject if the service stays busy, but prints a warning. */
   async beforeReset(quietPeriodMs = this.defaults.quietPeriodMs): Promise<void> {
-    if (this.#hasTestRun) this.unfinishedWork = null;
-    this.#hasTestRun = false;
     if (quietPeriodMs === 0) return;
     const { clock } = this.cluster.platform;
     const progress = this.#track({}, { isReset: true });
@@ -101,14 +85,10 @@ export class IdleWaits {
         const latest = this.#commitsAndWrites(progress);
         if (latest !== activity) [activity, activityMs] = [latest, clock.monotonicMs()];
         if (!isLast && nowMs - activityMs < quietPeriodMs) throw error;
-        this.unfinishedWork =
-          `An earlier test left work unfinished: ${error.message}. Its output may have reached ` +
-          'this test. Call waitForIdle() at the end of that test, or raise the option ' +
-          'resetQuietPeriod.';
-        // Late output can also make a wrong test pass, and then no failure would say so.
         this.#warnOnce(
           'reset',
-          `ottla: a reset gave up waiting, so output may reach later tests: ${error.message}.`,
+          `ottla: a reset gave up waiting, so output may reach later tests: ${error.message}. ` +
+            'Call waitForIdle() at the end of the test, or raise the option resetQuietPeriod.',
         );
       }
     });

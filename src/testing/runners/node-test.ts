@@ -1,14 +1,7 @@
 /** `ottla/node-test`: a broker for a test file of Node's own test runner. */
-import { after, afterEach, beforeEach, type TestContext } from 'node:test';
+import { after, afterEach, beforeEach } from 'node:test';
 import { connectBroker, type RemoteBroker, type RunnerOptions } from '../../index';
-import {
-  mentions,
-  prepareTest,
-  RESET_TIMEOUT_MS,
-  setCurrentBroker,
-  startTestBroker,
-  unfinishedWork,
-} from './test-broker';
+import { prepareTest, RESET_TIMEOUT_MS, setCurrentBroker, startTestBroker } from './test-broker';
 import { testChecks } from './test-checks';
 
 let checks: ReturnType<typeof testChecks> | undefined;
@@ -26,8 +19,6 @@ export async function useBroker(
     beforeEach(checks.beforeEach);
     afterEach(checks.afterEach);
     afterFile(checks.afterAll);
-    // This runs after all `afterEach` hooks, which can also fail the test.
-    beforeEach((test) => (test as TestContext).after(reportUnfinishedWork));
   }
   if (options.shared) {
     const other = Object.keys(options).find((name) => name !== 'shared');
@@ -44,14 +35,6 @@ export async function useBroker(
   };
   beforeEach(prepare, { timeout: RESET_TIMEOUT_MS });
   return starting;
-}
-
-/** node:test keeps only the first error of a test, so this is printed as a diagnostic. */
-async function reportUnfinishedWork(test: TestContext): Promise<void> {
-  const { error } = test as { readonly error?: (Error & { failureType?: string }) | null };
-  if (!error || error.failureType === 'subtestsFailed') return;
-  const sentence = await unfinishedWork();
-  if (sentence && !mentions([error.cause], sentence)) test.diagnostic(sentence);
 }
 
 /** If a hook throws, node:test skips the user's hooks, so their clients would never stop. */

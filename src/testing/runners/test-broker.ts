@@ -90,18 +90,3 @@ export async function prepareTest(broker: RemoteBroker, options: RunnerOptions =
   if (reset) await broker.reset(reset === true ? {} : reset);
   if (!options.shared) await broker[PLUMBING].startTest();
 }
-
-/** What to add to the failure of a test if the last reset has given up waiting for idle. */
-export async function unfinishedWork(): Promise<string | undefined> {
-  try {
-    return (await currentBroker()?.[PLUMBING].unfinishedWork()) ?? undefined;
-  } catch (error) {
-    // The test has stopped the broker.
-    if ((error as Error).name === 'NoResponseError') return undefined;
-    throw error;
-  }
-}
-
-/** The errors of the helpers already contain `unfinishedWork`. A test can throw any value. */
-export const mentions = (errors: readonly unknown[], sentence: string): boolean =>
-  errors.some((error) => String((error as Error | undefined)?.message).includes(sentence));

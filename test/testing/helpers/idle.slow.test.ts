@@ -21,7 +21,6 @@ import {
 } from '../../../src/protocol/apis';
 import { encodeAssignment, encodeSubscription } from '../../../src/protocol/consumer-protocol';
 import { REJOIN_TIMEOUT_MS } from '../../../src/testing/idle/inputs';
-import { PLUMBING } from '../../../src/testing/plumbing';
 import '../../../src/testing/runners/jest/matchers';
 import { eventually } from '../../support/eventually';
 import { channelTo, consume, LONG_TIMEOUT, ONCE, producerOf, withValues } from './support';
@@ -374,7 +373,7 @@ test.each([{ ignoreGroups: ['billing'] }, { ignoreTopics: ['x', 'ord*'] }])(
     await write('orders');
     await broker.expectMessages('invoices', 0, { ...NOW, ignoreGroups: ['other'] });
     await broker.reset();
-    expect(await nextFailure()).not.toContain('An earlier test');
+    expect(resetWarnings()).toEqual([]);
   },
 );
 
@@ -409,7 +408,7 @@ test('a long wait for a commit prints the setting that shortens it, once', async
   expect(warnings()).toEqual([expect.stringMatching(/billing.*auto\.commit\.interval\.ms=100/)]);
 });
 
-const nextFailure = () => broker.waitForMessages('emails', 1, ONCE).catch(String);
+const resetWarnings = () => warnings().filter((line) => line.includes('a reset gave up waiting'));
 
 describe('reset()', () => {
   test('removes a hold, and waits until the output of all stages can be removed', async () => {
@@ -423,28 +422,16 @@ describe('reset()', () => {
     await broker.expectMessages('emails', 2, PATIENT);
   });
 
-  test('gives up without failing, and only the failures of the next test say so', async () => {
+  test('gives up with a single warning, and later failures do not blame it', async () => {
     await memberOf('billing', 'orders');
-    await write('orders');
-    await broker.reset({ quietPeriod: 1 });
-    await broker.reset();
-    expect(warnings()).toContainEqual(expect.stringContaining('a reset gave up waiting'));
-    const sentence = `An earlier test left work unfinished: ${UNCOMMITTED}.`;
-    expect(await nextFailure()).toContain(sentence);
-    await write('invoices');
-    await expect(broker.expectMessages('invoices', 0, NOW)).rejects.toThrow(sentence);
-    await broker.reset();
-    expect(await nextFailure()).not.toContain('An earlier test');
-  });
-
-  test('the note about unfinished work ends with the start of a second test', async () => {
-    await memberOf('billing', 'orders');
-    await write('orders');
-    await broker.reset({ quietPeriod: 1 });
-    await broker[PLUMBING].startTest();
-    expect(await broker[PLUMBING].unfinishedWork()).toContain(UNCOMMITTED);
-    await broker[PLUMBING].startTest();
-    expect(await broker[PLUMBING].unfinishedWork()).toBeNull();
+    for (let count = 0; count < 2; count++) {
+      await write('orders');
+      await broker.reset({ quietPeriod: 1 });
+    }
+    expect(resetWarnings()).toEqual([expect.stringContaining(UNCOMMITTED)]);
+    const failure = await broker.waitForMessages('emails', 1, ONCE).catch(String);
+    expect(failure).toContain('0 of 1 message');
+    expect(failure).not.toContain(UNCOMMITTED);
   });
 
   test('gives up at the timeout of waits, however long the quiet period is', async () => {
@@ -452,14 +439,14 @@ describe('reset()', () => {
     await memberOf('billing', 'orders');
     await broker.produce('orders', withValues('a'), LONG_TIMEOUT);
     await broker.reset();
-    expect(await nextFailure()).toContain('An earlier test');
+    expect(resetWarnings()).toHaveLength(1);
   });
 
   test('does not wait for a group that has disconnected, nor does the next test', async () => {
     await (await memberOf('billing', 'orders')).leave();
     await write('orders');
     await broker.reset({ quietPeriod: 100 });
-    expect(await nextFailure()).not.toContain('An earlier test');
+    expect(resetWarnings()).toEqual([]);
     await write('orders');
     await expectIdle();
   });

@@ -70,7 +70,7 @@ test('the scenarios use every helper', () => {
   if (used.includes('checkGuarantee')) used.push('startCheck', 'continueCheck');
   const unused = Object.keys(METHODS).filter((name) => !used.includes(name));
   // The packages call these on their own, so their own tests cover them.
-  expect(unused.sort()).toEqual(['checkRedelivered', 'info', 'prepareAssertion', 'unfinishedWork']);
+  expect(unused.sort()).toEqual(['checkRedelivered', 'info', 'prepareAssertion']);
 });
 
 async function perform({ call, with: given = {} }: Step): Promise<unknown> {

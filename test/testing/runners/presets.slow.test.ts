@@ -1,4 +1,4 @@
-/** What the presets do to the timeouts and the failures of a user's tests. */
+/** What the presets do to the timeouts and the output of a user's tests. */
 import type { Sandbox } from '../../cli/command';
 import { configureVitest, JEST, NODE, newProject, runIn, VITEST } from './project';
 
@@ -12,33 +12,23 @@ const OPTIONS = {
 /** Each test but the last two leaves a record that the consumer does not commit. */
 const CASES = `
   const { Kafka } = require('kafkajs');
-  module.exports = (test, afterEach, broker) => {
+  module.exports = (test, broker) => {
     const consumer = new Kafka({ brokers: broker.brokers, logLevel: 0 }).consumer({ groupId: 'billing' });
     const leaving = (name, run) => test(name, () => broker.produce('orders', [{ value: 'a' }]).then(run));
-    let failsInHook = false;
-    afterEach(() => {
-      if (!failsInHook) return;
-      failsInHook = false;
-      throw new Error('wrong');
-    });
-    leaving('fails first', async () => {
+    leaving('starts the consumer', async () => {
       await consumer.subscribe({ topic: 'orders', fromBeginning: true });
       await consumer.run({ autoCommit: false, eachMessage: async () => {} });
-      throw new Error('wrong');
     });
-    leaving('fails itself', () => Promise.reject(new Error('wrong')));
-    leaving('fails in a helper', () => broker.waitForMessages('orders', 2, { timeout: 0 }));
-    leaving('fails in a hook', () => void (failsInHook = true));
+    leaving('leaves another record', () => {});
     leaving('passes with advice from the broker', async () => {
       await broker.produce('ordres', [{ value: 'a' }]);
       const [{ offset }] = await broker.messages('orders');
       await consumer.commitOffsets([{ topic: 'orders', partition: 0, offset: String(offset + 1) }]);
       await broker.waitForIdle();
     });
-    test('fails after a clean reset', () => consumer.disconnect().then(() => Promise.reject(new Error('wrong'))));
+    test('stops the consumer', () => consumer.disconnect());
   };
 `;
-const EXPECTED = [0, 1, 1, 1, 0, 0];
 const ADVICE = 'ottla: the test has produced to ordres';
 
 let place: Sandbox;
@@ -48,8 +38,7 @@ beforeEach(() => {
 });
 afterEach(() => place.end());
 
-const countSentences = (text: string) =>
-  text.split('An earlier test left work unfinished').length - 1;
+const countResetWarnings = (text: string) => text.split('a reset gave up waiting').length - 1;
 
 /** The failure messages of each test, from the JSON report of Jest or Vitest. */
 function failuresIn(report: string): string[] {
@@ -68,11 +57,11 @@ describe('Jest', () => {
   const hasTimeout = (timeout: number | undefined) =>
     `test('timeout', () => expect(globalThis[Symbol.for('TEST_TIMEOUT_SYMBOL')]).toBe(${timeout}));`;
 
-  test('mentions unfinished work once in each failure, shows advice, and raises the timeout', async () => {
-    const cases = "require('./cases.cjs')(test, afterEach, require('ottla/jest').broker);";
+  test('warns once about resets that give up, shows advice, and raises the timeout', async () => {
+    const cases = "require('./cases.cjs')(test, require('ottla/jest').broker);";
     const { stdout, stderr } = await runJest({}, hasTimeout(60_000) + cases);
-    const [ofTimeout, ...others] = failuresIn(stdout);
-    expect([ofTimeout, others.map(countSentences)]).toEqual(['', EXPECTED]);
+    expect(failuresIn(stdout)).toEqual(['', '', '', '', '']);
+    expect(countResetWarnings(stderr)).toBe(1);
     expect(stderr).toContain(ADVICE);
   });
 
@@ -99,12 +88,11 @@ describe('Vitest', () => {
   const hasTimeouts = (testTimeout: number, hookTimeout: number) =>
     `test('timeouts', () => expect(__vitest_worker__.config).toMatchObject(${JSON.stringify({ testTimeout, hookTimeout })}));`;
 
-  test('mentions unfinished work once in each failure, shows advice, and raises the timeouts', async () => {
-    const cases =
-      "require('./cases.cjs')(test, afterEach, await require('ottla').connectBroker());";
+  test('warns once about resets that give up, shows advice, and raises the timeouts', async () => {
+    const cases = "require('./cases.cjs')(test, await require('ottla').connectBroker());";
     const { stdout, stderr } = await runVitest(OPTIONS, hasTimeouts(60_000, 60_000) + cases);
-    const [ofTimeouts, ...others] = failuresIn(stdout);
-    expect([ofTimeouts, others.map(countSentences)]).toEqual(['', EXPECTED]);
+    expect(failuresIn(stdout)).toEqual(['', '', '', '', '']);
+    expect(countResetWarnings(stderr)).toBe(1);
     expect(stderr).toContain(ADVICE);
   });
 
@@ -115,15 +103,16 @@ describe('Vitest', () => {
   });
 });
 
-test('node:test mentions unfinished work once in each failure, and shows advice', async () => {
+test('node:test warns once about resets that give up, and shows advice', async () => {
   place.write(
     'a.test.mjs',
-    `import { afterEach, test } from 'node:test';
+    `import { test } from 'node:test';
     import { useBroker } from 'ottla/node-test';
     import cases from './cases.cjs';
-    cases(test, afterEach, await useBroker(${JSON.stringify(OPTIONS)}));`,
+    cases(test, await useBroker(${JSON.stringify(OPTIONS)}));`,
   );
   const { stdout } = await runIn(place, [NODE, '--test', '--test-reporter=tap', 'a.test.mjs']);
-  expect(stdout.split('# Subtest').slice(1).map(countSentences)).toEqual(EXPECTED);
+  expect(stdout).toContain('# pass 4');
+  expect(countResetWarnings(stdout)).toBe(1);
   expect(stdout).toContain(ADVICE);
 });

@@ -93,8 +93,6 @@ class Broker:
         self.wait_timeout: float | timedelta = timedelta(milliseconds=info["waitTimeout"])
         self.aio = AsyncHelpers(self)
         self._broker_timeout_ms = info["waitTimeout"]
-        # If the last reset gave up waiting for idle, this is the note for tests that fail after it.
-        self._unfinished_work: str | None = None
 
     @classmethod
     def start(
@@ -527,8 +525,6 @@ class Broker:
         _must_not_block("reset")
         deleted = {"delete_topics": delete_topics, "delete_subjects": delete_subjects}
         self._call("reset", quiet_period=milliseconds("quiet_period", quiet_period, 60), **deleted)
-        note = self._call("unfinishedWork")
-        self._unfinished_work = note and in_python(note)
 
     def _start_test(self) -> None:
         self._call("startTest")

@@ -26,7 +26,6 @@ class KafkaTestCase(unittest.TestCase):
 
     kafka_options: ClassVar[Mapping[str, Any]] = {}
     kafka_class: ClassVar[Broker]
-    _ottla_unfinished_work: str | None = None
 
     @classmethod
     def setUpClass(cls) -> None:
@@ -38,22 +37,9 @@ class KafkaTestCase(unittest.TestCase):
         cls.addClassCleanup(variables.stop)
         super().setUpClass()
 
-    def run(self, result: Any = None) -> Any:
-        # pytest's result has no such lists. There, the plugin adds the note.
-        lists = [getattr(result, name, []) for name in ("failures", "errors")]
-        starts = [len(problems) for problems in lists]
-        outcome = super().run(result)
-        note = self._ottla_unfinished_work
-        for problems, start in zip(lists, starts):
-            for at, (test, text) in enumerate(problems[start:], start):
-                if note and note not in text:
-                    problems[at] = test, f"{text}{note}\n"
-        return outcome
-
     def setUp(self) -> None:
         self.kafka = self.kafka_class
         self.kafka.reset()
-        self._ottla_unfinished_work = self.kafka._unfinished_work
         self.kafka._start_test()
         self.addCleanup(self.kafka.reset, delete_topics="new")
         self.addCleanup(self.kafka._check_faults)

@@ -1,6 +1,6 @@
 /** Jest does not pass a test's result to hooks, but keeps that in a global. */
 
-export interface RunningTest {
+interface RunningTest {
   /** An item is an error, or an array that starts with one. Jest replaces the list. */
   readonly errors: unknown[];
 }

@@ -3,13 +3,11 @@ import { afterAll, afterEach, beforeEach, inject } from 'vitest';
 import type { RemoteBroker } from '../../../index.js';
 import {
   connectTo,
-  mentions,
   prepareTest,
   RESET_TIMEOUT_MS,
   resetForFile,
   setCurrentBroker,
   startTestBroker,
-  unfinishedWork,
 } from '../test-broker.js';
 import { testChecks } from '../test-checks.js';
 import { addMatchers } from './matchers.mjs';
@@ -21,12 +19,6 @@ const shared = options.shared ? inject('ottla') : undefined;
 const broker = setCurrentBroker(await (shared ? connectTo(shared.env, options) : brokerOfWorker()));
 const checks = testChecks();
 
-beforeEach(({ task, onTestFailed }) => {
-  onTestFailed(async () => {
-    const sentence = await unfinishedWork();
-    if (sentence && !mentions(task.result?.errors ?? [], sentence)) throw new Error(sentence);
-  });
-});
 // We cannot tell which of several concurrent tests has made a call. So their file fails.
 beforeEach(async ({ task }) => {
   if (!task.concurrent) checks.beforeEach();

@@ -448,9 +448,6 @@ public final class Ottla implements AutoCloseable {
 
     void checkFaults() { control.call("checkFaults", Json.object()); }
 
-    /** Null unless the last reset gave up waiting for idle. */
-    String unfinishedWork() { return one(String.class, "unfinishedWork", Json.object()); }
-
     private JsonObject timed(Object... namesAndValues) {
         var arguments = Json.object(namesAndValues);
         arguments.add("timeout", Json.tree(timeout));

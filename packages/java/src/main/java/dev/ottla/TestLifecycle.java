@@ -18,30 +18,17 @@ public final class TestLifecycle {
     }
 
     /**
-     * Fails a test that has injected a fault that never hit. If the last reset gave up waiting for idle, a failure gets
-     * a suppressed exception that says so.
+     * Fails a test that has injected a fault that never hit.
      *
      * @param failure what the test has thrown, or null
      */
     public static void afterTest(Ottla broker, Throwable failure) {
-        if (failure != null) noteUnfinishedWork(broker, failure);
         try {
             broker.checkFaults();
         } catch (AssertionError unused) {
-            if (failure == null) {
-                noteUnfinishedWork(broker, unused);
-                throw unused;
-            }
+            if (failure == null) throw unused;
             // A test that was aborted by an assumption must stay aborted.
             failure.addSuppressed(unused);
         }
-    }
-
-    private static void noteUnfinishedWork(Ottla broker, Throwable failure) {
-        String text = broker.unfinishedWork();
-        if (text == null || String.valueOf(failure.getMessage()).contains(text)) return;
-        var note = new AssertionError(text);
-        note.setStackTrace(new StackTraceElement[0]);
-        failure.addSuppressed(note);
     }
 }

@@ -161,6 +161,7 @@ class ExtensionTest {
     @OttlaTest(topics = "orders", resetQuietPeriod = 20)
     static class NeverCommits {
         static KafkaConsumer<String, String> audit;
+        static BrokerProcess process;
 
         @BeforeAll
         static void start(Ottla kafka) {
@@ -168,6 +169,7 @@ class ExtensionTest {
                     "enable.auto.commit", false, "auto.offset.reset", "earliest", "fetch.max.wait.ms", 10);
             audit = new KafkaConsumer<>(settings, new StringDeserializer(), new StringDeserializer());
             audit.subscribe(List.of("orders"));
+            process = kafka.process();
         }
 
         @AfterAll
@@ -185,10 +187,14 @@ class ExtensionTest {
         }
     }
 
+    private static boolean hasResetWarning(Class<? extends NeverCommits> testClass) {
+        assertLinesMatch(Collections.nCopies(3, ".*failed"), run(false, 0, testClass));
+        return NeverCommits.process.describe().contains("a reset gave up waiting");
+    }
+
     @Test
-    void onlyTheFailureAfterAResetThatGaveUpSaysSo() {
-        var expected = List.of(".*failed", ".*failed .*An earlier test left work unfinished: group audit.*", ".*failed");
-        assertLinesMatch(expected, run(false, 0, NeverCommits.class));
+    void aResetThatGivesUpWarnsAndAddsNothingToLaterFailures() {
+        assertTrue(hasResetWarning(NeverCommits.class));
     }
 
     @OttlaTest(topics = "orders", ignoreGroups = {"other", "au*"})
@@ -202,7 +208,8 @@ class ExtensionTest {
 
     @Test
     void anAttributeKeepsTheResetFromWaitingForAGroup() {
-        var failures = run(false, 0, IgnoresGroup.class, IgnoresTopic.class, DoesNotWait.class);
-        assertLinesMatch(Collections.nCopies(9, ".*failed"), failures);
+        assertFalse(hasResetWarning(IgnoresGroup.class));
+        assertFalse(hasResetWarning(IgnoresTopic.class));
+        assertFalse(hasResetWarning(DoesNotWait.class));
     }
 }
