@@ -1186,6 +1186,9 @@ const ROWS = [
   password('ottla.registry.url', null, 'low',
     'An external schema registry that the console and the test helpers use to decode records if ' +
     'this node has none: `http://user:password@host:8081`.', { valid: validHttpUrl }),
+  list('ottla.idle.groups', null, 'low',
+    'The groups for which the test helpers [wait](test-helpers.md#idle). By default, all running ' +
+    'groups. An empty value turns the wait off.'),
   list('ottla.idle.ignore.groups', '', 'low',
     'The groups for which the test helpers do not [wait](test-helpers.md#idle). `*` matches any ' +
     'characters.'),

@@ -27,6 +27,12 @@ export interface HelperOptions {
    * the environment variable OTTLA_WAIT_TIMEOUT, or else 12,000, or 20,000 with `strict`.
    */
   readonly waitTimeout?: number;
+  /**
+   * The groups of the services under test, including every stage of a pipeline. Assertions,
+   * `waitForIdle()` and resets wait only for them. By default, they wait for all running groups.
+   * `[]` turns the wait off.
+   */
+  readonly groups?: readonly string[];
   /** Groups that no assertion, `waitForIdle()` or reset waits for. `*` matches any characters. */
   readonly ignoreGroups?: readonly string[];
   /** The same for topics. */
@@ -90,6 +96,7 @@ export async function withHelpers<Broker extends { readonly bootstrapServers: st
   const { settings } = first.services;
   // The helpers must not keep `settings`, whose listeners refer to the first node after a kill.
   const idleDefaults = {
+    groups: settings.get('ottla.idle.groups') ?? undefined,
     ignoreGroups: settings.get('ottla.idle.ignore.groups'),
     ignoreTopics: settings.get('ottla.idle.ignore.topics'),
     quietPeriodMs: settings.get('ottla.reset.quiet.period.ms'),

@@ -27,6 +27,11 @@ export const EXEC_OPTIONS = {
   registry: { type: 'boolean', describe: 'also run a schema registry: SCHEMA_REGISTRY_URL' },
   'registry-port': { type: 'string', describe: 'run the schema registry on this port' },
   'registry-url': { type: 'string', describe: 'let the helpers use this schema registry instead' },
+  groups: {
+    type: 'string',
+    multiple: true,
+    describe: 'the only groups that the helpers wait for: billing,mailer',
+  },
   'ignore-groups': {
     type: 'string',
     multiple: true,

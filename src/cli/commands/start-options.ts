@@ -26,6 +26,7 @@ export type StartOptions = OptionsOf<typeof START_OPTIONS> & {
   readonly file?: string;
   readonly registry?: boolean;
   readonly 'registry-url'?: string;
+  readonly groups?: readonly string[];
   readonly 'ignore-groups'?: readonly string[];
   readonly 'ignore-topics'?: readonly string[];
   readonly 'reset-quiet-period'?: string;

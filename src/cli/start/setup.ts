@@ -28,6 +28,7 @@ import { parseInteger, settingsOf } from '../shared/values';
 /** The path of the data on the disk in memory. */
 export const MEMORY_DIR = '/ottla';
 const IDLE_FLAGS = [
+  ['groups', 'ottla.idle.groups'],
   ['ignore-groups', 'ottla.idle.ignore.groups'],
   ['ignore-topics', 'ottla.idle.ignore.topics'],
   ['reset-quiet-period', 'ottla.reset.quiet.period.ms'],

@@ -58,6 +58,7 @@ export const SHARED_OPTIONS = {
   strict: BOOLEAN,
   seed: integer(0),
   waitTimeout: MILLISECONDS,
+  groups: IDLE_OPTIONS.groups,
   ignoreGroups: IDLE_OPTIONS.ignoreGroups,
   ignoreTopics: IDLE_OPTIONS.ignoreTopics,
   resetQuietPeriod: MILLISECONDS,

@@ -106,11 +106,12 @@ export function brokerSettings(
       readonly host?: string;
     },
 ): Properties {
-  const { strict, ignoreGroups, ignoreTopics, resetQuietPeriod } = options;
+  const { strict, groups, ignoreGroups, ignoreTopics, resetQuietPeriod } = options;
   const settings = {
     ...(options.registry && options.host !== undefined && { [REGISTRY_HOST]: options.host }),
     ...options.settings,
     ...(strict !== undefined && { 'ottla.strict': strict }),
+    ...(groups && { 'ottla.idle.groups': groups.join() }),
     ...(ignoreGroups && { 'ottla.idle.ignore.groups': ignoreGroups.join() }),
     ...(ignoreTopics && { 'ottla.idle.ignore.topics': ignoreTopics.join() }),
     ...(resetQuietPeriod !== undefined && { 'ottla.reset.quiet.period.ms': resetQuietPeriod }),

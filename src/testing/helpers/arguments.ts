@@ -51,12 +51,10 @@ export const NAMES = rule(
 export const BOOLEAN = rule('true or false', (value) => typeof value === 'boolean');
 export const MILLISECONDS = integer(0, ' (milliseconds)');
 export const WAIT_OPTIONS = { timeout: MILLISECONDS };
-const PATTERNS = rule(
-  "an array like ['audit', 'probe-*']",
-  (value) => Array.isArray(value) && value.every((name) => !NAME(name)),
-);
+const isNameList = (value: unknown) => Array.isArray(value) && value.every((name) => !NAME(name));
+const PATTERNS = rule("an array like ['audit', 'probe-*']", isNameList);
 export const IDLE_OPTIONS = {
-  groups: NAMES,
+  groups: rule("an array like ['billing']", isNameList),
   ignoreGroups: PATTERNS,
   ignoreTopics: PATTERNS,
   ...WAIT_OPTIONS,

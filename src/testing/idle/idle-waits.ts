@@ -31,6 +31,7 @@ interface Helpers {
 
 /** The settings of the broker that apply to all waits. */
 export interface IdleDefaults {
+  readonly groups: readonly string[] | undefined;
   readonly ignoreGroups: readonly string[];
   readonly ignoreTopics: readonly string[];
   readonly quietPeriodMs: number;
@@ -104,7 +105,8 @@ export class IdleWaits {
     return `${positions} ${ends}`;
   }
 
-  #track({ groups, ignoreGroups = [], ignoreTopics = [] }: IdleOptions, { isReset = false } = {}) {
+  #track(options: IdleOptions, { isReset = false } = {}) {
+    const { groups = this.defaults.groups, ignoreGroups = [], ignoreTopics = [] } = options;
     const scope = {
       groups,
       isReset,
