@@ -69,7 +69,12 @@ allowed.cli = [
 
 /** Single files that a module may import from other modules, as patterns for paths below src/. */
 const alsoAllowed = {
-  'broker/plan': ['security/sasl/jaas', 'platform/(platform|generate-certificate)'],
+  'broker/plan': [
+    'security/(sasl/jaas|authorizer/(operations|create-authorizer))',
+    'platform/(platform|generate-certificate)',
+    'protocol/acl-codes',
+    'controller/topic-names',
+  ],
   'tools/schemas': ['tools/admin/messages'],
   'tools/admin': ['state-machine/record-codec', '(group|transaction|share/coordinator)/records'],
   'testing/runners': ['index', 'testing/(plumbing|wait-timeout)', 'testing/embed/child-messages'],

@@ -1,11 +1,14 @@
 /** Starts a node from its properties. `ottla start`, embedded brokers and tests all use this. */
+
 import type { Logger, Platform } from '../platform/platform';
 import { prepareZstd } from '../protocol/records/compression/zstd';
 import type { RequestInterceptor } from '../server/dispatch';
 import { closestSetting } from '../settings/closest-setting';
 import { readListeners } from '../settings/listeners';
 import { type Properties, Settings } from '../settings/settings';
+import type { InitialAccess } from './initial-access';
 import { KafkaNode, type NodeOptions } from './node';
+import type { ClientAccess } from './plan/client-access';
 import { checkSettings } from './settings-check';
 
 export interface StartNodeOptions {
@@ -56,4 +59,14 @@ function warnOfIgnoredSettings({ unknownNames, ignoredNames }: Settings, log: Lo
   for (const name of unknownNames) {
     log.warn('unknown setting', { setting: name, closest: closestSetting(name) });
   }
+}
+
+/** For `beforeClients`. Undefined if there are no users, so that other nodes load no code. */
+export function loadInitialAccess(
+  access: ClientAccess | undefined,
+  platform: StartNodeOptions['platform'],
+): InitialAccess | undefined {
+  if (access === undefined || access.passwords.size === 0) return undefined;
+  const loaded: typeof import('./initial-access') = require('./initial-access');
+  return new loaded.InitialAccess(access, platform);
 }

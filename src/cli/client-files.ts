@@ -14,6 +14,7 @@ import { logDirs } from '../broker/format/log-dirs';
 import {
   type ClientAccess,
   clientProperties,
+  parseGrants,
   passwordIn,
   randomPassword,
   resolvePasswords,
@@ -58,7 +59,9 @@ export function clientAccess(
   localHost: () => string,
 ): StoredAccess | undefined {
   const { user: users = [], 'users-file': usersFile, tls = false } = options;
-  if (users.length === 0 && usersFile === undefined && !tls) return undefined;
+  // `--acls=` stands for the empty list.
+  const acls = options.acls?.filter((line) => line !== '');
+  if (users.length === 0 && usersFile === undefined && acls === undefined && !tls) return undefined;
   const properties = toSettings(plan);
   rejectConflicts(options, properties);
   const dir = dirOfFiles(options, properties);
@@ -74,7 +77,8 @@ export function clientAccess(
     throw new ExitError(USAGE, `ottla: ${usersFile} contains no users: write name=password.`);
   }
   const nodePassword = randomPassword(random);
-  if (!tls) return { passwords, nodePassword, dir };
+  const grants = parseGrants(acls, passwords);
+  if (!tls) return { passwords, grants, nodePassword, dir };
   const advertised = [...plan.advertised, ...plan.listeners].map(({ host }) =>
     isWildcardAddress(host) ? localHost() : host,
   );
@@ -82,7 +86,7 @@ export function clientAccess(
   const certificates: Certificates = require('../platform/generate-certificate');
   const certificate =
     certificateIn(dir, hosts) ?? certificates.generateCertificate(hosts, wallMs(Date.now()));
-  return { passwords, nodePassword, certificate, dir };
+  return { passwords, grants, nodePassword, certificate, dir };
 }
 
 /** Call it after the start, because the first start creates the directory. */

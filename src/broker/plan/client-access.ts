@@ -1,16 +1,18 @@
 /**
- * Passwords and TLS for the clients of nodes that ottla configures itself: `ottla start --user` and
- * `--tls`, `startBroker` and `startCluster`.
+ * Passwords, ACLs and TLS for the clients of nodes that ottla configures itself: the options
+ * `users`, `acls` and `tls`. `broker/initial-access.ts` stores what belongs in the metadata.
  */
 
 import { OperatorError } from '../../base/operator-error';
 import type { GeneratedCertificate } from '../../platform/generate-certificate';
 import type { Random } from '../../platform/platform';
+import { readSuperUsers, STANDARD_AUTHORIZER } from '../../security/authorizer/create-authorizer';
 import { jaasSetting, parseJaasConfig } from '../../security/sasl/jaas';
 import { ConfigProviders, type SecretSources } from '../../settings/config-providers';
 import { listenerPrefix } from '../../settings/listener-settings';
 import type { Endpoint } from '../../settings/listeners';
 import type { Properties } from '../../settings/settings';
+import type { Grant } from './acl-lines';
 import {
   clientListeners,
   interBrokerName,
@@ -23,6 +25,8 @@ import {
 export interface ClientAccess {
   /** Passwords by user name. If it is empty, clients do not authenticate. */
   readonly passwords: ReadonlyMap<string, string>;
+  /** All ACLs. Undefined without the option `acls`, which switches the authorizer on. */
+  readonly grants?: readonly Grant[] | undefined;
   /** Clients use TLS if there is a certificate. */
   readonly certificate?: GeneratedCertificate | undefined;
   /** The password with which the nodes authenticate to each other. */
@@ -30,6 +34,7 @@ export interface ClientAccess {
 }
 
 const NODE_USER = 'ottla-node';
+const SCRAM_NAMES = ['SCRAM-SHA-256', 'SCRAM-SHA-512'];
 const PLAIN_MODULE = 'org.apache.kafka.common.security.plain.PlainLoginModule';
 
 export const randomPassword = (random: Random): string => random.bytes(18).toString('base64url');
@@ -49,9 +54,19 @@ export function resolvePasswords(
   );
 }
 
+/** Parses the option `acls`, if it is set. Throws OperatorError. */
+export function parseGrants(
+  lines: readonly string[] | undefined,
+  passwords: ClientAccess['passwords'],
+): ClientAccess['grants'] {
+  if (lines === undefined) return undefined;
+  const { parseAclLines }: typeof import('./acl-lines') = require('./acl-lines');
+  return parseAclLines(lines, [...passwords.keys()]);
+}
+
 /**
- * Makes a complete plan require the passwords and TLS in `access`. This applies to all listeners
- * for clients. Without `access`, nothing changes. Throws OperatorError.
+ * Makes a complete plan require the passwords, ACLs and TLS in `access`. This applies to all
+ * listeners for clients. Without `access`, nothing changes. Throws OperatorError.
  */
 export function withClientAccess(given: NodePlan, access: ClientAccess | undefined): NodePlan {
   if (access === undefined) return given;
@@ -73,7 +88,7 @@ export function withClientAccess(given: NodePlan, access: ClientAccess | undefin
   }
   const secured = new Map(plan.settings);
   if (hasUsers) {
-    const mechanisms = secured.get('sasl.enabled.mechanisms')?.match(/[\w-]+/g) ?? [];
+    const mechanisms = secured.get('sasl.enabled.mechanisms')?.match(/[\w-]+/g) ?? SCRAM_NAMES;
     secured.set('sasl.enabled.mechanisms', [...new Set(['PLAIN', ...mechanisms])].join(','));
     secured.set(`${listenerPrefix(controller)}sasl.enabled.mechanisms`, 'PLAIN');
     secured.set('sasl.mechanism.inter.broker.protocol', 'PLAIN');
@@ -82,6 +97,7 @@ export function withClientAccess(given: NodePlan, access: ClientAccess | undefin
       secured.set(jaasSetting(name, 'PLAIN'), nodeJaasConfig(NODE_USER, nodePassword, passwords));
     }
     secured.set(jaasSetting(controller, 'PLAIN'), nodeJaasConfig(NODE_USER, nodePassword));
+    configureAuthorizer(secured, access);
   }
   if (certificate !== undefined) {
     secured.set('ssl.keystore.type', 'PEM');
@@ -113,11 +129,36 @@ function checkNotWeakened(listener: string, before: string | undefined, after: s
   );
 }
 
-/** With an authorizer, nodes must be super users. Clients do not know this user. */
-export function withNodesAsSuperUsers(plan: NodePlan, access: ClientAccess | undefined): NodePlan {
-  if (access === undefined || access.passwords.size === 0) return plan;
-  const given = plan.settings.get('super.users') ?? '';
-  return withSettings(plan, [['super.users', `${given};User:${NODE_USER}`]]);
+/** Switches the authorizer on for `acls`. With any authorizer, the nodes are super users. */
+function configureAuthorizer(settings: Map<string, string>, { grants }: ClientAccess): void {
+  const hasAuthorizer = Boolean(settings.get('authorizer.class.name')?.trim());
+  if (!hasAuthorizer && grants === undefined) return;
+  if (!hasAuthorizer) settings.set('authorizer.class.name', STANDARD_AUTHORIZER);
+  const superUsers = readSuperUsers(settings.get('super.users') ?? '');
+  settings.set('super.users', [...superUsers, `User:${NODE_USER}`].join(';'));
+  if (grants === undefined) return;
+  if (settings.get('allow.everyone.if.no.acl.found')?.trim().toLowerCase() === 'true') {
+    throw new OperatorError(
+      'allow.everyone.if.no.acl.found=true would allow every resource that the option acls does ' +
+        'not name: set it to false.',
+    );
+  }
+  const ineffective = grants.find(({ principal }) => superUsers.has(principal));
+  if (ineffective === undefined) return;
+  throw new OperatorError(
+    `The option acls cannot limit ${ineffective.principal}, who is in super.users: remove the ` +
+      'user from one of them.',
+  );
+}
+
+/** Like `clientProperties`, for a client of ottla itself. It logs in as a node and needs no ACL. */
+export function nodeClientProperties(
+  access: ClientAccess,
+  bootstrapServers: string,
+  authorityFile: string,
+): Properties {
+  const properties = new Map(clientProperties(access, NODE_USER, bootstrapServers, authorityFile));
+  return properties.set('sasl.jaas.config', nodeJaasConfig(NODE_USER, access.nodePassword));
 }
 
 /** The connection properties for a client, named as in Kafka's Java client. */

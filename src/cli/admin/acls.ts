@@ -1,4 +1,5 @@
 /** `ottla acls`. */
+import { toKebabCase } from '../../base/kebab-case';
 import { splitList } from '../../base/split-list';
 import { CLUSTER_NAME, OPERATIONS, WILDCARD } from '../../protocol/acl-codes';
 import {
@@ -129,26 +130,26 @@ function operationsOn(type: ResourceType | undefined, words: readonly string[]):
       const plain = word.replace(/[-_]/g, '').toLowerCase();
       const operation = supported.find((one) => one.toLowerCase() === plain);
       if (operation !== undefined) return [operation];
-      const where = type ? ` on a ${dashed(type)}` : '';
-      throw usage(`'${word}' is not an operation${where}: use ${supported.map(dashed).join(', ')}`);
+      const where = type ? ` on a ${toKebabCase(type)}` : '';
+      throw usage(
+        `'${word}' is not an operation${where}: use ${supported.map(toKebabCase).join(', ')}`,
+      );
     }
     const ofRole = type && ROLES[word][type];
     if (ofRole !== undefined) return ofRole;
-    const options = Object.keys(ROLES[word]).map((one) => `--${dashed(one)}`);
+    const options = Object.keys(ROLES[word]).map((one) => `--${toKebabCase(one)}`);
     throw usage(`${word} works only with ${options.join(' and ')}`);
   });
   return [...new Set(operations)];
 }
 
-const dashed = (name: string): string => name.replace(/[A-Z]/g, '-$&').toLowerCase();
-
 const tableOf = (acls: readonly Acl[]): string =>
   table(
     acls.map((acl) => ({
       ...acl,
-      resource: dashed(acl.resourceType),
+      resource: toKebabCase(acl.resourceType),
       pattern: acl.patternType,
-      operation: dashed(acl.operation),
+      operation: toKebabCase(acl.operation),
     })),
     ['principal', 'permission', 'operation', 'resource', 'name', 'pattern', 'host'],
   );

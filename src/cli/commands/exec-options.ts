@@ -20,6 +20,11 @@ export const EXEC_OPTIONS = {
   'advertised-host': START_OPTIONS['advertised-host'],
   user: START_OPTIONS.user,
   'users-file': START_OPTIONS['users-file'],
+  acls: {
+    type: 'string',
+    multiple: true,
+    describe: "allow only this: 'billing read topic orders'; can be repeated",
+  },
   tls: START_OPTIONS.tls,
   'client-files': START_OPTIONS['client-files'],
   'http-port': { type: 'string', describe: 'port for the console, metrics and health' },

@@ -4,14 +4,13 @@ import { constants } from 'node:os';
 import { isatty } from 'node:tty';
 import { parseArgs } from 'node:util';
 import { errorMessage, systemErrorCode } from '../../base/system-error';
-import { clientProperties } from '../../broker/plan/client-access';
+import { nodeClientProperties } from '../../broker/plan/client-access';
 import { workerFile } from '../../broker/worker-file';
 import { MEMORY_FULL_EVENT } from '../../platform/memory-account';
 import { nodePlatform } from '../../platform/node';
 import { PLUMBING } from '../../testing/plumbing';
 import { startForTests } from '../exec/broker';
 import { printDuplicates } from '../exec/duplicate';
-import { firstUser } from '../exec/variables';
 import { ExitError, FAILED, printError, reportCrash, USAGE } from '../shared/output';
 import { onStop, onStopSignal } from '../shared/signals';
 import { killProcessTree, spawnOnWindows } from '../windows-command';
@@ -70,9 +69,8 @@ export async function execCommand(args: readonly string[]): Promise<void> {
   } else {
     const { failureReport }: typeof import('../failure-report') = require('../failure-report');
     printError(`\nottla: ${command[0]} failed with exit code ${exitCode}.`);
-    const user = (access && firstUser(options, access)) ?? '';
     const ca = files?.caCertificate ?? '';
-    const security = access && clientProperties(access, user, broker.bootstrapServers, ca);
+    const security = access && nodeClientProperties(access, broker.bootstrapServers, ca);
     // The report shows the last lines, and warnings must not displace an error.
     const logLines = [...warnings, ...errors];
     printError(await failureReport({ broker, logLines, unusedFaults, logFile, security }));

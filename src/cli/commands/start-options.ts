@@ -24,6 +24,7 @@ export type OptionsOf<Table> = { readonly [Name in keyof Table]?: Value<Table[Na
 
 export type StartOptions = OptionsOf<typeof START_OPTIONS> & {
   readonly file?: string;
+  readonly acls?: readonly string[];
   readonly registry?: boolean;
   readonly 'registry-url'?: string;
   readonly groups?: readonly string[];

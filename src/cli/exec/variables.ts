@@ -60,7 +60,7 @@ export function checkExports(options: Options): void {
 }
 
 /** Undefined if clients need no login. */
-export const firstUser = (options: Options, { passwords }: ClientAccess): string | undefined =>
+const firstUser = (options: Options, { passwords }: ClientAccess): string | undefined =>
   options.user?.[0] ?? passwords.keys().next().value;
 
 /** `{host}` and `{port}` are those of the first broker, and `{user}` is the first user. */

@@ -45,6 +45,7 @@ const SINGLE_NODE_FLAGS = [
   'node-id',
   'user',
   'users-file',
+  'acls',
   'tls',
 ] as const;
 

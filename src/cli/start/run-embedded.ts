@@ -52,6 +52,7 @@ export async function runEmbedded(
       new EmbeddedCluster(platform, nodes.map(embedded), {
         hasHelpers,
         isInMemory: memory === true,
+        access,
       }),
   );
   const stop = async () => void (await Promise.all(all.map((cluster) => cluster.stop())));

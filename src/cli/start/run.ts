@@ -4,6 +4,7 @@ import { isSingleNodeCluster } from '../../broker/format/log-dirs';
 import type { KafkaNode } from '../../broker/node';
 import { withClientAccess } from '../../broker/plan/client-access';
 import { toSettings } from '../../broker/plan/node-plan';
+import { loadInitialAccess } from '../../broker/start-node';
 import { localHost } from '../../platform/local-host';
 import { MEMORY_FULL_EVENT, MemoryAccount } from '../../platform/memory-account';
 import { memoryDisk } from '../../platform/memory-disk';
@@ -63,18 +64,20 @@ async function runStandalone(
   };
   // A configured port opens first, so that liveness probes pass during a long log recovery.
   await openHttpPorts(enablesHttpPort);
-  // The topics exist before the port opens, so a client that waits for the port can use them.
-  const beforeClients = (node: KafkaNode) => {
+  // Users and topics exist before the port opens, so a client that waits for the port can use them.
+  const beforeClients = async (node: KafkaNode) => {
+    await loadInitialAccess(access, platform)?.applyTo(node);
+    if (topics.length === 0) return;
     const {
       createTopics,
     }: typeof import('../../testing/embed/topics') = require('../../testing/embed/topics');
-    return createTopics(node, topics);
+    await createTopics(node, topics);
   };
   const node = await host.startNode({
     platform,
     properties,
     localHost,
-    beforeClients: topics.length === 0 ? undefined : beforeClients,
+    beforeClients,
   });
   const { nodeId, clusterId, listeners, failed } = node;
   const clusters = [[{ setup, nodeId, clusterId, listeners, host }]];

@@ -6,7 +6,7 @@ import { securityProtocolOf } from '../../settings/listeners';
 import type { Settings } from '../../settings/settings';
 import type { StandardAuthorizer } from './authorizer';
 
-const STANDARD = 'org.apache.kafka.metadata.authorizer.StandardAuthorizer';
+export const STANDARD_AUTHORIZER = 'org.apache.kafka.metadata.authorizer.StandardAuthorizer';
 /** The names of the authorizers that stored their ACLs in ZooKeeper. Their rules were the same. */
 const OLD_NAMES = [
   'kafka.security.authorizer.AclAuthorizer',
@@ -20,8 +20,8 @@ export function createAuthorizer(
 ): StandardAuthorizer | undefined {
   const name = settings.get('authorizer.class.name').trim();
   if (name === '') return undefined;
-  if (name !== STANDARD && !OLD_NAMES.includes(name)) {
-    throw new OperatorError(`authorizer.class.name is ${name}: set it to ${STANDARD}.`);
+  if (name !== STANDARD_AUTHORIZER && !OLD_NAMES.includes(name)) {
+    throw new OperatorError(`authorizer.class.name is ${name}: set it to ${STANDARD_AUTHORIZER}.`);
   }
   const [controllers] = settings.get('controller.listener.names');
   const loaded: typeof import('./authorizer') = require('./authorizer');
@@ -35,7 +35,7 @@ export function createAuthorizer(
 }
 
 /** `;` separates the users, because names from certificates contain commas. */
-function readSuperUsers(text: string): ReadonlySet<string> {
+export function readSuperUsers(text: string): ReadonlySet<string> {
   const users = text
     .split(';')
     .map((user) => user.trim())

@@ -6,7 +6,9 @@ import { isSystemTopic } from '../../base/ids';
 import { invariant } from '../../base/invariant';
 import { OperatorError } from '../../base/operator-error';
 import type { KafkaNode } from '../../broker/node';
+import type { ClientAccess } from '../../broker/plan/client-access';
 import { idOf } from '../../broker/plan/node-plan';
+import { loadInitialAccess } from '../../broker/start-node';
 import { printWarning } from '../../platform/host-process';
 import { keepProcessAlive } from '../../platform/keep-alive';
 import { MEMORY_FULL_EVENT, type MemoryAccount } from '../../platform/memory-account';
@@ -36,6 +38,8 @@ interface ClusterOptions {
   readonly isInMemory?: boolean;
   /** The log is off by default, so the warning about the memory limit goes to standard error. */
   readonly printsWarnings?: boolean;
+  /** Its users and ACLs become part of the initial metadata. */
+  readonly access?: ClientAccess | undefined;
 }
 
 export class EmbeddedCluster implements TestCluster {
@@ -59,7 +63,7 @@ export class EmbeddedCluster implements TestCluster {
   constructor(
     readonly platform: Platform,
     setups: readonly Omit<EmbeddedSetup, 'disk'>[],
-    { hasHelpers = true, isInMemory, printsWarnings }: ClusterOptions = {},
+    { hasHelpers = true, isInMemory, printsWarnings, access }: ClusterOptions = {},
   ) {
     const { promise, reject: failed } = deferred<never>();
     this.failed = promise;
@@ -70,11 +74,16 @@ export class EmbeddedCluster implements TestCluster {
     this.clients = new LiveClients(platform.clock, this.traffic);
     this.traffic.addStage(this.clients);
     if (hasHelpers) this.traffic.addStage(this.leftoverTopics);
+    const initialAccess = loadInitialAccess(access, platform);
     const shared = {
       // A clock that can jump marks a broker for tests, whose default retention differs.
       base: hasHelpers ? { ...platform, clock: this.time.clock } : platform,
       traffic: this.traffic,
       beforeOutage: (nodeId: number) => this.clients.beforeOutage(nodeId),
+      beforeClients: async (node: KafkaNode) => {
+        // After a restart, a node finds the users and ACLs in the metadata log.
+        if (this.#initial === undefined) await initialAccess?.applyTo(node);
+      },
       isStopped: () => this.isStopped,
     };
     const options = { ...shared, nodeIds, networkPartitions, shutdowns, failed };

@@ -40,6 +40,8 @@ interface NodeOptions {
   readonly traffic: Traffic;
   /** Called before a stop or a kill, while the clients are still connected. */
   readonly beforeOutage: (nodeId: NodeId) => void;
+  /** Called in each start, before the node opens its fixed ports for clients. */
+  readonly beforeClients: (node: KafkaNode) => Promise<void>;
   /** Whether the whole cluster was stopped. */
   readonly isStopped: () => boolean;
   /** Called if a bug or a failed disk has stopped the node. */
@@ -228,7 +230,7 @@ export class EmbeddedNode implements ClusterNode {
   }
 
   async #startNode(nodeProcess: VirtualProcess): Promise<KafkaNode> {
-    const { base, networkPartitions, traffic } = this.#options;
+    const { base, networkPartitions, traffic, beforeClients } = this.#options;
     const { disk, format, plan, localHost } = this.#setup;
     // A listener keeps the free port that it had before, so that clients find the node.
     const listeners = plan.listeners.map((listener) => ({
@@ -248,6 +250,7 @@ export class EmbeddedNode implements ClusterNode {
       interceptor: traffic,
       properties: toSettings({ ...plan, listeners }),
       localHost,
+      beforeClients,
     });
   }
 

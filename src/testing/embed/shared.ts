@@ -46,6 +46,10 @@ export const SHARED_OPTIONS = {
       (Array.isArray(value) || isObject(value)) &&
       Object.values(value).every((text) => typeof text === 'string'),
   ),
+  acls: rule(
+    "lines like ['billing read topic orders']",
+    (value) => Array.isArray(value) && value.every((line) => typeof line === 'string'),
+  ),
   tls: BOOLEAN,
   control: BOOLEAN,
   console: BOOLEAN,

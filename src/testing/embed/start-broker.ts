@@ -106,11 +106,10 @@ async function start(options: StartBrokerOptions): Promise<RunningBroker> {
   const use = dataDir === undefined ? 'tests with one broker in memory' : 'tests';
   const open = withDefaultListener(planOf(withFastDefaults(given, use)), { host, port });
   const plan = withClientAccess(completeSingleNode(open), access);
-  const cluster = new EmbeddedCluster(
-    platform,
-    [{ plan, localHost: () => 'localhost' }],
-    clusterOptionsFor(options),
-  );
+  const cluster = new EmbeddedCluster(platform, [{ plan, localHost: () => 'localhost' }], {
+    ...clusterOptionsFor(options),
+    access,
+  });
   await cluster.start(options.topics ?? []);
   if ((options.logLevel ?? 'silent') !== 'silent') {
     void warnOfUnknownHosts(cluster.runningNode.listeners, platform.log);

@@ -6,11 +6,7 @@
 import { resolve } from 'node:path';
 import { OperatorError } from '../../base/operator-error';
 import { membersOf, newLocalCluster } from '../../broker/local-cluster';
-import {
-  type ClientAccess,
-  withClientAccess,
-  withNodesAsSuperUsers,
-} from '../../broker/plan/client-access';
+import { type ClientAccess, withClientAccess } from '../../broker/plan/client-access';
 import { defaultControllerCount } from '../../broker/plan/complete-plans';
 import { planOf, toSettings } from '../../broker/plan/node-plan';
 import { keepProcessAlive } from '../../platform/keep-alive';
@@ -104,14 +100,14 @@ export async function startNodes(
     base,
     membersOf(local).map(({ plan, format }) => {
       const own = [JOURNAL_SIZE, ...withOwnHttpPort(shared, httpPorts)];
-      const all = new Map([...toSettings(withClientAccess(plan, access)), ...own]);
+      const all = new Map([...toSettings(plan), ...own]);
       return {
-        plan: withNodesAsSuperUsers(planOf(all), access),
+        plan: withClientAccess(planOf(all), access),
         localHost: () => 'localhost',
         format,
       };
     }),
-    clusterOptionsFor(options),
+    { ...clusterOptionsFor(options), access },
   );
   await cluster.start(topics);
   return withHelpers(cluster, options, running(cluster, clientSecurity(access)));

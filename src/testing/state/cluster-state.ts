@@ -7,6 +7,7 @@ import { ArgumentError } from '../../base/argument-error';
 import { isSystemTopic, SCHEMAS_TOPIC } from '../../base/ids';
 import { nextTurn } from '../../base/next-turn';
 import { OperatorError } from '../../base/operator-error';
+import { printWarning } from '../../platform/host-process';
 import { keepProcessAlive } from '../../platform/keep-alive';
 import type { TestCluster } from '../cluster';
 import { BOOLEAN, checkFields, MILLISECONDS, rule } from '../helpers/arguments';
@@ -48,6 +49,7 @@ export class ClusterState implements StateHelpers {
   readonly #snapshots = new Map<string, SavedState>();
   readonly #maxSnapshotBytes: number;
   #snapshotBytes = 0;
+  #hasWarnedOfAcls = false;
   #previous: Promise<unknown> = Promise.resolve();
 
   constructor(
@@ -161,6 +163,7 @@ export class ClusterState implements StateHelpers {
     const nodes = this.#nodes;
     const parts = this.#parts;
     const savedOf = (part: StatePart) => (snapshot ? snapshot.byPart.get(part) : part.initial);
+    if (snapshot === undefined) this.#warnOfRemovedAcls();
     for (const part of parts) await part.prepare?.(savedOf(part), keepsTopic);
     await nodes.when(
       () => findBlocker(parts, true) ?? laggingReplica(nodes),
@@ -168,6 +171,19 @@ export class ClusterState implements StateHelpers {
     );
     // The coordinators still have to read their new logs.
     await nodes.until(this.#blocker);
+  }
+
+  /** A suite that creates its ACLs once would lose them without notice. */
+  #warnOfRemovedAcls(): void {
+    if (this.#hasWarnedOfAcls) return;
+    const initialAcls = this.cluster.initialMetadata.image.aclsById;
+    const currentAcls = [...this.#nodes.image.aclsById.values()];
+    if (currentAcls.every(({ id }) => initialAcls.has(id))) return;
+    this.#hasWarnedOfAcls = true;
+    printWarning(
+      'ottla: a reset removes the ACLs that a client has created. To keep them, list them in the ' +
+        'option acls, or take a snapshot() and restore() it instead of the reset.',
+    );
   }
 
   readonly #blocker = (): Blocker => findBlocker(this.#parts);

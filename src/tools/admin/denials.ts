@@ -1,4 +1,5 @@
 /** The ACL change that would allow a denied operation. */
+import { toKebabCase } from '../../base/kebab-case';
 import { shellCommand } from '../../base/shell-command';
 import { WILDCARD } from '../../protocol/acl-codes';
 import type { Denial } from '../observer/reports/client-activity';
@@ -45,18 +46,16 @@ function isExpressible({ resourceType, name, principal, permission }: Acl): bool
 
 function argumentsFor(acl: Acl): string[] {
   const name = acl.patternType === 'prefixed' ? `${acl.name}*` : acl.name;
-  const option = `--${dashed(acl.resourceType)}`;
+  const option = `--${toKebabCase(acl.resourceType)}`;
   const named = name.startsWith('-') ? [`${option}=${name}`] : [option, name];
   return [
     'ottla',
     'acls',
     acl.permission === 'allow' ? 'allow' : 'delete',
     acl.principal,
-    dashed(acl.operation),
+    toKebabCase(acl.operation),
     ...(acl.resourceType === 'cluster' ? [option] : named),
     // Without a host, `delete` means the ACLs for all hosts.
     ...(acl.permission === 'deny' ? ['--host', acl.host] : []),
   ];
 }
-
-const dashed = (name: string): string => name.replace(/[A-Z]/g, '-$&').toLowerCase();
