@@ -30,7 +30,6 @@ export const USER_TESTS = {
   toHaveMessage: ({ broker, name }, wait) =>
     expectOf(broker).toHaveMessage(`${name}.invoices`, { value: { total: 6 } }, wait),
   'not.toHaveMessage': ({ broker, name }, wait) => {
-    // Without `during`, a passing test would watch for its whole timeout.
     const options = { ...wait, during: Math.min(wait.timeout, 500), groups: [name] };
     return expectOf(broker).not.toHaveMessage(`${name}.audit`, {}, options);
   },

@@ -255,7 +255,7 @@ export class LocalHelpers implements MessageSource {
     const all = await waitFor(this.#wait('explain()', options), () =>
       this.#nodes.attempt(async (client) =>
         groupId === undefined
-          ? (await explainAll(client)).explanations
+          ? (await explainAll(client, this.idle.namedGroups)).explanations
           : [await explainGroup(client, groupId)],
       ),
     );

@@ -286,13 +286,20 @@ export interface MessageSource
   read(topic: string, options: ReadOptions): Promise<ReadMessage[]>;
 }
 
+/** What `expectMessages` changes in the errors of `waitForMessages`. */
+interface ErrorOptions {
+  readonly method?: string;
+  readonly explainsTimeout?: boolean;
+  /** The option `groups` of the call. `explain()` already covers that of the broker. */
+  readonly namedGroups?: readonly string[] | undefined;
+}
+
 export async function waitForMessages(
   source: MessageSource,
   topic: string,
   count: number,
   options: MessagesOptions = {},
-  method = 'waitForMessages',
-  explainsTimeout = true,
+  { method = 'waitForMessages', explainsTimeout = true, namedGroups = [] }: ErrorOptions = {},
 ): Promise<Message<Decoding>[]> {
   if (count === 0) {
     throw new ArgumentError(
@@ -323,7 +330,9 @@ export async function waitForMessages(
     const { mistake = '', warnings } = await run(
       diagnoseFilter(topic, found.length > 0 ? [] : read, options),
     );
+    const missing = namedGroups.filter((name) => !groups.some(({ groupId }) => groupId === name));
     return [
+      ...missing.map((name) => `group ${name} was not found`),
       formatList(groups.map(groupSummary), '; '),
       hidden.length > 0 ? `${hidden.length} more in or behind an open or aborted transaction` : '',
       (await run(findUndecodable(topic, others, options))) ?? mistake,
@@ -381,13 +390,14 @@ export async function expectMessages(
       topic,
       count + 1,
       { ...options, timeout: watchMs },
-      method,
-      false,
+      { method, explainsTimeout: false },
     ).catch((error: unknown) =>
       error instanceof TimeoutError ? undefined : Promise.reject(error),
     );
 
-  if (count > 0) await waitForMessages(source, topic, count, options, method);
+  if (count > 0) {
+    await waitForMessages(source, topic, count, options, { method, namedGroups: groups });
+  }
   let tooMany = await watch(during);
   try {
     const idleOptions = { groups, ignoreGroups, ignoreTopics, timeout };

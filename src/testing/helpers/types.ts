@@ -73,7 +73,8 @@ export interface TestHelpers {
    * Waits until every running group has committed all records of its topics, and no transaction or
    * write is in flight. Call it before you check an effect outside Kafka, such as a database row.
    * Rejects with a TimeoutError that names the group and the record, or if the test has produced
-   * only to topics that no such group reads.
+   * only to topics that no such group reads. If the broker has the option `groups`, it waits for
+   * exactly those groups.
    */
   waitForIdle(options?: WaitForIdleOptions): Promise<void>;
   /** The same for exactly these groups. It also waits for one that is not running yet. */
@@ -159,7 +160,10 @@ export interface SchemaOptions {
 }
 
 export interface IdleOptions extends WaitOptions {
-  /** Waits for exactly these groups, even if they are not running. By default all running ones. */
+  /**
+   * Waits for exactly these groups, even if they are not running. `[]` turns the wait off. By
+   * default, the broker's option `groups`, or else all running groups.
+   */
   readonly groups?: readonly string[] | undefined;
   /** Groups not to wait for, besides those of the broker's option. `*` matches any characters. */
   readonly ignoreGroups?: readonly string[] | undefined;

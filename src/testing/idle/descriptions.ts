@@ -22,8 +22,12 @@ function describeOne(work: PendingWork): string {
   return `group ${groupId} ${absence}has not ${verb} ${record}`;
 }
 
-/** Sentences that say what the user can do about it. `isNamed`: the user has named the groups. */
-export function remediesFor(work: readonly PendingWork[], isNamed: boolean): string[] {
+/** Sentences that say what the user can do about it. `isNamed`: the call has named the groups. */
+export function remediesFor(
+  work: readonly PendingWork[],
+  watched: readonly WatchedGroup[],
+  isNamed: boolean,
+): string[] {
   const remedies = work.flatMap((one) => {
     if (one.kind === 'skipped') return 'Call waitForGroup() before you produce.';
     return one.kind === 'uncommitted' ? (commitAdvice(one.group) ?? []) : [];
@@ -34,17 +38,38 @@ export function remediesFor(work: readonly PendingWork[], isNamed: boolean): str
     ...(groups.length > 0 ? [`${quoted(groups)} to the option ignoreGroups`] : []),
     ...(topics.length > 0 ? [`${quoted(topics)} to the option ignoreTopics`] : []),
   ];
-  if (options.length > 0) {
-    remedies.push(
-      'If this is your service, look for an error in its log. If the test should not wait for ' +
-        `it, as for a client that is paused or left open, add ${options.join(', or ')}.`,
-    );
-  }
+  if (work.length > 0) remedies.push('If this is your service, look for an error in its log.');
+  if (work.length > 0 && !isNamed) remedies.push(suggestGroups(work, watched));
+  if (options.length > 0)
+    remedies.push(`To leave out only this work, add ${options.join(', or ')}.`);
   return [...new Set(remedies)];
 }
 
-const quoted = (names: readonly string[]) =>
-  formatList([...new Set(names)].map((name) => `'${name}'`));
+/**
+ * Shows the option `groups` with the connected groups that are idle. It has a line of its own,
+ * which the packages for Python and Java translate.
+ */
+function suggestGroups(work: readonly PendingWork[], watched: readonly WatchedGroup[]): string {
+  const isBusy = ({ groupId, topics }: WatchedGroup) =>
+    work.some((item) =>
+      'group' in item ? item.group.groupId === groupId : topics.includes(item.topic),
+    );
+  const idleGroups = watched.filter((group) => group.isConnected && !isBusy(group));
+  const action =
+    idleGroups.length > 0
+      ? 'name all your services, for this call or once for the broker'
+      : 'turn the wait off for this call';
+  return [
+    `If the test should not wait for it, ${action}:`,
+    `  groups: [${idleGroups.map(({ groupId }) => toLiteral(groupId)).join(', ')}]`,
+    'The wait then ignores every group that is not listed, even if it crashes or writes later.',
+  ].join('\n');
+}
+
+/** Its escape sequences are valid in JavaScript, Python and Java. */
+const toLiteral = (name: string) => `'${JSON.stringify(name).slice(1, -1).replaceAll("'", "\\'")}'`;
+
+const quoted = (names: readonly string[]) => formatList([...new Set(names)].map(toLiteral));
 
 /** Undefined for groups that have no commit interval, or none by default. */
 function commitAdvice({ state, isConnected }: WatchedGroup): string | undefined {
@@ -62,7 +87,8 @@ export function slowWaitWarning(work: PendingWork & { readonly group: WatchedGro
   if (!isConnected) {
     return (
       `ottla: ${describeOne(work)}. It has ${REJOIN_TIMEOUT_MS / 1000} s to rejoin. If it was ` +
-      `stopped on purpose, add '${groupId}' to the option ignoreGroups.`
+      'stopped on purpose, name the services that still run in the option groups, or add ' +
+      `'${groupId}' to the option ignoreGroups.`
     );
   }
   const advice = commitAdvice(work.group);

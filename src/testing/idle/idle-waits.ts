@@ -18,6 +18,11 @@ const MAX_ROUNDS = 20;
 const SLOW_WAIT_MS = 1000;
 const MAX_EXPLAINED_GROUPS = 3;
 const MAX_WARNED_GROUPS = 1000;
+const TURNED_OFF_WARNING =
+  'ottla: waitForIdle() did not wait, because the option groups leaves no group to wait for. ' +
+  'Pass it the names of your services.';
+
+const isTurnedOff = ({ groups }: Scope): boolean => groups?.length === 0;
 
 interface Helpers {
   readonly waitTimeout: number;
@@ -46,8 +51,18 @@ export class IdleWaits {
     private readonly helpers: Helpers,
   ) {}
 
+  /** The groups that a wait without options requires. */
+  get namedGroups(): readonly string[] {
+    return this.#scopeOf({}).groups ?? [];
+  }
+
   async waitForIdle(wait: Wait & WaitForIdleOptions): Promise<void> {
-    const progress = this.#track(wait);
+    const scope = this.#scopeOf(wait);
+    if (isTurnedOff(scope)) {
+      if (wait.groups === undefined) this.#warnOnce('off', TURNED_OFF_WARNING);
+      return;
+    }
+    const progress = this.#track(scope);
     await waitFor(this.#withDiagnosis(wait, progress), async () => {
       await this.helpers.afterRedeliveries(() => progress.update());
       const problem = wait.allowNoInput ? undefined : describeMissingInput(progress);
@@ -61,7 +76,9 @@ export class IdleWaits {
   }
 
   async beforeAssertion(wait: Wait & IdleOptions): Promise<void> {
-    const progress = this.#track(wait);
+    const scope = this.#scopeOf(wait);
+    if (isTurnedOff(scope)) return;
+    const progress = this.#track(scope);
     await waitFor(this.#withDiagnosis(wait, progress), async () => {
       if (this.helpers.isServiceBlocked()) return;
       await this.helpers.afterRedeliveries(() => progress.update());
@@ -72,9 +89,10 @@ export class IdleWaits {
 
   /** Does not reject if the service stays busy, but prints a warning. */
   async beforeReset(quietPeriodMs = this.defaults.quietPeriodMs): Promise<void> {
-    if (quietPeriodMs === 0) return;
+    const scope = { ...this.#scopeOf({}), isReset: true };
+    if (quietPeriodMs === 0 || isTurnedOff(scope)) return;
     const { clock } = this.cluster.platform;
-    const progress = this.#track({}, { isReset: true });
+    const progress = this.#track(scope);
     let [activity, activityMs] = ['', clock.monotonicMs()];
     await waitFor({ call: 'reset()', clock, timeout: this.helpers.waitTimeout }, async (isLast) => {
       const nowMs = clock.monotonicMs();
@@ -89,7 +107,8 @@ export class IdleWaits {
         this.#warnOnce(
           'reset',
           `ottla: a reset gave up waiting, so output may reach later tests: ${error.message}. ` +
-            'Call waitForIdle() at the end of the test, or raise the option resetQuietPeriod.',
+            'If this is your service, call waitForIdle() at the end of the test, or raise the ' +
+            'option resetQuietPeriod. Otherwise name only your services in the option groups.',
         );
       }
     });
@@ -105,17 +124,22 @@ export class IdleWaits {
     return `${positions} ${ends}`;
   }
 
-  #track(options: IdleOptions, { isReset = false } = {}) {
-    const { groups = this.defaults.groups, ignoreGroups = [], ignoreTopics = [] } = options;
-    const scope = {
-      groups,
-      isReset,
-      ignoresGroup: matcherOf([...this.defaults.ignoreGroups, ...ignoreGroups]),
+  /** The `groups` of a call replace both `groups` and `ignoreGroups` of the broker. */
+  #scopeOf({ groups, ignoreGroups = [], ignoreTopics = [] }: IdleOptions): Scope {
+    const ignoredByBroker = groups === undefined ? this.defaults.ignoreGroups : [];
+    const ignoresGroup = matcherOf([...ignoredByBroker, ...ignoreGroups]);
+    return {
+      groups: (groups ?? this.defaults.groups)?.filter((groupId) => !ignoresGroup(groupId)),
+      isReset: false,
+      ignoresGroup,
       ignoresTopic: matcherOf([...this.defaults.ignoreTopics, ...ignoreTopics]),
     };
+  }
+
+  #track(scope: Scope): Progress {
     return new Progress(this.cluster, scope, (work) => {
       // The time limit for a rejoin does not apply to a named group, or in a reset.
-      if (!work.group.isConnected && (groups !== undefined || isReset)) return;
+      if (!work.group.isConnected && (scope.groups !== undefined || scope.isReset)) return;
       const warning = slowWaitWarning(work);
       if (warning) this.#warnOnce(`${work.group.isConnected} ${work.group.groupId}`, warning);
     });
@@ -138,14 +162,14 @@ export class IdleWaits {
 
   #withDiagnosis(wait: Wait & IdleOptions, progress: Progress): Wait {
     const explain = async () => {
-      const { work, rounds, groups } = progress;
+      const { work, rounds, groups, scope } = progress;
       // One round for each stage of a pipeline is normal.
       const hasTraffic = work.length > 0 && rounds > 0 && rounds >= groups.length;
       const busy = work.flatMap((one) => ('group' in one ? one.group.groupId : []));
-      const groupIds = new Set(busy.length > 0 ? busy : wait.groups);
+      const groupIds = new Set(busy.length > 0 ? busy : scope.groups);
       const sentences = [
         ...(hasTraffic ? ['New records arrived during the wait.'] : []),
-        ...remediesFor(work, wait.groups !== undefined),
+        ...remediesFor(work, groups, wait.groups !== undefined),
       ];
       return [
         ...sentences.map((sentence) => `\n${sentence}`),

@@ -26,7 +26,7 @@ export interface Scope {
   readonly groups: readonly string[] | undefined;
   /**
    * A reset only waits for work that can still produce output. That leaves out skipped records, and
-   * groups whose clients have disconnected.
+   * groups that are not connected, even if they are named.
    */
   readonly isReset: boolean;
   ignoresGroup(groupId: string): boolean;
@@ -117,8 +117,9 @@ async function watchedGroups(
   const { traffic } = cluster;
   const manual = manualAssignments(traffic);
   const previousIds = new Set(previous.map(({ groupId }) => groupId));
-  // A named group has no time limit for its return.
-  const mayRejoin = new Set(scope.groups ?? groupsThatMayRejoin(cluster, scope));
+  const required = scope.isReset ? undefined : scope.groups;
+  // A required group has no time limit for its return.
+  const mayRejoin = new Set(required ?? groupsThatMayRejoin(cluster, scope));
   const candidates =
     scope.groups ??
     [
@@ -135,13 +136,16 @@ async function watchedGroups(
     groupsOf(coordinators, cluster, candidates).map((state) => [state.groupId, state]),
   );
   const exists = (groupId: string) => states.has(groupId) || manual.has(groupId);
-  const missing = scope.groups?.find((groupId) => !exists(groupId));
+  const missing = required?.find((groupId) => !exists(groupId));
   if (missing !== undefined) {
     const stored = coordinators.groupCoordinators.flatMap(({ decider }) => [
       ...decider.state.groupIds(),
     ]);
     const others = formatList([...new Set([...stored, ...manual.keys()])].sort()) || 'none';
-    throw new NotReadyError(`group ${missing} does not exist (groups: ${others})`);
+    throw new NotReadyError(
+      `group ${missing} does not exist (groups: ${others}). Check its name, and that it has ` +
+        'started. If this test does not need it, pass the option groups without it',
+    );
   }
   const groups: WatchedGroup[] = [];
   for (const groupId of candidates.filter(exists)) {
@@ -155,7 +159,7 @@ async function watchedGroups(
       ...(state ? topicsOf(state, traffic, coordinators.image) : []),
       ...(await matchingTopics(client, state?.patterns ?? [])),
     ];
-    if (scope.groups !== undefined && !topics.some((one) => coordinators.image.topicByName(one))) {
+    if (required !== undefined && !topics.some((one) => coordinators.image.topicByName(one))) {
       const names = formatList(topics) || 'none';
       throw new NotReadyError(`group ${groupId} reads no topic that exists (its topics: ${names})`);
     }

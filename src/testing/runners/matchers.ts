@@ -17,7 +17,7 @@ export interface MatcherOptions<As extends Decoding = Decoding>
   extends Omit<ExpectOptions<As>, 'where'> {
   /**
    * For how many milliseconds no further message may arrive, after `.not` or when the count is
-   * reached. By default 500. After `.not`, a `timeout` without `during` has the same meaning.
+   * reached. By default 500.
    */
   readonly during?: number;
 }
@@ -70,7 +70,7 @@ export const matchers = {
   toHaveMessage(this: MatcherState, broker: unknown, topic: string, ...rest: WhereAndOptions) {
     const text = `expect(broker).${this.isNot ? 'not.' : ''}toHaveMessage(${inspect(topic)})`;
     checkBroker(text, broker);
-    const options = optionsOf(text, rest, this.isNot);
+    const options = optionsOf(text, rest);
     if (this.isNot) return track(this, text, () => broker.expectMessages(topic, 0, options));
     // One message is enough, so this neither watches nor waits for idle.
     const { during, groups, ignoreGroups, ignoreTopics, ...others } = options;
@@ -132,7 +132,7 @@ function checkBroker(text: string, broker: unknown): asserts broker is Broker {
   throw new TypeError(`${text}: expect() needs a broker, not ${inspect(broker, { depth: 0 })}.`);
 }
 
-function optionsOf(text: string, given: WhereAndOptions, isNot = false): ExpectOptions {
+function optionsOf(text: string, given: WhereAndOptions): ExpectOptions {
   const [where = {}, options = {}] = given;
   // A variable that is undefined by mistake would match every message.
   if (given.length > 0 && given[0] === undefined) {
@@ -141,8 +141,7 @@ function optionsOf(text: string, given: WhereAndOptions, isNot = false): ExpectO
   if (typeof options !== 'object' || options === null || 'where' in options) {
     throw new TypeError(`${text}: pass the fields first, and then options like { timeout: 1000 }.`);
   }
-  const { during = isNot ? options.timeout : undefined } = options;
-  return { ...options, where, ...(during !== undefined && { during }) };
+  return { ...options, where };
 }
 
 /** Undefined if the wait succeeds. Rethrows errors that are not about the count. */

@@ -215,14 +215,14 @@ const rank = ({ isProblem, cause }: Finding): number =>
 /**
  * Explains the groups that have consumers or a problem, and the failing clients without a group.
  * `unchecked` counts the groups beyond the first 50, and those for which `explainGroup` has
- * rejected.
+ * rejected. `expected` are groups to explain even if they do not exist.
  */
-export async function explainAll(client: ClusterClient) {
+export async function explainAll(client: ClusterClient, expected: readonly string[] = []) {
   const clients = await collectClientFacts(client, { group: null, topics: [] });
   const active = (await listGroupsUnsorted(client))
     .filter(({ protocol, state }) => EXPLAINED_PROTOCOLS.includes(protocol) && state !== 'Empty')
     .map(({ group }) => group);
-  const wanted = new Set([...errors.groupsWithFailures(clients), ...active.sort()]);
+  const wanted = new Set([...expected, ...errors.groupsWithFailures(clients), ...active.sort()]);
   const groups = [...new Set([...wanted, ...clients.usedGroups])];
   const checked: Explanation[] = [];
   for (const group of groups.slice(0, MAX_GROUPS)) {

@@ -10,20 +10,12 @@ import {
   type TestHelpers,
 } from '../../../src';
 import { deferred } from '../../../src/base/deferred';
-import {
-  Fetch,
-  FindCoordinator,
-  JoinGroup,
-  LeaveGroup,
-  OffsetCommit,
-  OffsetFetch,
-  SyncGroup,
-} from '../../../src/protocol/apis';
-import { encodeAssignment, encodeSubscription } from '../../../src/protocol/consumer-protocol';
+import { OffsetFetch } from '../../../src/protocol/apis';
 import { REJOIN_TIMEOUT_MS } from '../../../src/testing/idle/inputs';
 import '../../../src/testing/runners/jest/matchers';
 import { eventually } from '../../support/eventually';
-import { channelTo, consume, LONG_TIMEOUT, ONCE, producerOf, withValues } from './support';
+import { scriptedConsumer } from './scripted-consumer';
+import { consume, LONG_TIMEOUT, ONCE, producerOf, withValues } from './support';
 
 const NOW = { during: 0, ...ONCE };
 const PATIENT = { during: 0, ...LONG_TIMEOUT };
@@ -60,66 +52,7 @@ const writeAsClient = async (topic: string) =>
 const expectBusy = (text: string) => expect(broker.waitForIdle(ONCE)).rejects.toThrow(text);
 const expectIdle = () => broker.waitForIdle({ allowNoInput: true, ...ONCE });
 
-/** A consumer that uses `assign()` until it joins. */
-async function consumerOf(groupId: string) {
-  const channel = await channelTo(broker);
-  await eventually(async () => {
-    await channel.request(FindCoordinator, 1, { key: groupId });
-    const { errorCode } = await channel.request(OffsetFetch, 3, { groupId, topics: [] });
-    return errorCode === 0 || undefined;
-  });
-  let member = { memberId: '', generationId: -1 };
-  return {
-    channel,
-    async join(...topics: string[]) {
-      const { memberId, generationId } = await channel.request(JoinGroup, 3, {
-        groupId,
-        memberId: '',
-        sessionTimeoutMs: 600_000,
-        rebalanceTimeoutMs: 600_000,
-        protocolType: 'consumer',
-        protocols: [{ name: 'range', metadata: encodeSubscription({ topics }) }],
-      });
-      member = { memberId, generationId };
-      const assignedPartitions = topics.map((topic) => ({ topic, partitions: [0, 1] }));
-      const assignments = [{ memberId, assignment: encodeAssignment({ assignedPartitions }) }];
-      await channel.request(SyncGroup, 2, { groupId, ...member, assignments });
-      return this;
-    },
-    fetch: (topics: string[], fetchOffset = 0n, indexes = [0]) =>
-      channel.request(Fetch, 6, {
-        maxWaitMs: 0,
-        minBytes: 1,
-        topics: topics.map((topic) => ({
-          topic,
-          partitions: indexes.map((partition) => ({
-            partition,
-            fetchOffset,
-            partitionMaxBytes: 999,
-          })),
-        })),
-      }),
-    commit: (name: string, offset: number, partitionIndex = 0) =>
-      channel.request(OffsetCommit, 5, {
-        groupId,
-        memberId: member.memberId,
-        generationIdOrMemberEpoch: member.generationId,
-        topics: [
-          {
-            name,
-            partitions: [
-              { partitionIndex, committedOffset: BigInt(offset), committedMetadata: '' },
-            ],
-          },
-        ],
-      }),
-    async leave({ staysConnected = false } = {}) {
-      await channel.request(LeaveGroup, 1, { groupId, memberId: member.memberId });
-      if (!staysConnected) channel.close();
-    },
-  };
-}
-
+const consumerOf = (groupId: string) => scriptedConsumer(broker, groupId);
 const memberOf = async (groupId: string, ...topics: string[]) =>
   (await consumerOf(groupId)).join(...topics);
 
@@ -449,5 +382,126 @@ describe('reset()', () => {
     expect(resetWarnings()).toEqual([]);
     await write('orders');
     await expectIdle();
+  });
+});
+
+async function openTransaction(topic: string): Promise<void> {
+  const transaction = await (await producerOf(broker, { transactionalId: 'tx' })).transaction();
+  await transaction.send({ topic, messages: withValues('a') });
+}
+
+/** Resolves with the error as a string, or with `passed`. */
+const assertNoEmail = (options: object = {}) =>
+  broker.expectMessages('emails', 0, { ...NOW, ...options }).then(() => 'passed', String);
+
+describe('the option groups', () => {
+  const BILLING = { groups: ['billing'] };
+  const BOTH = { groups: ['billing', 'mailer'] };
+  const MAILER = { groups: ['mailer'] };
+  const NOT_BILLING = { ignoreGroups: ['bill*'] };
+
+  test.each([
+    { ofBroker: BOTH, ofCall: {}, outcome: UNCOMMITTED },
+    { ofBroker: MAILER, ofCall: {}, outcome: 'passed' },
+    { ofBroker: MAILER, ofCall: BILLING, outcome: UNCOMMITTED },
+    { ofBroker: BILLING, ofCall: MAILER, outcome: 'passed' },
+    { ofBroker: BILLING, ofCall: { groups: [] }, outcome: 'passed' },
+    { ofBroker: { groups: [] }, ofCall: BILLING, outcome: UNCOMMITTED },
+    { ofBroker: BOTH, ofCall: NOT_BILLING, outcome: 'passed' },
+    { ofBroker: { ...BOTH, ...NOT_BILLING }, ofCall: {}, outcome: 'passed' },
+    { ofBroker: {}, ofCall: { ...BOTH, ...NOT_BILLING }, outcome: 'passed' },
+    { ofBroker: NOT_BILLING, ofCall: BILLING, outcome: UNCOMMITTED },
+  ])(
+    'combines the options of the broker and the call: %j',
+    async ({ ofBroker, ofCall, outcome }) => {
+      await start(ofBroker);
+      await memberOf('billing', 'orders');
+      await memberOf('mailer', 'invoices');
+      await write('orders');
+      expect(await assertNoEmail(ofCall)).toContain(outcome);
+      const wait = broker.waitForIdle({ allowNoInput: true, ...ONCE, ...ofCall });
+      expect(await wait.then(() => 'passed', String)).toContain(outcome);
+    },
+  );
+
+  test('every assertion names a group that has never started', async () => {
+    await expect(broker.expectMessages('emails', 1, { ...NOW, ...MAILER })).rejects.toThrow(
+      'mailer',
+    );
+    await start(BOTH);
+    await memberOf('billing', 'orders');
+    const remote = await connectBroker(broker.controlUrl, { token: broker.controlToken });
+    for (const helpers of [broker, remote]) {
+      await expect(helpers.waitForIdle(ONCE)).rejects.toThrow('group mailer does not exist');
+      await expect(helpers.expectMessages('emails', 0, NOW)).rejects.toThrow('mailer');
+      await expect(helpers.expectMessages('emails', 1, NOW)).rejects.toThrow('mailer');
+      await expect(helpers.waitForMessages('emails', 1, ONCE)).rejects.toThrow('mailer');
+    }
+    expect(await broker.explain()).toContainEqual(
+      expect.objectContaining({ group: 'mailer', isProblem: true }),
+    );
+  });
+
+  test('a named service that crashes fails the assertion, also in the next test', async () => {
+    await start(BILLING);
+    const billing = await memberOf('billing', 'orders');
+    await write('orders');
+    await billing.fetch(['orders']);
+    await billing.leave();
+    expect(await assertNoEmail()).toContain('group billing has no running member');
+    await broker.reset();
+    expect(await assertNoEmail()).toContain('group billing does not exist');
+  });
+
+  test('an empty list waits for no group and no transaction', async () => {
+    await start({ groups: [], resetQuietPeriod: 1 });
+    await memberOf('billing', 'orders');
+    await write('orders');
+    await openTransaction('orders');
+    expect(await assertNoEmail()).toBe('passed');
+    await broker.waitForIdle(ONCE);
+    await broker.reset();
+    expect(warnings()).toEqual([expect.stringContaining('waitForIdle() did not wait')]);
+  });
+
+  test('a reset waits only for named groups that are connected, and clears all', async () => {
+    await start({ groups: ['absent', 'stopped', 'early', 'billing'], resetQuietPeriod: 100 });
+    await memberOf('early', 'not-created');
+    await memberOf('billing', 'orders');
+    await memberOf('probe', 'invoices');
+    const stopped = await memberOf('stopped', 'invoices');
+    await stopped.commit('invoices', 0);
+    await stopped.leave();
+    await write('invoices');
+    await broker.reset();
+    expect(resetWarnings()).toEqual([]);
+    expect(await broker.messages('invoices')).toEqual([]);
+    await write('orders');
+    await broker.reset();
+    expect(resetWarnings()).toEqual([expect.stringContaining(UNCOMMITTED)]);
+  });
+
+  test('a failed wait shows a line with all idle groups, and what it would hide', async () => {
+    const groups = ['a', 'b', 'c', 'd', 'e', "it's"];
+    for (const groupId of groups) await memberOf(groupId, 'orders');
+    await memberOf('probe', 'invoices');
+    await (await memberOf('closed', 'ticks')).leave();
+    await write('invoices');
+    const failure = await assertNoEmail();
+    expect(failure).toContain("\n  groups: ['a', 'b', 'c', 'd', 'e', 'it\\'s']\n");
+    expect(failure).toContain('even if it crashes');
+    expect(await assertNoEmail({ groups })).toBe('passed');
+  });
+
+  test.each([
+    { cause: 'a record', leaveWork: write },
+    { cause: 'a transaction', leaveWork: openTransaction },
+  ])('the line is an empty list if $cause keeps the only group busy', async ({ leaveWork }) => {
+    await memberOf('billing', 'orders');
+    await leaveWork('orders');
+    const failure = await assertNoEmail();
+    expect(failure).toContain('for this call:\n  groups: []\n');
+    expect(failure).toContain('even if it crashes');
+    expect(await assertNoEmail({ groups: [] })).toBe('passed');
   });
 });

@@ -45,6 +45,12 @@ test('a message that arrives while a matcher watches makes it fail', async () =>
   await failures;
 });
 
+test('the option timeout does not change how long .not watches', async () => {
+  const expectMessages = jest.fn(async () => []);
+  await expect({ ...broker, expectMessages }).not.toHaveMessage('empty', {}, { timeout: 9000 });
+  expect(expectMessages).toHaveBeenCalledWith('empty', 0, { where: {}, timeout: 9000 });
+});
+
 test('a failed comparison prints each Buffer in one line, and JSON stays the same', async () => {
   await broker.produce('orders', [{ value: Buffer.from([0, 255]) }], LONG_TIMEOUT);
   const messages = await broker.messages('orders');

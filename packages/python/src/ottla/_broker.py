@@ -353,9 +353,10 @@ class Broker:
     ) -> None:
         """Waits until all running groups, or the named ones, have committed all their records.
 
-        Call it before you check an effect outside Kafka. `groups` is one name or several. Ignored
-        names can contain `*`. It fails if the test's messages have reached no topic of the groups,
-        unless `allow_no_input` is set.
+        Call it before you check an effect outside Kafka. `groups` is one name or several, and by
+        default the broker's option. `[]` turns the wait off. Ignored names can contain `*`. It
+        fails if the test's messages have reached no topic of the groups, unless `allow_no_input`
+        is set.
         """
         _must_not_block("wait_for_idle")
         scope = _idle_scope(groups, ignore_groups, ignore_topics)

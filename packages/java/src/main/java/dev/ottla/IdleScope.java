@@ -10,7 +10,10 @@ import java.util.function.Supplier;
 public abstract class IdleScope<T extends IdleScope<T>> extends Options<T> {
     IdleScope(Supplier<T> create) { super(create); }
 
-    /** Waits only for these groups, even if they are not running. They must exist. */
+    /**
+     * Waits only for these groups, even if they are not running, instead of those that the broker names. They must
+     * exist. Without arguments, it turns the wait off.
+     */
     public T groups(String... groups) { return with("groups", groups); }
 
     /** Does not wait for these groups, in addition to those that the broker ignores. A name can contain {@code *}. */

@@ -235,8 +235,9 @@ public final class Ottla implements AutoCloseable {
     }
 
     /**
-     * Waits until these groups (by default, all running groups) have committed all their records. Call it before you
-     * check an effect outside Kafka. It fails if the test's messages have reached no topic of the groups.
+     * Waits until these groups (by default those that the broker names, or else all running groups) have committed all
+     * their records. Call it before you check an effect outside Kafka.
+     * It fails if the test's messages have reached no topic of the groups.
      */
     public void waitForIdle(String... groups) {
         waitForIdle(groups.length == 0 ? new Idle() : new Idle().groups(groups));

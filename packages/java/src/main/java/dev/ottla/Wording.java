@@ -12,7 +12,8 @@ final class Wording {
     private static final String QUOTED = "(?<!\\w)(['\"`])(?:\\\\.|(?!\\1).)*+\\1?";
     private static final String IDLE_OPTION = "the option (ignoreGroups|ignoreTopics|allowNoInput)\\b";
     private static final String MEMBERS = "\\{ members: (\\d+) }(?=\\) timed out)";
-    private static final Pattern PARTS = Pattern.compile(String.join("|", QUOTED, IDLE_OPTION, MEMBERS));
+    private static final String GROUPS_LINE = "(?<=\n  )groups: \\[(.*)]";
+    private static final Pattern PARTS = Pattern.compile(String.join("|", QUOTED, IDLE_OPTION, MEMBERS, GROUPS_LINE));
 
     private Wording() {}
 
@@ -26,9 +27,17 @@ final class Wording {
         return PARTS.matcher(message).replaceAll(part -> {
             String option = part.group(2);
             String members = part.group(3);
+            String groups = part.group(4);
             if (members != null) return members;
+            if (groups != null && owner != null) return Matcher.quoteReplacement(formatGroups(owner, groups));
             if (option == null || owner == null) return Matcher.quoteReplacement(part.group());
             return owner + "." + option + (option.equals("allowNoInput") ? "()" : "(...)");
         });
+    }
+
+    private static String formatGroups(String owner, String singleQuotedNames) {
+        String names = singleQuotedNames.replaceAll("'((?:\\\\.|[^'])*+)'", "\"$1\"");
+        String call = owner + ".groups(" + names + ")";
+        return names.isEmpty() ? call : call + " // or in the annotation: groups = {" + names + "}";
     }
 }

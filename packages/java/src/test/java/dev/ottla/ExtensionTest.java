@@ -161,7 +161,7 @@ class ExtensionTest {
     @OttlaTest(topics = "orders", resetQuietPeriod = 20)
     static class NeverCommits {
         static KafkaConsumer<String, String> audit;
-        static BrokerProcess process;
+        static String log;
 
         @BeforeAll
         static void start(Ottla kafka) {
@@ -169,12 +169,12 @@ class ExtensionTest {
                     "enable.auto.commit", false, "auto.offset.reset", "earliest", "fetch.max.wait.ms", 10);
             audit = new KafkaConsumer<>(settings, new StringDeserializer(), new StringDeserializer());
             audit.subscribe(List.of("orders"));
-            process = kafka.process();
         }
 
         @AfterAll
-        static void stop() {
+        static void stop(Ottla kafka) {
             audit.close();
+            log = kafka.process().describe();
         }
 
         @RepeatedTest(3)
@@ -189,7 +189,7 @@ class ExtensionTest {
 
     private static boolean hasResetWarning(Class<? extends NeverCommits> testClass) {
         assertLinesMatch(Collections.nCopies(3, ".*failed"), run(false, 0, testClass));
-        return NeverCommits.process.describe().contains("a reset gave up waiting");
+        return NeverCommits.log.contains("a reset gave up waiting");
     }
 
     @Test
