@@ -39,6 +39,8 @@ export interface TestCluster {
   readonly ownRegistry: { deleteSubjects(): Promise<void> } | undefined;
   /** The methods of the control port, for the console. Undefined without that port. */
   controls: ((method: string, args: object) => Promise<unknown>) | undefined;
+  /** What a node's `restart()` awaits once it accepts clients. Undefined without the helpers. */
+  afterRestart: ((nodeId: number) => Promise<void>) | undefined;
   /** The cluster's own schema registry, in process, or else that of `ottla.registry.url`. */
   registry(): Send | undefined;
   /** Throws if the cluster has no such node. */

@@ -48,6 +48,10 @@ export interface ClusterNode {
   /**
    * Starts the node again with the same ports and data. If it is running, it first stops cleanly.
    * Resolves when it accepts clients. Calls that overlap share one start.
+   *
+   * If all other nodes are running and connected and no fault is active, it also waits until the
+   * node is in the ISRs of its partitions. After `waitTimeout`, it rejects with a TimeoutError that
+   * names the partitions, and the node keeps running.
    */
   restart(): Promise<void>;
   /** Pauses the node, like SIGSTOP. */

@@ -109,6 +109,9 @@ export async function withHelpers<Broker extends { readonly bootstrapServers: st
     return local;
   };
   cluster.traffic.onReset = () => local?.onReset();
+  if (cluster.nodes.length > 1) {
+    cluster.afterRestart = (nodeId) => keepProcessAlive(() => load().waitForIsrs(nodeId));
+  }
   const forward =
     (name: string) =>
     (...values: unknown[]) =>

@@ -89,7 +89,7 @@ async function start(
   await cluster.openHttpPorts(enablesHttpPort);
   // `cluster.start` awaits the same starts, but these reject first and name the settings' source.
   const starts = cluster.nodes.map((node, at) =>
-    node.restart().catch((error: unknown) => Promise.reject(setups[at]?.explain?.(error) ?? error)),
+    node.start().catch((error: unknown) => Promise.reject(setups[at]?.explain?.(error) ?? error)),
   );
   await Promise.all([...starts, cluster.start(setups.flatMap(({ plan }) => plan.topics))]);
   return cluster.nodes.map((node, at) => runningNode(node, setups[at] as NodeSetup));

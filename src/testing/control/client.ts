@@ -58,7 +58,7 @@ export interface RemoteBroker extends TestHelpers, StateHelpers, DeliveryHelpers
   createTopics(topics: readonly (string | TopicOptions)[]): Promise<void>;
   /** Kills a broker, like SIGKILL. In a cluster, this and the next three need the node id. */
   kill(node?: number): Promise<void>;
-  /** Starts it again with the same port and data. */
+  /** Starts it again with the same port and data. In a healthy cluster, it waits for its ISRs. */
   restart(node?: number): Promise<void>;
   /** Pauses it, like SIGSTOP. */
   pause(node?: number): Promise<void>;

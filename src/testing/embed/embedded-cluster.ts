@@ -51,6 +51,7 @@ export class EmbeddedCluster implements TestCluster {
   readonly clients: LiveClients;
   readonly leftoverTopics = new LeftoverTopics(() => this.running);
   controls: TestCluster['controls'];
+  afterRestart: TestCluster['afterRestart'];
   readonly #networkPartitions = new NetworkPartitions();
   readonly #memory: ClusterMemory | undefined;
   #initial: SavedMetadata | undefined;
@@ -84,6 +85,7 @@ export class EmbeddedCluster implements TestCluster {
         // After a restart, a node finds the users and ACLs in the metadata log.
         if (this.#initial === undefined) await initialAccess?.applyTo(node);
       },
+      afterRestart: async (nodeId: number) => this.afterRestart?.(nodeId),
       isStopped: () => this.isStopped,
     };
     const options = { ...shared, nodeIds, networkPartitions, shutdowns, failed };
@@ -110,7 +112,7 @@ export class EmbeddedCluster implements TestCluster {
   ): Promise<void> {
     try {
       await this.openHttpPorts(needsHttpPort);
-      await Promise.all(this.nodes.map((node) => node.restart()));
+      await Promise.all(this.nodes.map((node) => node.start()));
       this.#clusterId = this.runningNode.broker?.clusterId ?? '';
       await this.createTopics(topics);
       this.#initial = this.#metadataWith(topics);

@@ -42,6 +42,7 @@ interface NodeOptions {
   readonly beforeOutage: (nodeId: NodeId) => void;
   /** Called in each start, before the node opens its fixed ports for clients. */
   readonly beforeClients: (node: KafkaNode) => Promise<void>;
+  readonly afterRestart: (nodeId: NodeId) => Promise<void>;
   /** Whether the whole cluster was stopped. */
   readonly isStopped: () => boolean;
   /** Called if a bug or a failed disk has stopped the node. */
@@ -180,7 +181,13 @@ export class EmbeddedNode implements ClusterNode {
     );
   }
 
-  restart(): Promise<void> {
+  async restart(): Promise<void> {
+    await this.start();
+    await this.#options.afterRestart(this.nodeId);
+  }
+
+  /** Resolves when the node accepts clients. If it is running, it first stops cleanly. */
+  start(): Promise<void> {
     if (this.#starting !== undefined) return this.#starting;
     const starting = keepProcessAlive(() => this.#restart()).finally(() => {
       if (this.#starting === starting) this.#starting = undefined;
@@ -194,7 +201,7 @@ export class EmbeddedNode implements ClusterNode {
   async ensureRunning(): Promise<void> {
     this.resume();
     await this.#starts;
-    if (this.state === 'stopped') await this.restart();
+    if (this.state === 'stopped') await this.start();
   }
 
   async #restart(): Promise<void> {

@@ -249,6 +249,17 @@ export class LocalHelpers implements MessageSource {
     await this.idle.beforeAssertion(this.#wait(call, options));
   }
 
+  /** Without this wait, a rolling restart could leave fewer replicas than `min.insync.replicas`. */
+  async waitForIsrs(nodeId: number): Promise<void> {
+    await waitFor(this.#wait('restart()', {}), () => {
+      // In these states, the test itself may keep the node from catching up.
+      if (this.cluster.isStopped || this.cluster.hasOutage || this.#faults.isActive) return;
+      const partitions = this.#nodes.findOutOfSyncReplicas(nodeId);
+      if (partitions.length === 0) return;
+      throw new NotReadyError(`node ${nodeId} is not in the ISR of ${formatList(partitions)}`);
+    });
+  }
+
   async explain(groupId?: string, options: WaitOptions = {}) {
     if (groupId !== undefined) check('explain', 'group', groupId, NAME);
     checkFields('explain', 'options', options, WAIT_OPTIONS);

@@ -81,6 +81,23 @@ export class Nodes {
     return Array.from({ length }, (_, index) => this.readable(topic, index));
   }
 
+  /** The names of the node's partitions whose ISR lacks it, in the metadata of any broker. */
+  findOutOfSyncReplicas(nodeId: number): string[] {
+    const names = new Set<string>();
+    for (const { name, partitions } of this.running.flatMap((node) => [...node.image().topics()])) {
+      for (let index = 0; index < partitions.length; index++) {
+        const partition = partitions.get(index);
+        if (partition?.replicas.includes(nodeId) && !partition.isr.includes(nodeId)) {
+          names.add(`${name}-${index}`);
+        }
+      }
+    }
+    // The user's topics come first, because an error shows only a few names.
+    return [...names].sort(
+      (left, right) => Number(left.startsWith('__')) - Number(right.startsWith('__')),
+    );
+  }
+
   /** A client for the functions of `admin`. Its `retry` tries again for `timeoutMs`. */
   client(timeoutMs: number): ClusterClient {
     const find = (id: number): Services => {

@@ -106,6 +106,11 @@ export class Faults implements Stage {
     return fault?.effect === 'hold' ? fault : undefined;
   }
 
+  /** Whether a fault or a hold of the test can still hit a request. */
+  get isActive(): boolean {
+    return this.#current().some(({ isOver }) => !isOver);
+  }
+
   /** Whether a hold has hit a request, and has not ended. */
   get isHolding(): boolean {
     return this.#faults.some(({ held, isOver }) => held.length > 0 && !isOver);
