@@ -1,4 +1,11 @@
 module.exports = {
   preset: 'ottla/jest',
-  globals: { ottla: { registry: true, topics: ['orders', 'invoices'], resetBeforeEach: true } },
+  globals: {
+    ottla: {
+      registry: true,
+      topics: ['orders', 'invoices'],
+      groups: ['billing'],
+      resetBeforeEach: true,
+    },
+  },
 };

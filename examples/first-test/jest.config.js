@@ -1,1 +1,2 @@
-module.exports = { preset: 'ottla/jest', globals: { ottla: { resetBeforeEach: true } } };
+const ottla = { groups: ['billing'], resetBeforeEach: true }; // Name the group of each service.
+module.exports = { preset: 'ottla/jest', globals: { ottla } };

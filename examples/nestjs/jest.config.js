@@ -1,5 +1,8 @@
 module.exports = {
   preset: 'ottla/jest',
   transform: { '\\.ts$': 'ts-jest' },
-  globals: { ottla: { topics: ['orders:3', 'invoices'], resetBeforeEach: true } },
+  globals: {
+    // NestJS appends `-server` to the group id.
+    ottla: { topics: ['orders:3', 'invoices'], groups: ['billing-server'], resetBeforeEach: true },
+  },
 };

@@ -24,7 +24,7 @@ const scenarios = parseWithBigInts(file) as { name: string; steps: Step[] }[];
 let running: RunningBroker;
 let broker: RemoteBroker;
 let kafka: Kafka;
-let consumer: Consumer | undefined;
+const consumers: Consumer[] = [];
 let producer: Producer;
 /** The writes that the consumer has not waited for. */
 const writes: Promise<unknown>[] = [];
@@ -41,7 +41,7 @@ beforeEach(() => {
   return producer.connect();
 });
 afterEach(async () => {
-  await consumer?.disconnect();
+  await Promise.all(consumers.splice(0).map((consumer) => consumer.disconnect()));
   await Promise.all(writes.splice(0));
   await producer.disconnect();
 });
@@ -78,8 +78,13 @@ async function perform({ call, with: given = {} }: Step): Promise<unknown> {
   const { topic = '', group = '', value = '', output } = fields;
   const hold = results.get('hold') as Hold;
   switch (call) {
-    case 'consumer':
-      consumer = kafka.consumer({ groupId: group, maxWaitTimeInMs: 100, heartbeatInterval: 100 });
+    case 'consumer': {
+      const consumer = kafka.consumer({
+        groupId: group,
+        maxWaitTimeInMs: 100,
+        heartbeatInterval: 100,
+      });
+      consumers.push(consumer);
       await consumer.subscribe({ topic, fromBeginning: true });
       return await consumer.run({
         autoCommit: given.commits !== false,
@@ -87,6 +92,7 @@ async function perform({ call, with: given = {} }: Step): Promise<unknown> {
           if (output) writes.push(producer.send({ topic: output, messages: [{ value }] }));
         },
       });
+    }
     case 'send':
       return await producer.send({ topic, messages: [{ value }] });
     case 'checkGuarantee': {
